@@ -24,7 +24,10 @@ inline constexpr uint32_t health_format = 4;     ///< monitors, alerts and silen
 inline constexpr uint32_t access_format = 5;     ///< access keys are documents
 inline constexpr uint32_t drive_format = 6;      ///< clients drive tasks, and bring those of other systems
 inline constexpr uint32_t history_format = 7;    ///< ended attempts are kept
-inline constexpr uint32_t newest_format = 7;
+inline constexpr uint32_t output_format = 8;     ///< task output is in the log
+inline constexpr uint32_t series_format = 8;     ///< 5-minute and hourly points of metrics are in the log
+inline constexpr uint32_t ordering_format = 8;   ///< rates hold in any window; tasks of one key start in order
+inline constexpr uint32_t newest_format = 8;
 
 inline constexpr std::string_view format_setting = "format";
 
