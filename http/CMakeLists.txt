@@ -14,7 +14,7 @@ overwatch_library(http
     loop_calls.cpp mcp/mcp.cpp mcp/message.cpp mcp/tools.cpp mcp/wait.cpp metrics.cpp monitor_json.cpp monitor_limits.cpp monitors.cpp
     open_types.cpp openapi.cpp orchestrator.cpp packing.cpp page/page.cpp pools.cpp prompt_requests.cpp query.cpp rate_limits.cpp receivers.cpp
     request_head.cpp resources.cpp response.cpp router.cpp routes.cpp rules.cpp schedules.cpp series.cpp server.cpp sessions.cpp
-    silences.cpp stats.cpp task_actions.cpp task_conditions.cpp task_control.cpp task_document.cpp task_json.cpp task_reader.cpp tasks.cpp
+    silences.cpp stats.cpp task_actions.cpp task_conditions.cpp task_control.cpp task_document.cpp task_json.cpp task_logs.cpp task_reader.cpp tasks.cpp
     time_text.cpp tls.cpp vehicle_task.cpp vehicles.cpp websocket.cpp websocket_client.cpp workers.cpp workflow_graph.cpp workflows.cpp
     socketio/engine.cpp socketio/engine_answers.cpp socketio/hub.cpp socketio/outgoing.cpp socketio/packet.cpp
     socketio/random_id.cpp socketio/routes.cpp socketio/session.cpp

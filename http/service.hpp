@@ -168,6 +168,7 @@ std::optional<response> read_body(const request& x, const std::array<field_rule<
 /// The rows of each resource; `all_routes` puts them together.
 std::vector<route> task_routes();
 std::vector<route> task_action_routes();
+std::vector<route> task_log_routes();
 std::vector<route> task_control_routes();
 std::vector<route> batch_routes();
 std::vector<route> bulk_routes();

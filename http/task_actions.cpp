@@ -43,30 +43,6 @@ response retry_task(service& s, const request& x) {
   return task_response(s.ask<task_record>(get_request{receipt->id}));
 }
 
-response task_log(service& s, const request& x) {
-  auto id = id_of(x);
-  if (!id)
-    return no_such_task(x);
-  error_list errors;
-  int64_t after = 0;
-  int64_t limit = 100;
-  x.parameters.read_integer("after", 0, INT64_MAX, after, errors);
-  x.parameters.read_integer("limit", 1, 1000, limit, errors);
-  if (!errors.empty())
-    return error_response(errors);
-  auto page = s.ask<log_page>(log_request{*id, static_cast<uint64_t>(after), static_cast<uint32_t>(limit)});
-  if (!page)
-    return error_response(page.error());
-  response out;
-  object_writer json{out.body};
-  json.text("id", to_string(*id));
-  auto& body = json.member("entries");
-  append_array(body, page->entries, [&](const log_entry& entry) { append_log_entry(body, entry); });
-  auto next = page->entries.empty() ? static_cast<uint64_t>(after) : page->entries.back().sequence;
-  json.integer("next", next).close();
-  return out;
-}
-
 response task_why(service& s, const request& x) {
   auto id = id_of(x);
   if (!id)
@@ -154,7 +130,6 @@ std::vector<route> task_action_routes() {
   return {
     {"POST", "/api/overwatch/tasks/{id}/cancel", needs::task_operator, "", cancel_task},
     {"POST", "/api/overwatch/tasks/{id}/retry", needs::task_operator, "", retry_task},
-    {"GET", "/api/overwatch/tasks/{id}/logs", needs::viewer, "after limit", task_log},
     {"GET", "/api/overwatch/tasks/{id}/why", needs::viewer, "", task_why},
     {"POST", "/api/overwatch/tasks/generate", needs::operator_, "", generate},
     {"POST", "/api/overwatch/tasks/health-check", needs::task_operator, "", health_check},

@@ -20,8 +20,8 @@ using front_requests = caf::typed_actor<
   caf::replies_to<import_request>::with<import_reply>,
   // One task, whole.
   caf::replies_to<get_request>::with<task_record>,
-  // The log of one task.
-  caf::replies_to<log_request>::with<log_page>,
+  // The log of one task: its newest lines, or any page of it.
+  caf::replies_to<log_request>::with<log_page>, caf::replies_to<output_request>::with<output_page>,
   // What was captured before its newest attempt.
   caf::replies_to<get_snapshot_request>::with<snapshot_record>,
   // Tasks newest first.

@@ -353,11 +353,11 @@ typename Inspector::result_type inspect(Inspector& f, task_record& x) {
   return f(x.spec, x.state, x.payload, x.result);
 }
 
-/// One entry of a task's log; the newest 100 are kept.
+/// One entry of a task's log.
 struct log_entry {
   timestamp time;
   log_level level = log_level::info;
-  uint64_t sequence = 0; ///< counts from 1 within the task
+  uint64_t sequence = 0; ///< attempt * 2^32 + number within the attempt, which counts from 1
   uint32_t attempt = 0;
   std::string message;
   std::string data; ///< JSON as text, or empty

@@ -15,6 +15,7 @@
 #include "messages/requests.hpp"
 #include "messages/rule.hpp"
 #include "messages/schedule.hpp"
+#include "messages/task_output.hpp"
 #include "messages/worker.hpp"
 #include "messages/workflow.hpp"
 
@@ -146,6 +147,8 @@ OVERWATCH_MESSAGE(overwatch, overwatch::set_access_mode_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::drive_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::import_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::import_reply)
+OVERWATCH_MESSAGE(overwatch, overwatch::output_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::output_page)
 CAF_END_TYPE_ID_BLOCK(overwatch)
 
 namespace caf {

@@ -28,7 +28,7 @@ inline constexpr uint32_t slots = 10'000;   ///< of one task type
 inline constexpr uint32_t claim = 1'000;    ///< attempts that one claim gets
 inline constexpr milliseconds wait{60'000}; ///< of a claim
 inline constexpr size_t attempts = 10'000;  ///< that one heartbeat or finish names
-inline constexpr size_t lines = 100;        ///< of one attempt in one heartbeat or finish; older ones are dropped
+inline constexpr size_t lines = 10'000;     ///< of one attempt in one heartbeat or finish; older ones are dropped
 } // namespace worker_limits
 
 struct served_type {

@@ -137,6 +137,7 @@ gateway_options make_gateway_options(const settings& config, const root_options&
   x.max_concurrent_tasks = config.tasks.max_concurrent_tasks;
   x.max_tasks_in_flight = config.tasks.max_in_flight_tasks;
   x.max_bytes_in_flight = static_cast<size_t>(config.tasks.max_in_flight_mb) << 20;
+  x.output_limit = uint64_t{config.tasks.output_limit_mb} << 20;
   // Before HTTP's own: the gateway knows why something takes long (a full disk), the edge does not.
   x.request_timeout = milliseconds{config.http.request_timeout} * 9 / 10;
   x.declaration_patience = milliseconds{500};

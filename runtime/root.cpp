@@ -59,6 +59,9 @@ uint32_t root_state::slots_of(const std::string& task_type, const handler_regist
                                          : tasks.max_concurrent_tasks;
 }
 
+  return options_.config.tasks.slots.count(task_type) == 0 && handler.options.slots == 0;
+}
+
 pool_actor root_state::start_pool(const std::string& task_type, const handler_registry::entry& handler,
                                   journal_actor journal) {
   pool_options x;
@@ -71,6 +74,7 @@ pool_actor root_state::start_pool(const std::string& task_type, const handler_re
   x.snapshotter = links_.snapshotter;
   x.services = options_.services;
   x.slots = slots_of(task_type, handler);
+  x.output_limit = options_.gateway.output_limit;
   return watch("pool", self_->spawn(pool, std::move(x), std::move(journal)));
 }
 
@@ -94,6 +98,7 @@ worker_sessions_options root_state::make_sessions_options() const {
   x.max_sessions = options_.config.workers.max;
   x.task_types = options_.task_types;
   x.pool.places = places_;
+  x.pool.output_limit = options_.gateway.output_limit;
   x.pool.snapshotter = links_.snapshotter;
   x.seed = random_seed();
   return x;

@@ -354,6 +354,7 @@ void root_state::tell_pools_of(partition_id number) {
   if (auto peer = peers_.find(partitions_[number].leader.node); next && peer != peers_.end()) {
     leader.knows_subsystems = peer->second.protocol >= subsystem_protocol;
     leader.allows_starts = peer->second.protocol >= start_protocol;
+    leader.takes_output = peer->second.protocol >= output_protocol;
   }
   for (const auto& one : links_.pools)
     self_->send(one, leader);

@@ -1,10 +1,12 @@
 overwatch_library(actors_execution LOOPS
   SOURCES
     attached_worker.cpp
+    output_queue.cpp
     pool.cpp
     pool_capture.cpp
     pool_leaders.cpp
     pool_leases.cpp
+    pool_output.cpp
     pool_watch.cpp
     running_limit.cpp
     slot_keeper.cpp

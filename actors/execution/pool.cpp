@@ -10,13 +10,6 @@
 
 namespace overwatch {
 
-namespace {
-
-// Attempts whose log lines are kept.
-constexpr uint32_t logged_attempts = 5;
-
-} // namespace
-
 pool_state::~pool_state() {
   for (auto& [id, x] : running_)
     x.stop->request(cancellation::cause::shutdown);
@@ -186,13 +179,14 @@ void pool_state::start(uint64_t number, std::vector<assignment> batch) {
     attempt x;
     x.worker = number;
     x.stop = std::make_shared<cancellation>();
-    x.report = std::make_shared<attempt_report>();
+    x.report = std::make_shared<attempt_report>(options_.output_limit);
     x.began = time;
     x.deadline = spec.deadline;
     x.timeout_at = ticks + spec.timeout;
-    if (what.fence.attempt > logged_attempts)
-      forgotten.batch.erase_range(key_space::series, keys::log_lines_of(spec.id, what.fence.attempt - logged_attempts),
-                                  keys::log_lines_of(spec.id, what.fence.attempt - logged_attempts + 1));
+    if (what.fence.attempt > keys::logged_attempts)
+      forgotten.batch.erase_range(key_space::series,
+                                  keys::log_lines_of(spec.id, what.fence.attempt - keys::logged_attempts),
+                                  keys::log_lines_of(spec.id, what.fence.attempt - keys::logged_attempts + 1));
     message.attempts.push_back(std::make_shared<const attempt_context>(what.task.spec, what.task.payload, what.fence,
                                                                        x.stop, x.report, std::move(what.parents),
                                                                        options_.services, begin_by(what)));
@@ -274,7 +268,6 @@ void pool_state::take_outcomes(attempts_done& x) {
     return;
   auto& worker = i->second;
   std::map<partition_id, progress_batch> progress;
-  journal_write lines;
   settled_batch unwanted;
   for (auto& item : x.items) {
     if (item.begun)
@@ -290,7 +283,7 @@ void pool_state::take_outcomes(attempts_done& x) {
       forget(found);
       continue;
     }
-    pass_report(running, progress, lines);
+    pass_report(running, progress);
     running.began = item.started_at;
     auto result = outcome_of(running, item.how);
     result.execution = item.execution;
@@ -299,11 +292,10 @@ void pool_state::take_outcomes(attempts_done& x) {
     auto is_wanted = (item.how.kind == violation::none) == (result.kind == violation::none);
     if (!is_wanted)
       unwanted.outcomes.push_back({item.id, item.fence, false});
-    conclude(std::move(result), options_.make_worker && is_wanted ? x.worker : 0);
+    conclude_with_output(std::move(result), running.report, options_.make_worker && is_wanted ? x.worker : 0);
     forget(found);
   }
-  send_reports(std::move(progress),
-               std::move(lines)); // before the outcome: the log is complete when the task has ended
+  send_reports(std::move(progress)); // before the outcome, while the attempt still runs
   if (options_.make_worker && !unwanted.outcomes.empty())
     self_->send(worker.handle, std::move(unwanted));
   worker.tasks.clear();
@@ -337,7 +329,7 @@ void pool_state::worker_down(const caf::actor_addr& source) {
   lost.message = "its worker failed";
   for (const auto& id : i->second.tasks)
     if (auto found = running_.find(id); found != running_.end() && found->second.worker == i->first) {
-      conclude(outcome_of(found->second, lost));
+      conclude_with_output(outcome_of(found->second, lost), found->second.report);
       forget(found);
     }
   idle_.erase(std::remove(idle_.begin(), idle_.end(), i->first), idle_.end());

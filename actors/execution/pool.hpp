@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/execution/output_queue.hpp"
 #include "actors/execution/running_limit.hpp"
 #include "actors/execution/waiting_attempts.hpp"
 #include "actors/interfaces/actors.hpp"
@@ -21,9 +22,11 @@ struct pool_options {
   std::vector<std::string> subsystems; ///< whose tasks it takes; none: of all
   handler_registry::entry handler;
   uint32_t slots = 1;
-  milliseconds tick_interval{100}; ///< between two looks at what blocking handlers report
-  milliseconds stop_grace{10'000}; ///< a handler that ignores a stop for this long loses its slot
-  size_t inline_batch = 64;        ///< attempts that a worker of a non-blocking handler takes at once
+  bool follows_node_limit = false; ///< `slots` is a default, which the live `max_concurrent_tasks` replaces
+  uint64_t output_limit = default_output_limit; ///< bytes that an attempt keeps
+  milliseconds tick_interval{100};              ///< between two looks at what blocking handlers report
+  milliseconds stop_grace{10'000};              ///< a handler that ignores a stop for this long loses its slot
+  size_t inline_batch = 64;                     ///< attempts that a worker of a non-blocking handler takes at once
   size_t max_inline_workers = 4;
   std::shared_ptr<running_limit> places;   ///< of this node; null: only its own slots limit the pool
   snapshotter_actor snapshotter;           ///< of this node; may be null when no task has a scope of files
@@ -43,7 +46,8 @@ struct pool_options {
 std::string describe_subsystems(const std::vector<std::string>& subsystems);
 
 /// The workers of one task type on one node: runs what schedulers assign, watches timeouts and deadlines,
-/// passes on what handlers report, and stops them. Keeps every outcome until it is settled.
+/// passes on what handlers report, and stops them. Keeps all output until it is in the Raft log, and every outcome
+/// until it is settled.
 ///
 /// Never runs more attempts than it has slots, nor, with the other pools, more than its node may: what is sent above
 /// that waits. Only attached workers are given all at once: their sessions let them claim no more than they have slots.
@@ -100,6 +104,9 @@ private:
     bool allows_starts = true;
     milliseconds lease{4'000};          // as it grants them
     std::optional<time_point> renew_at; // all of them
+    bool takes_output = true;
+    output_queue output;
+    uint64_t output_request = 0; // number of the one in flight; 0: none
   };
 
   // Of an attempt that must not run twice, or that has gates and has not begun.
@@ -126,6 +133,8 @@ private:
     attempt_outcome outcome;
     time_point sent_at;
     uint64_t worker = 0; // that wants to hear what became of it; 0: none
+    bool waits_for_output = false;
+    std::vector<output_command> last_output{}; // is sent with the outcome
   };
 
   struct worker_entry {
@@ -179,7 +188,12 @@ private:
   void settle(const std::vector<settled_outcome>& outcomes);
   void send_again(time_point time);
   void send_all_outcomes(partition_id partition);
-  void conclude(attempt_outcome&& x, uint64_t worker = 0);
+  ended_attempt& conclude(attempt_outcome&& x, uint64_t worker = 0);
+  void conclude_with_output(attempt_outcome&& x, const std::shared_ptr<attempt_report>& report, uint64_t worker = 0);
+  void send_output(partition_id partition);
+  void output_stored(partition_id partition);
+  void send_with_output(const leader& to, output_batch x);
+  void store_locally(const std::vector<output_command>& chunks);
   void send_outcomes();
   void take(assignment&& what);
   uint64_t idle_worker();
@@ -201,8 +215,8 @@ private:
   void forget(std::unordered_map<task_id, attempt>::iterator ended);
   attempt_outcome outcome_of(const attempt& x, const outcome& how) const;
   void pass_reports();
-  void pass_report(attempt& x, std::map<partition_id, progress_batch>& progress, journal_write& lines);
-  void send_reports(std::map<partition_id, progress_batch> progress, journal_write lines);
+  void pass_report(attempt& x, std::map<partition_id, progress_batch>& progress);
+  void send_reports(std::map<partition_id, progress_batch> progress);
   void ask_to_stop(attempt& x, cancellation::cause why);
   void stop_early(const assignment& what, cancellation::cause why);
   void watch_time(time_point time);
@@ -231,7 +245,8 @@ private:
   std::unordered_map<task_id, assignment> behind_; // until an older attempt of the task is gone
   std::unordered_map<attempt_key, ended_attempt, attempt_hash> ended_;
   std::unordered_map<attempt_key, lease, attempt_hash> leases_;
-  std::map<partition_id, outcome_batch> out_; // outcomes to be sent now
+  std::map<partition_id, std::vector<attempt_key>> out_; // whose outcomes are to be sent now
+  uint64_t output_requests_ = 0;
   std::optional<time_point> resend_at_;
   uint64_t started_ = 0;
   std::optional<time_point> next_tick_;

@@ -18,7 +18,9 @@ void pool_state::join(const leader_in_sight& what) {
       self_->monitor(scheduler);
     x.handle = std::move(scheduler);
     x.knows_subsystems = what.knows_subsystems;
-    if (x.handle) { // leases of the last one count until they run out
+    x.takes_output = what.takes_output;
+    x.output_request = 0; // the new one gets the batch again
+    if (x.handle) {       // leases of the last one count until they run out
       x.allows_starts = what.allows_starts;
       x.renew_at = self_->clock().now();
     }
@@ -27,6 +29,7 @@ void pool_state::join(const leader_in_sight& what) {
   if (!x.handle)
     return;
   offer(what.partition, x);
+  send_output(what.partition);
   send_all_outcomes(what.partition);
   ask_for_leases(what.partition, x, self_->clock().now());
   start_waiting();
@@ -119,19 +122,26 @@ void pool_state::watch_leaders(time_point time) {
 
 // -- outcomes ------------------------------------------------------------------
 
-void pool_state::conclude(attempt_outcome&& x, uint64_t worker) {
-  leases_.erase({x.id, x.fence});
-  out_[x.partition].outcomes.push_back(x);
+pool_state::ended_attempt& pool_state::conclude(attempt_outcome&& x, uint64_t worker) {
+  attempt_key key{x.id, x.fence};
+  leases_.erase(key);
+  out_[x.partition].push_back(key);
   if (worker)
     ++workers_.at(worker).unsettled;
-  attempt_key key{x.id, x.fence};
-  ended_[key] = {std::move(x), self_->clock().now(), worker};
+  return ended_[key] = {std::move(x), self_->clock().now(), worker};
 }
 
 void pool_state::send_outcomes() {
-  for (auto& [partition, batch] : std::exchange(out_, {}))
-    if (auto i = leaders_.find(partition); i != leaders_.end() && i->second.handle)
-      self_->send(i->second.handle, std::move(batch));
+  for (const auto& [partition, attempts] : std::exchange(out_, {})) {
+    output_batch batch;
+    for (const auto& key : attempts)
+      if (auto i = ended_.find(key); i != ended_.end() && !i->second.waits_for_output) {
+        batch.ended.outcomes.push_back(i->second.outcome);
+        batch.chunks.insert(batch.chunks.end(), i->second.last_output.begin(), i->second.last_output.end());
+      }
+    if (const auto& to = leaders_[partition]; to.handle && !batch.ended.outcomes.empty())
+      send_with_output(to, std::move(batch));
+  }
   if (!ended_.empty() && !resend_at_) {
     resend_at_ = self_->clock().now() + options_.resend_after;
     tick_at(*resend_at_);
@@ -142,7 +152,7 @@ void pool_state::send_outcomes() {
 void pool_state::send_all_outcomes(partition_id partition) {
   for (auto& [key, held] : ended_)
     if (held.outcome.partition == partition)
-      out_[partition].outcomes.push_back(held.outcome);
+      out_[partition].push_back(key);
   send_outcomes();
 }
 
@@ -152,7 +162,7 @@ void pool_state::send_again(time_point time) {
   resend_at_.reset(); // set again when they are sent
   for (auto& [key, held] : ended_)
     if (held.sent_at + options_.resend_after <= time) {
-      out_[held.outcome.partition].outcomes.push_back(held.outcome);
+      out_[held.outcome.partition].push_back(key);
       held.sent_at = time;
     }
 }

@@ -1,6 +1,5 @@
 #include "actors/execution/pool.hpp"
 #include "actors/state/keys.hpp"
-#include "messages/codec.hpp"
 
 #include <caf/event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -18,7 +17,8 @@ constexpr size_t max_workers_in_reply = 1'000;
 
 // -- reports -------------------------------------------------------------------
 
-void pool_state::pass_report(attempt& x, std::map<partition_id, progress_batch>& progress, journal_write& lines) {
+// For live events. The task's log gets the lines from the attempt's output.
+void pool_state::pass_report(attempt& x, std::map<partition_id, progress_batch>& progress) {
   auto content = x.report->take();
   if (content.empty())
     return;
@@ -37,13 +37,13 @@ void pool_state::pass_report(attempt& x, std::map<partition_id, progress_batch>&
     log_entry note;
     note.time = options_.clock();
     note.level = log_level::warning;
-    note.message = std::to_string(content.dropped) + " log lines came too fast and were dropped";
+    note.message = std::to_string(content.dropped) + " lines came too fast for live events; the task's log has them";
     content.lines.insert(content.lines.begin(), std::move(note));
+    x.lines += content.dropped - 1; // the note takes the number of the last of them
   }
   for (auto& line : content.lines) {
     line.attempt = x.what.fence.attempt;
-    line.sequence = keys::sequence_of_line(line.attempt, ++x.lines);
-    lines.batch.put(key_space::series, keys::log_line(id, line.attempt, x.lines), encode(line));
+    line.sequence = keys::sequence_of_line(line.attempt, std::min<uint64_t>(++x.lines, UINT32_MAX));
   }
   report.lines = std::move(content.lines);
   progress[x.what.partition].attempts.push_back(std::move(report));
@@ -51,16 +51,19 @@ void pool_state::pass_report(attempt& x, std::map<partition_id, progress_batch>&
 
 void pool_state::pass_reports() {
   std::map<partition_id, progress_batch> progress;
-  journal_write lines;
-  for (auto& [id, x] : running_)
-    pass_report(x, progress, lines);
-  send_reports(std::move(progress), std::move(lines));
+  for (auto& [id, x] : running_) {
+    auto lines = x.lines;
+    pass_report(x, progress);
+    if (x.lines != lines)
+      leaders_[x.what.partition].output.add({id, x.what.fence}, x.report, false);
+  }
+  send_reports(std::move(progress));
+  for (const auto& [partition, x] : leaders_)
+    send_output(partition);
 }
 
 // Progress that no scheduler can take is not missed: the next replaces it.
-void pool_state::send_reports(std::map<partition_id, progress_batch> progress, journal_write lines) {
-  if (!lines.batch.empty())
-    self_->send(journal_, std::move(lines));
+void pool_state::send_reports(std::map<partition_id, progress_batch> progress) {
   for (auto& [partition, batch] : progress)
     if (auto i = leaders_.find(partition); i != leaders_.end() && i->second.handle)
       self_->send(i->second.handle, std::move(batch));
@@ -159,7 +162,7 @@ void pool_state::abandon(attempt& x) {
                     " s; its handler may still be running";
   auto result = outcome_of(x, ignored);
   result.execution = std::max(std::chrono::microseconds{0}, options_.clock() - x.began);
-  conclude(std::move(result));
+  conclude_with_output(std::move(result), x.report);
 }
 
 void pool_state::watch_time(time_point time) {

@@ -12,6 +12,7 @@ overwatch_library(actors_front
     router.cpp
     router_imports.cpp
     router_operations.cpp
+    router_output.cpp
     router_submits.cpp
     setting_answers.cpp
     task_import.cpp

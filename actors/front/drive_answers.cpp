@@ -2,8 +2,8 @@
 
 #include "actors/front/gateway_requests.hpp"
 #include "actors/seams/handler.hpp"
+#include "actors/state/output_table.hpp"
 #include "actors/state/submission_rules.hpp"
-#include "messages/codec.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -74,7 +74,7 @@ void drive_answers::take_step(const request_ptr& x, taker then, task_promise pro
       auto begins = x->step == drive_step::start && !done.existing;
       gateway_.ask(
         gateway_.links.replica, get_request{x->id},
-        [this, x, then, begins](task_record& task) {
+        [this, x, then, begins, promise](task_record& task) {
           if (begins)
             count_lines(x->id, {task.state.fence.attempt, 0});
           if (ends_attempt(*x))
@@ -85,9 +85,10 @@ void drive_answers::take_step(const request_ptr& x, taker then, task_promise pro
             return;
           }
           auto held = std::make_shared<task_record>(std::move(task));
-          with_last_line(*held, [this, x, then, held] {
+          with_last_line(*held, [this, x, then, held, promise] {
+            store_lines(
+              x, *held, [then, held] { then(*held); }, promise);
             tell(x, *held);
-            when_written([then, held] { then(*held); });
           });
         },
         promise);
@@ -95,7 +96,7 @@ void drive_answers::take_step(const request_ptr& x, taker then, task_promise pro
     promise);
 }
 
-// Progress and lines are events, and the lines stay.
+// Progress and lines are events.
 void drive_answers::tell(const request_ptr& x, const task_record& task) {
   const auto& state = task.state;
   attempt_progress report;
@@ -107,27 +108,37 @@ void drive_answers::tell(const request_ptr& x, const task_record& task) {
   report.lines = std::move(x->lines);
   if (!report.has_progress && report.lines.empty())
     return;
-  journal_write written;
-  for (auto& line : report.lines) {
-    auto number = ++lines_[x->id].count;
-    line.attempt = state.fence.attempt;
-    line.sequence = keys::sequence_of_line(line.attempt, number);
-    if (line.time == timestamp{})
-      line.time = gateway_.options.clock();
-    written.batch.put(key_space::series, keys::log_line(x->id, line.attempt, number), encode(line));
-  }
-  if (!written.batch.empty())
-    gateway_.self->send(gateway_.links.journal, std::move(written));
   progress_batch batch;
   batch.attempts.push_back(std::move(report));
   gateway_.self->send(gateway_.links.scheduler, std::move(batch));
 }
 
-// Who is answered finds its lines in the task's log. The journal takes messages in their order, so they are among what
-// it writes now; a log without them is still an answer.
-void drive_answers::when_written(std::function<void()> then) {
-  gateway_.self->request(gateway_.links.journal, gateway_.options.request_timeout, caf::flush_atom::value)
-    .then([then] { then(); }, [then](const caf::error&) { then(); });
+// Numbers the lines. The client gets its response only when they can be read in the task's log.
+void drive_answers::store_lines(const request_ptr& x, const task_record& task, std::function<void()> then,
+                                task_promise promise) {
+  auto& count = lines_[x->id].count;
+  output_command output{x->id, task.state.fence.attempt, gateway_.options.output_limit, true, {}};
+  output.chunk.start.lines = count;
+  for (auto& line : x->lines) {
+    line.attempt = output.attempt;
+    line.sequence = keys::sequence_of_line(line.attempt, ++count);
+    line.level = std::min(line.level, log_level::error);
+    if (line.time == timestamp{})
+      line.time = gateway_.options.clock();
+    output.chunk.add(line);
+  }
+  output.chunk.compress();
+  auto stored = [this, output, then = std::move(then)](const output_reply& reply) {
+    if (reply.replicated) {
+      then();
+      return;
+    }
+    // The journal takes messages in their order, so the lines are among what it writes next.
+    gateway_.self->send(gateway_.links.journal, journal_write{local_output({output})});
+    gateway_.self->request(gateway_.links.journal, gateway_.options.request_timeout, caf::flush_atom::value)
+      .then([then] { then(); }, [then](const caf::error&) { then(); });
+  };
+  gateway_.ask(gateway_.links.scheduler, output_batch{{output}}, stored, promise);
 }
 
 void drive_answers::count_lines(const task_id& id, const written_lines& x) {

@@ -7,8 +7,8 @@
 
 namespace overwatch {
 
-/// Answers clients that drive tasks from outside. The log decides what they may say; their log lines are written here,
-/// as a pool writes those of its workers.
+/// Answers clients that drive tasks from outside. The log decides what they may say; their log lines are sent to
+/// the scheduler from here, as a pool sends those of its workers.
 class drive_answers {
 public:
   explicit drive_answers(gateway_context& gateway) : gateway_{gateway} {}
@@ -22,7 +22,7 @@ private:
 
   void take_step(const request_ptr& x, taker then, task_promise promise);
   void tell(const request_ptr& x, const task_record& task);
-  void when_written(std::function<void()> then);
+  void store_lines(const request_ptr& x, const task_record& task, std::function<void()> then, task_promise promise);
   void with_last_line(const task_record& task, std::function<void()> then);
 
   // The lines that the newest attempt of a task has.

@@ -63,6 +63,7 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       [&state](import_request& x) { return state.imports.import(x); },
       [&context](const get_request& x) { return context.read<task_record>(context.links.replica, x, x.level); },
       [&state](const log_request& x) { return state.partition.log(x); },
+      [&state](const output_request& x) { return state.partition.output(x); },
       [&state](const get_snapshot_request& x) { return state.partition.snapshot(x); },
       [&state](const list_request& x) { return state.partition.list(x); },
       [&context](const stats_request& x) { return context.read<stats_reply>(context.links.replica, x, x.level); },

@@ -19,6 +19,7 @@ struct gateway_options {
   uint32_t max_concurrent_tasks = 10;
   size_t max_tasks_in_flight = 100'000; ///< submits that are not durable yet
   size_t max_bytes_in_flight = 256ULL << 20;
+  uint64_t output_limit = default_output_limit; ///< bytes that an attempt keeps which a client drives
   milliseconds request_timeout{30'000};
   uint64_t seed = 1;                                          ///< of the task ids
   std::vector<std::string> snapshot_roots;                    ///< under which the files of snapshots must lie

@@ -1,5 +1,7 @@
 #include "actors/front/merged_replies.hpp"
 
+#include "actors/state/output_search.hpp"
+
 #include <algorithm>
 #include <iterator>
 
@@ -47,6 +49,28 @@ void add_lines(log_page& all, log_page&& one) {
     return a.attempt == b.attempt && a.sequence == b.sequence && a.time == b.time && a.message == b.message;
   });
   all.entries.erase(twice, all.entries.end()); // all nodes have those that were imported
+}
+
+void add_local_lines(output_page& page, log_page local, const output_request& x) {
+  auto& entries = page.entries;
+  auto first = !x.oldest && page.more && !entries.empty() ? entries.front().sequence : x.after;
+  auto last = x.oldest && page.more ? page.next : UINT64_MAX;
+  for (auto& line : local.entries) {
+    if (line.sequence <= first || line.sequence > last)
+      continue;
+    page.next = std::max(page.next, line.sequence);
+    if (contains_text(line, x.contains))
+      entries.push_back(std::move(line));
+  }
+  std::stable_sort(entries.begin(), entries.end(), [](auto& a, auto& b) { return a.sequence < b.sequence; });
+  if (entries.size() <= x.limit)
+    return;
+  page.more = true;
+  if (x.oldest)
+    entries.resize(x.limit);
+  else
+    entries.erase(entries.begin(), entries.end() - x.limit);
+  page.next = entries.empty() ? x.after : entries.back().sequence;
 }
 
 void add_snapshot(snapshot_record& all, snapshot_record&& one) {

@@ -9,6 +9,9 @@ void add_pools(pools_reply& all, pools_reply&& one);
 void add_workers(workers_reply& all, workers_reply&& one);
 void add_lines(log_page& all, log_page&& one);
 
+/// Adds the lines that single nodes have to a page of replicated ones, as far as `x` asks for them.
+void add_local_lines(output_page& page, log_page local, const output_request& x);
+
 /// The keys are in the log of all nodes, the files and what the handler captured on the node that ran the attempt.
 void add_snapshot(snapshot_record& all, snapshot_record&& one);
 

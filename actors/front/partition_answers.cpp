@@ -121,6 +121,16 @@ caf::result<log_page> partition_answers::log(const log_request& x) {
   return promise;
 }
 
+caf::result<output_page> partition_answers::output(const output_request& x) {
+  auto promise = gateway_.self->make_response_promise<output_page>();
+  auto read = [this, promise, x](uint64_t) mutable {
+    gateway_.ask(
+      gateway_.links.reader, x, [promise](output_page& page) mutable { promise.deliver(std::move(page)); }, promise);
+  };
+  gateway_.look_up(gateway_.links.replica, flush_request{}, read, promise);
+  return promise;
+}
+
 caf::result<task_page> partition_answers::list(const list_request& x) {
   if (x.limit < 1 || x.limit > max_list)
     return make_error(ec::invalid, std::to_string(x.limit) + " is not between 1 and 1000", "/limit");

@@ -44,9 +44,9 @@ router_state::interface::behavior_type router(router_state::pointer self, router
   return behavior_of<router_state::interface::behavior_type>(
     std::make_tuple(
       [&state](submit_request& x) { return state.submit(x); }, [&state](import_request& x) { return state.import(x); },
-      [&state](get_request& x) { return state.get(x); },
-      [&state](log_request& x) { return state.from_all_of_task<log_page>(x, add_lines); },
-      [&state](get_snapshot_request& x) { return state.from_all_of_task<snapshot_record>(x, add_snapshot); },
+      [&state](get_request& x) { return state.get(x); }, [&state](log_request& x) { return state.log(x); },
+      [&state](output_request& x) { return state.output(x); },
+      [&state](get_snapshot_request& x) { return state.snapshot(x); },
       [&state](list_request& x) {
         auto merge = [limit = x.limit](task_page& all, task_page&& one) { add_tasks(all, std::move(one), limit); };
         return state.from_partitions<task_page>(x, merge);

@@ -3,6 +3,7 @@
 #include "actors/interfaces/actors.hpp"
 #include "actors/interfaces/cluster.hpp"
 #include "messages/actors.hpp"
+#include "messages/task_history.hpp"
 
 #include <caf/actor_clock.hpp>
 #include <caf/stateful_actor.hpp>
@@ -91,9 +92,11 @@ public:
   template <class Reply, class Request>
   caf::result<Reply> from_all(Request& x, merger<Reply> merge, uint32_t protocol = oldest_protocol);
 
-  /// The same for what nodes have of a task, once it is certain that there is one.
-  template <class Reply, class Request>
-  caf::result<Reply> from_all_of_task(Request& x, merger<Reply> merge);
+  /// What the leader has of a task, together with what only the node that ran it has. The reply says so if that node
+  /// cannot be reached.
+  caf::result<log_page> log(const log_request& x);
+  caf::result<output_page> output(const output_request& x);
+  caf::result<snapshot_record> snapshot(const get_snapshot_request& x);
 
   /// A read of every partition; all have to answer.
   template <class Reply, class Request>
@@ -142,8 +145,12 @@ private:
   void search(const task_id& id, std::shared_ptr<Request> request, effect what, milliseconds extra,
               std::function<void(partition_id, Reply&)> done, failer fail);
   template <class Reply, class Request>
-  void gather(partition_id partition, std::shared_ptr<Request> request, merger<Reply> merge,
-              caf::typed_response_promise<Reply> promise, uint32_t protocol = oldest_protocol);
+  void gather(partition_id partition, std::shared_ptr<Request> request, merger<Reply> merge, taker<Reply> done,
+              failer fail, uint32_t protocol = oldest_protocol);
+  void find_task(const task_id& id, std::function<void(partition_id, task_record&)> done, failer fail);
+  void read_output(const output_request& x, const taker<output_page>& done, const failer& fail);
+  void read_local_output(partition_id partition, std::vector<attempt_record> attempts, const output_request& x,
+                         output_page page, const taker<output_page>& done, const failer& fail);
   caf::error no_leader(partition_id partition) const;
   bool is_leaderless(partition_id partition) const;
   std::optional<partition_id> any_without_leader() const;

@@ -148,7 +148,7 @@ caf::result<Reply> router_state::to_node(const std::string& node, Request& x, mi
 
 template <class Reply, class Request>
 void router_state::gather(partition_id partition, std::shared_ptr<Request> request, merger<Reply> merge,
-                          caf::typed_response_promise<Reply> promise, uint32_t protocol) {
+                          taker<Reply> done, failer fail, uint32_t protocol) {
   struct gathered {
     Reply all;
     size_t missing = 0;
@@ -166,15 +166,15 @@ void router_state::gather(partition_id partition, std::shared_ptr<Request> reque
     if (peer.protocol >= protocol)
       add(node);
   answers->missing = asked.size();
-  auto count_down = [answers, promise]() mutable {
+  auto count_down = [answers, done, fail] {
     if (--answers->missing > 0)
       return;
     if (answers->any)
-      promise.deliver(std::move(answers->all));
+      done(answers->all);
     else if (describe(answers->why).code == ec::not_found) // who has it does not answer, and the others lag
-      promise.deliver(make_error(ec::unavailable, "the nodes that have it are not in touch; try again in a moment"));
+      fail(make_error(ec::unavailable, "the nodes that have it are not in touch; try again in a moment"));
     else
-      promise.deliver(std::move(answers->why));
+      fail(std::move(answers->why));
   };
   for (const auto& to : asked) { // one that went away meanwhile must not hold up the others
     self_->request(to, std::min(options_.request_timeout, milliseconds{3'000}), *request)
@@ -196,18 +196,10 @@ void router_state::gather(partition_id partition, std::shared_ptr<Request> reque
 template <class Reply, class Request>
 caf::result<Reply> router_state::from_all(Request& x, merger<Reply> merge, uint32_t protocol) {
   auto promise = self_->make_response_promise<Reply>();
-  gather<Reply>(control_partition, std::make_shared<Request>(std::move(x)), std::move(merge), promise, protocol);
-  return promise;
-}
-
-template <class Reply, class Request>
-caf::result<Reply> router_state::from_all_of_task(Request& x, merger<Reply> merge) {
-  auto promise = self_->make_response_promise<Reply>();
-  auto request = std::make_shared<Request>(std::move(x));
-  search<task_record>(
-    request->id, std::make_shared<get_request>(get_request{request->id}), effect::none, milliseconds{0},
-    [=](partition_id partition, const task_record&) { gather<Reply>(partition, request, merge, promise); },
-    [promise](caf::error why) mutable { promise.deliver(std::move(why)); });
+  gather<Reply>(
+    control_partition, std::make_shared<Request>(std::move(x)), std::move(merge),
+    [promise](Reply& reply) mutable { promise.deliver(std::move(reply)); },
+    [promise](caf::error why) mutable { promise.deliver(std::move(why)); }, protocol);
   return promise;
 }
 

@@ -87,7 +87,8 @@ using scheduler_actor = caf::typed_actor<
   // From pools. Answered with a `lease_grant` for those that may, a `stop_attempt` for those that may not, or not at
   // all.
   caf::reacts_to<lease_request>, caf::reacts_to<start_request>, caf::reacts_to<outcome_batch>,
-  caf::reacts_to<progress_batch>, caf::reacts_to<disk_report>,
+  // Answered when the output is in the Raft log.
+  caf::replies_to<output_batch>::with<output_reply>, caf::reacts_to<progress_batch>, caf::reacts_to<disk_report>,
   // Cancels every running task of the partition.
   caf::reacts_to<caf::close_atom>,
   // The node stops: nothing new is taken or started.
@@ -128,6 +129,7 @@ struct leader_in_sight {
   caf::strong_actor_ptr scheduler; ///< null: none
   bool knows_subsystems = true;    ///< false: it is of an older protocol
   bool allows_starts = true;       ///< likewise; asked right before them
+  bool takes_output = true;        ///< likewise; it knows `output_batch`
 };
 
 /// The workers of one task type on one node.

@@ -111,6 +111,25 @@ typename Inspector::result_type inspect(Inspector& f, outcome_batch& x) {
   return f(x.outcomes);
 }
 
+/// Output for the Raft log, and outcomes whose last chunk is among it: they commit together. Sent again until it is
+/// answered; chunks and outcomes count once. Since protocol 6.
+struct output_batch {
+  std::vector<output_command> chunks;
+  outcome_batch ended{};
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, output_batch& x) {
+  return f(x.chunks, x.ended);
+}
+
+struct output_reply {
+  bool replicated = true; ///< false: the cluster is still below `output_format`; the sender stores the lines itself
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, output_reply& x) {
+  return f(x.replicated);
+}
+
 struct attempt_progress {
   task_id id;
   fencing_token fence;

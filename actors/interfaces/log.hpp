@@ -170,10 +170,11 @@ struct running_page {
 /// Scans the store on a thread of its own. What it shows is what was flushed: ask the replica to flush first.
 using task_reader_actor = caf::typed_actor<
   caf::replies_to<list_request>::with<task_page>, caf::replies_to<log_request>::with<log_page>,
-  caf::replies_to<ready_request>::with<ready_page>, caf::replies_to<timer_request>::with<timer_page>,
-  caf::replies_to<parked_request>::with<parked_page>, caf::replies_to<running_request>::with<running_page>,
-  caf::replies_to<finished_request>::with<id_page>, caf::replies_to<expired_request>::with<expired_page>,
-  caf::replies_to<list_workflows_request>::with<workflow_page>, caf::replies_to<outline_request>::with<outline_page>>;
+  caf::replies_to<output_request>::with<output_page>, caf::replies_to<ready_request>::with<ready_page>,
+  caf::replies_to<timer_request>::with<timer_page>, caf::replies_to<parked_request>::with<parked_page>,
+  caf::replies_to<running_request>::with<running_page>, caf::replies_to<finished_request>::with<id_page>,
+  caf::replies_to<expired_request>::with<expired_page>, caf::replies_to<list_workflows_request>::with<workflow_page>,
+  caf::replies_to<outline_request>::with<outline_page>>;
 
 // -- replica -------------------------------------------------------------------
 

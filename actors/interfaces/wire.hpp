@@ -41,6 +41,7 @@ inline constexpr uint32_t protocol_version = 6;
 inline constexpr uint32_t subsystem_protocol = 3;
 inline constexpr uint32_t start_protocol = 3;
 inline constexpr uint32_t health_protocol = 4;
+inline constexpr uint32_t output_protocol = 6;
 inline constexpr uint32_t oldest_protocol = 2;
 
 /// The newest version of what is in the log and the store that this program understands.
@@ -248,6 +249,8 @@ OVERWATCH_MESSAGE(overwatch_nodes, overwatch::lease_grant)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::subsystem_offer)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::receipts_request)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::start_request)
+OVERWATCH_MESSAGE(overwatch_nodes, overwatch::output_batch)
+OVERWATCH_MESSAGE(overwatch_nodes, overwatch::output_reply)
 CAF_END_TYPE_ID_BLOCK(overwatch_nodes)
 
 namespace overwatch {

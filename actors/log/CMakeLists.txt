@@ -6,6 +6,7 @@ overwatch_library(actors_log LOOPS
     log_driver.cpp
     mirror.cpp
     outline_search.cpp
+    output_reader.cpp
     replica.cpp
     replica_group.cpp
     replica_store.cpp

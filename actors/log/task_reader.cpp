@@ -1,5 +1,6 @@
 #include "actors/log/task_reader.hpp"
 
+#include "actors/log/output_reader.hpp"
 #include "actors/seams/invariant.hpp"
 #include "actors/state/keys.hpp"
 #include "actors/state/partition_state.hpp"
@@ -56,6 +57,7 @@ caf::result<task_page> list(reader_pointer self, const list_request& x) {
 
 // -- logs ----------------------------------------------------------------------
 
+// The lines that only this node has, from before `output_format`.
 log_page read_log(const store_reader& db, const log_request& x) {
   log_page page;
   auto first = keys::log_lines_of(x.id);
@@ -67,7 +69,7 @@ log_page read_log(const store_reader& db, const log_request& x) {
   }
   auto& lines = page.entries;
   std::sort(lines.begin(), lines.end(), [](const auto& a, const auto& b) { return a.sequence < b.sequence; });
-  auto limit = std::min<size_t>(x.limit, keys::log_slots);
+  size_t limit = x.limit;
   if (lines.size() > limit)
     lines.erase(lines.begin(), lines.end() - static_cast<std::ptrdiff_t>(limit));
   return page;
@@ -308,6 +310,11 @@ task_reader_interface::behavior_type task_reader(reader_pointer self, const stor
   return {
     [=](const list_request& x) { return list(self, x); },
     [=](const log_request& x) { return read_log(*db, x); },
+    [=](const output_request& x) {
+      auto page = read_output(*db, self->state.options.partition, x);
+      page.missing_attempts = attempts_without_output(*db, self->state.options.partition, x.id);
+      return page;
+    },
     [=](const ready_request& x) { return read_ready(*db, x, self->state.options); },
     [=](const timer_request& x) { return read_timers(*db, x, self->state.options.partition); },
     [=](const parked_request& x) { return read_parked(*db, x, self->state.options.partition); },

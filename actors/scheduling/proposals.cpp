@@ -15,6 +15,8 @@ size_t bytes_of(const command& x) {
   if (const auto* import = std::get_if<import_command>(&x))
     return import->task.payload->size() + (import->result ? import->result->size() : 0) + size_of_log(import->log) +
            32 * import->log.size() + 1024;
+  if (const auto* output = std::get_if<output_command>(&x))
+    return output->chunk.lines.size() + 128;
   return 128;
 }
 

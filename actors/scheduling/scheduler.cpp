@@ -205,7 +205,7 @@ void scheduler_state::enter(propose_request&& x, propose_promise promise) {
   auto comes_soon = behind.empty() || needed <= common;
   if (needed > format_) {
     if (comes_soon && early_.size() < max_early)
-      early_.emplace_back(std::move(x), promise);
+      early_.emplace_back([this, x = std::move(x), promise]() mutable { enter(std::move(x), promise); });
     else
       promise.deliver(make_error(ec::unavailable, upgrade_first(behind)));
     return;
@@ -219,8 +219,8 @@ void scheduler_state::enter(propose_request&& x, propose_promise promise) {
 }
 
 void scheduler_state::enter_early() {
-  for (auto& [x, promise] : std::exchange(early_, {}))
-    enter(std::move(x), promise);
+  for (auto& again : std::exchange(early_, {}))
+    again();
 }
 
 caf::result<task_record> scheduler_state::roll_back(const rollback_request& x) {
@@ -771,6 +771,42 @@ void scheduler_state::finish(outcome_batch& x, const caf::strong_actor_ptr& from
   schedule_send();
 }
 
+caf::result<output_reply> scheduler_state::take_output(output_batch& x, const caf::strong_actor_ptr& from) {
+  auto promise = self_->make_response_promise<output_reply>();
+  store_output(x, from, promise);
+  return promise;
+}
+
+// The chunks are proposed before the outcomes, so the log of a task is complete when it has ended.
+void scheduler_state::store_output(output_batch& x, const caf::strong_actor_ptr& from,
+                                   caf::typed_response_promise<output_reply> reply) {
+  if (!lead_) {
+    reply.deliver(make_error(ec::not_leader, "this node does not lead the partition"));
+    return;
+  }
+  if (format_ < output_format && lead_->formats.common >= output_format && early_.size() < max_early) {
+    early_.emplace_back([this, x = std::move(x), from, reply]() mutable { store_output(x, from, reply); });
+    return;
+  }
+  if (format_ < output_format) {
+    reply.deliver(output_reply{false});
+  } else {
+    propose_request chunks;
+    for (auto& one : x.chunks) {
+      if (disk_ != disk_state::ok) // the remaining space is for outcomes; readers get a notice
+        one.chunk.lines.clear();
+      chunks.commands.emplace_back(std::move(one));
+    }
+    lead_->entries.add(std::move(chunks), [reply](const caf::expected<propose_reply>& done) mutable {
+      if (done)
+        reply.deliver(output_reply{});
+      else
+        reply.deliver(done.error());
+    });
+  }
+  finish(x.ended, from);
+}
+
 // The attempt does not run any more: its outcome was sent twice, or somebody else ended it.
 void scheduler_state::settle_stale(const attempt_outcome& x, const fleet::address& who) {
   auto settle = [this, who, id = x.id, fence = x.fence](bool accepted) {
@@ -906,6 +942,7 @@ scheduler_actor::behavior_type scheduler(scheduler_state::pointer self, schedule
     [=](lease_request& x) { self->state.lease(x, self->current_sender(), false); },
     [=](start_request& x) { self->state.lease(x.asked, self->current_sender(), true); },
     [=](outcome_batch& x) { self->state.finish(x, self->current_sender()); },
+    [=](output_batch& x) { return self->state.take_output(x, self->current_sender()); },
     [=](progress_batch& x) { self->state.progress(x); },
     [=](const disk_report& x) { self->state.set_disk(x); },
     [=](caf::close_atom) { self->state.cancel_running(); },

@@ -64,6 +64,7 @@ public:
   void set_share(const slot_share& x, const caf::strong_actor_ptr& keeper);
   void lease(lease_request& x, const caf::strong_actor_ptr& from, bool begins);
   void finish(outcome_batch& x, const caf::strong_actor_ptr& from);
+  caf::result<output_reply> take_output(output_batch& x, const caf::strong_actor_ptr& from);
   void progress(progress_batch& x);
   void set_disk(const disk_report& x);
   void cancel_running();
@@ -89,6 +90,8 @@ private:
   // The log.
   void enter(propose_request&& x, propose_promise promise);
   void enter_early();
+  void store_output(output_batch& x, const caf::strong_actor_ptr& from,
+                    caf::typed_response_promise<output_reply> reply);
   void schedule_send();
   void react(const task_change& change, uint64_t index);
   void settle_commands(const applied_entry& entry);
@@ -149,7 +152,7 @@ private:
   bool watching_ = false;
 
   std::vector<caf::typed_response_promise<scheduler_status>> settling_;
-  std::vector<std::pair<propose_request, propose_promise>> early_; // need a format that the log gets in a moment
+  std::vector<std::function<void()>> early_; // requests that need a format that the log gets in a moment
 };
 
 scheduler_actor::behavior_type scheduler(scheduler_state::pointer self, scheduler_options options,

@@ -2,8 +2,9 @@
 overwatch_library(log_seam OWN_HEADERS LOOPS
   SOURCES invariant.cpp log_codec.cpp)
 
-overwatch_library(actors_seams
+overwatch_library(actors_seams LOOPS
   SOURCES
     cancellation.cpp
     handler.cpp
-  LINK overwatch::log_seam overwatch::messages)
+    output_buffer.cpp
+  LINK overwatch::log_seam overwatch::messages dep::zstd)

@@ -1,5 +1,7 @@
 #include "actors/seams/handler.hpp"
 
+#include "messages/task_output.hpp"
+
 #include <algorithm>
 #include <cmath>
 #include <stdexcept>
@@ -21,6 +23,14 @@ std::string cut(std::string text) {
   return text;
 }
 
+// Bytes of `text`, which is longer than an entry, that go into one: up to the start of a UTF-8 sequence.
+size_t entry_size_of(std::string_view text) {
+  auto size = task_limits::message_bytes;
+  for (int i = 0; i < 3 && (static_cast<unsigned char>(text[size]) & 0xC0) == 0x80; ++i)
+    --size;
+  return size;
+}
+
 } // namespace
 
 caf::expected<task_record> node_services::get_task(const task_id& id) {
@@ -35,13 +45,24 @@ void attempt_report::progress(double percent, std::string message) {
 }
 
 void attempt_report::log(log_level level, std::string message, std::string data) {
-  log_entry line;
-  line.time = now();
-  line.level = level;
-  line.message = cut(std::move(message));
-  if (data.size() <= task_limits::message_bytes)
-    line.data = std::move(data);
+  if (data.size() > task_limits::message_bytes)
+    data = R"({"dropped_data_bytes":)" + std::to_string(data.size()) + '}';
+  auto time = now();
   std::lock_guard lock{mutex_};
+  if (closed_)
+    return;
+  std::string_view rest = message;
+  while (rest.size() > task_limits::message_bytes) {
+    auto size = entry_size_of(rest);
+    add({time, level, 0, 0, std::string{rest.substr(0, size)}, std::string{continued_line}});
+    rest.remove_prefix(size);
+  }
+  message.erase(0, message.size() - rest.size());
+  add({time, level, 0, 0, std::move(message), std::move(data)});
+}
+
+void attempt_report::add(log_entry line) {
+  output_.add(line);
   if (content_.lines.size() < max_lines) {
     content_.lines.push_back(std::move(line));
     return;
@@ -49,6 +70,26 @@ void attempt_report::log(log_level level, std::string message, std::string data)
   content_.lines[oldest_] = std::move(line);
   oldest_ = (oldest_ + 1) % max_lines;
   ++content_.dropped;
+}
+
+std::optional<output_chunk> attempt_report::take_output() {
+  std::unique_lock lock{mutex_};
+  auto chunk = output_.take();
+  lock.unlock();
+  if (chunk)
+    chunk->compress();
+  return chunk;
+}
+
+uint64_t attempt_report::pending_output() {
+  std::lock_guard lock{mutex_};
+  return output_.pending_bytes();
+}
+
+uint64_t attempt_report::close() {
+  std::lock_guard lock{mutex_};
+  closed_ = true;
+  return output_.pending_bytes();
 }
 
 attempt_report::content attempt_report::take() {

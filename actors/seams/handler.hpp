@@ -2,6 +2,7 @@
 
 #include "actors/seams/cancellation.hpp"
 #include "actors/seams/file_snapshots.hpp"
+#include "actors/seams/output_buffer.hpp"
 #include "actors/seams/rule_judge.hpp"
 #include "messages/key_value.hpp"
 #include "messages/task.hpp"
@@ -39,8 +40,8 @@ struct outcome {
 
 class attempt_context;
 
-/// What a running handler has reported and its pool has not fetched yet. Thread-safe; bounded: the newest
-/// `max_lines` lines and the newest progress are kept, older lines are counted as dropped.
+/// What a running handler has reported and its pool has not fetched yet. Thread-safe and bounded. It has two parts: the
+/// newest progress and the newest `max_lines` lines, for live events; and all output, for the task's log.
 class attempt_report {
 public:
   static constexpr size_t max_lines = 100;
@@ -50,18 +51,37 @@ public:
     double percent = 0;
     std::string message;
     std::vector<log_entry> lines; ///< `sequence` is not set yet
-    uint64_t dropped = 0;
+    uint64_t dropped = 0;         ///< older lines, which only the output has
     bool empty() const { return !has_progress && lines.empty() && dropped == 0; }
   };
 
+  /// `output_limit`: bytes of output that the attempt keeps, at least 1 MiB.
+  explicit attempt_report(uint64_t output_limit = default_output_limit) : output_{output_limit} {}
+
   void progress(double percent, std::string message);
+
+  /// A message above `task_limits::message_bytes` becomes several entries, all but the last marked `continued_line`.
   void log(log_level level, std::string message, std::string data);
+
   content take();
 
+  /// The oldest chunk of output that has not been taken, compressed.
+  std::optional<output_chunk> take_output();
+
+  /// Bytes of output that have not been taken.
+  uint64_t pending_output();
+
+  /// The attempt has ended: lines that an abandoned handler still logs are ignored. Returns `pending_output()`.
+  uint64_t close();
+
 private:
+  void add(log_entry line);
+
   std::mutex mutex_;
   content content_;
   size_t oldest_ = 0; // index of the oldest line once the ring is full
+  output_buffer output_;
+  bool closed_ = false;
 };
 
 /// What a blocking handler may ask of the node that runs it. All calls block, for at most the node's request timeout,
@@ -141,7 +161,7 @@ public:
   /// 0 to 100 (clamped), with a text for people. Cheap; the newest one counts.
   void progress(double percent, std::string message = {}) const { report_->progress(percent, std::move(message)); }
 
-  /// Adds a line to the task's log; `data` is JSON as text or empty.
+  /// Adds a line of any length to the task's log; never blocks. `data` is empty, or JSON of at most 4,096 bytes.
   void log(log_level level, std::string message, std::string data = {}) const {
     report_->log(level, std::move(message), std::move(data));
   }

@@ -7,6 +7,7 @@ overwatch_library(actors_state LOOPS
     log_level_setting.cpp
     outline_block.cpp
     outline_table.cpp
+    output_table.cpp
     parked_counts.cpp
     partition_state.cpp
     partition_state_admission.cpp

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/seams/output_buffer.hpp"
 #include "actors/state/keys.hpp"
 #include "actors/state/partition_requests.hpp"
 #include "actors/state/wrong_clock.hpp"
@@ -180,15 +181,29 @@ struct import_command {
   std::vector<log_entry> log;                ///< numbered
 };
 
+/// Stores a chunk of an attempt's output, and drops what the attempt no longer keeps. A repeated chunk is ignored.
+struct output_command {
+  task_id id;
+  uint32_t attempt = 0;
+  uint64_t limit = default_output_limit; ///< bytes that the attempt keeps
+  bool append = false;                   ///< the sender does not know `chunk.start`: it follows what is stored
+  output_chunk chunk;
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, output_command& x) {
+  return f(x.id, x.attempt, x.limit, x.append, x.chunk);
+}
+
 /// How many bytes the texts of a task's log have.
 size_t size_of_log(const std::vector<log_entry>& log);
 
 /// Its place is part of the format: append only. A node that is older than a command refuses entries with it.
-using command =
-  std::variant<submit_command, start_command, finish_command, violate_command, cancel_command, promote_command,
-               remove_command, setting_command, lead_command, put_command, patch_command, approve_command,
-               rollback_command, workflow_command, cancel_workflow_command, compensated_command, forget_command,
-               mirror_command, parents_ended_command, clock_command, move_times_command, drive_command, import_command>;
+using command = std::variant<submit_command, start_command, finish_command, violate_command, cancel_command,
+                             promote_command, remove_command, setting_command, lead_command, put_command, patch_command,
+                             approve_command, rollback_command, workflow_command, cancel_workflow_command,
+                             compensated_command, forget_command, mirror_command, parents_ended_command, clock_command,
+                             move_times_command, drive_command, import_command, output_command>;
 
 /// The format that all members must know before it is proposed.
 uint32_t needed_format(const command& x);

@@ -17,16 +17,17 @@
 namespace overwatch {
 
 inline constexpr uint32_t first_format = 1;
-inline constexpr uint32_t clock_format = 2;      ///< a log's clock can be corrected; see `wrong_clock.hpp`
-inline constexpr uint32_t any_ids_format = 2;    ///< tasks may be in the control partition whose ids name another one
-inline constexpr uint32_t kept_slots_format = 3; ///< a task of a schedule keeps the time of its slot over a step back
-inline constexpr uint32_t health_format = 4;     ///< monitors, alerts and silences are documents
-inline constexpr uint32_t access_format = 5;     ///< access keys are documents
-inline constexpr uint32_t drive_format = 6;      ///< clients drive tasks, and bring those of other systems
-inline constexpr uint32_t history_format = 7;    ///< ended attempts are kept
-inline constexpr uint32_t output_format = 8;     ///< task output is in the log
-inline constexpr uint32_t series_format = 8;     ///< 5-minute and hourly points of metrics are in the log
-inline constexpr uint32_t ordering_format = 8;   ///< rates hold in any window; tasks of one key start in order
+inline constexpr uint32_t clock_format = 2;        ///< a log's clock can be corrected; see `wrong_clock.hpp`
+inline constexpr uint32_t any_ids_format = 2;      ///< tasks may be in the control partition whose ids name another one
+inline constexpr uint32_t kept_slots_format = 3;   ///< a task of a schedule keeps the time of its slot over a step back
+inline constexpr uint32_t health_format = 4;       ///< monitors, alerts and silences are documents
+inline constexpr uint32_t access_format = 5;       ///< access keys are documents
+inline constexpr uint32_t drive_format = 6;        ///< clients drive tasks, and bring those of other systems
+inline constexpr uint32_t history_format = 7;      ///< ended attempts are kept
+inline constexpr uint32_t output_format = 8;       ///< task output is in the log
+inline constexpr uint32_t series_format = 8;       ///< 5-minute and hourly points of metrics are in the log
+inline constexpr uint32_t ordering_format = 8;     ///< rates hold in any window; tasks of one key start in order
+inline constexpr uint32_t kept_parents_format = 8; ///< a task that an unfinished one needs cannot be removed
 inline constexpr uint32_t newest_format = 8;
 
 inline constexpr std::string_view format_setting = "format";

@@ -188,6 +188,14 @@ std::string document(partition_id partition, char kind, std::string_view name) {
   return key;
 }
 
+std::string output_chunk(partition_id partition, const task_id& id, uint64_t sequence) {
+  auto key = with_id(partition, 'l', id);
+  append_u64(key, sequence);
+  return key;
+}
+
+std::string output_index(partition_id partition, const task_id& id) { return with_id(partition, 'L', id); }
+
 std::string log_lines_of(const task_id& id) {
   std::string key{'l'};
   append_id(key, id);

@@ -44,7 +44,10 @@
 /// | state | partition `O` | how far the outlines of tasks are | outline_table | the same at start, task_reader |
 /// | state | partition `O` span number | outlines of tasks | outline_table | the same, task_reader (searches) |
 /// | state | partition `j` kind name | version, time, value | partition_state | the same at start |
-/// | series | `l` task id, attempt, slot | log_entry | pool via journal | task_reader |
+/// | state | partition `l` id sequence | output_chunk, whose first line has that sequence | output_table | task_reader
+/// | | state | partition `L` id | output_index | output_table | the same, task_reader | | state | partition `D` `p` or
+/// `c`, id | children that need a parent; a counted child | needed_parents | the same | | series | `l` task id,
+/// attempt, slot | log_entry, before `output_format` | pool via journal | task_reader |
 ///
 /// (*) A task that reaches the store only once it has ended has its spec and payload behind its state, and no `s` key.
 ///
@@ -110,6 +113,8 @@ std::string unfinished_workflow(partition_id partition, const task_id& id);
 std::string document(partition_id partition, char kind, std::string_view name);
 std::string outline_record(partition_id partition);
 std::string outlines(partition_id partition, uint64_t span, uint64_t number);
+std::string output_chunk(partition_id partition, const task_id& id, uint64_t sequence);
+std::string output_index(partition_id partition, const task_id& id);
 std::string log_line(const task_id& id, uint32_t attempt, uint64_t sequence);
 std::string log_lines_of(const task_id& id);
 std::string log_lines_of(const task_id& id, uint32_t attempt);
@@ -131,7 +136,10 @@ std::pair<timestamp, timer_kind> timer_of(std::string_view timer_key);
 constexpr uint64_t sequence_of_line(uint32_t attempt, uint64_t line) { return (uint64_t{attempt} << 32) + line; }
 constexpr uint64_t line_of_sequence(uint64_t sequence) { return sequence & UINT32_MAX; }
 
-/// How many log lines an attempt keeps: a line overwrites the one that is this much older.
+/// How many of a task's newest attempts keep their output.
+inline constexpr uint32_t logged_attempts = 5;
+
+/// How many log lines an attempt keeps before `output_format`: a line overwrites the one that is this much older.
 inline constexpr uint64_t log_slots = 100;
 
 } // namespace overwatch::keys

@@ -427,6 +427,7 @@ command_result partition_state::run(const remove_command& x, applied_entry& out)
     return refused(x.id, wrong_status(x.id, task->state.status, "it is being rolled back: delete it afterwards"));
   count(*task, -1);
   task->removed = true;
+  outputs_.erase(x.id);
   touch(*task);
   if (auto* workflow = workflow_of(task->spec->workflow)) {
     --workflow->stored;
@@ -445,6 +446,15 @@ command_result partition_state::run(const setting_command& x, applied_entry& out
     format_ = format_of(settings_);
   changed_settings_.push_back(x.key);
   out.settings.emplace_back(x.key, x.value);
+  return {};
+}
+
+// Also of an attempt that has ended or was given up: its output tells what happened.
+command_result partition_state::run(const output_command& x, applied_entry&) {
+  if (const auto* task = lookup(x.id)) {
+    outputs_.add(x, task->state.fence.attempt);
+    dirty_bytes_ += x.chunk.lines.size();
+  }
   return {};
 }
 

@@ -6,6 +6,7 @@
 #include "actors/state/document_table.hpp"
 #include "actors/state/format.hpp"
 #include "actors/state/outline_table.hpp"
+#include "actors/state/output_table.hpp"
 #include "actors/state/parked_counts.hpp"
 #include "actors/state/rate_bucket.hpp"
 #include "actors/state/scope_set.hpp"
@@ -227,7 +228,7 @@ private:
     std::shared_ptr<const std::string> result;   ///< set by this run, else in the store
     std::shared_ptr<const saved_keys> saved;     ///< likewise
     std::shared_ptr<const task_history> history; ///< likewise
-    std::vector<log_entry> log;                  ///< that came with it, until it is written
+    std::vector<log_entry> log;                  ///< imported before `output_format`, until it is written
     task_state state;
     stored_keys stored;
     uint64_t flush_number = 0; ///< of the newest flush that wrote it
@@ -360,6 +361,7 @@ private:
   command_result run(const move_times_command& x, applied_entry& out);
   command_result run(const drive_command& x, applied_entry& out);
   command_result run(const import_command& x, applied_entry& out);
+  command_result run(const output_command& x, applied_entry& out);
 
   using type_counts = std::array<std::array<uint64_t, priority_names.size()>, task_status_names.size()>;
 
@@ -379,6 +381,7 @@ private:
   document_table documents_;
   outline_table outlines_;
   parked_counts parked_;
+  output_table outputs_{base_, partition_};
   std::map<std::string, gate_record, std::less<>> gates_;      // those that are not simply open; without history
   std::map<std::string, type_flows, std::less<>> flows_;       // by task type
   std::unordered_map<std::string, uint32_t> held_;             // running tasks by reason: names and keys

@@ -8,7 +8,10 @@ namespace overwatch {
 command_result partition_state::run(const import_command& x, applied_entry& out) {
   const auto& id = x.task.spec->id;
   auto bring_log = [&](entry& task) {
-    task.log = x.log;
+    if (format_ >= output_format)
+      outputs_.add(id, x.log);
+    else
+      task.log = x.log;
     dirty_bytes_ += size_of_log(x.log);
   };
   if (const auto* found = lookup(id))

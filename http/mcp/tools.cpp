@@ -62,6 +62,8 @@ constexpr std::string_view log_input =
   R"({"type": "object", "required": ["id"], "additionalProperties": false, "properties": {
   "id": {"type": "string", "description": "The task's id, a UUID."},
   "after": {"type": "integer", "minimum": 0, "default": 0, "description": "`next` of the answer before: only newer lines."},
+  "oldest": {"type": "boolean", "default": false, "description": "Return the oldest lines after `after`, not the newest."},
+  "q": {"type": "string", "description": "Search the whole log: only lines that contain this text."},
   "limit": {"type": "integer", "minimum": 1, "maximum": 1000, "default": 100}}})";
 
 constexpr std::string_view approve_input =

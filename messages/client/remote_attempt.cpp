@@ -27,8 +27,10 @@ void remote_attempt::log(log_level level, std::string message, std::string data)
   line.message = std::move(message);
   line.data = std::move(data);
   std::lock_guard lock{mutex_};
-  if (lines_.size() == worker_limits::lines)
-    lines_.erase(lines_.begin());
+  if (lines_.size() == worker_limits::lines) {
+    lines_.pop_front();
+    ++dropped_lines_;
+  }
   lines_.push_back(std::move(line));
 }
 
@@ -39,7 +41,15 @@ attempt_beat remote_attempt::take_beat() {
   std::lock_guard lock{mutex_};
   beat.percent = std::exchange(percent_, std::nullopt);
   beat.message = std::exchange(message_, {});
-  beat.lines = std::exchange(lines_, {});
+  beat.lines.assign(std::make_move_iterator(lines_.begin()), std::make_move_iterator(lines_.end()));
+  lines_.clear();
+  if (auto dropped = std::exchange(dropped_lines_, 0)) { // the notice replaces one more line
+    auto& notice = beat.lines.front();
+    notice.level = log_level::warning;
+    notice.message = std::to_string(dropped + 1) + " lines were dropped here: the worker buffers " +
+                     std::to_string(worker_limits::lines) + " lines between two heartbeats";
+    notice.data.clear();
+  }
   return beat;
 }
 

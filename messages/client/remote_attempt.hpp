@@ -3,6 +3,7 @@
 #include "messages/worker.hpp"
 
 #include <condition_variable>
+#include <deque>
 #include <functional>
 #include <mutex>
 #include <stdexcept>
@@ -51,7 +52,8 @@ public:
   /// 0 to 100, with a text for people. The newest one counts.
   void progress(double percent, std::string message = {});
 
-  /// Adds a line to the task's log; `data` is JSON as text or empty. The newest 100 between two heartbeats are kept.
+  /// Adds a line to the task's log; `data` is JSON as text or empty. Up to 10,000 lines are buffered
+  /// between two heartbeats; beyond that the oldest are dropped, and a line in the log says how many.
   void log(log_level level, std::string message, std::string data = {});
 
   /// For the connection: what is to be told, and how it is told to stop.
@@ -65,7 +67,8 @@ private:
   std::optional<stop_reason> stop_;
   std::optional<double> percent_;
   std::string message_;
-  std::vector<log_entry> lines_;
+  std::deque<log_entry> lines_;
+  uint64_t dropped_lines_ = 0;
 };
 
 /// Executes one attempt; returns its result as JSON text (or nothing). Called on a thread of its own, by as many

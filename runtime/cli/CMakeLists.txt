@@ -8,7 +8,7 @@ overwatch_library(cli
           node_process.cpp notify_commands.cpp pool_commands.cpp
           node_directory.cpp reload_command.cpp reload_note.cpp rest_client.cpp restore_command.cpp rule_commands.cpp run_task.cpp schedule_commands.cpp
           security_commands.cpp security_view.cpp self_test.cpp setting_options.cpp short_ids.cpp silence_commands.cpp sse_parser.cpp start_command.cpp
-          stop_command.cpp table.cpp task_commands.cpp task_options.cpp task_view.cpp text.cpp watch_command.cpp
+          stop_command.cpp table.cpp task_commands.cpp task_log.cpp task_options.cpp task_view.cpp text.cpp watch_command.cpp
           watch_view.cpp window_text.cpp workflow_commands.cpp workflow_view.cpp
           doctor/account.cpp doctor/certificates_check.cpp doctor/clock_check.cpp doctor/cluster_check.cpp doctor/configuration_check.cpp
           doctor/data_check.cpp doctor/disk_check.cpp doctor/doctor_command.cpp doctor/limits_check.cpp

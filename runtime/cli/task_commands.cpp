@@ -2,6 +2,7 @@
 
 #include "runtime/cli/json_fields.hpp"
 #include "runtime/cli/short_ids.hpp"
+#include "runtime/cli/task_log.hpp"
 #include "runtime/cli/task_view.hpp"
 #include "runtime/cli/text.hpp"
 #include "config/text/json.hpp"
@@ -23,22 +24,6 @@ exit_code show_task(const command_context& context, const std::string& id) {
     context.print_raw(reply.body);
   else
     print_task(context.console, content_of(reply));
-  return exit_code::good;
-}
-
-exit_code show_log(const command_context& context, const std::string& text, bool follow) {
-  const auto client = context.client();
-  const auto id = whole_id(client, text);
-  if (follow)
-    return outcome_of(content_of(follow_task(context, client, id, std::nullopt)));
-  const auto reply = client.request("GET", task_path(id) + "/logs");
-  if (context.options.json) {
-    context.print_raw(reply.body);
-    return exit_code::good;
-  }
-  const auto content = content_of(reply);
-  for (const auto& entry : list_of(content, "entries"))
-    print_log_entry(context.console, entry);
   return exit_code::good;
 }
 
@@ -123,21 +108,6 @@ CLI::App* add_one_task_command(CLI::App& app, command_context& context, const ch
   command->add_option("ID", *id, "The task")->required();
   runs(command, context, [&context, id, run] { return run(context, *id); });
   return command;
-}
-
-void add_log_command(CLI::App& app, command_context& context) {
-  struct log_options {
-    std::string id;
-    bool follow = false;
-  };
-  auto options = std::make_shared<log_options>();
-  auto* command = app.add_subcommand("logs", "The newest lines of a task's log");
-  command->add_option("ID", options->id, "The task")->required();
-  command->add_flag("-f,--follow", options->follow,
-                    "Print lines and progress as they come until the task ends; the exit "
-                    "code is 1 when it did not complete");
-  command->footer("Example:\n  overwatch logs 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64 --follow");
-  runs(command, context, [&context, options] { return show_log(context, options->id, options->follow); });
 }
 
 void add_cancel_command(CLI::App& app, command_context& context) {

@@ -5,6 +5,7 @@
 #include "runtime/cli/maintenance_view.hpp"
 #include "runtime/cli/security_view.hpp"
 #include "runtime/cli/short_ids.hpp"
+#include "runtime/cli/task_log.hpp"
 #include "runtime/cli/text.hpp"
 #include "runtime/cli/vehicles/report_view.hpp"
 #include "config/text/json.hpp"
@@ -166,15 +167,6 @@ std::string note_of(const boost::json::value& task) {
   return is_true(task, "cached") ? "cached" : "";
 }
 
-// What a handler gave with a line of its log, as it gave it.
-std::string data_of(const boost::json::value& entry) {
-  const auto* data = find_field(entry, "data");
-  if (data == nullptr || data->is_null())
-    return {};
-  const auto text = if_text(*data);
-  return text ? std::string{*text} : json_of(*data);
-}
-
 // One attempt is told by the facts of its task.
 void print_attempts(const console& console, const boost::json::value& task) {
   const auto& attempts = list_of(task, "attempts");
@@ -324,16 +316,6 @@ void print_task(const console& console, const boost::json::value& task) {
     print_document(console, "result", task);
 }
 
-void print_log_entry(const console& console, const boost::json::value& entry) {
-  const auto level = text_of(entry, "level");
-  const auto shade = level == "error" ? colour::red : level == "warning" ? colour::yellow : colour::plain;
-  console.out << paint(console, colour::dim, printable(short_time(text_of(entry, "time")))) << "  "
-              << paint(console, shade, pad(printable(level), 7)) << "  " << printable(text_of(entry, "message"));
-  if (const auto data = data_of(entry); !data.empty())
-    console.out << "  " << paint(console, colour::dim, printable(data));
-  console.out << '\n' << std::flush;
-}
-
 rest_reply wait_for_task(const rest_client& client, const std::string& id, std::optional<milliseconds> limit) {
   const auto end = limit ? std::optional{steady::now() + *limit} : std::nullopt;
   for (;;) {
@@ -350,24 +332,25 @@ rest_reply follow_task(const command_context& context, const rest_client& client
   const auto path = "/tasks/" + percent_encode(id);
   uint64_t after = 0;
   std::string progress;
+  log_printer printer{context.console};
   for (;;) {
     auto reply = client.request("GET", path + wait_query(next_wait(end, follow_step)), {}, longest_wait);
     const auto task = content_of(reply);
-    // The task is read before its log: so the lines of a task that has ended are complete.
-    const auto log = content_of(client.request("GET", path + "/logs?after=" + std::to_string(after)));
     // Handlers say at their end what came of it: in the log, and as the message of their progress.
     const auto* state = find_field(task, "progress");
     const auto message = state == nullptr ? std::string{} : text_of(*state, "message");
     bool told = result_follows && is_ended(task);
-    for (const auto& entry : list_of(log, "entries")) {
-      after = std::max(after, count_of(entry, "sequence"));
+    // The task is read before its log: so the lines of a task that has ended are complete.
+    after = read_log(client, id, after, [&](const boost::json::value& entry) {
       const bool sums_up = !message.empty() && text_of(entry, "message") == message;
       if (context.options.json)
         context.print_raw(json_of(entry));
       else if (!sums_up || !result_follows)
-        print_log_entry(context.console, entry);
+        printer.print(entry);
       told = told || sums_up;
-    }
+    });
+    printer.end_line();
+    context.console.out << std::flush;
     if (auto text = progress_of(task); text != progress && !text.empty() && !context.options.json) {
       progress = std::move(text);
       if (!told)

@@ -22,9 +22,6 @@ void print_tasks(const console& console, const boost::json::array& tasks, timest
 /// Everything a task says, without what is empty or default.
 void print_task(const console& console, const boost::json::value& task);
 
-/// One line per log entry.
-void print_log_entry(const console& console, const boost::json::value& entry);
-
 /// Waits at most `limit` (none: for ever) until the task has ended and returns it as it is then.
 rest_reply wait_for_task(const rest_client& client, const std::string& id, std::optional<milliseconds> limit);
 

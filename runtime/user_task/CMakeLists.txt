@@ -1,6 +1,7 @@
 overwatch_library(user_task LOOPS
   SOURCES
     command_options.cpp
+    command_output.cpp
     parents_file.cpp
     user_task.cpp
   LINK overwatch::system overwatch::handlers overwatch::actors_seams overwatch::config overwatch::text)

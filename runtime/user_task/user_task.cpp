@@ -9,11 +9,11 @@
 #include "runtime/system/process.hpp"
 #include "runtime/system/process_launch.hpp"
 #include "runtime/user_task/command_options.hpp"
+#include "runtime/user_task/command_output.hpp"
 #include "runtime/user_task/parents_file.hpp"
 
 #include <boost/json.hpp>
 
-#include <array>
 #include <cstring>
 #include <string_view>
 
@@ -22,82 +22,6 @@ namespace overwatch {
 namespace {
 
 namespace json = boost::json;
-
-/// What a command writes becomes the task's log. A flood costs little: of one piece of output the newest
-/// lines are kept, as many as the report of an attempt can hold, and the others are counted.
-class command_output {
-public:
-  explicit command_output(const attempt_context& ctx) : ctx_{ctx} {}
-
-  void take(process::stream from, std::string_view bytes) {
-    splitter(from).feed(bytes, [this, from](output_line line) { take_line(from, line); });
-    flush();
-  }
-
-  void finish() {
-    for (auto from : {process::stream::output, process::stream::error})
-      splitter(from).finish([this, from](output_line line) { take_line(from, line); });
-    flush();
-    if (left_out_ > 0)
-      ctx_.log(log_level::warning, std::to_string(left_out_) + " lines came too fast and were not kept");
-  }
-
-  /// The newest line of standard output that is no blank and no progress line, without blanks around it.
-  std::string_view last_output() const { return last_output_; }
-  /// Its size before it was cut to `task_limits::result_bytes`.
-  uint64_t last_output_size() const { return last_output_size_; }
-  std::string_view last_error() const { return last_error_; }
-
-private:
-  struct kept_line {
-    log_level level = log_level::info;
-    std::string text;
-  };
-
-  line_splitter& splitter(process::stream from) { return splitters_[static_cast<size_t>(from)]; }
-
-  void take_line(process::stream from, output_line line) {
-    if (auto progress = parse_progress_line(line.text)) {
-      ctx_.progress(progress->percent, valid_utf8(progress->message, task_limits::message_bytes));
-      return;
-    }
-    auto& kept = lines_[count_ % lines_.size()];
-    ++count_;
-    kept.level = from == process::stream::output ? log_level::info : log_level::warning;
-    // A byte more than the report keeps: it marks the line as cut.
-    kept.text.assign(line.text.substr(0, task_limits::message_bytes + 1));
-    auto begin = line.text.find_first_not_of(" \t");
-    if (begin == std::string_view::npos)
-      return;
-    auto text = line.text.substr(begin, line.text.find_last_not_of(" \t") + 1 - begin);
-    if (from == process::stream::output) {
-      last_output_.assign(text);
-      last_output_size_ = line.size - (line.text.size() - text.size());
-    } else {
-      last_error_.assign(text.substr(0, task_limits::message_bytes / 4)); // a sentence goes around it
-    }
-  }
-
-  void flush() {
-    auto first = count_ > lines_.size() ? count_ - lines_.size() : 0;
-    left_out_ += first;
-    for (auto i = first; i < count_; ++i) {
-      const auto& line = lines_[i % lines_.size()];
-      ctx_.log(line.level, valid_utf8(line.text, task_limits::message_bytes + 1));
-    }
-    count_ = 0;
-  }
-
-  const attempt_context& ctx_;
-  std::array<line_splitter, 2> splitters_{line_splitter{task_limits::result_bytes},
-                                          line_splitter{task_limits::message_bytes + 1}};
-  std::array<kept_line, attempt_report::max_lines> lines_; // a ring
-  size_t count_ = 0;                                       // lines since the last flush
-  uint64_t left_out_ = 0;
-  std::string last_output_;
-  uint64_t last_output_size_ = 0;
-  std::string last_error_;
-};
 
 std::string names_of(const std::map<std::string, named_command>& commands) {
   std::string result;

@@ -40,6 +40,7 @@ overwatch_test(actors
     events/task_log_test.cpp
     execution/attached_worker_test.cpp
     execution/execution_test.cpp
+    execution/output_queue_test.cpp
     execution/pool_leaders_test.cpp
     execution/pool_leases_test.cpp
     execution/pool_slots_test.cpp
@@ -109,6 +110,7 @@ overwatch_test(actors
     state/liveness_test.cpp
     state/mirrored_state_test.cpp
     state/outline_table_test.cpp
+    state/output_table_test.cpp
     state/parked_counts_test.cpp
     state/partition_state_test.cpp
     state/patch_test.cpp

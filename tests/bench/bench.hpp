@@ -80,6 +80,9 @@ void measure_series(const bench_options& options, report& results);
 /// Memory for each client that listens, and the time until all of them are told of a task.
 void measure_listeners(const bench_options& options, report& results);
 
+/// The p99 latency of submits, without and with a command that prints without end.
+void measure_output(const bench_options& options, report& results);
+
 // Of clusters: `--cluster` measures these, and `measure_limits`.
 
 /// What the log of one node costs with Raft and without, on the real journal and store.

@@ -36,6 +36,7 @@ const std::vector<part>& parts() {
     {"scan", measure_scan},
     {"series", measure_series},
     {"listeners", measure_listeners},
+    {"output", measure_output},
   };
   return all;
 }

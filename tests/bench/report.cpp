@@ -114,6 +114,8 @@ const std::vector<row>& rows() {
     {"listeners_kb", "  KB of memory for each", "", 1, "", "", 1},
     {"listeners_told_p50_ms", "  ms from a submit until they are told, p50", "", 1, "", "", 1},
     {"listeners_told_p99_ms", "  p99 ms", "", 1, "", "", 1},
+    {"output_quiet_p99_us", "p99 us of submits without a command that prints", "", 1, "", ""},
+    {"output_flood_p99_us", "  while one prints without end", "output_quiet_p99_us", 1, "200%", ""},
     {"log_lone_single_per_s", "log without Raft: entries/s, one task each, 1 in flight", "fsync_per_s", 1, "", ""},
     {"log_lone_raft_per_s", "  with Raft, one node", "log_lone_single_per_s", 1, "80%", ""},
     {"log_small_single_per_s", "log without Raft: entries/s, one task each, 64 in flight", "", 1, "", ""},

@@ -46,7 +46,7 @@ TEST(SentTextTest, NumbersAreShownAsTheyAre) {
   EXPECT_THAT(shown, HasSubstr("\"id\": 123456789012345678901234567890,\n    \"price\": 1.10,\n    \"most\": 1e400,\n"
                                "    \"zero\": -0\n"));
   EXPECT_THAT(shown, HasSubstr("result\n  1.10\n"));
-  node.on("GET /tasks/t1/logs",
+  node.on("GET /tasks/t1/logs?after=0",
           {200, R"({"entries":[{"sequence":1,"level":"info","message":"m","data":0.30000000000000004}]})"});
   EXPECT_THAT(run_command({"logs", "t1", "--url", node.url()}).out, HasSubstr("m  0.30000000000000004\n"));
 }

@@ -186,7 +186,7 @@ TEST(ShowTest, AnIdCannotLeaveItsPlaceInTheUrl) {
 
 TEST(LogsTest, PrintsLines) {
   stub_node node;
-  node.on("GET /tasks/t1/logs",
+  node.on("GET /tasks/t1/logs?after=0",
           {200,
            R"({"entries":[{"sequence":1,"time":"2026-11-22T05:06:16.5Z","level":"warning","message":"a\nb",
       "data":null}],"next":1})"});

@@ -65,8 +65,7 @@ TEST_F(CommandFaultTest, FloodOfOutputKeepsTheNewestLines) {
   EXPECT_EQ(text_at(task, "status"), "completed");
   EXPECT_EQ(json::serialize(task.at("result")), R"({"done":true})");
   auto entries = client_->object("/tasks/" + id + "/logs?limit=1000").at("entries").as_array();
-  EXPECT_GT(entries.size(), 10u);
-  EXPECT_LE(entries.size(), 100u);
+  EXPECT_EQ(entries.size(), 1000u);
   EXPECT_LT(node_->resident_bytes(), 500u << 20);
   expect_working();
 }

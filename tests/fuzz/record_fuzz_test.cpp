@@ -66,6 +66,7 @@ command_batch random_batch(uint64_t seed) {
                                              random_value<task_state>(seed),
                                              std::make_shared<const std::string>("{}"),
                                              {random_value<log_entry>(seed), random_value<log_entry>(seed + 1)}});
+  batch.commands.emplace_back(random_value<output_command>(seed));
   finish_command finish;
   finish.id = id;
   finish.result = std::make_shared<const std::string>("{}");
@@ -91,6 +92,23 @@ TEST(RecordFuzzTest, RecordsOfTheStore) {
 }
 
 TEST(RecordFuzzTest, ManifestsOfCaptures) { damage_record<snapshots::manifest>("a manifest"); }
+
+TEST(RecordFuzzTest, ChunksOfOutput) {
+  std::vector<std::string> valid;
+  for (uint64_t seed = 1; seed <= samples; ++seed) {
+    output_chunk chunk;
+    for (uint64_t line = 0; line < seed * seed; ++line)
+      chunk.add({timestamp{std::chrono::seconds{line}}, log_level::info, 0, 0, "line " + std::to_string(line), "{}"});
+    chunk.compress();
+    valid.push_back(encode(chunk));
+  }
+  damage("a chunk of output", valid, [](const std::string& bytes) {
+    output_chunk x;
+    auto lines = decode(bytes, x) ? x.unpack() : std::nullopt;
+    EXPECT_TRUE(!lines || lines->size() == x.size.lines);
+    return lines.has_value();
+  });
+}
 
 TEST(RecordFuzzTest, CommandBatches) {
   std::vector<std::string> valid;

@@ -235,6 +235,11 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
             return why_reply{x.id, task_status::queued, wait_kind::slot, "all slots are taken", {{"slots", "4"}}};
           });
         },
+        [self](output_request& x) {
+          return answer<output_page>(self, [&](fake_node&) -> caf::result<output_page> {
+            return output_page{{{now(), log_level::info, x.after + 1, 1, "line", "{\"a\":1}"}}, x.after + 1};
+          });
+        },
         [self](log_request& x) {
           return answer<log_page>(self, [&](fake_node&) -> caf::result<log_page> {
             return log_page{{{now(), log_level::info, x.after + 1, 1, "line", "{\"a\":1}"}}};

@@ -55,7 +55,8 @@ TEST(RemoteAttemptTest, KeepsTheNewestLines) {
     attempt.log(log_level::info, std::to_string(i));
   auto lines = attempt.take_beat().lines;
   ASSERT_EQ(lines.size(), worker_limits::lines);
-  EXPECT_EQ(lines.front().message, "5");
+  EXPECT_EQ(lines[0].message, "6 lines were dropped here: the worker buffers 10000 lines between two heartbeats");
+  EXPECT_EQ(lines[1].message, "6");
 }
 
 TEST(RemoteAttemptTest, FirstReasonToStopCountsAndWakesTheHandler) {

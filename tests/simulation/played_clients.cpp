@@ -2,6 +2,7 @@
 
 #include "actors/state/declared_types.hpp"
 #include "messages/task_spread.hpp"
+#include "tests/simulation/played_worker.hpp"
 #include "tests/support/virtual_time.hpp"
 
 #include <caf/deep_to_string.hpp>
@@ -239,7 +240,21 @@ void played_clients::look_into(simulated_node& node) {
   if (world_.random.one_in(2))
     ask_of<why_reply>(node, *id, why_request{*id}, [](why_reply&) {});
   else
-    ask_of<log_page>(node, *id, log_request{*id}, [](log_page&) {});
+    ask_of<task_record>(node, *id, get_request{*id}, [this, &node](task_record& x) { read_log(node, x); });
+}
+
+// Whatever happened to its node and its leaders, a completed attempt has all of its lines, each once.
+void played_clients::read_log(simulated_node& node, const task_record& task) {
+  const auto& id = task.spec.id;
+  auto fence = task.state.fence;
+  auto is_complete = task.state.status == task_status::completed && !task.state.node.empty();
+  ask_of<log_page>(node, id, log_request{id}, [this, id, fence, is_complete](log_page& x) {
+    auto lines = std::count_if(x.entries.begin(), x.entries.end(),
+                               [&](const auto& line) { return line.attempt == fence.attempt; });
+    if (is_complete && static_cast<uint64_t>(lines) != output_lines_of(id, fence))
+      world_.checker.fail("the completed task " + to_string(id) + " has " + std::to_string(lines) + " of " +
+                          std::to_string(output_lines_of(id, fence)) + " log lines");
+  });
 }
 
 void played_clients::read(simulated_node& node, consistency level) {

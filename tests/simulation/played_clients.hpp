@@ -58,6 +58,7 @@ private:
   void cancel(simulated_node& node);
   void wait(simulated_node& node);
   void look_into(simulated_node& node);
+  void read_log(simulated_node& node, const task_record& task);
   void read(simulated_node& node, consistency level);
   void write_key(simulated_node& node);
   void read_key(simulated_node& node);

@@ -12,6 +12,7 @@ constexpr uint64_t longest_ms = 900;      ///< of most attempts
 constexpr uint64_t very_long_ms = 12'000; ///< of the others: longer than a node may be out of sight
 constexpr uint64_t one_is_long = 6;
 constexpr uint64_t one_fails = 8;
+constexpr uint64_t one_writes_much = 8;
 
 // The same on every node, and in every run.
 uint64_t fate_of(const task_id& id, const fencing_token& fence) {
@@ -34,12 +35,19 @@ std::string result_of(const fencing_token& x) {
 
 } // namespace
 
+// Some write more at their end than is sent together with an outcome.
+uint64_t output_lines_of(const task_id& id, const fencing_token& fence) {
+  return (fate_of(id, fence) >> 48) % one_writes_much == 0 ? 20 : 2;
+}
+
 worker_actor play_worker(caf::actor_system& system, uint64_t number, pool_actor owner, const host& where,
                          task_checker& checker) {
   auto play = [&checker, number, owner, &where](worker_pointer self) -> caf::behavior {
     auto finish = [&checker, self, number, owner, &where](outcome how) {
       auto running = std::exchange(self->state.running, nullptr);
       const auto& id = running->task().id;
+      for (uint64_t i = 1; i < output_lines_of(id, running->fence()); ++i)
+        running->log(log_level::info, std::string(1'000, 'x'));
       checker.ended(where.id(), id, running->fence(), how.kind);
       attempts_done done{number, {{id, std::move(how), {}, std::chrono::microseconds{0}, running->fence()}}};
       self->send(owner, std::move(done));
@@ -55,6 +63,7 @@ worker_actor play_worker(caf::actor_system& system, uint64_t number, pool_actor 
         self->state.running = x.attempts.front();
         const auto& attempt = *self->state.running;
         checker.began(where.id(), attempt.task(), attempt.fence());
+        attempt.log(log_level::info, "began");
         auto fate = fate_of(attempt.task().id, attempt.fence());
         auto longest = fate % one_is_long == 0 ? very_long_ms : longest_ms;
         self->delayed_send(self, milliseconds{1 + (fate >> 8) % longest}, caf::tick_atom::value, ++self->state.turn);

@@ -11,4 +11,7 @@ namespace overwatch::simulation {
 worker_actor play_worker(caf::actor_system& system, uint64_t number, pool_actor owner, const host& where,
                          task_checker& checker);
 
+/// How many lines an attempt logs.
+uint64_t output_lines_of(const task_id& id, const fencing_token& fence);
+
 } // namespace overwatch::simulation

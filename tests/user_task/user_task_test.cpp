@@ -206,22 +206,23 @@ TEST(UserTaskTest, LimitsComeFromTheCommand) {
 
 TEST(UserTaskTest, FloodStaysBounded) {
   auto before = peak_memory_kb();
-  auto [result, said] = run_script("yes | head -c 80M; echo '{\"last\": true}'");
+  auto [result, said] = run_script("yes 0123456789abcdefghijklmnopqrstu | head -c 80M; echo '{\"last\": true}'");
   EXPECT_EQ(result.result, R"({"last": true})");
   EXPECT_EQ(said.lines.size(), attempt_report::max_lines);
-  EXPECT_THAT(lines_at(said, log_level::warning), HasSubstr("lines came too fast and were not kept"));
+  EXPECT_EQ(said.lines.size() + said.dropped, (80u << 20) / 32 + 3) << "every line reaches the report";
   EXPECT_LT(peak_memory_kb() - before, 32u * 1024);
 }
 
-TEST(UserTaskTest, HugeLineIsCut) {
+TEST(UserTaskTest, HugeLineIsLoggedInParts) {
   auto before = peak_memory_kb();
   auto [result, said] = run_script("head -c 50M /dev/zero | tr '\\0' x; echo; echo end");
   EXPECT_EQ(result.kind, violation::none) << result.message;
-  EXPECT_EQ(said.lines.front().level, log_level::debug);
-  ASSERT_GE(said.lines.size(), 3u);
-  EXPECT_EQ(said.lines[1].message.size(), task_limits::message_bytes);
-  EXPECT_THAT(said.lines[1].message, AllOf(StartsWith("xxx"), EndsWith("x...")));
-  EXPECT_EQ(said.lines[2].message, "end");
+  EXPECT_EQ(said.lines.size() + said.dropped, (50u << 20) / task_limits::message_bytes + 3);
+  ASSERT_EQ(said.lines.size(), attempt_report::max_lines);
+  EXPECT_EQ(said.lines[96].message, std::string(task_limits::message_bytes, 'x'));
+  EXPECT_EQ(said.lines[96].data, R"({"continued":true})");
+  EXPECT_EQ(said.lines[97].data, "");
+  EXPECT_EQ(said.lines[98].message, "end");
   EXPECT_LT(peak_memory_kb() - before, 32u * 1024);
 }
 

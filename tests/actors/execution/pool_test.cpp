@@ -61,7 +61,12 @@ protected:
       self->receive(
         [&](outcome_batch& x) { std::move(x.outcomes.begin(), x.outcomes.end(), std::back_inserter(result)); },
         [&](progress_batch& x) { std::move(x.attempts.begin(), x.attempts.end(), std::back_inserter(reports)); },
-        [&](journal_write& x) { written += x.batch.changes.size(); },
+        [&](output_batch& x) {
+          for (const auto& one : x.chunks)
+            written += one.chunk.size.lines;
+          std::move(x.ended.outcomes.begin(), x.ended.outcomes.end(), std::back_inserter(result));
+          return output_reply{};
+        },
         [&](const pool_offer& x, const caf::strong_actor_ptr&) { offers.push_back(x); },
         caf::after(pool_patience) >> [&] { waiting = false; });
     EXPECT_EQ(result.size(), count);

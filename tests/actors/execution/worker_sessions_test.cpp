@@ -294,7 +294,7 @@ TEST_F(WorkerSessionsTest, ProgressAndLinesReachTheTask) {
   ask<heartbeat_reply>(gateway_handle, request);
   advance(200ms);
   EXPECT_EQ(get(id).state.percent, 40);
-  auto lines = ask<log_page>(gateway_handle, log_request{id, 0, 10}).entries;
+  auto lines = ask<output_page>(gateway_handle, output_request{id, 0, 10}).entries;
   ASSERT_EQ(lines.size(), 1u);
   EXPECT_EQ(lines[0].message, "a line");
 }

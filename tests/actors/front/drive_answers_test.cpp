@@ -39,7 +39,7 @@ protected:
 
   std::vector<std::string> log_of(const task_id& id) {
     std::vector<std::string> result;
-    for (const auto& line : ask<log_page>(gateway_handle, log_request{id}).entries)
+    for (const auto& line : ask<output_page>(gateway_handle, output_request{id}).entries)
       result.push_back(line.message);
     return result;
   }
@@ -79,9 +79,10 @@ TEST_F(DriveAnswersTest, WhoIsAnsweredFindsItsLines) {
   while (!self_->has_next_message() && coordinator_.try_run_once())
     ;
   ASSERT_TRUE(self_->has_next_message());
-  auto first = keys::log_lines_of(id);
-  EXPECT_TRUE(db->scan(key_space::series, first, keys::after_prefix(first))->valid());
   answer.receive([](const task_record&) {}, [](const caf::error&) { ADD_FAILURE(); });
+  crash(memory_store::survival::none);
+  start();
+  EXPECT_EQ(log_of(id), std::vector<std::string>{"half"});
 }
 
 TEST_F(DriveAnswersTest, AnEventHasOnlyWhatWasSaidWithIt) {
@@ -206,11 +207,9 @@ TEST_F(DriveAnswersTest, LinesComeBehindThoseOfAnotherLeader) {
   auto id = submit("driven").id;
   drive(id, drive_step::start);
   say(id, drive_step::progress, {"one"});
-  journal_write by_another; // as this node finds it when it leads again
-  by_another.batch.put(key_space::series, keys::log_line(id, 1, 2),
-                       encode(log_entry{time(), log_level::info, keys::sequence_of_line(1, 2), 1, "two", {}}));
-  caf::anon_send(links.journal, std::move(by_another));
-  settle();
+  output_command by_another{id, 1, default_output_limit, true, {}};
+  by_another.chunk.add({time(), log_level::info, 0, 0, "two", {}});
+  EXPECT_FALSE(propose(by_another).error);
   EXPECT_FALSE(propose(lead_command{1'000, "here"}).error);
   say(id, drive_step::progress, {"three"});
   EXPECT_EQ(log_of(id), (std::vector<std::string>{"one", "two", "three"}));

@@ -42,7 +42,7 @@ TEST_F(TaskImportTest, KeepsIdsStatesResultsAndLogs) {
   EXPECT_EQ(found.state.worker, "worker-001-kind");
   EXPECT_EQ(found.result, old.result);
   ask<uint64_t>(links.replica, flush_request{});
-  auto lines = ask<log_page>(gateway_handle, log_request{id_of(1)}).entries;
+  auto lines = ask<output_page>(gateway_handle, output_request{id_of(1)}).entries;
   ASSERT_EQ(lines.size(), 2u);
   EXPECT_EQ(lines[0].message, "began");
   EXPECT_LT(lines[0].sequence, lines[1].sequence);

@@ -1,5 +1,5 @@
 // The log of a task: it follows only while one is at its end, opens at the first problem, and each line has an address.
-import {get} from '../core/api.js';
+import {address, get} from '../core/api.js';
 import {go, link} from '../core/route.js';
 import {full, useZone} from '../core/time.js';
 import {Copy, html, Loaded, useData, useEffect, useMemo, useRef, useState} from '../core/ui.js';
@@ -53,13 +53,15 @@ export const firstLine = (attempt) => attempt * 2 ** 32 + 1;
 function Line({line, before, zone, chosen, to}) {
   const [mark, look = ''] = marks[line.level] || [''];
   const begins = before?.attempt !== line.attempt;
-  const lost = number(line) - (begins ? 1 : number(before) + 1);
+  const earlier = begins ? number(line) - 1 : 0;
+  const lost = begins || line.data?.dropped_lines ? 0 : number(line) - number(before) - 1;
   return html`${begins && html`<li class="part">Attempt ${line.attempt}</li>`}
-    ${lost > 0 && html`<li class="part quiet">${lost} lines are no longer kept</li>`}
+    ${earlier > 0 && html`<li class="part quiet">${earlier} earlier lines are not shown</li>`}
+    ${lost > 0 && html`<li class="part quiet">${lost} lines are not shown</li>`}
     <li id="line-${line.sequence}" class="${look} ${chosen ? 'chosen' : ''}" aria-current=${chosen ? 'true' : undefined}>
       <a href=${to} title=${full(line.time, zone)} aria-label="Line ${number(line)}">${number(line)}</a>
       <span>${mark && html`<span aria-hidden="true">${mark} </span><span class="unseen">${line.level}: </span>`}${coloured(line.message)}${
-        line.data !== null && html` <span class="quiet">${JSON.stringify(line.data)}</span>`}</span></li>`;
+        line.data !== null && !line.data.continued && html` <span class="quiet">${JSON.stringify(line.data)}</span>`}</span></li>`;
 }
 
 /** `task`: with id and status; `line`: the sequence number of the line to show. */
@@ -121,5 +123,6 @@ export function Log({task, line}) {
     <ol class="log" ref=${place} onScroll=${scroll} tabindex="0" aria-label="Log">${lines.map((x, i) => html`
       <${Line} key=${x.sequence} line=${x} before=${lines[i - 1]} zone=${zone} chosen=${x.sequence === line} to=${to(x.sequence)} />`)}</ol>
     <p class="row">${problems.length > 0 && html`<button onClick=${nextProblem}>Next of ${problems.length} problems</button>`}
-      ${!follows && html`<button onClick=${toEnd}>To the end</button>`}<${Copy} text=${text}>Copy all</${Copy}></p>`)}</${Loaded}>`;
+      ${!follows && html`<button onClick=${toEnd}>To the end</button>`}<${Copy} text=${text}>Copy all</${Copy}>
+      <a href=${address(`tasks/${id}/logs/download`).href} download>Download the whole log</a></p>`)}</${Loaded}>`;
 }

@@ -1,0 +1,104 @@
+#include "actors/execution/pool.hpp"
+#include "actors/state/output_table.hpp"
+
+#include <caf/event_based_actor.hpp>
+
+#include <utility>
+
+/// The part of the pool that sends the output of its attempts to the leaders of their partitions.
+namespace overwatch {
+
+namespace {
+
+constexpr uint64_t max_last_chunk_bytes = 16 << 10; // of output that is sent with its outcome
+
+} // namespace
+
+// A small rest of output commits in one log entry with the outcome. A large one goes first, and the outcome waits.
+void pool_state::conclude_with_output(attempt_outcome&& x, const std::shared_ptr<attempt_report>& report,
+                                      uint64_t worker) {
+  auto pending = report->close();
+  auto& queue = leaders_[x.partition].output;
+  auto partition = x.partition;
+  output_queue::attempt_name name{x.id, x.fence};
+  auto& ended = conclude(std::move(x), worker);
+  if (pending > max_last_chunk_bytes || queue.has(name)) {
+    ended.waits_for_output = true;
+    queue.add(name, report, true);
+    send_output(partition);
+    return;
+  }
+  while (auto chunk = pending > 0 ? report->take_output() : std::nullopt)
+    ended.last_output.push_back({name.first, name.second.attempt, options_.output_limit, false, std::move(*chunk)});
+}
+
+void pool_state::send_output(partition_id partition) {
+  auto& to = leaders_[partition];
+  if (!to.handle || to.output_request != 0 || to.output.empty())
+    return;
+  const auto& chunks = to.output.batch(options_.output_limit, self_->clock().now());
+  if (chunks.empty() || !to.takes_output) {
+    store_locally(chunks);
+    output_stored(partition);
+    return;
+  }
+  auto number = to.output_request = ++output_requests_;
+  auto is_current = [this, partition, number] {
+    auto& current = leaders_[partition].output_request;
+    return current == number && std::exchange(current, 0) != 0;
+  };
+  self_->request(to.handle, options_.resend_after, output_batch{chunks})
+    .then(
+      [this, partition, is_current](const output_reply& reply) {
+        if (!is_current())
+          return;
+        auto& queue = leaders_[partition].output;
+        if (!reply.replicated)
+          store_locally(queue.batch(options_.output_limit, self_->clock().now()));
+        output_stored(partition);
+        if (queue.has_backlog())
+          send_output(partition);
+        send_outcomes();
+      },
+      [this, is_current](const caf::error&) {
+        if (is_current())
+          tick_at(self_->clock().now() + options_.tick_interval);
+      });
+}
+
+void pool_state::output_stored(partition_id partition) {
+  auto& to = leaders_[partition];
+  for (const auto& [id, fence] : to.output.acknowledge())
+    if (auto i = ended_.find({id, fence}); i != ended_.end()) {
+      i->second.waits_for_output = false;
+      i->second.sent_at = self_->clock().now();
+      out_[partition].push_back(i->first);
+    }
+  auto is_urgent = !to.takes_output && to.output.has_backlog(); // no reply will ask for the next batch
+  if (!to.output.empty())
+    tick_at(self_->clock().now() + (is_urgent ? milliseconds{1} : options_.tick_interval));
+}
+
+// If the request fails, the outcomes are not settled, and are sent again with their chunks.
+void pool_state::send_with_output(const leader& to, output_batch x) {
+  if (x.chunks.empty() || !to.takes_output) {
+    store_locally(x.chunks);
+    self_->send(to.handle, std::move(x.ended));
+    return;
+  }
+  auto chunks = x.chunks;
+  self_->request(to.handle, options_.resend_after, std::move(x))
+    .then(
+      [this, chunks = std::move(chunks)](const output_reply& reply) {
+        if (!reply.replicated)
+          store_locally(chunks);
+      },
+      [](const caf::error&) {});
+}
+
+void pool_state::store_locally(const std::vector<output_command>& chunks) {
+  if (!chunks.empty())
+    self_->send(journal_, journal_write{local_output(chunks)});
+}
+
+} // namespace overwatch

@@ -1,0 +1,142 @@
+#include "actors/log/output_reader.hpp"
+
+#include "actors/seams/invariant.hpp"
+#include "actors/state/keys.hpp"
+#include "actors/state/output_search.hpp"
+#include "actors/state/output_table.hpp"
+#include "actors/state/task_codec.hpp"
+#include "messages/codec.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+namespace overwatch {
+
+namespace {
+
+constexpr uint64_t max_page_bytes = 2 << 20; // of output that one request decodes
+
+struct stored_chunk {
+  uint64_t sequence = 0; // of its first line
+  output_chunk chunk;
+
+  uint32_t attempt() const { return static_cast<uint32_t>(sequence >> 32); }
+};
+
+stored_chunk chunk_at(const store_cursor& at) {
+  stored_chunk result;
+  result.sequence = keys::read_u64(at.key().substr(at.key().size() - sizeof(uint64_t)));
+  invariant(decode(at.value(), result.chunk), "a stored chunk of output is readable");
+  return result;
+}
+
+log_entry drop_notice(uint64_t sequence, timestamp time, const output_size& dropped, const char* reason) {
+  auto lines = std::to_string(dropped.lines);
+  auto bytes = std::to_string(dropped.bytes);
+  return {time,
+          log_level::warning,
+          sequence,
+          static_cast<uint32_t>(sequence >> 32),
+          lines + " lines (" + bytes + " bytes) were dropped here: " + reason,
+          R"({"dropped_lines":)" + lines + R"(,"dropped_bytes":)" + bytes + '}'};
+}
+
+// The lines of a chunk, after a notice if lines between it and the chunk before were dropped.
+std::vector<log_entry> entries_of(const stored_chunk& x, const std::optional<stored_chunk>& before) {
+  const auto& chunk = x.chunk;
+  auto entries = chunk.unpack().value_or(std::vector<log_entry>{});
+  auto sequence = x.sequence;
+  for (auto& entry : entries) {
+    entry.sequence = sequence++;
+    entry.attempt = x.attempt();
+  }
+  if (entries.empty())
+    entries.push_back(drop_notice(x.sequence, chunk.first_time, chunk.size, "the leader's disk was almost full"));
+  if (!before || before->attempt() != x.attempt())
+    return entries;
+  if (auto end = before->chunk.end(); end.lines < chunk.start.lines) {
+    output_size dropped{chunk.start.lines - end.lines, chunk.start.bytes - end.bytes};
+    entries.insert(entries.begin(), drop_notice(x.sequence - 1, chunk.first_time, dropped,
+                                                "the attempt's output exceeds tasks.output-limit-mb"));
+  }
+  return entries;
+}
+
+// Begins with the chunk that holds `after`: a notice may follow it.
+output_page read_oldest(const store_reader& db, partition_id partition, const output_request& x) {
+  output_page page;
+  page.next = x.after;
+  auto first = keys::output_chunk(partition, x.id, 0);
+  if (auto at = db.scan(key_space::state, first, keys::output_chunk(partition, x.id, x.after) + '\0', true);
+      at->valid())
+    first = at->key();
+  std::optional<stored_chunk> before;
+  uint64_t bytes = 0;
+  for (auto at = db.scan(key_space::state, first, keys::output_chunk(partition, x.id, UINT64_MAX)); at->valid();
+       at->next()) {
+    if ((page.more = bytes >= max_page_bytes))
+      return page;
+    auto chunk = chunk_at(*at);
+    for (auto& entry : entries_of(chunk, before)) {
+      if (entry.sequence <= x.after)
+        continue;
+      if ((page.more = page.entries.size() == x.limit))
+        return page;
+      page.next = entry.sequence;
+      if (contains_text(entry, x.contains))
+        page.entries.push_back(std::move(entry));
+    }
+    bytes += chunk.chunk.size.bytes + at->key().size();
+    before = std::move(chunk);
+  }
+  return page;
+}
+
+output_page read_newest(const store_reader& db, partition_id partition, const output_request& x) {
+  output_page page; // newest first until the end
+  auto at = db.scan(key_space::state, keys::output_chunk(partition, x.id, 0),
+                    keys::output_chunk(partition, x.id, UINT64_MAX), true);
+  auto current = [&at] { return at->valid() ? std::optional{chunk_at(*at)} : std::nullopt; };
+  uint64_t bytes = 0;
+  for (auto chunk = current(); chunk && !page.more;) {
+    at->next();
+    auto before = current();
+    auto entries = entries_of(*chunk, before);
+    for (auto entry = entries.rbegin(); entry != entries.rend() && entry->sequence > x.after; ++entry) {
+      if ((page.more = page.entries.size() == x.limit || bytes >= max_page_bytes))
+        break;
+      bytes += entry->message.size() + entry->data.size();
+      page.entries.push_back(std::move(*entry));
+    }
+    chunk = chunk->sequence > x.after ? std::move(before) : std::nullopt;
+  }
+  std::reverse(page.entries.begin(), page.entries.end());
+  page.next = page.entries.empty() ? x.after : page.entries.back().sequence;
+  return page;
+}
+
+} // namespace
+
+output_page read_output(const store_reader& db, partition_id partition, const output_request& x) {
+  return x.oldest ? read_oldest(db, partition, x) : read_newest(db, partition, x);
+}
+
+std::vector<uint32_t> attempts_without_output(const store_reader& db, partition_id partition, const task_id& id) {
+  task_state state;
+  if (auto record = db.get(key_space::state, keys::state(partition, id)))
+    decode_state(*record, state);
+  output_index index;
+  if (auto record = db.get(key_space::state, keys::output_index(partition, id)))
+    invariant(decode(*record, index), "a stored index of output is readable");
+  auto newest = state.fence.attempt;
+  std::vector<uint32_t> result;
+  for (uint32_t age = 0; age < std::clamp(newest, 1U, keys::logged_attempts); ++age) {
+    auto is_whole = [&](const auto& x) { return x.attempt == newest - age && x.from_start; };
+    if (std::none_of(index.attempts.begin(), index.attempts.end(), is_whole))
+      result.insert(result.begin(), newest - age);
+  }
+  return result;
+}
+
+} // namespace overwatch
