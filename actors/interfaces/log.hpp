@@ -145,10 +145,12 @@ struct finished_request {
   timestamp before;
   uint32_t limit = 0;
   timestamp from{};
+  std::string after{}; ///< `next` of the page before
 };
 
 struct id_page {
   std::vector<task_id> ids;
+  std::string next{}; ///< where the next page begins; empty: this is the last one
 };
 
 /// Values whose time has passed, for retention. Looks at so many rows; `after` is where the page before ended.

@@ -358,7 +358,10 @@ replica_actor::behavior_type replica(replica_pointer self, replica_options optio
       return read_page<parked_page>(self, x, [](auto& page, uint64_t applied, uint64_t) { page.applied = applied; });
     },
     [=](const running_request& x) { return read_page<running_page>(self, x, no_more); },
-    [=](const finished_request& x) { return read_page<id_page>(self, x, no_more); },
+    [=](const finished_request& x) {
+      return read_page<id_page>(
+        self, x, [=](id_page& page, uint64_t, uint64_t) { self->state.machine->exclude_needed(page.ids); });
+    },
     [=](const expired_request& x) { return read_page<expired_page>(self, x, no_more); },
     [=](const list_request& x) { return read_page<task_page>(self, x, no_more); },
     [=](const documents_request& x) { return read_documents(*self->state.machine, x); },

@@ -232,8 +232,11 @@ id_page read_finished(const store_reader& db, const finished_request& x, partiti
   id_page page;
   auto first = keys::finished_at(partition, x.from);
   auto last = keys::finished_at(partition, x.before);
-  for (auto i = db.scan(key_space::state, first, last); i->valid() && page.ids.size() < x.limit; i->next())
+  auto i = db.scan(key_space::state, x.after < last ? std::max(first, x.after) : first, last);
+  for (; i->valid() && page.ids.size() < x.limit; i->next())
     page.ids.push_back(keys::id_of(i->key()));
+  if (i->valid())
+    page.next = i->key();
   return page;
 }
 

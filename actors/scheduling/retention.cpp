@@ -61,10 +61,15 @@ void retention_state::remove_finished(const retention_terms& by) {
     return;
   for (const auto& [from, to] : older_than(keep, by.clock, options_.clock())) {
     ++under_way_;
-    self_->request(replica_, look_timeout, finished_request{to, removals_per_page, from})
+    self_->request(replica_, look_timeout, finished_request{to, removals_per_page, from, next_page_[from]})
       .then(
-        [this](const id_page& page) {
+        [this, from = from](const id_page& page) {
           --under_way_;
+          next_page_[from] = page.next;
+          if (page.next.empty())
+            next_page_.erase(from);
+          else
+            wait_ = options_.interval;
           std::vector<command> found;
           for (const auto& id : page.ids)
             found.emplace_back(remove_command{id});

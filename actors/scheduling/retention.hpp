@@ -11,8 +11,9 @@ struct retention_options {
   std::function<timestamp()> clock = now;
 };
 
-/// Removes what is old: finished tasks, and values that were kept until a time. There is one for each partition; it
-/// looks while the partition leads here, and proposes what it finds by name, so that every replica removes the same.
+/// Removes what is old: finished tasks that no unfinished child or workflow needs, and values that were kept until a
+/// time. There is one for each partition; it looks while the partition leads here, and proposes what it finds by name,
+/// so that every replica removes the same.
 ///
 /// Owns: when it looks next, and where in what it looks over bit by bit. Talks to the replica and the scheduler of its
 /// partition, and ends with the node's other components.
@@ -46,7 +47,9 @@ private:
   std::chrono::seconds wait_{0}; // before the next look but one
   uint64_t alarm_ = 0;           // the timer that is in force
   uint32_t under_way_ = 0;       // questions and proposals of the last look
-  std::string look_on_at_;       // of the values whose time may have passed
+  // By the start of a range of time. Finished tasks that are still needed stay, and must not hide those behind them.
+  std::map<timestamp, std::string> next_page_;
+  std::string look_on_at_; // of the values whose time may have passed
 };
 
 retention_state::interface::behavior_type retention(retention_state::pointer self, retention_options options,

@@ -425,6 +425,8 @@ command_result partition_state::run(const remove_command& x, applied_entry& out)
     return refused(x.id, wrong_status(x.id, task->state.status, "cancel it before you delete it"));
   if (task->state.rollback == rollback_status::running)
     return refused(x.id, wrong_status(x.id, task->state.status, "it is being rolled back: delete it afterwards"));
+  if (auto fault = check_not_needed(*task))
+    return refused(x.id, std::move(fault));
   count(*task, -1);
   task->removed = true;
   outputs_.erase(x.id);
@@ -442,8 +444,8 @@ command_result partition_state::run(const setting_command& x, applied_entry& out
     settings_.erase(x.key);
   else
     settings_[x.key] = x.value;
-  if (x.key == format_setting)
-    format_ = format_of(settings_);
+  if (x.key == format_setting && std::exchange(format_, format_of(settings_)) < kept_parents_format)
+    count_waiting_children();
   changed_settings_.push_back(x.key);
   out.settings.emplace_back(x.key, x.value);
   return {};

@@ -5,6 +5,7 @@
 #include "actors/state/command.hpp"
 #include "actors/state/document_table.hpp"
 #include "actors/state/format.hpp"
+#include "actors/state/needed_parents.hpp"
 #include "actors/state/outline_table.hpp"
 #include "actors/state/output_table.hpp"
 #include "actors/state/parked_counts.hpp"
@@ -141,6 +142,12 @@ public:
 
   /// Sets live progress of a running attempt; forgotten when it is not the newest one. Not durable.
   bool set_progress(const task_id& id, const fencing_token& fence, double percent, const std::string& message);
+
+  /// Sets the live progress of the running tasks in a page that was read from the store.
+  void add_progress(task_page& page) const;
+
+  /// Takes out the tasks that an unfinished child or workflow still needs.
+  void exclude_needed(std::vector<task_id>& ids);
 
   /// What became of tasks of this partition.
   statuses_reply statuses(const std::vector<task_id>& ids) const;
@@ -290,6 +297,8 @@ private:
   entry* child_waiting_for(const task_id& parent, const task_id& child);
   void settle_parent_of(entry& x, const task_id& parent, task_status status, applied_entry& out);
   void forget_parents(const task_spec& spec, applied_entry& out);
+  void count_waiting_children();
+  failure check_not_needed(const entry& x);
   void mirror(const mirrored_value& x, applied_entry& out);
   bool complete_from_cache(entry& x, applied_entry& out);
   std::vector<parent_result> results_of_parents(const task_spec& spec);
@@ -381,6 +390,7 @@ private:
   document_table documents_;
   outline_table outlines_;
   parked_counts parked_;
+  needed_parents needed_parents_{base_, partition_};
   output_table outputs_{base_, partition_};
   std::map<std::string, gate_record, std::less<>> gates_;      // those that are not simply open; without history
   std::map<std::string, type_flows, std::less<>> flows_;       // by task type

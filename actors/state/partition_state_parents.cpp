@@ -52,7 +52,46 @@ task_id partition_state::join_parents(entry& x) {
       broken = id;
     }
   }
+  if (format_ >= kept_parents_format)
+    needed_parents_.add_child(spec);
   return broken;
+}
+
+// Children from before `kept_parents_format` that still wait for a parent.
+void partition_state::count_waiting_children() {
+  if (format_ < kept_parents_format)
+    return;
+  for (const auto& [parent, children] : children_)
+    for (const auto& id : children)
+      if (const auto* child = child_waiting_for(parent, id))
+        needed_parents_.add_child(*child->spec);
+}
+
+failure partition_state::check_not_needed(const entry& x) {
+  if (format_ < kept_parents_format)
+    return {};
+  const auto& spec = *x.spec;
+  auto subject = "task " + to_string(spec.id);
+  if (const auto* workflow = workflow_of(spec.workflow); workflow && !workflow->record.finished_at)
+    return {ec::conflict, "/id",
+            subject + " is part of the unfinished workflow " + to_string(spec.workflow) +
+              ": delete it after the workflow has ended, or cancel the workflow"};
+  if (needed_parents_.children_of(spec.id) > 0)
+    return {ec::conflict, "/id",
+            subject + " has a result that unfinished tasks depend on: delete it after they have ended, or cancel them"};
+  return {};
+}
+
+void partition_state::exclude_needed(std::vector<task_id>& ids) {
+  if (ids.empty())
+    return;
+  std::unordered_set<task_id> members;
+  for (const auto& [id, x] : workflows_)
+    if (!x.record.finished_at)
+      for (const auto& member : x.record.tasks)
+        members.insert(member.id);
+  auto is_needed = [&](const auto& id) { return members.count(id) > 0 || needed_parents_.children_of(id) > 0; };
+  ids.erase(std::remove_if(ids.begin(), ids.end(), is_needed), ids.end());
 }
 
 // Nobody waits for this parent any more.
@@ -144,6 +183,7 @@ command_result partition_state::run(const parents_ended_command& x, applied_entr
 // A task that has ended does not need the results of its parents any more, and waits for none of them: one that nobody
 // waits for is not asked for. Those of this partition forget their children when they end.
 void partition_state::forget_parents(const task_spec& spec, applied_entry& out) {
+  needed_parents_.remove_child(spec);
   for (const auto& id : spec.depends_on) {
     if (!is_remote(id))
       continue;

@@ -72,6 +72,7 @@ uint64_t partition_state::flush(write_batch& batch) {
   cached_.flush(batch, flush_number_);
   rates_.flush(batch, flush_number_);
   remote_results_.flush(batch, flush_number_);
+  needed_parents_.flush(batch, flush_number_);
   outputs_.flush(batch, flush_number_);
   documents_.flush(batch);
   for (const auto& key : changed_settings_)
@@ -252,6 +253,7 @@ void partition_state::flushed(uint64_t number) {
   cached_.flushed(number);
   rates_.flushed(number);
   remote_results_.flushed(number);
+  needed_parents_.flushed(number);
   outputs_.flushed(number);
   outlines_.flushed(number);
   if (!unacknowledged_.empty() || !dirty_workflows_.empty())

@@ -109,6 +109,7 @@ overwatch_test(actors
     state/keys_test.cpp
     state/liveness_test.cpp
     state/mirrored_state_test.cpp
+    state/needed_parents_test.cpp
     state/outline_table_test.cpp
     state/output_table_test.cpp
     state/parked_counts_test.cpp

@@ -79,8 +79,9 @@ protected:
   LooksAtWhatIsOldTest() {
     played = system_.spawn([this](caf::event_based_actor*) -> caf::behavior {
       return {[this](const retention_request&) { return terms; },
-              [this](const finished_request&) {
+              [this](const finished_request& x) {
                 ++looks;
+                asked_after = x.after;
                 return found;
               },
               [](const expired_request&) { return expired_page{}; },
@@ -113,9 +114,20 @@ protected:
   caf::actor played;
   retention_terms terms;
   id_page found;
+  std::string asked_after;
   unsigned looks = 0;
   size_t proposed = 0;
 };
+
+TEST_F(LooksAtWhatIsOldTest, ContinueBehindAPageOfTasksThatAreStillNeeded) {
+  found.next = "behind them";
+  lead(true);
+  EXPECT_EQ(looks_within(20s), 2u);
+  EXPECT_EQ(asked_after, "behind them");
+  found.next.clear();
+  looks_within(2min);
+  EXPECT_EQ(asked_after, "");
+}
 
 TEST_F(LooksAtWhatIsOldTest, BecomeRareWhereThereIsNothing) {
   lead(true);
