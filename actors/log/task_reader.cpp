@@ -254,7 +254,7 @@ std::optional<timestamp> end_of(keys::expiring_kind kind, std::string_view value
   case keys::expiring_kind::rate:
     break;
   }
-  return read(rate_bucket{}).full_at;
+  return read(rate_bucket{}).expires_at();
 }
 
 expired_page read_expired(const store_reader& db, const expired_request& x, partition_id partition) {

@@ -27,7 +27,8 @@ void parked_tasks::expect(const std::string& reason) { queue_of(reason, false); 
 void parked_tasks::insert(const std::string& reason, const place& task, uint64_t index) {
   auto& x = queue_of(reason, true);
   x.tasks.insert(task, index);
-  x.wanted = 0;
+  if (!wait_reason::is_ordered(reason)) // else the name may be free, and the task parked behind those to be let go
+    x.wanted = 0;
 }
 
 void parked_tasks::move(const std::string& reason, const place& task, uint64_t index) {

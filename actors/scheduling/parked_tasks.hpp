@@ -21,7 +21,7 @@ public:
   /// The store has tasks that wait for this: said before anything else about it.
   void expect(const std::string& reason);
 
-  /// A task was parked by the log entry at `index`: so the reason holds, and nobody else is let go.
+  /// A task was parked by the log entry at `index`. A gate or scope then still blocks, and nobody else is let go.
   void insert(const std::string& reason, const place& task, uint64_t index);
   void erase(const std::string& reason, const place& task);
 

@@ -1,6 +1,7 @@
 #include "actors/scheduling/task_starts.hpp"
 
 #include "actors/seams/notification.hpp"
+#include "actors/state/partition_state.hpp"
 
 #include <algorithm>
 
@@ -64,8 +65,9 @@ void task_starts::start_submitted(command_batch& entry, size_t submits, timestam
       const auto spec = submit->task.spec;           // the vector grows below
       auto copy = running_.starts_or_runs(spec->id); // any other start is refused
       auto fresh = !copy && spec->unique_key.empty() && spec->cache.key.empty();
+      auto may_overtake = !has_ordered_name(*spec); // an older task of its key may be on its way into the queue
       auto eligible = (!spec->scheduled_at || *spec->scheduled_at <= now) && spec->depends_on.empty();
-      if (!fresh || !eligible || !ready_.idle(*spec))
+      if (!fresh || !may_overtake || !eligible || !ready_.idle(*spec))
         continue;
       auto task = ready_key_of(*spec, {});
       if (auto* pool = nodes_.free_pool(spec->task_type, task))

@@ -9,6 +9,7 @@ overwatch_library(actors_state LOOPS
     outline_table.cpp
     output_table.cpp
     parked_counts.cpp
+    parked_order.cpp
     partition_state.cpp
     partition_state_admission.cpp
     partition_state_clock.cpp

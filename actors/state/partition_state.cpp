@@ -252,6 +252,8 @@ command_result partition_state::run(const start_command& x, applied_entry& out) 
   }
   if (auto fault = begin_attempt(*task, x.node, x.worker, out))
     return refused(x.id, std::move(fault));
+  if (format_ >= ordering_format) // tasks may be parked only because this one was in front of them
+    wake_others(*task->spec, out);
   return accepted(x.id, state.status);
 }
 
@@ -322,8 +324,10 @@ command_result partition_state::run(const finish_command& x, applied_entry& out)
   settle_rollback(*task, x, out);
   release(*task->spec, out);
   if (x.requeue && !state.cancel_requested) {
-    state.order = 0;
-    state.queued_at.reset();
+    if (format_ < ordering_format || !has_ordered_name(*task->spec)) { // else it keeps its place among those of its key
+      state.order = 0;
+      state.queued_at.reset();
+    }
     admit_and_say(*task, task_status::running, out);
     return accepted(x.id, state.status);
   }

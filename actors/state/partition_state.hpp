@@ -9,6 +9,7 @@
 #include "actors/state/outline_table.hpp"
 #include "actors/state/output_table.hpp"
 #include "actors/state/parked_counts.hpp"
+#include "actors/state/parked_order.hpp"
 #include "actors/state/rate_bucket.hpp"
 #include "actors/state/scope_set.hpp"
 #include "actors/state/stored_table.hpp"
@@ -312,6 +313,8 @@ private:
   void set_waits(entry& x, std::string reason);
   void say_rate_wait(const entry& x, const std::string& reason, applied_entry& out);
   std::string blocked_by(const entry& x);
+  std::string parked_in_front(const entry& x);
+  void change_rank(const entry& x, uint64_t old_rank);
   const std::string* closed_gate(const entry& x) const;
   void hold(const task_spec& spec);
   void release(const task_spec& spec, applied_entry& out);
@@ -390,6 +393,7 @@ private:
   document_table documents_;
   outline_table outlines_;
   parked_counts parked_;
+  parked_order parked_order_{base_, partition_};
   needed_parents needed_parents_{base_, partition_};
   output_table outputs_{base_, partition_};
   std::map<std::string, gate_record, std::less<>> gates_;      // those that are not simply open; without history
@@ -423,6 +427,9 @@ private:
 /// Where a parked task stands among those that wait for the same: critical ones first, the others as if waiting raised
 /// them by one priority a minute.
 uint64_t parked_rank(const task_spec& spec, const task_state& state);
+
+/// True for a task with a concurrency key, an exclusive name or a rate: those that share one start in order.
+bool has_ordered_name(const task_spec& spec);
 
 /// A document as other partitions mirror it; nothing when it is not for them.
 std::optional<mirrored_value> mirrored_of(document_kind kind, const std::string& name, const std::string* value);

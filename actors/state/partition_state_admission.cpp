@@ -32,6 +32,10 @@ uint64_t parked_rank(const task_spec& spec, const task_state& state) {
   return static_cast<uint64_t>(std::max<int64_t>(0, since)) + static_cast<uint64_t>(spec.importance) * rank_step;
 }
 
+bool has_ordered_name(const task_spec& spec) {
+  return !spec.concurrency.key.empty() || !spec.resources.exclusive.empty() || !spec.rate.key.empty();
+}
+
 bool asks_for_resources(const task_spec& spec) {
   const auto& x = spec.resources;
   return x.cpu > 0 || x.memory_mb > 0 || x.io > 0 || !spec.placement.empty();
@@ -61,8 +65,11 @@ void partition_state::enqueue(entry& x) {
       flow.dirty.push_back(x.spec->fairness_key);
     state.order = newest.place;
   }
-  if (!state.queued_at)
-    state.queued_at = totals_.last_time;
+  if (state.queued_at)
+    return;
+  state.queued_at = totals_.last_time;
+  if (format_ >= ordering_format && has_ordered_name(*x.spec)) // the next one gets a higher rank, whatever its id
+    totals_.last_time += std::chrono::microseconds{1};
 }
 
 // The time of the task has come and its parents have ended.
@@ -89,9 +96,24 @@ void partition_state::set_waits(entry& x, std::string reason) {
   if (waits_for == reason)
     return;
   parked_.remove(waits_for);
+  if (wait_reason::is_ordered(waits_for)) {
+    parked_order_.remove(waits_for, parked_rank(*x.spec, x.state), x.spec->id);
+    if (!parked_.has(waits_for))
+      parked_order_.forget(waits_for);
+  }
   waits_for = std::move(reason);
   if (wait_reason::parks(waits_for))
     parked_.add(waits_for);
+  if (wait_reason::is_ordered(waits_for))
+    parked_order_.add(waits_for, parked_rank(*x.spec, x.state), x.spec->id);
+}
+
+// Its priority or its times have changed.
+void partition_state::change_rank(const entry& x, uint64_t old_rank) {
+  if (!wait_reason::is_ordered(x.state.waits_for))
+    return;
+  parked_order_.remove(x.state.waits_for, old_rank, x.spec->id);
+  parked_order_.add(x.state.waits_for, parked_rank(*x.spec, x.state), x.spec->id);
 }
 
 // The reason of a task that is parked under a rate key is gone once that has a token.
@@ -99,7 +121,9 @@ void partition_state::say_rate_wait(const entry& x, const std::string& reason, a
   if (!wait_reason::is(reason, wait_reason::rate))
     return;
   const auto& limit = x.spec->rate;
-  out.rate_waits.push_back({reason, rates_.find(limit.key)->next_start(limit) + clock().offset, limit});
+  const auto* bucket = rates_.find(limit.key); // none: it is parked behind another task
+  auto next = bucket ? std::max(bucket->next_start(limit), lived()) : lived();
+  out.rate_waits.push_back({reason, next + clock().offset, limit});
 }
 
 void partition_state::park(entry& x, std::string reason, applied_entry& out) {
@@ -146,6 +170,25 @@ std::string partition_state::blocked_by(const entry& x) {
   if (result.empty() && !spec.rate.key.empty())
     if (const auto* bucket = rates_.find(spec.rate.key); bucket && bucket->next_start(spec.rate) > lived())
       result = wait_reason::make(wait_reason::rate, spec.rate.key);
+  return result.empty() ? parked_in_front(x) : result;
+}
+
+// A name or key that is free, but for which another task has waited longer.
+std::string partition_state::parked_in_front(const entry& x) {
+  const auto& spec = *x.spec;
+  if (format_ < ordering_format || !has_ordered_name(spec))
+    return {};
+  task_state place;
+  place.queued_at = x.state.queued_at.value_or(totals_.last_time);
+  auto rank = parked_rank(spec, place);
+  std::string result;
+  auto check = [&](std::string reason, uint32_t) {
+    if (result.empty() && parked_.has(reason) && parked_order_.has_before(reason, rank, spec.id))
+      result = std::move(reason);
+  };
+  for_each_name(spec, check);
+  if (!spec.rate.key.empty())
+    check(wait_reason::make(wait_reason::rate, spec.rate.key), 0);
   return result;
 }
 
@@ -158,6 +201,8 @@ void partition_state::hold(const task_spec& spec) {
   const auto* found = rates_.find(spec.rate.key);
   auto bucket = found ? *found : rate_bucket{};
   bucket.take(spec.rate, lived());
+  if (format_ >= ordering_format)
+    bucket.add_start(spec.rate, lived());
   rates_.put(spec.rate.key, bucket);
 }
 

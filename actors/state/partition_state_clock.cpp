@@ -48,10 +48,12 @@ command_result partition_state::run(const move_times_command& x, applied_entry& 
     return refused(x.id, no_such_task(x.id));
   auto& state = task->state;
   auto spec = std::make_shared<task_spec>(*task->spec);
+  auto old_rank = parked_rank(*spec, state);
   auto keep_slots = format_ >= kept_slots_format;
   if (is_terminal(state.status) || !move_times(clock().newest, totals_.last_time, *spec, state, keep_slots))
     return accepted(x.id, state.status);
   auto old = std::exchange(task->spec, std::move(spec));
+  change_rank(*task, old_rank);
   task->spec_stored = false;
   touch(*task);
   auto& change = say(change_kind::patched, *task, state.status, out);

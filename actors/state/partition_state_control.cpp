@@ -208,8 +208,10 @@ command_result partition_state::run(const patch_command& x, applied_entry& out) 
     spec->tags = *x.tags;
   auto old = task->spec;
   auto old_order = state.order;
+  auto old_rank = parked_rank(*old, state);
   count(*task, -1);
   task->spec = std::move(spec);
+  change_rank(*task, old_rank);
   count(*task, 1);
   task->spec_stored = false;
   auto moved = old->importance != task->spec->importance;
@@ -277,7 +279,7 @@ command_result partition_state::run(const forget_command& x, applied_entry&) {
       cached_.erase(x.name);
     break;
   case keys::expiring_kind::rate:
-    if (const auto* bucket = rates_.find(x.name); bucket && bucket->full_at <= time)
+    if (const auto* bucket = rates_.find(x.name); bucket && bucket->expires_at() <= time)
       rates_.erase(x.name);
   }
   return {};

@@ -29,6 +29,11 @@ inline std::string make(std::string_view word, std::string_view name) {
 
 inline bool is(std::string_view reason, std::string_view word) { return reason.substr(0, word.size()) == word; }
 
+/// True for names and keys whose parked tasks start one after the other, by their rank.
+inline bool is_ordered(std::string_view reason) {
+  return is(reason, concurrency) || is(reason, exclusive) || is(reason, rate);
+}
+
 /// What stands behind the word.
 inline std::string_view name_of(std::string_view reason, std::string_view word) { return reason.substr(word.size()); }
 

@@ -90,6 +90,7 @@ overwatch_test(actors
     scheduling/scheduler_subsystems_test.cpp
     scheduling/scheduler_test.cpp
     scheduling/slot_demands_test.cpp
+    scheduling/start_order_test.cpp
     scheduling/task_starts_test.cpp
     scheduling/timer_queue_test.cpp
     scheduling/unique_key_test.cpp

@@ -1,0 +1,111 @@
+// What tasks that share a key or a rate are promised: their order, and the limit in any window.
+
+#include "tests/actors/state/played_partition.hpp"
+#include "tests/support/deterministic_node.hpp"
+
+#include <gmock/gmock.h>
+
+#include <algorithm>
+#include <numeric>
+#include <random>
+
+namespace overwatch::test {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+void with_concurrency_key(task_spec& x) { x.concurrency = {"account", 1}; }
+void with_two_at_once(task_spec& x) { x.concurrency = {"account", 2}; }
+void with_exclusive_name(task_spec& x) { x.resources.exclusive = {"printer"}; }
+void with_rate(task_spec& x) { x.rate = {"sms", 3, 300ms}; }
+
+class StartOrderTest : public deterministic_node, public ::testing::WithParamInterface<void (*)(task_spec&)> {};
+
+} // namespace
+
+// Submits and outcomes reach the scheduler together, and ids are random, as clients choose them.
+TEST_P(StartOrderTest, TasksOfOneKeyStartInTheOrderOfSubmission) {
+  constexpr uint64_t seed = 29;
+  constexpr int count = 120;
+  SCOPED_TRACE("seed " + std::to_string(seed));
+  std::mt19937_64 random{seed};
+  start();
+  auto pool = offer("noop", 3);
+  std::vector<assignment> running;
+  std::vector<int> started;
+  for (int submitted = 0, step = 0; started.size() < count && step < 10'000; ++step) {
+    submit_request batch;
+    for (auto n = random() % 5 == 0 ? random() % 4 : 0; n > 0 && submitted < count; --n)
+      batch.tasks.push_back(task(1 + (random() >> 24), [&](task_spec& spec) {
+        spec.name = std::to_string(submitted++);
+        GetParam()(spec);
+      }));
+    if (!running.empty() && random() % 2 == 0) {
+      caf::anon_send(links.scheduler, outcome_batch{{outcome_of(running.front())}});
+      running.erase(running.begin());
+    }
+    for (auto messages = random() % 12; messages > 0; --messages)
+      coordinator_.try_run_once();
+    if (!batch.tasks.empty())
+      ask<submit_reply>(gateway_handle, batch);
+    advance(20ms);
+    for (auto& x : take_assigned(pool)) {
+      started.push_back(std::stoi(x.task.spec->name));
+      running.push_back(std::move(x));
+    }
+  }
+  std::vector<int> submitted(count);
+  std::iota(submitted.begin(), submitted.end(), 0);
+  EXPECT_EQ(started, submitted);
+}
+
+INSTANTIATE_TEST_SUITE_P(Keys, StartOrderTest,
+                         ::testing::Values(with_concurrency_key, with_two_at_once, with_exclusive_name, with_rate),
+                         [](const auto& info) { return std::to_string(info.index); });
+
+TEST(ParkedOrderTest, NewTaskWaitsBehindParkedOnesAfterARestartButAHigherPriorityDoesNot) {
+  played_partition x;
+  x.apply({setting_command{std::string{format_setting}, std::to_string(ordering_format)}});
+  x.apply({submit(9, with_concurrency_key)});
+  x.start(9);
+  x.apply({submit(8, with_concurrency_key)});
+  x.finish(9);
+  x.flush();
+  x.crash();
+  x.apply({submit(7, with_concurrency_key), submit(6, [](task_spec& spec) {
+             with_concurrency_key(spec);
+             spec.importance = priority::high;
+           })});
+  EXPECT_EQ(x.waits_for(7), "concurrency:account");
+  EXPECT_EQ(x.waits_for(6), "");
+  x.apply({promote_command{id_of(7)}});
+  EXPECT_EQ(x.waits_for(7), "concurrency:account");
+  patch_command sooner;
+  sooner.id = id_of(7);
+  sooner.importance = priority::high;
+  x.apply({sooner, promote_command{id_of(8)}, promote_command{id_of(7)}});
+  EXPECT_EQ(x.waits_for(8), "concurrency:account");
+  EXPECT_EQ(x.waits_for(7), "");
+}
+
+TEST(RateWindowTest, NoWindowHasMoreStartsThanTheLimitAndAlmostAllAreUsed) {
+  for (uint32_t limit : {1U, 10U, 1'000U}) {
+    const rate_limit rate{"sms", limit, 6s};
+    rate_bucket bucket;
+    std::vector<timestamp> starts;
+    for (auto time = beginning; time < beginning + 20 * rate.per;
+         time = std::max(time + 7us, bucket.next_start(rate))) {
+      bucket.take(rate, time);
+      bucket.add_start(rate, time);
+      starts.push_back(time);
+      ASSERT_LE(bucket.window.size(), rate_bucket::slices + 2U);
+      ASSERT_GE(bucket.expires_at(), time + rate.per);
+    }
+    for (size_t i = limit; i < starts.size(); ++i)
+      ASSERT_GE(starts[i] - starts[i - limit], rate.per) << "limit " << limit << ", start " << i;
+    EXPECT_GE(starts.size(), 19 * limit);
+  }
+}
+
+} // namespace overwatch::test
