@@ -59,6 +59,7 @@ uint32_t root_state::slots_of(const std::string& task_type, const handler_regist
                                          : tasks.max_concurrent_tasks;
 }
 
+bool root_state::has_default_slots(const std::string& task_type, const handler_registry::entry& handler) const {
   return options_.config.tasks.slots.count(task_type) == 0 && handler.options.slots == 0;
 }
 
@@ -74,6 +75,7 @@ pool_actor root_state::start_pool(const std::string& task_type, const handler_re
   x.snapshotter = links_.snapshotter;
   x.services = options_.services;
   x.slots = slots_of(task_type, handler);
+  x.follows_node_limit = has_default_slots(task_type, handler);
   x.output_limit = options_.gateway.output_limit;
   return watch("pool", self_->spawn(pool, std::move(x), std::move(journal)));
 }

@@ -134,6 +134,7 @@ private:
   }
   gateway_actor front() const; // of the node
   node_capacity capacity() const;
+  bool has_default_slots(const std::string& task_type, const handler_registry::entry& handler) const;
   uint32_t slots_of(const std::string& task_type, const handler_registry::entry& handler) const;
   pool_actor start_pool(const std::string& task_type, const handler_registry::entry& handler, journal_actor journal);
   void start_snapshotter();

@@ -35,7 +35,8 @@ void root_state::reconfigure(const new_configuration& x) {
   places_->configure(x.config.tasks.max_concurrent_tasks);
   auto pool = links_.pools.begin(); // in the order of their handlers
   for (const auto& [task_type, handler] : options_.handlers.entries())
-    self_->send(caf::actor_cast<pool_state::interface>(*pool++), caf::put_atom::value, slots_of(task_type, handler));
+    self_->send(caf::actor_cast<pool_state::interface>(*pool++), caf::put_atom::value, slots_of(task_type, handler),
+                has_default_slots(task_type, handler));
   for (const auto& one : partitions_) {
     if (one.retention)
       self_->send(one.retention, caf::update_atom::value, static_cast<uint64_t>(x.config.tasks.retention.count()));

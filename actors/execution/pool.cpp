@@ -30,14 +30,16 @@ void pool_state::set_up(pointer self, pool_options options, journal_actor journa
   });
 }
 
-void pool_state::configure(uint32_t slots) {
+void pool_state::configure(uint32_t slots, bool follows_node_limit) {
+  options_.follows_node_limit = follows_node_limit;
   configured_slots_ = slots;
   resize(set_slots_);
 }
 
 void pool_state::resize(uint32_t slots) {
   set_slots_ = slots;
-  options_.slots = slots > 0 ? slots : configured_slots_;
+  auto by_default = options_.follows_node_limit && node_limit_ > 0 ? node_limit_ : configured_slots_;
+  options_.slots = slots > 0 ? slots : by_default;
   tell_keeper();
   offer_to_all();
   start_waiting();
@@ -349,7 +351,7 @@ pool_state::interface::behavior_type pool(pool_state::pointer self, pool_options
     [=](const deadline_change& x) { self->state.set_deadline(x); },
     [=](attempts_done& x) { self->state.take_outcomes(x); },
     [=](caf::update_atom, uint32_t slots) { self->state.resize(slots); },
-    [=](caf::put_atom, uint32_t slots) { self->state.configure(slots); },
+    [=](caf::put_atom, uint32_t slots, bool follows_node_limit) { self->state.configure(slots, follows_node_limit); },
     [=](const lease_grant& x) { self->state.take_leases(x); },
     [=](const leader_in_sight& x) { self->state.join(x); },
     [=](caf::subscribe_atom, const caf::strong_actor_ptr& keeper) {

@@ -65,8 +65,8 @@ public:
   static inline const char* name = "pool";
   /// Its messages, and what only its node says to it.
   using interface = pool_actor::extend<
-    // The configured number of slots is another one now.
-    caf::reacts_to<caf::put_atom, uint32_t>>;
+    // The configuration has changed: `pool_options::slots` and `follows_node_limit`.
+    caf::reacts_to<caf::put_atom, uint32_t, bool>>;
   using pointer = interface::stateful_pointer<pool_state>;
 
   /// A pool that dies tells its handlers to stop: their attempts are lost and will be started again.
@@ -80,7 +80,7 @@ public:
   void set_deadline(const deadline_change& x);
   void take_outcomes(attempts_done& x);
   void resize(uint32_t slots);
-  void configure(uint32_t slots);
+  void configure(uint32_t slots, bool follows_node_limit);
   void share_slots(slot_keeper_actor keeper);
   void take_place();
   void join(const leader_in_sight& what);
@@ -228,7 +228,8 @@ private:
   pointer self_ = nullptr;
   pool_options options_;
   uint32_t configured_slots_ = 1;
-  uint32_t set_slots_ = 0; // in their place; 0: none
+  uint32_t set_slots_ = 0;  // in their place; 0: none
+  uint32_t node_limit_ = 0; // the live `max_concurrent_tasks`; 0: as configured
   journal_actor journal_;
   slot_keeper_actor keeper_; // null: one partition has all slots
   std::map<partition_id, leader> leaders_;

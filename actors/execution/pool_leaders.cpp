@@ -103,6 +103,9 @@ void pool_state::hear(assignment_batch& x, const caf::strong_actor_ptr& sender) 
   }
   if (!x.attempts.empty() && waiting_.any_held_back())
     ask_for_leases(x.partition, from, self_->clock().now());
+  if (x.partition == control_partition && std::exchange(node_limit_, x.node_limit) != x.node_limit &&
+      options_.follows_node_limit)
+    resize(set_slots_); // only now: its offer must name the attempts of this batch
   start_waiting();
   send_outcomes();
   if (!x.report || !from.handle)

@@ -135,9 +135,16 @@ caf::result<task_page> partition_answers::list(const list_request& x) {
   if (x.limit < 1 || x.limit > max_list)
     return make_error(ec::invalid, std::to_string(x.limit) + " is not between 1 and 1000", "/limit");
   auto promise = gateway_.self->make_response_promise<task_page>();
-  auto search = [this, promise, x](uint64_t) mutable {
-    gateway_.ask(
-      gateway_.links.reader, x, [promise](task_page& page) mutable { promise.deliver(std::move(page)); }, promise);
+  auto deliver = [promise](task_page& page) mutable { promise.deliver(std::move(page)); };
+  auto add_progress = [this, promise, deliver](task_page& page) mutable {
+    auto runs = [](const auto& task) { return task.state.status == task_status::running; };
+    if (std::any_of(page.tasks.begin(), page.tasks.end(), runs))
+      gateway_.ask(gateway_.links.replica, page, deliver, promise);
+    else
+      deliver(page);
+  };
+  auto search = [this, promise, x, add_progress](uint64_t) {
+    gateway_.ask(gateway_.links.reader, x, add_progress, promise);
   };
   gateway_.when_current(
     x.level,

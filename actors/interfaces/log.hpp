@@ -292,6 +292,8 @@ using replica_actor = caf::typed_actor<
   caf::replies_to<parked_request>::with<parked_page>, caf::replies_to<running_request>::with<running_page>,
   caf::replies_to<finished_request>::with<id_page>, caf::replies_to<expired_request>::with<expired_page>,
   caf::replies_to<list_request>::with<task_page>,
+  // Adds the live progress of running tasks to a page from the store.
+  caf::replies_to<task_page>::with<task_page>,
   // Small values, from memory.
   caf::replies_to<documents_request>::with<document_page>, caf::replies_to<document_request>::with<document>,
   caf::replies_to<get_workflow_request>::with<workflow_record>,

@@ -364,6 +364,10 @@ replica_actor::behavior_type replica(replica_pointer self, replica_options optio
     },
     [=](const expired_request& x) { return read_page<expired_page>(self, x, no_more); },
     [=](const list_request& x) { return read_page<task_page>(self, x, no_more); },
+    [=](task_page& x) {
+      self->state.machine->add_progress(x);
+      return std::move(x);
+    },
     [=](const documents_request& x) { return read_documents(*self->state.machine, x); },
     [=](const document_request& x) { return read_document(*self->state.machine, x); },
     [=](const get_workflow_request& x) { return read_workflow(*self->state.machine, x.id); },

@@ -170,6 +170,16 @@ bool partition_state::set_progress(const task_id& id, const fencing_token& fence
   return true;
 }
 
+void partition_state::add_progress(task_page& page) const {
+  for (auto& task : page.tasks) {
+    auto i = task.state.status == task_status::running ? tasks_.find(task.spec.id) : tasks_.end();
+    if (i == tasks_.end() || i->second.state.fence != task.state.fence)
+      continue;
+    task.state.percent = i->second.state.percent;
+    task.state.message = i->second.state.message;
+  }
+}
+
 stats_reply partition_state::stats() const {
   stats_reply reply;
   for (const auto& [task_type, table] : counts_)

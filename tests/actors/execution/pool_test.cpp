@@ -266,9 +266,9 @@ TEST_F(PoolTest, ClearedSlotsAreTheConfiguredOnesAgain) {
 TEST_F(PoolTest, ANewConfigurationCountsUnlessSomebodySetTheSlots) {
   auto handle =
     caf::actor_cast<pool_state::interface>(start([](const attempt_context&) { return outcome::completed(); }, {}, 3));
-  caf::anon_send(handle, caf::put_atom::value, uint32_t{4});
+  caf::anon_send(handle, caf::put_atom::value, uint32_t{4}, false);
   caf::anon_send(handle, caf::update_atom::value, uint32_t{9});
-  caf::anon_send(handle, caf::put_atom::value, uint32_t{5});
+  caf::anon_send(handle, caf::put_atom::value, uint32_t{5}, false);
   caf::anon_send(handle, caf::update_atom::value, uint32_t{0});
   assign(handle, {task(1)});
   outcomes(1);
