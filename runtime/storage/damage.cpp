@@ -11,6 +11,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <tuple>
 
 namespace fs = std::filesystem;
 
@@ -70,6 +71,50 @@ std::optional<std::string> find_damaged_tail(const fs::path& directory) {
   }
   if (failed)
     return "its files cannot be listed: " + failed.message();
+  return std::nullopt;
+}
+
+/// True if records fill the first `bytes` of a file. RocksDB checks their CRCs, but skips zeros as unwritten space.
+bool is_filled_with_records(const fs::path& file, uint64_t bytes) {
+  std::ifstream in{file, std::ios::binary};
+  std::string block;
+  for (uint64_t done = 0; done < bytes; done += block.size()) {
+    block.resize(std::min<uint64_t>(block_bytes, bytes - done));
+    if (!in.read(block.data(), static_cast<std::streamsize>(block.size())))
+      return false;
+    for (size_t offset = 0; offset + header_bytes <= block.size(); offset += header_bytes + length_at(block, offset))
+      if (byte_at(block, offset + 6) == 0)
+        return false;
+  }
+  return true;
+}
+
+std::optional<std::string> find_lost_writes(rocksdb::DB& db, const fs::path& directory) {
+  auto present = list_wals(directory);
+  auto synced = read_sync_record(directory);
+  if (!synced) {
+    // A database that was ever opened has a LOCK and a write-ahead log. A backup may have neither.
+    std::error_code failed;
+    if (present.empty() && fs::exists(directory / "LOCK", failed))
+      return "its write-ahead log (rocks/*.log) is missing";
+    return std::nullopt;
+  }
+  synced_sizes found;
+  read_manifest_size(db, found);
+  if (std::tie(found.manifest_number, found.manifest_bytes) < std::tie(synced->manifest_number, synced->manifest_bytes))
+    return "its MANIFEST is truncated or was replaced by an older one";
+  for (auto i = synced->wal_bytes.lower_bound(first_needed_wal(db)); i != synced->wal_bytes.end(); ++i) {
+    auto [number, bytes] = *i;
+    auto file = "the write-ahead log rocks/" + wal_name(number);
+    auto size = present.find(number);
+    if (size == present.end())
+      return file + " is missing; it held " + std::to_string(bytes) + " bytes of acknowledged writes";
+    if (size->second < bytes)
+      return file + " is truncated to " + std::to_string(size->second) + " bytes; it held " + std::to_string(bytes) +
+             " bytes of acknowledged writes";
+    if (!is_filled_with_records(directory / wal_name(number), bytes))
+      return file + " has zeros in place of acknowledged writes";
+  }
   return std::nullopt;
 }
 
@@ -133,6 +178,8 @@ std::optional<std::string> find_damage(const rocks_settings& settings, const std
   auto status = database.open(quiet, path, rocks_database::mode::read_only);
   if (!status.ok())
     return status.ToString();
+  if (auto damage = find_lost_writes(*database.db, path))
+    return damage;
   return find_damaged_table(quiet, *database.db);
 }
 

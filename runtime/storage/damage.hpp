@@ -12,7 +12,8 @@ struct rocks_settings;
 /// wrong, as the part of a sentence that names the file where it is known.
 ///
 /// Found are: damaged or missing CURRENT, manifest and SST files; damaged records of the write-ahead log; records
-/// whose length is damaged so that RocksDB would take them and all that follows for a write that a crash cut off.
+/// whose length is damaged so that RocksDB would take them and all that follows for a write that a crash cut off;
+/// write-ahead logs and manifests that lack bytes which were synced (see sync_record.hpp).
 /// SST contents are read up to `checked_at_open_bytes`; damage beyond is found when it is read.
 std::optional<std::string> find_damage(const rocks_settings& settings, const std::string& path);
 

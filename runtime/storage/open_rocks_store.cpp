@@ -15,9 +15,9 @@ namespace {
 
 caf::error damaged(const std::string& directory, const std::string& what) {
   return make_error(ec::internal, "the store in " + directory + " is damaged: " + what +
-                                    ". Nothing was changed. Restore a backup, or start with another data directory"
-                                    " (--data-dir); in a cluster, a node that starts with an empty one is filled"
-                                    " from the other replicas");
+                                    ". Nothing was changed. In a cluster, start this node with an empty data directory"
+                                    " (--data-dir): it copies the data from the other nodes. On a single node, restore"
+                                    " a backup with `overwatch restore --from DIR --data-dir NEW_DIR`");
 }
 
 /// Opening writes a little in any case; when there is no room for that, Debian's RocksDB ends the process with a
@@ -27,6 +27,9 @@ constexpr uintmax_t room_to_open = 4 * 1024 * 1024;
 caf::error no_room(const std::string& directory) {
   return make_error(ec::no_space, "the disk of " + directory + " is full: free some space and start again");
 }
+
+/// The part of the write buffers' size that is held back on the disk: 16 MiB by default.
+constexpr uint64_t reserve_divisor = 4;
 
 bool has_room(const std::string& directory) {
   std::error_code failed;
@@ -75,12 +78,15 @@ caf::expected<std::unique_ptr<rocks_store>> open_rocks_store(const std::string& 
   auto path = (*claimed)->database_path().string();
   if (auto damage = find_damage(settings, path))
     return damaged((*claimed)->path().string(), *damage);
-  if (!has_room(path))
-    return no_room((*claimed)->path().string());
   auto database = std::make_unique<rocks_database>();
+  database->reserve.emplace(path, settings.database.db_write_buffer_size / reserve_divisor);
+  if (!has_room(path) && !(database->reserve->release(room_to_open) && has_room(path)))
+    return no_room((*claimed)->path().string());
   auto status = open_database(*database, settings, path);
   if (!status.ok())
     return not_opened((*claimed)->path().string(), status);
+  database->synced.emplace(*database->db);
+  database->reserve->refill((*claimed)->free_bytes());
   auto claimed_path = (*claimed)->path().string();
   (*claimed)->announce();
   auto result = std::make_unique<rocks_store>(std::move(*claimed), std::move(database));

@@ -1,11 +1,14 @@
 #pragma once
 
+#include "runtime/storage/disk_reserve.hpp"
 #include "runtime/storage/rocks_store.hpp"
+#include "runtime/storage/sync_record.hpp"
 
 #include <rocksdb/db.h>
 #include <rocksdb/options.h>
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -41,6 +44,10 @@ struct rocks_database {
 
   std::unique_ptr<rocksdb::DB> db;
   std::vector<rocksdb::ColumnFamilyHandle*> handles; ///< `default` first
+
+  // Set when it is opened for a `rocks_store`, whose write lock guards them.
+  std::optional<sync_record> synced;
+  std::optional<disk_reserve> reserve;
 };
 
 } // namespace overwatch

@@ -141,6 +141,7 @@ store::write_result rocks_store::carry_out(const staged_directory& directory, co
     if (auto result = judge("cannot flush the state", status); result != write_result::done)
       return result;
   }
+  database_->synced->manifest_changed();
   // From here on the ranges are written to again: a plan that came back would undo that.
   if (auto error = directory.remove(); error != 0)
     storage_failed("cannot remove the plan of a new state", as_status(directory.path(), error));

@@ -66,6 +66,13 @@ void sort_changes(std::vector<const write_batch::change*>& changes) {
   changes.erase(changes.begin(), std::unique(changes.rbegin(), changes.rend(), same_key).base());
 }
 
+/// Makes all write-ahead logs obsolete; any unflushed key space would pin them. RocksDB continues with a new file.
+rocksdb::Status flush_all(rocks_database& database) {
+  rocksdb::FlushOptions options;
+  options.allow_write_stall = true;
+  return database.db->Flush(options, database.handles);
+}
+
 } // namespace
 
 rocks_store::rocks_store(std::unique_ptr<data_directory> directory, std::unique_ptr<rocks_database> database)
@@ -120,9 +127,11 @@ store::write_result rocks_store::write_held(const write_batch& batch, bool sync)
   for (const auto* change : state_changes)
     add_change(*unlogged_, database_->family(key_space::state), *change);
 
-  if (!has_room(logged_->GetDataSize()))
+  // State goes to a memtable only. Reads wait for it, so a full disk must not hold it up.
+  if (logged_->Count() > 0 && !has_room(logged_->GetDataSize()))
     return write_result::no_space;
 
+  auto syncs = sync && (unsynced_ || logged_->Count() > 0);
   if (logged_->Count() > 0) {
     rocksdb::WriteOptions options;
     options.sync = sync;
@@ -135,6 +144,12 @@ store::write_result rocks_store::write_held(const write_batch& batch, bool sync)
     if (result != write_result::done)
       return result;
     unsynced_ = false;
+  }
+  if (syncs && !database_->synced->wal_synced()) {
+    auto result = judge("cannot flush after the write-ahead log was deleted", flush_all(*database_));
+    if (result != write_result::done)
+      return result;
+    database_->synced->manifest_changed();
   }
 
   if (unlogged_->Count() == 0)
@@ -156,13 +171,20 @@ bool rocks_store::has_room(uint64_t bytes) {
   auto left = free_bytes();
   if (left >= plenty_of_bytes)
     look_again_ = now + room_interval;
-  return left >= reserved_disk_bytes + bytes;
+  database_->reserve->refill(left);
+  auto needed = reserved_disk_bytes + bytes;
+  return left >= needed || fits_preallocated_wal(*database_, bytes) ||
+         (database_->reserve->release(needed - left) && free_bytes() >= needed);
 }
 
 store::write_result rocks_store::checkpoint() {
   {
     std::lock_guard guard{writing_};
-    if (!resume())
+    // A flush that fails stops all writes, also those that fit the preallocated write-ahead log.
+    uint64_t bytes = 0;
+    database_->db->GetIntProperty(database_->family(key_space::state), rocksdb::DB::Properties::kCurSizeAllMemTables,
+                                  &bytes);
+    if (!resume() || free_bytes() < reserved_disk_bytes + bytes)
       return write_result::no_space;
   }
   // Writes go on meanwhile, into the next memtable.
@@ -171,6 +193,7 @@ store::write_result rocks_store::checkpoint() {
   options.allow_write_stall = true; // or it would first wait until no write could stall
   auto status = database_->db->Flush(options, database_->family(key_space::state));
   std::lock_guard guard{writing_};
+  database_->synced->manifest_changed();
   return judge("cannot flush the state", status);
 }
 

@@ -124,10 +124,9 @@ TEST(DamageTest, AWriteThatACrashCutOffIsNoDamage) {
   auto newest = std::find_if(files.rbegin(), files.rend(), [](const auto& x) { return is_kind(x.first, ".log"); });
   ASSERT_NE(newest, files.rend());
   ASSERT_GT(newest->second.size(), 1000u);
-  overwrite(newest->first, newest->second.substr(0, newest->second.size() - 100));
-  auto x = open_small(directory.inside("data"));
-  EXPECT_FALSE(x->get(key_space::log, entry_key(few_entries - 1))) << "the write that was cut off";
-  EXPECT_TRUE(x->get(key_space::log, entry_key(few_entries - 2)));
+  // The beginning of one more record, which was never synced or acknowledged.
+  overwrite(newest->first, newest->second + newest->second.substr(0, 100));
+  EXPECT_TRUE(is_complete(*open_small(directory.inside("data"))));
 }
 
 TEST(DamageTest, AMissingFileIsDamage) {

@@ -18,6 +18,7 @@ namespace {
 
 constexpr size_t disk_bytes = 64 * 1024 * 1024;
 constexpr std::chrono::seconds recovery_limit{30};
+constexpr rocks_store_options with_reserve{4, 24}; // of 6 MiB
 
 class FullDiskTest : public testing::Test {
 protected:
@@ -103,6 +104,29 @@ TEST_F(FullDiskTest, IsReportedLivedThroughAndLosesNothing) {
   for (int i = 0; i <= acknowledged; ++i)
     ASSERT_TRUE(store_->get(key_space::log, large_entry_key(i))) << "entry " << i;
   EXPECT_EQ(store_->get(key_space::state, "applied"), std::to_string(acknowledged));
+}
+
+TEST_F(FullDiskTest, SmallWritesGoOnWhileAnotherProgramTakesAllSpace) {
+  ASSERT_EQ(store_->write(large_entry(0), true), store::write_result::done);
+  for (int i = 1; i <= 10; ++i) {
+    fill_disk(0);
+    EXPECT_EQ(store_->checkpoint(), store::write_result::no_space);
+    ASSERT_EQ(store_->write(large_entry(i), true), store::write_result::done) << i;
+  }
+}
+
+TEST_F(FullDiskTest, TheReserveTakesAWriteThatNothingWasPreallocatedFor) {
+  auto opened = open_rocks_store(mount_point_.inside("other"), with_reserve);
+  ASSERT_TRUE(opened);
+  fill_disk(0);
+  EXPECT_EQ((*opened)->write(large_entry(1), true), store::write_result::done);
+}
+
+TEST_F(FullDiskTest, TheReserveLetsAStoreOpen) {
+  ASSERT_TRUE(open_rocks_store(mount_point_.inside("other"), with_reserve));
+  fill_disk(0);
+  auto opened = open_rocks_store(mount_point_.inside("other"), with_reserve);
+  EXPECT_TRUE(opened) << describe(opened.error()).message;
 }
 
 TEST_F(FullDiskTest, ACheckpointReportsItAndSucceedsLater) {
