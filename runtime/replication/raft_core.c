@@ -133,7 +133,7 @@ struct raft_core* core_open(const struct core_options* options) {
   raft_set_heartbeat_timeout(&core->raft, options->heartbeat);
   raft_set_install_snapshot_timeout(&core->raft, options->install_timeout);
   raft_set_max_inflight_entries(&core->raft, options->max_inflight);
-  raft_set_pre_vote(&core->raft, false);
+  raft_set_pre_vote(&core->raft, false); /* it can deadlock: raft_log_pre_vote.cpp has ours */
   return core;
 }
 
@@ -216,6 +216,12 @@ enum core_result core_elect(struct raft_core* core, uint64_t now, struct core_up
   if (raft->state == RAFT_FOLLOWER) /* it draws no other one when it hears a leader */
     raft->follower_state.randomized_election_timeout = kept;
   return result;
+}
+
+void core_postpone_election(struct raft_core* core, uint64_t now) {
+  core->raft.election_timer_start = now;
+  if (core->raft.state == RAFT_FOLLOWER)
+    core->raft.follower_state.current_leader.id = 0;
 }
 
 /*

@@ -54,15 +54,17 @@ enum core_message_kind {
   core_quiet = 7, /* this and the next are ours: the library knows nothing of sleep */
   core_agreed_quiet = 8,
   core_short_lease = 9, /* these, too: of a leader, and of a follower whose connection with it failed */
-  core_lost_leader = 10
+  core_lost_leader = 10,
+  core_pre_vote = 11, /* ours as well: see raft_log_pre_vote.cpp */
+  core_pre_vote_granted = 12
 };
 
 struct core_message {
   enum core_message_kind kind;
   uint64_t peer; /* who sent it, or who is to get it */
   uint64_t term;
-  uint64_t index;      /* append: entry before; append_result, vote, elect_now, lost_leader: last entry; install: of the
-                          snapshot */
+  uint64_t index;      /* append: entry before; append_result, vote, pre_vote, elect_now, lost_leader: last entry;
+                          install: of the snapshot */
   uint64_t index_term; /* of the entry at `index`; not in append_result */
   uint64_t commit;     /* append */
   uint64_t rejected;   /* append_result: 0 or the index that did not match */
@@ -106,6 +108,8 @@ enum core_result core_start(struct raft_core* core, uint64_t now, uint64_t term,
 enum core_result core_timeout(struct raft_core* core, uint64_t now, struct core_update* update);
 /* A follower begins an election, a candidate a new one, however long its timeout still is. */
 enum core_result core_elect(struct raft_core* core, uint64_t now, struct core_update* update);
+/* A follower or candidate restarts its election timeout in the same term. A follower forgets its leader. */
+void core_postpone_election(struct raft_core* core, uint64_t now);
 /* `install` gets the snapshot that the message offers, else NULL. */
 enum core_result core_receive(struct raft_core* core, uint64_t now, const struct core_message* message,
                               const struct core_entry* entries, unsigned count, const struct core_snapshot* install,

@@ -53,6 +53,8 @@ void core_fill_message(const struct core_message* from, struct raft_message* to)
     case core_agreed_quiet:
     case core_short_lease:
     case core_lost_leader:
+    case core_pre_vote:
+    case core_pre_vote_granted:
       break;
   }
 }

@@ -100,6 +100,8 @@ void raft_log::note_role(const role& before, log_update& out) {
   uncommitted_.clear();
   uncommitted_bytes_ = 0;
   told_lease_.clear();
+  pre_vote_.reset();
+  timeouts_ = 0;
   find_leader();
 }
 
@@ -143,6 +145,10 @@ log_update raft_log::tick(log_time now) {
   }
   if (time() < core_next_timeout(core_.get()) || is_late())
     return out;
+  if (would_campaign()) {
+    begin_pre_vote(out);
+    return out;
+  }
   auto before = current_role();
   core_update update{};
   require(core_timeout(core_.get(), time(), &update));

@@ -35,6 +35,8 @@ struct raft_log_options {
   /// Entries from the store: `first` to `last` or the beginning of that, as many as fit `max_bytes`, but one at least.
   /// Asked only for entries that are durable here. What it does not find is sent later.
   std::function<std::vector<log_append>(uint64_t first, uint64_t last, size_t max_bytes)> read_entries;
+  std::function<bool(member_id)> lacks_pre_vote; ///< see `log_setup`; may be empty
+  std::function<bool()> avoids_leadership;       ///< likewise
 };
 
 /// The log of a partition whose replicas agree by Raft. The algorithm is C-Raft's, stepped through `raft_core.h`; what
@@ -107,6 +109,12 @@ private:
     log_time at{0};
   };
 
+  struct pre_vote_round {
+    uint64_t term = 0;
+    log_time at{0};
+    std::set<member_id> granted;
+  };
+
   struct question { // to a member: may all sleep?
     log_time at{0};
     bool agreed = false;
@@ -146,8 +154,17 @@ private:
   void plan_election();
   std::array<uint64_t, 3> claim_of(member_id id, const loss& x) const;
   void elect(log_update& out);
+  void campaign(log_update& out);
   bool is_late();
   void tell_lease(member_id to, log_update& out);
+
+  // pre-vote
+  bool avoids_leadership() const { return options_.avoids_leadership && options_.avoids_leadership(); }
+  bool would_campaign() const;
+  void begin_pre_vote(log_update& out);
+  void receive_pre_vote(const raft_envelope& x, std::string_view message, log_update& out);
+  void receive_grant(const raft_envelope& x, log_update& out);
+  void count_pre_votes(log_update& out);
 
   // sleep
   bool is_quiet() const;
@@ -202,6 +219,9 @@ private:
     log_time until{0};    ///< a leader has to be heard, else it counts
   } late_;
   std::set<member_id> told_lease_; ///< of the current leadership: who knows that its leases are
+
+  std::optional<pre_vote_round> pre_vote_;
+  unsigned timeouts_ = 0; ///< election timeouts since a leader was last heard
 
   std::set<member_id> in_reach_;
   log_time slept_{0}; ///< the library's clock is behind by it

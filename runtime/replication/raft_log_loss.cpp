@@ -94,6 +94,8 @@ void raft_log::plan_election() {
     ++lost;
     before += claim_of(member.id, other->second) > own ? 1 : 0;
   }
+  if (avoids_leadership())
+    before += static_cast<int>(voters);
   if (lost * 2 > voters)
     elect_at_ = std::max(now_, heard_at_ + promise()) + before * options_.election_timeout / 4;
 }
@@ -106,6 +108,10 @@ void raft_log::elect(log_update& out) {
     elect_at_ = now_ + options_.heartbeat / 4;
     return;
   }
+  campaign(out);
+}
+
+void raft_log::campaign(log_update& out) {
   auto before = current_role();
   core_update update{};
   require(core_elect(core_.get(), time(), &update));

@@ -64,6 +64,8 @@ log_update raft_log::receive(log_time now, std::string_view message) {
   case core_elect_now:
     if (is_lone_voter()) // elects itself by its own timeout, in a new term
       return out;
+    if (avoids_leadership())
+      return out;
     // The leader relies on it that what it was told of later makes an offer void.
     if (heard_.leader != x.from || heard_.term != x.content.term || x.sent_at < heard_.sent_at)
       return out;
@@ -82,10 +84,18 @@ log_update raft_log::receive(log_time now, std::string_view message) {
   case core_lost_leader:
     receive_loss(x);
     return out;
+  case core_pre_vote:
+    receive_pre_vote(x, message, out);
+    return out;
+  case core_pre_vote_granted:
+    receive_grant(x, out);
+    return out;
   }
   require(core_receive(core_.get(), time(), &x.content, nullptr, 0, nullptr, &update));
-  if (x.content.kind == core_vote && term() == x.content.term && core_voted_for(core_.get()) == x.from)
+  if (x.content.kind == core_vote && term() == x.content.term && core_voted_for(core_.get()) == x.from) {
     elect_at_.reset(); // gets its turn first
+    pre_vote_.reset();
+  }
   collect(update, nullptr, out);
   settle(before, 0, out);
   return out;
@@ -149,6 +159,8 @@ bool raft_log::receive_part(const raft_envelope& x, size_t first, size_t last, l
       heard_ = {x.from, x.content.term, x.sent_at};
     heard_.sent_at = std::max(heard_.sent_at, x.sent_at);
     heard_at_ = now_;
+    pre_vote_.reset();
+    timeouts_ = 0;
     if (is_other || in_reach_.count(x.from) > 0)
       find_leader();
     else

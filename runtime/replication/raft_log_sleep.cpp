@@ -77,6 +77,10 @@ void raft_log::receive_agreement(const raft_envelope& x) {
 
 // What was on its way when all agreed wakes nobody: whoever woke would be alone.
 bool raft_log::disturbs(const raft_envelope& x) const {
+  // The sender needs a heartbeat, or shows that the leader is gone. Otherwise a follower keeps trusting its connection.
+  if (x.content.kind == core_pre_vote)
+    return x.content.term > term() ||
+           (leads() ? find_member(x.from) != nullptr : x.from == leader() && x.content.term == term());
   if (x.content.kind >= core_quiet || x.content.term < term())
     return false;
   if (x.content.term > term() || x.content.kind == core_elect_now)

@@ -68,10 +68,12 @@ void put_content(encoder& f, const raft_envelope& x) {
   case core_elect_now:
   case core_quiet:
   case core_lost_leader:
+  case core_pre_vote:
     f(content.index, content.index_term, x.sent_at);
     break;
   case core_agreed_quiet:
   case core_short_lease:
+  case core_pre_vote_granted:
     f(x.sent_at);
     break;
   }
@@ -99,10 +101,12 @@ bool get_content(decoder& f, raft_envelope& x) {
   case core_elect_now:
   case core_quiet:
   case core_lost_leader:
+  case core_pre_vote:
     return f(content.index, content.index_term, x.sent_at) &&
            is_position(content.index, content.index_term, content.term);
   case core_agreed_quiet:
   case core_short_lease:
+  case core_pre_vote_granted:
     return f(x.sent_at);
   }
   return false;
@@ -135,7 +139,7 @@ bool decode_message(std::string_view bytes, raft_envelope& x) {
     return false;
   decoder f{bytes.substr(1)};
   auto kind = f.get_size();
-  if (!f.ok() || kind < core_append || kind > core_lost_leader)
+  if (!f.ok() || kind < core_append || kind > core_pre_vote_granted)
     return false;
   x.content.kind = static_cast<core_message_kind>(kind);
   if (!f(x.from, x.to, x.content.term) || x.from == 0 || x.to == 0 || x.from == x.to || x.content.term == 0 ||

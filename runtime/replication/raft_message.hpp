@@ -17,6 +17,7 @@ struct raft_envelope {
   /// Of an append: when its leader sent it, by the leader's clock. Of an append_result: the newest such time that the
   /// sender got from this leader. A leader's lease counts from it. Of quiet and elect_now as of an append; agreed_quiet
   /// answers the quiet of that time. Of short_lease and lost_leader: when it was said, for whoever reads a trace.
+  /// Of a pre_vote: when its round began. A pre_vote_granted repeats that time and the term of the request.
   log_time sent_at{0};
   std::vector<log_append> entries;      ///< of an append; behind `content.index`
   std::optional<log_snapshot> snapshot; ///< of an install

@@ -16,7 +16,7 @@ constexpr uint64_t batch = 8; ///< seeds of one process
 constexpr std::chrono::seconds usual_time{25};
 constexpr std::chrono::minutes time_for_mutation{4};
 constexpr uint64_t seeds_for_mutation = 1'000; ///< within which each mistake is found; most with the first
-constexpr uint64_t first_with_hasty = 318;     ///< a rare one: it is looked for near a seed that shows it
+constexpr uint64_t first_with_hasty = 495;     ///< a rare one: it is looked for near a seed that shows it
 
 // OVERWATCH_SIMULATION_SECONDS: another time for the seeds.
 std::chrono::seconds time_for_seeds() {
