@@ -183,6 +183,7 @@ private:
   snapshotter_offer snapshots_;
   std::map<std::string, peer_report> peers_;
   std::chrono::steady_clock::time_point leaders_changed_;
+  std::map<std::string, std::chrono::steady_clock::time_point> low_disk_until_; // peers that balancing leaves out
   std::map<caf::actor_addr, std::pair<std::string, caf::actor>> components_;
   std::deque<std::chrono::steady_clock::time_point> failures_;
   bool restarting_ = false;

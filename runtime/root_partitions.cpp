@@ -30,6 +30,7 @@ namespace {
 constexpr auto balance_interval = std::chrono::seconds{5};
 constexpr auto steady_before_balance = std::chrono::seconds{10}; // without a change of leaders
 constexpr size_t max_moves = 16;                                 // at one look
+constexpr auto low_disk_pause = std::chrono::seconds{20};        // before a node with a low disk is tried again
 constexpr auto transfer_timeout = std::chrono::seconds{5};
 constexpr auto look_around_again = std::chrono::milliseconds{20};
 
@@ -142,6 +143,7 @@ void root_state::start_replica(partition_id number) {
   below.roster_listener = links_.membership;
   own.replica = watch("replica", self_->spawn(replica, std::move(x), below, own.scheduler, options_.make_log));
   self_->send(shipper_, caf::join_atom::value, number, as_ptr(own.replica));
+  self_->send(links_.journal, caf::subscribe_atom::value, as_ptr(own.replica));
 }
 
 void root_state::start_access_follower() {
@@ -281,7 +283,7 @@ void root_state::balance() {
   if (draining.count(options_.node) == 0)
     up.insert(options_.node);
   for (const auto& [node, peer] : peers_)
-    if (peer.up && draining.count(node) == 0)
+    if (peer.up && draining.count(node) == 0 && low_disk_until_[node] <= std::chrono::steady_clock::now())
       up.insert(node);
   std::map<partition_id, std::string> leaders;
   for (partition_id number = 0; number < partitions_.size(); ++number) {
@@ -295,7 +297,11 @@ void root_state::balance() {
     if (!move)
       return;
     self_->request(partitions_[move->partition].replica, transfer_timeout, transfer_request{move->partition, move->to})
-      .then([](const group_status&) {}, [](const caf::error&) {});
+      .then([](const group_status&) {},
+            [this, node = move->to](const caf::error& why) {
+              if (describe(why).code == ec::no_space)
+                low_disk_until_[node] = std::chrono::steady_clock::now() + low_disk_pause;
+            });
     leaders[move->partition] = move->to;
   }
 }

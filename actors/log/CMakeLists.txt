@@ -15,4 +15,5 @@ overwatch_library(actors_log LOOPS
     stored_log.cpp
     task_reader.cpp
     task_search.cpp
+    member_disks.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::messages dep::zlib)

@@ -22,13 +22,13 @@ bool has_caught_up(const group_view& x, member_id id) {
          status->match_index + promotion_lag >= x.commit_index;
 }
 
-// Who could lead instead of a node that has to go.
+// Who could lead instead of a node that has to go or is unfit.
 std::optional<log_member> successor(const group_view& x) {
   std::optional<log_member> best;
   uint64_t match = 0;
   for (const auto& one : x.members)
     if (one.member.voter && one.member.id != x.self && x.removed.count(node_of(one.member)) == 0 &&
-        has_caught_up(x, one.member.id) && one.match_index >= match) {
+        x.unfit.count(one.member.id) == 0 && has_caught_up(x, one.member.id) && one.match_index >= match) {
       best = one.member;
       match = one.match_index;
     }
@@ -49,6 +49,8 @@ std::string address_of(const log_member& x) {
 std::optional<group_change> next_group_change(const group_view& x) {
   const auto& members = x.configuration.members;
   using kind = group_change::kind;
+  if (auto next = successor(x); next && x.unfit.count(x.self) > 0)
+    return group_change{kind::transfer, *next};
   for (const auto& member : members) { // who was told to go
     if (x.removed.count(node_of(member)) == 0)
       continue;

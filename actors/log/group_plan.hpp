@@ -29,6 +29,7 @@ struct group_view {
   };
   std::vector<node> nodes;       ///< the peers that are known
   std::set<std::string> removed; ///< names that may not be members
+  std::set<member_id> unfit;     ///< voters that should not lead: see `member_disks::unfit_to_lead`
 };
 
 struct group_change {
@@ -43,7 +44,7 @@ inline constexpr log_time heard_lately{2'000};
 
 /// The next thing to do so that the members are the nodes that belong to the cluster, or nothing. A member of a name
 /// that another, living node has now is a disk that was lost: its successor catches up as a learner first, then the
-/// old one goes, then the new one votes.
+/// old one goes, then the new one votes. A leader that is unfit hands over first.
 std::optional<group_change> next_group_change(const group_view& x);
 
 } // namespace overwatch

@@ -10,6 +10,9 @@ namespace overwatch {
 
 namespace {
 
+// Messages that wait for one write, which a full disk can block for days. Raft tolerates the loss of the oldest.
+constexpr size_t max_held_messages = 4'096;
+
 log_append entry_at(const store_cursor& i) {
   log_append x;
   x.index = keys::read_u64(i.key().substr(3));
@@ -207,6 +210,8 @@ void log_driver::send(std::vector<log_message> messages) {
       hooks_.send(std::move(x));
     else
       holds->messages.push_back(std::move(x));
+  if (holds != writes_.rend() && holds->messages.size() > max_held_messages)
+    holds->messages.erase(holds->messages.begin(), holds->messages.end() - max_held_messages / 2);
 }
 
 void log_driver::apply(uint64_t commit_index) {

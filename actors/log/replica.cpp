@@ -229,7 +229,9 @@ void recover(replica_pointer self, const log_maker& make_log) {
   const auto& x = state.options;
   state.machine = std::make_unique<partition_state>(db, x.partition, x.partitions);
   state.founds = founds_cluster(state);
-  auto log = make_log({x.partition, x.self, x.initial_members, make_entry_reader(db, x.partition)});
+  auto log = make_log({x.partition, x.self, x.initial_members, make_entry_reader(db, x.partition),
+                       [self](member_id id) { return replica_group::lacks_pre_vote(self, id); },
+                       [self] { return replica_group::avoids_leadership(self); }});
   state.log = std::make_unique<log_driver>(x.partition, std::move(log), make_hooks(self));
   state.recovering = true;
   state.log->start(db, state.machine->applied(), steady_now(self));
@@ -270,8 +272,8 @@ void replica_group::restart_machine(replica_pointer self) {
   replica_group::tell_leader(self);
 }
 
-replica_actor::behavior_type replica(replica_pointer self, replica_options options, replica_links links,
-                                     scheduler_actor scheduler, log_maker make_log) {
+replica_interface::behavior_type replica(replica_pointer self, replica_options options, replica_links links,
+                                         scheduler_actor scheduler, log_maker make_log) {
   auto& state = self->state;
   state.options = std::move(options);
   state.links = std::move(links);
@@ -305,7 +307,8 @@ replica_actor::behavior_type replica(replica_pointer self, replica_options optio
       after_event(self);
     },
     [=](const log_delivery& x) {
-      self->state.log->receive(steady_now(self), x.bytes);
+      if (!self->state.group.disks.receive(x.bytes, steady_now(self)))
+        self->state.log->receive(steady_now(self), x.bytes);
       after_event(self);
     },
     [=](const peer_report& x) {
@@ -390,6 +393,7 @@ replica_actor::behavior_type replica(replica_pointer self, replica_options optio
       if (!state.waits.empty())
         keep_ticking(self);
     },
+    [=](const disk_report& x) { replica_group::disk_changed(self, x.state); },
   };
 }
 

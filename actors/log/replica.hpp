@@ -3,6 +3,7 @@
 #include "actors/interfaces/actors.hpp"
 #include "actors/interfaces/cluster.hpp"
 #include "actors/log/log_driver.hpp"
+#include "actors/log/member_disks.hpp"
 #include "actors/log/state_receiver.hpp"
 #include "actors/state/partition_state.hpp"
 #include "messages/access.hpp"
@@ -46,6 +47,9 @@ struct replica_links {
   std::vector<leader_listener> on_leadership{}; ///< are told who leads
   roster_actor roster_listener{};               ///< is told what the control partition says of nodes; may be none
 };
+
+/// A replica also takes the journal's disk reports, once it is subscribed to them.
+using replica_interface = replica_actor::extend<caf::reacts_to<disk_report>>;
 
 /// Owns the state machine of one partition on this node and drives its log. Whatever goes wrong with the
 /// log or the store ends the process; a replica never continues from a state that it is not sure of.
@@ -108,12 +112,14 @@ struct replica_state {
     bool opened = false;                  ///< it leads, and its first entry is applied
     std::optional<format_report> formats; ///< that the scheduler was told, in this leadership
     std::optional<timestamp> leaderless_since;
+    member_disks disks;
   } group;
   log_maker make_log;
 };
 
 /// Recovers from the store, then drives the log. Tells `scheduler` when it leads.
-replica_actor::behavior_type replica(replica_actor::stateful_pointer<replica_state> self, replica_options options,
-                                     replica_links links, scheduler_actor scheduler, log_maker make_log);
+replica_interface::behavior_type replica(replica_interface::stateful_pointer<replica_state> self,
+                                         replica_options options, replica_links links, scheduler_actor scheduler,
+                                         log_maker make_log);
 
 } // namespace overwatch

@@ -13,6 +13,9 @@ namespace overwatch::replica_group {
 
 namespace {
 
+// The first protocol whose nodes answer pre-vote requests and read disk notices.
+constexpr uint32_t pre_vote_protocol = 6;
+
 const log_member* find_member(const log_configuration& x, member_id id) {
   auto i = std::find_if(x.members.begin(), x.members.end(), [id](const auto& one) { return one.id == id; });
   return i == x.members.end() ? nullptr : &*i;
@@ -42,6 +45,24 @@ std::vector<std::pair<std::string, node_document>> node_documents(replica_pointe
   return result;
 }
 
+std::set<member_id> unfit_members(replica_pointer self) {
+  const auto& state = self->state;
+  std::vector<member_id> others;
+  for (const auto& member : state.log->log().configuration().members)
+    if (const auto* peer = find_peer(self, member.id); member.voter && peer && peer->up)
+      others.push_back(member.id);
+  return state.group.disks.unfit_to_lead(state.options.self, others, steady_now(self));
+}
+
+// Directly to the links: the log holds its messages back while a term cannot be written.
+void send_disk_notice(replica_pointer self) {
+  auto& state = self->state;
+  if (auto notice = state.group.disks.notice_due(state.options.self, steady_now(self)))
+    for (const auto& [node, peer] : state.group.peers)
+      if (peer.protocol >= pre_vote_protocol)
+        send(self, {peer.member, *notice});
+}
+
 group_view view_of(replica_pointer self) {
   const auto& state = self->state;
   const auto& log = state.log->log();
@@ -58,10 +79,13 @@ group_view view_of(replica_pointer self) {
   for (const auto& [node, document] : node_documents(self))
     if (document.removed)
       x.removed.insert(node);
+  x.unfit = unfit_members(self);
   return x;
 }
 
 void change_members(replica_pointer self) {
+  if (avoids_leadership(self)) // a quiesced leader has no recent contact with any successor
+    self->state.log->wake(steady_now(self));
   auto change = next_group_change(view_of(self));
   if (!change)
     return;
@@ -123,16 +147,33 @@ void peer_changed(replica_pointer self, const peer_report& x) {
   keep_looking(self);
 }
 
+bool lacks_pre_vote(replica_pointer self, member_id id) {
+  const auto* peer = find_peer(self, id);
+  return peer && peer->up && peer->protocol < pre_vote_protocol;
+}
+
+bool avoids_leadership(replica_pointer self) {
+  return self->state.group.disks.own() != disk_state::ok && unfit_members(self).count(self->state.options.self) > 0;
+}
+
+void disk_changed(replica_pointer self, disk_state x) {
+  self->state.group.disks.set_own(x);
+  send_disk_notice(self);
+  keep_looking(self);
+}
+
 void look_soon(replica_pointer self) {
   if (!std::exchange(self->state.group.looking, true))
     self->delayed_send(self, self->state.options.group_interval, caf::idle_atom::value);
 }
 
 // The others have nothing to look after; nor has one that sleeps, once it has looked at what came since.
+// A replica with a low disk repeats its notice.
 void keep_looking(replica_pointer self) {
   const auto& group = self->state.group;
   const auto& log = self->state.log->log();
-  if (log.leads() && !(log.sleeps() && group.looked) && has_others(self))
+  auto has_duties = (log.leads() && !(log.sleeps() && group.looked)) || group.disks.own() != disk_state::ok;
+  if (has_duties && has_others(self))
     look_soon(self);
 }
 
@@ -173,6 +214,7 @@ void look_after(replica_pointer self) {
   state.group.looking = false;
   state.group.looked = true;
   tell_formats(self);
+  send_disk_notice(self);
   if (state.log->log().leads())
     change_members(self);
   keep_looking(self);
@@ -263,10 +305,20 @@ caf::result<group_status> transfer(replica_pointer self, const transfer_request&
   if (x.node == self->state.options.node)
     return status(self);
   auto answer = log_answer::bad_member;
-  for (const auto& member : log.log().configuration().members)
-    if (member.voter && member.id != self->state.options.self && (x.node.empty() || node_of(member) == x.node) &&
-        answer != log_answer::accepted)
+  auto unfit = unfit_members(self);
+  std::string low_node;
+  for (const auto& member : log.log().configuration().members) {
+    if (!member.voter || member.id == self->state.options.self || !(x.node.empty() || node_of(member) == x.node))
+      continue;
+    if (unfit.count(member.id) > 0)
+      low_node = node_of(member);
+    else if (answer != log_answer::accepted)
       answer = log.transfer(member.id);
+  }
+  if (answer == log_answer::bad_member && !low_node.empty())
+    return make_error(ec::no_space,
+                      "node \"" + low_node + "\" cannot lead while its disk is nearly full: free some space there",
+                      "/node");
   if (answer == log_answer::bad_member)
     return make_error(ec::not_found, "node \"" + x.node + "\" has no vote in partition " + std::to_string(x.partition),
                       "/node");

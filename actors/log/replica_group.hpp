@@ -6,12 +6,18 @@
 /// is shipped or received. Only for the source files of the replica.
 namespace overwatch::replica_group {
 
-using replica_pointer = replica_actor::stateful_pointer<replica_state>;
+using replica_pointer = replica_interface::stateful_pointer<replica_state>;
 
 log_time steady_now(replica_pointer self);
 
 void send(replica_pointer self, log_message&& x);
 void peer_changed(replica_pointer self, const peer_report& x);
+
+/// For `log_setup`.
+bool lacks_pre_vote(replica_pointer self, member_id id);
+bool avoids_leadership(replica_pointer self);
+
+void disk_changed(replica_pointer self, disk_state x);
 
 /// Once in a while: members that came or go, transfers that nobody answers.
 void look_after(replica_pointer self);

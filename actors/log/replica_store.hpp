@@ -10,7 +10,7 @@
 /// of the replica.
 namespace overwatch::replica_store {
 
-using replica_pointer = replica_actor::stateful_pointer<replica_state>;
+using replica_pointer = replica_interface::stateful_pointer<replica_state>;
 
 inline constexpr auto read_timeout = std::chrono::seconds{30};
 

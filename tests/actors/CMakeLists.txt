@@ -135,4 +135,5 @@ overwatch_test(actors
     state/wrong_clock_test.cpp
     ../support/deterministic_node.cpp
     ../support/played_network.cpp
+    log/member_disks_test.cpp
   LINK overwatch::actors overwatch_test_support overwatch::replication dep::rapidcheck)

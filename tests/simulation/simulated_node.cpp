@@ -148,7 +148,7 @@ const replica_state* simulated_node::replica_of(partition_id partition) const {
   if (!is_up() || partition >= replicas_.size())
     return nullptr;
   auto* actor = caf::actor_cast<caf::abstract_actor*>(replicas_[partition]);
-  const auto& state = dynamic_cast<replica_actor::stateful_pointer<replica_state>>(actor)->state;
+  const auto& state = dynamic_cast<replica_interface::stateful_pointer<replica_state>>(actor)->state;
   return state.log ? &state : nullptr;
 }
 
@@ -370,6 +370,7 @@ void simulated_node::start_replica(partition_id number) {
   replicas_.push_back(place.replica);
   caf::anon_send(place.replica, caf::subscribe_atom::value, pointer(own.supervisor));
   caf::anon_send(own.shipper, caf::join_atom::value, number, pointer(place.replica));
+  caf::anon_send(own.links.journal, caf::subscribe_atom::value, pointer(place.replica));
 }
 
 void simulated_node::join_cluster() {

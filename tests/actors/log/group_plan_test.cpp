@@ -40,6 +40,11 @@ public:
     return *this;
   }
 
+  played_group& unfit(member_id id) {
+    view_.unfit.insert(id);
+    return *this;
+  }
+
   std::optional<group_change> next() const { return next_group_change(view_); }
 
 private:
@@ -90,6 +95,13 @@ TEST(GroupPlanTest, RemovedNodesGoAndDoNotComeBack) {
   auto group = played_group{}.member(2, "b", true, 5'000).node("b", 2).removed("b");
   expect_change(group.next(), kind::remove, 2);
   EXPECT_FALSE(played_group{}.node("b", 2).removed("b").next());
+}
+
+TEST(GroupPlanTest, UnfitLeaderHandsOverToAMemberThatIsFit) {
+  auto group = played_group{}.member(2, "b", true, 4'500).member(3, "c", true, 5'000).unfit(3);
+  EXPECT_FALSE(group.next());
+  expect_change(group.unfit(1).next(), kind::transfer, 2);
+  EXPECT_FALSE(group.unfit(2).next());
 }
 
 TEST(GroupPlanTest, LeaderThatWasRemovedHandsOverFirst) {
