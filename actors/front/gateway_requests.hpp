@@ -5,12 +5,29 @@
 #include <caf/event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
 
+#include <algorithm>
 #include <utility>
 
 /// How the gateway asks the components behind it. Only for its own source files.
 namespace overwatch {
 
 inline failure node_not_ready() { return {ec::not_leader, {}, "this node is not ready yet; try again in a moment"}; }
+
+/// How long a request waits while the disk is full. Writes either still fit, or are blocked until there is space.
+inline constexpr milliseconds full_disk_timeout{5'000};
+
+inline bool stores_user_value(const command& x) {
+  const auto* put = std::get_if<put_command>(&x);
+  return put && put->kind == document_kind::key && put->value;
+}
+
+/// Replaces a timeout with its cause if the disk is full.
+inline caf::error blame_full_disk(const gateway_context& gateway, caf::error error) {
+  if (gateway.disk.state != disk_state::full || error != caf::sec::request_timeout)
+    return error;
+  return make_error(ec::no_space, "the disk of node " + gateway.options.status.node +
+                                    " is full: free some space. A requested change may still take effect then");
+}
 
 template <class Reply, class Handle, class Request, class Then>
 void gateway_context::ask(const Handle& to, const Request& x, Then then, caf::typed_response_promise<Reply> promise,
@@ -19,8 +36,11 @@ void gateway_context::ask(const Handle& to, const Request& x, Then then, caf::ty
     promise.deliver(make_error(node_not_ready()));
     return;
   }
-  self->request(to, options.request_timeout + extra, x).then(then, [promise](caf::error& error) mutable {
-    promise.deliver(std::move(error));
+  auto limit = options.request_timeout;
+  if (disk.state == disk_state::full)
+    limit = std::min(limit, full_disk_timeout);
+  self->request(to, limit + extra, x).then(then, [this, promise](caf::error& error) mutable {
+    promise.deliver(blame_full_disk(*this, std::move(error)));
   });
 }
 
@@ -63,6 +83,12 @@ void gateway_context::look_up(const Handle& from, const Request& x, Then then,
 
 template <class Reply, class Then>
 void gateway_context::propose(std::vector<command> commands, Then then, caf::typed_response_promise<Reply> promise) {
+  // The remaining space is for revocations, deletions and the outcomes of running tasks.
+  if (disk.state == disk_state::full && std::any_of(commands.begin(), commands.end(), stores_user_value)) {
+    promise.deliver(make_error(ec::no_space, "the disk of node " + options.status.node +
+                                               " is full: values are refused until there is space again"));
+    return;
+  }
   ask(links.scheduler, propose_request{std::move(commands)}, then, promise);
 }
 

@@ -3,6 +3,7 @@
 #include "tests/cluster/node_fixture.hpp"
 #include "tests/cluster/small_disk.hpp"
 #include "tests/support/process/eventually.hpp"
+#include "tests/support/process/node_group.hpp"
 #include "tests/support/process/program_run.hpp"
 
 #include <optional>
@@ -145,6 +146,54 @@ TEST_F(DiskFullTest, RunningTasksEndWhenSpaceReturns) {
   EXPECT_EQ(json::serialize(ended.at("result")), R"({"saw":1})");
   EXPECT_EQ(ended.at("attempt").to_number<int>(), 1);
   expect_recovery();
+}
+
+TEST_F(DiskFullTest, KeysAreRevokedAndTasksDeletedWithoutFreeSpace) {
+  start();
+  support::http_client http{node_->http_port()};
+  auto send = [&](const char* method, const std::string& path, std::string_view body = {}) {
+    disk_->fill(0); // again, as a program that keeps writing does
+    return http.send(support::http_request_text(method, "/api/overwatch" + path, "application/json", body)).status;
+  };
+  auto id = client_->submit(typed_task("noop"));
+  client_->ended(id);
+  ASSERT_LT(client_->post("/access/keys", R"({"name":"leaked","role":"viewer"})").status, 300);
+  disk_->fill(0);
+  expect_full();
+  EXPECT_EQ(send("PUT", "/keys/colour", R"({"value":"blue"})"), 507);
+  EXPECT_EQ(send("GET", "/tasks"), 200);
+  EXPECT_EQ(send("DELETE", "/access/keys/leaked"), 200);
+  EXPECT_LT(send("DELETE", "/tasks/" + id), 300);
+  node_->kill();
+  disk_->free();
+  start();
+  EXPECT_EQ(client_->get("/tasks/" + id).status, 404);
+  EXPECT_EQ(client_->get("/access").body.find("leaked"), std::string::npos);
+}
+
+TEST_F(DiskFullTest, LeaderHandsOverAndLeadsAgainOnlyWithSpace) {
+  support::group_options options;
+  options.names = {"a", "b", "c"};
+  options.node.more_config = options_.more_config;
+  options.data_dirs["a"] = disk_->data_directory();
+  support::node_group nodes{options};
+  nodes.start();
+  ASSERT_TRUE(support::eventually([&] { return nodes.is_whole(); }));
+  auto transfer_to_a = [&] {
+    auto answer = nodes.ask("b", "/cluster/partitions/0/transfer", R"({"node":"a"})", "POST");
+    return answer ? answer->status : 0;
+  };
+  auto a_leads = [&] {
+    transfer_to_a();
+    return nodes.current_leader() == "a";
+  };
+  ASSERT_TRUE(support::eventually(a_leads));
+  disk_->fill(0);
+  EXPECT_TRUE(support::eventually([&] { return nodes.current_leader() == "b" || nodes.current_leader() == "c"; }));
+  EXPECT_TRUE(support::eventually([&] { return nodes.submit("a").has_value(); }));
+  EXPECT_TRUE(support::eventually([&] { return transfer_to_a() == 507; }));
+  disk_->free();
+  EXPECT_TRUE(support::eventually(a_leads));
 }
 
 TEST_F(DiskFullTest, FirstStartOnAFullDiskSaysWhatToDo) {

@@ -161,6 +161,25 @@ TEST_F(GatewayTest, FullDiskRefusesNewTasksAndServesTheRest) {
   EXPECT_TRUE(ask<node_status>(gateway_handle, status_request{}).ready);
 }
 
+TEST_F(GatewayTest, ChangeThatAFullDiskBlocksEndsWithNoSpaceAndReadsGoOn) {
+  start();
+  auto id = submit("before").id;
+  db->fill_disk(true);
+  advance(1s);
+  auto code = std::make_shared<ec>(ec::none);
+  system_.spawn([code, id, to = gateway_handle](caf::event_based_actor* client) {
+    cancel_request cancel;
+    cancel.id = id;
+    client->request(to, caf::infinite, cancel)
+      .then([](const task_record&) {}, [code](const caf::error& why) { *code = describe(why).code; });
+  });
+  settle();
+  advance(6s);
+  EXPECT_EQ(*code, ec::no_space);
+  EXPECT_EQ(get(id).spec.name, "before");
+  EXPECT_TRUE(ask<access_reply>(gateway_handle, access_request{}).keys.empty());
+}
+
 TEST_F(GatewayTest, LowDiskRefusesNewTasksAndEndsTheOthers) {
   start();
   auto pool = offer("noop", 1);
