@@ -1,6 +1,7 @@
 #include "runtime/main.hpp"
 
 #include "actors/cluster/refounding.hpp"
+#include "actors/health/expected_nodes.hpp"
 #include "runtime/cli/cli.hpp"
 #include "runtime/health_monitor/health_monitor.hpp"
 #include "runtime/monitors/probes.hpp"
@@ -31,6 +32,7 @@ caf::expected<node_backup> restore_backup(const std::string& from, std::optional
   options.of_member = new_cluster;
   options.time = now();
   options.random = random_seed;
+  options.forget_more = forget_expected_nodes;
   auto found = [&](store& db) {
     auto made = refound(db, options);
     return made ? caf::error{} : std::move(made.error());

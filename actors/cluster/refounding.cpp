@@ -8,6 +8,7 @@
 #include "actors/state/partition_state.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace overwatch {
 
@@ -59,9 +60,32 @@ command_batch forget_nodes(const partition_state& machine, timestamp time) {
   return result;
 }
 
+// Left running, they would wait for their nodes, and those with file snapshots would fail for lack of them. The state
+// must be flushed.
+void requeue_running(const store& db, partition_id partition, partition_state& machine, std::vector<command>& out) {
+  std::set<std::string> types;
+  for (const auto& count : machine.stats().counts)
+    types.insert(count.task_type);
+  for (const auto& type : types) {
+    auto prefix = keys::index_prefix(partition, type, task_status::running);
+    for (auto i = db.scan(key_space::state, prefix, keys::after_prefix(prefix)); i->valid(); i->next()) {
+      auto task = machine.find(keys::id_of(i->key()));
+      if (!task || is_driven(task->state))
+        continue;
+      finish_command finish;
+      finish.id = task->spec.id;
+      finish.fence = task->state.fence;
+      finish.kind = violation::lost;
+      finish.message = "it was running on node " + task->state.node + " when the restored backup was made";
+      finish.requeue = true;
+      out.emplace_back(std::move(finish));
+    }
+  }
+}
+
 // As if the next entry of the log had said that this node is its only member.
 caf::error refound_partition(store& db, partition_id partition, const node_identity& before, member_id self,
-                             timestamp time) {
+                             const refounding_options& options) {
   auto log = read_log(db, partition);
   if (!log)
     return log.error();
@@ -75,11 +99,18 @@ caf::error refound_partition(store& db, partition_id partition, const node_ident
     return error;
   if (machine.applied() < log->last)
     return unreadable(partition, "its state is older than its log");
+  if (auto error = flush(db, machine))
+    return error;
   auto next = machine.applied() + 1;
-  if (auto batch = forget_nodes(machine, time); batch.commands.empty())
+  auto changes = forget_nodes(machine, options.time);
+  requeue_running(db, partition, machine, changes.commands);
+  if (options.forget_more)
+    for (auto& x : options.forget_more(machine.documents(), options.time))
+      changes.commands.push_back(std::move(x));
+  if (changes.commands.empty())
     machine.skip(next);
   else
-    machine.apply(batch, next);
+    machine.apply(changes, next);
   if (auto error = flush(db, machine))
     return error;
   auto term = log->term + 1;
@@ -130,7 +161,7 @@ caf::expected<node_identity> refound(store& db, const refounding_options& option
   }
   node_identity next{identity_number(options.random()), identity_number(options.random()), before.partitions, true};
   for (uint32_t i = 0; i < next.partitions; ++i)
-    if (auto error = refound_partition(db, static_cast<partition_id>(i), before, next.member, options.time))
+    if (auto error = refound_partition(db, static_cast<partition_id>(i), before, next.member, options))
       return error;
   write_batch batch;
   batch.put(key_space::log, keys::node_identity(), encode_identity(next));

@@ -1,6 +1,8 @@
 #pragma once
 
 #include "actors/cluster/identity.hpp"
+#include "actors/state/command.hpp"
+#include "actors/state/document_table.hpp"
 #include "messages/time.hpp"
 
 namespace overwatch {
@@ -10,6 +12,8 @@ struct refounding_options {
   bool of_member = false;
   timestamp time;                   ///< of the change
   std::function<uint64_t()> random; ///< any 64 bits
+  /// Further commands that remove the old nodes from a partition's documents; may be empty.
+  std::function<std::vector<command>(const document_table&, timestamp)> forget_more{};
 };
 
 /// Makes the node of a store the founder and only member of a new cluster, with all that the store has. For a copy of
@@ -17,8 +21,8 @@ struct refounding_options {
 /// promised since, and so could elect a leader that lacks what a majority had acknowledged.
 ///
 /// Whatever the log holds is applied: what was acknowledged is in there, and what had not got so far yet (its outcome
-/// was unknown) becomes real. What commands said of the nodes of the old cluster is forgotten. Attempts stay as they
-/// are: no pool names them, so they are lost and tried again.
+/// was unknown) becomes real. What commands said of the nodes of the old cluster is forgotten. Tasks that ran on
+/// those nodes return to the queue, without counting as a failure.
 ///
 /// Only for a store that nobody else uses; after an error it is to be thrown away.
 caf::expected<node_identity> refound(store& db, const refounding_options& options);

@@ -28,5 +28,6 @@ overwatch_library(actors_health
     unknown_names.cpp
     watch_plan.cpp
     watcher.cpp
+    expected_nodes.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::actors_events
        overwatch::actors_automation overwatch::messages overwatch::config)

@@ -2,6 +2,7 @@
 
 #include "actors/automation/document_log.hpp"
 #include "actors/events/alert_events.hpp"
+#include "actors/health/expected_nodes.hpp"
 #include "actors/state/declared_types.hpp"
 #include "actors/state/node_document.hpp"
 #include "actors/state/submission_rules.hpp"
@@ -19,9 +20,6 @@ constexpr milliseconds busy_interval{1'000};
 constexpr milliseconds idle_interval{5'000};
 constexpr milliseconds write_again{1'000};
 constexpr milliseconds read_again{250};
-
-/// A name that no monitor can have: the nodes that reported, so that a new manager misses those that do not.
-const std::string nodes_document = "/nodes";
 
 struct known_nodes {
   std::vector<std::string> names;
@@ -133,7 +131,7 @@ void health_manager_state::take(document_kind kind, const std::string& name, con
       book_->silences().remove(name);
     else if ((readable = decode(*value, what)))
       book_->silences().set(name, std::move(what));
-  } else if (name == nodes_document) {
+  } else if (name == expected_nodes_document) {
     known_nodes nodes;
     readable = value == nullptr || decode(*value, nodes);
     stored_nodes_ = {nodes.names.begin(), nodes.names.end()};
@@ -325,9 +323,9 @@ void health_manager_state::remove_old_silences(timestamp now) {
 // A new manager misses those that do not report to it.
 void health_manager_state::store_nodes() {
   auto nodes = book_->plan().nodes();
-  if (nodes == stored_nodes_ || monitor_changes_->busy(nodes_document))
+  if (nodes == stored_nodes_ || monitor_changes_->busy(expected_nodes_document))
     return;
-  monitor_changes_->propose(nodes_document, encode(known_nodes{{nodes.begin(), nodes.end()}}), {},
+  monitor_changes_->propose(expected_nodes_document, encode(known_nodes{{nodes.begin(), nodes.end()}}), {},
                             [this, nodes](const document_changes::results& x) {
                               if (x)
                                 stored_nodes_ = nodes;

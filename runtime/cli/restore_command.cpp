@@ -63,6 +63,17 @@ exit_code list_backups(const command_context& context, const std::string& from) 
   return exit_code::good;
 }
 
+// On standard error, so that it also shows with --json.
+void warn_of_old_state(const command_context& context, const node_backup& restored) {
+  context.console.err
+    << "warning: access keys revoked since " << local_time(restored.time)
+    << " are valid again, and keys created since then are gone. Check `overwatch access list` before clients connect.\n"
+       "warning: tasks that were unfinished then run again. Pauses, gates and silences are as they were then.\n"
+       "warning: tasks, schedules and monitors that name a node wait until a node has that name. This backup is of "
+       "node "
+    << printable(restored.node) << " (see `overwatch start --name`).\n";
+}
+
 exit_code restore_node(const command_context& context, const restore_options& options) {
   if (options.list)
     return list_backups(context, options.from);
@@ -72,6 +83,7 @@ exit_code restore_node(const command_context& context, const restore_options& op
   const auto restored = context.hooks.restore_node_backup(options.from, options.backup, target, options.new_cluster);
   if (!restored)
     fail_restore(describe(restored.error()));
+  warn_of_old_state(context, *restored);
   if (context.options.json) {
     context.print_raw(json_of(to_json(*restored)));
     return exit_code::good;

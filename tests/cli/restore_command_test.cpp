@@ -38,6 +38,13 @@ TEST(RestoreCommandTest, SaysWhatWasRestoredAndHowToGoOn) {
             "  overwatch start --data-dir /new\n");
 }
 
+TEST(RestoreCommandTest, WarnsThatRevokedKeysAreValidAgain) {
+  auto run =
+    run_command({"--json", "restore", "--from", "/backups", "--backup", "3", "--data-dir", "/new"}, with_backups());
+  EXPECT_EQ(run.code, 0) << run.err;
+  EXPECT_THAT(run.err, HasSubstr("access keys revoked since 2026-11-18 11:06:40 UTC are valid again"));
+}
+
 TEST(RestoreCommandTest, BeginsANewClusterWhenItIsTold) {
   auto run = run_command({"restore", "--from", "/backups", "--backup", "3", "--data-dir", "/first", "--new-cluster"},
                          with_backups());

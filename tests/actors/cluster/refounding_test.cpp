@@ -63,7 +63,8 @@ TEST_F(RefoundingTest, EverythingInTheLogIsThereUnderAnotherIdentity) {
   EXPECT_EQ(*made, (node_identity{1'000, 1'001, 1, true}));
   EXPECT_EQ(decode_identity(*old_.db.get(key_space::log, keys::node_identity())), *made);
   partition_state now{old_.db, here};
-  EXPECT_EQ(now.find(id_of(1))->state.status, task_status::running);
+  EXPECT_EQ(now.find(id_of(1))->state.status, task_status::queued) << "its attempt does not wait for the old node";
+  EXPECT_EQ(now.find(id_of(1))->state.failures, 0U);
   EXPECT_EQ(now.find(id_of(2))->state.status, task_status::queued);
   EXPECT_TRUE(now.documents().find(document_kind::key, "colour"));
 }

@@ -12,6 +12,7 @@ overwatch_test(health_actors
     unknown_names_test.cpp
     watch_plan_test.cpp
     ../../support/deterministic_node.cpp
+    expected_nodes_test.cpp
   LINK overwatch::actors overwatch_test_support overwatch::replication)
 
 overwatch_test(watching
