@@ -1,0 +1,16 @@
+# The README and the guides, run against real nodes.
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+set(run_page ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_page.py $<TARGET_FILE:overwatch>)
+
+add_test(NAME docs.pages COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/check_pages.py)
+
+add_test(NAME docs.readme COMMAND ${run_page} ${PROJECT_SOURCE_DIR}/README.md --with-node)
+set_tests_properties(docs.readme PROPERTIES LABELS process TIMEOUT 300)
+
+file(GLOB guides CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/docs/guide-*.md)
+foreach(guide ${guides})
+  get_filename_component(name ${guide} NAME_WE)
+  add_test(NAME docs.${name} COMMAND ${run_page} ${guide})
+  set_tests_properties(docs.${name} PROPERTIES LABELS process TIMEOUT 300)
+endforeach()
+add_custom_target(docs_node ALL DEPENDS overwatch)
