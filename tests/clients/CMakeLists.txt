@@ -4,6 +4,10 @@ if(Python3_FOUND)
   add_test(NAME clients.task_executor
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/executor_client.py $<TARGET_FILE:overwatch>)
   set_tests_properties(clients.task_executor PROPERTIES LABELS process TIMEOUT 300)
+
+  add_test(NAME clients.python
+    COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/python/run.py $<TARGET_FILE:overwatch>)
+  set_tests_properties(clients.python PROPERTIES LABELS process TIMEOUT 600 PROCESSORS 2)
 endif()
 
 # Heady's pages, with their client from npm: skipped where it is missing.

@@ -1,0 +1,57 @@
+"""Client and worker library for Overwatch. Only the names listed here and `overwatch.testing` are public."""
+
+from ._app import App, Handler, Task
+from ._async_client import AsyncClient, AsyncTaskHandle, Subscription
+from ._client import Client, TaskHandle
+from ._context import Context
+from ._errors import (
+    AccessDeniedError,
+    ApiError,
+    BatchError,
+    ConflictError,
+    InvalidRequestError,
+    NonRetryableError,
+    NotFoundError,
+    OutcomeUnknownError,
+    OverwatchError,
+    TaskCancelledError,
+    TaskFailedError,
+    UnavailableError,
+)
+from ._records import Event, KeyValue, LogEntry, TaskInfo, Workflow
+from ._spec import TaskOptions, TaskSpec
+from ._worker import Worker
+
+__version__ = "0.1.0"
+
+__all__ = [
+    "AccessDeniedError",
+    "ApiError",
+    "App",
+    "AsyncClient",
+    "AsyncTaskHandle",
+    "BatchError",
+    "Client",
+    "ConflictError",
+    "Context",
+    "Event",
+    "Handler",
+    "InvalidRequestError",
+    "KeyValue",
+    "LogEntry",
+    "NonRetryableError",
+    "NotFoundError",
+    "OutcomeUnknownError",
+    "OverwatchError",
+    "Subscription",
+    "Task",
+    "TaskCancelledError",
+    "TaskFailedError",
+    "TaskHandle",
+    "TaskInfo",
+    "TaskOptions",
+    "TaskSpec",
+    "UnavailableError",
+    "Worker",
+    "Workflow",
+]

@@ -1,0 +1,306 @@
+# mypy: enable-incomplete-feature=Unpack
+"""An application's task types: their handlers, default options, rules and hooks."""
+
+from __future__ import annotations
+
+import contextlib
+import copy
+import functools
+import hashlib
+import importlib
+import inspect
+import os
+import re
+import uuid
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Coroutine, Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from datetime import timedelta
+from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, Protocol, TypeVar, overload
+
+from ._async_client import AsyncClient, AsyncTaskHandle
+from ._bridge import run_inline
+from ._client import Client, TaskHandle
+from ._context import Context
+from ._spec import TaskOptions, TaskSpec, check_options
+from ._submitter import task_id
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+P = ParamSpec("P")
+R = TypeVar("R")
+T = TypeVar("T")
+Middleware = TypeVar("Middleware", bound=Callable[[Context], Iterator[None]])
+SubmitHook = TypeVar("SubmitHook", bound=Callable[[dict[str, Any]], object])
+Rule = TypeVar("Rule", bound=Callable[[], Iterable[TaskSpec] | None])
+
+Rollback = Callable[[Context, BaseException], object]
+
+_TASK_TYPE = re.compile(r"[a-z0-9_.-]{1,64}")
+
+
+class Handler(ABC):
+    """A handler with state, for `App.add_handler`. One instance serves all concurrent attempts."""
+
+    @abstractmethod
+    def execute(self, ctx: Context) -> Any:
+        """Runs the attempt and returns its result. May be `async def`."""
+
+    def can_handle(self, ctx: Context) -> bool:
+        """Returns whether this handler takes the task. If not, the next handler of the task type is asked."""
+        return True
+
+    def rollback(self, ctx: Context, error: BaseException) -> Any:
+        """Undoes the effects of an attempt that raised `error` or was stopped. May be `async def`."""
+        return None
+
+
+class _FunctionHandler(Handler):
+    def __init__(self, function: Callable[..., Any], rollback: Rollback | None) -> None:
+        self._function = function
+        self._rollback = rollback
+        self._takes_payload = len(inspect.signature(function).parameters) > 1
+
+    def execute(self, ctx: Context) -> Any:
+        return self._function(ctx, **ctx.payload) if self._takes_payload else self._function(ctx)
+
+    def rollback(self, ctx: Context, error: BaseException) -> Any:
+        return self._rollback(ctx, error) if self._rollback else None
+
+
+@dataclass
+class Registration:
+    """How a worker runs one task type."""
+
+    slots: int | None
+    process: bool
+    on_loop: bool
+    handlers: list[Handler]
+    interval: float | None = None  # seconds; set for rules
+
+
+class Task(Generic[P, R]):
+    """A function registered with `App.task`. Its arguments after the context are the payload. Immutable."""
+
+    def __init__(self, app: App, task_type: str, function: Callable[Concatenate[Context, P], R]) -> None:
+        functools.update_wrapper(self, function, updated=())
+        self.task_type = task_type
+        self._app = app
+        self._function = function
+        self._options: TaskOptions = {}
+        signature = inspect.signature(function)
+        parameters = list(signature.parameters.values())
+        if not parameters or parameters[0].kind > inspect.Parameter.POSITIONAL_OR_KEYWORD:
+            raise TypeError(f"the handler of {task_type!r} must take an overwatch.Context as its first parameter")
+        if any(x.kind in (x.POSITIONAL_ONLY, x.VAR_POSITIONAL) for x in parameters[1:]):
+            raise TypeError(f"the handler of {task_type!r} gets its payload by name; remove *args and `/`")
+        self._signature = signature.replace(parameters=parameters[1:])
+
+    def __repr__(self) -> str:
+        return f"<Task {self.task_type}>"
+
+    def __call__(self, ctx: Context, /, *args: P.args, **kwargs: P.kwargs) -> R:
+        """Calls the function directly."""
+        return self._function(ctx, *args, **kwargs)
+
+    def options(self, **options: Unpack[TaskOptions]) -> Task[P, R]:
+        """Returns a copy whose submits use these options in place of the defaults."""
+        check_options(options)
+        task = copy.copy(self)
+        task._options = self._options.copy()
+        task._options.update(options)
+        retry = {**self._options.get("retry", {}), **options.get("retry", {})}
+        if "max_attempts" in options.get("retry", {}) and "max_attempts" not in options:
+            task._options.pop("max_attempts", None)
+        if retry:
+            task._options["retry"] = retry
+        return task
+
+    def spec(self, /, *args: P.args, **kwargs: P.kwargs) -> TaskSpec:
+        """Describes a call without submitting it. Raises `TypeError` if the arguments do not fit the function."""
+        payload: dict[str, Any] = {}
+        for name, value in self._signature.bind(*args, **kwargs).arguments.items():
+            is_rest = self._signature.parameters[name].kind == inspect.Parameter.VAR_KEYWORD
+            payload.update(value if is_rest else {name: value})
+        spec = TaskSpec(self.task_type, payload, **self._options)
+        spec._declares_type = True
+        return spec
+
+    @overload
+    def submit(self: Task[P, Coroutine[Any, Any, T]], /, *args: P.args, **kwargs: P.kwargs) -> TaskHandle[T]: ...
+    @overload
+    def submit(self, /, *args: P.args, **kwargs: P.kwargs) -> TaskHandle[R]: ...
+    def submit(self, /, *args: Any, **kwargs: Any) -> TaskHandle[Any]:
+        """Submits a call and returns when it is durable. The arguments must be JSON values."""
+        return TaskHandle(run_inline(self._app.client._core._submit_one(self.spec(*args, **kwargs))))
+
+    @overload
+    async def submit_async(
+        self: Task[P, Coroutine[Any, Any, T]], /, *args: P.args, **kwargs: P.kwargs
+    ) -> AsyncTaskHandle[T]: ...
+    @overload
+    async def submit_async(self, /, *args: P.args, **kwargs: P.kwargs) -> AsyncTaskHandle[R]: ...
+    async def submit_async(self, /, *args: Any, **kwargs: Any) -> AsyncTaskHandle[Any]:
+        """Like `submit`, for asyncio."""
+        return await self._app.async_client._submit_one(self.spec(*args, **kwargs))
+
+
+class _TaskDecorator(Protocol):
+    def __call__(self, function: Callable[Concatenate[Context, P], R], /) -> Task[P, R]: ...
+
+
+class App:
+    """A set of task types, with clients to submit them. The arguments are those of `AsyncClient`.
+
+    Creating an app sends no request. Register everything before a worker starts.
+    """
+
+    client: Client
+    async_client: AsyncClient
+
+    def __init__(
+        self,
+        url: str | Sequence[str] | None = None,
+        *,
+        key: str | None = None,
+        ca_file: str | os.PathLike[str] | None = None,
+        timeout: float = 30.0,
+    ) -> None:
+        self._types: dict[str, Registration] = {}
+        self._middleware: list[Callable[[Context], contextlib.AbstractContextManager[None]]] = []
+        self._submit_hooks: list[Callable[[dict[str, Any]], object]] = []
+        self.configure(url, key=key, ca_file=ca_file, timeout=timeout)
+
+    def configure(
+        self,
+        url: str | Sequence[str] | None = None,
+        *,
+        key: str | None = None,
+        ca_file: str | os.PathLike[str] | None = None,
+        timeout: float = 30.0,
+    ) -> None:
+        """Replaces all connection settings, for example in a test. Existing handles and workers keep the old ones."""
+        self.client = Client(url, key=key, ca_file=ca_file, timeout=timeout)
+        self.async_client = AsyncClient(url, key=key, ca_file=ca_file, timeout=timeout)
+        self.client._core._submit_hooks = self.async_client._submit_hooks = self._submit_hooks
+
+    @overload
+    def task(self, function: Callable[Concatenate[Context, P], R], /) -> Task[P, R]: ...
+    @overload
+    def task(
+        self,
+        task_type: str | None = None,
+        /,
+        *,
+        slots: int | None = None,
+        process: bool = False,
+        rollback: Rollback | None = None,
+        **options: Unpack[TaskOptions],
+    ) -> _TaskDecorator: ...
+    def task(
+        self,
+        task_type: Any = None,
+        /,
+        *,
+        slots: int | None = None,
+        process: bool = False,
+        rollback: Rollback | None = None,
+        **options: Any,
+    ) -> Any:
+        """Registers a function as the handler of a task type, by default the function's name.
+
+        `async def` runs on the worker's event loop and `def` in a thread. With `process`, each concurrent attempt has
+        a child process that can be killed. `slots` is the number of concurrent attempts per worker (1 to 10,000).
+        `rollback` is called like `Handler.rollback`. `options` are the defaults for submits through the `Task`.
+        """
+        if callable(task_type):
+            return self.task()(task_type)
+
+        def register(function: Callable[Concatenate[Context, P], R]) -> Task[P, R]:
+            task = Task(self, task_type or function.__name__, function).options(**options)
+            on_loop = inspect.iscoroutinefunction(function)
+            handler = _FunctionHandler(function, rollback)
+            self._register(task.task_type, Registration(slots, process, on_loop, [handler]))
+            return task
+
+        return register
+
+    def add_handler(self, task_type: str, *handlers: Handler, slots: int | None = None, process: bool = False) -> None:
+        """Registers handler objects for a task type. The first whose `can_handle` returns true runs the attempt."""
+        if not handlers or not all(isinstance(handler, Handler) for handler in handlers):
+            raise TypeError(f"add_handler needs one or more instances of overwatch.Handler, not {handlers!r}")
+        on_loop = all(inspect.iscoroutinefunction(handler.execute) for handler in handlers)
+        self._register(task_type, Registration(slots, process, on_loop, list(handlers)))
+
+    def rule(self, *, interval: float | timedelta, name: str | None = None) -> Callable[[Rule], Rule]:
+        """Registers a function that returns or yields the tasks to submit.
+
+        It runs on one worker once per `interval` (seconds, at least 1). Workers create the schedule `rule.NAME` for
+        it, so they need the operator role. The schedule stays until it is deleted.
+        """
+        seconds = interval.total_seconds() if isinstance(interval, timedelta) else interval
+        if not seconds >= 1:
+            raise ValueError(f"interval must be at least 1 second, not {interval!r}")
+
+        def register(function: Rule) -> Rule:
+            if inspect.iscoroutinefunction(function) or inspect.isasyncgenfunction(function):
+                raise TypeError(f"the rule {function.__name__} must be a plain function, not async")
+
+            def generate(ctx: Context) -> list[str]:
+                specs = (_with_child_id(spec, ctx.id, index) for index, spec in enumerate(function() or ()))
+                return [handle.id for handle in self.client.submit_many(specs)]
+
+            registration = Registration(1, False, False, [_FunctionHandler(generate, None)], seconds)
+            self._register(f"rule.{name or function.__name__}", registration)
+            return function
+
+        return register
+
+    def middleware(self, function: Middleware) -> Middleware:
+        """Registers a generator function that wraps every attempt, like one for `contextlib.contextmanager`.
+
+        It runs in the handler's thread or asyncio task. The first one registered is the outermost.
+        """
+        generator: Callable[[Context], Iterator[None]] = function
+        if not inspect.isgeneratorfunction(generator):
+            raise TypeError(f"the middleware {function!r} must be a `def` with one `yield`")
+        self._middleware.append(contextlib.contextmanager(generator))
+        return function
+
+    def before_submit(self, function: SubmitHook) -> SubmitHook:
+        """Registers a function that may change the REST fields of each submitted task, such as `task["context"]`."""
+        self._submit_hooks.append(function)
+        return function
+
+    def _register(self, task_type: str, registration: Registration) -> None:
+        if not _TASK_TYPE.fullmatch(task_type):
+            raise ValueError(f"invalid task type {task_type!r}: use 1 to 64 characters of a-z, 0-9, '_', '.' and '-'")
+        if task_type in self._types:
+            raise ValueError(f"the task type {task_type!r} is already registered; give one of them another name")
+        if registration.slots is not None:
+            check_slots(registration.slots)
+        self._types[task_type] = registration
+
+
+def check_slots(slots: int) -> None:
+    if not isinstance(slots, int) or not 1 <= slots <= 10_000:
+        raise ValueError(f"slots must be an integer from 1 to 10000, not {slots!r}")
+
+
+def import_app(target: str) -> App:
+    """Returns the app that `MODULE:ATTRIBUTE` names. The attribute defaults to `app`."""
+    module, _, attribute = target.partition(":")
+    app = getattr(importlib.import_module(module), attribute or "app", None)
+    if not isinstance(app, App):
+        raise ValueError(f"{target!r} is not an overwatch.App; expected MODULE:ATTRIBUTE, such as shop:app")
+    return app
+
+
+def _with_child_id(spec: TaskSpec, parent_id: str, index: int) -> TaskSpec:
+    """Derives the id from the parent's, so that a repeated attempt of a rule submits nothing twice."""
+    counter = uuid.UUID(parent_id).int >> 80 << 12 | min(index, 0xFFF)
+    child = copy.copy(spec)
+    child.options = spec.options.copy()
+    child.options.setdefault("id", task_id(counter, 0, hashlib.sha256(f"{parent_id}/{index}".encode()).digest()))
+    return child

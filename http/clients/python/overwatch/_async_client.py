@@ -1,0 +1,513 @@
+# mypy: enable-incomplete-feature=Unpack
+"""The client's logic. `_client` exposes the same coroutines as blocking calls; see `_bridge`."""
+
+from __future__ import annotations
+
+import asyncio
+import base64
+import inspect
+import logging
+import os
+import time
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Mapping, Sequence
+from concurrent.futures import Future
+from contextlib import suppress
+from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
+from urllib.parse import quote, urlencode
+
+from ._bridge import Call, call_async, io_loop
+from ._context import current_context
+from ._errors import (
+    ApiError,
+    BatchError,
+    ConflictError,
+    NotFoundError,
+    OverwatchError,
+    TaskCancelledError,
+    TaskFailedError,
+)
+from ._events import EventReader
+from ._protocol import declare_task_type
+from ._records import Event, KeyValue, LogEntry, TaskInfo, Workflow
+from ._spec import Duration, TaskOptions, TaskSpec, Time, api_fields, task_fields
+from ._submitter import Submission, Submitter
+from ._text import encode
+from ._transport import Response, Settings, Transport
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+R = TypeVar("R")
+_Deliver = Callable[[Event], Awaitable[object]]
+
+_MAX_REQUESTS = 32
+_MAX_WAITS = 64
+_WAIT_SECONDS = 5.0
+_CROWDED_WAIT_SECONDS = 0.25  # while callers queue for a connection, so that they take turns
+_LATE_RESPONSE_SECONDS = 2.0
+_PAGE_SIZE = 1000
+_FINAL = ("completed", "failed", "cancelled")
+
+_logger = logging.getLogger("overwatch.client")
+
+
+class _Connections:
+    """A client's state on the I/O loop of one process."""
+
+    def __init__(self, settings: Settings) -> None:
+        self.pid = os.getpid()
+        self.transport = Transport(settings)
+        self.submitter = Submitter(self.transport)
+        self._requests = asyncio.Semaphore(_MAX_REQUESTS)
+        self._waits = asyncio.Semaphore(_MAX_WAITS)
+        self._declaring: dict[str, asyncio.Task[None]] = {}
+
+    async def request(self, method: str, path: str, body: bytes, idempotent: bool) -> Response:
+        async with self._requests:
+            return await self.transport.request(method, path, body, idempotent=idempotent)
+
+    async def declare(self, task_type: str) -> None:
+        """Concurrent calls for one task type share a request."""
+        if task_type not in self._declaring:
+            self._declaring[task_type] = asyncio.create_task(declare_task_type(self.transport, task_type))
+            self._declaring[task_type].add_done_callback(lambda _: self._declaring.pop(task_type))
+        await asyncio.shield(self._declaring[task_type])
+
+    async def new_id(self) -> str:
+        return self.submitter.new_id()
+
+    async def wait_for_end(self, path: str, timeout: float | None) -> TaskInfo | None:
+        """Returns the finished task, or None after `timeout` seconds."""
+        deadline = float("inf") if timeout is None else time.monotonic() + timeout
+
+        async def poll() -> TaskInfo | None:
+            while True:
+                crowded = self._waits.locked()
+                async with self._waits:
+                    wait = _CROWDED_WAIT_SECONDS if crowded else _WAIT_SECONDS
+                    wait = max(min(wait, deadline - time.monotonic()), 0)
+                    task: TaskInfo = (await self.transport.request("GET", f"{path}?wait={wait:.3f}", wait=wait)).body
+                if task["status"] in _FINAL:
+                    return task
+                if time.monotonic() >= deadline:
+                    return None
+
+        try:
+            return await asyncio.wait_for(poll(), None if timeout is None else max(timeout, 0) + _LATE_RESPONSE_SECONDS)
+        except asyncio.TimeoutError:
+            return None
+
+
+class Subscription:
+    """Delivers events to a callback until it is cancelled."""
+
+    def __init__(self, delivery: Future[None]) -> None:
+        self._delivery = delivery
+
+    def cancel(self) -> None:
+        """Stops the delivery. Thread-safe."""
+        self._delivery.cancel()
+
+
+class AsyncTaskHandle(Generic[R]):
+    """Refers to a submitted task."""
+
+    def __init__(self, client: AsyncClient, task_id: str) -> None:
+        self.id = task_id
+        self._client = client
+        self._path = _path("tasks", task_id)
+
+    def __repr__(self) -> str:
+        return f"<AsyncTaskHandle {self.id}>"
+
+    async def result(self, timeout: float | None = None) -> R:
+        """Waits for the task's result.
+
+        Raises `TaskFailedError` or `TaskCancelledError` if it has none, and `TimeoutError` after `timeout` seconds.
+        The timeout does not cancel the task.
+        """
+        task = await self._client._call(self._client._io.wait_for_end(self._path, timeout))
+        if task is None:
+            raise TimeoutError(f"task {self.id} has not finished after {timeout} s")
+        if task["status"] == "completed":
+            return cast(R, task["result"])
+        label = f"task {task['name']} ({self.id})"
+        if task["status"] == "cancelled":
+            reason = f": {task['cancel_reason']}" if task["cancel_reason"] else ""
+            raise TaskCancelledError(f"{label} was cancelled{reason}", self.id, "cancelled")
+        error = task["error"] or {"kind": "exception", "message": ""}
+        raise TaskFailedError(f"{label} failed: {error['message']}", self.id, error["kind"])
+
+    async def info(self) -> TaskInfo:
+        """Returns the task's current state."""
+        return cast(TaskInfo, (await self._client._send("GET", self._path)).body)
+
+    async def cancel(self, reason: str | None = None) -> bool:
+        """Cancels the task. Returns False if it had already completed or failed."""
+        try:
+            await self._client._send("POST", f"{self._path}/cancel", api_fields({"reason": reason}))
+        except ConflictError:
+            return (await self.info())["status"] == "cancelled"
+        return True
+
+    async def logs(self) -> AsyncGenerator[LogEntry, None]:
+        """Yields the lines that the task log has so far, oldest first."""
+        query = {"after": 0, "limit": _PAGE_SIZE}
+        while (page := (await self._client._send("GET", f"{self._path}/logs", query=query)).body)["entries"]:
+            for entry in page["entries"]:
+                yield entry
+            query["after"] = page["next"]
+
+
+class AsyncClient:
+    """A client for asyncio. It works on any event loop, survives `fork`, and needs no closing.
+
+    `url` is one address, a list, or a comma-separated string. `key` is an access key. `ca_file` is a PEM file that
+    replaces the system's CAs. They default to `OVERWATCH_URL` (else the local node), `OVERWATCH_KEY` and
+    `OVERWATCH_CA_FILE`. A request is retried across the addresses for `timeout` seconds.
+
+    Methods raise a subclass of `ApiError` when the cluster refuses, and `UnavailableError` when it cannot be reached.
+    """
+
+    def __init__(
+        self,
+        url: str | Sequence[str] | None = None,
+        *,
+        key: str | None = None,
+        ca_file: str | os.PathLike[str] | None = None,
+        timeout: float = 30.0,
+    ) -> None:
+        self._settings = Settings.resolve(url, key, ca_file, timeout)
+        self._call: Call = call_async
+        self._submit_hooks: Sequence[Callable[[dict[str, Any]], object]] = ()
+        self._connections = _Connections(self._settings)
+
+    # Tasks
+
+    async def submit(
+        self, task_type: str, payload: Mapping[str, Any] | None = None, **options: Unpack[TaskOptions]
+    ) -> AsyncTaskHandle[Any]:
+        """Submits a task and returns when it is durable. Concurrent calls share one request."""
+        return await self._submit_one(TaskSpec(task_type, payload, **options))
+
+    async def submit_many(self, specs: Iterable[TaskSpec]) -> list[AsyncTaskHandle[Any]]:
+        """Submits independent tasks. Raises `BatchError` if any is not stored; the others stay stored."""
+        results = await self._submit(list(specs))
+        if errors := [x for x in results if isinstance(x, OverwatchError)]:
+            raise BatchError(f"{len(errors)} of {len(results)} submits failed; the first: {errors[0]}", results)
+        return [self.handle(x) for x in results if isinstance(x, str)]
+
+    def handle(self, task_id: str) -> AsyncTaskHandle[Any]:
+        """Returns a handle for an existing task. It sends no request."""
+        return AsyncTaskHandle(self, task_id)
+
+    async def list_tasks(self, /, **filters: Any) -> AsyncGenerator[TaskInfo, None]:
+        """Yields tasks, newest first. `filters` are those of `GET /tasks`, such as `status=["queued", "running"]`."""
+        query: dict[str, Any] = {"limit": _PAGE_SIZE, **filters}
+        while True:
+            page = await self._send("GET", "/tasks", query=query)
+            for task in page.body:
+                yield task
+            query["cursor"] = page.headers.get("overwatch-next-cursor")
+            if not query["cursor"]:
+                return
+
+    # Workflows and schedules
+
+    async def submit_workflow(
+        self, name: str, tasks: Mapping[str, TaskSpec], *, compensate: bool = False
+    ) -> Workflow[AsyncTaskHandle[Any]]:
+        """Submits all tasks or none. Their `depends_on` options list keys of `tasks`."""
+        steps = [{**self._fields(spec), "name": step} for step, spec in tasks.items()]
+        body = {"id": await self._call(self._io.new_id()), "name": name, "compensate": compensate, "tasks": steps}
+        stored = await self._send_specs("POST", "/workflows", body, tasks.values())
+        return Workflow(stored["id"], {step["name"]: self.handle(step["id"]) for step in stored["tasks"]})
+
+    async def get_workflow(self, workflow_id: str) -> dict[str, Any]:
+        """Returns a workflow's status and the status of each of its tasks."""
+        return await self._object("GET", _path("workflows", workflow_id))
+
+    async def cancel_workflow(self, workflow_id: str, reason: str | None = None) -> bool:
+        """Cancels a workflow's unfinished tasks. Returns False if it had already completed or failed."""
+        try:
+            await self._send("POST", _path("workflows", workflow_id) + "/cancel", api_fields({"reason": reason}))
+        except ConflictError:
+            return bool((await self.get_workflow(workflow_id))["status"] == "cancelled")
+        return True
+
+    async def set_schedule(
+        self, /, name: str, task: TaskSpec, *, cron: str | None = None, interval: Duration | None = None, **fields: Any
+    ) -> dict[str, Any]:
+        """Creates or replaces a schedule. `fields` are those of `PUT /schedules/{name}`, such as `time_zone`."""
+        body = {**api_fields({"cron": cron, "interval": interval, **fields}), "task": task_fields(task)}
+        return await self._send_specs("PUT", _path("schedules", name), body, [task])
+
+    async def get_schedule(self, name: str) -> dict[str, Any]:
+        """Returns a schedule with its next run and its history."""
+        return await self._object("GET", _path("schedules", name))
+
+    async def delete_schedule(self, name: str) -> None:
+        """Deletes a schedule if it exists."""
+        await self._delete(_path("schedules", name))
+
+    # Gates and the key-value store
+
+    async def set_gate(self, name: str, *, open: bool, reason: str | None = None) -> dict[str, Any]:
+        """Opens or closes a manual gate, and creates it if needed."""
+        return await self._object("PUT", _path("gates", name), api_fields({"open": open, "reason": reason}))
+
+    async def get_gate(self, name: str) -> dict[str, Any]:
+        """Returns a gate with its history."""
+        return await self._object("GET", _path("gates", name))
+
+    async def get_key(self, key: str) -> KeyValue | None:
+        """Returns the entry, or None if the key does not exist."""
+        try:
+            return _key_value(await self._object("GET", _path("keys", key)))
+        except NotFoundError:
+            return None
+
+    async def set_key(self, key: str, value: str | bytes, *, version: int | None = None) -> int:
+        """Stores a value of up to 1 MiB and returns its version. A string is stored as UTF-8.
+
+        With `version` it raises `ConflictError` unless the key has that version; 0 means that it must not exist.
+        """
+        body = {"value": value} if isinstance(value, str) else {"value_base64": base64.b64encode(value).decode()}
+        response = await self._send("PUT", _path("keys", key), body, {"version": version}, idempotent=version is None)
+        return int(response.body["version"])
+
+    async def delete_key(self, key: str, *, version: int | None = None) -> None:
+        """Deletes a key if it exists. With `version` it raises `ConflictError` unless the key has that version."""
+        await self._delete(_path("keys", key), version)
+
+    async def list_keys(self, prefix: str = "") -> AsyncGenerator[KeyValue, None]:
+        """Yields the entries whose key starts with `prefix`, in key order."""
+        query = {"prefix": prefix or None}
+        while True:
+            page = (await self._send("GET", "/keys", query=query)).body
+            for entry in page["keys"]:
+                yield _key_value(entry)
+            query["after"] = page["next"]
+            if not page["next"]:
+                return
+
+    # Events
+
+    async def events(
+        self, *kinds: str, task_id: str | None = None, after: str | None = None
+    ) -> AsyncGenerator[Event, None]:
+        """Returns an endless iterator over the events from now on, or after the cursor `after`.
+
+        It reconnects and resumes by itself. An event of kind `gap` means that older events were no longer stored.
+        """
+
+        async def iterate() -> AsyncGenerator[Any, None]:
+            loop = io_loop()
+            reader = await self._open_events(kinds, task_id, after)
+            try:
+                yield None
+                while True:
+                    yield await self._call(reader.next())
+            finally:
+                loop.call_soon_threadsafe(reader.close)
+
+        events = iterate()
+        await anext(events)  # fixes the start position; closing the iterator closes the stream from here on
+        return events
+
+    async def subscribe(
+        self, callback: Callable[[Event], object], *kinds: str, task_id: str | None = None, after: str | None = None
+    ) -> Subscription:
+        """Calls or awaits `callback` on this event loop for each event, in order. Its exceptions are logged."""
+        loop = asyncio.get_running_loop()
+
+        async def deliver(event: Event) -> None:
+            if inspect.isawaitable(result := callback(event)):
+                await result
+
+        async def deliver_on_loop(event: Event) -> None:
+            if loop.is_closed():
+                raise asyncio.CancelledError
+            await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(deliver(event), loop))
+
+        return await self._subscribe(deliver_on_loop, kinds, task_id, after)
+
+    # Monitoring
+
+    async def set_monitor(self, /, name: str, kind: str, target: str = "", **fields: Any) -> dict[str, Any]:
+        """Creates or replaces a monitor. `fields` are those of `PUT /monitors/{name}`, such as `interval`."""
+        return await self._object("PUT", _path("monitors", name), api_fields(dict(fields, kind=kind, target=target)))
+
+    async def get_monitor(self, name: str) -> dict[str, Any]:
+        """Returns a monitor with its latest readings."""
+        return await self._object("GET", _path("monitors", name))
+
+    async def delete_monitor(self, name: str) -> None:
+        """Deletes a monitor if it exists."""
+        await self._delete(_path("monitors", name))
+
+    async def push_metric(self, /, resource_id: str, name: str, value: float, **fields: Any) -> dict[str, Any]:
+        """Reports a value and returns the resource's `status`.
+
+        `fields` are those of `POST /monitors/values`, such as `resource_type`, `unit`, `warning` and `critical`.
+        """
+        body = api_fields(dict(fields, resource_id=resource_id, name=name, value=value))
+        return await self._object("POST", "/monitors/values", body)
+
+    async def metric_history(
+        self,
+        resource: str,
+        name: str,
+        *,
+        start: Time | None = None,
+        end: Time | None = None,
+        step: Duration | None = None,
+    ) -> dict[str, Any]:
+        """Returns the `points` of a metric, by default of the last 6 hours. `resource` is `TYPE/ID`."""
+        query = {"resource": resource, "name": name, "from": start, "to": end, "step": step}
+        return await self._object("GET", "/metrics/series", query=query)
+
+    async def list_alerts(self, /, **filters: Any) -> AsyncGenerator[dict[str, Any], None]:
+        """Yields alerts, newest first; by default the unresolved ones. `filters` are those of `GET /alerts`."""
+        while True:
+            page = (await self._send("GET", "/alerts", query=filters)).body
+            for alert in page["alerts"]:
+                yield alert
+            filters["cursor"] = page["next"]
+            if not page["next"]:
+                return
+
+    async def acknowledge_alert(self, alert_id: str, reason: str = "") -> dict[str, Any]:
+        """Acknowledges an alert, which stops further notifications about it."""
+        return await self._object("POST", _path("alerts", alert_id) + "/ack", {"reason": reason}, idempotent=False)
+
+    async def resolve_alert(self, alert_id: str, reason: str = "") -> dict[str, Any]:
+        """Resolves an alert."""
+        return await self._object("POST", _path("alerts", alert_id) + "/resolve", {"reason": reason}, idempotent=False)
+
+    async def health_summary(self) -> dict[str, Any]:
+        """Returns the counts of monitored resources and metrics, and the unresolved alerts."""
+        return await self._object("GET", "/health/summary")
+
+    async def status(self) -> dict[str, Any]:
+        """Returns the node's status and the scheduler's counters."""
+        return await self._object("GET", "/status")
+
+    async def request(self, /, method: str, path: str, body: object = None, **query: Any) -> Any:
+        """Calls any JSON route below `/api/overwatch`. Only GET is repeated if the response is lost."""
+        if not (method.isascii() and method.isalpha() and path.startswith("/")) or "?" in path:
+            raise ValueError(f"expected a method and a path such as GET /stats, not {method!r} {path!r}")
+        method = method.upper()
+        return (await self._send(method, quote(path, "/%:"), body, query, idempotent=method == "GET")).body
+
+    # Implementation
+
+    @property
+    def _io(self) -> _Connections:
+        if self._connections.pid != os.getpid():
+            self._connections = _Connections(self._settings)
+        return self._connections
+
+    async def _send(
+        self,
+        method: str,
+        path: str,
+        body: object = None,
+        query: Mapping[str, object] | None = None,
+        idempotent: bool = True,
+    ) -> Response:
+        parameters = api_fields(query or {})
+        if isinstance(parameters.get("context"), dict):
+            parameters.update({f"context.{name}": value for name, value in parameters.pop("context").items()})
+        if parameters:
+            pairs = {name: str(x).lower() if isinstance(x, bool) else x for name, x in parameters.items()}
+            path += "?" + urlencode(pairs, doseq=True, quote_via=quote)
+        return await self._call(self._io.request(method, path, b"" if body is None else encode(body), idempotent))
+
+    async def _object(self, method: str, path: str, body: object = None, **options: Any) -> dict[str, Any]:
+        return cast(dict[str, Any], (await self._send(method, path, body, **options)).body)
+
+    async def _delete(self, path: str, version: int | None = None) -> None:
+        with suppress(NotFoundError):
+            await self._send("DELETE", path, query={"version": version}, idempotent=version is None)
+
+    def _fields(self, spec: TaskSpec) -> dict[str, Any]:
+        fields = task_fields(spec)
+        if parent := current_context.get():
+            fields["origin"] = {"kind": "task", "id": parent.id}
+        for hook in self._submit_hooks:
+            fields.setdefault("context", {})
+            hook(fields)
+        return fields
+
+    async def _submit_one(self, spec: TaskSpec) -> AsyncTaskHandle[Any]:
+        [result] = await self._submit([spec])
+        if isinstance(result, OverwatchError):
+            raise result
+        return self.handle(result)
+
+    async def _submit(self, specs: Sequence[TaskSpec]) -> list[str | OverwatchError]:
+        tasks = [Submission(self._fields(spec)) for spec in specs]
+        results = await self._call(self._io.submitter.submit(tasks))
+        unknown = [i for i, result in enumerate(results) if _is_unknown_type(result) and specs[i]._declares_type]
+        if unknown:
+            with suppress(OverwatchError):  # the second submit reports the failure for each task
+                await self._declare(specs[i] for i in unknown)
+            repeated = await self._call(self._io.submitter.submit([tasks[i] for i in unknown]))
+            for i, result in zip(unknown, repeated, strict=True):
+                results[i] = result
+        return results
+
+    async def _send_specs(self, method: str, path: str, body: object, specs: Iterable[TaskSpec]) -> dict[str, Any]:
+        try:
+            return await self._object(method, path, body)
+        except ApiError as error:
+            if not _is_unknown_type(error):
+                raise
+        await self._declare(spec for spec in specs if spec._declares_type)
+        return await self._object(method, path, body)
+
+    async def _declare(self, specs: Iterable[TaskSpec]) -> None:
+        for task_type in {spec.task_type for spec in specs}:
+            await self._call(self._io.declare(task_type))
+
+    async def _open_events(self, kinds: Sequence[str], task_id: str | None, after: str | None) -> EventReader:
+        query = api_fields({"kinds": ",".join(kinds) or None, "task": task_id})
+        reader = EventReader(self._io.transport, query, after or None)
+        await self._call(reader.open())
+        return reader
+
+    async def _subscribe(
+        self, deliver: _Deliver, kinds: Sequence[str], task_id: str | None, after: str | None
+    ) -> Subscription:
+        delivery = _deliver_events(await self._open_events(kinds, task_id, after), deliver)
+        return Subscription(asyncio.run_coroutine_threadsafe(delivery, io_loop()))
+
+
+async def _deliver_events(reader: EventReader, deliver: _Deliver) -> None:
+    try:
+        while True:
+            event = await reader.next()
+            try:
+                await deliver(event)
+            except Exception:
+                _logger.exception("the callback for the event %s failed", event["kind"])
+    except Exception:
+        _logger.exception("the event subscription has ended")
+    finally:
+        reader.close()
+
+
+def _path(collection: str, name: str) -> str:
+    if not name:
+        raise ValueError(f"the name or id for /{collection} is empty")
+    return f"/{collection}/{quote(name, safe='')}"
+
+
+def _is_unknown_type(result: object) -> bool:
+    return isinstance(result, ApiError) and result.code == "unknown_type"
+
+
+def _key_value(entry: Mapping[str, Any]) -> KeyValue:
+    value = base64.b64decode(entry["value_base64"]) if "value_base64" in entry else entry["value"].encode()
+    return KeyValue(entry["key"], value, entry["version"])

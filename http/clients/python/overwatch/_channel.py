@@ -1,0 +1,70 @@
+"""Starts the worker's processes and frames the messages between them: one JSON array per line on a socket pair.
+
+To an executor:   ["run", key, attempt], ["stop", key, reason], ["interrupt", key]
+From an executor: ["log", key, line], ["progress", key, fields], ["done", key, completed, outcome as a JSON string]
+To the main process only:   ["attached", worker id], ["notice", level, message], ["fatal", problem]
+From the main process only: ["drain"]
+The first line to a new process is its configuration, so the access key is never a command-line argument.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import signal
+import socket
+import subprocess
+import sys
+from collections.abc import Callable
+from typing import Any
+
+_BOOTSTRAP = "import sys; sys.path[:] = sys.argv[2:]; from overwatch.{} import main; main(int(sys.argv[1]))"
+
+
+def frame(*message: object) -> bytes:
+    return json.dumps(message, separators=(",", ":")).encode() + b"\n"
+
+
+def spawn(module: str) -> tuple[subprocess.Popen[bytes], socket.socket]:
+    """Runs `main(fd)` of one of this package's modules in a new process group, with this process's import path."""
+    ours, theirs = socket.socketpair()
+    ours.settimeout(None)  # the application may have set a default timeout
+    path = [*sys.path, os.path.dirname(os.path.dirname(os.path.abspath(__file__)))]
+    flags = "-uB" if sys.dont_write_bytecode else "-u"  # unbuffered, because a killed process flushes nothing
+    with theirs:
+        try:
+            process = subprocess.Popen(
+                [sys.executable, flags, "-c", _BOOTSTRAP.format(module), str(theirs.fileno()), *map(str, path)],
+                stdin=subprocess.DEVNULL,
+                pass_fds=[theirs.fileno()],
+                start_new_session=True,
+            )
+        except OSError:
+            ours.close()
+            raise
+    return process, ours
+
+
+def on_stop_signals(callback: Callable[[], None]) -> dict[int, Any]:
+    """Handles SIGTERM and SIGINT in this process, and returns the previous handlers."""
+    pid = os.getpid()
+
+    def handle(number: int, _: object) -> None:
+        if os.getpid() == pid:
+            callback()
+        else:  # a forked process, such as one of a `multiprocessing.Pool`, must still terminate
+            signal.signal(number, signal.SIG_DFL)
+            signal.raise_signal(number)
+
+    return {number: signal.signal(number, handle) for number in (signal.SIGTERM, signal.SIGINT)}
+
+
+def adopt(fd: int) -> socket.socket:
+    """Returns the new process's end of the channel."""
+    # A service manager signals every process of a service, but only the main process decides when to stop.
+    # Unlike SIG_IGN, a handler is not inherited by the programs that a task starts.
+    on_stop_signals(lambda: None)
+    channel = socket.socket(fileno=fd)
+    channel.set_inheritable(False)
+    channel.setblocking(True)
+    return channel

@@ -1,0 +1,167 @@
+# mypy: enable-incomplete-feature=Unpack
+"""The blocking client. It runs the coroutines of `_async_client` in the calling thread; see `_bridge`."""
+
+from __future__ import annotations
+
+import asyncio
+import functools
+import inspect
+import os
+from collections.abc import AsyncGenerator, Callable, Coroutine, Generator, Iterable, Mapping, Sequence
+from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, TypeVar
+
+from ._async_client import AsyncClient, AsyncTaskHandle, Subscription
+from ._bridge import call_blocking, run_inline
+from ._records import Event, LogEntry, TaskInfo, Workflow
+from ._spec import TaskOptions, TaskSpec
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+P = ParamSpec("P")
+R = TypeVar("R")
+
+
+def _iterate(source: AsyncGenerator[R, None]) -> Generator[R, None, None]:
+    async def step() -> R:
+        return await anext(source)
+
+    async def close() -> None:
+        await source.aclose()
+
+    try:
+        while True:
+            yield run_inline(step())
+    except StopAsyncIteration:
+        return
+    finally:
+        run_inline(close())
+
+
+def _blocking(
+    method: Callable[Concatenate[AsyncClient, P], Coroutine[Any, Any, R]],
+) -> Callable[Concatenate[Client, P], R]:
+    @functools.wraps(method)
+    def call(self: Client, /, *args: P.args, **kwargs: P.kwargs) -> R:
+        return run_inline(method(self._core, *args, **kwargs))
+
+    return call
+
+
+def _iterating(
+    method: Callable[Concatenate[AsyncClient, P], AsyncGenerator[R, None]],
+) -> Callable[Concatenate[Client, P], Generator[R, None, None]]:
+    @functools.wraps(method)
+    def call(self: Client, /, *args: P.args, **kwargs: P.kwargs) -> Generator[R, None, None]:
+        return _iterate(method(self._core, *args, **kwargs))
+
+    return call
+
+
+class TaskHandle(Generic[R]):
+    """Refers to a submitted task. Thread-safe."""
+
+    def __init__(self, core: AsyncTaskHandle[R]) -> None:
+        self.id = core.id
+        self._core = core
+
+    def __repr__(self) -> str:
+        return f"<TaskHandle {self.id}>"
+
+    def result(self, timeout: float | None = None) -> R:
+        """Waits for the task's result.
+
+        Raises `TaskFailedError` or `TaskCancelledError` if it has none, and `TimeoutError` after `timeout` seconds.
+        The timeout does not cancel the task.
+        """
+        return run_inline(self._core.result(timeout))
+
+    def info(self) -> TaskInfo:
+        """Returns the task's current state."""
+        return run_inline(self._core.info())
+
+    def cancel(self, reason: str | None = None) -> bool:
+        """Cancels the task. Returns False if it had already completed or failed."""
+        return run_inline(self._core.cancel(reason))
+
+    def logs(self) -> Generator[LogEntry, None, None]:
+        """Yields the lines that the task log has so far, oldest first."""
+        return _iterate(self._core.logs())
+
+
+class Client:
+    """A blocking client with the arguments, methods and errors of `AsyncClient`.
+
+    It is thread-safe, survives `fork`, and needs no closing.
+    """
+
+    def __init__(
+        self,
+        url: str | Sequence[str] | None = None,
+        *,
+        key: str | None = None,
+        ca_file: str | os.PathLike[str] | None = None,
+        timeout: float = 30.0,
+    ) -> None:
+        self._core = AsyncClient(url, key=key, ca_file=ca_file, timeout=timeout)
+        self._core._call = call_blocking
+
+    def submit(
+        self, task_type: str, payload: Mapping[str, Any] | None = None, **options: Unpack[TaskOptions]
+    ) -> TaskHandle[Any]:
+        """Submits a task and returns when it is durable. Concurrent calls share one request."""
+        return TaskHandle(run_inline(self._core.submit(task_type, payload, **options)))
+
+    def submit_many(self, specs: Iterable[TaskSpec]) -> list[TaskHandle[Any]]:
+        """Submits independent tasks. Raises `BatchError` if any is not stored; the others stay stored."""
+        return [TaskHandle(handle) for handle in run_inline(self._core.submit_many(specs))]
+
+    def handle(self, task_id: str) -> TaskHandle[Any]:
+        """Returns a handle for an existing task. It sends no request."""
+        return TaskHandle(self._core.handle(task_id))
+
+    def submit_workflow(
+        self, name: str, tasks: Mapping[str, TaskSpec], *, compensate: bool = False
+    ) -> Workflow[TaskHandle[Any]]:
+        """Submits all tasks or none. Their `depends_on` options list keys of `tasks`."""
+        workflow = run_inline(self._core.submit_workflow(name, tasks, compensate=compensate))
+        return Workflow(workflow.id, {step: TaskHandle(handle) for step, handle in workflow.tasks.items()})
+
+    def events(self, *kinds: str, task_id: str | None = None, after: str | None = None) -> Generator[Event, None, None]:
+        """Returns an endless iterator over the events from now on, or after the cursor `after`.
+
+        It reconnects and resumes by itself. An event of kind `gap` means that older events were no longer stored.
+        """
+        return _iterate(run_inline(self._core.events(*kinds, task_id=task_id, after=after)))
+
+    def subscribe(
+        self, callback: Callable[[Event], object], *kinds: str, task_id: str | None = None, after: str | None = None
+    ) -> Subscription:
+        """Calls `callback` in a background thread for each event, in order. Its exceptions are logged."""
+        if inspect.iscoroutinefunction(callback):
+            raise TypeError("the callback is a coroutine function; subscribe with AsyncClient")
+        return run_inline(self._core._subscribe(lambda x: asyncio.to_thread(callback, x), kinds, task_id, after))
+
+    list_tasks = _iterating(AsyncClient.list_tasks)
+    get_workflow = _blocking(AsyncClient.get_workflow)
+    cancel_workflow = _blocking(AsyncClient.cancel_workflow)
+    set_schedule = _blocking(AsyncClient.set_schedule)
+    get_schedule = _blocking(AsyncClient.get_schedule)
+    delete_schedule = _blocking(AsyncClient.delete_schedule)
+    set_gate = _blocking(AsyncClient.set_gate)
+    get_gate = _blocking(AsyncClient.get_gate)
+    get_key = _blocking(AsyncClient.get_key)
+    set_key = _blocking(AsyncClient.set_key)
+    delete_key = _blocking(AsyncClient.delete_key)
+    list_keys = _iterating(AsyncClient.list_keys)
+    set_monitor = _blocking(AsyncClient.set_monitor)
+    get_monitor = _blocking(AsyncClient.get_monitor)
+    delete_monitor = _blocking(AsyncClient.delete_monitor)
+    push_metric = _blocking(AsyncClient.push_metric)
+    metric_history = _blocking(AsyncClient.metric_history)
+    list_alerts = _iterating(AsyncClient.list_alerts)
+    acknowledge_alert = _blocking(AsyncClient.acknowledge_alert)
+    resolve_alert = _blocking(AsyncClient.resolve_alert)
+    health_summary = _blocking(AsyncClient.health_summary)
+    status = _blocking(AsyncClient.status)
+    request = _blocking(AsyncClient.request)

@@ -1,0 +1,99 @@
+"""The library's exceptions, and the mapping from the API's error objects to them."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+
+class OverwatchError(Exception):
+    """Base class of the errors that this library defines."""
+
+
+class ApiError(OverwatchError):
+    """The cluster refused a request. `code` is the API's error code; `errors` describes each invalid field."""
+
+    def __init__(self, message: str, code: str = "", errors: Sequence[Mapping[str, Any]] = ()) -> None:
+        super().__init__(message)
+        self.code = code
+        self.errors = list(errors)
+
+
+class InvalidRequestError(ApiError):
+    """The request is malformed, too large, or has an invalid field."""
+
+
+class AccessDeniedError(ApiError):
+    """The access key is missing, invalid, or lacks the permission."""
+
+
+class NotFoundError(ApiError):
+    """The task, key or other object does not exist."""
+
+
+class ConflictError(ApiError):
+    """The object's status or version does not allow the change. Nothing was changed."""
+
+
+class UnavailableError(OverwatchError):
+    """No node served the request in time. `code` is the API's error code, or empty if no node responded."""
+
+    def __init__(self, message: str, code: str = "") -> None:
+        super().__init__(message)
+        self.code = code
+
+
+class OutcomeUnknownError(UnavailableError):
+    """A change was sent but not confirmed, so it may have been applied.
+
+    After a submit, `task_id` is the id that was sent. Submitting again with `id=task_id` is safe.
+    """
+
+    task_id: str | None = None
+
+
+class BatchError(OverwatchError):
+    """Some tasks of `submit_many` were not stored. `results` has each task's id or error, in order."""
+
+    def __init__(self, message: str, results: Sequence[str | OverwatchError] = ()) -> None:
+        super().__init__(message)
+        self.results = list(results)
+
+
+class TaskFailedError(OverwatchError):
+    """The task ended without a result. `kind` is its `error.kind`, such as `exception` or `timeout`."""
+
+    def __init__(self, message: str, task_id: str = "", kind: str = "") -> None:
+        super().__init__(message)
+        self.task_id = task_id
+        self.kind = kind
+
+
+class TaskCancelledError(TaskFailedError):
+    """The task was cancelled."""
+
+
+class NonRetryableError(OverwatchError):
+    """Raise this in a handler to fail the task even if it has attempts left."""
+
+
+_BY_CODE: dict[str, type[ApiError]] = {
+    "malformed": InvalidRequestError,
+    "invalid": InvalidRequestError,
+    "unknown_type": InvalidRequestError,
+    "too_large": InvalidRequestError,
+    "unauthorized": AccessDeniedError,
+    "forbidden": AccessDeniedError,
+    "not_found": NotFoundError,
+    "conflict": ConflictError,
+}
+
+
+def error_from_problem(problem: Mapping[str, Any]) -> OverwatchError:
+    """Returns the exception for an error object of the API."""
+    code, message = problem.get("code", ""), problem.get("message", "")
+    if code in ("overloaded", "unavailable", "no_space"):
+        return UnavailableError(message, code)
+    if code == "timed_out":
+        return OutcomeUnknownError(message, code)
+    return _BY_CODE.get(code, ApiError)(message, code, problem.get("errors") or ())

@@ -1,0 +1,299 @@
+"""Runs handlers for the supervisor: on an event loop or in threads, in the main process or in a child process."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import contextvars
+import ctypes
+import inspect
+import json
+import logging
+import os
+import queue
+import signal
+import socket
+import threading
+import time
+import traceback
+from collections.abc import Awaitable, Callable, Iterator
+from typing import Any
+
+from . import _channel
+from ._app import App, import_app
+from ._bridge import run_inline
+from ._context import Context, current_context
+from ._errors import NonRetryableError, OverwatchError
+from ._records import Level
+from ._text import encode, shorten
+
+LOG_FORMAT = "%(asctime)s %(levelname)s %(name)s: %(message)s"
+_RESULT_BYTES = 1 << 20
+
+_logger = logging.getLogger("overwatch.worker")
+
+
+async def execute(app: App, ctx: Context, on_loop: bool) -> bytes:
+    """Runs the middleware, the handler and, after a failure, its rollback. Returns the result as JSON.
+
+    Unless `on_loop`, it never suspends: awaitables get an event loop of their own.
+    """
+
+    async def wait(awaitable: Awaitable[Any]) -> Any:
+        return await awaitable
+
+    async def call(function: Callable[..., Any], *arguments: object) -> Any:
+        value = function(*arguments)
+        if not inspect.isawaitable(value):
+            return value
+        return await value if on_loop else asyncio.run(wait(value))
+
+    token = current_context.set(ctx)
+    with contextlib.ExitStack() as stack:
+        stack.callback(current_context.reset, token)
+        for middleware in app._middleware:
+            stack.enter_context(middleware(ctx))
+        for handler in app._types[ctx.task_type].handlers:
+            if await call(handler.can_handle, ctx):
+                break
+        else:
+            raise LookupError(f"no handler of the task type {ctx.task_type!r} can handle this task")
+        try:
+            result = await call(handler.execute, ctx)
+            if ctx.stopping.is_set():  # the result may be partial
+                raise asyncio.CancelledError
+            return _encode_result(result)
+        except BaseException as error:
+            if ctx.stop_reason != "stale":  # otherwise the next attempt may already be running
+                try:
+                    await call(handler.rollback, ctx, error)
+                except Exception as failure:
+                    raise NonRetryableError(f"{_describe(error)}; rollback failed: {_describe(failure)}") from failure
+            raise
+    return b"null"  # a middleware suppressed the exception
+
+
+def _encode_result(result: object) -> bytes:
+    try:
+        encoded = encode(result)
+    except (TypeError, ValueError, RecursionError) as error:
+        raise NonRetryableError(f"the result is not JSON: {error}") from None
+    if len(encoded) > _RESULT_BYTES:
+        raise NonRetryableError(
+            f"the result has {len(encoded)} bytes and the limit is {_RESULT_BYTES}; store it and return its location"
+        )
+    return encoded
+
+
+def _describe(error: BaseException) -> str:
+    try:
+        text = str(error)
+    except Exception:
+        text = ""
+    if text and isinstance(error, OverwatchError):
+        return text
+    return f"{type(error).__name__}: {text}" if text else type(error).__name__
+
+
+class _TaskLogHandler(logging.Handler):
+    """Copies the records that are logged during an attempt to its task log."""
+
+    def emit(self, record: logging.LogRecord) -> None:
+        try:
+            if ctx := current_context.get():
+                levels: list[Level] = ["debug", "debug", "info", "warning", "error"]
+                ctx.log(self.format(record), level=levels[min(record.levelno // 10, 4)], data={"logger": record.name})
+            # With a handler on the root logger, `logging` no longer falls back to stderr by itself.
+            fallback = logging.lastResort
+            if fallback and logging.root.handlers == [self] and record.levelno >= fallback.level:
+                if not logging.getLogger(record.name).handlers:
+                    fallback.handle(record)
+        except Exception:
+            self.handleError(record)
+
+
+_log_handler = _TaskLogHandler()
+_log_captures = 0
+_log_captures_lock = threading.Lock()
+
+
+@contextlib.contextmanager
+def capture_logging() -> Iterator[None]:
+    """Keeps the handler on the root logger while any worker of this process runs."""
+    global _log_captures
+    with _log_captures_lock:
+        _log_captures += 1
+        logging.root.addHandler(_log_handler)
+    try:
+        yield
+    finally:
+        with _log_captures_lock:
+            _log_captures -= 1
+            if not _log_captures:
+                logging.root.removeHandler(_log_handler)
+
+
+class _Run:
+    """An attempt that is running in this process."""
+
+    def __init__(self, key: str, ctx: Context) -> None:
+        self.key = key
+        self.ctx = ctx
+        self.started_at = time.monotonic()
+        self.task: asyncio.Task[None] | None = None
+        self.lock = threading.Lock()
+        self.thread: int | None = None  # set while the handler may be interrupted
+        self.interrupted = False
+
+
+class Executor:
+    """Serves one channel to the supervisor. Create it on the event loop that runs the async handlers."""
+
+    def __init__(self, app: App, channel: socket.socket, on_message: Callable[[list[Any]], None]) -> None:
+        self._app = app
+        self._channel = channel
+        self._on_message = on_message
+        self._loop = asyncio.get_running_loop()
+        self._pid = os.getpid()
+        self._sending = threading.RLock()
+        self._runs: dict[str, _Run] = {}
+        self._waiting: queue.SimpleQueue[_Run | None] = queue.SimpleQueue()
+        self._idle_threads = threading.Semaphore(0)
+
+    def send(self, *message: object) -> None:
+        """Thread-safe. Blocks while the supervisor is behind."""
+        if os.getpid() != self._pid:
+            return  # a process that a handler forked must not write to its parent's channel
+        data = _channel.frame(*message)
+        with self._sending, contextlib.suppress(OSError):  # `read` notices that the supervisor is gone
+            self._channel.sendall(data)
+
+    def read(self, lines: Iterator[bytes]) -> None:
+        """Handles messages until the supervisor exits. Needs its own thread, so that a blocked loop delays nothing."""
+        try:
+            with contextlib.suppress(OSError):
+                for line in lines:
+                    if line.endswith(b"\n"):
+                        self._handle(json.loads(line))
+        finally:
+            for run in list(self._runs.values()):
+                self._stop(run, "stale")
+                self._interrupt(run)
+            self._waiting.put(None)
+
+    def _handle(self, message: list[Any]) -> None:
+        match message:
+            case ["run", key, attempt]:
+                self._start(_Run(key, Context(attempt, lambda kind, fields: self.send(kind, key, fields))))
+            case ["stop", key, reason]:
+                if run := self._runs.get(key):
+                    self._stop(run, reason)
+            case ["interrupt", key]:
+                if run := self._runs.get(key):
+                    self._interrupt(run)
+            case _:
+                self._on_message(message)
+
+    def _start(self, run: _Run) -> None:
+        self._runs[run.key] = run
+
+        def start_task() -> None:
+            run.task = self._loop.create_task(self._run_on_loop(run))
+
+        try:
+            if self._app._types[run.ctx.task_type].on_loop:
+                self._loop.call_soon_threadsafe(start_task)
+                return
+            if not self._idle_threads.acquire(blocking=False):
+                threading.Thread(target=self._serve_thread, name="overwatch-handler", daemon=True).start()
+            self._waiting.put(run)
+        except (RuntimeError, KeyError) as error:  # out of threads, or a child process lacks the task type
+            self._report(run, error)
+
+    def _stop(self, run: _Run, reason: str) -> None:
+        def cancel_task() -> None:
+            if run.task:
+                self._loop.call_soon(run.task.cancel)  # after the task's first step, so that it reports
+
+        first = not run.ctx.stopping.is_set()
+        run.ctx._stop(reason)
+        if first:
+            with contextlib.suppress(RuntimeError):  # the loop is closed
+                self._loop.call_soon_threadsafe(cancel_task)
+
+    @staticmethod
+    def _interrupt(run: _Run) -> None:
+        """Raises `CancelledError` in the handler's thread, once, when it next executes Python code."""
+        with run.lock:
+            if run.thread is not None and not run.interrupted:
+                run.interrupted = True
+                _set_async_exception(run.thread, asyncio.CancelledError)
+
+    async def _run_on_loop(self, run: _Run) -> None:
+        try:
+            outcome: bytes | BaseException = await execute(self._app, run.ctx, on_loop=True)
+        except BaseException as error:
+            outcome = error
+        self._report(run, outcome)
+
+    def _serve_thread(self) -> None:
+        while run := self._waiting.get():
+            outcome = contextvars.Context().run(self._run_in_thread, run)
+            self._idle_threads.release()
+            self._report(run, outcome)
+            del run, outcome  # an idle thread must not keep a payload alive
+        self._waiting.put(None)
+
+    def _run_in_thread(self, run: _Run) -> bytes | BaseException:
+        try:
+            try:
+                run.thread = threading.get_ident()
+                if run.ctx.stopping.is_set():
+                    raise asyncio.CancelledError
+                return run_inline(execute(self._app, run.ctx, on_loop=False))
+            finally:
+                with run.lock:
+                    run.thread = None
+                    if run.interrupted:
+                        _set_async_exception(threading.get_ident(), None)
+        except BaseException as error:  # including SystemExit
+            return error
+
+    def _report(self, run: _Run, outcome: bytes | BaseException) -> None:
+        ctx = run.ctx
+        fields: dict[str, Any] = {"execution_time": round(time.monotonic() - run.started_at, 6)}
+        if isinstance(outcome, bytes):
+            encoded = b'{"status":"completed","result":%s,%s' % (outcome, encode(fields)[1:])
+        else:
+            message = shorten(_describe(outcome))
+            if ctx.stop_reason and isinstance(outcome, asyncio.CancelledError):
+                message = f"stopped: {ctx.stop_reason}"
+            else:
+                ctx.log("".join(traceback.format_exception(outcome)).rstrip(), level="error")
+            _logger.warning("attempt %d of task %s (%s) failed: %s", ctx.attempt, ctx.name, ctx.id, message)
+            fields.update(status="failed", message=message, retryable=not isinstance(outcome, NonRetryableError))
+            encoded = encode(fields)
+        del self._runs[run.key]
+        self.send("done", run.key, isinstance(outcome, bytes), encoded.decode())
+
+
+def _set_async_exception(thread: int, exception: type[BaseException] | None) -> None:
+    ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread), exception and ctypes.py_object(exception))
+
+
+def main(fd: int) -> None:
+    """The entry point of a child process."""
+    channel = _channel.adopt(fd)
+    lines = channel.makefile("rb")
+    [config] = json.loads(lines.readline())
+    app = import_app(config["target"])
+    settings = config["settings"]
+    app.configure(settings["urls"], key=settings["key"], ca_file=settings["ca_file"], timeout=settings["timeout"])
+    logging.basicConfig(level=config["log_level"], format=LOG_FORMAT)
+
+    async def serve() -> None:
+        await asyncio.to_thread(Executor(app, channel, lambda _: None).read, lines)
+        os.killpg(0, signal.SIGKILL)  # the supervisor is gone; this also ends what handlers have started
+
+    with capture_logging():
+        asyncio.run(serve())

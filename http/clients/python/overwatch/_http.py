@@ -1,0 +1,105 @@
+"""One HTTP/1.1 client connection on asyncio streams. The standard library has no asynchronous HTTP client."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+import ssl
+
+_STATUS_LINE = re.compile(r"HTTP/1\.([01]) (\d{3})")
+_READ_BYTES = 1 << 18
+_MAX_BODY_BYTES = 1 << 30
+_BAD_RESPONSE = (asyncio.IncompleteReadError, asyncio.LimitOverrunError, ValueError)
+
+
+class Connection:
+    """Carries one request at a time. Every failure is an `OSError`."""
+
+    def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        self._reader = reader
+        self._writer = writer
+        self._timer: asyncio.TimerHandle | None = None
+        self._keep_alive = False
+        self._chunked = False
+        self._remaining: int | None = 0  # bytes left of the body or chunk; None: until the connection ends
+        self.status = 0
+        self.headers: dict[str, str] = {}
+
+    @classmethod
+    async def open(cls, host: str, port: int, tls: ssl.SSLContext | None, timeout: float) -> Connection:
+        try:
+            return cls(*await asyncio.wait_for(asyncio.open_connection(host, port, ssl=tls), timeout))
+        except asyncio.TimeoutError:
+            raise TimeoutError(f"no connection after {timeout:.1f} s") from None
+
+    @property
+    def reusable(self) -> bool:
+        return self._keep_alive and not self._reader.at_eof() and not self._writer.is_closing()
+
+    def close(self) -> None:
+        if self._timer:
+            self._timer.cancel()
+        if not self._writer.is_closing():
+            self._writer.transport.abort()
+
+    def close_after(self, seconds: float) -> None:
+        """Sets the connection's only timer. When it expires, a pending read raises `TimeoutError`."""
+
+        def expire() -> None:
+            self._reader.set_exception(TimeoutError(f"no response after {seconds:.1f} s"))
+            self.close()
+
+        if self._timer:
+            self._timer.cancel()
+        self._timer = asyncio.get_running_loop().call_later(seconds, expire)
+
+    async def send(self, request: bytes) -> None:
+        """Sends a request and reads `status` and `headers` of the response."""
+        self._writer.write(request)
+        try:
+            first, *lines = (await self._reader.readuntil(b"\r\n\r\n"))[:-4].decode("latin-1").split("\r\n")
+            match = _STATUS_LINE.match(first)
+            if not match:
+                raise ConnectionError(f"not an HTTP response: {first[:40]!r}")
+            self.status = int(match[2])
+            self.headers = {name.lower(): value.strip() for name, _, value in (x.partition(":") for x in lines)}
+            self._chunked = "chunked" in self.headers.get("transfer-encoding", "").lower()
+            length = "0" if self._chunked or self.status in (204, 304) else self.headers.get("content-length")
+            self._remaining = None if length is None else _size(length, 10)
+        except _BAD_RESPONSE as error:
+            raise ConnectionError("the response headers are missing, incomplete or malformed") from error
+        self._keep_alive = match[1] == "1" and "close" not in self.headers.get("connection", "").lower()
+
+    async def read_some(self) -> bytes:
+        """Returns the next part of the body, or nothing at its end."""
+        if self._remaining is None:
+            return await self._reader.read(_READ_BYTES)
+        try:
+            if self._chunked and self._remaining == 0:
+                self._remaining = _size((await self._reader.readuntil(b"\r\n")).split(b";")[0], 16)
+                if self._remaining == 0:
+                    self._chunked = False
+                    while await self._reader.readuntil(b"\r\n") != b"\r\n":
+                        pass  # trailers
+            data = await self._reader.readexactly(min(self._remaining, _READ_BYTES))
+            self._remaining -= len(data)
+            if self._chunked and self._remaining == 0:
+                await self._reader.readexactly(2)
+            return data
+        except _BAD_RESPONSE as error:
+            raise ConnectionError("the response body is incomplete or malformed") from error
+
+    async def read_all(self) -> bytes:
+        body = bytearray()
+        while data := await self.read_some():
+            body += data
+            if len(body) > _MAX_BODY_BYTES:
+                raise ConnectionError(f"the response is larger than {_MAX_BODY_BYTES} bytes")
+        return bytes(body)
+
+
+def _size(text: str | bytes, base: int) -> int:
+    size = int(text, base)
+    if size < 0:
+        raise ValueError(f"negative size {size}")
+    return size

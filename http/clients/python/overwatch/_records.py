@@ -1,0 +1,106 @@
+"""Types of the records that clients return. The dictionaries also carry every other field of the REST API."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any, Generic, Literal, TypedDict, TypeVar
+
+H = TypeVar("H")
+
+Status = Literal["pending", "queued", "running", "retrying", "completed", "failed", "cancelled"]
+Level = Literal["debug", "info", "warning", "error"]
+
+
+class _Progress(TypedDict):
+    percent: float
+    message: str
+
+
+class _TaskError(TypedDict):
+    kind: str
+    message: str
+
+
+class _TaskBody(TypedDict, total=False):
+    payload: dict[str, Any]
+    result: Any
+    attempts: list[dict[str, Any]]
+
+
+class TaskInfo(_TaskBody):
+    """A task's state. Times are RFC 3339 strings. Lists omit `payload`, `result` and `attempts`."""
+
+    id: str
+    name: str
+    description: str
+    task_type: str
+    subsystem: str
+    priority: str
+    tags: list[str]
+    context: dict[str, str]
+    origin: dict[str, Any]
+    status: Status
+    attempt: int
+    progress: _Progress
+    error: _TaskError | None
+    cancel_reason: str | None
+    waits_for: str | None
+    unique_key: str | None
+    cached: bool
+    workflow: str | None
+    node: str | None
+    worker: str | None
+    created_at: str
+    scheduled_at: str | None
+    deadline: str | None
+    started_at: str | None
+    finished_at: str | None
+    execution_time: float | None
+
+
+class LogEntry(TypedDict):
+    """One line of a task log."""
+
+    sequence: int
+    time: str
+    level: Level
+    attempt: int
+    message: str
+    data: Any
+
+
+class _TaskEvent(TypedDict, total=False):
+    status: Status
+    attempt: int
+    progress: _Progress
+    error: _TaskError | None
+    level: Level
+    execution_time: float | None
+
+
+class Event(_TaskEvent):
+    """Something that happened in the cluster. Pass `cursor` as `after` to continue with the next event."""
+
+    cursor: str
+    time: str
+    kind: str
+    task: dict[str, Any] | None
+    message: str
+
+
+@dataclass(frozen=True)
+class KeyValue:
+    """An entry of the key-value store. `version` increases with every change."""
+
+    key: str
+    value: bytes
+    version: int
+
+
+@dataclass(frozen=True)
+class Workflow(Generic[H]):
+    """A submitted workflow, with a handle for each task name."""
+
+    id: str
+    tasks: Mapping[str, H]

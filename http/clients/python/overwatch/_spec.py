@@ -1,0 +1,106 @@
+# mypy: enable-incomplete-feature=Unpack
+"""What to submit: task options, and their translation to the fields of the REST API."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from datetime import datetime, timedelta, timezone
+from typing import TYPE_CHECKING, Any, Literal, TypedDict
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+Duration = float | timedelta | str  # seconds, or a string such as "5m"
+Time = datetime | timedelta | str  # a timedelta counts from now; a naive datetime is local time
+
+_TIME_FIELDS = {"scheduled_at", "deadline", "starts_at", "ends_at", "created_from", "created_to", "from", "to", "time"}
+
+
+class TaskOptions(TypedDict, total=False):
+    """Keyword options of a task. They have the names, meanings and defaults of the REST API's task fields.
+
+    Durations are seconds, a `timedelta` or a string such as `"5m"`. Times are a `datetime`, a `timedelta` from now or
+    a string. `max_attempts` is short for `retry={"max_attempts": ...}`. `unique_key` and the key of `cache` get the
+    prefix `TASK_TYPE:` unless `prefix_keys` is false. `name` defaults to the task type.
+    """
+
+    id: str
+    name: str
+    description: str
+    priority: Literal["critical", "high", "normal", "low", "background"]
+    subsystem: str
+    tags: Sequence[str]
+    assigned_to: str
+    context: Mapping[str, str]
+    scheduled_at: Time
+    deadline: Time
+    timeout: Duration
+    max_attempts: int
+    retry: Mapping[str, Any]
+    unique_key: str
+    unique_for: Duration
+    cache: Mapping[str, Any]
+    prefix_keys: bool
+    required_gates: Sequence[str]
+    on_closed_gate: Literal["fail", "wait"]
+    cancel_on_gate_close: bool
+    depends_on: Sequence[str]
+    on_dependency_failure: Literal["fail", "cancel", "run"]
+    resources: Mapping[str, Any]
+    concurrency: Mapping[str, Any]
+    rate: Mapping[str, Any]
+    fairness_key: str
+    placement: Mapping[str, Any]
+    snapshot: Mapping[str, Any]
+    keep_snapshot: Duration
+
+
+class TaskSpec:
+    """A task that is not submitted yet: for batches, workflows, schedules and rules."""
+
+    def __init__(
+        self, task_type: str, payload: Mapping[str, Any] | None = None, **options: Unpack[TaskOptions]
+    ) -> None:
+        check_options(options)
+        self.task_type = task_type
+        self.payload = dict(payload or {})
+        self.options: TaskOptions = options
+        self._declares_type = False  # the type has a handler in this program, so it is not a typo
+
+    def __repr__(self) -> str:
+        return f"TaskSpec({self.task_type!r}, {self.payload!r}, **{self.options!r})"
+
+
+def check_options(options: Mapping[str, object]) -> None:
+    for name in options:
+        if name not in TaskOptions.__annotations__:
+            raise TypeError(f"unknown task option {name!r}; the options are {', '.join(TaskOptions.__annotations__)}")
+
+
+def task_fields(spec: TaskSpec) -> dict[str, Any]:
+    """Returns the body of `POST /tasks` as a new dictionary."""
+    fields = api_fields(spec.options)
+    fields.update(name=fields.get("name", spec.task_type), task_type=spec.task_type, payload=spec.payload)
+    if "max_attempts" in fields:
+        fields["retry"] = {**fields.get("retry", {}), "max_attempts": fields.pop("max_attempts")}
+    if fields.pop("prefix_keys", True):
+        if fields.get("unique_key"):
+            fields["unique_key"] = f"{spec.task_type}:{fields['unique_key']}"
+        if isinstance(cache := fields.get("cache"), dict) and cache.get("key"):
+            cache["key"] = f"{spec.task_type}:{cache['key']}"
+    return fields
+
+
+def api_fields(fields: Mapping[str, object]) -> dict[str, Any]:
+    """Returns a copy without the fields that are None, and with times and durations in the API's notation."""
+    return {name: _api_value(name, value) for name, value in fields.items() if value is not None}
+
+
+def _api_value(name: str, value: object) -> object:
+    if isinstance(value, datetime):
+        return value.astimezone(timezone.utc).isoformat()
+    if isinstance(value, timedelta):
+        return f"{round(value.total_seconds() * 1000):+}ms" if name in _TIME_FIELDS else value.total_seconds()
+    if isinstance(value, Mapping):
+        return {key: _api_value(key, member) for key, member in value.items()}
+    return value

@@ -1,0 +1,221 @@
+"""The public worker. It starts the supervisor process and runs handlers in this one."""
+
+from __future__ import annotations
+
+import asyncio
+import dataclasses
+import logging
+import os
+import signal
+import socket
+import threading
+from collections.abc import Iterable, Sequence
+from concurrent.futures import Future
+from contextlib import suppress
+from typing import Any
+
+from . import _channel
+from ._app import App, check_slots, import_app
+from ._errors import NotFoundError, OverwatchError, UnavailableError, error_from_problem
+from ._executor import Executor, capture_logging
+from ._spec import TaskSpec
+
+_STOP_POLL_SECONDS = 0.05
+
+_logger = logging.getLogger("overwatch.worker")
+
+
+class Worker:
+    """Runs an app's handlers, once: with `run()`, `await serve()`, or in the background of a `with` block.
+
+    `app` is an `App` or an import string such as `"shop:app"`; handlers with `process=True` need the string.
+    `slots` (1 to 10,000) is the number of concurrent attempts of each task type that does not set its own.
+    `task_types` and `subsystems` restrict what the worker takes. After `stop()`, running attempts have
+    `drain_timeout` seconds to finish. Exclusive attempts are stopped after `exclusive_lease` seconds without a
+    confirmed heartbeat; keep it about 2 s below the cluster's `cluster.adopt-timeout`.
+    """
+
+    def __init__(
+        self,
+        app: App | str,
+        *,
+        slots: int = 10,
+        task_types: Sequence[str] | None = None,
+        subsystems: Sequence[str] = (),
+        name: str | None = None,
+        drain_timeout: float = 20.0,
+        exclusive_lease: float = 3.0,
+    ) -> None:
+        check_slots(slots)
+        if not drain_timeout >= 0:
+            raise ValueError(f"drain_timeout must be 0 or more seconds, not {drain_timeout!r}")
+        if not exclusive_lease >= 0.5:
+            raise ValueError(f"exclusive_lease must be at least 0.5 seconds, not {exclusive_lease!r}")
+        if isinstance(task_types, str) or isinstance(subsystems, str):
+            raise TypeError("task_types and subsystems are lists of strings, not a string")
+        self._app = import_app(app) if isinstance(app, str) else app
+        known = self._app._types
+        if unknown := set(task_types or ()) - set(known):
+            raise ValueError(f"the app has no task type {_names(unknown)}; it has {_names(known)}")
+        self._types = {x: known[x] for x in (known if task_types is None else task_types)}
+        if not self._types:
+            raise ValueError("the worker has no task types; import the modules that use @app.task first")
+        if not isinstance(app, str) and (isolated := [x for x, how in self._types.items() if how.process]):
+            raise ValueError(f"{_names(isolated)} has process=True, so pass an import string: Worker('shop:app')")
+        self._client = self._app.async_client
+        self._config: dict[str, Any] = {
+            "settings": dataclasses.asdict(self._client._settings),
+            "target": app if isinstance(app, str) else None,
+            "name": name or f"{socket.gethostname()}-{os.getpid()}",
+            "types": {x: {"slots": how.slots or slots, "process": how.process} for x, how in self._types.items()},
+            "subsystems": list(subsystems),
+            "drain_timeout": drain_timeout,
+            "exclusive_lease": exclusive_lease,
+        }
+        self.id: str | None = None
+        """The id of the worker's newest registration, as `overwatch workers` lists it."""
+        self._stop_requests = 0
+        self._started = False
+        self._attached = threading.Event()
+        self._ended: Future[None] = Future()
+        self._error: OverwatchError | None = None
+
+    def run(self) -> None:
+        """Blocks until the worker has stopped. In the main thread, SIGTERM and SIGINT call `stop()`.
+
+        It waits for an unreachable cluster, but raises `ApiError` if the first registration is refused.
+        """
+        previous = _channel.on_stop_signals(self.stop) if threading.current_thread() is threading.main_thread() else {}
+        try:
+            asyncio.run(self.serve())
+        finally:
+            for number, handler in previous.items():
+                signal.signal(number, handler or signal.SIG_DFL)
+
+    async def serve(self) -> None:
+        """Like `run()`, on the current event loop and without signal handlers. Cancelling it calls `stop()`."""
+        if self._started:
+            raise RuntimeError("a Worker runs only once; create a new one")
+        self._started = True
+        serving = asyncio.create_task(self._serve())
+        try:
+            await asyncio.shield(serving)
+        except asyncio.CancelledError:
+            self.stop()
+            await serving
+            raise
+
+    def stop(self) -> None:
+        """Stops claiming and starts the drain; a second call ends the drain. Safe in any thread or signal handler.
+
+        Attempts that are still running after the drain are stopped, and are rerun when their lease has expired.
+        """
+        self._stop_requests += 1
+
+    def __enter__(self) -> Worker:
+        """Runs the worker in a background thread and waits until it is registered."""
+
+        def run() -> None:
+            try:
+                self.run()
+                self._ended.set_result(None)
+            except BaseException as error:
+                self._ended.set_exception(error)
+            self._attached.set()
+
+        threading.Thread(target=run, name="overwatch-worker", daemon=True).start()
+        settings = self._client._settings
+        if not self._attached.wait(settings.timeout):
+            self.__exit__()
+            raise UnavailableError(f"could not register at {', '.join(settings.urls)} in {settings.timeout} s")
+        if self._ended.done():
+            self._ended.result()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        """Stops the worker and waits for the drain."""
+        if not self._stop_requests:
+            self.stop()
+        self._ended.result()
+
+    async def _serve(self) -> None:
+        loop = asyncio.get_running_loop()
+        process, channel = _channel.spawn("_supervisor")
+        executor = Executor(self._app, channel, self._on_message)
+        exited: Future[int] = Future()
+        exited.set_running_or_notify_cancel()
+
+        def read() -> None:
+            with channel.makefile("rb") as lines:
+                try:
+                    executor.read(lines)
+                finally:
+                    with suppress(OSError):
+                        channel.shutdown(socket.SHUT_RDWR)
+                    exited.set_result(process.wait())
+
+        with channel, capture_logging():
+            executor.send({**self._config, "pid": os.getpid(), "log_level": logging.root.level})
+            threading.Thread(target=read, name="overwatch-dispatch", daemon=True).start()
+            tasks = [loop.create_task(self._forward_stops(executor)), loop.create_task(self._schedule_rules())]
+            try:
+                code = await asyncio.wrap_future(exited)
+            finally:
+                for task in tasks:
+                    task.cancel()
+                with suppress(OSError):
+                    channel.shutdown(socket.SHUT_RDWR)
+        if self._error:
+            raise self._error
+        if code != 0 or not self._stop_requests:
+            raise OverwatchError(f"the worker's supervisor process ended unexpectedly with code {code}")
+
+    async def _forward_stops(self, executor: Executor) -> None:
+        forwarded = 0
+        while True:
+            while forwarded < self._stop_requests:
+                _logger.info("stopping running attempts" if forwarded else "draining: no new attempts are claimed")
+                executor.send("drain")
+                forwarded += 1
+            # Polling also wakes the main thread for a signal that the kernel delivered to another one.
+            await asyncio.sleep(_STOP_POLL_SECONDS)
+
+    async def _schedule_rules(self) -> None:
+        rules = [(name, how.interval) for name, how in self._types.items() if how.interval]
+        while rules:
+            try:
+                await self._schedule_rule(*rules[-1])
+                rules.pop()
+            except UnavailableError:
+                await asyncio.sleep(1)  # the supervisor logs the outage
+            except OverwatchError as error:
+                self._error = error
+                self.stop()
+                return
+
+    async def _schedule_rule(self, name: str, interval: float) -> None:
+        """Leaves a matching schedule alone, so that a restart neither shifts nor resumes it."""
+        paused = False
+        with suppress(NotFoundError):
+            schedule = await self._client.get_schedule(name)
+            if schedule["interval"] == interval:
+                return
+            paused = schedule["paused"]
+        spec = TaskSpec(name)
+        spec._declares_type = True
+        await self._client.set_schedule(name, spec, interval=interval, paused=paused)
+
+    def _on_message(self, message: list[Any]) -> None:
+        match message:
+            case ["attached", worker_id]:
+                self.id = worker_id
+                _logger.info("attached as %s", worker_id)
+                self._attached.set()
+            case ["notice", level, text]:
+                _logger.log(level, "%s", text)
+            case ["fatal", problem]:
+                self._error = error_from_problem(problem)
+
+
+def _names(names: Iterable[str]) -> str:
+    return ", ".join(sorted(names))

@@ -1,0 +1,173 @@
+"""Aids for tests and local development: a throwaway node, and running a handler without one."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import shutil
+import subprocess
+import tempfile
+import time
+import uuid
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+from ._app import App
+from ._bridge import run_inline
+from ._client import Client
+from ._context import Context
+from ._errors import OverwatchError, UnavailableError
+from ._executor import capture_logging, execute
+from ._spec import TaskSpec
+from ._text import encode
+
+__all__ = ["FakeContext", "LocalNode", "run_task"]
+
+_START_SECONDS = 60.0
+_STOP_SECONDS = 30.0
+
+
+class FakeContext(Context):
+    """A context that records what a handler reports. Pass it to a `Task` directly, or to `run_task`."""
+
+    def __init__(
+        self,
+        payload: Mapping[str, Any] | None = None,
+        *,
+        attempt: int = 1,
+        parents: Sequence[Mapping[str, Any]] = (),
+        context: Mapping[str, str] | None = None,
+    ) -> None:
+        self.logs: list[dict[str, Any]] = []
+        """`level`, `message` and optional `data` of each log line."""
+        self.progress_updates: list[tuple[float, str]] = []
+        fields = {
+            "id": str(uuid.uuid4()),
+            "attempt": attempt,
+            "token": f"1.{attempt}",
+            "task_type": "test",
+            "name": "test",
+            "subsystem": "core",
+            "priority": "normal",
+            "tags": [],
+            "payload": dict(payload or {}),
+            "context": dict(context or {}),
+            "parents": [dict(parent) for parent in parents],
+            "limit": 1800.0,
+        }
+        super().__init__(fields, self._record)
+
+    def stop(self, reason: str = "cancelled") -> None:
+        """Sets `stopping` and `stop_reason`, as a worker does."""
+        self._stop(reason)
+
+    def _record(self, kind: str, fields: dict[str, Any]) -> None:
+        if kind == "log":
+            self.logs.append(fields)
+        else:
+            self.progress_updates.append((fields["progress"], fields["message"]))
+
+
+def run_task(app: App, spec: TaskSpec, ctx: FakeContext | None = None) -> Any:
+    """Runs one attempt in this thread and returns its result, or raises the handler's exception.
+
+    As in a worker, payload and result pass through JSON, and middleware, `can_handle` and rollback run. An async
+    handler gets a new event loop; in an async test, call this with `asyncio.to_thread`.
+    """
+    if spec.task_type not in app._types:
+        raise ValueError(f"the app has no task type {spec.task_type!r}; it has {', '.join(sorted(app._types))}")
+    ctx = ctx or FakeContext()
+    ctx.task_type, ctx.payload = spec.task_type, json.loads(encode(spec.payload))
+    ctx.name = spec.options.get("name", spec.task_type)
+    ctx.subsystem = spec.options.get("subsystem", ctx.subsystem)
+    ctx.priority = spec.options.get("priority", ctx.priority)
+    ctx.tags = list(spec.options.get("tags", ctx.tags))
+    ctx.context.update(spec.options.get("context", {}))
+    with capture_logging():
+        return json.loads(run_inline(execute(app, ctx, on_loop=False)))
+
+
+class LocalNode:
+    """Runs a node on a free loopback port, for the duration of a `with` block or between `start()` and `stop()`.
+
+    `arguments` are added to `overwatch start`. `binary` defaults to `OVERWATCH_BINARY`, else `overwatch` on the PATH.
+    Without `data_dir`, the data is deleted when the node stops. Built-in periodic tasks are disabled.
+    """
+
+    url: str
+    """The node's address, once it has started."""
+
+    def __init__(
+        self,
+        *arguments: str,
+        binary: str | os.PathLike[str] | None = None,
+        data_dir: str | os.PathLike[str] | None = None,
+    ) -> None:
+        self._arguments = arguments
+        self._binary = os.fspath(binary or os.environ.get("OVERWATCH_BINARY") or "overwatch")
+        self._data_dir = data_dir
+        self._running: tuple[subprocess.Popen[bytes], Path] | None = None
+
+    def __enter__(self) -> LocalNode:
+        self.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
+
+    def start(self) -> None:
+        """Returns when the node is ready. Raises `OverwatchError` with the node's output if it does not start."""
+        if self._running:
+            raise RuntimeError("the node is already running")
+        binary = shutil.which(self._binary)
+        if binary is None:
+            raise OverwatchError(f"{self._binary!r} is not an executable; install Overwatch or set OVERWATCH_BINARY")
+        scratch = Path(tempfile.mkdtemp(prefix="overwatch-"))
+        defaults = {"--data-dir": os.fspath(self._data_dir or scratch / "data"), "--http": "127.0.0.1:0"}
+        defaults["--generation-interval"] = "0s"
+        given = {argument.partition("=")[0] for argument in self._arguments}
+        command = [binary, "start", *(f"{x}={value}" for x, value in defaults.items() if x not in given)]
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("OVERWATCH_")}
+        log = scratch / "output"
+        with log.open("wb") as output:
+            process = subprocess.Popen(
+                [*command, *self._arguments], stdin=subprocess.DEVNULL, stdout=output, stderr=output, env=environment
+            )
+        self._running = process, scratch
+        try:
+            deadline = time.monotonic() + _START_SECONDS
+            while not self._is_ready(log):
+                if process.poll() is not None or time.monotonic() > deadline:
+                    raise OverwatchError(f"the node did not start:\n{log.read_text(errors='replace')[-2000:]}")
+                time.sleep(0.02)
+        except BaseException:
+            self.stop()
+            raise
+
+    def stop(self) -> None:
+        """Shuts the node down and waits for it. Does nothing if it is not running."""
+        if not self._running:
+            return
+        (process, scratch), self._running = self._running, None
+        if self._data_dir:  # only data that is kept needs a graceful shutdown
+            process.terminate()
+            with suppress(subprocess.TimeoutExpired):
+                process.wait(_STOP_SECONDS)
+        process.kill()
+        process.wait()
+        shutil.rmtree(scratch, ignore_errors=True)
+
+    def _is_ready(self, log: Path) -> bool:
+        # Plain HTTP works on loopback even if the node has a certificate.
+        match = re.search(rb'"listening".*?"https?://([^"]+)"', log.read_bytes())
+        if not match:
+            return False
+        self.url = f"http://{match[1].decode()}"
+        try:
+            Client(self.url, key="", ca_file="", timeout=1).request("GET", "/health/ready")
+        except UnavailableError:
+            return False
+        return True

@@ -1,0 +1,26 @@
+#!/usr/bin/env python3
+"""run.py OVERWATCH: runs every test module in its own process, in parallel, because they mostly wait for leases."""
+
+import os
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+
+
+def run(module):
+    command = [sys.executable, "-B", "-m", "unittest", "--buffer", module.stem]
+    result = subprocess.run(command, cwd=HERE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    print(f"{module.name}: {result.stdout}", flush=True)
+    return result.returncode == 0
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 2:
+        sys.exit(__doc__)
+    os.environ["OVERWATCH_BINARY"] = os.path.abspath(sys.argv[1])
+    modules = sorted(HERE.glob("test_*.py"))
+    with ThreadPoolExecutor(len(modules)) as pool:
+        sys.exit(0 if all(list(pool.map(run, modules))) else 1)

@@ -1,0 +1,74 @@
+"""Handlers that the tests run in worker processes. They synchronize with a test through files."""
+
+import ctypes
+import multiprocessing
+import os
+import signal
+import subprocess
+import time
+from pathlib import Path
+
+import overwatch
+
+app = overwatch.App()
+
+
+def publish(path, value):
+    Path(f"{path}.tmp").write_text(str(value))
+    os.rename(f"{path}.tmp", path)
+
+
+def sleep_in_steps(started):
+    started.set()
+    while True:
+        time.sleep(0.05)
+
+
+@app.task
+def add(ctx, a, b):
+    return a + b
+
+
+@app.task
+def wait_for_file(ctx, directory):
+    """Only the first attempt waits."""
+    publish(f"{directory}/started", os.getpid())
+    while ctx.attempt == 1 and not os.path.exists(f"{directory}/go"):
+        if ctx.stopping.wait(0.02):
+            publish(f"{directory}/stopped", ctx.stop_reason)
+            break
+    return ctx.attempt
+
+
+@app.task
+def hold_interpreter_lock(ctx, seconds):
+    ctypes.PyDLL(None).sleep(seconds)
+    return ctx.attempt
+
+
+@app.task(process=True, slots=1)
+def isolated(ctx, action, directory=None):
+    if action == "crash":
+        os.kill(os.getpid(), signal.SIGKILL)
+    if action == "fork":
+        forked = multiprocessing.get_context("fork").Event()
+        process = multiprocessing.get_context("fork").Process(target=sleep_in_steps, args=(forked,))
+        process.start()
+        forked.wait()
+        process.terminate()
+        process.join()
+        return process.exitcode
+    if action == "hang":
+        publish(f"{directory}/started", f"{os.getpid()} {subprocess.Popen(['sleep', '600']).pid}")
+        time.sleep(600)
+    ctx.log("in a child")
+    return os.getpid()
+
+
+@app.task(process=True, slots=1)
+def hold_name(ctx, directory):
+    """Ignores every request to stop. A later attempt returns whether the first is still alive."""
+    if ctx.attempt == 1:
+        publish(f"{directory}/holder", os.getpid())
+        ctypes.PyDLL(None).sleep(600)
+    return os.path.exists(f"/proc/{Path(directory, 'holder').read_text()}")

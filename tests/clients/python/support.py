@@ -1,0 +1,174 @@
+"""Real nodes, worker processes and faulty proxies for the tests. OVERWATCH_BINARY names the node program."""
+
+import contextlib
+import http.client
+import http.server
+import os
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import unittest
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parents[2]
+LIBRARY = ROOT / "http" / "clients" / "python"
+sys.path.insert(0, str(LIBRARY))
+
+import overwatch  # noqa: E402
+from overwatch.testing import LocalNode  # noqa: E402
+
+WAIT = 90  # seconds; only a failing test waits this long
+BINARY = os.environ["OVERWATCH_BINARY"] = os.path.abspath(os.environ["OVERWATCH_BINARY"])
+for variable in ("OVERWATCH_URL", "OVERWATCH_KEY", "OVERWATCH_CA_FILE"):
+    os.environ.pop(variable, None)
+
+
+def eventually(condition):
+    """Returns the condition's first true value."""
+    deadline = time.monotonic() + WAIT
+    while not (value := condition()):
+        if time.monotonic() > deadline:
+            raise AssertionError(f"still false after {WAIT} s: {condition}")
+        time.sleep(0.03)
+    return value
+
+
+def _state_and_parent(pid):
+    try:
+        return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[:2]
+    except (FileNotFoundError, ProcessLookupError):
+        return ["Z", None]
+
+
+def is_running(pid):
+    return _state_and_parent(pid)[0] != "Z"
+
+
+def child_of(parent):
+    [pid] = [x for x in os.listdir("/proc") if x.isdigit() and _state_and_parent(x)[1] == str(parent)]
+    return int(pid)
+
+
+def messages(handle):
+    return [line["message"] for line in handle.logs()]
+
+
+def environment(**variables):
+    return {**os.environ, "PYTHONPATH": f"{LIBRARY}:{HERE}", "PYTHONDONTWRITEBYTECODE": "1", **variables}
+
+
+class TestCase(unittest.TestCase):
+    def enter(self, manager):
+        value = manager.__enter__()
+        self.addCleanup(manager.__exit__, None, None, None)
+        return value
+
+    def directory(self):
+        return Path(self.enter(tempfile.TemporaryDirectory()))
+
+    def dead_url(self):
+        """An address that refuses connections: the port is bound but does not listen."""
+        reserved = self.enter(socket.socket())
+        reserved.bind(("127.0.0.1", 0))
+        return f"http://127.0.0.1:{reserved.getsockname()[1]}"
+
+    def start_worker(self, app, **options):
+        """A long exclusive lease keeps a stall of the test machine from stopping attempts."""
+        return self.enter(overwatch.Worker(app, **{"exclusive_lease": WAIT, "drain_timeout": 0, **options}))
+
+    def spawn_worker(self, url, *arguments, app="sample_app:app", cwd=HERE):
+        """Runs the command-line worker. Its output is printed when it is cleaned up; see `unittest --buffer`."""
+        log = self.directory() / "worker.log"
+        with log.open("wb") as output:
+            command = [sys.executable, "-m", "overwatch", "worker", app, f"--exclusive-lease={WAIT}", *arguments]
+            process = subprocess.Popen(command, env=environment(OVERWATCH_URL=url), cwd=cwd, stderr=output)
+        process.output = log.read_text
+        self.addCleanup(lambda: (process.kill(), process.wait(), print(log.read_text())))
+        return process
+
+
+class NodeTestCase(TestCase):
+    """The tests of a class share one node."""
+
+    node_arguments = ()
+
+    @classmethod
+    def setUpClass(cls):
+        cls.node = LocalNode("--max-tasks=100", *cls.node_arguments)
+        cls.node.start()
+        cls.addClassCleanup(cls.node.stop)
+        cls.client = overwatch.Client(cls.node.url, timeout=WAIT)
+
+    def setUp(self):
+        self.app = overwatch.App(self.node.url, timeout=WAIT)
+
+
+class Proxy(http.server.ThreadingHTTPServer):
+    """Forwards requests to a node and records them. `fault(method, path, body)` selects what happens to each:
+
+    None forwards it, "drop" forwards it and loses the response, and a number responds with that status instead.
+    """
+
+    request_queue_size = 128
+
+    def __init__(self, target, fault=lambda *_: None):
+        super().__init__(("127.0.0.1", 0), _ProxyHandler)
+        self.target = target.removeprefix("http://")
+        self.fault = fault
+        self.requests = []
+        self.bodies = []
+        self.url = f"http://127.0.0.1:{self.server_port}"
+
+    def __enter__(self):
+        threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
+        return self
+
+    def __exit__(self, *_):
+        self.shutdown()
+        self.server_close()
+
+
+class _ProxyHandler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
+    def forward(self):
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        path = self.path.removeprefix("/api/overwatch")
+        self.server.requests.append((self.command, path))
+        self.server.bodies.append(body)
+        fault = self.server.fault(self.command, path, body)
+        if isinstance(fault, int):
+            self.send_error(fault)
+            return
+        with contextlib.closing(http.client.HTTPConnection(self.server.target, timeout=WAIT)) as node:
+            node.request(self.command, self.path, body or None, dict(self.headers))
+            response = node.getresponse()
+            content = response.read()
+        if fault == "drop":
+            self.close_connection = True
+            return
+        self.send_response(response.status)
+        self.send_header("Content-Type", response.headers["Content-Type"])
+        self.send_header("Transfer-Encoding", "chunked")
+        self.end_headers()
+        for chunk in (content[:7], content[7:], b""):
+            self.wfile.write(b"%x\r\n%s\r\n" % (len(chunk), chunk))
+
+    do_GET = do_POST = do_PUT = do_DELETE = forward
+
+    def handle(self):
+        with contextlib.suppress(ConnectionError):  # the client resets idle connections
+            super().handle()
+
+    def log_message(self, *_):
+        pass
+
+
+def kill_node(data_dir):
+    os.kill(int((data_dir / "node.pid").read_text().split()[0]), signal.SIGKILL)

@@ -1,0 +1,60 @@
+"""Clients, event streams and workers while the nodes of a three-node cluster fail."""
+
+import contextlib
+import socket
+from concurrent.futures import ThreadPoolExecutor
+
+from support import WAIT, LocalNode, TestCase, eventually, kill_node, overwatch
+
+
+class FailoverTest(TestCase):
+    def setUp(self):
+        with contextlib.ExitStack() as stack:
+            sockets = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in "abc"]
+            peers = {name: f"127.0.0.1:{x.getsockname()[1]}" for name, x in zip("abc", sockets, strict=True)}
+        members = ",".join(f"{name}={address}" for name, address in peers.items())
+        self.data = self.directory()
+        self.nodes = {}
+        for name, address in peers.items():
+            arguments = [f"--name={name}", f"--caf={address}", f"--cluster-nodes={members}"]
+            # The default of 5 s leaves too little margin over the worker's 3 s on a loaded machine.
+            self.nodes[name] = LocalNode(*arguments, "--cluster-adopt-timeout=8s", data_dir=self.data / name)
+        with ThreadPoolExecutor() as pool:
+            self.addCleanup(self.stop_nodes)
+            list(pool.map(LocalNode.start, self.nodes.values()))
+        self.url = ",".join(self.nodes[name].url for name in "abc")
+        self.client = overwatch.Client(self.url, timeout=WAIT)
+        eventually(lambda: all(x["role"] == "voter" for x in self.members()) and len(self.members()) == 3)
+
+    def stop_nodes(self):
+        for name, node in self.nodes.items():
+            with contextlib.suppress(OSError):
+                kill_node(self.data / name)
+            node.stop()
+
+    def members(self):
+        return self.client.request("GET", "/cluster")["partitions"][0]["members"]
+
+    def worker_nodes(self):
+        return {worker["node"] for worker in self.client.request("GET", "/workers")["workers"]}
+
+    def test_everything_continues_when_a_node_dies_and_another_is_drained(self):
+        self.spawn_worker(self.url, "--exclusive-lease=3", "--task-type=add", "--task-type=hold_name")
+        eventually(lambda: self.worker_nodes() == {"a"})
+        events = self.client.events("task_created")
+        directory = self.directory()
+        exclusive = self.client.submit("hold_name", {"directory": str(directory)}, resources={"exclusive": ["ledger"]})
+        eventually((directory / "holder").exists)
+
+        kill_node(self.data / "a")
+        sums = [self.client.submit("add", {"a": i, "b": 1}) for i in range(10)]
+        self.assertEqual([x.result(WAIT) for x in sums], list(range(1, 11)))
+        self.assertIs(exclusive.result(WAIT), False, "the first holder ended before the second started")
+
+        created = (x["task"]["id"] for x in events if x["task"] and x["task"]["task_type"] in ("add", "hold_name"))
+        self.assertEqual([next(created) for _ in range(11)], [x.id for x in [exclusive, *sums]])
+
+        [home] = eventually(lambda: len(nodes := self.worker_nodes()) == 1 and nodes)
+        self.client.request("POST", f"/cluster/nodes/{home}/drain", {})
+        self.assertEqual(self.client.submit("add", {"a": 1, "b": 1}).result(WAIT), 2)
+        eventually(lambda: self.worker_nodes() == {"b", "c"} - {home})
