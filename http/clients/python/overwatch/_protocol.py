@@ -29,6 +29,8 @@ _CLAIM_WAIT_SECONDS = 5.0
 _REQUEST_SECONDS = 6.0
 _FINISH_SECONDS = 30.0
 _RETRY_SECONDS = 0.25
+# A node that is cut off asks for exclusive attempts to stop only 1 s before the cluster reassigns them.
+_EXCLUSIVE_HEARTBEAT_SECONDS = 0.25
 _LEASE_MARGIN = 0.9  # the share of its lease after which the worker gives an attempt up
 _LINES_PER_REPORT = 100
 _REQUEST_BYTES = 500_000  # a request is closed after this; with one more report it fits nginx's default limit
@@ -132,7 +134,7 @@ class Session:
         attempts = [Attempt(self, fields, sent_at) for fields in response.body["attempts"]]
         self.attempts.update((attempt.key, attempt) for attempt in attempts)
         self._apply_stops(response.body["stop"])
-        if attempts and time.monotonic() - sent_at > self._lease / 2:
+        if attempts and time.monotonic() - sent_at > self._lease / 2:  # the lease counts from the request
             self.heartbeat_due.set()
         return attempts
 
@@ -186,6 +188,8 @@ class Session:
     async def _send_heartbeats(self) -> None:
         while True:
             interval = min(self._lease / 4, self._exclusive_lease / 4, 1.0)
+            if any(attempt.exclusive is not False for attempt in self.attempts.values()):
+                interval = min(interval, _EXCLUSIVE_HEARTBEAT_SECONDS)
             timer = asyncio.get_running_loop().call_later(interval, self.heartbeat_due.set)
             await self.heartbeat_due.wait()
             timer.cancel()
