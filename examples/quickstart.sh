@@ -26,6 +26,7 @@ port=8765
 data_dir=
 new_data_dir=no
 node_pid=
+worker_pid=
 unexpected=() # what did not end as it should
 summary=()    # a line per task, and one per result
 
@@ -66,6 +67,7 @@ port_is_taken() {
 }
 
 stop_node() {
+  stop_worker
   [[ -z $data_dir ]] || stop_shop
   stop_van
   [[ -n $node_pid ]] || return 0
@@ -230,6 +232,24 @@ wait_until_running() {
   done
 }
 
+stop_worker() {
+  [[ -n $worker_pid ]] || return 0
+  kill -TERM "$worker_pid" 2>/dev/null || true
+  wait "$worker_pid" || unexpected+=("the Python worker failed; its log is $data_dir/node.worker.log")
+  worker_pid=
+}
+
+show_python() {
+  local setup=(env -u OVERWATCH_KEY "OVERWATCH_URL=$url" "PYTHONPATH=$root/http/clients/python:$root/examples")
+  printf '\n$ export OVERWATCH_URL=%s PYTHONPATH=http/clients/python:examples\n' "$url"
+  printf '$ python3 -m overwatch worker shop:app &\n$ python3 examples/shop.py\n'
+  "${setup[@]}" python3 -B -m overwatch worker shop:app 2>"$data_dir/node.worker.log" &
+  worker_pid=$!
+  "${setup[@]}" python3 -B "$root/examples/shop.py" || unexpected+=("the Python example failed")
+  follow "Python handler" completed "price of a tea" --type price --payload '{"items": ["tea"]}'
+  stop_worker
+}
+
 tour() {
   title "1. A thousand at once"
   run_batch
@@ -290,6 +310,9 @@ tour() {
 
   title "17. A car with a fault: read, looked after, and its code cleared"
   show_vehicle
+
+  title "18. Your own handlers: a Python worker and a program that submits to it"
+  show_python
 }
 
 print_summary() {
