@@ -33,9 +33,10 @@ readonly civetweb_directory=/usr/local/src/civetweb
 # Debian's binary of RocksDB has its assertions in it, which cost a fifth of the rate. What users run has
 # none: it is compiled from the source.
 readonly rocksdb_directory=/usr/local/src/rocksdb
-readonly trial_packages=(clang)
+readonly trial_packages=(clang python3) # the quickstart runs a Python worker
 readonly package_packages=(debhelper)
-readonly test_packages=("${trial_packages[@]}" libclang-rt-dev libgtest-dev libgmock-dev librapidcheck-dev python3)
+readonly test_packages=("${trial_packages[@]}" libclang-rt-dev libgtest-dev libgmock-dev librapidcheck-dev
+  python3-pip python3-setuptools python3-wheel git)
 # A missing one makes its test skip, so failing to install it is only a warning. `prometheus` brings promtool,
 # `prometheus-alertmanager` takes alerts, `libfaketime` sets the clock of one process, `iproute2` and `nftables` make
 # and cut the links of test hosts, `chromium` shows the page, `debootstrap` makes a system to install into, `lintian` judges
