@@ -174,8 +174,8 @@ class Worker:
         forwarded = 0
         while True:
             while forwarded < self._stop_requests:
-                _logger.info("stopping running attempts" if forwarded else "draining: no new attempts are claimed")
                 executor.send("drain")
+                _logger.info("stopping running attempts" if forwarded else "draining: no new attempts are claimed")
                 forwarded += 1
             # Polling also wakes the main thread for a signal that the kernel delivered to another one.
             await asyncio.sleep(_STOP_POLL_SECONDS)
