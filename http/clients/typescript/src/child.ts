@@ -1,0 +1,35 @@
+// The entry point of a handler's child process: `child.js MODULE_URL PARENT_PID`.
+
+import { inspect } from 'node:util';
+import { Worker as Thread } from 'node:worker_threads';
+import { messageOf } from './errors';
+import { type Command, Executor, importApp } from './executor';
+import { CHILD_MARK, type FromChild } from './processes';
+import { logEntries } from './text';
+
+const [url = '', parent] = process.argv.splice(2);
+
+function send(message: FromChild, then = () => {}): void {
+  process.send?.(message, undefined, undefined, then);
+}
+
+function crash(error: unknown): void {
+  const entries = logEntries(inspect(error), 'error');
+  send({ kind: 'crashed', message: messageOf(error), entries }, () => process.exit(1));
+}
+
+// A thread ends this process group if the worker dies, even while a handler blocks the event loop.
+const watchdog = `setInterval(() => process.ppid === ${Number(parent)} || process.kill(-process.pid, 'SIGKILL'), 200)`;
+new Thread(watchdog, { eval: true, execArgv: [] });
+
+Object.assign(globalThis, { [CHILD_MARK]: true });
+process.on('uncaughtException', crash);
+process.on('disconnect', () => process.kill(-process.pid, 'SIGKILL'));
+// systemd signals every process of a service, but the worker decides when its attempts stop.
+for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => {});
+
+importApp(url).then((app) => {
+  const executor = new Executor(app, send);
+  process.on('message', (command: Command) => executor.receive(command));
+  send({ kind: 'ready' });
+}, crash);

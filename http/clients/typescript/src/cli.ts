@@ -1,0 +1,67 @@
+#!/usr/bin/env node
+import { parseArgs } from 'node:util';
+import { messageOf } from './errors';
+import { importApp, moduleUrl } from './executor';
+import type { Duration } from './types';
+import { Worker } from './worker';
+
+const USAGE = `Usage: overwatch-worker MODULE [OPTIONS]
+
+Runs the handlers of the App that MODULE exports as \`app\`. SIGTERM or Ctrl-C drains the worker; a second one ends the
+drain. Unless the app sets its own, OVERWATCH_URL, OVERWATCH_KEY and OVERWATCH_CA_FILE select the cluster.
+
+  --slots N                   concurrent attempts per task type (default: 10)
+  --task-type TYPE            run only this type; repeatable
+  --subsystem NAME            run only this subsystem; repeatable
+  --name NAME                 name in the list of workers (default: HOST-PID)
+  --drain-timeout DURATION    time for running attempts at shutdown (default: 20s)
+  --exclusive-lease DURATION  stop exclusive attempts after this long without a heartbeat (default: 3s)`;
+
+function exit(code: number, error: unknown): never {
+  console.error(`overwatch-worker: ${messageOf(error)}`);
+  process.exit(code);
+}
+
+function orUsageError<T>(action: () => T): T {
+  try {
+    return action();
+  } catch (error) {
+    return exit(2, error);
+  }
+}
+
+async function main(): Promise<void> {
+  const one = { type: 'string' } as const;
+  const many = { type: 'string', multiple: true } as const;
+  const options = {
+    slots: one,
+    'task-type': many,
+    subsystem: many,
+    name: one,
+    'drain-timeout': one,
+    'exclusive-lease': one,
+    help: { type: 'boolean', short: 'h' },
+  } as const;
+  const { values, positionals } = orUsageError(() => parseArgs({ options, allowPositionals: true }));
+  if (values.help) return console.log(USAGE);
+  const [file] = positionals;
+  if (!file || positionals.length > 1) exit(2, `expected one module\n\n${USAGE}`);
+  const module = moduleUrl(file);
+  const app = await importApp(module); // an error in the application keeps its stack trace
+  const worker = orUsageError(
+    () =>
+      new Worker(app, {
+        module,
+        slots: values.slots === undefined ? undefined : Number(values.slots),
+        taskTypes: values['task-type'],
+        subsystems: values.subsystem,
+        name: values.name,
+        drainTimeout: values['drain-timeout'] as Duration | undefined,
+        exclusiveLease: values['exclusive-lease'] as Duration | undefined,
+      }),
+  );
+  await worker.run().catch((error) => exit(1, error));
+  process.exit(); // the application's open connections must not keep the process alive
+}
+
+void main();

@@ -1,0 +1,261 @@
+import { Connection } from './connection';
+import { openEvents } from './events';
+import { type Fields, fromApi, pathOf, taskFields, toApi } from './fields';
+import { cancel, TaskHandle } from './handle';
+import type * as api from './types';
+
+const PAGE_SIZE = 1000;
+
+/** A submitted workflow, with a typed handle for each of its tasks. */
+export interface Workflow<Specs> {
+  id: string;
+  tasks: { [Name in keyof Specs]: TaskHandle<Specs[Name] extends api.TaskSpec<infer Result> ? Result : unknown> };
+}
+
+export interface Subscription {
+  /** Stops the delivery. */
+  cancel(): void;
+}
+
+interface StoredKey {
+  key: string;
+  value?: string;
+  valueBase64?: string;
+  version: number;
+}
+
+/**
+ * A client of one cluster. It connects on demand and needs no closing.
+ *
+ * Methods reject with a subclass of `ApiError` when the cluster refuses, and with `UnavailableError` when no node
+ * serves the request within the timeout.
+ */
+export class Client {
+  /** @internal */
+  readonly connection: Connection;
+
+  constructor(options: api.ClientOptions = {}) {
+    this.connection = new Connection(options);
+  }
+
+  /** Submits a task and resolves when it is durable. Concurrent calls share requests, but succeed or fail alone. */
+  async submit<Result = unknown>(
+    taskType: string,
+    payload?: object,
+    options?: api.TaskOptions,
+  ): Promise<TaskHandle<Result>> {
+    const spec = { ...options, taskType, payload };
+    const fields = this.#fields(spec);
+    return this.handle(await this.connection.withTypes([spec], () => this.connection.submitter.submit(fields)));
+  }
+
+  /** Returns a handle for an existing task. It sends no request. */
+  handle<Result = unknown>(taskId: string): TaskHandle<Result> {
+    return new TaskHandle(this.connection, taskId);
+  }
+
+  /** Yields the matching tasks, newest first. */
+  async *listTasks(filter: api.TaskFilter = {}): AsyncGenerator<api.TaskInfo, void> {
+    if (matchesNothing(filter)) return;
+    const query: Fields = { ...toApi(filter), limit: PAGE_SIZE };
+    do {
+      const page = await this.connection.send('GET', '/tasks', { query });
+      yield* fromApi<api.TaskInfo[]>(page.body);
+      query.cursor = page.response.headers['overwatch-next-cursor'];
+    } while (query.cursor);
+  }
+
+  /** Returns the cluster's task counters. */
+  stats(): Promise<api.Stats> {
+    return this.connection.call('GET', '/stats');
+  }
+
+  /** Submits all tasks or none. Their `dependsOn` options list keys of `tasks`. An `id` makes a repeat harmless. */
+  async submitWorkflow<Specs extends Record<string, api.TaskSpec>>(
+    name: string,
+    tasks: Specs,
+    options: { id?: string; compensate?: boolean } = {},
+  ): Promise<Workflow<Specs>> {
+    const steps = Object.entries(tasks).map(([step, spec]) => this.#fields({ ...spec, name: step }));
+    const body = { ...options, id: options.id ?? this.connection.submitter.newId(), name, tasks: steps };
+    const send = () => this.connection.send<api.WorkflowInfo>('POST', '/workflows', { body });
+    const stored = (await this.connection.withTypes(Object.values(tasks), send)).body;
+    const handles = Object.fromEntries(stored.tasks.map((task) => [task.name, this.handle(task.id)]));
+    return { id: stored.id, tasks: handles as Workflow<Specs>['tasks'] };
+  }
+
+  async getWorkflow(id: string): Promise<api.WorkflowInfo> {
+    return this.connection.call('GET', pathOf('workflows', id));
+  }
+
+  /** Cancels a workflow's unfinished tasks. Returns false if it had already completed or failed. */
+  async cancelWorkflow(id: string, reason?: string): Promise<boolean> {
+    return cancel(this.connection, pathOf('workflows', id), reason);
+  }
+
+  /** Creates or replaces a schedule. */
+  async setSchedule(name: string, task: api.TaskSpec, options: api.ScheduleOptions): Promise<api.Schedule> {
+    const body = { ...toApi(options), task: taskFields(task) };
+    const send = () => this.connection.send('PUT', pathOf('schedules', name), { body });
+    return fromApi((await this.connection.withTypes([task], send)).body);
+  }
+
+  async getSchedule(name: string): Promise<api.Schedule> {
+    return this.connection.call('GET', pathOf('schedules', name));
+  }
+
+  /** Deletes a schedule if it exists. */
+  async deleteSchedule(name: string): Promise<void> {
+    await this.connection.callIfExists('DELETE', pathOf('schedules', name));
+  }
+
+  /** Opens or closes a manual gate, and creates it if needed. */
+  async setGate(name: string, state: { open: boolean; reason?: string }): Promise<api.Gate> {
+    return this.connection.call('PUT', pathOf('gates', name), { body: state });
+  }
+
+  async getGate(name: string): Promise<api.Gate> {
+    return this.connection.call('GET', pathOf('gates', name));
+  }
+
+  /** Returns the entry of the key-value store, or `undefined` if the key does not exist. */
+  async getKey(key: string): Promise<api.KeyValue | undefined> {
+    const stored = await this.connection.callIfExists<StoredKey>('GET', pathOf('keys', key));
+    return stored && keyValue(stored);
+  }
+
+  /**
+   * Stores up to 1 MiB and returns the new version. A string is stored as UTF-8. With `version` it throws
+   * `ConflictError` unless the key has that version; 0 means that the key must not exist.
+   */
+  async setKey(key: string, value: string | Uint8Array, { version }: { version?: number } = {}): Promise<number> {
+    const body = typeof value === 'string' ? { value } : { valueBase64: Buffer.from(value).toString('base64') };
+    const call = { body, query: { version }, idempotent: version === undefined };
+    return (await this.connection.call<StoredKey>('PUT', pathOf('keys', key), call)).version;
+  }
+
+  /** Deletes a key if it exists. With `version` it throws `ConflictError` unless the key has that version. */
+  async deleteKey(key: string, { version }: { version?: number } = {}): Promise<void> {
+    const call = { query: { version }, idempotent: version === undefined };
+    await this.connection.callIfExists('DELETE', pathOf('keys', key), call);
+  }
+
+  /** Yields the entries whose key starts with `prefix`, in key order. */
+  async *listKeys(prefix = ''): AsyncGenerator<api.KeyValue, void> {
+    const query = { prefix: prefix || undefined };
+    for await (const stored of this.#pages<StoredKey>('keys', query, 'after')) yield keyValue(stored);
+  }
+
+  /**
+   * Resolves with an endless iterator once its start position is fixed, so it misses nothing that happens afterwards.
+   * It reconnects and resumes by itself. Leave the loop or abort `signal` to close it.
+   */
+  events(options: api.EventOptions = {}): Promise<AsyncIterableIterator<api.OverwatchEvent>> {
+    return openEvents(this.connection.transport, options, this.connection.onError);
+  }
+
+  /** Calls and awaits `callback` for each event, in order. Its errors and those of the stream go to `onError`. */
+  async subscribe(
+    callback: (event: api.OverwatchEvent) => unknown,
+    options: api.EventOptions = {},
+  ): Promise<Subscription> {
+    const { onError } = this.connection;
+    const events = await this.events(options);
+    const deliver = async () => {
+      for await (const event of events) await Promise.resolve(event).then(callback).catch(onError);
+    };
+    deliver().catch(onError);
+    return { cancel: () => void events.return?.() };
+  }
+
+  /** Creates or replaces a monitor. */
+  async setMonitor(name: string, options: api.MonitorOptions): Promise<api.Monitor> {
+    return this.connection.call('PUT', pathOf('monitors', name), { body: options });
+  }
+
+  /** Returns a monitor with its latest readings. */
+  async getMonitor(name: string): Promise<api.Monitor> {
+    return this.connection.call('GET', pathOf('monitors', name));
+  }
+
+  /** Deletes a monitor if it exists. */
+  async deleteMonitor(name: string): Promise<void> {
+    await this.connection.callIfExists('DELETE', pathOf('monitors', name));
+  }
+
+  /** Reports a value of a metric, and returns the status of its resource. */
+  async pushMetric(
+    resourceId: string,
+    name: string,
+    value: number,
+    options?: api.MetricOptions,
+  ): Promise<{ status: api.HealthStatus }> {
+    // JSON would turn it into null, which reports that the resource is alive.
+    if (!Number.isFinite(value)) throw new TypeError(`the value of ${name} is ${value}; give a finite number`);
+    return this.connection.call('POST', '/monitors/values', { body: { ...options, resourceId, name, value } });
+  }
+
+  /** Returns the history of a metric, by default of the last 6 hours. `resource` is `TYPE/ID`. */
+  metricHistory(
+    resource: string,
+    name: string,
+    range?: { from?: api.Time; to?: api.Time; step?: api.Duration },
+  ): Promise<api.MetricHistory> {
+    return this.connection.call('GET', '/metrics/series', { query: { ...range, resource, name } });
+  }
+
+  /** Yields the matching alerts, newest first. */
+  async *listAlerts(filter: api.AlertFilter = {}): AsyncGenerator<api.Alert, void> {
+    if (!matchesNothing(filter)) yield* this.#pages<api.Alert>('alerts', { ...filter }, 'cursor');
+  }
+
+  async acknowledgeAlert(id: string, reason?: string): Promise<api.Alert> {
+    return this.connection.call('POST', `${pathOf('alerts', id)}/ack`, { body: { reason }, idempotent: false });
+  }
+
+  async resolveAlert(id: string, reason?: string): Promise<api.Alert> {
+    return this.connection.call('POST', `${pathOf('alerts', id)}/resolve`, { body: { reason }, idempotent: false });
+  }
+
+  /** Returns the counts of monitored resources and metrics, and the unresolved alerts. */
+  healthSummary(): Promise<api.HealthSummary> {
+    return this.connection.call('GET', '/health/summary');
+  }
+
+  /**
+   * Calls any JSON route below `/api/overwatch`. `path` may have a query. Field names are not translated. Only a GET
+   * is repeated if its response is lost.
+   */
+  async request<Body = unknown>(
+    method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE',
+    path: string,
+    body?: unknown,
+  ): Promise<Body> {
+    if (!/^\/[!-~]*$/.test(path)) throw new TypeError(`path is '${path}'; give a URL-encoded path such as /stats`);
+    return (await this.connection.send<Body>(method, path, { body, idempotent: method === 'GET' })).body;
+  }
+
+  #fields(spec: api.TaskSpec): Fields {
+    const { submitHooks } = this.connection;
+    const own = submitHooks.length ? { ...spec, context: { ...spec.context } } : spec;
+    for (const hook of submitHooks) hook(own);
+    return taskFields(own);
+  }
+
+  async *#pages<Item>(collection: 'keys' | 'alerts', query: Fields, cursorName: string): AsyncGenerator<Item, void> {
+    do {
+      const page = await this.connection.call<Fields>('GET', `/${collection}`, { query });
+      yield* page[collection] as Item[];
+      query[cursorName] = page.next;
+    } while (query[cursorName]);
+  }
+}
+
+/** A query cannot express an empty list, and without the condition it would match everything. */
+function matchesNothing(filter: object): boolean {
+  return Object.values(filter).some((value) => Array.isArray(value) && !value.length);
+}
+
+function keyValue({ key, value, valueBase64 = '', version }: StoredKey): api.KeyValue {
+  return { key, value: value === undefined ? Buffer.from(valueBase64, 'base64') : Buffer.from(value), version };
+}

@@ -1,0 +1,104 @@
+// Translates between the library's camelCase objects and the fields of the REST API.
+
+import { inspect } from 'node:util';
+import type { Duration, TaskOptions, TaskSpec } from './types';
+
+export type Fields = Record<string, unknown>;
+
+// The keys below these fields are data, not field names.
+const VERBATIM = new Set(
+  'payload metadata result data context labels options by_type by_status metrics_by_status violations'.split(' '),
+);
+const DURATIONS = new Set('timeout base max unique_for ttl per keep_snapshot interval for step'.split(' '));
+const UNIT_MS: Record<string, number> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
+const MAX_TIMER_MS = 24 * 86_400_000; // longer timers overflow
+
+const snakeCase = (name: string) => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+const camelCase = (name: string) => name.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
+
+function invalidDuration(name: string, value: unknown): TypeError {
+  return new TypeError(`${name} is ${inspect(value)}; give a duration with a unit, such as '500ms', '30s' or '5m'`);
+}
+
+/** Parses a duration that the library itself times. */
+export function milliseconds(name: string, duration: Duration): number {
+  const [, amount, unit = ''] = /^(\d*\.?\d+)(ms|s|m|h|d)$/.exec(duration) ?? [];
+  const ms = Number(amount) * (UNIT_MS[unit] ?? Number.NaN);
+  if (Number.isNaN(ms)) throw invalidDuration(name, duration);
+  if (ms > MAX_TIMER_MS) throw new RangeError(`${name} is '${duration}'; the maximum is '24d'`);
+  return ms;
+}
+
+function convert(value: unknown, member: (key: string, value: unknown) => [string, unknown]): unknown {
+  if (Array.isArray(value)) return value.map((item) => convert(item, member));
+  if (value === null || typeof value !== 'object' || value instanceof Date) return value;
+  const result: Fields = {};
+  for (const [key, item] of Object.entries(value)) {
+    if (item === undefined) continue;
+    const [name, converted] = member(key, item);
+    result[name] = converted;
+  }
+  return result;
+}
+
+function mapValues(map: unknown, change: (value: unknown) => unknown): Fields {
+  return Object.fromEntries(Object.entries(map ?? {}).map(([key, value]) => [key, change(value)]));
+}
+
+export function toApi(fields: unknown): Fields {
+  return convert(fields, (key, value) => {
+    const name = snakeCase(key);
+    // The API reads a number as seconds, where JavaScript programs mean milliseconds.
+    if (typeof value === 'number' && DURATIONS.has(name)) throw invalidDuration(key, value);
+    // JSON would turn it into null, which means that the time is not set.
+    if (value instanceof Date && Number.isNaN(value.getTime())) throw new TypeError(`${key} is an invalid Date`);
+    if (name === 'thresholds') return [name, mapValues(value, toApi)];
+    return [name, VERBATIM.has(name) ? value : toApi(value)];
+  }) as Fields;
+}
+
+export function fromApi<T>(fields: unknown): T {
+  return convert(fields, (name, value) => {
+    if (name === 'thresholds') return [name, mapValues(value, fromApi)];
+    return [camelCase(name), VERBATIM.has(name) ? value : fromApi(value)];
+  }) as T;
+}
+
+/** `retry` and `context` are merged member by member; any other option replaces its default. */
+export function mergeOptions(defaults: TaskOptions, options: TaskOptions = {}): TaskOptions {
+  const given = Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined));
+  const merged: TaskOptions = { ...defaults, ...given };
+  if (defaults.retry && options.retry) merged.retry = { ...defaults.retry, ...options.retry };
+  if (defaults.context && options.context) merged.context = { ...defaults.context, ...options.context };
+  merged.maxAttempts = options.maxAttempts ?? options.retry?.maxAttempts ?? defaults.maxAttempts;
+  return merged;
+}
+
+/** Returns the body of `POST /tasks`. */
+export function taskFields({ maxAttempts, prefixKeys = true, ...spec }: TaskSpec): Fields {
+  spec.id ??= undefined; // a null would override the id that the submitter adds
+  spec.name ??= spec.taskType;
+  if (maxAttempts !== undefined) spec.retry = { ...spec.retry, maxAttempts };
+  if (prefixKeys && spec.uniqueKey) spec.uniqueKey = `${spec.taskType}:${spec.uniqueKey}`;
+  if (prefixKeys && spec.cache?.key) spec.cache = { ...spec.cache, key: `${spec.taskType}:${spec.cache.key}` };
+  return toApi(spec);
+}
+
+/** Appends API fields to a path as its query. */
+export function withQuery(path: string, { context, ...fields }: Fields): string {
+  const labels = Object.entries(context ?? {}).map(([key, value]): [string, unknown] => [`context.${key}`, value]);
+  const pairs = [...Object.entries(fields), ...labels].flatMap(([name, values]) =>
+    [values ?? []].flat().map((value) => {
+      const text = value instanceof Date ? value.toISOString() : String(value);
+      return `${encodeURIComponent(name)}=${encodeURIComponent(text)}`;
+    }),
+  );
+  return pairs.length ? `${path}?${pairs.join('&')}` : path;
+}
+
+export function pathOf(collection: string, name: string): string {
+  if (typeof name !== 'string' || !name) {
+    throw new TypeError(`the name or id for /${collection} is ${inspect(name)}; give a non-empty string`);
+  }
+  return `/${collection}/${encodeURIComponent(name)}`;
+}

@@ -1,0 +1,105 @@
+import type { Connection } from './connection';
+import { ConflictError, TaskCancelledError, TaskFailedError } from './errors';
+import { type Fields, fromApi, milliseconds, pathOf } from './fields';
+import { forwardAbort } from './sync';
+import type { Duration, LogEntry, TaskInfo } from './types';
+
+const WAIT_MS = 5000;
+const CONTENDED_WAIT_MS = 250; // while other callers queue for a connection, so that they take turns
+const LOG_PAGE = 10_000;
+const LEGACY_LOG_PAGE = 1000; // the maximum of nodes without `oldest`
+
+/** Refers to a submitted task. */
+export class TaskHandle<Result = unknown> {
+  readonly id: string;
+  readonly #connection: Connection;
+  readonly #path: string;
+
+  /** @internal */
+  constructor(connection: Connection, id: string) {
+    this.id = id;
+    this.#connection = connection;
+    this.#path = pathOf('tasks', id);
+  }
+
+  /**
+   * Waits for the task's result. Throws `TaskFailedError` or `TaskCancelledError` if it has none. After `timeout` it
+   * throws an error named `TimeoutError`, and after an abort the signal's reason. Neither cancels the task.
+   */
+  async result({ timeout, signal }: { timeout?: Duration; signal?: AbortSignal } = {}): Promise<Result> {
+    const stop = new AbortController();
+    const expire = () => {
+      const error = new Error(`task ${this.id} has not finished after ${timeout}`);
+      stop.abort(Object.assign(error, { name: 'TimeoutError' }));
+    };
+    const timer = timeout === undefined ? undefined : setTimeout(expire, milliseconds('timeout', timeout));
+    const unlink = forwardAbort(signal, stop);
+    try {
+      for (;;) {
+        const task = await this.#poll(stop.signal);
+        const label = `task ${task.name} (${this.id})`;
+        if (task.status === 'completed') return task.result as Result;
+        if (task.status === 'failed') {
+          throw new TaskFailedError(`${label} failed: ${task.error?.message}`, this.id, task.error?.kind ?? '');
+        }
+        if (task.status === 'cancelled') {
+          const reason = task.cancelReason ? `: ${task.cancelReason}` : '';
+          throw new TaskCancelledError(`${label} was cancelled${reason}`, this.id, 'cancelled');
+        }
+      }
+    } finally {
+      clearTimeout(timer);
+      unlink();
+    }
+  }
+
+  /** Returns the task's current state. */
+  info(): Promise<TaskInfo<Result>> {
+    return this.#connection.call('GET', this.#path);
+  }
+
+  /** Cancels the task. Returns false if it had already completed or failed. */
+  cancel(reason?: string): Promise<boolean> {
+    return cancel(this.#connection, this.#path, reason);
+  }
+
+  /** Yields the lines that the task log has so far, oldest first. A line that was split into entries is joined. */
+  async *logs(): AsyncGenerator<LogEntry, void> {
+    type Page = { entries: LogEntry[]; next: number; more?: boolean };
+    const read = (query: Fields) => this.#connection.call<Page>('GET', `${this.#path}/logs`, { query });
+    let page = await read({ limit: LEGACY_LOG_PAGE });
+    if (page.more) page = await read({ oldest: true, limit: LOG_PAGE });
+    let unfinished: LogEntry | undefined;
+    for (;;) {
+      for (const entry of page.entries) {
+        const continues = unfinished?.attempt === entry.attempt;
+        if (unfinished && !continues) yield unfinished;
+        const line = unfinished && continues ? { ...entry, message: unfinished.message + entry.message } : entry;
+        unfinished = (entry.data as { continued?: unknown } | null)?.continued === true ? line : undefined;
+        if (!unfinished) yield line;
+      }
+      if (!page.more) break;
+      page = await read({ oldest: true, limit: LOG_PAGE, after: page.next });
+    }
+    if (unfinished) yield unfinished;
+  }
+
+  #poll(signal: AbortSignal): Promise<TaskInfo<Result>> {
+    const { waits, transport } = this.#connection;
+    return waits.run(async () => {
+      const waitMs = waits.contended ? CONTENDED_WAIT_MS : WAIT_MS;
+      return fromApi((await transport.request('GET', `${this.#path}?wait=${waitMs}ms`, { waitMs, signal })).body);
+    }, signal);
+  }
+}
+
+/** @internal Cancels a task or a workflow. */
+export async function cancel(connection: Connection, path: string, reason?: string): Promise<boolean> {
+  try {
+    await connection.call('POST', `${path}/cancel`, { body: { reason } });
+    return true;
+  } catch (error) {
+    if (!(error instanceof ConflictError)) throw error;
+    return (await connection.call<{ status: string }>('GET', path)).status === 'cancelled';
+  }
+}

@@ -1,0 +1,22 @@
+// Only the names listed here and those of `@overwatch/client/testing` are public.
+
+export { App, type Handler, type Middleware, type Task, type TaskDefinition } from './app';
+export { Client, type Subscription, type Workflow } from './client';
+export { AttemptStoppedError, type Context, type Parent, type StopReason } from './context';
+export {
+  AccessDeniedError,
+  ApiError,
+  ConflictError,
+  type FieldError,
+  InvalidRequestError,
+  NonRetryableError,
+  NotFoundError,
+  OutcomeUnknownError,
+  OverwatchError,
+  TaskCancelledError,
+  TaskFailedError,
+  UnavailableError,
+} from './errors';
+export type { TaskHandle } from './handle';
+export type * from './types';
+export { Worker, type WorkerOptions } from './worker';

@@ -1,0 +1,38 @@
+// JSON with exact 64-bit integers. The native functions do the work unless a value needs a bigint.
+
+import { randomUUID } from 'node:crypto';
+
+const MARK = randomUUID(); // prefixes an integer while it is a string; never leaves the process
+const MARKED = new RegExp(`"${MARK}(-?\\d+)"`, 'g');
+const LONG_NUMBER = /(?:^|[:,[])\s*-?\d{16}/;
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+
+const fits64Bits = (value: bigint) => value >= -(2n ** 63n) && value < 2n ** 64n;
+
+/** Like `JSON.parse`, but a 64-bit integer that a number cannot hold safely becomes a bigint. */
+export function decode(text: string): unknown {
+  if (!LONG_NUMBER.test(text)) return JSON.parse(text);
+  const marked = text.replace(STRING_OR_NUMBER, (token) =>
+    /^-?\d{16,20}$/.test(token) && !Number.isSafeInteger(Number(token)) && fits64Bits(BigInt(token))
+      ? `"${MARK}${token}"`
+      : token,
+  );
+  return JSON.parse(marked, (_, value) =>
+    typeof value === 'string' && value.startsWith(MARK) ? BigInt(value.slice(MARK.length)) : value,
+  );
+}
+
+/** Like `JSON.stringify`, but a bigint becomes an integer and `undefined` becomes `null`. */
+export function encode(value: unknown): string {
+  try {
+    return JSON.stringify(value) ?? 'null';
+  } catch {
+    return JSON.stringify(value, markBigint).replace(MARKED, '$1');
+  }
+}
+
+function markBigint(key: string, value: unknown): unknown {
+  if (typeof value !== 'bigint') return value;
+  if (!fits64Bits(value)) throw new RangeError(`"${key}": ${value} does not fit in 64 bits; send it as a string`);
+  return `${MARK}${value}`;
+}

@@ -1,0 +1,110 @@
+// The child processes of task types with `process: true`. Each runs one attempt at a time and is then reused.
+
+import { type ChildProcess, fork } from 'node:child_process';
+import { join } from 'node:path';
+import type { StopReason } from './context';
+import type { Command, Report } from './executor';
+import type { Assignment } from './protocol';
+
+/** A child sends `ready` once it has imported the app, and `crashed` before it exits on an uncaught error. */
+export type FromChild = Report | { kind: 'ready' } | { kind: 'crashed'; message: string; entries: string[] };
+
+/** Set in a child, so that an app module that starts a worker on import fails instead of forking without end. */
+export const CHILD_MARK = Symbol.for('overwatch.child');
+
+interface Child {
+  process: ChildProcess;
+  /** Resolves when it can receive commands. */
+  ready: Promise<void>;
+  exited: Promise<void>;
+  key?: string;
+  /** It is about to exit, so it gets no more attempts. */
+  doomed?: string;
+}
+
+export class ProcessPool {
+  readonly #children = new Set<Child>();
+
+  constructor(
+    private readonly module: string,
+    private readonly execArgv: string[],
+    private readonly report: (report: Report) => void,
+  ) {}
+
+  run(assignment: Assignment): void {
+    const child = [...this.#children].find(({ key, doomed }) => !key && !doomed) ?? this.#start();
+    child.key = assignment.key;
+    this.#send(child, { kind: 'run', assignments: [assignment] });
+  }
+
+  stop(key: string, reason: StopReason): void {
+    for (const child of this.#children) if (child.key === key) this.#send(child, { kind: 'stop', key, reason });
+  }
+
+  kill(key: string): void {
+    for (const child of this.#children) if (child.key === key) kill(child);
+  }
+
+  async close(): Promise<void> {
+    for (const child of this.#children) kill(child);
+    await Promise.all([...this.#children].map((child) => child.exited));
+  }
+
+  #send(child: Child, command: Command): void {
+    void child.ready.then(() => child.process.send(command, () => {})); // a failure is reported by the child's exit
+  }
+
+  #start(): Child {
+    // Its own process group: Ctrl-C does not reach it, and a kill includes the programs that the handler started.
+    const started = fork(join(__dirname, 'child.js'), [this.module, String(process.pid)], {
+      execArgv: this.execArgv,
+      serialization: 'advanced',
+      detached: true,
+      stdio: ['ignore', 1, 2, 'ipc'],
+    });
+    const ready = new Promise<void>((resolve) => {
+      started.on('message', (message: FromChild) => {
+        if (message?.kind === 'ready') resolve();
+        else this.#receive(child, message);
+      });
+    });
+    const exited = new Promise<string>((resolve) => {
+      started.on('close', (code, signal) => resolve(signal ? `was killed by ${signal}` : `exited with code ${code}`));
+      started.on('error', (error) => resolve(`failed: ${error.message}`));
+    }).then((how) => {
+      const message = child.doomed ?? `the handler's process ${how}`;
+      kill(child);
+      this.#children.delete(child);
+      if (child.key) this.report({ kind: 'end', key: child.key, outcome: { message, retryable: true } });
+    });
+    const child: Child = { process: started, ready, exited };
+    this.#children.add(child);
+    return child;
+  }
+
+  #receive(child: Child, message: FromChild): void {
+    switch (message?.kind) { // a handler's libraries may send messages of their own
+      case 'crashed':
+        child.doomed = `the handler's process crashed: ${message.message}`;
+        this.report({ kind: 'log', key: child.key ?? 'of an idle process', entries: message.entries });
+        break;
+      case 'end':
+        child.key = undefined;
+        this.report(message);
+        break;
+      case 'log':
+      case 'progress':
+        this.report(message);
+    }
+  }
+}
+
+function kill(child: Child): void {
+  child.doomed ??= "the handler's process was killed";
+  if (child.process.pid === undefined) return;
+  try {
+    process.kill(-child.process.pid, 'SIGKILL');
+  } catch {
+    child.process.kill('SIGKILL'); // the group is gone, or the platform has none
+  }
+}

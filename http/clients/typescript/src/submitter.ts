@@ -1,0 +1,165 @@
+// Combines concurrent submits into batch requests. Client-chosen ids make every batch safe to repeat.
+
+import { randomUUID } from 'node:crypto';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import { ApiError, errorFromProblem, OutcomeUnknownError, type Problem, UnavailableError } from './errors';
+import type { Fields } from './fields';
+import { encode } from './json';
+import type { Transport } from './transport';
+
+const BATCH_TASKS = 1000;
+const BATCH_BYTES = 1_000_000; // below the default body limit of nginx
+const QUEUE_BYTES = 256 << 20;
+const ID_BYTES = 48;
+const RETRY_MS = 200;
+
+// Tasks with one of these fields are stored in partition 0, or in that of their first parent.
+const PARTITION_ZERO_FIELDS = ['unique_key', 'concurrency', 'resources', 'snapshot', 'rate', 'cache', 'depends_on'];
+
+interface Pending {
+  /** Assigned when the task is first sent, unless the caller chose one. */
+  id: string | undefined;
+  body: string;
+  bytes: number;
+  anyPartition: boolean;
+  deadline: number;
+  maybeStored: boolean;
+  resolve(id: string): void;
+  reject(error: unknown): void;
+}
+
+const hex = (value: number, digits: number) => value.toString(16).padStart(digits, '0');
+
+/** Keeps one batch in flight; the submits that arrive meanwhile form the next. */
+export class Submitter {
+  readonly #transport: Transport;
+  readonly #queue: Pending[] = [];
+  #queuedBytes = 0;
+  #sending = false;
+  #partitions = 0; // not known yet
+  #idTime = 0;
+  #idSequence = 0;
+
+  constructor(transport: Transport) {
+    this.#transport = transport;
+  }
+
+  /** Returns a UUIDv7 in Overwatch's layout: 48 bits of time, 12 of sequence, 16 of partition, 46 random. */
+  newId(partition = 0): string {
+    const now = Date.now();
+    if (now > this.#idTime || ++this.#idSequence > 0xfff) {
+      this.#idTime = Math.max(now, this.#idTime + 1);
+      this.#idSequence = 0;
+    }
+    const time = hex(this.#idTime, 12);
+    const random = randomUUID().slice(-12);
+    const low = hex(((partition & 3) << 2) | (Number.parseInt(random.charAt(0), 16) & 3), 1) + random.slice(1);
+    const variant = hex(0x8000 | (partition >> 2), 4);
+    return `${time.slice(0, 8)}-${time.slice(8)}-7${hex(this.#idSequence, 3)}-${variant}-${low}`;
+  }
+
+  /** Resolves with the id of the stored task. */
+  submit(fields: Fields): Promise<string> {
+    return new Promise((resolve, reject) => {
+      const body = encode(fields);
+      const bytes = Buffer.byteLength(body) + ID_BYTES;
+      if (this.#queue.length && this.#queuedBytes + bytes > QUEUE_BYTES) {
+        throw new UnavailableError('256 MiB of submits are waiting to be sent; await some of them first', 'overloaded');
+      }
+      const anyPartition = PARTITION_ZERO_FIELDS.every((name) => !(name in fields));
+      const deadline = performance.now() + this.#transport.timeoutMs;
+      const id = fields.id as string | undefined;
+      this.#queue.push({ id, body, bytes, anyPartition, deadline, maybeStored: false, resolve, reject });
+      this.#queuedBytes += bytes;
+      if (!this.#sending) void this.#sendAll();
+    });
+  }
+
+  async #sendAll(): Promise<void> {
+    this.#sending = true;
+    await nextTurn();
+    while (this.#queue.length) {
+      let bytes = 0;
+      await this.#send(
+        this.#take((task, index) => {
+          bytes += task.bytes;
+          return index === 0 || (index < BATCH_TASKS && bytes <= BATCH_BYTES);
+        }),
+      );
+      await nextTurn(); // the callers that were just resolved can join the next batch
+    }
+    this.#sending = false;
+  }
+
+  /** Removes tasks from the front of the queue while they meet the condition. */
+  #take(condition: (task: Pending, index: number) => boolean): Pending[] {
+    const end = this.#queue.findIndex((task, index) => !condition(task, index));
+    const tasks = this.#queue.splice(0, end < 0 ? this.#queue.length : end);
+    for (const task of tasks) this.#queuedBytes -= task.bytes;
+    return tasks;
+  }
+
+  /** Settles every task of the batch. */
+  async #send(batch: Pending[]): Promise<void> {
+    const again: Pending[] = [];
+    try {
+      await this.#assignIds(batch);
+      const body = `[${batch.map((task) => task.body).join()}]`;
+      type Receipts = { tasks: { id: string; error?: Problem }[] };
+      const { tasks } = (await this.#transport.request<Receipts>('POST', '/tasks/batch', { body })).body;
+      for (const [index, task] of batch.entries()) {
+        const receipt = tasks[index];
+        if (!receipt) throw new OutcomeUnknownError('the response lists too few tasks');
+        const error = receipt.error && errorFromProblem(receipt.error);
+        task.maybeStored ||= error instanceof OutcomeUnknownError;
+        if (!error) task.resolve(receipt.id);
+        else if (error instanceof UnavailableError && performance.now() < task.deadline) again.push(task);
+        else fail(task, error);
+      }
+    } catch (error) {
+      if (batch.length > 1 && error instanceof ApiError && ['malformed', 'invalid', 'too_large'].includes(error.code)) {
+        // One task that the node cannot parse voids the whole request.
+        await this.#send(batch.slice(0, batch.length >> 1));
+        return this.#send(batch.slice(batch.length >> 1));
+      }
+      for (const task of batch) fail(task, error);
+      if (error instanceof UnavailableError) {
+        // Tasks that waited behind this request for about their whole timeout fail with it.
+        const expired = this.#take((task) => task.deadline <= performance.now() + this.#transport.timeoutMs / 2);
+        for (const task of expired) task.reject(new UnavailableError(error.message, error.code));
+      }
+      return;
+    }
+    if (!again.length) return;
+    await sleep(RETRY_MS);
+    return this.#send(again);
+  }
+
+  /** An id names its partition, so the client spreads the batches as a node would. */
+  async #assignIds(batch: Pending[]): Promise<void> {
+    if (!this.#partitions) {
+      try {
+        const cluster = await this.#transport.request<{ partitions: unknown[] }>('GET', '/cluster');
+        this.#partitions = cluster.body.partitions.length;
+      } catch (error) {
+        if (!(error instanceof ApiError)) throw error; // otherwise partition 0 does, and the submit reports the refusal
+      }
+    }
+    const partition = Math.floor(Math.random() * this.#partitions);
+    for (const task of batch) {
+      if (task.id !== undefined) continue;
+      task.id = this.newId(task.anyPartition ? partition : 0);
+      task.body = `{"id":"${task.id}",${task.body.slice(1)}`;
+    }
+  }
+}
+
+function fail(task: Pending, error: unknown): void {
+  if (error instanceof UnavailableError && (task.maybeStored || error instanceof OutcomeUnknownError)) {
+    const unknown = new OutcomeUnknownError(`task ${task.id} may have been stored: ${error.message}`, error.code);
+    unknown.taskId = task.id;
+    task.reject(unknown);
+  } else {
+    task.reject(error);
+  }
+}

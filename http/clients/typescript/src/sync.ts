@@ -1,0 +1,71 @@
+// Coordination between asynchronous functions of one thread.
+
+/** Wakes one loop. A `notify` while the loop is busy ends its next `wait` at once. */
+export class Wakeup {
+  #pending = false;
+  #resolve: (() => void) | undefined;
+
+  notify(): void {
+    this.#pending = true;
+    this.#resolve?.();
+  }
+
+  async wait(timeoutMs?: number): Promise<void> {
+    if (!this.#pending) {
+      const timer = timeoutMs === undefined ? undefined : setTimeout(() => this.notify(), timeoutMs);
+      await new Promise<void>((resolve) => {
+        this.#resolve = resolve;
+      });
+      clearTimeout(timer);
+    }
+    this.#pending = false;
+  }
+}
+
+/** Limits how many calls run at once. The others start in order. */
+export class Semaphore {
+  readonly #waiting = new Set<() => void>();
+  #free: number;
+
+  constructor(permits: number) {
+    this.#free = permits;
+  }
+
+  get contended(): boolean {
+    return this.#waiting.size > 0;
+  }
+
+  async run<T>(action: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+    signal?.throwIfAborted();
+    if (this.#free > 0) this.#free--;
+    else await this.#queue(signal);
+    try {
+      return await action();
+    } finally {
+      const [next] = this.#waiting;
+      if (next) next();
+      else this.#free++;
+    }
+  }
+
+  #queue(signal?: AbortSignal): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const proceed = () => {
+        this.#waiting.delete(proceed);
+        signal?.removeEventListener('abort', proceed);
+        if (signal?.aborted) reject(signal.reason);
+        else resolve();
+      };
+      this.#waiting.add(proceed);
+      signal?.addEventListener('abort', proceed);
+    });
+  }
+}
+
+/** Aborts `controller` when `signal` aborts. Returns the function that undoes the link. */
+export function forwardAbort(signal: AbortSignal | undefined, controller: Pick<AbortController, 'abort'>): () => void {
+  const abort = () => controller.abort(signal?.reason);
+  if (signal?.aborted) abort();
+  signal?.addEventListener('abort', abort);
+  return () => signal?.removeEventListener('abort', abort);
+}

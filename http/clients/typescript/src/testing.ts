@@ -1,0 +1,138 @@
+// Aids for tests and local development: a throwaway node, and running a handler without one.
+
+import { type ChildProcess, spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { App } from './app';
+import { AttemptStoppedError, type Parent } from './context';
+import { OverwatchError } from './errors';
+import { createContext, encodeResult, type Report } from './executor';
+import { decode, encode } from './json';
+import { forwardAbort } from './sync';
+import { Transport } from './transport';
+import type { LogLevel, Progress, TaskSpec } from './types';
+
+const START_MS = 60_000;
+const STOP_MS = 30_000;
+
+export interface RunOptions {
+  /** Default: 1. */
+  attempt?: number;
+  parents?: readonly Parent[];
+  /** Aborting it stops the attempt as a cancel does. */
+  signal?: AbortSignal;
+  onProgress?: (progress: Progress) => void;
+  onLog?: (entry: { level: LogLevel; message: string; data?: unknown }) => void;
+}
+
+/**
+ * Runs one attempt in this process, without a node. Resolves with its result or rejects with the handler's error. As in
+ * a worker, the middleware runs, and the payload and the result pass through JSON.
+ */
+export async function runTask<Result>(app: App, spec: TaskSpec<Result>, options: RunOptions = {}): Promise<Result> {
+  const { attempt = 1, parents = [], signal, onProgress, onLog } = options;
+  const { taskType, id = randomUUID(), name = taskType, subsystem = 'core', priority = 'normal' } = spec;
+  const { tags = [], context = {} } = spec;
+  const payload = decode(encode(spec.payload ?? {})) as Record<string, unknown>;
+  const fields = { id, attempt, taskType, name, subsystem, priority, tags, payload, context, parents };
+  const report = (message: Report) => {
+    if (message.kind === 'progress') onProgress?.({ percent: message.percent, message: message.message });
+    if (message.kind === 'log') for (const entry of message.entries) onLog?.(decode(entry) as never);
+  };
+  const controller = new AbortController();
+  const cancel = { abort: () => controller.abort(new AttemptStoppedError('cancelled')) };
+  const unlink = forwardAbort(signal, cancel);
+  const assignment = { ...fields, key: id, token: `1.${attempt}`, timeoutMs: 1_800_000 };
+  const result = await app.execute(createContext(assignment, report, () => controller.signal)).finally(unlink);
+  controller.signal.throwIfAborted();
+  return decode(encodeResult(result)) as Result;
+}
+
+export interface LocalNodeOptions {
+  /** Added to `overwatch start`. */
+  args?: readonly string[];
+  /** Default: `OVERWATCH_BINARY`, else `overwatch` on the PATH. */
+  binary?: string;
+  /** Default: a temporary directory that is deleted when the node stops. */
+  dataDir?: string;
+}
+
+/** The nodes to kill if the process exits without stopping them. */
+const leftovers = new Set<() => void>();
+process.on('exit', () => {
+  for (const kill of leftovers) kill();
+});
+
+/** A node on a free loopback port. Its built-in periodic tasks are disabled. */
+export class LocalNode {
+  private constructor(
+    readonly url: string,
+    /** The id of the node's process. */
+    readonly pid: number,
+    /** Shuts the node down and waits for it. It may be called again. */
+    readonly stop: () => Promise<void>,
+  ) {}
+
+  /** Resolves when the node is ready. Rejects with the node's output if it does not start. */
+  static async start({ args = [], binary, dataDir }: LocalNodeOptions = {}): Promise<LocalNode> {
+    const program = binary ?? (process.env.OVERWATCH_BINARY || 'overwatch');
+    const scratch = mkdtempSync(join(tmpdir(), 'overwatch-'));
+    const log = join(scratch, 'output');
+    const given = args.map((argument) => argument.split('=')[0]);
+    const data = dataDir ?? join(scratch, 'data');
+    const defaults = Object.entries({ '--data-dir': data, '--http': '127.0.0.1:0', '--generation-interval': '0s' });
+    const child = launch(program, [...defaults.filter(([name]) => !given.includes(name)).flat(), ...args], log);
+    let failure: string | undefined;
+    const exited = new Promise<string>((resolve) => {
+      child.on('exit', (code, signal) => resolve(`it exited with ${signal ?? code}`));
+      child.on('error', (error) => resolve(`${error.message}; install Overwatch or set OVERWATCH_BINARY`));
+    }).then((why) => {
+      failure = why;
+    });
+    const discard = () => {
+      child.kill('SIGKILL');
+      rmSync(scratch, { recursive: true, force: true, maxRetries: 3 });
+      leftovers.delete(discard);
+    };
+    leftovers.add(discard);
+    const stop = async () => {
+      child.kill(dataDir ? 'SIGTERM' : 'SIGKILL'); // only data that is kept needs a graceful shutdown
+      const timer = setTimeout(() => child.kill('SIGKILL'), STOP_MS);
+      await exited;
+      clearTimeout(timer);
+      discard();
+    };
+    for (const deadline = performance.now() + START_MS; !failure && performance.now() < deadline; await sleep(25)) {
+      // Plain HTTP works on loopback even if the node has a certificate.
+      const address = /"listening".*?"https?:\/\/([^"]+)"/.exec(readFileSync(log, 'utf8'))?.[1];
+      if (address && child.pid && (await isReady(`http://${address}`))) {
+        return new LocalNode(`http://${address}`, child.pid, stop);
+      }
+    }
+    const output = readFileSync(log, 'utf8').slice(-2000);
+    const message = `the node did not start: ${failure ?? 'not ready after 60 s'}\n${output}`;
+    await stop();
+    throw new OverwatchError(message.trim());
+  }
+}
+
+function launch(program: string, args: string[], log: string): ChildProcess {
+  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('OVERWATCH_')));
+  const output = openSync(log, 'w');
+  try {
+    return spawn(program, ['start', ...args], { env, stdio: ['ignore', output, output] });
+  } finally {
+    closeSync(output);
+  }
+}
+
+function isReady(url: string): Promise<boolean> {
+  const node = new Transport({ urls: [url], key: '', ca: undefined, timeoutMs: 5000 });
+  return node.request('GET', '/health/ready', { retry: false }).then(
+    () => true,
+    () => false,
+  );
+}

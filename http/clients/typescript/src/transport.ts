@@ -1,0 +1,218 @@
+// Requests to a cluster: addresses, credentials, connection reuse, retries and failover.
+
+import { readFileSync } from 'node:fs';
+import * as http from 'node:http';
+import * as https from 'node:https';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { TLSSocket } from 'node:tls';
+import { urlToHttpOptions } from 'node:url';
+import { errorFromProblem, messageOf, OutcomeUnknownError, type Problem, UnavailableError } from './errors';
+import { milliseconds } from './fields';
+import { decode } from './json';
+import type { ClientOptions } from './types';
+
+const API = '/api/overwatch';
+const LOCAL_URL = 'http://127.0.0.1:8765';
+const IDLE_MS = 2000; // a node closes idle connections after 5 s or more
+const MAX_PAUSE_MS = 1000;
+
+// For error responses without the API's error object, such as those of a proxy.
+const CODE_BY_STATUS: Record<number, string> = {
+  400: 'malformed',
+  401: 'unauthorized',
+  403: 'forbidden',
+  408: 'unavailable',
+  413: 'too_large',
+  429: 'overloaded',
+  502: 'timed_out',
+  503: 'unavailable',
+  504: 'timed_out',
+};
+
+/** How to reach a cluster. It can be sent to another thread. */
+export interface Settings {
+  urls: string[];
+  key: string;
+  ca: string | undefined;
+  timeoutMs: number;
+}
+
+/** Validates the options, and takes the missing ones from the environment. */
+export function resolveSettings(options: ClientOptions): Settings {
+  const { env } = process;
+  const url = options.url ?? (env.OVERWATCH_URL || LOCAL_URL);
+  const urls = (typeof url === 'string' ? url.split(/[\s,]+/).filter(Boolean) : url).map(normalizeUrl);
+  if (!urls.length) throw new TypeError(`url is empty; give one or more addresses such as ${LOCAL_URL}`);
+  const key = (options.key ?? env.OVERWATCH_KEY ?? '').trim();
+  if (/[^ -~]/.test(key)) throw new TypeError('key has characters other than printable ASCII; pass only the secret');
+  const caFile = options.caFile ?? env.OVERWATCH_CA_FILE;
+  const timeoutMs = milliseconds('timeout', options.timeout ?? '30s');
+  if (timeoutMs < 1) throw new RangeError(`timeout is '${options.timeout}'; the minimum is '1ms'`);
+  return { urls, key, ca: caFile ? readFileSync(caFile, 'utf8') : undefined, timeoutMs };
+}
+
+function normalizeUrl(text: string): string {
+  if (text.includes('@')) throw new TypeError('url contains credentials; pass the access key as `key`');
+  const absolute = text.includes('://') ? text : `http://${text}`;
+  if (!/^https?:\/\/[^?#]+$/i.test(absolute) || !URL.canParse(absolute)) {
+    throw new TypeError(`url is '${text}'; expected http://HOST:PORT or https://HOST:PORT, with an optional path`);
+  }
+  const url = new URL(absolute).href.replace(/\/+$/, '');
+  return url.endsWith(API) ? url.slice(0, -API.length) : url;
+}
+
+export interface RequestOptions {
+  /** JSON text. */
+  body?: string;
+  /** If false, the request is repeated only if it certainly had no effect. */
+  idempotent?: boolean;
+  /** If false, one address is tried, once. */
+  retry?: boolean;
+  timeoutMs?: number;
+  /** How long the node may hold the request on purpose. It is added to the timeout. */
+  waitMs?: number;
+  signal?: AbortSignal;
+  /** Expects server-sent events, and returns without reading them. */
+  stream?: boolean;
+}
+
+export interface Reply<T> {
+  body: T;
+  response: http.IncomingMessage;
+}
+
+interface Address {
+  url: string;
+  prefix: string;
+  send: typeof http.request;
+  options: http.RequestOptions;
+}
+
+/** Why one try failed. */
+interface Failure {
+  error: UnavailableError;
+  retryAfterMs?: number;
+  untrusted?: boolean;
+}
+
+/** Sends requests to the address that last worked. Idle connections do not keep the process alive. */
+export class Transport {
+  readonly timeoutMs: number;
+  readonly #addresses: Address[];
+  readonly #headers: http.OutgoingHttpHeaders;
+  #current = 0;
+
+  constructor({ urls, key, ca, timeoutMs }: Settings) {
+    this.timeoutMs = timeoutMs;
+    this.#headers = { 'content-type': 'application/json', ...(key && { authorization: `Bearer ${key}` }) };
+    this.#addresses = urls.map((url) => {
+      const { protocol, hostname, port, path } = urlToHttpOptions(new URL(url + API));
+      const { Agent, request } = protocol === 'https:' ? https : http;
+      const agent = new Agent({ keepAlive: true, timeout: IDLE_MS, ca });
+      return { url, prefix: path ?? API, send: request, options: { hostname, port, agent } };
+    });
+  }
+
+  tryNextAddress(): void {
+    this.#current = (this.#current + 1) % this.#addresses.length;
+  }
+
+  /** Returns the decoded response. Tries the addresses in turn until the timeout. */
+  async request<T>(method: string, path: string, options: RequestOptions = {}): Promise<Reply<T>> {
+    const { idempotent = true, retry = true, timeoutMs = this.timeoutMs, waitMs = 0, signal } = options;
+    const count = this.#addresses.length;
+    const deadline = performance.now() + timeoutMs + waitMs;
+    const share = retry && idempotent ? timeoutMs / Math.min(count, 3) : timeoutMs; // a frozen node must not use it all
+    const failures = new Map<string, Failure>();
+    let maybeApplied = false;
+    for (let tries = 1; ; tries++) {
+      signal?.throwIfAborted();
+      const index = this.#current;
+      const address = this.#addresses[index] as Address;
+      const limitMs = Math.min(share + waitMs, Math.max(deadline - performance.now(), share / 4));
+      const result = await this.#exchange<T>(address, method, path, options, limitMs);
+      if (!('error' in result)) return result;
+      signal?.throwIfAborted();
+      failures.set(address.url, result);
+      maybeApplied ||= result.error instanceof OutcomeUnknownError && method !== 'GET';
+      if (index === this.#current) this.tryNextAddress(); // otherwise a concurrent request has already switched
+      const backoffMs = Math.min(50 * 2 ** (tries / count), MAX_PAUSE_MS) * (0.5 + Math.random() / 2);
+      const pauseMs = tries % count ? 0 : Math.max(backoffMs, result.retryAfterMs ?? 0);
+      const untrusted = tries >= count && [...failures.values()].every((failure) => failure.untrusted);
+      if (!retry || untrusted || (maybeApplied && !idempotent) || performance.now() + pauseMs >= deadline) {
+        const reasons = [...failures].map(([url, { error }]) => `${url}: ${error.message}`).join('; ');
+        const message = `${method} ${path.split('?')[0]} failed (${reasons})`;
+        throw new (maybeApplied ? OutcomeUnknownError : UnavailableError)(message, result.error.code);
+      }
+      await sleep(pauseMs, undefined, { signal }).catch(() => signal?.throwIfAborted());
+    }
+  }
+
+  /** One try. It rejects only if the node refuses the request. */
+  #exchange<T>(address: Address, method: string, path: string, options: RequestOptions, limitMs: number) {
+    const { body, signal, stream } = options;
+    return new Promise<Reply<T> | Failure>((resolve, reject) => {
+      const headers = { ...this.#headers, 'content-length': Buffer.byteLength(body ?? '') };
+      const request = address.send({ ...address.options, method, path: address.prefix + path, headers, signal });
+      let connected = false;
+      const expire = () => request.destroy(new Error(`no response in ${Math.round(limitMs)} ms`));
+      const timer = setTimeout(expire, limitMs);
+      const fail = (cause: unknown) => {
+        clearTimeout(timer);
+        const untrusted = Boolean((request.socket as TLSSocket | null)?.authorizationError);
+        const message = messageOf(cause) + (untrusted ? ' (set caFile or OVERWATCH_CA_FILE to trust its CA)' : '');
+        resolve({ error: new (connected ? OutcomeUnknownError : UnavailableError)(message), untrusted });
+      };
+      request.on('error', fail).on('socket', (socket) => {
+        connected = request.reusedSocket;
+        if (connected) return;
+        socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () => {
+          connected = true;
+        });
+      });
+      request.on('response', (response) => {
+        response.setEncoding('utf8').on('error', fail);
+        if (stream && response.headers['content-type']?.startsWith('text/event-stream')) {
+          clearTimeout(timer);
+          resolve({ body: undefined as T, response });
+          return;
+        }
+        let text = '';
+        response.on('data', (chunk: string) => {
+          text += chunk;
+        });
+        response.on('end', () => {
+          clearTimeout(timer);
+          const status = response.statusCode ?? 0;
+          const decoded = status === 204 ? null : tryDecode(text);
+          if (status < 300) {
+            if (decoded === undefined || stream) fail(`not a response of Overwatch: ${text.slice(0, 80)}`);
+            else resolve({ body: decoded as T, response });
+            return;
+          }
+          const error = errorFromProblem(problemOf(status, text, decoded));
+          const retryAfterMs = status === 429 ? Number(response.headers['retry-after']) * 1000 || 0 : 0;
+          if (error instanceof UnavailableError) resolve({ error, retryAfterMs });
+          else reject(error);
+        });
+      });
+      request.end(body);
+    });
+  }
+}
+
+function tryDecode(text: string): unknown {
+  try {
+    return decode(text);
+  } catch {
+    return undefined;
+  }
+}
+
+function problemOf(status: number, text: string, decoded: unknown): Problem {
+  const problem = (decoded as { error?: Partial<Problem> } | null | undefined)?.error;
+  const message = problem?.message ?? `HTTP ${status}: ${text.slice(0, 200).trim()}`;
+  // A 408 has the code `timed_out`, but the node has not read the request.
+  const code = (status === 408 || status === 429 ? undefined : problem?.code) ?? CODE_BY_STATUS[status] ?? '';
+  return { code, message, errors: problem?.errors };
+}

@@ -1,0 +1,354 @@
+// The data that the client sends and returns. Fields are those of the REST API, in camelCase.
+
+/** A duration always has a unit, such as `'250ms'` or `'5m'`. Durations that the cluster returns are in seconds. */
+export type Duration = `${number}${'ms' | 's' | 'm' | 'h' | 'd'}`;
+
+/** A `Date`, an RFC 3339 string, or an offset from now such as `'+5m'`. The cluster returns RFC 3339 strings. */
+export type Time = Date | string;
+
+export type Priority = 'critical' | 'high' | 'normal' | 'low' | 'background';
+export type TaskStatus = 'pending' | 'queued' | 'running' | 'retrying' | 'completed' | 'failed' | 'cancelled';
+export type LogLevel = 'debug' | 'info' | 'warning' | 'error';
+export type HealthStatus = 'healthy' | 'degraded' | 'unhealthy' | 'critical' | 'no_data';
+
+export interface ClientOptions {
+  /** One address, a list, or a comma-separated string. Default: `OVERWATCH_URL`, else `http://127.0.0.1:8765`. */
+  url?: string | readonly string[];
+  /** An access key. Default: `OVERWATCH_KEY`. */
+  key?: string;
+  /** A PEM file that replaces the default CAs. Default: `OVERWATCH_CA_FILE`. */
+  caFile?: string;
+  /** How long a request is retried across the addresses. Default: 30 s. */
+  timeout?: Duration;
+  /** Receives the errors of background work, such as a lost event stream or heartbeat. Default: `console.error`. */
+  onError?: (error: unknown) => void;
+}
+
+/** The options of a task, with the meanings and defaults of `POST /tasks`. */
+export interface TaskOptions {
+  /** A UUID. Submits with the same id store one task. */
+  id?: string;
+  /** Default: the task type. */
+  name?: string;
+  description?: string;
+  priority?: Priority;
+  subsystem?: string;
+  tags?: readonly string[];
+  assignedTo?: string;
+  /** User ids, trace ids and the like. They reach the handler and every event. */
+  context?: Record<string, string>;
+  scheduledAt?: Time;
+  /** For the whole task, including the time in the queue. */
+  deadline?: Time;
+  /** For each attempt. */
+  timeout?: Duration;
+  /** Short for `retry.maxAttempts`. */
+  maxAttempts?: number;
+  retry?: { maxAttempts?: number; backoff?: 'fixed' | 'exponential'; base?: Duration; max?: Duration; jitter?: number };
+  /** While a task holds this key, a submit with it returns that task. */
+  uniqueKey?: string;
+  uniqueFor?: Duration;
+  /** A submit completes at once if the key has a result younger than `ttl`. */
+  cache?: { key: string; ttl: Duration };
+  /** Unless this is false, `uniqueKey` and `cache.key` get the prefix `TASK_TYPE:`. */
+  prefixKeys?: boolean;
+  requiredGates?: readonly string[];
+  onClosedGate?: 'fail' | 'wait';
+  cancelOnGateClose?: boolean;
+  /** Task ids, or in a workflow the names of its other tasks. */
+  dependsOn?: readonly string[];
+  onDependencyFailure?: 'fail' | 'cancel' | 'run';
+  resources?: { cpu?: number; memoryMb?: number; io?: number; exclusive?: readonly string[] };
+  /** At most `limit` tasks with this key run at once in the cluster. */
+  concurrency?: { key: string; limit?: number };
+  /** At most `limit` tasks with this key start in any `per`. */
+  rate?: { key: string; limit?: number; per?: Duration };
+  fairnessKey?: string;
+  placement?: { node?: string; labels?: Record<string, string> };
+  snapshot?: { keys?: readonly string[]; files?: readonly string[] };
+  keepSnapshot?: Duration;
+}
+
+declare const resultType: unique symbol;
+
+/** A task that is not submitted yet, for workflows and schedules. `Task.spec` makes a typed one. */
+export interface TaskSpec<Result = unknown> extends TaskOptions {
+  taskType: string;
+  payload?: object;
+  /** Carries the result's type; it has no value. */
+  readonly [resultType]?: Result;
+}
+
+export interface Progress {
+  percent: number;
+  message: string;
+}
+
+export interface TaskError {
+  /** `exception`, `timeout`, `gate`, `lost`, `poison`, `rejected` or `dependency`. */
+  kind: string;
+  message: string;
+}
+
+/** The fields that identify a task in events and lists. */
+export interface TaskSummary {
+  id: string;
+  name: string;
+  taskType: string;
+  subsystem: string;
+  priority: Priority;
+  tags: string[];
+  assignedTo: string;
+  context: Record<string, string>;
+}
+
+export interface TaskInfo<Result = unknown> extends TaskSummary {
+  description: string;
+  status: TaskStatus;
+  /** The number of the newest attempt; 0 before the first. */
+  attempt: number;
+  progress: Progress | null;
+  error: TaskError | null;
+  cancelReason: string | null;
+  /** Why it does not start, such as `gate:deploy`. */
+  waitsFor: string | null;
+  createdAt: string;
+  startedAt: string | null;
+  finishedAt: string | null;
+  /** Seconds that the newest attempt took. */
+  executionTime: number | null;
+  node: string | null;
+  worker: string | null;
+  workflow: string | null;
+  dependsOn: string[];
+  uniqueKey: string | null;
+  cached: boolean;
+  /** Lists leave out `payload` and `result`. */
+  payload?: Record<string, unknown>;
+  result?: Result | null;
+}
+
+type OneOrMore<T> = T | readonly T[];
+
+/** A task must meet every condition, and any one value of a list. */
+export interface TaskFilter {
+  status?: OneOrMore<TaskStatus>;
+  taskType?: OneOrMore<string>;
+  priority?: OneOrMore<Priority>;
+  tags?: OneOrMore<string>;
+  assignedTo?: OneOrMore<string>;
+  subsystem?: OneOrMore<string>;
+  context?: Record<string, string>;
+  workflow?: string;
+  createdFrom?: Time;
+  createdTo?: Time;
+  /** A part of the name. */
+  q?: string;
+}
+
+export interface LogEntry {
+  sequence: number;
+  time: string;
+  level: LogLevel;
+  attempt: number;
+  message: string;
+  data: unknown;
+}
+
+export interface WorkflowInfo {
+  id: string;
+  name: string;
+  status: 'running' | 'completed' | 'failed' | 'cancelled';
+  compensation: 'off' | 'ready' | 'running' | 'done' | 'failed';
+  createdAt: string;
+  finishedAt: string | null;
+  failedTask: string | null;
+  tasks: { name: string; id: string; status: TaskStatus; dependsOn: string[] }[];
+}
+
+export type ScheduleOptions = ({ cron: string; interval?: never } | { interval: Duration; cron?: never }) & {
+  /** An IANA name. */
+  timeZone?: string;
+  missed?: 'skip' | 'once' | 'all';
+  overlap?: 'allow' | 'skip' | 'queue';
+  startsAt?: Time;
+  endsAt?: Time;
+  description?: string;
+  paused?: boolean;
+};
+
+export interface Schedule {
+  name: string;
+  description: string;
+  cron: string | null;
+  /** Seconds. */
+  interval: number | null;
+  timeZone: string;
+  paused: boolean;
+  /** The time of the next run. */
+  next: string | null;
+  lastTask: string | null;
+  history: { time: string; outcome: string; task: string | null }[];
+}
+
+export interface Gate {
+  name: string;
+  kind: string;
+  open: boolean;
+  since: string | null;
+  reason: string | null;
+  history: { time: string; open: boolean; by: string | null; reason: string | null }[];
+}
+
+export interface KeyValue {
+  key: string;
+  /** Decode text with `new TextDecoder().decode(value)`. */
+  value: Uint8Array;
+  version: number;
+}
+
+export type EventKind =
+  | `task_${'created' | 'queued' | 'started' | 'progress' | 'log' | 'retrying' | 'cancelling'}`
+  | `task_${'completed' | 'failed' | 'cancelled' | 'deleted' | 'violation' | 'rollback' | 'changed' | 'approved'}`
+  | `dispatch_${'stopped' | 'resumed'}`
+  | `gate_${'opened' | 'closed'}`
+  | `alert_${'raised' | 'changed' | 'resolved'}`
+  | 'workflow_finished'
+  | 'gap';
+
+export interface OverwatchEvent {
+  /** Pass it as `after` to resume after this event. */
+  cursor: string;
+  time: string;
+  /** `gap` means that older events were no longer stored. Newer nodes may add kinds. */
+  kind: EventKind;
+  /** The progress message, log line or reason. */
+  message: string;
+  /** Null unless the event is about a task. The fields below are then absent. */
+  task: TaskSummary | null;
+  status?: TaskStatus;
+  attempt?: number;
+  progress?: Progress | null;
+  error?: TaskError | null;
+  level?: LogLevel;
+}
+
+export interface EventOptions {
+  /** Default: all kinds. */
+  kinds?: readonly EventKind[];
+  taskId?: string;
+  /** The cursor after which to start. Default: now. */
+  after?: string;
+  /** Ends the stream without an error. */
+  signal?: AbortSignal;
+}
+
+export interface Threshold {
+  warning?: number;
+  critical?: number;
+  /** The value at which an alert resolves. */
+  clear?: number;
+  /** How long the value must be bad before it raises an alert. */
+  for?: Duration;
+  badWhen?: 'high' | 'low';
+}
+
+export interface MonitorOptions {
+  /** Such as `service`, `disk`, `process` or `heartbeat`. */
+  kind: string;
+  target?: string;
+  description?: string;
+  /** The options of the kind, with their names from the manual. */
+  options?: Record<string, string | number | boolean>;
+  node?: string;
+  interval?: Duration;
+  timeout?: Duration;
+  /** By metric name. */
+  thresholds?: Record<string, Threshold>;
+  dependsOn?: readonly string[];
+  paused?: boolean;
+}
+
+export interface Reading {
+  name: string;
+  value: number | null;
+  unit: string;
+  status: HealthStatus;
+  time: string;
+}
+
+export interface Monitor {
+  name: string;
+  kind: string;
+  target: string;
+  /** Seconds. */
+  interval: number;
+  paused: boolean;
+  status: HealthStatus;
+  resources: {
+    resourceType: string;
+    resourceId: string;
+    status: HealthStatus;
+    problem: string | null;
+    readings: Reading[];
+  }[];
+}
+
+export interface MetricOptions extends Threshold {
+  resourceType?: string;
+  unit?: string;
+  time?: Time;
+}
+
+export interface MetricHistory {
+  unit: string;
+  /** Seconds per point. */
+  step: number;
+  points: ({ time: string } & Record<'count' | 'min' | 'mean' | 'max' | 'p50' | 'p95' | 'p99', number>)[];
+}
+
+export interface Alert {
+  id: string;
+  state: 'open' | 'acknowledged' | 'resolved';
+  severity: HealthStatus;
+  message: string;
+  monitor: string | null;
+  resourceType: string;
+  resourceId: string;
+  metric: string | null;
+  reading: Reading | null;
+  startedAt: string;
+  resolvedAt: string | null;
+}
+
+export interface AlertFilter {
+  /** Default: open and acknowledged. */
+  state?: OneOrMore<Alert['state']>;
+  monitor?: string;
+  resourceType?: string;
+  resourceId?: string;
+}
+
+export interface HealthSummary {
+  timestamp: string;
+  monitoredAgents: number;
+  monitoredWorkspaces: number;
+  recentMetricsCount: number;
+  metricsByStatus: Partial<Record<HealthStatus, number>>;
+  activeAlertsCount: number;
+  activeAlerts: { resourceType: string; resourceId: string; severity: HealthStatus; message: string }[];
+}
+
+export interface Stats {
+  totalSubmitted: number;
+  totalCompleted: number;
+  totalFailed: number;
+  totalCancelled: number;
+  currentlyRunning: number;
+  queueSize: number;
+  /** Seconds. */
+  averageExecutionTime: number;
+  byStatus: Record<TaskStatus, number>;
+  byType: Record<string, number>;
+  byPriority: Record<Priority, number>;
+}

@@ -1,0 +1,151 @@
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker as Thread } from 'node:worker_threads';
+import { type App, checkSlots } from './app';
+import { errorFromProblem, OverwatchError } from './errors';
+import { Executor, moduleUrl } from './executor';
+import { milliseconds } from './fields';
+import { CHILD_MARK } from './processes';
+import type { FromSupervisor, SupervisorConfig, ToSupervisor } from './supervisor';
+import type { Duration } from './types';
+
+export interface WorkerOptions {
+  /** Concurrent attempts of each task type that does not set its own, 1 to 10,000. Default: 10. */
+  slots?: number;
+  /** The task types to run. Default: all of the app. */
+  taskTypes?: readonly string[];
+  /** The subsystems to run. Default: all. */
+  subsystems?: readonly string[];
+  /** The name in the list of workers. Default: `HOST-PID`. */
+  name?: string;
+  /** How long running attempts may continue after `stop()`. Default: 20 s. */
+  drainTimeout?: Duration;
+  /**
+   * Exclusive attempts are stopped after this long without a confirmed heartbeat. Keep it about 2 s below the
+   * cluster's `cluster.adopt-timeout`. Default: 3 s; minimum: 500 ms.
+   */
+  exclusiveLease?: Duration;
+  /** The path or URL of the module that exports the app as `app`. Task types with `process: true` need it. */
+  module?: string | URL;
+}
+
+const SIGNALS = ['SIGTERM', 'SIGINT'];
+
+/** Runs an app's handlers. A worker can be started once. Background errors go to the app's `onError`. */
+export class Worker {
+  readonly #app: App;
+  readonly #config: Omit<SupervisorConfig, 'port'>;
+  readonly #onError: (error: unknown) => void;
+  #port: MessagePort | undefined;
+  #started = false;
+  #stopping = false;
+  #stopped: Promise<void> = Promise.resolve();
+  #failure: unknown;
+
+  constructor(app: App, options: WorkerOptions = {}) {
+    const { slots = 10, taskTypes = [...app.types.keys()], subsystems = [], module } = options;
+    checkSlots(slots);
+    if (!taskTypes.length) throw new TypeError('the worker has no task types; import the modules that define them');
+    const unknown = taskTypes.filter((type) => !app.types.has(type));
+    if (unknown.length) throw new TypeError(`the app has no task type ${unknown}; it has ${[...app.types.keys()]}`);
+    const processTypes = taskTypes.filter((type) => app.types.get(type)?.process);
+    if (processTypes.length && !module) {
+      throw new TypeError(`${processTypes} has process: true; set the option module to the file that exports the app`);
+    }
+    const exclusiveLeaseMs = milliseconds('exclusiveLease', options.exclusiveLease ?? '3s');
+    if (exclusiveLeaseMs < 500) {
+      throw new RangeError(`exclusiveLease is '${options.exclusiveLease}'; the minimum is '500ms'`);
+    }
+    const types = Object.fromEntries(taskTypes.map((type) => [type, app.types.get(type)?.slots ?? slots]));
+    this.#app = app;
+    this.#onError = app.client.connection.onError;
+    this.#config = {
+      settings: app.client.connection.settings,
+      identity: { name: options.name ?? `${hostname()}-${process.pid}`, types, subsystems },
+      processTypes,
+      module: module ? moduleUrl(module) : '',
+      execArgv: childExecArgv(),
+      drainTimeoutMs: milliseconds('drainTimeout', options.drainTimeout ?? '20s'),
+      exclusiveLeaseMs,
+    };
+  }
+
+  /**
+   * Resolves when the worker has registered, or was stopped before that. It waits for an unreachable cluster, and
+   * rejects with an `ApiError` if the cluster refuses the worker.
+   */
+  async start(): Promise<void> {
+    if (CHILD_MARK in globalThis) {
+      throw new OverwatchError('the module that exports the app starts a worker; start the worker in another file');
+    }
+    if (this.#started) throw new OverwatchError('this worker was already started; create a new one');
+    this.#started = true;
+    if (this.#stopping) return;
+    const { port1: port, port2 } = new MessageChannel();
+    this.#port = port;
+    const thread = new Thread(join(__dirname, 'supervisor.js'), {
+      workerData: { ...this.#config, port: port2 } satisfies SupervisorConfig,
+      transferList: [port2],
+      execArgv: [],
+    });
+    await new Promise<void>((resolve) => {
+      const receive = (message: FromSupervisor) => {
+        if (message.kind === 'registered') resolve();
+        else if (message.kind === 'refused') this.#failure = errorFromProblem(message.problem);
+        else if (message.kind === 'warning') queueMicrotask(() => this.#onError(warning(message.message)));
+        else executor.receive(message);
+      };
+      const poll = () => {
+        for (let next = receiveMessageOnPort(port); next; next = receiveMessageOnPort(port)) receive(next.message);
+      };
+      const executor = new Executor(this.#app, (report) => port.postMessage(report), poll);
+      port.on('message', receive);
+      thread.on('error', (error) => {
+        this.#failure = error;
+        this.#onError(error);
+      });
+      this.#stopped = new Promise((exited) => thread.on('exit', exited)).then(() => {
+        poll();
+        port.close();
+        executor.stopAll('stale');
+        resolve();
+      });
+    });
+    if (this.#failure) throw this.#failure;
+  }
+
+  /**
+   * Stops claiming, and resolves when the running attempts have ended and their outcomes are durable. Attempts that
+   * outlast `drainTimeout`, or all with `now`, are aborted and run again when their lease expires.
+   */
+  stop({ now = false }: { now?: boolean } = {}): Promise<void> {
+    this.#stopping = true;
+    this.#port?.postMessage({ kind: 'drain', now } satisfies ToSupervisor);
+    return this.#stopped;
+  }
+
+  /** Starts the worker and resolves when it has stopped. SIGTERM or SIGINT drains it; a second one ends the drain. */
+  async run(): Promise<void> {
+    const drain = () => void this.stop({ now: this.#stopping });
+    for (const signal of SIGNALS) process.on(signal, drain);
+    try {
+      await this.start();
+      await this.#stopped;
+      if (this.#failure) throw this.#failure;
+    } finally {
+      for (const signal of SIGNALS) process.off(signal, drain);
+    }
+  }
+}
+
+/** Its stack would show only this file. */
+function warning(message: string): OverwatchError {
+  return Object.assign(new OverwatchError(message), { stack: `OverwatchError: ${message}` });
+}
+
+/** Children inherit options such as `--import tsx`, but not those that choose a program or a debugging port. */
+function childExecArgv(): string[] {
+  const takesValue = /^(-e|-p|-pe|--eval|--print|--input-type|--inspect-port)$/;
+  const excluded = /^(-e$|-pe?$|--(eval|print|input-type|inspect|test|watch))/;
+  return process.execArgv.filter((option, i, all) => !excluded.test(option) && !takesValue.test(all[i - 1] ?? ''));
+}

@@ -1,0 +1,37 @@
+// The application of the tests that need a worker process or child processes.
+
+import { execSync } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { App } from '@overwatch/client';
+
+export const app = new App();
+
+const blockThread = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+
+app.task('blocks', (ctx) => {
+  ctx.progress(50, 'blocking');
+  for (;;) {
+    ctx.signal.throwIfAborted();
+    blockThread();
+  }
+});
+
+app.task('drains', async (ctx, { file }) => {
+  ctx.progress(1, 'waiting');
+  while (!existsSync(file)) await sleep(20, undefined, { signal: ctx.signal });
+  return 'drained';
+});
+
+async function misbehave(ctx, { how, value }) {
+  ctx.progress(1, String(process.pid));
+  if (how === 'hang') execSync('sleep 600');
+  if (how === 'exit') process.exit(3);
+  if (how === 'throw later') setImmediate(() => JSON.parse('{'));
+  if (how) await once(ctx.signal, 'abort');
+  return { pid: process.pid, value };
+}
+
+app.task('isolated', { process: true, slots: 1 }, misbehave);
+app.task('orphaned', { process: true }, misbehave);

@@ -1,0 +1,145 @@
+// Compiled with `tsc --strict` against the installed package, so it also tests the public types.
+
+import assert from 'node:assert/strict';
+import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { App, type Monitor, type Progress, type TaskFilter, Worker } from '@overwatch/client';
+import { LocalNode, runTask } from '@overwatch/client/testing';
+
+const app = new App();
+
+const resize = app.task('resize', { maxAttempts: 5 }, async (ctx, image: { path: string; width: number }) => {
+  ctx.signal.throwIfAborted();
+  ctx.progress(50, 'scaled');
+  ctx.log('resized', { data: { path: image.path } });
+  return { width: image.width };
+});
+const report = app.task('report', (ctx) => ctx.parents.map((parent) => parent.name));
+
+// The counterpart of Heady's `realtimeTaskManager` example: the worker reports every status itself.
+let progressSeen = Promise.resolve();
+const generate = app.task('code_generation', async (ctx, { framework }: { framework: string }) => {
+  ctx.progress(50, 'Generating code...');
+  await progressSeen;
+  return { code: `// ${framework}` };
+});
+
+export async function rejectedByTheCompiler(): Promise<void> {
+  // @ts-expect-error the payload is required
+  await resize.submit();
+  // @ts-expect-error a member is missing
+  await resize.submit({ path: 'a.png' });
+  // @ts-expect-error a duration needs a unit
+  await report.submit({}, { timeout: 5000 });
+  // @ts-expect-error the result has no such member
+  (await (await resize.submit({ path: 'a.png', width: 1 })).result()).height;
+  // @ts-expect-error the workflow has no such task
+  (await app.client.submitWorkflow('w', { a: report.spec() })).tasks.b;
+  // @ts-expect-error internals are not public
+  app.client.connection;
+}
+
+async function until(condition: () => unknown): Promise<void> {
+  while (!(await condition())) await sleep(50);
+}
+
+test('a handler runs without a node', async () => {
+  const updates: Progress[] = [];
+  const lines: unknown[] = [];
+  const spec = resize.spec({ path: 'a.png', width: 640 });
+  const result = await runTask(app, spec, { onProgress: (x) => updates.push(x), onLog: (x) => lines.push(x) });
+  assert.equal(result.width, 640);
+  assert.deepEqual(updates, [{ percent: 50, message: 'scaled' }]);
+  assert.deepEqual(lines, [{ level: 'info', message: 'resized', data: { path: 'a.png' } }]);
+  await assert.rejects(runTask(app, spec, { signal: AbortSignal.abort() }), { reason: 'cancelled' });
+});
+
+describe('with a node', { timeout: 200_000 }, () => {
+  let node: LocalNode;
+  let worker: Worker;
+  before(async () => {
+    node = await LocalNode.start({ args: ['--workers-lease', '60s'] });
+    app.configure({ url: node.url });
+    worker = new Worker(app, { exclusiveLease: '60s' });
+    await worker.start();
+  });
+  after(async () => {
+    await worker.stop();
+    await node.stop();
+  });
+
+  test('manual: submit, wait and run a workflow', async () => {
+    const handle = await resize.submit({ path: 'a.png', width: 640 }, { priority: 'high' });
+    const { width } = await handle.result({ timeout: '1m' });
+    assert.equal(width, 640);
+    const { tasks } = await app.client.submitWorkflow('album', {
+      small: resize.spec({ path: 'a.png', width: 64 }),
+      report: report.spec({}, { dependsOn: ['small'] }),
+    });
+    const names: string[] = await tasks.report.result();
+    assert.deepEqual(names, ['small']);
+  });
+
+  test('Heady: create a task, and watch its progress and status', async () => {
+    const lines: string[] = [];
+    progressSeen = until(() => lines.some((line) => line.includes('50%')));
+    const subscription = await app.client.subscribe(({ kind, task, progress, status }) => {
+      if (kind === 'task_progress') lines.push(`Task ${task?.id}: ${progress?.percent}% - ${progress?.message}`);
+      else if (task) lines.push(`Task ${task.id} status changed to: ${status}`);
+    });
+    const task = await generate.submit(
+      { framework: 'React' },
+      { description: 'Generate authentication component', priority: 'high', tags: ['frontend', 'auth'] },
+    );
+    assert.deepEqual(await task.result(), { code: '// React' });
+    await until(() => lines.includes(`Task ${task.id} status changed to: completed`));
+    subscription.cancel();
+    assert.ok(lines.includes(`Task ${task.id}: 50% - Generating code...`));
+  });
+
+  test('Heady: statistics', async () => {
+    await (await report.submit()).result();
+    const stats = await app.client.stats();
+    const successRate = stats.totalCompleted / (stats.totalCompleted + stats.totalFailed);
+    assert.ok(stats.totalSubmitted > 0 && successRate > 0 && stats.averageExecutionTime >= 0);
+    assert.ok(stats.byStatus.completed > 0 && stats.byType.report > 0);
+  });
+
+  test('Heady: filter tasks', async () => {
+    const options = { priority: 'critical', assignedTo: 'user123', tags: ['urgent'], scheduledAt: '+1h' } as const;
+    const { id } = await generate.submit({ framework: 'Vue' }, options);
+    const filters: TaskFilter[] = [
+      { status: 'pending' },
+      { priority: ['critical', 'high'] },
+      { taskType: 'code_generation' },
+      { assignedTo: 'user123' },
+      { tags: ['frontend', 'urgent'] },
+    ];
+    for (const filter of filters) assert.equal((await app.client.listTasks(filter).next()).value?.id, id);
+  });
+
+  test('Heady: system metrics and critical alerts', async () => {
+    const read = ({ resources }: Monitor, name: string) => resources[0]?.readings.find((x) => x.name === name)?.value;
+    await app.client.setMonitor('system', { kind: 'system', interval: '1s' });
+    await until(async () => read(await app.client.getMonitor('system'), 'memory_percent'));
+
+    const critical: string[] = [];
+    const events = await app.client.events({ kinds: ['alert_raised'] });
+    await app.client.pushMetric('orders', 'waiting', 120, { critical: 100 });
+    for await (const _ of events) {
+      for await (const alert of app.client.listAlerts({ resourceId: 'orders' })) {
+        if (alert.severity === 'critical') critical.push(alert.message);
+      }
+      if (critical.length) break;
+    }
+    assert.match(critical.join(), /120/);
+  });
+
+  test('Heady: set the monitoring interval and the concurrency, and clear old tasks', async () => {
+    assert.equal((await app.client.setMonitor('system', { kind: 'system', interval: '10s' })).interval, 10);
+    await app.client.request('PUT', '/config', { max_concurrent_tasks: 5 });
+    assert.match(JSON.stringify(await app.client.request('GET', '/config')), /max.concurrent.tasks":5\b/);
+    const old = { action: 'delete', filter: { created_to: '-24h' } };
+    assert.equal((await app.client.request<{ done: number }>('POST', '/tasks/bulk', old)).done, 0);
+  });
+});

@@ -1,0 +1,61 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { App, Client, Worker } from '@overwatch/client';
+import { LocalNode } from '@overwatch/client/testing';
+import { aborted, collect, defer, serve, until } from './support.mjs';
+
+async function startCluster(t) {
+  const names = ['a', 'b', 'c'];
+  const reserved = await Promise.all(names.map(() => serve(t, () => {})));
+  const addresses = reserved.map(({ url }) => new URL(url).host);
+  const members = names.map((name, i) => `${name}=${addresses[i]}`).join();
+  for (const { close } of reserved) close();
+  const start = async (name, i) => {
+    const node = await LocalNode.start({ args: ['--name', name, '--caf', addresses[i], '--cluster-nodes', members] });
+    defer(t, node.stop);
+    return node;
+  };
+  const nodes = await Promise.all(names.map(start));
+  const client = new Client({ url: nodes[0].url });
+  const hasThreeVoters = ({ members }) => members.filter(({ role }) => role === 'voter').length === 3;
+  await until(async () => (await client.request('GET', '/cluster')).partitions.every(hasThreeVoters));
+  return nodes;
+}
+
+test('client, events and worker continue when their node is killed', async (t) => {
+  const nodes = await startCluster(t);
+  const app = new App({ url: nodes.map((node) => node.url), timeout: '90s', onError: (e) => t.diagnostic(e.message) });
+  const echo = app.task('echo', (_, { n }) => n);
+  const history = [];
+  const ledger = app.task('ledger', { resources: { exclusive: ['ledger'] } }, async (ctx) => {
+    history.push('start');
+    if (history.length === 1) await aborted(ctx.signal);
+    history.push(ctx.signal.reason?.reason ?? 'end');
+  });
+  const worker = new Worker(app);
+  defer(t, () => worker.stop({ now: true }));
+  await worker.start();
+  const created = [];
+  const subscription = await app.client.subscribe(({ task }) => task?.taskType === 'echo' && created.push(task.id), {
+    kinds: ['task_created'],
+  });
+  defer(t, subscription.cancel);
+  const exclusive = await ledger.submit();
+  await until(() => history.length);
+  const holder = (await exclusive.info()).node;
+
+  const submitTen = (start) => Promise.all(Array.from({ length: 10 }, (_, i) => echo.submit({ n: start + i })));
+  const before = await submitTen(0);
+  await Promise.all(before.map((handle) => handle.result()));
+  process.kill(nodes['abc'.indexOf(holder)].pid, 'SIGKILL');
+  const handles = [...before, ...(await submitTen(10))];
+  assert.deepEqual(await Promise.all(handles.map((handle) => handle.result())), [...handles.keys()]);
+  await exclusive.result();
+  assert.deepEqual(history.slice(0, 3), ['start', 'stale', 'start']);
+  assert.notEqual((await exclusive.info()).node, holder);
+
+  const ids = handles.map((handle) => handle.id).sort();
+  assert.deepEqual((await collect(app.client.listTasks({ taskType: 'echo' }))).map((task) => task.id).sort(), ids);
+  await until(() => created.length >= ids.length);
+  assert.deepEqual(created.sort(), ids);
+});

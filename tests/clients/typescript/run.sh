@@ -1,0 +1,48 @@
+#!/usr/bin/env bash
+# Tests the TypeScript library as a user gets it.
+#
+#   run.sh pack DIRECTORY          builds the tarball in DIRECTORY
+#   run.sh test DIRECTORY SUITE    installs it outside the checkout and runs SUITE against the node $OVERWATCH_BINARY
+set -euo pipefail
+
+here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
+readonly here
+readonly package=$here/../../../http/clients/typescript
+
+# shellcheck source=tests/support/npm.sh
+source "$here/../../support/npm.sh"
+
+pack() {
+  install_packages "$package" "$1"
+  cd "$1"
+  rm -rf src dist ./*.tgz
+  cp -r "$package"/{src,package.json,tsconfig.json,README.md} "$here/../../../LICENSE" .
+  npm pack
+}
+
+run_suite() {
+  need_packages "$1" clients.typescript.pack
+  OVERWATCH_BINARY=$(realpath -- "${OVERWATCH_BINARY:?set it to the path of overwatch}")
+  unset OVERWATCH_URL OVERWATCH_KEY OVERWATCH_CA_FILE
+  project=$(mktemp -d)
+  trap 'rm -rf -- "$project"' EXIT
+  cd "$project"
+  cp "$here"/*.m[jt]s .
+  echo '{"private": true}' >package.json
+  npm install --offline --no-audit --no-fund --silent "$1"/*.tgz
+  if [[ -f $2.test.mts ]]; then
+    "$1/node_modules/.bin/tsc" --strict --skipLibCheck --target es2022 --lib es2022 --module node16 \
+      --typeRoots "$1/node_modules/@types" --types node "$2.test.mts"
+  fi
+  node "$2.test.mjs"
+}
+
+need_node 18.17.0
+case ${1:-}:$# in
+  pack:2) pack "$(realpath -m -- "$2")" ;;
+  test:3) run_suite "$(realpath -m -- "$2")" "$3" ;;
+  *)
+    sed -n '2,5s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
+    exit 2
+    ;;
+esac

@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import * as http from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+/** Leases that no load on the machine can exhaust. */
+export const PATIENT_NODE = ['--workers-lease', '60s', '--max-tasks', '100'];
+export const PATIENT_WORKER = { exclusiveLease: '60s' };
+
+/** Returns the first truthy value of `condition`. */
+export async function until(condition) {
+  for (const deadline = Date.now() + 90_000; Date.now() < deadline; await sleep(50)) {
+    const value = await condition();
+    if (value) return value;
+  }
+  assert.fail(`never true: ${condition}`);
+}
+
+export async function collect(iterable) {
+  const items = [];
+  for await (const item of iterable) items.push(item);
+  return items;
+}
+
+export const aborted = (signal) => (signal.aborted ? Promise.resolve() : once(signal, 'abort'));
+
+const deferred = new WeakMap();
+
+/** Like `t.after`, but in reverse order, so that a worker stops before its node or proxy. */
+export function defer(t, action) {
+  if (!deferred.has(t)) {
+    deferred.set(t, []);
+    t.after(async () => {
+      for (const each of deferred.get(t)) await each();
+    });
+  }
+  deferred.get(t).unshift(action);
+}
+
+/** Serves on a free loopback port until the test ends. */
+export async function serve(t, listener) {
+  const server = http.createServer(listener).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const disconnect = () => server.closeAllConnections();
+  const close = () => {
+    server.close();
+    disconnect();
+  };
+  defer(t, close);
+  return { url: `http://127.0.0.1:${server.address().port}`, disconnect, close };
+}
+
+/**
+ * Forwards to a node. `served` lists the requests to which the node responded. If `lose` returns true for one of them,
+ * its connection is closed instead. Those for which `refuse` returns true get a 404. While `frozen` is set,
+ * requests get no response.
+ */
+export async function proxy(t, target) {
+  const state = { served: [], lose: () => false, refuse: () => false, frozen: false };
+  const server = await serve(t, async (incoming, outgoing) => {
+    const body = Buffer.concat(await collect(incoming).catch(() => []));
+    if (state.frozen) return;
+    const { method, url, headers } = incoming;
+    const request = { method, url, body: body.toString() };
+    if (state.refuse(request)) return outgoing.writeHead(404).end('{"error":{"code":"not_found","message":"refused"}}');
+    const forwarded = http.request(target + url, { method, headers, agent: false }, (response) => {
+      state.served.push(request);
+      response.on('error', () => outgoing.destroy());
+      if (state.lose(request)) outgoing.destroy();
+      else response.pipe(outgoing.writeHead(response.statusCode, response.headers));
+    });
+    outgoing.on('close', () => forwarded.destroy());
+    forwarded.on('error', () => outgoing.destroy()).end(body);
+  });
+  return Object.assign(state, server);
+}
+
+/** For `proxy.lose`: the first response to a URL that contains `part`. */
+export function first(part) {
+  let seen = false;
+  return ({ url }) => {
+    if (seen || !url.includes(part)) return false;
+    seen = true;
+    return true;
+  };
+}

@@ -1,0 +1,306 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { after, before, describe, test } from 'node:test';
+import { AccessDeniedError, App, Client, NonRetryableError, Worker } from '@overwatch/client';
+import { LocalNode } from '@overwatch/client/testing';
+import { app as isolatedApp } from './app.mjs';
+import { aborted, collect, defer, first, PATIENT_NODE, PATIENT_WORKER, proxy, serve, until } from './support.mjs';
+
+const ONCE = { maxAttempts: 1 };
+const logText = async (handle) => (await collect(handle.logs())).map((line) => line.message).join('\n');
+const progressOf = (handle) => until(async () => (await handle.info()).progress?.message);
+
+/** A zombie counts as ended: in a container, nothing may reap an orphan. */
+function hasEnded(pid) {
+  try {
+    return /\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'));
+  } catch {
+    return true;
+  }
+}
+
+describe('worker', { concurrency: 6 }, () => {
+  let node;
+  let client;
+  before(async () => {
+    node = await LocalNode.start({ args: [...PATIENT_NODE, '--tasks-task-types', 'blocks,drains,isolated,orphaned'] });
+    client = new Client({ url: node.url });
+  });
+  after(() => node.stop());
+
+  function createApp(options) {
+    const warnings = [];
+    const onError = (error) => warnings.push(error.message);
+    return Object.assign(new App({ url: node.url, onError, ...options }), { warnings });
+  }
+
+  async function start(t, app, options) {
+    const worker = new Worker(app, { ...PATIENT_WORKER, ...options });
+    defer(t, () => worker.stop({ now: true }));
+    await worker.start();
+    return worker;
+  }
+
+  function spawnWorker(t, taskType, url = node.url) {
+    const args = ['app.mjs', '--task-type', taskType, '--exclusive-lease', '60s', '--drain-timeout', '5m'];
+    const env = { ...process.env, OVERWATCH_URL: url };
+    const child = spawn('node_modules/.bin/overwatch-worker', args, { env, stdio: ['ignore', 'ignore', 'inherit'] });
+    defer(t, () => child.kill('SIGKILL'));
+    return child;
+  }
+
+  test('an attempt that outlives its exclusive lease stops, and an ordinary one continues', async (t) => {
+    const front = await proxy(t, node.url);
+    const app = createApp({ url: front.url });
+    const signals = {};
+    const hold = app.task('hold', (ctx) => {
+      signals[ctx.name] = ctx.signal;
+      return aborted(ctx.signal);
+    });
+    const plain = await hold.submit({}, { name: 'plain' });
+    await hold.submit({}, { name: 'exclusive', resources: { exclusive: ['ledger'] } });
+    await start(t, app, { exclusiveLease: '4s' });
+    await until(() => signals.exclusive && front.served.some(({ url }) => url.endsWith(plain.id)));
+    front.frozen = true;
+    await aborted(signals.exclusive);
+    assert.equal(signals.exclusive.reason.reason, 'stale');
+    assert.equal(signals.plain.aborted, false);
+    front.frozen = false;
+    front.disconnect();
+    await plain.cancel();
+    await aborted(signals.plain);
+  });
+
+  test('a child process is reused, killed if it hangs, and replaced if it dies', async (t) => {
+    isolatedApp.configure({ url: node.url });
+    await start(t, isolatedApp, { taskTypes: ['isolated'], module: new URL('app.mjs', import.meta.url) });
+    const submit = (payload) => client.submit('isolated', payload, ONCE);
+    const { pid, value } = await (await submit({ value: 2n ** 60n + 1n })).result();
+    assert.equal(value, 2n ** 60n + 1n);
+    assert.notEqual(pid, process.pid);
+    const hung = await submit({ how: 'hang' });
+    assert.equal(await progressOf(hung), String(pid));
+    await hung.cancel();
+    await until(() => hasEnded(pid));
+    await assert.rejects((await submit({ how: 'exit' })).result(), /process exited with code 3/);
+    const crashed = await submit({ how: 'throw later' });
+    await assert.rejects(crashed.result(), /process crashed/);
+    assert.match(await logText(crashed), /SyntaxError[\s\S]*app\.mjs:\d+/);
+  });
+
+  test('a child process ends with its worker', async (t) => {
+    const worker = spawnWorker(t, 'orphaned');
+    const pid = await progressOf(await client.submit('orphaned', { how: 'hang' }));
+    worker.kill('SIGKILL');
+    await until(() => hasEnded(pid));
+  });
+
+  test('heartbeats carry progress and a cancel while the handler blocks the event loop', async (t) => {
+    spawnWorker(t, 'blocks');
+    const blocked = await client.submit('blocks');
+    const next = await progressOf(blocked).then(() => client.submit('blocks'));
+    await blocked.cancel();
+    await assert.rejects(blocked.result(), { name: 'TaskCancelledError' });
+    assert.equal(await progressOf(next), 'blocking'); // so the first handler has returned
+  });
+
+  test('SIGTERM lets the running attempt finish and takes no other', async (t) => {
+    const front = await proxy(t, node.url);
+    const worker = spawnWorker(t, 'drains', front.url);
+    const exit = once(worker, 'exit');
+    const running = await client.submit('drains', { file: 'released' });
+    await progressOf(running);
+    worker.kill('SIGTERM');
+    await until(() => front.served.some(({ method }) => method === 'DELETE'));
+    const later = await client.submit('drains', { file: 'released' });
+    writeFileSync('released', '');
+    assert.deepEqual(await exit, [0, null]);
+    assert.equal((await running.info()).result, 'drained');
+    assert.equal((await later.info()).status, 'queued');
+  });
+
+  test('an attempt that outlasts the drain is aborted, keeps its log, and is not failed', async (t) => {
+    const app = createApp();
+    let signal;
+    const slow = app.task('slow', ONCE, async (ctx) => {
+      signal = ctx.signal;
+      await aborted(signal);
+      ctx.log('cleaned up');
+      return 'partial';
+    });
+    const handle = await slow.submit();
+    const worker = await start(t, app, { drainTimeout: '0s' });
+    await until(() => signal);
+    await worker.stop();
+    assert.equal(signal.reason.reason, 'shutdown');
+    assert.equal((await handle.info()).status, 'running'); // until its lease expires
+    await until(async () => (await logText(handle)).includes('cleaned up'));
+  });
+
+  test('a handler that ignores its signal does not hold up a stop', async (t) => {
+    const app = createApp();
+    let started = false;
+    const deaf = app.task('deaf', () => {
+      started = true;
+      return new Promise(() => {});
+    });
+    await deaf.submit();
+    const worker = await start(t, app);
+    await until(() => started);
+    await worker.stop({ now: true });
+    assert.match(app.warnings.join(), /ignores ctx.signal/);
+  });
+
+  test('slots limit concurrency, and each task runs once although a response is lost', async (t) => {
+    const front = await proxy(t, node.url);
+    front.lose = first('/finish');
+    const app = createApp({ url: front.url });
+    let running = 0;
+    let peak = 0;
+    let runs = 0;
+    const double = app.task('double', { slots: 4 }, async (_, { n }) => {
+      runs++;
+      peak = Math.max(peak, ++running);
+      await until(() => peak >= 4);
+      running--;
+      return n * 2;
+    });
+    await start(t, app);
+    const numbers = Array.from({ length: 40 }, (_, n) => n);
+    const results = await Promise.all(numbers.map(async (n) => (await double.submit({ n })).result()));
+    assert.deepEqual([results, peak, runs], [numbers.map((n) => n * 2), 4, 40]);
+  });
+
+  test('errors are retried unless they are final, and their stack traces reach the log', async (t) => {
+    const app = createApp();
+    const flaky = app.task('flaky', { maxAttempts: 3, retry: { base: '1ms' } }, function crop(ctx, { final }) {
+      if (final) throw new NonRetryableError('no such file');
+      if (ctx.attempt === 1) throw new RangeError('too wide', { cause: new Error('the cause') });
+      return ctx.attempt;
+    });
+    await start(t, app);
+    const retried = await flaky.submit({});
+    assert.equal(await retried.result(), 2);
+    assert.match(await logText(retried), /RangeError: too wide\n\s+at .*crop[\s\S]*the cause/);
+    const final = await flaky.submit({ final: true });
+    await assert.rejects(final.result(), { name: 'TaskFailedError', taskId: final.id, message: /no such file/ });
+    assert.equal((await final.info()).attempt, 1);
+    assert.equal(await retried.cancel(), false);
+  });
+
+  test('a result that cannot be stored fails its task alone', async (t) => {
+    const app = createApp();
+    const circular = {};
+    circular.self = circular;
+    const results = { circular, surrogate: 'caf\udce9', huge: 'x'.repeat(2 << 20), fine: 'fine', nothing: undefined };
+    const returns = app.task('returns', { retry: { maxAttempts: 5 } }, (_, { name }) => results[name]);
+    const handles = await Promise.all(Object.keys(results).map((name) => returns.submit({ name })));
+    await start(t, app);
+    const settled = await Promise.allSettled(handles.map((handle) => handle.result()));
+    const expected = ['TaskFailedError', 'TaskFailedError', 'TaskFailedError', 'fine', null];
+    assert.deepEqual(settled.map(({ reason, value }) => reason?.name ?? value), expected);
+    for (const handle of handles) assert.equal((await handle.info()).attempt, 1);
+  });
+
+  test('every log line is sent, at most 100 at a time, and odd text is repaired', async (t) => {
+    const front = await proxy(t, node.url);
+    const app = createApp({ url: front.url });
+    const lines = Array.from({ length: 1234 }, (_, n) => `line ${n}`);
+    const long = '€'.repeat(5000);
+    const noisy = app.task('noisy', ONCE, (ctx) => {
+      for (const line of lines) ctx.log(line);
+      ctx.log(long, { level: 'warning', data: { user_id: 2n ** 60n } });
+      ctx.log('caf\udce9', { data: { name: 'caf\udce9' } });
+      ctx.progress(Number.NaN, long);
+      throw new Error(`caf\udce9 ${long}`);
+    });
+    const worker = await start(t, app);
+    const handle = await noisy.submit();
+    await assert.rejects(handle.result(), /Error: caf\ufffd €/);
+    await worker.stop(); // the result can be read before the proxy has recorded the last request
+    const requests = front.served.filter(({ url }) => /heartbeat|finish/.test(url));
+    const reports = requests.flatMap(({ body }) => JSON.parse(body).attempts.map(({ log = [] }) => log));
+    assert.ok(reports.every((log) => log.length <= 100));
+    assert.deepEqual(reports.flat().slice(0, lines.length).map((entry) => entry.message), lines);
+    const stored = await collect(handle.logs());
+    const { level, data } = stored.find((line) => line.message === long);
+    assert.deepEqual([level, data], ['warning', { user_id: 2n ** 60n }]);
+    assert.ok(stored.some((line) => line.message.startsWith('caf\ufffd { name:')));
+  });
+
+  test('a timeout aborts the signal, and middleware wraps the handler in order', async (t) => {
+    const app = createApp();
+    const calls = [];
+    for (const name of ['outer', 'inner']) {
+      app.use(async (ctx, next) => {
+        if (ctx.payload.wait) return next();
+        calls.push(name);
+        return `${name}(${await next()})`;
+      });
+    }
+    let reason;
+    const timed = app.task('timed', ONCE, async (ctx, { wait }) => {
+      if (!wait) return ctx.context.user;
+      await aborted(ctx.signal);
+      reason = ctx.signal.reason.reason;
+    });
+    await start(t, app);
+    assert.equal(await (await timed.submit({}, { context: { user: 'ann' } })).result(), 'outer(inner(ann))');
+    assert.deepEqual(calls, ['outer', 'inner']);
+    await assert.rejects((await timed.submit({ wait: true }, { timeout: '3s' })).result(), { kind: 'timeout' });
+    assert.equal(await until(() => reason), 'timeout');
+  });
+
+  test('a heartbeat that is refused for one attempt does not harm the others', async (t) => {
+    const front = await proxy(t, node.url);
+    const app = createApp({ url: front.url });
+    const contexts = {};
+    const pair = app.task('pair', (ctx) => {
+      contexts[ctx.name] = ctx;
+      return aborted(ctx.signal);
+    });
+    const [deleted, healthy] = await Promise.all(['deleted', 'healthy'].map((name) => pair.submit({}, { name })));
+    await start(t, app);
+    await until(() => contexts.deleted && contexts.healthy);
+    front.refuse = ({ url, body }) => url.endsWith('/heartbeat') && body.includes(deleted.id);
+    await aborted(contexts.deleted.signal);
+    contexts.healthy.progress(10, 'alive');
+    assert.equal(await progressOf(healthy), 'alive');
+    assert.equal(contexts.healthy.signal.aborted, false);
+  });
+
+  test('a key with the worker role suffices, and one without it is refused', async (t) => {
+    const appWith = async (role) => {
+      const app = createApp({ key: (await client.request('POST', '/access/keys', { name: role, role })).secret });
+      app.task('keyed', () => role);
+      return app;
+    };
+    await assert.rejects(start(t, await appWith('viewer')), AccessDeniedError);
+    await start(t, await appWith('worker'));
+    assert.equal(await (await client.submit('keyed')).result(), 'worker');
+  });
+
+  test('a worker that no node accepts yet can be stopped', async (t) => {
+    let asked = false;
+    const starting = await serve(t, (_, response) => {
+      asked = true;
+      response.writeHead(503).end();
+    });
+    const app = createApp({ url: starting.url });
+    app.task('never', () => {});
+    const worker = new Worker(app);
+    const started = worker.start();
+    await until(() => asked);
+    await Promise.all([worker.stop(), started]);
+    await assert.rejects(worker.start(), /already started/);
+  });
+
+  test('bad options name the problem', () => {
+    assert.throws(() => new Worker(new App()), /no task types/);
+    assert.throws(() => new Worker(isolatedApp), /set the option module/);
+    assert.throws(() => new Worker(isolatedApp, { taskTypes: ['typo'] }), /no task type typo/);
+    assert.throws(() => new Worker(isolatedApp, { slots: 0 }), /slots is 0/);
+  });
+});
