@@ -1,72 +1,74 @@
 #include "config/duration_text.hpp"
 
+#include "config/text/text_file.hpp"
+
+#include <algorithm>
+#include <array>
 #include <charconv>
 #include <cmath>
-#include <cctype>
+#include <string>
 
 namespace overwatch {
 
 namespace {
 
-constexpr double longest_s = 100.0 * 365 * 86'400;
+constexpr double longest_ms = 100.0 * 365 * 86400e3;
 
-// Seconds in `unit`, or 0 when there is no such unit.
-double seconds_in(std::string_view unit) {
-  if (unit == "ms")
-    return 0.001;
-  if (unit == "s")
-    return 1;
-  if (unit == "m" || unit == "min")
-    return 60;
-  if (unit == "h")
-    return 3600;
-  if (unit == "d")
-    return 86'400;
-  if (unit == "w")
-    return 7 * 86'400;
-  return 0;
+struct duration_unit {
+  std::string_view name;
+  double milliseconds;
+};
+
+constexpr std::array<duration_unit, 7> usual_units{
+  {{"ms", 1}, {"s", 1e3}, {"m", 60e3}, {"min", 60e3}, {"h", 3600e3}, {"d", 86400e3}, {"w", 7 * 86400e3}}};
+constexpr std::array<duration_unit, 2> iso_date_units{{{"D", 86400e3}, {"W", 7 * 86400e3}}};
+constexpr std::array<duration_unit, 3> iso_clock_units{{{"S", 1e3}, {"M", 60e3}, {"H", 3600e3}}};
+constexpr std::string_view number_characters = "0123456789.";
+
+// The sum of `1h30m` in milliseconds; nothing when a part is no number with one of the units.
+template <size_t N>
+std::optional<double> sum_of(std::string_view text, const std::array<duration_unit, N>& units) {
+  double sum = 0;
+  while (!text.empty()) {
+    double number = 0;
+    auto digits = std::min(text.find_first_not_of(number_characters), text.size());
+    auto read = std::from_chars(text.data(), text.data() + digits, number, std::chars_format::fixed);
+    if (read.ec != std::errc{} || read.ptr != text.data() + digits)
+      return std::nullopt;
+    text.remove_prefix(digits);
+    auto name = text.substr(0, text.find_first_of(number_characters));
+    auto unit = std::find_if(units.begin(), units.end(), [&](const duration_unit& x) { return x.name == name; });
+    if (unit == units.end())
+      return std::nullopt;
+    sum += number * unit->milliseconds;
+    text.remove_prefix(name.size());
+  }
+  return sum;
 }
 
-// The number at the front of `text`, which loses it.
-std::optional<double> take_number(std::string_view& text) {
-  if (text.empty() || !std::isdigit(static_cast<unsigned char>(text.front())))
+// `P1DT2H`, as ISO 8601 and Java write it. Months and years have no length of their own.
+std::optional<double> sum_of_iso(std::string_view text) {
+  auto clock = text.find('T');
+  auto days = sum_of(text.substr(0, clock), iso_date_units);
+  auto rest = clock == std::string_view::npos ? std::optional{0.0} : sum_of(text.substr(clock + 1), iso_clock_units);
+  if (text.empty() || text.back() == 'T' || !days || !rest)
     return std::nullopt;
-  double result = 0;
-  const auto* end = text.data() + text.size();
-  const auto read = std::from_chars(text.data(), end, result, std::chars_format::fixed);
-  if (read.ec != std::errc{})
-    return std::nullopt;
-  text.remove_prefix(static_cast<size_t>(read.ptr - text.data()));
-  return result;
-}
-
-std::string_view take_unit(std::string_view& text) {
-  size_t length = 0;
-  while (length < text.size() && std::isalpha(static_cast<unsigned char>(text[length])))
-    ++length;
-  const auto result = text.substr(0, length);
-  text.remove_prefix(length);
-  return result;
+  return *days + *rest;
 }
 
 } // namespace
 
 std::optional<std::chrono::milliseconds> parse_duration(std::string_view text) {
-  double seconds = 0;
-  bool first = true;
-  do {
-    const auto number = take_number(text);
-    if (!number)
-      return std::nullopt;
-    const auto unit = first && text.empty() ? 1.0 : seconds_in(take_unit(text));
-    if (unit == 0)
-      return std::nullopt;
-    seconds += *number * unit;
-    first = false;
-  } while (!text.empty());
-  if (seconds > longest_s)
+  text = trim_whitespace(text);
+  if (text.empty())
     return std::nullopt;
-  return std::chrono::milliseconds{std::llround(seconds * 1000)};
+  auto is_number = text.find_first_not_of(number_characters) == std::string_view::npos;
+  auto sum = is_number             ? sum_of(std::string{text} + "s", usual_units)
+             : text.front() == 'P' ? sum_of_iso(text.substr(1))
+                                   : sum_of(text, usual_units);
+  if (!sum || *sum > longest_ms)
+    return std::nullopt;
+  return std::chrono::milliseconds{std::llround(*sum)};
 }
 
 } // namespace overwatch

@@ -6,8 +6,9 @@
 
 namespace overwatch {
 
-/// Reads `250ms`, `30s`, `5m` or `5min`, `1h30m`, `1.5h`, `2d`, `1w`, or a plain number of seconds. Nothing for other
-/// text, for less than nothing, and for more than 100 years.
+/// The duration syntax of the configuration, the command line and the API: `250ms`, `30s`, `5m` or `5min`, `1h30m`,
+/// `1.5h`, `2d`, `1w`, ISO 8601 (`PT1H30M`), or a plain number of seconds. Ignores surrounding whitespace. Nothing for
+/// other text, for a negative duration, and for more than 100 years. Thread-safe.
 std::optional<std::chrono::milliseconds> parse_duration(std::string_view text);
 
 } // namespace overwatch

@@ -3,9 +3,6 @@
 #include <date/date.h>
 
 #include <algorithm>
-#include <array>
-#include <charconv>
-#include <cmath>
 
 namespace overwatch::http {
 
@@ -13,8 +10,6 @@ namespace {
 
 using std::chrono::microseconds;
 using std::chrono::seconds;
-
-constexpr double longest_ms = 1e15; // 30,000 years: what is longer is a mistake
 
 void put_digits(char* at, uint64_t number, int digits) {
   for (int i = digits - 1; i >= 0; --i, number /= 10)
@@ -118,47 +113,6 @@ seconds scan_offset(scanner& in) {
   return result;
 }
 
-struct duration_unit {
-  std::string_view name;
-  double milliseconds;
-};
-
-constexpr std::array<duration_unit, 5> usual_units{{{"ms", 1}, {"s", 1e3}, {"m", 60e3}, {"h", 3600e3}, {"d", 86400e3}}};
-constexpr std::array<duration_unit, 2> iso_date_units{{{"D", 86400e3}, {"W", 7 * 86400e3}}};
-constexpr std::array<duration_unit, 3> iso_clock_units{{{"S", 1e3}, {"M", 60e3}, {"H", 3600e3}}};
-constexpr std::string_view number_characters = "0123456789.";
-
-// The sum of `1h30m` in milliseconds; nothing when a part is no number with one of the units.
-template <size_t N>
-std::optional<double> sum_of(std::string_view text, const std::array<duration_unit, N>& units) {
-  double sum = 0;
-  while (!text.empty()) {
-    double number = 0;
-    auto digits = std::min(text.find_first_not_of(number_characters), text.size());
-    auto read = std::from_chars(text.data(), text.data() + digits, number, std::chars_format::fixed);
-    if (read.ec != std::errc{} || read.ptr != text.data() + digits)
-      return std::nullopt;
-    text.remove_prefix(digits);
-    auto name = text.substr(0, text.find_first_of(number_characters));
-    auto unit = std::find_if(units.begin(), units.end(), [&](const duration_unit& x) { return x.name == name; });
-    if (unit == units.end())
-      return std::nullopt;
-    sum += number * unit->milliseconds;
-    text.remove_prefix(name.size());
-  }
-  return sum;
-}
-
-// `P1DT2H`, as ISO 8601 and Java write it. Months and years have no length of their own.
-std::optional<double> sum_of_iso(std::string_view text) {
-  auto clock = text.find('T');
-  auto days = sum_of(text.substr(0, clock), iso_date_units);
-  auto rest = clock == std::string_view::npos ? std::optional{0.0} : sum_of(text.substr(clock + 1), iso_clock_units);
-  if (text.empty() || text.back() == 'T' || !days || !rest)
-    return std::nullopt;
-  return *days + *rest;
-}
-
 } // namespace
 
 void append_time(std::string& out, timestamp time) {
@@ -185,7 +139,7 @@ std::string to_text(timestamp time) {
 std::optional<timestamp> parse_time(std::string_view text, timestamp now) {
   if (text.size() > 1 && (text.front() == '+' || text.front() == '-' || text.front() == ' ')) {
     auto distance = parse_duration(text.substr(1));
-    if (!distance || *distance > std::chrono::hours{24 * 366 * 100})
+    if (!distance)
       return std::nullopt;
     return text.front() == '-' ? now - *distance : now + *distance;
   }
@@ -206,18 +160,6 @@ std::optional<timestamp> parse_time(std::string_view text, timestamp now) {
   if (!in.ok() || !in.at_end() || !day.ok() || year < date::year{1970})
     return std::nullopt;
   return date::sys_days{day} + clock - offset;
-}
-
-std::optional<milliseconds> parse_duration(std::string_view text) {
-  if (text.empty())
-    return std::nullopt;
-  auto is_number = text.find_first_not_of(number_characters) == std::string_view::npos;
-  auto sum = is_number             ? sum_of(std::string{text} + "s", usual_units)
-             : text.front() == 'P' ? sum_of_iso(text.substr(1))
-                                   : sum_of(text, usual_units);
-  if (!sum || *sum > longest_ms)
-    return std::nullopt;
-  return milliseconds{std::llround(*sum)};
 }
 
 } // namespace overwatch::http

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "config/duration_text.hpp"
 #include "messages/time.hpp"
 
 #include <optional>
@@ -16,8 +17,5 @@ std::string to_text(timestamp time);
 /// or any fraction of a second, with or without dashes and colons, with any form of offset (none: UTC) and the zone
 /// that Java puts behind it. Or a duration from `now` on: `+5m`, `-1h`. Years 1970 to 9999.
 std::optional<timestamp> parse_time(std::string_view text, timestamp now);
-
-/// Reads `250ms`, `30s`, `5m`, `1h30m`, `1d`, a plain number of seconds, or ISO 8601's `PT1H30M`; not negative.
-std::optional<milliseconds> parse_duration(std::string_view text);
 
 } // namespace overwatch::http

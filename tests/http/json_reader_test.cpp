@@ -167,6 +167,8 @@ TEST(TimeTextTest, ReadsDurations) {
   EXPECT_EQ(parse_duration("2h"), milliseconds{7'200'000});
   EXPECT_EQ(parse_duration("1d"), milliseconds{86'400'000});
   EXPECT_EQ(parse_duration("1h30m"), milliseconds{5'400'000});
+  EXPECT_EQ(parse_duration("10min"), milliseconds{600'000});
+  EXPECT_EQ(parse_duration(" 1w\r"), milliseconds{604'800'000});
   EXPECT_EQ(parse_duration("PT1H30M"), milliseconds{5'400'000});
   EXPECT_EQ(parse_duration("P1DT0.5S"), milliseconds{86'400'500});
   for (const auto* text :
