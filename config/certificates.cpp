@@ -1,6 +1,8 @@
 #include "config/certificates.hpp"
 
 #include "config/openssl_ptr.hpp"
+#include "config/text/pem.hpp"
+#include "config/text/text_file.hpp"
 
 #include <openssl/bio.h>
 #include <openssl/evp.h>
@@ -28,9 +30,20 @@ int no_passphrase(char*, int, int, void*) { return -1; }
 bio_ptr open_file(const std::string& file, const std::string& path, findings& result) {
   errno = 0;
   bio_ptr in{BIO_new_file(path.c_str(), "r")};
+  const int error = errno == 0 ? EIO : errno;
   if (!in)
-    result.push_back({file, "\"" + path + "\" cannot be read: " + std::strerror(errno == 0 ? EIO : errno)});
+    result.push_back({file, (file == "key" ? quoted_secret_path(path) : '"' + path + '"') +
+                              " cannot be read: " + std::strerror(error)});
   return in;
+}
+
+// `missing` says what could not be read; empty: the first block was read, so a damaged later one is only a warning.
+void check_pem(const std::string& file, const std::string& path, const std::string& missing, findings& result) {
+  const auto cause = pem_file_error(path);
+  if (!missing.empty())
+    result.push_back({file, '"' + path + "\" " + missing + (cause.empty() ? "" : ": it " + cause)});
+  else if (!cause.empty())
+    result.push_back({file, '"' + path + "\" " + cause, false});
 }
 
 certificate_ptr read_certificate(const std::string& file, const std::string& path, findings& result) {
@@ -38,8 +51,7 @@ certificate_ptr read_certificate(const std::string& file, const std::string& pat
   if (!in)
     return nullptr;
   certificate_ptr x{PEM_read_bio_X509(in.get(), nullptr, no_passphrase, nullptr)};
-  if (!x)
-    result.push_back({file, "\"" + path + "\" holds no certificate in PEM form"});
+  check_pem(file, path, x ? "" : "holds no certificate in PEM form", result);
   return x;
 }
 
@@ -48,8 +60,7 @@ key_ptr read_key(const std::string& path, findings& result) {
   if (!in)
     return nullptr;
   key_ptr x{PEM_read_bio_PrivateKey(in.get(), nullptr, no_passphrase, nullptr)};
-  if (!x)
-    result.push_back({"key", "\"" + path + "\" holds no private key in PEM form without a passphrase"});
+  check_pem("key", path, x ? "" : "holds no private key in PEM form without a passphrase", result);
   struct stat status {};
   if (::stat(path.c_str(), &status) == 0 && (status.st_mode & (S_IRWXG | S_IRWXO)) != 0)
     result.push_back({"key", "\"" + path + "\" is open to others than its owner: chmod 600 closes it", false});

@@ -4,8 +4,10 @@
 #include "config/cluster_nodes.hpp"
 #include "config/http_addresses.hpp"
 #include "config/pool_subsystems.hpp"
+#include "config/secret_file_check.hpp"
 #include "config/text/ip_address.hpp"
 #include "config/text/script.hpp"
+#include "config/text/text_file.hpp"
 
 #include <arpa/inet.h>
 #include <unistd.h>
@@ -115,14 +117,16 @@ void check_slots(const settings& values, std::vector<check_finding>& findings) {
 void check_command(const std::string& name, const named_command& command, std::vector<check_finding>& findings) {
   auto at = "commands." + name + ".";
   auto program = command.argv.empty() ? std::string{} : command.argv.front();
+  // A whole command line in the first entry is a common mistake, and its arguments may be secret.
+  const auto space = program.find(' ');
+  const auto shown = '"' + program.substr(0, space) + (space == std::string::npos ? "\"" : " ...\"");
   if (program.empty())
     findings.push_back({at + "argv", "must name a program: argv = [\"/usr/bin/env\", \"argument\"]"});
   else if (program.front() != '/' && program.find('/') != std::string::npos)
-    findings.push_back(
-      {at + "argv", "\"" + program + "\" must be an absolute path or a name without '/', looked up in PATH"});
+    findings.push_back({at + "argv", shown + " must be an absolute path or a name without '/', looked up in PATH"});
   else if (program.front() == '/' && access(program.c_str(), X_OK) != 0)
     findings.push_back(
-      {at + "argv", "\"" + program + "\" cannot be executed by this user: each task of the command will fail", false});
+      {at + "argv", shown + " cannot be executed by this user: each task of the command will fail", false});
   else if (auto fault = script_fault(program); !fault.empty())
     findings.push_back({at + "argv", std::move(fault), false});
   for (auto& [variable, value] : command.environment) {
@@ -161,6 +165,15 @@ void check_executor(const settings& values, std::vector<check_finding>& findings
                         false});
 }
 
+void check_heady(const settings& values, std::vector<check_finding>& findings) {
+  const auto& path = values.heady.api_key_file;
+  if (path.empty())
+    return;
+  if (const auto error = secret_file_error(path); !error.empty())
+    findings.push_back(
+      {"heady.api-key-file", quoted_secret_path(path) + ' ' + error + "; the key will not be accepted", false});
+}
+
 } // namespace
 
 std::optional<bool> is_loopback(const std::string& address) {
@@ -193,6 +206,7 @@ std::vector<check_finding> check_settings(const settings& values) {
   check_subsystems(values, findings);
   check_slots(values, findings);
   check_executor(values, findings);
+  check_heady(values, findings);
   check_receivers(values, findings);
   check_mcp_servers(values, findings);
   check_vehicles(values, findings);

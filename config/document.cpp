@@ -2,6 +2,7 @@
 
 #include "config/duration_text.hpp"
 #include "config/text/encoding.hpp"
+#include "config/text/text_file.hpp"
 
 #include <caf/atom.hpp>
 #include <caf/detail/parser/read_ini.hpp>
@@ -240,40 +241,16 @@ private:
   bool too_deep_ = false;
 };
 
-/// Whether the value at `offset` may be a secret, by the name of its option: an error is read by many.
-bool may_be_secret(std::string_view text, size_t offset) {
-  auto line = text.substr(0, offset);
-  line.remove_prefix(std::min(line.rfind('\n') + 1, line.size()));
-  auto equals = std::string_view::npos; // the last one that is in no text
-  char quote = '\0';
-  for (size_t i = 0; i < line.size(); ++i)
-    if (quote != '\0')
-      quote = line[i] == quote && line[i - 1] != '\\' ? '\0' : quote;
-    else if (line[i] == '"' || line[i] == '\'')
-      quote = line[i];
-    else if (line[i] == '=')
-      equals = i;
-  if (equals == std::string_view::npos)
-    return false;
-  auto name = line.substr(0, equals);
-  name.remove_suffix(name.size() - std::min(name.find_last_not_of(" \t") + 1, name.size()));
-  for (std::string_view secret : {"password", "token", "url"})
-    if (name.size() >= secret.size() && name.substr(name.size() - secret.size()) == secret)
-      return true;
-  return false;
-}
-
+/// Never quotes the file: after a syntax error, nothing tells whether the text at `offset` is part of a secret.
 std::string unexpected(const source_text& source, size_t offset) {
-  if (may_be_secret(source.text(), offset))
-    return "this is no value: text stands in double quotes";
   auto found = source.text()[offset];
   auto word = source.word_at(offset);
   auto before = source.before(word);
   if (!word.empty() && std::string_view{"=,["}.find(before) != std::string_view::npos) {
     if (std::isdigit(static_cast<unsigned char>(word.front())))
-      return "'" + std::string{word} +
-             "' is neither a number nor a duration such as 30s, 5m or 1h30m: units are ms, s, m, h, d and w";
-    return "'" + std::string{word} + "' is no value: text stands in double quotes, truth values are true and false";
+      return "this is neither a number nor a duration such as 30s, 5m or 1h30m (units are ms, s, m, h, d and w): "
+             "text stands in double quotes";
+    return "this is no value: text stands in double quotes, truth values are true and false";
   }
   if (found == '.' || found == ':')
     return std::string{"'"} + found + "' is not expected here: write `section { option = value }`";
@@ -282,8 +259,8 @@ std::string unexpected(const source_text& source, size_t offset) {
   if (std::iscntrl(static_cast<unsigned char>(found)) || static_cast<unsigned char>(found) >= 0x80)
     return "an unprintable or non-ASCII character is not expected here: text stands in double quotes";
   if (!word.empty())
-    return "'" + std::string{word} + "' is not expected here: one option a line, or a comma between two in braces";
-  return std::string{"'"} + found + "' is not expected here: write `option = value` or `section { ... }`";
+    return "this word is not expected here: one option a line, or a comma between two in braces";
+  return "this character is not expected here: write `option = value` or `section { ... }`, and text in double quotes";
 }
 
 std::string syntax_message(caf::pec code, const source_text& source, size_t offset,
@@ -322,18 +299,26 @@ std::optional<caf::timespan> own_duration(std::string_view literal) {
   return parse_duration(literal);
 }
 
-/// Puts what people write into the words of CAF's parser, without moving anything: a comment may begin with `#`, and
-/// where one of our own durations is, a number of the same length stands for it.
-own_durations translate(std::string& text) {
+/// CAF reads `030` as octal. Moves the digits left and pads with spaces, so that other positions do not change.
+void remove_leading_zeros(std::string& text, size_t begin, size_t end) {
+  size_t zeros = 0;
+  while (begin + zeros + 1 < end && text[begin + zeros] == '0' &&
+         std::isdigit(static_cast<unsigned char>(text[begin + zeros + 1])))
+    ++zeros;
+  text.replace(begin, end - begin, text.substr(begin + zeros, end - begin - zeros) + std::string(zeros, ' '));
+}
+
+/// Puts what people write into the words of CAF's parser, without moving anything: comments (which may begin with `#`
+/// and have any encoding) are blanked, numbers are decimal, and where one of our own durations is, a number of the same
+/// length stands for it.
+/// @param before the last character in front of `text` that is neither blank nor in a comment
+own_durations translate(std::string& text, char before) {
   own_durations result;
-  char before = '\0'; // the last one that is neither blank nor in a comment
   for (size_t i = 0; i < text.size(); ++i) {
     auto c = text[i];
     if (c == ';' || c == '#') {
-      text[i] = ';';
-      i = text.find('\n', i);
-      if (i == std::string::npos)
-        break;
+      for (text[i] = ';'; i + 1 < text.size() && text[i + 1] != '\n'; ++i)
+        text[i + 1] = ' ';
       continue;
     }
     if (c == '"' || c == '\'') {
@@ -346,6 +331,8 @@ own_durations translate(std::string& text) {
       if (auto duration = is_key ? std::nullopt : own_duration(std::string_view{text}.substr(i, end - i))) {
         result.emplace(i, *duration);
         text.replace(i, end - i, end - i, '1');
+      } else if (!is_key) {
+        remove_leading_zeros(text, i, end);
       }
       i = end - 1;
     }
@@ -353,14 +340,6 @@ own_durations translate(std::string& text) {
       before = c;
   }
   return result;
-}
-
-/// What CAF's parser would misread: a NUL byte ends the text for it, and it does not know Windows' line ends.
-std::optional<size_t> prepare(std::string& text) {
-  for (auto at = text.find("\r\n"); at != std::string::npos; at = text.find("\r\n", at))
-    text[at] = ' ';
-  auto nul = text.find('\0');
-  return nul == std::string::npos ? std::nullopt : std::optional{nul};
 }
 
 } // namespace
@@ -373,12 +352,20 @@ config_document parse_document(std::string_view input) {
   }
   std::string text{input};
   auto reason = make_utf8(text); // comments may be in any encoding
-  auto nul = prepare(text);
-  auto durations = translate(text);
+  normalize_line_endings(text);
+  auto nul = text.find('\0'); // CAF's parser would stop there
+  auto durations = translate(text, '\0');
   source_text source{text};
-  if (nul) {
+  if (nul != std::string::npos) {
+    auto is_utf16 = reason.find("UTF-16") != std::string::npos;
     result.errors.push_back(
-      {source.position(*nul), reason.empty() ? "a NUL byte: this is not a text file" : std::move(reason)});
+      {source.position(nul), is_utf16 ? std::move(reason) : "a NUL byte: this is not a text file"});
+    return result;
+  }
+  if (auto invalid = find_invalid_utf8(text)) {
+    result.errors.push_back(
+      {source.position(*invalid),
+       "this character is not UTF-8 (it may be Windows-1252 or Latin-1): save the file as UTF-8"});
     return result;
   }
   parser_state state{text.data(), text.data() + text.size()};
@@ -404,10 +391,12 @@ config_value parse_value(std::string_view text) {
   config_value none{{1, 1}, config_value::unusable{"not a value"}};
   if (text.size() > config_limits::file_bytes || text.find('\0') != std::string_view::npos)
     return none;
+  std::string translated{text};
+  const auto durations = translate(translated, '=');
+  text = std::string_view{translated}.substr(0, translated.find_last_not_of(' ') + 1);
   source_text source{text};
   parser_state state{text.data(), text.data() + text.size()};
-  const own_durations no_durations;
-  tree_builder builder{state, source, no_durations};
+  tree_builder builder{state, source, durations};
   builder.key({});
   caf::detail::parser::read_ini_value(state, builder);
   auto result = builder.finish();

@@ -3,16 +3,17 @@
 #include "config/checks.hpp"
 #include "config/default_directory.hpp"
 #include "config/document.hpp"
+#include "config/env_file.hpp"
 #include "config/http_addresses.hpp"
 #include "config/options.hpp"
 #include "config/replaced_variables.hpp"
+#include "config/text/address.hpp"
+#include "config/text/encoding.hpp"
+#include "config/text/text_file.hpp"
 
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
-#include <fstream>
 #include <optional>
 #include <set>
 #include <tuple>
@@ -22,6 +23,7 @@ namespace overwatch {
 namespace {
 
 constexpr std::string_view variable_prefix = "OVERWATCH_";
+constexpr const char* env_file_flag = "env-file";
 
 std::string dashed(std::string name) {
   std::replace(name.begin(), name.end(), '_', '-');
@@ -47,19 +49,41 @@ bool is_section_of_caf(const std::string& name) {
   return names.count(name) != 0;
 }
 
+// Messages quote rejected values, and any value may be a URL with a password or token.
+void hide_url_secrets(std::string& message) {
+  for (auto at = message.find("://"); at != std::string::npos; at = message.find("://", at + 1)) {
+    const auto size = message.find_first_of(" \"", at) - at;
+    message.replace(at, size, with_hidden_secrets(message.substr(at, size)));
+  }
+}
+
+// Sections are lowercase, so an uppercase name outside of one is a variable.
+bool is_env_file(std::string text) {
+  make_utf8(text);
+  normalize_line_endings(text);
+  const auto file = parse_env_file(text, {});
+  return file.errors.empty() && std::any_of(file.variables.begin(), file.variables.end(),
+                                            [](const auto& x) { return x.first[0] >= 'A' && x.first[0] <= 'Z'; });
+}
+
 class loader {
 public:
-  load_result run(const std::string& file, const std::map<std::string, std::string>& environment,
+  load_result run(const std::string& file, std::map<std::string, std::string> environment,
                   const std::map<std::string, std::string>& command_line) {
     for (auto& one : options())
       result_.sources[std::string{one.name}] = "default";
     if (!file.empty())
       read_file(file);
+    if (auto env_path = command_line.find(env_file_flag); env_path != command_line.end())
+      add_env_file(env_path->second, environment);
     read_environment(environment);
     read_command_line(command_line);
     if (result_.values.node.data_dir.empty() || result_.sources["node.data-dir"] == "default")
       find_data(environment);
     check();
+    for (auto* list : {&result_.problems, &result_.warnings})
+      for (auto& one : *list)
+        hide_url_secrets(one.message);
     return std::move(result_);
   }
 
@@ -72,15 +96,12 @@ private:
 
   void read_file(const std::string& file) {
     file_ = file;
-    std::string text(config_limits::file_bytes + 1, '\0');
-    errno = 0;
-    std::ifstream in{file, std::ios::binary};
-    if (in)
-      in.read(text.data(), static_cast<std::streamsize>(text.size()));
-    if (!in.is_open() || in.bad())
-      return problem({}, std::string{"cannot be read: "} + std::strerror(errno == 0 ? EIO : errno));
-    text.resize(static_cast<size_t>(in.gcount()));
-    auto document = parse_document(text);
+    const auto content = read_file_bytes(file, config_limits::file_bytes);
+    if (!content.error.empty())
+      return problem({}, content.error);
+    if (is_env_file(content.text))
+      return problem({}, "this is an env file, not a configuration file: pass it with --env-file");
+    auto document = parse_document(content.text);
     for (auto& error : document.errors)
       problem(error.position, error.message);
     for (auto& section : document.sections.entries)
@@ -238,6 +259,26 @@ private:
       result_.values.http.listen.clear();
   }
 
+  // A variable that is already set wins, as with dotenv libraries.
+  void add_env_file(const std::string& path, std::map<std::string, std::string>& environment) {
+    const auto content = read_text_file(path, config_limits::file_bytes);
+    if (!content.error.empty())
+      result_.problems.push_back({path, 0, 0, content.error});
+    auto parsed = parse_env_file(content.text, environment);
+    for (auto& error : parsed.errors)
+      result_.problems.push_back({path, error.line, 1, std::move(error.message)});
+    for (auto& [name, variable] : parsed.variables)
+      if (auto& value = environment[name]; value.empty()) {
+        value = std::move(variable.value);
+        env_file_lines_[name] = path + ":" + std::to_string(variable.line);
+      }
+  }
+
+  std::string variable_source(const std::string& variable) const {
+    const auto line = env_file_lines_.find(variable);
+    return "environment " + variable + (line == env_file_lines_.end() ? "" : " (" + line->second + ")");
+  }
+
   void read_environment(const std::map<std::string, std::string>& environment) {
     std::set<std::string> known;
     for (auto& one : options()) {
@@ -248,12 +289,13 @@ private:
       auto own = environment.find(variable);
       auto replaced = find_replaced_variable(one, environment);
       if (own != environment.end() && !own->second.empty()) {
-        if (replaced && own->second != replaced->text)
+        const auto value = variable_value(one, own->second);
+        if (replaced && value != replaced->text)
           result_.problems.push_back(
-            {{}, 0, 0, "environment " + variable + ": contradicts " + replaced->name + ": set one of them"});
-        set_text(one, own->second, "environment " + variable);
+            {{}, 0, 0, variable_source(variable) + ": contradicts " + replaced->name + ": set one of them"});
+        set_text(one, value, variable_source(variable));
       } else if (replaced) {
-        auto source = "environment " + replaced->name;
+        auto source = variable_source(replaced->name);
         set_text(one, replaced->text, source);
         if (!replaced->warning.empty())
           result_.warnings.push_back({{}, 0, 0, source + ": " + replaced->warning});
@@ -261,7 +303,7 @@ private:
     }
     if (auto port = find_heady_port(environment);
         port && result_.sources["http.port"] == "default" && result_.sources["http.listen"] == "default")
-      set_text(*find_option("http.port"), *port, "environment PORT");
+      set_text(*find_option("http.port"), *port, variable_source("PORT"));
     // Only the Task Executor writes the scheme of this variable so.
     if (auto url = environment.find("DATABASE_URL");
         url != environment.end() && url->second.compare(0, 19, "postgresql+asyncpg:") == 0)
@@ -289,6 +331,8 @@ private:
 
   void read_command_line(const std::map<std::string, std::string>& command_line) {
     for (auto& [name, text] : command_line) {
+      if (name == env_file_flag)
+        continue;
       if (name == "http" || name == "caf")
         set_address(name, text);
       else if (auto* known = find_option(name); known != nullptr && known->rules.secret)
@@ -373,6 +417,7 @@ private:
   std::map<std::string, config_position> positions_; ///< of values that came from the file
   std::map<std::string, unsigned> seen_;             ///< name -> line
   std::set<std::string> refused_;
+  std::map<std::string, std::string> env_file_lines_; ///< variable -> `file:line`
 };
 
 } // namespace

@@ -1,9 +1,10 @@
 #include "config/checks.hpp"
 
+#include "config/secret_file_check.hpp"
+#include "config/text/pem.hpp"
+#include "config/text/text_file.hpp"
 #include "config/url_host.hpp"
 #include "config/values.hpp"
-
-#include <unistd.h>
 
 #include <set>
 
@@ -43,9 +44,15 @@ struct mcp_check {
       warn("url", "has no TLS: whoever is on the way can read and change what tasks send and get; use https://");
     if (!server.token.empty() && !server.token_file.empty())
       refuse("token-file", "and `token` are both set: one of them is enough");
-    for (const auto& [option, file] : {std::pair{"token-file", server.token_file}, {"ca-file", server.ca_file}})
-      if (!file.empty() && ::access(file.c_str(), R_OK) != 0)
-        warn(option, "\"" + file + "\" cannot be read by this user: the server cannot be reached");
+    if (!server.token_file.empty())
+      unusable_file("token-file", server.token_file, secret_file_error(server.token_file));
+    if (!server.ca_file.empty())
+      unusable_file("ca-file", server.ca_file, pem_file_error(server.ca_file));
+  }
+
+  void unusable_file(const std::string& option, const std::string& path, const std::string& error) const {
+    if (!error.empty())
+      warn(option, quoted_secret_path(path) + ' ' + error + "; the server cannot be reached");
   }
 
   void tools() const {

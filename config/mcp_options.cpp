@@ -6,10 +6,10 @@ namespace overwatch {
 const std::vector<mcp_option>& mcp_options() {
   using server = mcp_server_settings;
   static const std::vector<mcp_option> table{
-    {"argv", "", [](server& s) -> value_ref { return &s.argv; }, any_text,
+    {"argv", "", [](server& s) -> value_ref { return &s.argv; }, secret_text,
      "program and arguments of a server that speaks on its standard input and output; it is started with the node, and "
      "again when it ends"},
-    {"environment", "", [](server& s) -> value_ref { return &s.environment; }, any_text,
+    {"environment", "", [](server& s) -> value_ref { return &s.environment; }, secret_text,
      "of argv: variables it gets beside PATH, HOME and LANG; nothing of the node's own environment"},
     {"directory", "", [](server& s) -> value_ref { return &s.directory; }, any_text,
      "of argv: working directory; empty: a new temporary one, removed afterwards"},

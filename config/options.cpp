@@ -1,6 +1,7 @@
 #include "config/options.hpp"
 
 #include "config/heady_options.hpp"
+#include "config/text/address.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -323,9 +324,9 @@ const std::vector<command_option>& command_options() {
   static const std::vector<command_option> table{
     {"description", "", [](named_command& c) -> value_ref { return &c.description; }, any_text,
      "a sentence for people"},
-    {"argv", "", [](named_command& c) -> value_ref { return &c.argv; }, any_text,
+    {"argv", "", [](named_command& c) -> value_ref { return &c.argv; }, secret_text,
      "program and arguments; no shell looks at them. The program is an absolute path or looked up in PATH"},
-    {"environment", "", [](named_command& c) -> value_ref { return &c.environment; }, any_text,
+    {"environment", "", [](named_command& c) -> value_ref { return &c.environment; }, secret_text,
      "variables it gets beside PATH, HOME, LANG and OVERWATCH_*; nothing of the node's own environment"},
     {"directory", "", [](named_command& c) -> value_ref { return &c.directory; }, any_text,
      "working directory; empty: a new temporary one, removed afterwards"},
@@ -372,7 +373,7 @@ std::string flag_name(const option& which) {
 std::string option_text(const option& which, const settings& values) {
   auto copy = values;
   auto text = value_text(which.field(copy));
-  return which.rules.secret && !text.empty() ? "(set)" : text;
+  return which.rules.secret && !text.empty() ? "(set)" : with_hidden_secrets(text);
 }
 
 std::string default_text(const option& which) {

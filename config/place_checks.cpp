@@ -1,5 +1,6 @@
 #include "config/checks.hpp"
 #include "config/glob.hpp"
+#include "config/text/text_file.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -144,7 +145,7 @@ void check_backup(const settings& values, std::vector<check_finding>& findings) 
                                    "until it does");
   }
   if (!x.key_file.empty() && ::access(x.key_file.c_str(), R_OK) != 0)
-    warn("backup.key-file", "\"" + x.key_file + "\" cannot be read by this user: backups will fail");
+    warn("backup.key-file", quoted_secret_path(x.key_file) + " cannot be read by this user: backups will fail");
 }
 
 } // namespace

@@ -1,9 +1,10 @@
 #include "config/checks.hpp"
 
 #include "config/options.hpp"
+#include "config/secret_file_check.hpp"
+#include "config/text/pem.hpp"
+#include "config/text/text_file.hpp"
 #include "config/url_host.hpp"
-
-#include <unistd.h>
 
 #include <algorithm>
 
@@ -70,11 +71,13 @@ struct receiver_check {
   }
 
   void file(const char* option, const std::string& path, const std::string& instead) const {
+    if (path.empty())
+      return;
     auto direct = std::string{option}.substr(0, std::string_view{option}.rfind('-'));
-    if (!path.empty() && !instead.empty())
+    if (!instead.empty())
       refuse(option, "and `" + direct + "` are both set: one of them is enough");
-    else if (!path.empty() && ::access(path.c_str(), R_OK) != 0)
-      warn(option, "\"" + path + "\" cannot be read by this user: each message will fail");
+    else if (auto error = direct == "ca" ? pem_file_error(path) : secret_file_error(path); !error.empty())
+      warn(option, quoted_secret_path(path) + ' ' + error + "; each message will fail");
   }
 
   void url() const {
@@ -143,12 +146,10 @@ void check_receivers(const settings& values, std::vector<check_finding>& finding
   if (!notify.heartbeat_url.empty() && !notify.heartbeat_url_file.empty())
     findings.push_back(
       {"notify.heartbeat-url", "is not used: notify.heartbeat-url-file is set, too; one of them is enough", false});
-  if (!notify.heartbeat_url_file.empty() && ::access(notify.heartbeat_url_file.c_str(), R_OK) != 0)
-    findings.push_back({"notify.heartbeat-url-file",
-                        "\"" + notify.heartbeat_url_file +
-                          "\" cannot be read by this user: nobody is told that the "
-                          "node is well",
-                        false});
+  if (const auto& path = notify.heartbeat_url_file; !path.empty())
+    if (auto error = secret_file_error(path); !error.empty())
+      findings.push_back(
+        {"notify.heartbeat-url-file", quoted_secret_path(path) + ' ' + error + "; no heartbeat will be sent", false});
 }
 
 } // namespace overwatch

@@ -1,5 +1,7 @@
 #include "config/replaced_variables.hpp"
 
+#include "config/env_file.hpp"
+
 namespace overwatch {
 
 namespace {
@@ -36,10 +38,18 @@ std::optional<std::string> in_own_units(const std::string& name, const std::stri
 
 } // namespace
 
+std::string variable_value(const option& which, const std::string& text) {
+  settings defaults;
+  const auto place = which.field(defaults);
+  const bool is_free_text =
+    is_collection(place) || (std::holds_alternative<std::string*>(place) && which.rules.allowed.empty());
+  return is_free_text ? text : std::string{without_env_syntax(text)};
+}
+
 std::optional<replaced_variable> find_replaced_variable(const option& which, const variables& environment) {
   for (const auto& name : seed_variables(which)) {
     const auto* found = find_text(environment, name);
-    auto text = found == nullptr ? std::nullopt : in_own_units(name, *found);
+    auto text = found == nullptr ? std::nullopt : in_own_units(name, variable_value(which, *found));
     if (!text)
       continue;
     auto most = which.rules.maximum;
@@ -50,7 +60,7 @@ std::optional<replaced_variable> find_replaced_variable(const option& which, con
     set_option(which, largest, std::to_string(most));
     return replaced_variable{name, std::to_string(most),
                              "`" + std::string{which.name} + "` can be " + option_text(which, largest) +
-                               " at most, which counts instead of " + *found};
+                               " at most, which counts instead of " + variable_value(which, *found)};
   }
   return std::nullopt;
 }
@@ -62,7 +72,7 @@ std::optional<std::string> find_heady_port(const variables& environment) {
   for (const auto& one : options())
     for (const auto& name : seed_variables(one))
       if (has_prefix(name, "HC_") && find_text(environment, name) != nullptr)
-        return *port;
+        return std::string{without_env_syntax(*port)};
   return std::nullopt;
 }
 

@@ -1,7 +1,9 @@
 #include "config/values.hpp"
 
 #include "config/duration_text.hpp"
+#include "config/text/address.hpp"
 #include "config/text/number.hpp"
+#include "config/text/text_file.hpp"
 #include "config/value_lists.hpp"
 
 #include <algorithm>
@@ -23,16 +25,13 @@ std::string lower(std::string_view text) {
   return result;
 }
 
-std::string quoted(std::string_view text) {
+std::string quoted(std::string_view value) {
   constexpr size_t shown = 80;
-  return "\"" + std::string{text.substr(0, shown)} + (text.size() > shown ? "...\"" : "\"");
+  const auto text = with_hidden_secrets(value);
+  return "\"" + text.substr(0, shown) + (text.size() > shown ? "...\"" : "\"");
 }
 
-std::string trimmed(std::string_view text) {
-  auto first = text.find_first_not_of(" \t");
-  return first == std::string_view::npos ? ""
-                                         : std::string{text.substr(first, text.find_last_not_of(" \t") - first + 1)};
-}
+std::string trimmed(std::string_view text) { return std::string{trim_whitespace(text)}; }
 
 std::string join(const std::vector<std::string_view>& words) {
   std::string result;
@@ -77,6 +76,10 @@ struct assigner {
   std::string refuse() const {
     return rules.secret ? "must be " + expected + " in double quotes"
                         : "must be " + expected + ", not " + kind_text(value);
+  }
+
+  std::string entry_text(const config_value& entry) const {
+    return rules.secret ? "a value without double quotes" : kind_text(entry);
   }
 
   template <class Number>
@@ -134,7 +137,7 @@ struct assigner {
     auto* text = std::get_if<std::string>(&value.data);
     if (text == nullptr)
       return refuse();
-    auto known = lower(*text);
+    auto known = lower(trim_whitespace(*text));
     if (rules.allowed.empty())
       *place = *text;
     else if (allows(known))
@@ -152,7 +155,7 @@ struct assigner {
     for (auto& item : list->items) {
       auto* text = std::get_if<std::string>(&item.data);
       if (text == nullptr)
-        return "must be " + expected + "; one entry is " + kind_text(item);
+        return "must be " + expected + "; one entry is " + entry_text(item);
       if (rules.task_types && !names_task_type(*text))
         return quoted(*text) + " cannot name a task type: " + std::string{task_type_rule};
       result.push_back(*text);
@@ -175,7 +178,7 @@ struct assigner {
     return map(*place, [this](const config_entry& entry, std::string& target) {
       auto* text = std::get_if<std::string>(&entry.value.data);
       if (text == nullptr)
-        return "must be " + expected + "; " + quoted(entry.key) + " has " + kind_text(entry.value);
+        return "must be " + expected + "; " + quoted(entry.key) + " has " + entry_text(entry.value);
       target = *text;
       return std::string{};
     });

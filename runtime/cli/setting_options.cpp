@@ -44,6 +44,8 @@ std::shared_ptr<setting_options> add_setting_options(CLI::App* command) {
   };
   command->add_option("--config-file", result->config_file, "Read this file; environment and flags win over it")
     ->type_name("FILE");
+  add("--env-file", "env-file", "Read variables from this .env file; variables that are already set win")
+    ->type_name("FILE");
   add("--http", "http", "Where the API listens: http.address and http.port in one")->type_name("ADDRESS:PORT");
   add("--caf", "caf", "Where programs attach over CAF: caf.address and caf.port in one")->type_name("ADDRESS:PORT");
   for (const auto& option : options()) {

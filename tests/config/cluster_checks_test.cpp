@@ -186,6 +186,8 @@ TEST_F(ClusterCertificatesTest, MustBeReadable) {
   values.cluster.ca = files.path("text.crt");
   std::ofstream{values.cluster.ca} << "certainly not";
   EXPECT_THAT(findings_of(values), ElementsAre(HasSubstr("holds no certificate")));
+  std::ofstream{values.cluster.ca} << "-----BEGIN CERTIFICATE-----\nMIIB";
+  EXPECT_THAT(findings_of(values), ElementsAre(HasSubstr("it is truncated")));
 }
 
 TEST_F(ClusterCertificatesTest, KeyMustFit) {

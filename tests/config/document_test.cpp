@@ -74,6 +74,32 @@ TEST(DocumentTest, Utf16IsReadWhereAMarkSaysSoAndNamedElse) {
     << "comments may be in any encoding";
 }
 
+TEST(DocumentTest, ACommentEndsAtACarriageReturn) {
+  auto document = parse_document("# our node\rhttp {\r  port = 1 ; one\r}\r");
+  ASSERT_TRUE(document.errors.empty());
+  expect_position(entry(map_of(entry(document.sections, 0).value), 0).position, 3, 3);
+}
+
+TEST(DocumentTest, AValueInAnotherEncodingIsRefused) {
+  auto document = parse_document("# B\xFCro\na = \"B\xFCro\"\n");
+  ASSERT_EQ(document.errors.size(), 1u);
+  expect_position(document.errors[0].position, 2, 7);
+  EXPECT_NE(document.errors[0].message.find("Windows-1252"), std::string::npos);
+}
+
+TEST(DocumentTest, LeadingZerosAreDecimal) {
+  auto document = parse_document("a = 030\nb = [009,00]\nc { 007 = 010s}\n");
+  ASSERT_TRUE(document.errors.empty()) << document.errors[0].message;
+  EXPECT_EQ(std::get<int64_t>(entry(document.sections, 0).value.data), 30);
+  const auto& items = std::get<config_value::list>(entry(document.sections, 1).value.data).items;
+  EXPECT_EQ(std::get<int64_t>(items.at(0).data), 9);
+  EXPECT_EQ(std::get<int64_t>(items.at(1).data), 0);
+  const auto& inner = entry(map_of(entry(document.sections, 2).value), 0);
+  EXPECT_EQ(inner.key, "007");
+  EXPECT_EQ(std::get<caf::timespan>(inner.value.data), caf::timespan{std::chrono::seconds{10}});
+  EXPECT_EQ(std::get<int64_t>(parse_value("08080").data), 8080);
+}
+
 TEST(DocumentTest, CommentsBeginWithAHashToo) {
   auto document = parse_document("# a node\nhttp { # its API; here\n  port = 1 # not 2\n}\nlog { file = \"a#b;c\" }\n");
   ASSERT_TRUE(document.errors.empty()) << document.errors[0].message;

@@ -199,6 +199,8 @@ std::optional<subject> subject_of_process(pid_t process, const std::string& root
   absolute(result.config_file);
   result.environment = environment_of(root, process);
   result.flags = given->values;
+  if (const auto env_file = result.flags.find("env-file"); env_file != result.flags.end())
+    absolute(env_file->second);
   result.config = result.load();
   absolute(result.config.values.node.data_dir);
   result.flags["node.data-dir"] = result.config.values.node.data_dir;

@@ -1,0 +1,35 @@
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace overwatch {
+
+/// The content of a `.env` file.
+struct env_file {
+  struct variable {
+    std::string value;
+    unsigned line = 0; ///< from 1
+  };
+  struct error {
+    unsigned line = 0;   ///< from 1
+    std::string message; ///< never quotes the line, which may hold a secret
+  };
+
+  std::map<std::string, variable> variables; ///< the last assignment of each
+  std::vector<error> errors;
+};
+
+/// Parses `NAME=value` lines as dotenv libraries do: `export` prefixes, spaces around `=`, `#` comments, single quotes
+/// (literal) and double quotes (with backslash escapes), either of which may span lines. `${NAME}` and
+/// `${NAME:-default}` expand outside of single quotes, from `environment` or else from earlier lines.
+/// @param text UTF-8 with LF line endings
+env_file parse_env_file(std::string_view text, const std::map<std::string, std::string>& environment);
+
+/// A value without the trailing comment and the quotes that `docker --env-file` and similar tools leave in it. Not for
+/// free text, where both may be intended.
+std::string_view without_env_syntax(std::string_view value);
+
+} // namespace overwatch
