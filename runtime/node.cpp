@@ -9,6 +9,7 @@
 #include "config/log_journal.hpp"
 #include "config/options.hpp"
 #include "config/pool_subsystems.hpp"
+#include "config/text/text_file.hpp"
 #include "http/heady/live.hpp"
 #include "http/server.hpp"
 #include "http/sessions.hpp"
@@ -53,7 +54,6 @@
 #include <condition_variable>
 #include <csignal>
 #include <cstdio>
-#include <fstream>
 #include <iostream>
 #include <mutex>
 #include <malloc.h>
@@ -281,14 +281,9 @@ caf::expected<root_options> make_root_options(const settings& config, const hand
 
 // The key that clients of Heady's had before; its secret is in a variable, or in a file. None: there is no such key.
 std::optional<access_key> heady_key(const settings& config) {
-  auto secret = config.heady.api_key;
-  if (!config.heady.api_key_file.empty()) {
-    std::ifstream file{config.heady.api_key_file};
-    std::getline(file, secret);
-    if (secret.empty())
-      log_line(severity::warning, "config",
-               "heady.api-key-file: nothing can be read from " + config.heady.api_key_file);
-  }
+  // `check_settings` has reported a file that cannot be read.
+  const auto& path = config.heady.api_key_file;
+  const auto secret = path.empty() ? config.heady.api_key : read_secret_file(path).text;
   if (secret.empty())
     return std::nullopt;
   access_key x;
@@ -303,6 +298,7 @@ heady_options make_heady_options(const settings& config) {
   x.look = make_machine_sampler(config.node.data_dir);
   x.interval = config.heady.metrics_interval;
   x.history = config.heady.metrics_history;
+  x.writes_need_key = !config.heady.api_key.empty() || !config.heady.api_key_file.empty();
   x.log_entries = config.heady.task_log;
   x.requests_per_minute = config.heady.rate_limit;
   x.health_per_minute = config.heady.health_rate_limit;

@@ -30,6 +30,17 @@ response limited(service& s, const request& x) {
   return refused ? std::move(*refused) : Handle(s, x);
 }
 
+/// A handler that writes: with `heady.api-key` configured, it needs that key or an access key from every client.
+template <purpose Purpose, handler Handle>
+response writing(service& s, const request& x) {
+  if (!s.options.heady.writes_need_key || x.who.key)
+    return limited<Purpose, Handle>(s, x);
+  if (auto refused = refuse_haste(s, x.who, Purpose))
+    return std::move(*refused);
+  return error_response(401, "unauthorized", "heady.api-key is set: send it, or an access key, as x-api-key")
+    .header("WWW-Authenticate", "Bearer realm=\"overwatch\"");
+}
+
 /// `{"error": "..."}`.
 response refusal(int status, std::string_view text);
 

@@ -89,8 +89,10 @@ void append_definition(std::string& out, const task_spec& spec, const work& x) {
     json.raw("context", x.context);
   if (!spec.assigned_to.empty())
     json.text("assignedTo", spec.assigned_to);
-  if (!spec.tags.empty())
-    json.texts("tags", spec.tags);
+  auto tags = spec.tags;
+  tags.erase(std::remove(tags.begin(), tags.end(), queued_tag), tags.end());
+  if (!tags.empty())
+    json.texts("tags", tags);
   json.close();
 }
 
@@ -156,6 +158,40 @@ void append_plain_number(std::string& out, double x) {
 // -- words -------------------------------------------------------------------------
 
 std::string_view word_of(task_status x) { return name_of(x == task_status::retrying ? task_status::queued : x); }
+
+bool has_queued_tag(const task_spec& x) { return std::find(x.tags.begin(), x.tags.end(), queued_tag) != x.tags.end(); }
+
+std::string_view word_of(const task_record& x) {
+  const bool is_pending =
+    x.state.status == task_status::queued && x.spec.context.count(created_entry) > 0 && !has_queued_tag(x.spec);
+  return word_of(is_pending ? task_status::pending : x.state.status);
+}
+
+list_request pending_candidates() {
+  list_request out;
+  out.filter.statuses = {task_status::queued};
+  out.filter.context[created_entry] = created_pending;
+  out.limit = 1'000;
+  return out;
+}
+
+void count_as_pending(stats_reply& stats, const task_page& candidates) {
+  std::map<std::pair<std::string, priority>, uint64_t> pending;
+  for (const auto& task : candidates.tasks)
+    if (task.state.status == task_status::queued && word_of(task) == word_of(task_status::pending))
+      ++pending[{task.spec.task_type, task.spec.importance}];
+  for (size_t i = 0, size = stats.counts.size(); i < size; ++i) {
+    auto moved = stats.counts[i];
+    const auto found = pending.find({moved.task_type, moved.importance});
+    if (moved.status != task_status::queued || found == pending.end())
+      continue;
+    moved.status = task_status::pending;
+    moved.count = std::min(moved.count, found->second); // tasks may have changed between the two requests
+    found->second -= moved.count;
+    stats.counts[i].count -= moved.count;
+    stats.counts.push_back(std::move(moved));
+  }
+}
 
 std::vector<task_status> statuses_of(std::string_view word) {
   std::vector<task_status> out;
@@ -243,7 +279,7 @@ void append_execution(std::string& out, const task_record& task, const std::vect
   add_summary(json, task.spec, described.description);
   append_definition(json.member("task"), task.spec, described);
   auto ended = state.status == task_status::completed || state.status == task_status::failed;
-  json.text("status", word_of(state.status));
+  json.text("status", word_of(task));
   append_plain_number(json.member("progress"), ended ? 100 : state.percent);
   auto& list = json.member("logs");
   append_array(list, logs, [&](const log_entry& x) { append_log(list, x); });

@@ -27,6 +27,23 @@ void append_plain_number(std::string& out, double x);
 /// One of six: a task that is tried again is `queued`.
 std::string_view word_of(task_status x);
 
+/// A task that a Heady client creates is `pending` until a client sets it to `queued` or it starts. The runtime queues
+/// it at once, so a context entry marks such a task, and a tag (the only label that can change) records `queued`.
+inline constexpr const char* created_entry = "heady.created";
+inline constexpr const char* created_pending = "pending";
+inline constexpr const char* queued_tag = "heady.queued";
+
+bool has_queued_tag(const task_spec& x);
+
+/// The status of a task, with that distinction.
+std::string_view word_of(const task_record& x);
+
+/// Lists the tasks that the runtime has queued and that may be `pending` for Heady's clients.
+list_request pending_candidates();
+
+/// Moves those of `candidates` that are `pending` from the counts of queued tasks to those of pending ones.
+void count_as_pending(stats_reply& stats, const task_page& candidates);
+
 /// What a word means; empty: it is none of the six.
 std::vector<task_status> statuses_of(std::string_view word);
 

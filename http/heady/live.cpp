@@ -1,6 +1,7 @@
 #include "http/heady/live.hpp"
 
 #include "http/heady/desk.hpp"
+#include "http/heady/json.hpp"
 #include "http/heady/live_actions.hpp"
 #include "http/heady/live_feed.hpp"
 #include "http/heady/live_services.hpp"
@@ -269,9 +270,14 @@ private:
       return;
     greeting_due_ = clock::now() + service_.options.request_timeout;
     line_->ask<stats_reply>(stats_request{}, [this](const caf::expected<stats_reply>& stats) {
-      greeting_due_ = {};
-      if (feed_->knows() && known_services_)
-        greet(stats ? std::optional{*stats} : std::nullopt);
+      line_->ask<task_page>(pending_candidates(), [this, stats](const caf::expected<task_page>& candidates) {
+        greeting_due_ = {};
+        auto counted = stats && candidates ? std::optional{*stats} : std::nullopt;
+        if (counted)
+          count_as_pending(*counted, *candidates);
+        if (feed_->knows() && known_services_)
+          greet(counted);
+      });
     });
   }
 

@@ -130,9 +130,8 @@ std::string about(const live_task& x, const std::function<void(object_writer&)>&
 }
 
 live_message status_message(const live_task& x, std::string_view old) {
-  return {"task:status", about(x, [&](object_writer& json) {
-            json.text("status", word_of(x.task.state.status)).text("oldStatus", old);
-          })};
+  return {"task:status",
+          about(x, [&](object_writer& json) { json.text("status", word_of(x.task)).text("oldStatus", old); })};
 }
 
 live_message progress_message(const live_task& x, const event& what) {
@@ -178,7 +177,8 @@ live_tasks::questions live_tasks::ask_about(const std::vector<event>& events) co
   questions out;
   std::set<task_id> created;
   for (const auto& x : events) {
-    if (!x.spec || x.kind == event_kind::task_deleted || x.kind == event_kind::task_changed)
+    if (!x.spec || x.kind == event_kind::task_deleted ||
+        (x.kind == event_kind::task_changed && !has_queued_tag(*x.spec)))
       continue;
     const auto& id = x.spec->id;
     if (x.kind == event_kind::task_created)
@@ -217,14 +217,18 @@ void live_tasks::tell(const event& x, const answers& found, tasks& passing, std:
   if (known != newest_.end() && !is_news(x, known->second.task.state))
     return; // it was so when the task was asked for
   auto& task = known != newest_.end() ? known->second : recall(x, found, passing);
+  const bool was_queued = known != newest_.end() && has_queued_tag(task.task.spec);
   task.task.spec = *x.spec;
-  if (x.kind == event_kind::task_changed)
+  if (x.kind == event_kind::task_changed) {
+    if (x.status == task_status::queued && has_queued_tag(*x.spec) != was_queued)
+      out.push_back(status_message(task, word_of(was_queued ? task_status::queued : task_status::pending)));
     return;
+  }
   if (x.kind == event_kind::task_created) {
     create(x, task, out);
     return;
   }
-  const auto old = word_of(task.task.state.status);
+  const auto old = word_of(task.task);
   follow(task.task.state, x);
   if (x.kind == event_kind::task_log) {
     if (auto answer = found.find(id); answer != found.end())
@@ -237,7 +241,7 @@ void live_tasks::tell(const event& x, const answers& found, tasks& passing, std:
   } else {
     if (is_terminal(x.status))
       finish(task, found);
-    if (word_of(x.status) != old)
+    if (word_of(task.task) != old)
       out.push_back(status_message(task, old));
     if (x.status == task_status::cancelled)
       out.push_back(cancel_message(task));
@@ -269,7 +273,7 @@ void live_tasks::create(const event& x, live_task& task, std::vector<live_messag
   append_execution(execution, task.task, task.log);
   out.push_back({"task:created", std::move(execution)});
   follow(task.task.state, x);
-  if (const auto old = word_of(task_status::pending); word_of(x.status) != old)
+  if (const auto old = word_of(task_status::pending); word_of(task.task) != old)
     out.push_back(status_message(task, old));
   newest_.emplace(x.spec->id, task);
   if (newest_.size() > max_newest)

@@ -210,13 +210,13 @@ std::vector<route> monitoring_routes() {
     {"GET", "/api/monitoring/metrics/history", needs::viewer, "since limit *", limited<standard, show_history>},
     {"GET", "/api/monitoring/services", needs::viewer, "*", limited<health, list_services>},
     {"GET", "/api/monitoring/services/{name}", needs::viewer, "*", limited<health, show_service>},
-    {"POST", "/api/monitoring/services/{name}/status", needs::operator_, "*", limited<standard, set_service>,
+    {"POST", "/api/monitoring/services/{name}/status", needs::operator_, "*", writing<standard, set_service>,
      body_size::usual, last_segment::one, audited::no},
     {"GET", "/api/monitoring/alerts", needs::viewer, "active limit *", limited<standard, list_alerts_of_heady>},
-    {"POST", "/api/monitoring/alerts/{id}/resolve", needs::operator_, "*", limited<standard, resolve_alert_of_heady>},
+    {"POST", "/api/monitoring/alerts/{id}/resolve", needs::operator_, "*", writing<standard, resolve_alert_of_heady>},
     {"GET", "/api/monitoring/status", needs::viewer, "*", limited<health, show_monitoring>},
-    {"POST", "/api/monitoring/start", needs::operator_, "*", limited<standard, start_monitoring>},
-    {"POST", "/api/monitoring/stop", needs::operator_, "*", limited<standard, stop_monitoring>},
+    {"POST", "/api/monitoring/start", needs::operator_, "*", writing<standard, start_monitoring>},
+    {"POST", "/api/monitoring/stop", needs::operator_, "*", writing<standard, stop_monitoring>},
   };
 }
 

@@ -17,6 +17,7 @@ struct heady_options {
   uint32_t requests_per_minute = 100;        ///< of one key or address; 0: any number (likewise below)
   uint32_t health_per_minute = 60;
   uint32_t executions_per_minute = 20;
+  bool writes_need_key = false; ///< `heady.api-key` is configured: also local clients must send a key to write
 };
 
 } // namespace overwatch

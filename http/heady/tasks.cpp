@@ -99,6 +99,7 @@ std::optional<response> read_definition(const request& x, submission& out) {
   spec.task_type = task_type_of(type);
   if (spec.task_type != type)
     spec.context[std::string{type_entry}] = type;
+  spec.context[created_entry] = created_pending;
   spec.name = name_in(description);
   if (spec.name.empty())
     spec.name = spec.task_type;
@@ -175,8 +176,33 @@ caf::error append_executions(service& s, std::string& out, const task_page& page
   return {};
 }
 
-response list_answer(service& s, const request& x, const list_request& list) {
-  auto page = s.ask<task_page>(list);
+// The runtime does not tell `pending` from `queued` as Heady does, so tasks with the status `unwanted` are dropped
+// here. When time runs out, the page is short and has a cursor.
+caf::expected<task_page> find_page(service& s, list_request list, std::string_view unwanted) {
+  const auto end = std::chrono::steady_clock::now() + s.options.request_timeout / 2;
+  const auto limit = list.limit;
+  task_page out;
+  do {
+    auto page = s.ask<task_page>(list);
+    if (!page || unwanted.empty())
+      return page;
+    for (auto& task : page->tasks) {
+      if (word_of(task) == unwanted)
+        continue;
+      if (out.tasks.size() == limit) {
+        out.next = out.tasks.back().spec.id;
+        return out;
+      }
+      out.tasks.push_back(std::move(task));
+    }
+    out.next = list.before = page->next;
+    list.limit = most_tasks;
+  } while (out.next && out.tasks.size() < limit && std::chrono::steady_clock::now() < end);
+  return out;
+}
+
+response list_answer(service& s, const request& x, const list_request& list, std::string_view unwanted = {}) {
+  auto page = find_page(s, list, unwanted);
   if (!page)
     return error_response(page.error());
   response out;
@@ -230,7 +256,15 @@ response list_for_heady(service& s, const request& x) {
     filter.task_types.push_back(task_type_of(type));
   filter.assigned_to = x.parameters.list("assignedTo");
   filter.tags = x.parameters.list("tags");
-  return list_answer(s, x, list);
+  const auto wants = [&](task_status status) {
+    return std::find(filter.statuses.begin(), filter.statuses.end(), status) != filter.statuses.end();
+  };
+  if (wants(task_status::pending) == wants(task_status::queued))
+    return list_answer(s, x, list);
+  if (wants(task_status::queued))
+    return list_answer(s, x, list, word_of(task_status::pending));
+  filter.statuses.push_back(task_status::queued);
+  return list_answer(s, x, list, word_of(task_status::queued));
 }
 
 response list_active(service& s, const request& x) {
@@ -265,13 +299,22 @@ std::string text_of_data(const json::value& data) {
 }
 
 // Nobody can take a task back; one that waits may be called either.
-response keep_waiting(service& s, const task_id& id) {
+response keep_waiting(service& s, const task_id& id, bool queued) {
   auto task = s.ask<task_record>(get_request{id});
   if (!task)
     return refusal(task.error(), no_task);
   if (is_terminal(task->state.status) || task->state.status == task_status::running)
     return refusal(409, "the task is " + std::string{word_of(task->state.status)} + " and cannot go back to the queue");
-  return execution_answer(s, *task);
+  if (task->spec.context.count(created_entry) == 0 || has_queued_tag(task->spec) == queued)
+    return execution_answer(s, *task);
+  patch_request patch;
+  patch.id = id;
+  auto& tags = patch.tags.emplace(task->spec.tags);
+  tags.erase(std::remove(tags.begin(), tags.end(), queued_tag), tags.end());
+  if (queued)
+    tags.emplace_back(queued_tag);
+  task = s.ask<task_record>(std::move(patch));
+  return task ? execution_answer(s, *task) : refusal(task.error(), no_task);
 }
 
 // Whether a step that was refused had been done before: clients repeat what they got no answer to.
@@ -350,7 +393,7 @@ response change_status(service& s, const request& x) {
   case task_status::cancelled:
     return cancel_execution(s, id, data == nullptr ? std::string{} : text_of_data(*data));
   default:
-    return keep_waiting(s, id);
+    return keep_waiting(s, id, meant.front() != task_status::pending);
   }
 }
 
@@ -474,7 +517,19 @@ response clean_up(service& s, const request& x) {
 
 response show_statistics(service& s, const request&) {
   auto stats = s.ask<stats_reply>(stats_request{});
-  return stats ? json_response(statistics_of(*stats)) : error_response(stats.error());
+  if (!stats)
+    return error_response(stats.error());
+  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds{1};
+  auto list = pending_candidates();
+  do {
+    auto page = s.ask<task_page>(list);
+    if (!page)
+      return error_response(page.error());
+    count_as_pending(*stats, *page);
+    list.before = page->next;
+  } while (list.before && std::chrono::steady_clock::now() < end);
+  auto out = json_response(statistics_of(*stats));
+  return list.before ? out.header("Overwatch-Cut-Short", "true") : out; // the rest counts as queued
 }
 
 response show_queue(service& s, const request&) {
@@ -506,18 +561,18 @@ std::vector<route> task_routes() {
   constexpr auto usual = body_size::usual;
   constexpr auto one = last_segment::one;
   return {
-    {"POST", "/api/tasks", operates, "*", limited<standard, create_for_heady>, usual, one, audited::no},
+    {"POST", "/api/tasks", operates, "*", writing<standard, create_for_heady>, usual, one, audited::no},
     {"GET", "/api/tasks", needs::viewer, "status priority type assignedTo tags limit cursor *",
      limited<standard, list_for_heady>},
     {"GET", "/api/tasks/stats", needs::viewer, "*", limited<standard, show_statistics>},
     {"GET", "/api/tasks/active", needs::viewer, "limit cursor *", limited<standard, list_active>},
-    {"POST", "/api/tasks/cleanup", needs::operator_, "*", limited<standard, clean_up>},
+    {"POST", "/api/tasks/cleanup", needs::operator_, "*", writing<standard, clean_up>},
     {"GET", "/api/tasks/{id}", needs::viewer, "*", limited<standard, show_execution>},
-    {"DELETE", "/api/tasks/{id}", operates, "*", limited<standard, delete_for_heady>},
-    {"PATCH", "/api/tasks/{id}/status", operates, "*", limited<standard, change_status>, usual, one, audited::no},
-    {"PATCH", "/api/tasks/{id}/progress", operates, "*", limited<standard, change_progress>, usual, one, audited::no},
-    {"POST", "/api/tasks/{id}/cancel", operates, "*", limited<standard, cancel_for_heady>},
-    {"POST", "/api/task/execute", operates, "*", limited<purpose::execution, execute_for_heady>, usual, one,
+    {"DELETE", "/api/tasks/{id}", operates, "*", writing<standard, delete_for_heady>},
+    {"PATCH", "/api/tasks/{id}/status", operates, "*", writing<standard, change_status>, usual, one, audited::no},
+    {"PATCH", "/api/tasks/{id}/progress", operates, "*", writing<standard, change_progress>, usual, one, audited::no},
+    {"POST", "/api/tasks/{id}/cancel", operates, "*", writing<standard, cancel_for_heady>},
+    {"POST", "/api/task/execute", operates, "*", writing<purpose::execution, execute_for_heady>, usual, one,
      audited::no},
     {"GET", "/api/queue/status", needs::viewer, "*", limited<standard, show_queue>},
   };

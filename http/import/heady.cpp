@@ -53,6 +53,8 @@ void read_heady_task(const foreign_object& x, import_draft& out) {
     find_name({*status, place, x.in().errors}, heady_statuses.data(), heady_statuses.size(), position);
   }
   state.status = heady_meanings[position];
+  if (state.status == task_status::pending)
+    out.spec.context[heady::created_entry] = heady::created_pending;
   state.percent = x.number("progress").value_or(0);
   state.started_at = x.time("startedAt");
   state.finished_at = x.time("completedAt");

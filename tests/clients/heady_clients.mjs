@@ -63,6 +63,10 @@ async function followTask(page) {
   }
   deepStrictEqual(created.task.tags, ["auth"]);
 
+  strictEqual(task.status, "pending");
+  strictEqual((await ask("PATCH", `/${task.id}/status`, { status: "queued" })).status, "queued");
+  strictEqual((await page.next("task:status", (x) => x.taskId === task.id)).oldStatus, "pending");
+
   await ask("PATCH", `/${task.id}/status`, { status: "running" });
   const running = await page.next("task:status", (x) => x.status === "running");
   strictEqual(running.taskId, task.id);

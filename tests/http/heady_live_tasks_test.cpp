@@ -1,3 +1,4 @@
+#include "http/heady/json.hpp"
 #include "http/heady/live_tasks.hpp"
 
 #include <boost/json.hpp>
@@ -93,6 +94,18 @@ TEST_F(HeadyLiveTasksTest, ATaskBeginsPendingAndIsQueued) {
   EXPECT_EQ(status.at("status").as_string(), "queued");
   EXPECT_EQ(status.at("oldStatus").as_string(), "pending");
   EXPECT_EQ(status.at("execution").at("status").as_string(), "queued");
+}
+
+TEST_F(HeadyLiveTasksTest, ATaskOfAHeadyClientIsQueuedWhenTheClientSaysSo) {
+  auto id = create();
+  specs[id]->context[http::heady::created_entry] = http::heady::created_pending;
+  EXPECT_THAT(names(tell({make(id, event_kind::task_created, task_status::queued)})), ElementsAre("task:created"));
+  specs[id]->tags = {http::heady::queued_tag};
+  auto all = tell(
+    {make(id, event_kind::task_changed, task_status::queued), make(id, event_kind::task_changed, task_status::queued)});
+  ASSERT_THAT(names(all), ElementsAre("task:status"));
+  EXPECT_EQ(all[0].content.at("status").as_string(), "queued");
+  EXPECT_EQ(all[0].content.at("oldStatus").as_string(), "pending");
 }
 
 TEST_F(HeadyLiveTasksTest, EachStepCarriesTheExecutionAsItWasThen) {

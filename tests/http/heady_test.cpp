@@ -1,3 +1,4 @@
+#include "http/access_secret.hpp"
 #include "http/heady/json.hpp"
 #include "tests/http/server_fixture.hpp"
 
@@ -95,7 +96,7 @@ TEST_F(HeadyTest, CreateOfTheDocumentWorks) {
   auto execution = json_of(reply);
   EXPECT_THAT(names_in(execution),
               ElementsAre("id", "type", "description", "priority", "task", "status", "progress", "logs"));
-  EXPECT_EQ(execution.at("status").as_string(), "queued");
+  EXPECT_EQ(execution.at("status").as_string(), "pending");
   EXPECT_EQ(execution.at("task"),
             json::parse(R"({"id":")" + std::string{execution.at("id").as_string().c_str()} +
                         R"(","type":"code_generation","description":"Generate authentication component","priority":2,
@@ -268,6 +269,49 @@ TEST_F(HeadyTest, ListsHaveWholeExecutions) {
   auto first = ask("GET", "/tasks?limit=18");
   auto rest = shown("/tasks?cursor=" + first.headers["overwatch-next-cursor"]);
   EXPECT_EQ(rest.at("count").to_number<int>(), 2);
+}
+
+TEST_F(HeadyTest, ATaskIsPendingUntilAClientQueuesIt) {
+  const std::string task = R"({"type":"user_task","description":"d","tags":["a"]})";
+  const auto pending = created(task);
+  const auto queued = created(task);
+  EXPECT_EQ(ask("PATCH", "/tasks/" + queued + "/status", R"({"status":"queued"})").status, 200);
+  change(pending, [](task_record& x) { x.state.status = task_status::queued; });
+  change(queued, [&](task_record& x) {
+    x.state.status = task_status::queued;
+    x.spec.tags = node->patches.at(0).tags.value();
+  });
+  for (const auto& [status, id] : {std::pair{"pending", pending}, {"queued", queued}}) {
+    const auto tasks = shown("/tasks?limit=1&status=" + std::string{status}).at("tasks").as_array();
+    ASSERT_EQ(tasks.size(), 1u);
+    EXPECT_EQ(tasks[0].at("id").as_string(), id);
+    EXPECT_EQ(tasks[0].at("status").as_string(), status);
+    EXPECT_EQ(tasks[0].at("task").at("tags"), json::parse(R"(["a"])"));
+  }
+  EXPECT_EQ(shown("/tasks?status=pending,queued").at("count").to_number<int>(), 2);
+  EXPECT_EQ(shown("/tasks/stats").at("byStatus"), // the fake gateway always counts 3 queued tasks
+            json::parse(R"({"pending":1,"queued":2,"running":2,"completed":0,"failed":0,"cancelled":0})"));
+}
+
+TEST_F(HeadyTest, AConfiguredKeyIsNeededForEveryWrite) {
+  options.heady.writes_need_key = true;
+  options.find_key = [](std::string_view hash) {
+    access_key key;
+    key.name = "heady";
+    key.role = access_role::operator_;
+    return hash == http::hash_of_secret("right") ? std::optional{key} : std::nullopt;
+  };
+  EXPECT_EQ(ask("GET", "/tasks").status, 200);
+  const auto task = "/tasks/" + no_such_id;
+  for (const auto& path : std::vector<std::string>{
+         "/tasks", "/task/execute", "/tasks/cleanup", task + "/cancel", "/monitoring/start", "/monitoring/stop",
+         "/monitoring/services/a/status", "/monitoring/alerts/" + no_such_id + "/resolve"})
+    expect_error(ask("POST", path, small_task), 401, "Unauthorized");
+  expect_error(ask("PATCH", task + "/status", "{}"), 401, "Unauthorized");
+  expect_error(ask("PATCH", task + "/progress", "{}"), 401, "Unauthorized");
+  expect_error(ask("DELETE", task), 401, "Unauthorized");
+  EXPECT_EQ(fetch(server->port(), "POST", "/api/tasks", small_task, "x-api-key: wrong\r\n").status, 401);
+  EXPECT_EQ(fetch(server->port(), "POST", "/api/tasks", small_task, "x-api-key: right\r\n").status, 201);
 }
 
 TEST_F(HeadyTest, ActiveTasksAreThoseThatHaveNotEnded) {
