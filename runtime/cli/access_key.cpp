@@ -1,5 +1,6 @@
 #include "runtime/cli/access_key.hpp"
 
+#include "config/text/text_file.hpp"
 #include "runtime/cli/arguments.hpp"
 #include "runtime/cli/text.hpp"
 
@@ -9,7 +10,6 @@
 #include <cstring>
 #include <fcntl.h>
 #include <filesystem>
-#include <fstream>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -27,9 +27,8 @@ fs::path directory_in(const char* variable) {
 }
 
 // As it goes into a header: what else is there cannot be a key, and might end the header.
-std::string checked_secret(std::string text, const std::string& source) {
-  text.erase(text.find_last_not_of(" \t\r\n") + 1);
-  text.erase(0, text.find_first_not_of(" \t\r\n"));
+std::string checked_secret(std::string_view content, const std::string& source) {
+  std::string text{trim_whitespace(content)};
   const auto fits = [](char c) { return c > ' ' && c < 0x7F; };
   if (text.empty() || text.size() > max_secret_bytes || !std::all_of(text.begin(), text.end(), fits))
     throw usage_failure(source + " has no access key: that is one word, as `overwatch access create` prints it");
@@ -37,13 +36,11 @@ std::string checked_secret(std::string text, const std::string& source) {
 }
 
 std::string read_secret(const std::string& file) {
-  std::ifstream in{file, std::ios::binary};
-  std::string text(max_secret_bytes + 1, '\0');
-  in.read(text.data(), static_cast<std::streamsize>(text.size()));
-  if (!in.is_open() || in.bad())
-    throw usage_failure("the key file '" + printable(file) + "' cannot be read: " + std::strerror(errno));
-  text.resize(static_cast<size_t>(in.gcount()));
-  return checked_secret(std::move(text), "the key file '" + printable(file) + "'");
+  const auto content = read_text_file(file, 4 * max_secret_bytes); // room for UTF-16 and whitespace
+  const auto source = "the key file " + printable(quoted_secret_path(file));
+  if (!content.error.empty())
+    throw usage_failure(source + ' ' + content.error);
+  return checked_secret(content.text, source);
 }
 
 command_failure cannot_keep(const std::string& file) {

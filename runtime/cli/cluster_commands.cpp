@@ -2,6 +2,7 @@
 
 #include "config/certificate_authority.hpp"
 #include "config/cluster_nodes.hpp"
+#include "config/text/text_file.hpp"
 #include "runtime/cli/text.hpp"
 #include "config/text/json.hpp"
 
@@ -13,7 +14,6 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <memory>
 #include <ostream>
 #include <sstream>
@@ -61,12 +61,11 @@ void write_file(const fs::path& path, const std::string& content, mode_t mode) {
 }
 
 std::string read_file(const fs::path& path) {
-  errno = ENOENT;
-  std::ifstream in{path};
-  std::ostringstream content;
-  if (!in || !(content << in.rdbuf()))
-    fail_at(path, "cannot read");
-  return content.str();
+  constexpr size_t max_bytes = size_t{1024} * 1024;
+  auto content = read_text_file(path.string(), max_bytes);
+  if (!content.error.empty())
+    throw command_failure{exit_code::failed, printable(path.string()) + ' ' + content.error};
+  return std::move(content.text);
 }
 
 void refuse_existing(const fs::path& path, const char* way_out) {

@@ -1,5 +1,6 @@
 #include "runtime/cli/rest_client.hpp"
 
+#include "config/text/pem.hpp"
 #include "runtime/cli/json_fields.hpp"
 #include "runtime/cli/text.hpp"
 
@@ -189,6 +190,9 @@ rest_reply rest_client::send(const std::string& method, const std::string& path,
     curl_easy_setopt(handle, CURLOPT_POSTFIELDS, body.data());
   }
   const auto code = curl_easy_perform(handle);
+  if (code == CURLE_SSL_CACERT_BADFILE && !ca_file_.empty())
+    if (const auto error = pem_file_error(ca_file_); !error.empty())
+      throw command_failure{exit_code::unreachable, "--ca-file '" + printable(ca_file_) + "' " + error};
   if (code != CURLE_OK) {
     // Not the time of the connect: that is 0 when a connection was used again.
     curl_off_t begin_us = 0;

@@ -1,13 +1,13 @@
 #include "runtime/notify/secrets.hpp"
 
+#include "config/text/text_file.hpp"
+
 #include <algorithm>
-#include <fstream>
 
 namespace overwatch {
 
 namespace {
 
-constexpr size_t longest_secret = 16 * 1024;
 constexpr size_t shortest_hidden = 8; // of the parts of a URL: `hook` is no secret
 constexpr std::string_view cover = "***";
 
@@ -23,15 +23,10 @@ void hide(std::string& text, std::string_view secret) {
 std::string read_secret(const std::string& direct, const std::string& file, std::string& problem) {
   if (file.empty())
     return direct;
-  std::string text(longest_secret, '\0');
-  std::ifstream in{file, std::ios::binary};
-  in.read(text.data(), static_cast<std::streamsize>(text.size()));
-  text.resize(static_cast<size_t>(std::max<std::streamsize>(in.gcount(), 0)));
-  text.resize(std::min(text.find_first_of("\r\n"), text.size()));
-  text.resize(text.find_last_not_of(" \t") + 1);
-  if (text.empty())
-    problem = "the file \"" + file + "\", which the configuration names, cannot be read or has an empty first line";
-  return text;
+  auto secret = read_secret_file(file);
+  if (!secret.error.empty())
+    problem = "the file " + quoted_secret_path(file) + ", which the configuration names, " + secret.error;
+  return std::move(secret.text);
 }
 
 receiver_secrets read_secrets(const receiver_settings& x) {

@@ -108,6 +108,14 @@ TEST_F(AccessCommandsTest, TheNearestKeyCounts) {
   EXPECT_EQ(sent_key(), "Bearer named");
 }
 
+TEST_F(AccessCommandsTest, AKeyFileMayBeSavedOnWindows) {
+  node.on("GET /gates", {200, R"({"gates":[]})"});
+  run({"--key-file", write("file", "\xEF\xBB\xBFone\r\n"), "gates"});
+  EXPECT_EQ(sent_key(), "Bearer one");
+  run({"--key-file", write("file", std::string{"\xFF\xFEt\0w\0o\0\r\0\n\0", 12}), "gates"});
+  EXPECT_EQ(sent_key(), "Bearer two");
+}
+
 TEST_F(AccessCommandsTest, WhatIsNoKeyIsNeitherSentNorShown) {
   for (const auto* text : {"", "two words", "line\r\nHost: other"}) {
     const auto refused = run({"--key-file", write("file", text), "gates"});
