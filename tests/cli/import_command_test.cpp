@@ -315,6 +315,58 @@ TEST_F(ImportCommandTest, WhatIsNoTableOfTasksIsNamed) {
   EXPECT_EQ(run({folder_.string()}).code, 2);
 }
 
+TEST_F(ImportCommandTest, ATableThatEndsAnywhereInARowIsRefused) {
+  const std::string time = "2025-09-20 10:12:13.25+00";
+  const auto row = second_id + R"(,pod-1,completed,{},w,"{""a"": 1}",,)" + time + ',' + time + ',' + time + ',' + time;
+  const auto front = columns + row_of(first_id);
+  for (size_t size = 1; size < row.size(); ++size)
+    EXPECT_EQ(run({file("x", front + row.substr(0, size))}).code, 2) << row.substr(0, size);
+  EXPECT_THAT(run({file("x", front + second_id + ",pod-1\n")}).err, HasSubstr("line 3: the file ends in the middle"));
+  EXPECT_THAT(run({file("x", "--\nCOPY tasks (id, problem_id, status) FROM stdin;\na\tb\n\\.\n")}).err,
+              HasSubstr("line 3: this row has fewer values"));
+  EXPECT_TRUE(node_.requests().empty());
+  EXPECT_EQ(shown({file("x", front + row)}).size(), 2U) << "only the line ending is missing";
+  EXPECT_EQ(shown({file("x", columns + first_id + ",p,failed\n" + second_id + ",p,failed\n")}).size(), 2U)
+    << "empty cells are omitted throughout";
+}
+
+TEST_F(ImportCommandTest, ConcatenatedTablesKeepTheirOwnColumns) {
+  const auto tasks = shown({file("x", "id,problem_id\n" + first_id + ",one\n\xEF\xBB\xBFproblem_id,id\n \"two\" ," +
+                                        second_id + "\ntask_id,message\n" + second_id + ",hello\n")});
+  ASSERT_EQ(tasks.size(), 2U);
+  EXPECT_EQ(tasks[1].at("problem_id").as_string(), "two");
+  EXPECT_EQ(tasks[1].at("logs").at(0).at("message").as_string(), "hello");
+}
+
+TEST_F(ImportCommandTest, ADumpMayHaveAnyLineEnding) {
+  for (const std::string end : {"\n", "\r\n", "\r", " \n"}) {
+    std::string dump;
+    for (const auto* line : {"--", "COPY tasks (id, problem_id) FROM stdin;", "a\tp", "\\."})
+      dump += line + end;
+    EXPECT_EQ(shown_text(dump), R"([{"id":"a","problem_id":"p"}])");
+  }
+}
+
+TEST_F(ImportCommandTest, TheOrderOfJsonMembersDoesNotMatter) {
+  const std::string message(100'000, 'm'); // the id is beyond the read buffer
+  const auto heady = R"({"logs":[{"id":"l","message":")" + message + R"("}],"status":"id","task":{},"id":"a"})";
+  EXPECT_EQ(shown_text(R"({"tasks":[)" + heady + "]}"), '[' + heady + ']');
+  const auto tasks = shown({file("x", R"({"entries":[{"message":"m"}],"id":"a"} {"name":"n","id":"a"})")});
+  ASSERT_EQ(tasks.size(), 1U);
+  EXPECT_EQ(tasks[0].at("logs").at(0).at("message").as_string(), "m");
+}
+
+TEST_F(ImportCommandTest, LogLinesThatAreNotImportedAreReported) {
+  answer_with({{200, R"({"tasks":[{"id":"i","from":"executor","status":"failed","existing":true}]})"}});
+  const auto tasks = file("tasks.csv", columns + row_of(first_id));
+  const auto logs = file("logs.csv", "task_id,message\n" + first_id + ",a\n" + first_id + ",b\n" + second_id + ",c\n");
+  const auto done = run({tasks, logs});
+  EXPECT_THAT(done.out, HasSubstr("skipped  2 log lines: an import does not change a task that is here already"));
+  EXPECT_THAT(done.out, HasSubstr("skipped  1 log line: the task is in none of the files"));
+  EXPECT_EQ(json::parse(run({"--json", "--dry-run", tasks, logs}).out).at("skipped_log_lines"),
+            json::parse(R"({"task_exists":2,"task_missing":1,"over_limit":0})"));
+}
+
 TEST_F(ImportCommandTest, NodeWithoutRoomIsAskedAgain) {
   answer_with({{429, R"({"error":{"message":"busy"}})", "Retry-After: 0\r\n"}, {200, answer}});
   const auto done = run({"--dry-run", file("tasks.csv", columns + row_of(first_id))});

@@ -37,20 +37,17 @@ bool read_csv_row(import_file& in, char separator, std::vector<csv_cell>& row) {
   while (true) {
     const int c = in.peek();
     auto& cell = row.back();
-    if (c == '"' && cell.is_null()) {
-      cell.quoted = true;
+    if (c == '"' && !cell.quoted && cell.text.find_first_not_of(' ') == std::string::npos) {
+      cell = {{}, true}; // spaces around the quotes are not part of the value
       read_quoted(in, cell.text);
+      while (in.peek() == ' ')
+        in.get();
       bytes += cell.text.size();
       continue;
     }
+    if (c == import_file::at_end || in.skip_line_ending())
+      return true;
     in.get();
-    if (c == import_file::at_end || c == '\n')
-      return true;
-    if (c == '\r') {
-      if (in.peek() == '\n')
-        in.get();
-      return true;
-    }
     if (c == separator)
       row.emplace_back();
     else

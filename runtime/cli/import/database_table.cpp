@@ -2,6 +2,7 @@
 
 #include "config/text/encoding.hpp"
 #include "config/text/json.hpp"
+#include "config/text/text_file.hpp"
 #include "messages/task_id.hpp"
 #include "runtime/cli/local_time.hpp"
 #include "runtime/cli/text.hpp"
@@ -82,6 +83,20 @@ std::optional<timestamp> read_database_time(std::string_view text) {
   return time ? time : read_local_time(date);
 }
 
+// The numbers in a time, without its fraction of a second. A last one with a single digit is incomplete.
+size_t count_time_fields(std::string_view text) {
+  size_t count = 0;
+  bool in_clock = false;
+  for (size_t at = 0; at < text.size();) {
+    const auto end = std::min(text.find_first_not_of("0123456789", at), text.size());
+    const bool is_fraction = in_clock && text[at - 1] == '.';
+    count += end > at && !is_fraction && (end < text.size() || end - at > 1) ? 1 : 0;
+    in_clock = in_clock || text.substr(end, 1) == ":";
+    at = end + 1;
+  }
+  return count;
+}
+
 std::string value_of(const database_column& column, const csv_cell& cell, const import_file& in, size_t line) {
   if (const auto reason = why_not_utf8(cell.text); !reason.empty())
     in.fail(line, reason);
@@ -110,12 +125,7 @@ std::string value_of(const database_column& column, const csv_cell& cell, const 
 
 } // namespace
 
-std::string_view trimmed_cell(std::string_view text) {
-  constexpr std::string_view blanks = " \t";
-  const auto first = text.find_first_not_of(blanks);
-  return first == std::string_view::npos ? std::string_view{}
-                                         : text.substr(first, text.find_last_not_of(blanks) - first + 1);
-}
+std::string_view trimmed_cell(std::string_view text) { return trim_whitespace(text); }
 
 std::optional<database_table> database_table::named(const std::vector<csv_cell>& names) {
   std::vector<std::string> found;
@@ -142,6 +152,27 @@ std::optional<database_table> database_table::ordered(const std::vector<csv_cell
   for (size_t i = 0; i < row.size(); ++i)
     columns.push_back(is_log ? &line_columns[i] : &task_columns[i]);
   return database_table{is_log, std::move(columns)};
+}
+
+bool database_table::lacks_cells(const std::vector<csv_cell>& row) const {
+  const auto present = static_cast<std::ptrdiff_t>(std::min(row.size(), columns_.size()));
+  return std::any_of(columns_.begin() + present, columns_.end(), [](const auto* column) { return column != nullptr; });
+}
+
+bool database_table::ends_in_partial_time(const std::vector<csv_cell>& row) const {
+  const auto* last = row.size() <= columns_.size() ? columns_[row.size() - 1] : nullptr;
+  if (last == nullptr || last->kind != column_kind::time || row.back().quoted)
+    return false;
+  const auto cell_of = [&](std::string_view name) {
+    for (size_t i = 0; i + 1 < row.size(); ++i)
+      if (columns_[i] != nullptr && columns_[i]->name == name && !is_missing(*columns_[i], row[i]))
+        return trimmed_cell(row[i].text);
+    return std::string_view{};
+  };
+  if (is_missing(*last, row.back()))
+    return row.back().is_null() && last->name == "completed_at" && !cell_of("started_at").empty() &&
+           column_name(cell_of("status")) != "running" && column_name(cell_of("status")) != "pending";
+  return count_time_fields(trimmed_cell(row.back().text)) < count_time_fields(cell_of("created_at"));
 }
 
 import_record database_table::record_of(const std::vector<csv_cell>& row, const import_file& in, size_t line) const {

@@ -22,6 +22,13 @@ public:
   /// `line`: where the row begins in `in`. Throws `command_failure` for a value that its column cannot have.
   import_record record_of(const std::vector<csv_cell>& row, const import_file& in, size_t line) const;
 
+  /// Whether `row` ends before the last column that is imported.
+  bool lacks_cells(const std::vector<csv_cell>& row) const;
+
+  /// Whether the last cell of `row` is a time that the rest of the row shows to be cut short: it has fewer fields than
+  /// the other times, or it is the empty `completed_at` of a task that started and finished.
+  bool ends_in_partial_time(const std::vector<csv_cell>& row) const;
+
 private:
   database_table(bool is_log, std::vector<const database_column*> columns)
     : is_log_{is_log}, columns_{std::move(columns)} {}

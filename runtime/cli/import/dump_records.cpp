@@ -10,8 +10,8 @@ constexpr size_t shown_of_statement = 64 * 1024; // more than the names of all c
 // The front of a line; what is behind it is passed over.
 std::string read_statement(import_file& in) {
   std::string result;
-  for (int c = in.get(); c != '\n' && c != import_file::at_end; c = in.get())
-    if (c != '\r' && result.size() < shown_of_statement)
+  while (in.peek() != import_file::at_end && !in.skip_line_ending())
+    if (const int c = in.get(); result.size() < shown_of_statement)
       result += static_cast<char>(c);
   return result;
 }
@@ -44,13 +44,11 @@ bool read_copied_row(import_file& in, std::vector<csv_cell>& row) {
   const auto line = in.line();
   size_t bytes = 0;
   row.assign(1, {{}, true});
-  while (true) {
+  while (!in.skip_line_ending()) { // those of a value are escaped
     const int c = in.get();
     auto& cell = row.back();
     if (c == import_file::at_end)
       in.fail(line, "the file ends in the middle of a table: it was not saved whole");
-    if (c == '\n')
-      return true;
     if (c == '\t') {
       row.push_back({{}, true});
     } else if (c == '\\') {
@@ -63,12 +61,13 @@ bool read_copied_row(import_file& in, std::vector<csv_cell>& row) {
         cell.quoted = false; // null
       else
         cell.text += meant_by(escaped);
-    } else if (c != '\r') { // one of the text is written as \r
+    } else {
       cell.text += static_cast<char>(c);
     }
     if (++bytes > max_record_bytes)
       in.fail(line, "this row is larger than " + format_bytes(max_record_bytes));
   }
+  return true;
 }
 
 } // namespace
@@ -87,9 +86,13 @@ void read_dump_records(import_file& in, const record_taker& take) {
       continue;
     const auto table = database_table::named(copied_columns(statement));
     has_table = has_table || table;
-    for (line = in.line(); read_copied_row(in, row); line = in.line())
-      if (table)
-        take(table->record_of(row, in, line));
+    for (line = in.line(); read_copied_row(in, row); line = in.line()) {
+      if (!table || (row.size() == 1 && trimmed_cell(row[0].text).empty()))
+        continue;
+      if (table->lacks_cells(row))
+        in.fail(line, "this row has fewer values than there are columns: it was not saved whole, or lost its tabs");
+      take(table->record_of(row, in, line));
+    }
   }
   if (!has_table && first_insert > 0)
     in.fail(first_insert, "the rows are written as INSERT: use pg_dump without --inserts and --column-inserts");

@@ -55,7 +55,7 @@ public:
 
   // Shows all tasks to the node, which says what it would do.
   import_report look_at_all() {
-    import_report report;
+    import_report report{lines()};
     send_round({}, report);
     clear_progress();
     return report;
@@ -64,7 +64,7 @@ public:
   // A task may stand far before those that it depends on, as lists have the newest first: then it is sent again when
   // they are here.
   import_report import_all() {
-    import_report report;
+    import_report report{lines()};
     std::set<uint64_t> orphans;
     send_round({true, nullptr, &orphans}, report);
     while (!orphans.empty()) {
@@ -111,8 +111,10 @@ private:
   }
 
   void add(import_record&& record, shown_task task, const round& how, import_report& report) {
-    if (auto lines = shelf_.lines_of(record.id); !lines.empty())
-      record.text.insert(1, "\"logs\":" + lines + (record.text.size() > 2 ? "," : ""));
+    const auto log = shelf_.lines_of(record.id);
+    task.log_lines = log.count;
+    if (log.count > 0)
+      record.text.insert(1, "\"logs\":" + log.json + (record.text.size() > 2 ? "," : ""));
     if (tasks_.size() == max_imported_tasks || body_.size() + record.text.size() > request_bytes)
       send(how, report);
     body_ += (body_.empty() ? "[" : ",") + record.text;
@@ -189,8 +191,10 @@ exit_code import_tasks(const command_context& context, const import_options& opt
   run.gather_lines();
   const auto plan = run.look_at_all();
   if (plan.tasks() == 0)
-    throw command_failure{exit_code::usage, "there are no tasks in what was named" +
-                                              std::string{run.lines() > 0 ? ", only lines of logs" : ""}};
+    throw command_failure{
+      exit_code::usage,
+      "there are no tasks in what was named" +
+        std::string{run.lines() > 0 ? ", only lines of logs: name the file with their tasks, too" : ""}};
   const auto outcome = plan.refused() > 0 ? exit_code::failed : exit_code::good;
   if (options.dry_run && context.options.json) {
     print_json(context, plan, true);

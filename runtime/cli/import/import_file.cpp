@@ -86,6 +86,9 @@ import_file::import_file(const std::string& name, std::istream& standard_input)
       throw usage_failure("the file '" + name_ + "' " + archive.message);
   if (begins_so(buffer_, little_endian) || begins_so(buffer_, big_endian))
     convert_utf16();
+  if (buffer_.find('\0') < 2)
+    throw usage_failure("the file '" + name_ +
+                        "' is UTF-32, binary, or UTF-16 without a byte order mark: save it as UTF-8");
 }
 
 int import_file::get() {
@@ -93,13 +96,33 @@ int import_file::get() {
   if (result == at_end)
     return at_end;
   ++at_;
-  line_ += result == '\n' ? 1 : 0;
+  line_ += result == '\n' || (result == '\r' && peek() != '\n') ? 1 : 0;
   return result;
+}
+
+bool import_file::skip_line_ending() {
+  if (peek() != '\r' && peek() != '\n')
+    return false;
+  if (get() == '\r' && peek() == '\n')
+    get();
+  return true;
+}
+
+void import_file::seek(uint64_t position, size_t line) {
+  if (position < before_) {
+    fseeko(file_.get(), static_cast<off_t>(position), SEEK_SET);
+    buffer_.clear();
+    before_ = position;
+  }
+  at_ = static_cast<size_t>(position - before_);
+  line_ = line;
 }
 
 void import_file::rewind() {
   fseeko(file_.get(), 0, SEEK_END);
   size_ = static_cast<uint64_t>(ftello(file_.get()));
+  const int last = fseeko(file_.get(), -1, SEEK_END) == 0 ? std::fgetc(file_.get()) : at_end;
+  ends_with_line_ending_ = last == '\n' || last == '\r';
   std::rewind(file_.get());
   buffer_.clear();
   at_ = 0;

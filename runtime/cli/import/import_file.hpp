@@ -37,6 +37,15 @@ public:
   /// To the first byte behind the byte order mark.
   void rewind();
 
+  /// Consumes LF, CRLF or CR; false when none of them is next.
+  bool skip_line_ending();
+
+  /// Back to an earlier `position()` and its `line()`.
+  void seek(uint64_t position, size_t line);
+
+  /// False when the last line has no line ending, as in a file that was truncated.
+  bool ends_with_line_ending() const { return ends_with_line_ending_; }
+
   uint64_t position() const { return before_ + at_; }
   uint64_t size() const { return size_; }
   size_t line() const { return line_; }
@@ -56,6 +65,7 @@ private:
   size_t at_ = 0;       ///< in the buffer
   uint64_t before_ = 0; ///< bytes of the file that are before the buffer
   size_t line_ = 1;
+  bool ends_with_line_ending_ = false;
 };
 
 } // namespace overwatch::cli

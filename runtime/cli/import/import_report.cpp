@@ -1,5 +1,6 @@
 #include "runtime/cli/import/import_report.hpp"
 
+#include "runtime/cli/import/log_shelf.hpp"
 #include "runtime/cli/json_fields.hpp"
 #include "runtime/cli/table.hpp"
 #include "runtime/cli/text.hpp"
@@ -33,6 +34,7 @@ void import_report::add(const boost::json::value& answer, const std::vector<show
       continue;
     }
     ++tasks_;
+    lines_without_task_ -= std::min(lines_without_task_, shown.log_lines); // a task may occur twice
     if (error != nullptr) {
       ++refused_;
       if (refusals_.size() < refusals_shown)
@@ -43,8 +45,10 @@ void import_report::add(const boost::json::value& answer, const std::vector<show
     ++system.tasks;
     if (is_true(task, "existing")) {
       ++system.known;
+      lines_of_existing_ += shown.log_lines;
     } else {
       ++fresh_;
+      lines_over_limit_ += shown.log_lines - std::min<uint64_t>(shown.log_lines, log_shelf::lines_kept);
       ++system.statuses[text_of(task, "status")];
     }
   }
@@ -69,6 +73,16 @@ void import_report::print(const console& console) const {
   if (!rows.empty())
     rows.print(console);
   print_refusals(console);
+  const auto print_skipped = [&](uint64_t lines, const std::string& reason) {
+    if (lines > 0)
+      console.out << paint(console, colour::yellow, "skipped") << "  " << format_count(lines)
+                  << (lines == 1 ? " log line: " : " log lines: ") << reason << '\n';
+  };
+  print_skipped(lines_of_existing_, "an import does not change a task that is here already. If the task lacks its log, "
+                                    "delete the task and import it again together with its log");
+  print_skipped(lines_without_task_, "the task is in none of the files. Name tasks and logs in one command");
+  print_skipped(lines_over_limit_,
+                "only the newest " + std::to_string(log_shelf::lines_kept) + " lines of a task are imported");
 }
 
 void import_report::print_refusals(const console& console) const {
@@ -96,6 +110,9 @@ boost::json::value import_report::to_json() const {
                              {"existing", tasks_ - fresh_ - refused_},
                              {"refused", refused_},
                              {"refusals", std::move(refusals)},
+                             {"skipped_log_lines", boost::json::object{{"task_exists", lines_of_existing_},
+                                                                       {"task_missing", lines_without_task_},
+                                                                       {"over_limit", lines_over_limit_}}},
                              {"from", std::move(systems)}};
 }
 

@@ -13,13 +13,17 @@ namespace overwatch::cli {
 
 /// A task that the node was shown.
 struct shown_task {
-  uint64_t number = 0; ///< among all of the files
-  std::string place;   ///< where it stands, for people
+  uint64_t number = 0;    ///< among all of the files
+  std::string place;      ///< where it stands, for people
+  uint64_t log_lines = 0; ///< that the files have for it, apart from its own record
 };
 
 /// What the node said of tasks that are imported, or would be.
 class import_report {
 public:
+  /// `log_lines`: all that the files have apart from the records of their tasks.
+  explicit import_report(uint64_t log_lines) : lines_without_task_{log_lines} {}
+
   /// `answer`: of one request, with `tasks`. The numbers of those that lack a task on which they depend go into
   /// `orphans`, and do not count yet; null: they are refused as others are.
   void add(const boost::json::value& answer, const std::vector<shown_task>& tasks, std::set<uint64_t>* orphans);
@@ -28,7 +32,7 @@ public:
   uint64_t fresh() const { return fresh_; } ///< that were not here before
   uint64_t refused() const { return refused_; }
 
-  /// A row for each system, then what was refused.
+  /// A row for each system, then what was refused and which log lines are skipped.
   void print(const console& console) const;
   void print_refusals(const console& console) const;
 
@@ -50,6 +54,9 @@ private:
   uint64_t tasks_ = 0;
   uint64_t fresh_ = 0;
   uint64_t refused_ = 0;
+  uint64_t lines_without_task_;
+  uint64_t lines_of_existing_ = 0;
+  uint64_t lines_over_limit_ = 0;
 };
 
 } // namespace overwatch::cli

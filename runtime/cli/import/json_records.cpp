@@ -38,7 +38,7 @@ bool has_word(std::string_view text, std::string_view word) { return text.substr
 
 // How a file of SQL begins: with a line that has nothing but a mark, or a part of one with a statement.
 bool is_dump(std::string_view front) {
-  constexpr std::array<std::string_view, 4> marks{"--\n", "--\r", "SET ", "COPY "};
+  constexpr std::array<std::string_view, 5> marks{"--\n", "--\r", "-- ", "SET ", "COPY "};
   return std::any_of(marks.begin(), marks.end(), [&](std::string_view mark) { return has_word(front, mark); });
 }
 
@@ -63,9 +63,8 @@ private:
 
   std::string copy_line() {
     std::string result;
-    while (in_.peek() != '\n' && in_.peek() != import_file::at_end && result.size() < max_record_bytes)
+    while (!in_at_end() && !in_.skip_line_ending() && result.size() < max_record_bytes)
       result += static_cast<char>(in_.get());
-    in_.get();
     return result;
   }
 
@@ -76,7 +75,7 @@ private:
       return;
     if (!has_word(text, head_mark))
       fail_at(line, text);
-    while (!text.empty() && text != "\r" && !in_at_end())
+    while (!text.empty() && !in_at_end())
       text = copy_line();
   }
 
@@ -141,9 +140,11 @@ private:
       expect(':');
       skip_blanks();
       const auto name = std::string_view{key}.substr(1, key.size() - 2);
-      // A task of Heady has a list `logs`, too, behind its id; an answer with a log begins with it.
-      const bool has_records = name == "tasks" || (name == "logs" && record.id.empty()) || name == "entries";
-      if (has_records && in_.peek() == '[' && depth < deepest_list) {
+      const bool is_list = in_.peek() == '[' && depth < deepest_list;
+      if (is_list && (name == "logs" || name == "entries") && record.id.empty())
+        record.id = find_later_id();
+      // A task of Heady has a list `logs`, too; a response with a log has no id.
+      if (is_list && (name == "tasks" || (name == "logs" && record.id.empty()) || name == "entries")) {
         is_answer = true;
         scan_list(depth, name == "entries" ? record.id : std::string{});
       } else {
@@ -180,6 +181,36 @@ private:
     take_(std::move(record));
   }
 
+  // The member "id" after the value that comes next, in the same object; empty: there is none. Tools such as `jq -S`
+  // reorder members. Keeps nothing else in memory, and returns to where it began.
+  std::string find_later_id() {
+    const auto position = in_.position();
+    const auto line = in_.line();
+    std::string id;
+    for (size_t depth = 1; depth > 0 && id.empty() && !in_at_end();) {
+      if (in_.peek() != '"') {
+        const int c = in_.get();
+        depth += c == '{' || c == '[' ? 1 : 0;
+        depth -= c == '}' || c == ']' ? 1 : 0;
+        continue;
+      }
+      std::string text;
+      copy_string(text);
+      skip_blanks();
+      if (depth == 1 && text == "\"id\"" && in_.peek() == ':') {
+        in_.get();
+        skip_blanks();
+        copy_value(id, 0);
+      }
+    }
+    in_.seek(position, line);
+    return std::string{unquoted(id)};
+  }
+
+  static std::string_view unquoted(std::string_view value) {
+    return value.size() > 1 && value.front() == '"' ? value.substr(1, value.size() - 2) : value;
+  }
+
   // The Task Executor's own export has objects of a task and its log. In Heady a task with an id has a `task`, too.
   bool take_exported(const std::string& text, size_t line) {
     boost::json::value value;
@@ -197,7 +228,7 @@ private:
 
   // What the record is, and when a line was written.
   static void note(import_record& record, std::string_view name, std::string_view value) {
-    const auto text = value.size() > 1 && value.front() == '"' ? value.substr(1, value.size() - 2) : value;
+    const auto text = unquoted(value);
     if (name == "task_id")
       record.is_line = true;
     if (name == "task_id" || (name == "id" && !record.is_line))

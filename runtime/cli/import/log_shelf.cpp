@@ -53,17 +53,19 @@ void log_shelf::add(const import_record& line) {
   ++count_;
 }
 
-std::string log_shelf::lines_of(std::string_view task) const {
+log_shelf::task_lines log_shelf::lines_of(std::string_view task) const {
   if (!file_)
     return {};
   std::fflush(file_.get());
   const auto wanted = hash_of(task);
   std::set<std::tuple<int64_t, uint64_t, uint64_t>> found; // time, place, bytes
+  uint64_t count = 0;
   shelf_mark mark;
   for (auto place = newest_[wanted % shelf_slots]; place != 0; place = mark.before) {
     read_from(file_.get(), place - 1, &mark, sizeof(mark));
     if (mark.task != wanted)
       continue;
+    ++count;
     found.emplace(mark.time, place - 1 + sizeof(mark), mark.bytes);
     if (found.size() > lines_kept)
       found.erase(found.begin());
@@ -75,7 +77,7 @@ std::string log_shelf::lines_of(std::string_view task) const {
     result.resize(before + bytes);
     read_from(file_.get(), place, result.data() + before, bytes);
   }
-  return result.empty() ? result : result + ']';
+  return {result.empty() ? result : result + ']', count};
 }
 
 } // namespace overwatch::cli

@@ -18,8 +18,11 @@ public:
 
   void add(const import_record& line);
 
-  /// The lines of a task as a JSON array, oldest first; empty when there are none.
-  std::string lines_of(std::string_view task) const;
+  struct task_lines {
+    std::string json;   ///< an array of the newest `lines_kept`, oldest first; empty when there are none
+    uint64_t count = 0; ///< including those that are not kept
+  };
+  task_lines lines_of(std::string_view task) const;
 
   uint64_t count() const { return count_; }
 
