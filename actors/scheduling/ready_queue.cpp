@@ -1,6 +1,7 @@
 #include "actors/scheduling/ready_queue.hpp"
 
 #include "actors/state/partition_state.hpp"
+#include "messages/task_rank.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -171,7 +172,7 @@ std::optional<ready_queue::candidate> ready_queue::best(const std::string& task_
     auto place = [](const candidate& x) { return std::tie(x.rank, x.key.queued, x.key.id); };
     if (next && (!result || place(*next) < place(*result)))
       result = std::move(next);
-    if (result && importance == priority::critical)
+    if (result && (importance == priority::critical || is_ranked_order(result->key.order)))
       break;
   }
   return result;

@@ -5,6 +5,7 @@
 #include "actors/state/drain_setting.hpp"
 #include "actors/state/wait_reason.hpp"
 #include "config/log.hpp"
+#include "messages/task_rank.hpp"
 
 #include <caf/event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -202,6 +203,14 @@ void scheduler_state::enter(propose_request&& x, propose_promise promise) {
   for (const auto& one : x.commands)
     needed = std::max(needed, needed_format(one));
   const auto& [common, behind] = lead_->formats;
+  // A ranked task waits for the format that honours its rank, but is never refused for it.
+  auto is_ranked = [](const command& one) {
+    const auto* submit = std::get_if<submit_command>(&one);
+    return submit != nullptr && submit->task.spec->further.get(task_rank).has_value();
+  };
+  if (format_ < ordering_format && (behind.empty() || ordering_format <= common) && early_.size() < max_early &&
+      std::any_of(x.commands.begin(), x.commands.end(), is_ranked))
+    needed = ordering_format;
   auto comes_soon = behind.empty() || needed <= common;
   if (needed > format_) {
     if (comes_soon && early_.size() < max_early)

@@ -3,6 +3,7 @@
 #include "actors/seams/invariant.hpp"
 #include "actors/state/partition_state_replies.hpp"
 #include "actors/state/wait_reason.hpp"
+#include "messages/task_rank.hpp"
 
 #include <algorithm>
 
@@ -297,7 +298,7 @@ failure partition_state::begin_attempt(entry& x, std::string node, std::string w
   state.rollback_message.clear();
   state.usage = {};
   auto& flow = flow_of(*x.spec);
-  flow.virtual_time = std::max(flow.virtual_time, state.order);
+  flow.virtual_time = std::max(flow.virtual_time, place_in_order(state.order));
   flow.time_dirty = true;
   ++totals_.attempts;
   touch(x);

@@ -2,6 +2,7 @@
 #include "actors/state/partition_state.hpp"
 #include "actors/state/wait_reason.hpp"
 #include "messages/codec.hpp"
+#include "messages/task_rank.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -63,7 +64,8 @@ void partition_state::enqueue(entry& x) {
     newest.place = fair_place(flow.virtual_time, newest.place);
     if (!std::exchange(newest.dirty, true))
       flow.dirty.push_back(x.spec->fairness_key);
-    state.order = newest.place;
+    const uint8_t rank = format_ >= ordering_format ? x.spec->further.get(task_rank).value_or(0) : 0;
+    state.order = ranked_order(rank, newest.place);
   }
   if (state.queued_at)
     return;

@@ -1,4 +1,5 @@
 #include "actors/state/format.hpp"
+#include "messages/task_rank.hpp"
 #include "tests/actors/scheduling/control_node.hpp"
 #include "tests/actors/state/played_partition.hpp"
 #include "tests/actors/state/random_commands.hpp"
@@ -104,6 +105,25 @@ TEST_F(FormatOfClusterTest, WaitsForTheOldestMember) {
   hear(b(newest_format));
   EXPECT_EQ(format(), newest_format);
 }
+
+class RankedSubmitTest : public FormatOfClusterTest {
+protected:
+  /// The order of a ranked task that is submitted before the cluster knows its format.
+  uint64_t order_with_peer(uint32_t peer_format) {
+    start();
+    propose_request request;
+    request.commands.emplace_back(test::submit(1, [](task_spec& x) { x.further.set(task_rank, 5); }));
+    caf::anon_send(links.scheduler, request);
+    hear(b(peer_format));
+    return get(id_of(1)).state.order;
+  }
+};
+
+TEST_F(RankedSubmitTest, WaitsForTheFormatOfANewCluster) {
+  EXPECT_TRUE(is_ranked_order(order_with_peer(newest_format)));
+}
+
+TEST_F(RankedSubmitTest, IsAcceptedBesideAnOlderNode) { EXPECT_EQ(order_with_peer(history_format), 1u); }
 
 TEST_F(FormatOfClusterTest, WhatCameEarlyIsRefusedWhenANodeIsTooOld) {
   start();

@@ -1,0 +1,59 @@
+#include "messages/task_rank.hpp"
+
+#include "actors/scheduling/ready_queue.hpp"
+#include "actors/state/format.hpp"
+#include "tests/actors/state/played_partition.hpp"
+
+#include <gmock/gmock.h>
+
+namespace overwatch::test {
+
+namespace {
+
+spec_change with_rank(priority importance, uint8_t rank) {
+  return [=](task_spec& spec) {
+    spec.importance = importance;
+    spec.further.set(task_rank, rank);
+  };
+}
+
+void use_format(played_partition& partition, uint32_t format) {
+  partition.apply({setting_command{std::string{format_setting}, std::to_string(format)}});
+}
+
+} // namespace
+
+TEST(TaskRankTest, RankOrdersBeforeAgeAlsoAfterAStartAndARestart) {
+  played_partition partition;
+  use_format(partition, ordering_format);
+  const auto high = priority::high;
+  partition.apply({submit(1, with_rank(high, 9)), submit(2, with_rank(high, 9)), submit(3, with_rank(high, 9))});
+  ASSERT_TRUE(partition.starts(1));
+  partition.flush();
+  partition.crash();
+  partition.apply({submit(4, with_rank(high, 2))});
+  EXPECT_LT(partition.task(4).order, partition.task(2).order);
+  EXPECT_LT(partition.task(2).order, partition.task(3).order);
+}
+
+TEST(TaskRankTest, RankHasNoEffectUntilAllNodesKnowIt) {
+  played_partition partition;
+  use_format(partition, history_format);
+  partition.apply({submit(1, with_rank(priority::high, 9)), submit(2, with_rank(priority::high, 2))});
+  EXPECT_LT(partition.task(1).order, partition.task(2).order);
+}
+
+TEST(TaskRankTest, AgeingDoesNotOvertakeARankedTask) {
+  played_partition partition;
+  use_format(partition, ordering_format);
+  partition.apply({submit(1, with_rank(priority::low, 9))});
+  partition.time += std::chrono::hours{1};
+  partition.apply({submit(2, with_rank(priority::normal, 5))});
+  ready_queue queue{{}};
+  for (const uint64_t n : {1, 2})
+    queue.insert(partition.state->find(id_of(n))->spec, partition.task(n), n);
+  const auto best = queue.best("noop", partition.time, [](const ready_key&) { return true; });
+  EXPECT_EQ(best.value_or(ready_queue::candidate{}).key.id, id_of(2));
+}
+
+} // namespace overwatch::test
