@@ -68,6 +68,14 @@ std::vector<task_status> statuses_of(task_state_name x) {
   return {};
 }
 
+// A claim takes two steps: an attempt starts for the session `NODE:ID`, then the worker takes it over under its own
+// name. A task that is cancelled between them never reaches the worker.
+bool never_reached_worker(const task_state& x) {
+  const auto state = state_of(x);
+  return state == task_state_name::pending ||
+         (state == task_state_name::cancelled && !x.node.empty() && x.worker.rfind(x.node + ':', 0) == 0);
+}
+
 bool fits(const task_record& task, const task_search& x) {
   return (!x.state || state_of(task.state) == *x.state) && (x.worker.empty() || worker_of(task) == x.worker);
 }
@@ -122,9 +130,13 @@ std::string internal_worker(size_t number) {
 
 // The pool of a type has its name.
 std::string worker_of(const task_record& x) {
-  if (state_of(x.state) == task_state_name::pending)
+  if (never_reached_worker(x.state))
     return {};
   return x.state.worker == task_type ? internal_worker(0) : x.state.worker;
+}
+
+std::optional<timestamp> started_at_of(const task_state& x) {
+  return never_reached_worker(x) ? std::nullopt : x.started_at;
 }
 
 std::string as_object(const std::string& text, std::string_view name) {
@@ -140,7 +152,6 @@ std::string as_object(const std::string& text, std::string_view name) {
 void append_problem_task(std::string& out, const task_record& x) {
   const auto& [spec, state, payload, result] = x;
   auto name = state_of(state);
-  auto waits = name == task_state_name::pending;
   auto has_failed = name == task_state_name::failed || name == task_state_name::timeout;
   object_writer json{out};
   json.text("id", to_string(spec.id))
@@ -152,7 +163,7 @@ void append_problem_task(std::string& out, const task_record& x) {
     .text_or_null("error_details", has_failed ? why_it_failed(x) : std::string{})
     .time("created_at", spec.created_at)
     .time("updated_at", changed_at(spec, state))
-    .time("started_at", waits ? std::nullopt : state.started_at)
+    .time("started_at", started_at_of(state))
     .time("completed_at", state.finished_at)
     .close();
 }

@@ -23,6 +23,7 @@ std::vector<route> executor_routes();
 namespace overwatch::http::executor {
 
 inline constexpr const char* problem_key = "problem_id"; ///< of a task's context: what lists can ask for
+inline constexpr int64_t usual_priority = 5;
 
 enum class task_state_name : uint8_t { pending, running, completed, failed, timeout, cancelled };
 inline constexpr std::array<std::string_view, 6> task_state_names{"pending", "running", "completed",
@@ -41,6 +42,12 @@ std::string problem_of(const task_spec& x);
 
 /// 0 to 10, higher first, 5 is usual. What lies beyond counts as the end of the scale.
 priority importance_of(double x);
+
+/// Sets the priority of a problem, and the `task_rank` that orders all whole priorities from -100 to 100.
+void set_priority(task_spec& spec, double x);
+
+/// When a worker received the task; nothing while it waits, and when it was cancelled before any worker received it.
+std::optional<timestamp> started_at_of(const task_state& x);
 
 /// A parameter that is a number, or a text with one: nobody checked them there.
 std::optional<double> parameter_number(const json::value& x);

@@ -3,8 +3,10 @@
 #include "http/door_limits.hpp"
 #include "http/json_text.hpp"
 #include "http/open_types.hpp"
+#include "messages/task_rank.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 #include <random>
 
@@ -14,7 +16,6 @@ namespace overwatch::http::executor {
 namespace {
 
 constexpr size_t problem_bytes = 255;
-constexpr int64_t usual_priority = 5;
 constexpr int64_t longest_minutes = std::chrono::duration_cast<std::chrono::minutes>(task_limits::max_timeout).count();
 constexpr milliseconds most_for_a_stop{12'000}; // a program that ignores its cancel is killed after 10 s
 
@@ -81,7 +82,7 @@ std::optional<submission> read_submission(const json::object& body, const execut
     return std::nullopt;
   spec->task_type = task_type;
   spec->context[problem_key] = spec->name;
-  spec->importance = importance_of(urgency);
+  set_priority(*spec, urgency);
   spec->timeout =
     std::max(milliseconds{1}, std::chrono::round<milliseconds>(std::chrono::duration<double, std::ratio<60>>(minutes)));
   spec->created_at = now();
@@ -170,7 +171,7 @@ timestamp time_of(const task_record& x, sort_key key) {
     return std::max({x.spec.created_at, state.queued_at.value_or(timestamp{}), state.started_at.value_or(timestamp{}),
                      state.finished_at.value_or(timestamp{})});
   case sort_key::started_at:
-    return state_of(state) == task_state_name::pending ? timestamp::max() : state.started_at.value_or(timestamp::max());
+    return started_at_of(state).value_or(timestamp::max());
   case sort_key::completed_at:
     return state.finished_at.value_or(timestamp::max());
   }
@@ -407,6 +408,12 @@ priority importance_of(double x) {
     if (x >= least)
       return level;
   return priority::background;
+}
+
+void set_priority(task_spec& spec, double x) {
+  constexpr double limit = 100;
+  spec.importance = importance_of(x);
+  spec.further.set(task_rank, static_cast<uint8_t>(1 + limit - std::floor(std::clamp(x, -limit, limit))));
 }
 
 // Query parameters that nobody knows are ignored there, so they are here.

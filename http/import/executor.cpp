@@ -18,13 +18,14 @@ constexpr size_t timeout_position = 4;
 void read_parameters(const foreign_object& x, import_draft& out) {
   auto& spec = out.spec;
   std::string parameters = "{}";
+  executor::set_priority(spec, executor::usual_priority);
   if (const auto* value = x.find("parameters")) {
     auto number = [object = value->if_object()](std::string_view name) {
       const auto* found = object == nullptr ? nullptr : object->if_contains({name.data(), name.size()});
       return found == nullptr ? std::nullopt : executor::parameter_number(*found);
     };
     if (auto urgency = number("priority"))
-      spec.importance = executor::importance_of(*urgency);
+      executor::set_priority(spec, *urgency);
     if (auto minutes = number("timeout_minutes"); minutes && *minutes > 0)
       spec.timeout = std::clamp(milliseconds{static_cast<int64_t>(std::min(*minutes, 1e6) * 60'000)}, milliseconds{1},
                                 task_limits::max_timeout);

@@ -210,11 +210,11 @@ class ProblemsTest(NodeTest):
                          f"Task {NOBODY} not found")
 
     def test_the_more_urgent_and_older_task_is_claimed_first(self):
-        low, first, second = self.create(priority=1), self.create(priority=8), self.create(priority=8)
+        low, middle, first, second = (self.create(priority=x) for x in (1, 7, 8, 8))
         got = []
-        for _ in range(3):
+        for _ in range(4):
             got.append(self.claim(self.worker())["id"])
-        self.assertEqual(got, [first["id"], second["id"], low["id"]])
+        self.assertEqual(got, [first["id"], second["id"], middle["id"], low["id"]])
 
     def test_a_worker_completes_a_task(self):
         worker = self.worker(capabilities={"max_parallel_tasks": 1}, metadata={"host": "h"})

@@ -1,4 +1,5 @@
 #include "http/sessions.hpp"
+#include "messages/task_rank.hpp"
 #include "tests/http/server_fixture.hpp"
 
 using namespace overwatch;
@@ -100,6 +101,33 @@ TEST_F(ExecutorTest, PrioritiesAreOnTheirScale) {
     std::lock_guard lock{node->mutex};
     EXPECT_EQ(node->tasks.at(id).spec.importance, expected) << number;
   }
+}
+
+TEST_F(ExecutorTest, EachPriorityHasItsOwnRank) {
+  int lower = 256;
+  for (int number = -1; number <= 11; ++number) {
+    auto id = created(R"({"problem_id": "p", "priority": )" + std::to_string(number) + '}');
+    std::lock_guard lock{node->mutex};
+    const int rank = node->tasks.at(id).spec.further.get(task_rank).value_or(0);
+    EXPECT_GT(rank, 0);
+    EXPECT_LT(rank, std::exchange(lower, rank)) << number;
+  }
+}
+
+TEST_F(ExecutorTest, ATaskThatWasCancelledDuringAClaimNeverStarted) {
+  auto cancelled_on = [&](const char* on_node, const char* worker) {
+    return shown_after(created(), [&](task_record& x) {
+      x.state.status = task_status::cancelled;
+      x.state.started_at = now();
+      x.state.node = on_node;
+      x.state.worker = worker;
+    });
+  };
+  auto during_claim = cancelled_on("test", "test:1");
+  EXPECT_TRUE(during_claim.at("started_at").is_null());
+  EXPECT_TRUE(during_claim.at("worker_id").is_null());
+  EXPECT_FALSE(cancelled_on("", "worker-001-kind").at("started_at").is_null());
+  EXPECT_FALSE(cancelled_on("test", "problem").at("started_at").is_null());
 }
 
 TEST_F(ExecutorTest, StatesHaveTheNamesOfTheDialect) {
