@@ -146,8 +146,6 @@ std::vector<metric_family> http_metrics::families(size_t long_requests) const {
 std::string prometheus_text(const std::vector<metric_family>& families) {
   std::string out;
   for (const auto& family : families) {
-    if (family.samples.empty())
-      continue;
     out.append("# HELP ").append(family.name).append(" ");
     append_escaped(out, family.help, false);
     out.append("\n# TYPE ").append(family.name).append(" ").append(type_name(family.type)).append("\n");

@@ -44,7 +44,7 @@ private:
   std::atomic<int64_t> connections_{0};
 };
 
-/// Text format 0.0.4 of Prometheus. Families without samples are left out.
+/// Text format 0.0.4 of Prometheus. A family without samples has only its HELP and TYPE lines.
 std::string prometheus_text(const std::vector<metric_family>& families);
 
 } // namespace overwatch::http

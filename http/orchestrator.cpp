@@ -244,12 +244,16 @@ response show_stats(service& s, const request&) {
   auto metrics = s.ask<metrics_reply>(metrics_request{});
   if (!metrics)
     return error_response(metrics.error());
+  auto status = s.ask<node_status>(status_request{});
+  if (!status)
+    return error_response(status.error());
   auto sums = sum_up_states(*stats);
   auto failed = stats->failed + stats->cancelled;
   auto ended = stats->completed + failed;
   response out;
   object_writer json{out.body};
-  json.map("queue_depth", sums.queue_depth)
+  json.boolean("dispatching", status->dispatching)
+    .map("queue_depth", sums.queue_depth)
     .integer("queue_size", sums.states["READY"])
     .integer("running", sums.states["RUNNING"])
     .integer("submitted", stats->submitted)

@@ -52,9 +52,9 @@ TEST_F(MetricsTest, PrometheusAcceptsThem) {
   EXPECT_EQ(status, 0) << reply.body;
 }
 
-TEST(PrometheusTextTest, LeavesOutEmptyFamiliesAndWritesInfinity) {
+TEST(PrometheusTextTest, DeclaresEmptyFamiliesAndWritesInfinity) {
   auto text =
     http::prometheus_text({{"a", "A.", metric_type::gauge, {}},
                            {"b", "B.", metric_type::gauge, {{{}, std::numeric_limits<double>::infinity(), {}}}}});
-  EXPECT_EQ(text, "# HELP b B.\n# TYPE b gauge\nb +Inf\n");
+  EXPECT_EQ(text, "# HELP a A.\n# TYPE a gauge\n# HELP b B.\n# TYPE b gauge\nb +Inf\n");
 }

@@ -213,6 +213,13 @@ TEST_F(OrchestratorTest, StatsAreInTheWordsOfTheDialect) {
   EXPECT_EQ(json::serialize(stats.at("rollbacks")), R"({"done":0,"failed":0})");
 }
 
+TEST_F(OrchestratorTest, StatsReportWhetherTasksAreDispatched) {
+  for (const bool dispatching : {false, true}) {
+    call("POST", dispatching ? "/start" : "/stop");
+    EXPECT_EQ(json_of(get("/stats")).at("dispatching").as_bool(), dispatching);
+  }
+}
+
 TEST_F(OrchestratorTest, ErrorsOfTheNodePassThrough) {
   {
     std::lock_guard lock{node->mutex};
