@@ -35,6 +35,13 @@ CREATE TABLE IF NOT EXISTS health_monitors (
 CREATE TABLE IF NOT EXISTS health_runs (pid INTEGER PRIMARY KEY, next_before TEXT NOT NULL);
 )";
 
+// The newest open row of an alert stays, however old it is.
+constexpr const char* remove_old_alerts = R"(
+DELETE FROM health_alerts WHERE id IN (
+  SELECT id FROM health_alerts WHERE timestamp < ? AND id NOT IN (
+    SELECT MAX(id) FROM health_alerts WHERE NOT resolved GROUP BY resource_type, resource_id, alert_type)
+  LIMIT ?))";
+
 // The worst row of ten minutes stays: the first 15 characters of a time end with the tens of its minutes.
 constexpr const char* thin_out = R"(
 DELETE FROM health_metrics WHERE timestamp >= ?1 AND timestamp < ?2 AND id NOT IN (
@@ -204,8 +211,6 @@ caf::error follow_alert(sqlite3* db, const sample& x, timestamp now, std::chrono
       .run();
   case alert_change::write:
     written = true;
-    if (auto error = resolve_alerts(db, x, time))
-      return error;
     return insert_alert(db, x, time);
   }
   return {};
@@ -363,8 +368,7 @@ caf::expected<bool> health_file::prune(timestamp now) {
   const auto old = now - some_kept;
   for (const auto* text : {"DELETE FROM health_metrics WHERE id IN (SELECT id FROM health_metrics WHERE timestamp < ? "
                            "LIMIT ?)",
-                           "DELETE FROM health_alerts WHERE id IN (SELECT id FROM health_alerts WHERE resolved AND "
-                           "timestamp < ? LIMIT ?)"})
+                           remove_old_alerts})
     if (auto error = remove_some(db_.get(), text, file_time(old), more))
       return error;
   if (more)

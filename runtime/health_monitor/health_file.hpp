@@ -42,7 +42,7 @@ class health_file {
 public:
   static constexpr std::chrono::minutes recent{5};
   static constexpr std::chrono::hours all_kept{48};   ///< of metrics; then one for ten minutes
-  static constexpr std::chrono::hours some_kept{720}; ///< then none; of resolved alerts likewise
+  static constexpr std::chrono::hours some_kept{720}; ///< then none; likewise of alerts that are resolved or repeated
 
   /// Makes the file, and the tables that it lacks.
   static caf::expected<health_file> open(const std::string& path);

@@ -34,7 +34,7 @@ struct last_alert {
 
 enum class alert_change : uint8_t {
   none,
-  write,   ///< a new row; those before are resolved
+  write,   ///< a new row; earlier ones stay open until the metric is healthy
   reopen,  ///< it is bad again, too soon for a new row
   resolve, ///< it is over
 };

@@ -66,14 +66,14 @@ TEST_F(HealthFileTest, ANewFileHasTheColumnsOfTheOriginal) {
   EXPECT_GT(original.size(), 20u);
 }
 
-TEST_F(HealthFileTest, OneAlertIsOpenForEachMetric) {
+TEST_F(HealthFileTest, AlertsStayOpenUntilTheMetricIsHealthy) {
   auto file = open();
   EXPECT_EQ(write(file, 85, std::chrono::seconds{0}), 1u);
   EXPECT_EQ(write(file, 85, std::chrono::seconds{30}), 0u);
   EXPECT_EQ(write(file, 99, std::chrono::seconds{60}), 1u);  // worse
   EXPECT_EQ(write(file, 99, std::chrono::seconds{400}), 1u); // the cooldown is over
   EXPECT_EQ(query("SELECT severity, resolved FROM health_alerts ORDER BY id"),
-            (std::vector<std::string>{"unhealthy|1", "critical|1", "critical|0"}));
+            (std::vector<std::string>{"unhealthy|0", "critical|0", "critical|0"}));
   EXPECT_EQ(write(file, 10, std::chrono::seconds{430}), 0u);
   EXPECT_EQ(query("SELECT COUNT(*) FROM health_alerts WHERE resolved = FALSE"), std::vector<std::string>{"0"});
   EXPECT_EQ(write(file, 99, std::chrono::seconds{460}), 0u); // the same again
@@ -137,6 +137,14 @@ TEST_F(HealthFileTest, WhatIsOldIsThinnedOutAndThenRemoved) {
   EXPECT_EQ(query("SELECT substr(timestamp, 1, 10), COUNT(*), MAX(value) FROM health_metrics GROUP BY 1"),
             (std::vector<std::string>{"2026-12-17|1|85.0", "2026-12-19|20|10.0"}));
   EXPECT_EQ(query("SELECT substr(timestamp, 1, 10) FROM health_alerts"), std::vector<std::string>{"2026-12-17"});
+}
+
+TEST_F(HealthFileTest, OldRepeatsOfAnOpenAlertAreRemoved) {
+  auto file = open();
+  for (const int days : {50, 40})
+    write(file, 99, -days * std::chrono::hours{24});
+  ASSERT_TRUE(file.prune(noon));
+  EXPECT_EQ(query("SELECT id, resolved FROM health_alerts"), std::vector<std::string>{"2|0"});
 }
 
 TEST_F(HealthFileTest, GivesSpaceBack) {
