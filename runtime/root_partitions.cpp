@@ -125,6 +125,7 @@ void root_state::start_replica(partition_id number) {
   x.checkpoint_bytes = static_cast<uint64_t>(options_.config.storage.checkpoint_mb) << 20;
   x.log_level = options_.config.log.level;
   x.access = access_mode_of(options_.config.cluster.access);
+  x.standalone = options_.config.cluster.nodes.empty();
   x.self = options_.identity.member;
   x.initial_members.clear();
   if (options_.identity.founder)

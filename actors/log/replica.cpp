@@ -93,6 +93,8 @@ void apply_entry(replica_pointer self, committed_entry& x) {
     state.group.opened = true;
     report_role(self);
     replica_group::tell_leader(self);
+    if (state.options.standalone)
+      replica_group::tell_formats(self);
     replica_group::look_soon(self);
   } else {
     self->send(state.scheduler, shared);

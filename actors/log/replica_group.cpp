@@ -177,8 +177,6 @@ void keep_looking(replica_pointer self) {
     look_soon(self);
 }
 
-namespace {
-
 // A member that was not heard since this process started may be of any version. What was said to be common stays so for
 // this leadership: nobody is added who does not know it.
 void tell_formats(replica_pointer self) {
@@ -206,8 +204,6 @@ void tell_formats(replica_pointer self) {
   told = report;
   self->send(state.scheduler, std::move(report));
 }
-
-} // namespace
 
 void look_after(replica_pointer self) {
   auto& state = self->state;

@@ -21,6 +21,7 @@ void disk_changed(replica_pointer self, disk_state x);
 
 /// Once in a while: members that came or go, transfers that nobody answers.
 void look_after(replica_pointer self);
+void tell_formats(replica_pointer self);
 void look_soon(replica_pointer self);
 void keep_looking(replica_pointer self);
 

@@ -793,7 +793,8 @@ void scheduler_state::store_output(output_batch& x, const caf::strong_actor_ptr&
     reply.deliver(make_error(ec::not_leader, "this node does not lead the partition"));
     return;
   }
-  if (format_ < output_format && lead_->formats.common >= output_format && early_.size() < max_early) {
+  const auto& [common, behind] = lead_->formats;
+  if (format_ < output_format && (behind.empty() || output_format <= common) && early_.size() < max_early) {
     early_.emplace_back([this, x = std::move(x), from, reply]() mutable { store_output(x, from, reply); });
     return;
   }
