@@ -250,7 +250,7 @@ inline constexpr further_field<uint8_t> relative_times{1};
 /// When a task came from another system that had ended there: it is kept from then on.
 inline constexpr further_field<timestamp> imported_at{2};
 
-// 3 is `past_attempts` in `task_history.hpp`.
+// 3 is `past_attempts` in `task_history.hpp`; 4 is `task_rank` in `task_rank.hpp`.
 
 /// What a client asked for. Only `patch_request` changes it after the submit. The payload (a JSON object as text)
 /// travels beside it, because most readers do not want it.
