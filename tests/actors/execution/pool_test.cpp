@@ -248,7 +248,7 @@ TEST_F(PoolTest, LinesAndProgressArriveBeforeTheOutcome) {
   EXPECT_LE(lines, 250u);
   EXPECT_GE(lines, 100u);
   EXPECT_EQ(reports.back().lines.back().message, "line 249");
-  EXPECT_EQ(written, lines);
+  EXPECT_EQ(written, 250u) << "the log gets what live events leave out";
 }
 
 TEST_F(PoolTest, ClearedSlotsAreTheConfiguredOnesAgain) {

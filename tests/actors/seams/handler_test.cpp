@@ -74,15 +74,15 @@ TEST(AttemptReportTest, NewestProgressCountsAndStaysInItsBounds) {
   EXPECT_EQ(percent(std::numeric_limits<double>::infinity()), 0);
 }
 
-TEST(AttemptReportTest, LongTextIsCutBetweenCharacters) {
+TEST(AttemptReportTest, LongProgressMessageIsCutBetweenCharacters) {
   const std::string euro = "\xE2\x82\xAC";
   for (size_t shift = 0; shift < 4; ++shift) {
     std::string text(shift, 'a');
     while (text.size() <= task_limits::message_bytes)
       text += euro;
     attempt_report report;
-    report.log(log_level::info, text, {});
-    auto kept = report.take().lines.at(0).message;
+    report.progress(1, text);
+    auto kept = report.take().message;
     EXPECT_LE(kept.size(), task_limits::message_bytes);
     EXPECT_GE(kept.size(), task_limits::message_bytes - 8);
     ASSERT_EQ(kept.substr(kept.size() - 3), "...");
@@ -100,7 +100,7 @@ TEST(AttemptReportTest, TextOfTheLimitStaysWhole) {
   auto lines = report.take().lines;
   EXPECT_EQ(lines[0].message, text);
   EXPECT_EQ(lines[0].data, text);
-  EXPECT_EQ(lines[1].data, "") << "half a JSON text is none";
+  EXPECT_EQ(lines[1].data, R"({"dropped_data_bytes":4097})") << "half a JSON text is none";
 }
 
 TEST(AttemptReportTest, ManyThreadsMayReport) {
