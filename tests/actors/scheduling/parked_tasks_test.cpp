@@ -55,14 +55,16 @@ TEST(ParkedTasksTest, OpenedGateLetsAllGoInPieces) {
   EXPECT_EQ(parked.reasons(), 0u);
 }
 
-TEST(ParkedTasksTest, TaskThatIsParkedAgainStopsTheOthers) {
-  parked_tasks parked;
-  for (uint64_t n = 0; n < 10; ++n)
-    parked.insert("concurrency:a", {n, id_of(n)}, n + 1);
-  parked.release("concurrency:a", 3);
-  EXPECT_EQ(parked.take(1).size(), 1u);
-  parked.insert("concurrency:a", {0, id_of(0)}, 20);
-  EXPECT_TRUE(parked.take(10).empty());
+TEST(ParkedTasksTest, TaskThatIsParkedAgainStopsTheOthersAtAGateButNotAtAKey) {
+  for (const auto& [reason, still_let_go] : {std::pair{"gate:a", 0u}, {"concurrency:a", 2u}}) {
+    parked_tasks parked;
+    for (uint64_t n = 0; n < 10; ++n)
+      parked.insert(reason, {n, id_of(n)}, n + 1);
+    parked.release(reason, 3);
+    EXPECT_EQ(parked.take(1).size(), 1u);
+    parked.insert(reason, {0, id_of(0)}, 20);
+    EXPECT_EQ(parked.take(10).size(), still_let_go) << reason;
+  }
 }
 
 TEST(ParkedTasksTest, OtherPlaceSaysNothingAboutTheReason) {

@@ -23,7 +23,7 @@ public:
   void react(const applied_entry& entry) {
     for (const auto& x : entry.changes)
       if (x.kind <= change_kind::retrying || x.kind == change_kind::parked)
-        if (!x.state.waits_for.empty() && x.state.waits_for != wait_reason::parents)
+        if (wait_reason::parks(x.state.waits_for) && !wait_reason::is_ordered(x.state.waits_for))
           wanted_[x.state.waits_for] = 0; // the reason holds
     for (const auto& x : entry.rate_waits)
       rates_[x.reason] = x;
@@ -92,6 +92,8 @@ TEST(LivenessTest, EveryTaskGetsToItsEnd) {
     reference_model model;
     played_partition real;
     played_waker waker;
+    if (seed % 2 == 0) // the model then only suggests plausible commands
+      real.apply({setting_command{std::string{format_setting}, std::to_string(newest_format)}});
     for (int step = 0; step < 120; ++step) {
       real.time += std::chrono::milliseconds{random.below(1500)};
       auto x = random.next(model, real.time);
