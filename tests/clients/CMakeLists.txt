@@ -15,4 +15,5 @@ add_test(NAME clients.heady COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/heady_clients.sh
   ${PROJECT_BINARY_DIR}/tests/socketio/npm $<TARGET_FILE:overwatch>)
 set_tests_properties(clients.heady PROPERTIES LABELS "process;npm" SKIP_RETURN_CODE 77 TIMEOUT 300
   FIXTURES_REQUIRED socketio_packages)
+add_subdirectory(typescript)
 add_custom_target(clients_node ALL DEPENDS overwatch)

@@ -115,7 +115,7 @@ class HandlerTest(NodeTestCase):
         reports = [x for body in proxy.bodies if b'"log"' in body for x in json.loads(body)["attempts"]]
         sent = [line["message"] for report in reports for line in report.get("log", [])]
         self.assertEqual(sent, [str(i) for i in range(1250)])
-        self.assertEqual(messages(handle)[-1], "1249")
+        self.assertEqual(messages(handle), sent)
 
     def test_cancel_stops_handlers_and_discards_their_result(self):
         undone = []

@@ -152,11 +152,22 @@ class AsyncTaskHandle(Generic[R]):
 
     async def logs(self) -> AsyncGenerator[LogEntry, None]:
         """Yields the lines that the task log has so far, oldest first."""
-        query = {"after": 0, "limit": _PAGE_SIZE}
-        while (page := (await self._client._send("GET", f"{self._path}/logs", query=query)).body)["entries"]:
+        # The first request is one that every release understands; it is enough for a short log.
+        path = f"{self._path}/logs"
+        page = (await self._client._send("GET", path, query={"limit": _PAGE_SIZE})).body
+        if page.get("more"):
+            page = {"entries": [], "next": 0, "more": True}
+        parts: list[str] = []  # of a line that the node split
+        while True:
             for entry in page["entries"]:
-                yield entry
-            query["after"] = page["next"]
+                parts.append(entry["message"])
+                if entry["data"] != {"continued": True} or (entry is page["entries"][-1] and not page.get("more")):
+                    entry["message"], parts = "".join(parts), []
+                    yield entry
+            if not page.get("more"):
+                return
+            query = {"oldest": "true", "after": page["next"], "limit": _PAGE_SIZE}
+            page = (await self._client._send("GET", path, query=query)).body
 
 
 class AsyncClient:
