@@ -43,7 +43,7 @@ readonly test_packages=("${trial_packages[@]}" libclang-rt-dev libgtest-dev libg
 # packages.
 readonly optional_test_packages=(prometheus prometheus-alertmanager libfaketime iproute2 nftables chromium
   "${package_packages[@]}" debootstrap lintian)
-readonly tidy_packages=(clang-format clang-tidy-22 shellcheck) # 22 is among the security updates
+readonly tidy_packages=(clang-format clang-tidy-22 shellcheck mypy) # 22 is among the security updates
 
 usage() {
   sed -n '2,11s/^# \{0,1\}//p' "$0"

@@ -1,80 +1,87 @@
 #!/usr/bin/env bash
-# Runs clang-tidy over the C++ files whose paths it reads, one a line; the first are judged first. It takes several of a
-# folder at once, because most of the time goes into the headers that they share. When the time is over, it lists the rest.
+# Runs clang-tidy over the C and C++ files whose paths it reads, one per line, relative to the current directory (the
+# top of the tree). It reports findings in those files only, not in other headers that they include.
 #
-#   git ls-files '*.cpp' | tests/tidy/judge.sh [MINUTES]
+#   git ls-files '*.cpp' | tests/tidy/judge.sh
 #
-# The static analyser is left out: the gateway's folder alone takes it more than six minutes.
-# Exit codes: 0 nothing was found; 1 something was; 2 clang-tidy is missing.
+# Include paths and macros come from the configured build directory in OVERWATCH_BUILD (default: configures .build/dev).
+# C++ files of one folder are checked together, because their shared headers take most of the time. The static analyzer
+# runs on C only: on C++ it needs more than six minutes for the http folder alone. The preset `tidy` runs it on all.
+#
+# Exit codes: 0 no findings; 1 findings; 2 clang-tidy is missing.
 set -euo pipefail
 
-cd -- "$(dirname -- "${BASH_SOURCE[0]}")/../.."
-readonly minutes=${1:-600}
-readonly together=12
-readonly units=$PWD/.build/tidy/units
+tools=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/../.." && pwd)
+readonly tools
+readonly files_per_unit=12
 
-# Older ones judge the headers of libraries too, before they drop what they found there.
+# Older versions check the headers of libraries too, and then drop what they found there.
 if ! command -v clang-tidy-22 >/dev/null; then
   printf 'clang-tidy-22 is missing. It is among the security updates of Debian 12: apt-get install clang-tidy-22\n' >&2
   exit 2
 fi
 
-# ask(unit): what clang-tidy says of it. Exit code 124: the time is over.
-ask() {
-  local rest=$((minutes * 60 - SECONDS))
-  ((rest > 0)) || return 124
-  timeout "$rest" clang-tidy-22 --quiet --checks='-clang-analyzer-*,-bugprone-suspicious-include' "$1"
+# tidy_cpp FILE...: checks the files as one translation unit.
+tidy_cpp() {
+  local unit filter
+  unit=$(mktemp "$units/XXXXXX.cpp")
+  printf '#include "%s"\n' "${@/#/$PWD/}" >"$unit"
+  filter=$(printf '%s\n' "$@" | sed 's/[][\.*+?(){}|^$]/\\&/g' | paste -sd '|')
+  "${tidy[@]}" --checks='-clang-analyzer-*,-bugprone-suspicious-include' --header-filter="(^|/)($filter)\$" "$unit" \
+    -- -std=c++17 "${flags[@]}"
 }
 
-# judge(unit): removes it once it was judged. Files whose names clash are judged one by one.
-judge() {
-  local result=0 said line
-  said=$(ask "$1") || result=$?
-  if ((result == 1)) && [[ $said == *clang-diagnostic-error* && $(wc -l <"$1") -gt 1 ]]; then
-    result=0
-    said=
-    while IFS= read -r line; do
-      printf '%s\n' "$line" >"$1.one.cpp"
-      said+=$(ask "$1.one.cpp") || result=$?
-    done <"$1"
-    rm -f "$1.one.cpp"
+# check FILE...: one C file, or C++ files. Those whose names clash in one unit are checked one by one.
+check() {
+  local status=0 output file
+  if [[ $1 == *.[ch] ]]; then
+    output=$("${tidy[@]}" --header-filter= "$1" -- -xc "${flags[@]}" 2>&1) || status=1
+  else
+    output=$(tidy_cpp "$@" 2>&1) || status=1
   fi
-  ((result != 124)) || return 0
-  [[ -z $said ]] || printf '%s\n' "$said"
-  rm "$1"
-  return "$result"
+  if (($# > 1)) && [[ $output == *clang-diagnostic-error* ]]; then
+    status=0
+    for file in "$@"; do
+      check "$file" || status=1
+    done
+  elif ((status != 0)); then
+    printf '%s\n' "$output"
+  fi
+  return "$status"
 }
 
-cmake --preset dev >/dev/null
-rm -rf "$units"
-mkdir -p "$units"
+[[ -n ${OVERWATCH_BUILD:-} ]] || cmake --preset dev >/dev/null
+commands=${OVERWATCH_BUILD:-.build/dev}/compile_commands.json
+[[ -r $commands ]] || {
+  printf '%s is missing: OVERWATCH_BUILD must name a configured build directory\n' "$commands" >&2
+  exit 1
+}
+units=$(mktemp -d)
+trap 'rm -rf -- "$units"' EXIT
+tidy=(clang-tidy-22 --quiet --config-file="$tools/.clang-tidy")
 # One set of flags serves all: no two targets mean different things by one name.
-{
-  printf '%s\n' -std=c++17
-  grep -oE -- '(-isystem |-[DI])[^ ]+' .build/dev/compile_commands.json | sed 's/\\\\\\"/"/g; s/^-isystem /-isystem/' | sort -u
-} >"$units/compile_flags.txt"
+mapfile -t flags < <(grep -oE -- ' (-isystem |-[DI])[^ ]+' "$commands" |
+  sed 's/^ //; s/\\\\\\"/"/g; s/^-isystem /-isystem/' | sort -u)
 
-declare -A files unit
-count=0
+declare -A files group
+groups=() # each holds paths, one per line
 while IFS= read -r path; do
-  folder=${path%/*}
-  ! grep -q '^int main(' "$path" || folder=$path # programs stay alone
-  ((${files[$folder]:-0} % together)) || unit[$folder]=$units/$((count++)).cpp
-  files[$folder]=$((${files[$folder]:-0} + 1))
-  printf '#include "%s"\n' "$path" >>"${unit[$folder]}"
+  key=$(dirname -- "$path")
+  if [[ $path == *.[ch] ]] || grep -q '^int main(' "$path"; then
+    key=$path
+  fi
+  ((${files[$key]:-0} % files_per_unit)) || group[$key]=${#groups[@]}
+  files[$key]=$((${files[$key]:-0} + 1))
+  groups[${group[$key]}]+=$path$'\n'
 done
 
-jobs=$(config/build_jobs.sh)
-found=0
-for ((i = 0; i < count; ++i)); do
-  ((i < jobs)) || wait -n || found=1
-  judge "$units/$i.cpp" &
+jobs=$("$tools/config/build_jobs.sh")
+for i in "${!groups[@]}"; do
+  ((i < jobs)) || wait -n || true # a failure is recorded below
+  mapfile -t paths <<<"${groups[i]%$'\n'}"
+  (check "${paths[@]}" && touch "$units/$i.passed") &
 done
-for ((i = 0; i < jobs && i < count; ++i)); do
-  wait -n || found=1
+wait
+for i in "${!groups[@]}"; do
+  [[ -e $units/$i.passed ]] || exit 1
 done
-if compgen -G "$units/*.cpp" >/dev/null; then
-  printf 'No time was left for:\n'
-  sed -n 's/^#include "\(.*\)"$/  \1/p' "$units"/*.cpp
-fi
-exit "$found"
