@@ -5,6 +5,7 @@
 #include <zlib.h>
 #include <zstd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <memory>
 #include <vector>
@@ -126,13 +127,16 @@ packing packing_of(const std::string& name) {
 
 const char* ending_of(packing x) { return x == packing::zstd ? ".zst" : x == packing::gzip ? ".gz" : ""; }
 
-int pack(int from, int to, packing how, const std::function<bool()>& go_on) {
+int pack(int from, uint64_t end, int to, packing how, const std::function<bool()>& go_on) {
   auto target = make_packer(to, how);
   std::vector<char> block(block_bytes);
-  for (;;) {
+  const auto position = ::lseek(from, 0, SEEK_CUR);
+  if (position < 0)
+    return errno;
+  for (auto left = end - std::min(end, static_cast<uint64_t>(position));;) {
     if (!go_on())
       return ECANCELED;
-    auto size = ::read(from, block.data(), block.size());
+    auto size = ::read(from, block.data(), std::min<uint64_t>(left, block.size()));
     if (size < 0 && errno == EINTR)
       continue;
     if (size < 0)
@@ -141,6 +145,7 @@ int pack(int from, int to, packing how, const std::function<bool()>& go_on) {
       return error;
     if (size == 0)
       return ::fsync(to) == 0 ? 0 : errno;
+    left -= static_cast<uint64_t>(size);
   }
 }
 

@@ -13,8 +13,9 @@ packing packing_of(const std::string& name);
 /// `.gz`, `.zst` or nothing.
 const char* ending_of(packing x);
 
-/// Copies all that can be read from `from`, from its position on, packed, to `to`, and makes it durable. Memory does
-/// not depend on the size. `go_on` is asked between blocks. 0, or an errno; ECANCELED when `go_on` said no.
-int pack(int from, int to, packing how, const std::function<bool()>& go_on);
+/// Compresses `from`, from its position up to the offset `end` or the end of the file, into `to`, and syncs `to`.
+/// Memory does not depend on the size. `go_on` is called between blocks. Returns 0 or an errno; ECANCELED when `go_on`
+/// returned false.
+int pack(int from, uint64_t end, int to, packing how, const std::function<bool()>& go_on);
 
 } // namespace overwatch::maintenance

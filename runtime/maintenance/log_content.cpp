@@ -1,9 +1,11 @@
 #include "runtime/maintenance/log_content.hpp"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <string_view>
 #include <vector>
 
 namespace overwatch::maintenance {
@@ -11,6 +13,7 @@ namespace overwatch::maintenance {
 namespace {
 
 constexpr size_t searched_bytes = 64 * 1024; // at once
+constexpr uint64_t longest_log_line = 1024 * 1024;
 
 } // namespace
 
@@ -42,6 +45,33 @@ uint64_t content_of(int file, uint64_t start, uint64_t size, uint64_t enough) {
     result += at - static_cast<uint64_t>(data);
   }
   return result;
+}
+
+std::optional<uint64_t> end_of_lines(int file, uint64_t start) {
+  struct stat st {};
+  if (::fstat(file, &st) != 0)
+    return std::nullopt;
+  if (static_cast<uint64_t>(st.st_size) <= start)
+    return start;
+  // A write becomes visible page by page, so its first half can look like a last line without a newline. The writer
+  // holds the inode lock until it is done, and a chown that changes nothing waits for that lock.
+  if (::fchown(file, static_cast<uid_t>(-1), static_cast<gid_t>(-1)) != 0)
+    errno = 0;
+  if (::fstat(file, &st) != 0)
+    return std::nullopt;
+  const auto size = std::max(start, static_cast<uint64_t>(st.st_size));
+  std::vector<char> block(searched_bytes);
+  for (auto at = size; at > start && size - at < longest_log_line;) {
+    const auto wanted = std::min<uint64_t>(block.size(), at - start);
+    at -= wanted;
+    const auto got = ::pread(file, block.data(), wanted, static_cast<off_t>(at));
+    if (got < 0)
+      return std::nullopt;
+    const auto newline = std::string_view{block.data(), static_cast<size_t>(got)}.rfind('\n');
+    if (newline != std::string_view::npos)
+      return at + newline + 1;
+  }
+  return size;
 }
 
 } // namespace overwatch::maintenance

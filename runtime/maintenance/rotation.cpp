@@ -139,7 +139,7 @@ private:
       return EBUSY; // something else has taken its place meanwhile
     auto copy = partial(file);
     descriptor out;
-    if (int error = make_copy(log.get(), copy, st, out); error != 0)
+    if (int error = make_copy(log.get(), copy_of::live_log, copy, st, out); error != 0)
       return error;
     int error = shift(file, taken);
     if (error == 0)
@@ -156,14 +156,18 @@ private:
     return error;
   }
 
-  /// Packs what a log has, from its first line on, into the new file `copy`.
-  int make_copy(int log, const std::string& copy, const struct stat& st, descriptor& out) {
+  enum class copy_of : uint8_t { live_log, rotated_file };
+
+  /// Packs what a log has, from its first line on, into the new file `copy`. Of a live log only whole lines.
+  int make_copy(int log, copy_of source, const std::string& copy, const struct stat& st, descriptor& out) {
     ::unlinkat(directory_, copy.c_str(), 0); // of a run that was killed
     out = descriptor{::openat(directory_, copy.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600)};
     if (!out)
       return errno;
-    ::lseek(log, static_cast<off_t>(start_of(log, static_cast<uint64_t>(st.st_size))), SEEK_SET);
-    int error = pack(log, out.get(), how_, [this] { return !environment_.stopping(); });
+    const auto start = start_of(log, static_cast<uint64_t>(st.st_size));
+    ::lseek(log, static_cast<off_t>(start), SEEK_SET);
+    const auto end = source == copy_of::live_log ? end_of_lines(log, start) : std::optional<uint64_t>{UINT64_MAX};
+    int error = end ? pack(log, *end, out.get(), how_, [this] { return !environment_.stopping(); }) : errno;
     if (error == 0) {
       mark(out.get()); // where there are no marks, names have to do
       take_metadata(out.get(), st);
@@ -177,15 +181,16 @@ private:
   /// behind it: readers of both formats take several for one.
   int cut(const std::string& file, int log, int out) {
     for (int i = 0;; ++i) {
-      struct stat st {};
-      if (::fstat(log, &st) != 0)
+      const auto copied = static_cast<uint64_t>(::lseek(log, 0, SEEK_CUR));
+      const auto end = end_of_lines(log, copied);
+      if (!end)
         return errno;
-      if (st.st_size <= ::lseek(log, 0, SEEK_CUR) || i == max_continuations) {
-        if (i == max_continuations)
+      if (*end == copied || i == max_continuations) {
+        if (*end != copied)
           leave(file, "its writer is faster than the copy: the last lines before the cut may be missing");
         return ::ftruncate(log, 0) == 0 ? 0 : errno;
       }
-      if (int error = pack(log, out, how_, [this] { return !environment_.stopping(); }); error != 0)
+      if (int error = pack(log, *end, out, how_, [this] { return !environment_.stopping(); }); error != 0)
         return error;
     }
   }
@@ -268,7 +273,7 @@ private:
     }
     auto copy = partial(target);
     descriptor out;
-    if (int error = make_copy(in.get(), copy, st, out); error != 0)
+    if (int error = make_copy(in.get(), copy_of::rotated_file, copy, st, out); error != 0)
       return error;
     int error = move(copy, target);
     if (error == 0 && ::fsync(directory_) != 0)

@@ -1,6 +1,7 @@
 #include "runtime/maintenance/rotation.hpp"
 
 #include "runtime/maintenance/compression.hpp"
+#include "runtime/maintenance/log_content.hpp"
 #include "runtime/maintenance/rotation_marks.hpp"
 #include "runtime/maintenance/rotation_names.hpp"
 #include "tests/maintenance/tree.hpp"
@@ -253,6 +254,7 @@ TEST_F(RotationTest, CopytruncateTearsNoLineOfABusyWriter) {
   by_age[1000] = tree_.read("log/site.log");
   int last = -1;
   for (const auto& [age, content] : by_age) {
+    EXPECT_TRUE(content.empty() || content.back() == '\n') << "file " << age << " ends in the middle of a line";
     std::istringstream lines{content};
     for (std::string line; std::getline(lines, line);) {
       ASSERT_EQ(line.find_first_not_of("0123456789"), std::string::npos) << line;
@@ -260,6 +262,38 @@ TEST_F(RotationTest, CopytruncateTearsNoLineOfABusyWriter) {
       last = std::stoi(line);
     }
   }
+}
+
+// The line is one write of a thousand pages, so the file's size first shows only a part of it.
+TEST_F(RotationTest, AWriteInProgressIsNotTakenForAnUnfinishedLastLine) {
+  const auto line = std::string(4'000'000, 'x') + "\n";
+  for (int round = 0; round < 20; ++round) {
+    tree_.write("log/site.log", "");
+    int fd = ::open(tree_.at("log/site.log").c_str(), O_RDWR | O_APPEND);
+    std::atomic<bool> done{false};
+    std::thread writer{[&] {
+      EXPECT_EQ(::write(fd, line.data(), line.size()), static_cast<ssize_t>(line.size()));
+      done = true;
+    }};
+    while (!done && fs::file_size(tree_.at("log/site.log")) == 0)
+      std::this_thread::yield();
+    EXPECT_EQ(end_of_lines(fd, 0), line.size());
+    writer.join();
+    ::close(fd);
+  }
+}
+
+TEST_F(RotationTest, ALiveLogIsCopiedInWholeLinesAndThenItsUnfinishedLastLine) {
+  const auto content = "one\ntwo\n" + std::string(100'000, 'x');
+  tree_.write("log/site.log", content);
+  int fd = ::open(tree_.at("log/site.log").c_str(), O_RDWR);
+  EXPECT_EQ(end_of_lines(fd, 0), 8u);
+  EXPECT_EQ(end_of_lines(fd, 8), content.size());
+  EXPECT_EQ(end_of_lines(fd, content.size()), content.size());
+  EXPECT_EQ(end_of_lines(fd, content.size() + 1), content.size() + 1) << "another program has truncated it";
+  ::close(fd);
+  rotate(rule("copytruncate", "gzip"));
+  EXPECT_EQ(unpacked(tree_.at("log/site.log.1.gz")), content);
 }
 
 // Years, ports, months, and what logrotate and others have made of the same log.
