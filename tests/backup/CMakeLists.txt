@@ -3,5 +3,5 @@ overwatch_test(backup
           file_trouble_test.cpp large_test.cpp prune_test.cpp repository_test.cpp restore_test.cpp
           retention_test.cpp selection_test.cpp sqlite_test.cpp
           ../snapshots/killed_call.cpp ../snapshots/random_tree.cpp ../snapshots/scratch.cpp
-          ../snapshots/tree_image.cpp
+          ../snapshots/tree_image.cpp node_backup_test.cpp
   LINK overwatch::backup dep::rapidcheck)
