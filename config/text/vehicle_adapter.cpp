@@ -17,6 +17,7 @@ constexpr size_t longest_address = 1024;
 constexpr size_t longest_interface = 15; // of Linux
 constexpr uint32_t most_baud = 4'000'000;
 constexpr uint32_t most_channels = 30; // of rfcomm
+constexpr uint32_t last_protocol = 9;
 
 template <class Number>
 bool read_number(std::string_view text, Number least, Number most, Number& out) {
@@ -41,8 +42,46 @@ bool has_blanks(std::string_view text) {
 
 // Each reader returns what is wrong; empty: nothing.
 
+constexpr std::string_view protocol_choices =
+  "auto, 1 (J1850 PWM), 2 (J1850 VPW), 3 (ISO 9141-2), 4 (KWP2000, 5 baud init), 5 (KWP2000, fast init), "
+  "6 (CAN 11 bit, 500 kbit/s), 7 (CAN 29/500), 8 (CAN 11/250) or 9 (CAN 29/250)";
+
+std::string read_option(std::string_view option, adapter_address& out) {
+  const auto name = option.substr(0, option.find('='));
+  const auto value = option.substr(std::min(name.size() + 1, option.size()));
+  if (name == "protocol") {
+    out.protocol = 0;
+    if (lower(value) == "auto" || read_number<uint32_t>(value, 0, last_protocol, out.protocol))
+      return {};
+    return "has an unknown protocol; it must be " + std::string{protocol_choices};
+  }
+  if (out.by == medium::tcp)
+    return "may have one option: ?protocol=1 to 9";
+  const auto serial = out.by == medium::serial;
+  const std::string own = serial ? "baud" : "channel";
+  const auto most = serial ? most_baud : most_channels;
+  if (name == own && read_number<uint32_t>(value, 1, most, serial ? out.baud : out.channel))
+    return {};
+  return "may have the options ?" + own + "=1 to " + std::to_string(most) + " and ?protocol=1 to 9, joined by &";
+}
+
+// Removes `?name=value&name=value` from the end of an address.
+std::string read_options(std::string_view& text, adapter_address& out) {
+  const auto mark = text.find('?');
+  for (auto at = mark; at != std::string_view::npos;) {
+    const auto begin = at + 1;
+    at = text.find('&', begin);
+    if (auto fault = read_option(text.substr(begin, at - begin), out); !fault.empty())
+      return fault;
+  }
+  text = text.substr(0, mark);
+  return {};
+}
+
 std::string read_tcp(std::string_view text, adapter_address& out) {
   constexpr auto wrong = "must be tcp:HOST:PORT, such as tcp:192.168.0.10:35000 (IPv6: tcp:[::1]:35000)";
+  if (auto fault = read_options(text, out); !fault.empty())
+    return fault;
   std::string_view host = text;
   std::string_view port;
   if (!text.empty() && text.front() == '[') {
@@ -66,21 +105,8 @@ std::string read_tcp(std::string_view text, adapter_address& out) {
   return port.front() == ':' && read_number<uint16_t>(port.substr(1), 1, UINT16_MAX, out.port) ? "" : wrong;
 }
 
-// `?name=number` behind an address.
-std::string read_option(std::string_view& text, std::string_view name, uint32_t most, uint32_t& out) {
-  auto mark = text.find('?');
-  if (mark == std::string_view::npos)
-    return {};
-  auto option = text.substr(mark + 1);
-  text = text.substr(0, mark);
-  if (option.substr(0, name.size()) == name && option.size() > name.size() && option[name.size()] == '=' &&
-      read_number<uint32_t>(option.substr(name.size() + 1), 1, most, out))
-    return {};
-  return "may have one option: ?" + std::string{name} + "=1 to " + std::to_string(most);
-}
-
 std::string read_serial(std::string_view text, adapter_address& out) {
-  if (auto fault = read_option(text, "baud", most_baud, out.baud); !fault.empty())
+  if (auto fault = read_options(text, out); !fault.empty())
     return fault;
   if (text.size() < 2 || text.front() != '/')
     return "must name the device by its whole path, such as serial:/dev/ttyUSB0";
@@ -89,7 +115,7 @@ std::string read_serial(std::string_view text, adapter_address& out) {
 }
 
 std::string read_bluetooth(std::string_view text, adapter_address& out) {
-  if (auto fault = read_option(text, "channel", most_channels, out.channel); !fault.empty())
+  if (auto fault = read_options(text, out); !fault.empty())
     return fault;
   constexpr size_t size = 17; // AA:BB:CC:DD:EE:FF
   auto right = text.size() == size;
@@ -104,7 +130,9 @@ std::string read_bluetooth(std::string_view text, adapter_address& out) {
 }
 
 std::string read_can(std::string_view text, adapter_address& out) {
-  if (text.empty() || text.size() > longest_interface || text.find_first_of("/:?") != std::string_view::npos)
+  if (text.find('?') != std::string_view::npos)
+    return "takes no options: `ip link` sets the bit rate, and both 11-bit and 29-bit addresses are tried";
+  if (text.empty() || text.size() > longest_interface || text.find_first_of("/:") != std::string_view::npos)
     return "must name an interface of `ip link`, such as can:can0";
   out.place = text;
   return {};

@@ -14,7 +14,7 @@ void add_adapter_option(CLI::App* command, std::string& place) {
   command
     ->add_option("--adapter", place,
                  "Speak to the vehicle from here, without a node: tcp:HOST:PORT, serial:/dev/ttyUSB0, "
-                 "bluetooth:AA:BB:CC:DD:EE:FF, can:can0")
+                 "bluetooth:AA:BB:CC:DD:EE:FF, can:can0. Append ?protocol=N (1 to 9) to use only that OBD2 protocol")
     ->type_name("ADDRESS")
     ->check([](const std::string& address) { return printable(vehicles::fault_of_adapter(address)); });
 }

@@ -34,6 +34,22 @@ TEST(VehicleAdapterTest, OneAdapterHasOneName) {
     EXPECT_EQ(normal_adapter(normal_adapter(address)), normal_adapter(address));
 }
 
+TEST(VehicleAdapterTest, AProtocolCanBeChosen) {
+  EXPECT_EQ(parse_adapter("tcp:a:1").value().protocol, 0u);
+  EXPECT_EQ(parse_adapter("tcp:a:1?protocol=auto").value().protocol, 0u);
+  EXPECT_EQ(parse_adapter("tcp:a?protocol=6").value().protocol, 6u);
+  EXPECT_EQ(parse_adapter("bluetooth:00:1D:A5:68:98:8B?protocol=1&channel=2").value().protocol, 1u);
+  const auto serial = parse_adapter("/dev/ttyUSB0?baud=9600&protocol=3").value();
+  EXPECT_EQ(serial.place, "/dev/ttyUSB0");
+  EXPECT_EQ(serial.baud, 9600u);
+  EXPECT_EQ(serial.protocol, 3u);
+  EXPECT_EQ(normal_adapter("tcp:[::1]:2?protocol=9"), "tcp:[::1]:2");
+  EXPECT_NE(fault_of_adapter("tcp:a?protocol=10").find("3 (ISO 9141-2)"), std::string::npos);
+  for (const auto* address : {"tcp:a?", "tcp:a?protocol", "tcp:a?protocol=", "tcp:a?protocol=6&", "tcp:a?baud=9600",
+                              "tcp:?protocol=6", "/dev/ttyUSB0?channel=1", "can:can0?protocol=6"})
+    EXPECT_FALSE(parse_adapter(address)) << address;
+}
+
 TEST(VehicleAdapterTest, WhatIsWrongIsSaidWithTheWayOut) {
   for (const auto* address : {"",
                               "usb",
