@@ -129,6 +129,8 @@ std::string find_target(const diagnostic_request& x, const std::map<std::string,
     for (const auto& [name, one] : vehicles)
       if (vehicles::normal_adapter(one.adapter) == vehicles::normal_adapter(x.adapter))
         out = target_of(name, one);
+    if (vehicles::parse_adapter(x.adapter)->protocol != 0) // the task's choice overrides the configured address
+      out.address = x.adapter;
     return {};
   }
   auto known = x.vehicle.empty() && vehicles.size() == 1 ? vehicles.begin() : vehicles.find(x.vehicle);

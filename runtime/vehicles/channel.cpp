@@ -31,7 +31,8 @@ std::unique_ptr<channel> make_channel(const std::string& address, stop_check sto
   if (where.by == adapter_address::medium::can)
     return make_can_channel(where.place, std::move(stop));
   auto open = [where, stop](std::string& problem) { return open_line(where, stop, problem); };
-  return elm::make_elm_channel(std::move(open), normal_adapter(address), std::move(stop));
+  return elm::make_elm_channel(std::move(open), normal_adapter(address), std::move(stop),
+                               static_cast<char>('0' + where.protocol));
 }
 
 } // namespace overwatch::vehicles

@@ -44,6 +44,7 @@ struct answers {
   connection state = connection::connected;
   std::string problem;            ///< one sentence, of a `state` that is not `connected`
   std::vector<unit_answer> units; ///< empty while connected: no unit has anything to say to this
+  bool unreadable = false;        ///< answers are missing because the adapter's replies were garbled
 };
 
 struct question {
@@ -59,8 +60,8 @@ class channel {
 public:
   virtual ~channel() = default;
 
-  /// Finds the vehicle. `protocol`: how it spoke last time, as `protocol()` said it then; tried first. It may take some
-  /// ten seconds when all protocols are tried.
+  /// Finds the vehicle. `protocol`: how it spoke last time, as `protocol()` said it then; tried first. It may take half
+  /// a minute when all protocols are tried, and two minutes with an adapter that hangs on each.
   virtual answers connect(const std::string& protocol) = 0;
 
   /// Asks, and waits for all that answer.

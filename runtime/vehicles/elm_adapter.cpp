@@ -139,7 +139,8 @@ reply adapter::say(const std::string& command, milliseconds patience) {
 
 bool adapter::set(const std::string& command) {
   // It hangs at ATSH7E1 where it does at ATSH7E0; but without a protocol there is no way to the vehicle.
-  auto kind = command.compare(0, 4, "ATSP") == 0 ? command : command.substr(0, command.find_first_of("0123456789", 4));
+  const auto is_selection = command.compare(0, 4, "ATSP") == 0 || command.compare(0, 4, "ATTP") == 0;
+  auto kind = is_selection ? command : command.substr(0, command.find_first_of("0123456789", 4));
   if (hangs_ || avoided_.count(kind) > 0)
     return false;
   reply heard;
@@ -157,6 +158,12 @@ bool adapter::set(const std::string& command) {
   }
   return false;
 }
+
+bool adapter::select(char protocol) {
+  return set(std::string{"ATSP"} + protocol) || set(std::string{"ATTP"} + protocol); // some clones know only one
+}
+
+bool adapter::responds() { return !hangs_ && say("ATI", for_a_setting).end == reply::ending::prompt; }
 
 void adapter::calm() {
   if (talk_)

@@ -34,6 +34,12 @@ public:
   /// Whether it obeys a command that sets something.
   bool set(const std::string& command);
 
+  /// Selects a protocol by its number. False: the adapter refuses, or does not respond.
+  bool select(char protocol);
+
+  /// Whether it still responds to commands. If not, `open` starts over.
+  bool responds();
+
   /// Waits until nothing comes any more.
   void calm();
 

@@ -1,10 +1,12 @@
 #include "runtime/vehicles/elm_answer.hpp"
 
 #include "runtime/vehicles/elm_frames.hpp"
+#include "runtime/vehicles/parameters.hpp"
 
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <optional>
 
 namespace overwatch::vehicles::elm {
 
@@ -69,6 +71,33 @@ bool is_data(std::string_view line) {
          std::isxdigit(static_cast<unsigned char>(line[0])) != 0;
 }
 
+// Whether it is the answer for one parameter of service 01, and has exactly the bytes of that parameter.
+bool is_one_whole_value(const std::optional<bytes>& message) {
+  const auto* known = message && message->size() > 2 && (*message)[0] == 0x41 ? fields_of((*message)[1]) : nullptr;
+  return known != nullptr && message->size() == 2u + known->needed();
+}
+
+// Some clones append a blank and digits that are no whole bytes: `7E8 04 41 04 46 800`. Returns the line without them
+// and without blanks. A lost or doubled digit looks the same, so a length or checksum must prove that the rest is
+// whole. Returns nothing where neither can.
+std::optional<std::string> without_stray_digits(std::string_view text, const form& shown) {
+  auto all = without_blanks(text);
+  const auto blank = text.rfind(' ');
+  if (blank == std::string_view::npos || (text.size() - blank) % 2 != 0 || !is_data(all))
+    return all;
+  auto line = without_blanks(text.substr(0, blank));
+  if (!shown.headers)
+    return is_one_whole_value(read_hex(line)) ? std::optional{line} : std::nullopt;
+  if (!shown.can())
+    return shown.ends == form::checksum::right ? std::optional{line} : std::nullopt;
+  // They also count the stray digits in the length of the frame.
+  const size_t length = shown.speaks == form::bus::can_long ? 8 : 3;
+  if (line.size() > length + 2 && line[length] == '0')
+    if (const auto message = read_hex(line.substr(length + 2)); is_one_whole_value(message))
+      line.replace(length, 2, hex_text({static_cast<uint8_t>(message->size())}));
+  return line;
+}
+
 bool add_can_line(const std::string& line, const form& shown, frame_collector& frames) {
   auto is_long = shown.speaks == form::bus::can_long;
   auto digits = is_long ? 8u : 3u;
@@ -88,7 +117,9 @@ answer read_answer(const std::vector<std::string>& lines, const form& shown, con
   std::vector<std::string> bare;
   std::vector<unit_answer> found;
   for (const auto& text : lines) {
-    auto line = without_blanks(text);
+    auto cleaned = without_stray_digits(text, shown);
+    out.damaged = out.damaged || !cleaned;
+    auto line = std::move(cleaned).value_or("");
     out.searched = take_search(line) || out.searched;
     if (line.empty())
       continue;

@@ -47,8 +47,8 @@ void take_pending(std::vector<unit_answer>& units) {
 
 class elm_channel : public channel {
 public:
-  elm_channel(line_opener open, std::string place, stop_check stop)
-    : adapter_{std::move(open), std::move(place), stop}, stop_{std::move(stop)} {}
+  elm_channel(line_opener open, std::string place, stop_check stop, char chosen)
+    : adapter_{std::move(open), std::move(place), stop}, stop_{std::move(stop)}, chosen_{chosen} {}
 
   answers connect(const std::string& protocol) override;
   answers ask(const question& x) override;
@@ -89,6 +89,7 @@ private:
 
   elm::adapter adapter_;
   stop_check stop_;
+  char chosen_;
   bool connected_ = false;
   found_vehicle vehicle_;
   habits habits_;
@@ -102,7 +103,7 @@ answers elm_channel::connect(const std::string& protocol) {
   habits_ = {};
   auto out = adapter_.open();
   if (out.state == connection::connected)
-    out = find_vehicle(adapter_, protocol, vehicle_);
+    out = find_vehicle(adapter_, chosen_, protocol, vehicle_);
   connected_ = out.state == connection::connected;
   if (connected_ && !vehicle_.shown.can())
     adapter_.set("ATAL"); // messages of more than 7 bytes, which some units send there
@@ -120,6 +121,7 @@ answers elm_channel::read(const question& x) {
   adapter_.wait_for(x.limit);
   auto losses = 0;
   auto said_nothing = false;
+  auto garbled = false;
   auto waits = 0;
   std::optional<attempt> unheard; // in a way that the adapter may not know
   for (int i = 0; i < most_tries; ++i) {
@@ -173,10 +175,11 @@ answers elm_channel::read(const question& x) {
       return {};
     if (i > 0 && heard.said == notice::unreachable && !is_there({}))
       return lost_vehicle();
+    garbled = heard.damaged || heard.said == notice::full;
     adapter_.calm();
     needs_set_up_ = needs_set_up_ || i == 1; // it may have started anew, and the line that says so was lost
   }
-  return {};
+  return {connection::connected, {}, {}, garbled};
 }
 
 // What changes something in the vehicle is never said again, whatever came of it.
@@ -201,6 +204,7 @@ answers elm_channel::ask_each(const question& x) {
     if (one.state != connection::connected)
       return one;
     out.units.insert(out.units.end(), one.units.begin(), one.units.end());
+    out.unreadable = out.unreadable || one.unreadable;
   }
   return out;
 }
@@ -267,7 +271,7 @@ bool elm_channel::restore() {
   needs_set_up_ = false;
   if (adapter_.open().state != connection::connected)
     return false;
-  adapter_.set(std::string{"ATSP"} + vehicle_.number);
+  adapter_.select(vehicle_.number);
   if (!vehicle_.shown.can())
     adapter_.set("ATAL");
   return true;
@@ -321,8 +325,8 @@ std::string elm_channel::raw(const std::string& line) {
 
 } // namespace
 
-std::unique_ptr<channel> make_elm_channel(line_opener open, std::string place, stop_check stop) {
-  return std::make_unique<elm_channel>(std::move(open), std::move(place), std::move(stop));
+std::unique_ptr<channel> make_elm_channel(line_opener open, std::string place, stop_check stop, char chosen) {
+  return std::make_unique<elm_channel>(std::move(open), std::move(place), std::move(stop), chosen);
 }
 
 } // namespace overwatch::vehicles::elm

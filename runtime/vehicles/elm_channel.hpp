@@ -1,5 +1,6 @@
 #pragma once
 
+#include "runtime/vehicles/elm_protocols.hpp"
 #include "runtime/vehicles/lines.hpp"
 
 #include <functional>
@@ -12,6 +13,8 @@ namespace overwatch::vehicles::elm {
 using line_opener = std::function<std::unique_ptr<adapter_line>(std::string& problem)>;
 
 /// A vehicle behind an ELM327, a clone of it, or an OBDLink. `place`: where that is, for sentences about it.
-std::unique_ptr<channel> make_elm_channel(line_opener open, std::string place, stop_check stop);
+/// `chosen`: the number of the only protocol to use, or `search_all`.
+std::unique_ptr<channel> make_elm_channel(line_opener open, std::string place, stop_check stop,
+                                          char chosen = search_all);
 
 } // namespace overwatch::vehicles::elm

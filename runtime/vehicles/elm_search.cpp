@@ -6,6 +6,7 @@
 #include <array>
 #include <cctype>
 #include <cstdio>
+#include <optional>
 #include <utility>
 
 namespace overwatch::vehicles::elm {
@@ -62,34 +63,68 @@ public:
   /// Asks on one protocol who is there. Nobody: no units.
   answers greet(char number, const bytes& greeting);
 
+  /// Whether the adapter hung or disconnected at every request so far.
+  bool always_hung() const { return hung_ && !replied_; }
+
+  answers silent_adapter() const;
+
 private:
+  answers reopen();
+  answers select(char number, bool& selected);
   void learn_protocol(char number, const reply& heard);
   bool learn_form(const reply& heard, const bytes& greeting);
 
   adapter& by_;
   found_vehicle& out_;
+  bool hung_ = false;
+  bool replied_ = false;
+  bool retried_ = false; ///< a request after a hang; once for all protocols, because each hang takes seconds
 };
 
+answers search::silent_adapter() const {
+  return {connection::no_adapter,
+          "the adapter at " + by_.place() + " fell silent: pull it out of the vehicle's socket, and plug it in again",
+          {}};
+}
+
+answers search::reopen() {
+  auto opened = by_.open();
+  return opened.state == connection::no_adapter ? silent_adapter() : opened;
+}
+
+// Leaves the adapter responsive, also when the command makes it hang or disconnect.
+answers search::select(char number, bool& selected) {
+  for (int i = 0; i < 2; ++i) {
+    selected = by_.select(number);
+    if (selected || by_.responds())
+      break;
+    if (auto opened = reopen(); opened.state != connection::connected)
+      return opened;
+  }
+  return {};
+}
+
 answers search::greet(char number, const bytes& greeting) {
-  auto select = std::string{"ATSP"} + number;
-  if (!by_.set(select) && number != search_all)
-    return {};
+  auto selected = false;
+  // An adapter that refuses to be told to search may still do so by default.
+  if (auto x = select(number, selected); x.state != connection::connected || (!selected && number != search_all))
+    return x;
   out_ = {};
   out_.greeting = greeting;
   answers result;
-  auto reopened = false;
   for (int i = 0; i < most_greetings; ++i) {
     auto said = by_.say(hex_text(greeting), number == search_all ? quiet_search : adapter::usual_patience);
     if (said.end == reply::ending::stopped)
       return {connection::stopped, "it was stopped", {}};
     if (said.end != reply::ending::prompt && said.lines.empty()) {
-      if (std::exchange(reopened, true) || by_.open().state != connection::connected || !by_.set(select))
-        return {connection::no_adapter,
-                "the adapter at " + by_.place() +
-                  " fell silent: pull it out of the vehicle's socket, and plug it in again",
-                {}};
+      hung_ = true;
+      if (auto opened = reopen(); opened.state != connection::connected)
+        return opened;
+      if (number == search_all || std::exchange(retried_, true) || !by_.select(number))
+        return {};
       continue;
     }
+    replied_ = true;
     if (said.lines.empty()) // not even that there is no data: it may still search
       continue;
     const auto* data = find_data(said);
@@ -157,10 +192,12 @@ bool search::learn_form(const reply& heard, const bytes& greeting) {
   return found != forms.end();
 }
 
-answers explain_silence(adapter& by) {
+answers explain_silence(adapter& by, const protocol* chosen) {
   auto volts = by.volts();
+  const auto where = chosen ? " on the chosen protocol, " + std::string{chosen->name} : " on any protocol";
+  const std::string or_search = chosen ? ", or remove `protocol` from the adapter's address to try all" : "";
   if (!volts)
-    return {connection::no_answer, "no control unit answers on any protocol: turn the ignition on", {}};
+    return {connection::no_answer, "no control unit answers" + where + ": turn the ignition on" + or_search, {}};
   auto measured = volts_text(*volts);
   if (*volts < least_socket_volts)
     return {connection::no_power,
@@ -169,38 +206,59 @@ answers explain_silence(adapter& by) {
             {}};
   if (!is_charging(*volts))
     return {connection::ignition_off,
-            "the vehicle has power (" + measured + "), but no control unit answers: turn the ignition on",
+            "the vehicle has power (" + measured + "), but no control unit answers: turn the ignition on" + or_search,
             {}};
   return {connection::no_answer,
-          "the engine seems to run (" + measured +
-            "), but no control unit answers on any protocol: the vehicle may have no OBD2, or the adapter does not "
-            "speak its protocol",
+          "the engine seems to run (" + measured + "), but no control unit answers" + where +
+            (chosen ? ": choose another one" + or_search
+                    : ": the vehicle may have no OBD2, or the adapter does not speak its protocol"),
           {}};
+}
+
+using search_step = std::pair<char, const bytes*>; // protocol number and first request
+
+std::vector<search_step> search_steps(const protocol* chosen, const protocol* remembered) {
+  std::vector<search_step> result;
+  auto add = [&](char number, const bytes& greeting) {
+    if (std::find(result.begin(), result.end(), search_step{number, &greeting}) == result.end())
+      result.emplace_back(number, &greeting);
+  };
+  if (const auto* first = chosen ? chosen : remembered) {
+    result.emplace_back(first->number, &usual_greeting);
+    if (form{first->speaks}.can())
+      result.emplace_back(first->number, &uds_greeting);
+  }
+  if (chosen)
+    return result;
+  // The automatic search only sends the usual greeting, and J1979-2 is always on CAN with 500 kbit/s.
+  // CAN comes first because it is the most common; the K-line comes last because each attempt takes seconds.
+  for (const auto number : std::string_view{"0678921534"}) {
+    add(number, usual_greeting);
+    if (number == '6' || number == '7')
+      add(number, uds_greeting);
+  }
+  return result;
 }
 
 } // namespace
 
-answers find_vehicle(adapter& by, const std::string& protocol, found_vehicle& out) {
-  struct possibility {
-    char number;
-    const bytes* greeting;
-  };
-  std::vector<possibility> possibilities;
-  if (const auto* last = find_protocol(std::string_view{protocol})) {
-    possibilities.push_back({last->number, &usual_greeting});
-    if (form{last->speaks}.can())
-      possibilities.push_back({last->number, &uds_greeting});
-  }
-  // Adapters look for a vehicle with the usual greeting only, and J1979-2 is always on CAN with 500 kbit/s.
-  possibilities.insert(possibilities.end(),
-                       {{search_all, &usual_greeting}, {'6', &uds_greeting}, {'7', &uds_greeting}});
+answers find_vehicle(adapter& by, char chosen, const std::string& remembered, found_vehicle& out) {
+  const auto* only = find_protocol(chosen);
   search way{by, out};
-  for (const auto& x : possibilities) {
-    auto found = way.greet(x.number, *x.greeting);
-    if (found.state != connection::connected || !found.units.empty())
+  std::optional<search_step> rejected; // a gateway may reject requests while the engine answers on another protocol
+  for (const auto& step : search_steps(only, find_protocol(std::string_view{remembered}))) {
+    auto found = way.greet(step.first, *step.second);
+    if (found.state != connection::connected ||
+        std::any_of(found.units.begin(), found.units.end(), [](const auto& x) { return x.message[0] != refusal; }))
       return found;
+    if (!found.units.empty() && !rejected)
+      rejected = step;
   }
-  return explain_silence(by);
+  if (rejected)
+    if (auto found = way.greet(rejected->first, *rejected->second);
+        found.state != connection::connected || !found.units.empty())
+      return found;
+  return way.always_hung() ? way.silent_adapter() : explain_silence(by, only);
 }
 
 } // namespace overwatch::vehicles::elm

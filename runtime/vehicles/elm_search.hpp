@@ -19,8 +19,9 @@ struct found_vehicle {
   bool echoes = false;         ///< the adapter repeats each command, whatever it was told
 };
 
-/// Looks for a vehicle behind an open adapter, first on `protocol` (a name; may be empty), then on all. Returns what
-/// its units said, or why there is none.
-answers find_vehicle(adapter& by, const std::string& protocol, found_vehicle& out);
+/// Looks for a vehicle behind an open adapter, and returns what its units answered, or why there is none. Unless one
+/// protocol is `chosen`, it tries `remembered` (a name; may be empty), the adapter's automatic search, and then each
+/// protocol in turn, because the automatic search of many adapters is missing or broken.
+answers find_vehicle(adapter& by, char chosen, const std::string& remembered, found_vehicle& out);
 
 } // namespace overwatch::vehicles::elm

@@ -1,5 +1,6 @@
 #include "runtime/vehicles/report.hpp"
 
+#include "runtime/vehicles/message.hpp"
 #include "runtime/vehicles/readings.hpp"
 #include "runtime/vehicles/uds_channel.hpp"
 
@@ -132,6 +133,8 @@ public:
       with_.tell(40, "reads what the vehicle is");
       read_identity();
       read_values();
+      with_.end_if_all_rejected();
+      note_missing_data();
       finish();
     }
     if (with_.state() != connection::connected) {
@@ -329,6 +332,18 @@ private:
     }
     if (x.message[1] == engine_speed && x.message.size() >= 4)
       stands_still_ = stands_still_.value_or(true) && x.message[2] == 0 && x.message[3] == 0;
+  }
+
+  void note_missing_data() {
+    const auto rejection = with_.rejection_of(static_cast<uint8_t>(code_kind::stored));
+    if (!rejection.empty() && !out_.contains("diagnostic_codes"))
+      notes_.emplace_back("the stored trouble codes could not be read: " + rejection);
+    std::string requests;
+    for (const auto& x : with_.unreadable())
+      requests += (requests.empty() ? "" : ", ") + hex_text(x);
+    if (!requests.empty())
+      notes_.emplace_back("the report is incomplete: the adapter's replies to these requests were garbled: " +
+                          requests);
   }
 
   void finish() {

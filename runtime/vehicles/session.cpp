@@ -92,6 +92,7 @@ boost::json::object read_once(conversation& with, const wish& what) {
     if (const auto volts = with.adapter().volts())
       result[battery_voltage] = voltage_of(*volts);
   }
+  with.end_if_all_rejected();
   return result;
 }
 

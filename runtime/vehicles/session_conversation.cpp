@@ -115,6 +115,7 @@ bool conversation::connect() {
     return false;
   volts_ = volts_ ? volts_ : to_->volts();
   memory_.protocol = to_->protocol();
+  record_rejections(found.units);
   learn(found.units);
   return state_ == connection::connected;
 }
@@ -196,9 +197,38 @@ std::vector<unit_answer> conversation::ask(const bytes& message, uint32_t expect
                              }),
               units.end());
   std::stable_sort(units.begin(), units.end(), [](const auto& a, const auto& b) { return a.unit < b.unit; });
+  record_rejections(units);
+  const auto is_asked_again = service == values_now && message.size() > 2; // one parameter at a time
+  if (said.unreadable && !is_asked_again)
+    unreadable_.insert(message);
+  else
+    unreadable_.erase(message);
   if (expected > 0)
     notice_silence(units.empty());
   return std::move(units);
+}
+
+void conversation::record_rejections(const std::vector<unit_answer>& units) {
+  for (const auto& x : units) {
+    if (!refusal_of(x.message).empty())
+      rejections_[x.message[1]] = x;
+    answered_ = answered_ || (!x.message.empty() && x.message[0] != refusal);
+  }
+}
+
+std::string conversation::rejection_of(uint8_t service) const {
+  const auto found = rejections_.find(service);
+  if (found == rejections_.end())
+    return {};
+  const auto& [unit, message] = found->second;
+  return (unit == 0 ? "a control unit" : "control unit " + unit_text(unit)) + " replies " + hex_text(message) + " (" +
+         refusal_of(message) + ")";
+}
+
+void conversation::end_if_all_rejected() {
+  if (state_ == connection::connected && !answered_ && !rejections_.empty())
+    end(connection::no_answer, "the vehicle rejects every request: " + rejection_of(rejections_.begin()->first) +
+                                 ". Turn the ignition on; if it is on, a gateway may block OBD2 access");
 }
 
 /// Somebody may have switched the ignition off: the adapter then says of each question that there is no data, which

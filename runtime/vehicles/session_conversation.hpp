@@ -3,8 +3,10 @@
 #include "runtime/vehicles/session.hpp"
 
 #include <chrono>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -39,6 +41,15 @@ public:
   /// The floor for the battery again, once a minute: somebody may watch a parked vehicle for hours.
   bool has_power_still();
 
+  /// Ends the conversation as `no_answer` if the units rejected requests and answered none.
+  void end_if_all_rejected();
+
+  /// The requests whose replies were garbled every time.
+  const std::set<bytes>& unreadable() const { return unreadable_; }
+
+  /// The unit that last rejected a request of this service, and its reason; empty: none did.
+  std::string rejection_of(uint8_t service) const;
+
   bool is_announced(uint8_t parameter) const; ///< some unit says that it has it
   bool is_can() const;                        ///< codes have a count, and several parameters fit one question
 
@@ -58,6 +69,7 @@ private:
   uint32_t units_with(const std::vector<uint8_t>& parameters) const;
   std::vector<unit_answer> read_together(const std::vector<uint8_t>& ids);
   void notice_silence(bool silent);
+  void record_rejections(const std::vector<unit_answer>& units);
 
   std::unique_ptr<channel> to_;
   vehicle_memory& memory_;
@@ -67,7 +79,10 @@ private:
   std::string problem_;
   std::optional<double> volts_;
   std::chrono::steady_clock::time_point measured_; ///< when the floor was looked at
-  int silent_ = 0; ///< questions in a row that nobody answered, though some unit has an answer
+  int silent_ = 0;        ///< questions in a row that nobody answered, though some unit has an answer
+  bool answered_ = false; ///< some unit has accepted a request
+  std::map<uint8_t, unit_answer> rejections_; ///< by service
+  std::set<bytes> unreadable_;
 };
 
 /// Whether a unit said something, and did not refuse.

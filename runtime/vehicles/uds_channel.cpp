@@ -77,14 +77,17 @@ answers uds_channel::ask(const question& x) {
   if (x.message[0] == frames_service)
     return ask_frames(x);
   std::map<uint32_t, std::vector<bytes>> said;
+  auto unreadable = false;
   for (auto& message : uds_questions(x.message)) {
     auto result = to_->ask({std::move(message), x.unit, x.limit, x.expected});
     if (result.state != connection::connected)
       return result;
+    unreadable = unreadable || result.unreadable;
     for (auto& unit : result.units)
       said[unit.unit].push_back(std::move(unit.message));
   }
   answers result;
+  result.unreadable = unreadable;
   for (const auto& [unit, messages] : said)
     if (auto message = classic_answer(x.message, messages); !message.empty())
       result.units.push_back({unit, std::move(message)});

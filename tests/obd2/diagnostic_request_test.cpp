@@ -74,6 +74,10 @@ TEST(DiagnosticRequestTest, TheAdapterOfAVehicleMeansTheVehicle) {
   diagnostic_target target;
   EXPECT_THAT(find_target(request, vehicles, target), IsEmpty());
   EXPECT_EQ(target.name, "van");
+  request.adapter += "?protocol=3";
+  EXPECT_THAT(find_target(request, vehicles, target), IsEmpty());
+  EXPECT_EQ(target.name, "van");
+  EXPECT_EQ(target.address, request.adapter);
 }
 
 } // namespace overwatch::obd2
