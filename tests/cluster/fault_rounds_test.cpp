@@ -36,7 +36,18 @@ unsigned number_from_environment(const char* name, unsigned otherwise) {
   return text == nullptr ? otherwise : static_cast<unsigned>(std::strtoul(text, nullptr, 10));
 }
 
-class FaultRoundsTest : public ::testing::TestWithParam<unsigned> {
+struct cluster_shape {
+  unsigned nodes;
+  unsigned partitions;
+
+  std::string name() const {
+    return std::to_string(nodes) + (partitions == 1 ? "" : "_with_" + std::to_string(partitions) + "_partitions");
+  }
+};
+
+std::ostream& operator<<(std::ostream& out, const cluster_shape& x) { return out << x.name(); }
+
+class FaultRoundsTest : public ::testing::TestWithParam<cluster_shape> {
 protected:
   struct fault {
     std::string name;
@@ -47,22 +58,31 @@ protected:
 
   void SetUp() override {
     seed_ = number_from_environment("OVERWATCH_FAULT_SEED", default_seed);
-    random_.seed(seed_);
     rounds_ = number_from_environment("OVERWATCH_FAULT_ROUNDS", default_rounds);
-    std::cout << "OVERWATCH_FAULT_ROUNDS=" << rounds_ << " OVERWATCH_FAULT_SEED=" << seed_ << std::endl;
-    fault_cluster_options options;
-    options.nodes = GetParam();
-    options.partitions = number_from_environment("OVERWATCH_FAULT_PARTITIONS", 1);
-    options.seed = seed_;
-    options.network = options.small_disks = true;
-    try {
-      all_ = std::make_unique<fault_cluster>(options);
-    } catch (const std::runtime_error& error) {
-      std::cout << "without faults of network and disks: " << error.what() << std::endl;
-      options.network = options.small_disks = has_disks_and_network_ = false;
-      all_ = std::make_unique<fault_cluster>(options);
-    }
+    options_.nodes = GetParam().nodes;
+    options_.partitions = number_from_environment("OVERWATCH_FAULT_PARTITIONS", GetParam().partitions);
+    options_.seed = seed_;
+    random_.seed(seed_ + GetParam().partitions - 1); // other faults than with one partition
+    std::cout << "OVERWATCH_FAULT_ROUNDS=" << rounds_ << " OVERWATCH_FAULT_SEED=" << seed_
+              << " OVERWATCH_FAULT_PARTITIONS=" << options_.partitions << std::endl;
+    options_.network = can_inject("network faults (cut, one-way and lossy links)", [] {
+      support::test_network network{{"a", "b"}};
+      network.cut("a", "b");
+    });
+    options_.small_disks = can_inject("full disks", [] { small_disk disk; });
+    all_ = std::make_unique<fault_cluster>(options_);
     all_->start();
+  }
+
+  /// Whether `attempt` works on this machine. If not, `kind` and the reason are added to `not_injected_`.
+  bool can_inject(const std::string& kind, const std::function<void()>& attempt) {
+    try {
+      attempt();
+      return true;
+    } catch (const std::runtime_error& error) {
+      not_injected_ += "\ncould not inject " + kind + ": " + error.what();
+      return false;
+    }
   }
 
   unsigned any(size_t below) { return static_cast<unsigned>(random_() % below); }
@@ -105,20 +125,25 @@ protected:
 
   void cut(const std::string& from, const std::string& to) { all_->network().cut(from, to); }
 
-  std::vector<fault> outer_faults() {
+  std::vector<fault> network_faults() {
     auto one = any_node();
     auto others = all_->names_but(one);
     auto other = others[any(others.size())];
-    auto fill = [this](const std::string& x) { all_->disk(x).fill(0); };
-    auto fill_some = fault{"fill the disks of a minority", true, for_each_of(any_nodes(minority()), fill), {}};
-    // A leader whose disk is full keeps the lead and says so: nothing is accepted until there is room.
-    fill_some.majority_works = false;
     return {
       {"cut off " + one, true, for_each_of(others, [=](const auto& x) { cut(one, x), cut(x, one); }), {}},
       {"nobody hears " + one, true, for_each_of(others, [=](const auto& x) { cut(one, x); }), {}},
       {one + " hears nobody", true, for_each_of(others, [=](const auto& x) { cut(x, one); }), {}},
       {"cut between " + one + " and " + other, true, [=] { cut(one, other), cut(other, one); }, {}},
       {"lossy links", true, for_each_of(all_->names(), [this](const auto& x) { all_->network().lose(x, 10); }), {}},
+    };
+  }
+
+  std::vector<fault> disk_faults() {
+    auto fill = [this](const std::string& x) { all_->disk(x).fill(0); };
+    auto fill_some = fault{"fill the disks of a minority", true, for_each_of(any_nodes(minority()), fill), {}};
+    // A leader whose disk is full keeps the lead and says so: nothing is accepted until there is room.
+    fill_some.majority_works = false;
+    return {
       fill_some,
       {"fill all disks", false, for_each_of(all_->names(), fill), {}},
     };
@@ -126,8 +151,11 @@ protected:
 
   fault any_fault() {
     auto all = process_faults();
-    if (has_disks_and_network_)
-      for (auto& x : outer_faults())
+    if (options_.network)
+      for (auto& x : network_faults())
+        all.push_back(std::move(x));
+    if (options_.small_disks)
+      for (auto& x : disk_faults())
         all.push_back(std::move(x));
     return all[any(all.size())];
   }
@@ -161,15 +189,17 @@ protected:
 
   unsigned seed_ = 0;
   unsigned rounds_ = 0;
-  bool has_disks_and_network_ = true;
+  fault_cluster_options options_;
+  std::string not_injected_;
   std::mt19937 random_;
   std::unique_ptr<fault_cluster> all_;
   std::vector<milliseconds> waits_;
   std::vector<milliseconds> repairs_;
 };
 
-INSTANTIATE_TEST_SUITE_P(Nodes, FaultRoundsTest, ::testing::Values(3u, 5u),
-                         [](const auto& x) { return std::to_string(x.param); });
+INSTANTIATE_TEST_SUITE_P(Nodes, FaultRoundsTest,
+                         ::testing::Values(cluster_shape{3, 1}, cluster_shape{5, 1}, cluster_shape{3, 8}),
+                         [](const auto& x) { return x.param.name(); });
 
 TEST_P(FaultRoundsTest, EveryPromiseIsKept) {
   for (unsigned i = 0; i < rounds_ && !HasFailure(); ++i)
@@ -185,6 +215,8 @@ TEST_P(FaultRoundsTest, EveryPromiseIsKept) {
   print("whole again", repairs_);
   if (HasFailure())
     all_->nodes().print_logs();
+  else if (!not_injected_.empty())
+    GTEST_SKIP() << "the rounds passed, but without some kinds of faults:" << not_injected_;
 }
 
 } // namespace
