@@ -30,7 +30,8 @@ std::string finds(mutation fault, uint64_t seeds = seeds_for_mutation) {
 } // namespace
 
 TEST(LogSimulationTest, NothingIsLostAndAllAgreeInTheEnd) {
-  auto result = run_seeds(first_seed, 1'000'000, time_for_seeds, [](uint64_t seed) { return run(seed); });
+  auto result =
+    run_seeds(first_seed_from_environment(), 1'000'000, time_for_seeds, [](uint64_t seed) { return run(seed); });
   if (result.failure)
     FAIL() << "simulation --seeds 1 --from " << result.failure->seed << "\n" << result.failure->reason;
   EXPECT_GE(result.done, 64u); // on a machine that does nothing else: some thousands

@@ -38,14 +38,14 @@ std::string finds(mutation fault, uint64_t first = first_seed) {
 } // namespace
 
 TEST(NodeSimulationTest, NothingIsLostAndAllAgreeInTheEnd) {
-  uint64_t seed = first_seed;
+  uint64_t seed = first_seed_from_environment();
   auto report = [&](const std::string& line) {
     if (seed % 50 == 0)
       std::cout << "seed " << seed << ": " << line << std::endl;
     ++seed;
   };
   auto result = run_seeds(
-    first_seed, 1'000'000, time_for_seeds(), [](uint64_t x) { return run(x); }, report, batch);
+    seed, 1'000'000, time_for_seeds(), [](uint64_t x) { return run(x); }, report, batch);
   if (result.failure)
     FAIL() << "simulation --seeds 1 --from " << result.failure->seed << "\n" << result.failure->reason;
   EXPECT_GE(result.done, batch);

@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <exception>
+#include <iostream>
 #include <stdexcept>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -77,6 +78,13 @@ void take_lines(const std::string& text, bool failed, seeds_result& result,
 }
 
 } // namespace
+
+uint64_t first_seed_from_environment() {
+  const auto* text = std::getenv("OVERWATCH_SIMULATION_SEED");
+  const uint64_t seed = text != nullptr ? std::strtoull(text, nullptr, 10) : 1;
+  std::cout << "OVERWATCH_SIMULATION_SEED=" << seed << std::endl;
+  return seed;
+}
 
 seeds_result run_seeds(uint64_t first, uint64_t count, std::chrono::seconds limit,
                        const std::function<std::string(uint64_t seed)>& run,

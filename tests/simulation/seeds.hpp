@@ -18,6 +18,9 @@ struct seeds_result {
   std::optional<failed_seed> failure; ///< the first
 };
 
+/// The seed with which a test begins: OVERWATCH_SIMULATION_SEED, or 1. Prints it.
+uint64_t first_seed_from_environment();
+
 /// Runs `run` for `count` seeds from `first` on, until one fails or `limit` is over. Each `batch` is a process of its
 /// own: a broken invariant ends that one, and is a failure like any other. `run` says in a word or two what happened,
 /// which goes to `report` (in the calling process).
