@@ -99,7 +99,8 @@ TEST_F(AgentTest, TasksWaitForAServerThatWasNeverThere) {
 TEST_F(AgentTest, ACancelledTaskStopsItsTool) {
   auto file = node_->directory() + "/cancelled";
   auto id = submitted("mcp.test.slow", {{"file", std::filesystem::absolute(file).string()}});
-  client_->reaches(id, "running");
+  // The task is running before the server has the call, and a call that was never sent is not cancelled.
+  ASSERT_TRUE(support::eventually([&] { return std::ifstream{file + ".begun"}.good(); }));
   EXPECT_EQ(client_->post("/tasks/" + id + "/cancel").status, 200);
   EXPECT_EQ(text_at(client_->ended(id), "status"), "cancelled");
   EXPECT_TRUE(support::eventually([&] { return std::ifstream{file}.good(); }));
