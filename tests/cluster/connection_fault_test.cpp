@@ -182,7 +182,8 @@ TEST_F(ConnectionFaultTest, SlowHeadsAndSilentConnectionsMakeWay) {
 }
 
 TEST_F(ConnectionFaultTest, MoreConnectionsThanThreadsAreServedOrToldToWait) {
-  start_small();
+  options_.more_config = "http { threads = 8, max-long-requests = 2 }"; // with a short timeout, a slow sync is a 504
+  start();
   constexpr int connections = 64;
   constexpr int requests = 20;
   std::atomic<int> accepted{0};
