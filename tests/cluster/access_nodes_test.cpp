@@ -50,6 +50,7 @@ protected:
 } // namespace
 
 TEST_F(AccessNodesTest, GoByWhatOneOfThemWasTold) {
+  ASSERT_TRUE(support::eventually([&] { return nodes_->is_whole(); }));
   EXPECT_TRUE(all_are("closed")) << "a new cluster is";
   send("b", "PUT", "/access", R"({"mode":"open"})");
   EXPECT_TRUE(all_are("open"));

@@ -107,7 +107,7 @@ TEST_F(CommandFaultTest, TimeoutKillsWhatIgnoresSigterm) {
   start_with("trap '' TERM; echo $$ >>" + pid_file() + "; sleep 1000 & echo $! >>" + pid_file() +
              "; while :; do wait; done");
   auto task = command_task("faulty");
-  task["timeout"] = "500ms";
+  task["timeout"] = "3s"; // the shell must have set its trap by then
   auto ended = run(task);
   EXPECT_EQ(text_at(ended, "status"), "failed");
   EXPECT_EQ(text_at(ended, "error", "kind"), "timeout");

@@ -144,7 +144,7 @@ TEST_F(NewClusterTest, BackupOfOneNodeBecomesAClusterThatGoesOnWithAllThatWasAck
 
   EXPECT_EQ(status(*old_, "a", waiting), "pending") << "the old cluster knows nothing of it";
   EXPECT_EQ(status(*old_, "b", running), "running");
-  EXPECT_TRUE(old_->is_whole());
+  EXPECT_TRUE(eventually([&] { return old_->is_whole(); }));
   EXPECT_TRUE(old_->submit("c"));
 }
 

@@ -103,7 +103,9 @@ TEST_F(PartitionsTest, GateIsClosedEverywhereOnceThatIsAcknowledged) {
   for (int i = 0; i < 24; ++i)
     ids.insert(submit(std::string{"abc"[i % 3]}, R"(,"required_gates":["deploy"],"on_closed_gate":"wait")"));
   EXPECT_TRUE(has_status(ids, "a", "pending")) << "none has started";
-  nodes_->process(nodes_->current_leader()).kill();
+  std::string leader; // there is none for a moment while leadership is being balanced
+  ASSERT_TRUE(eventually([&] { return !(leader = nodes_->current_leader()).empty(); }));
+  nodes_->process(leader).kill();
   std::string alive{"a"};
   for (const auto* name : {"b", "c"})
     if (!nodes_->ask(alive, "/health"))

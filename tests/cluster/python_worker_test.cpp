@@ -121,8 +121,10 @@ TEST_F(PythonWorkerTest, KilledWorkerIsReplacedByAnother) {
 }
 
 TEST_F(PythonWorkerTest, LeavesAfterItHasFinished) {
-  auto id = submit("one two three", 0.3);
+  auto id = submit("one two three", 1);
+  // The task is running before the worker has received it. The worker claims in order, so a later task proves that.
   client_->reaches(id, "running");
+  client_->ended(submit("later"));
   EXPECT_EQ(worker_->stop(), 0);
   EXPECT_EQ(text_at(client_->ended(id), "status"), "completed");
   EXPECT_TRUE(support::eventually([&] { return client_->object("/workers").at("workers").as_array().empty(); }));

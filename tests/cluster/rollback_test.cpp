@@ -83,18 +83,21 @@ TEST_F(RollbackTest, WhatAFailedCommandChangedIsPutBack) {
 }
 
 TEST_F(RollbackTest, NodeThatIsKilledMeanwhilePutsItBackAfterwards) {
-  start_with(std::string{damage} + "echo damaged > /proc/self/fd/1; touch done; sleep 600");
+  start_with(std::string{damage} + "echo damaged > /proc/self/fd/1; touch done; echo >> ../attempts; sleep 600");
+  auto has_damaged = [&](uintmax_t times) {
+    std::error_code missing;
+    return support::eventually([&] { return fs::file_size(files_.path() + "/attempts", missing) == times; });
+  };
   auto before = tree();
   auto task = damaging_task();
   task["timeout"] = 600;
   auto id = client_->submit(task);
-  ASSERT_TRUE(support::eventually([&] { return fs::exists(site() + "/done"); }));
+  ASSERT_TRUE(has_damaged(1));
   EXPECT_NE(tree(), before);
   node_->kill();
   client_.reset();
   start();
-  client_->reaches(id, "running"); // again: on the tree as it was
-  ASSERT_TRUE(support::eventually([&] { return fs::exists(site() + "/done"); }));
+  ASSERT_TRUE(has_damaged(2)); // the status and the files of the first attempt are still there after the restart
   EXPECT_EQ(client_->post("/tasks/" + id + "/cancel").status, 200);
   auto ended = client_->ended(id);
   EXPECT_EQ(text_at(ended, "status"), "cancelled");

@@ -62,8 +62,7 @@ TEST_F(ThreeNodesTest, NothingIsLostWhenTheLeaderIsKilled) {
   for (int i = 0; i < 90; ++i) {
     std::string to{"abc"[i % 3]};
     if (i == 30) {
-      victim = nodes_->leader(to);
-      ASSERT_FALSE(victim.empty());
+      ASSERT_TRUE(eventually([&] { return !(victim = nodes_->leader(to)).empty(); }));
       process(victim).kill();
     }
     if (to == victim)

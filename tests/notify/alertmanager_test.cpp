@@ -75,6 +75,7 @@ TEST_F(AlertmanagerServerTest, TakesAlertsAndTheirEnd) {
   auto known = alerts().value();
   ASSERT_EQ(known.size(), 1u);
   EXPECT_EQ(known[0].at("fingerprint").as_string(), fingerprint_of(labels_of(alert, alert.severity)).c_str());
+  ASSERT_EQ(told_.told(1).size(), 1u); // Alertmanager sends nothing for an alert that is resolved before it was sent
   alert.state = alert_state::resolved;
   alert.resolved_at = now();
   EXPECT_TRUE(courier_->remind_alertmanager("ops", {alert}, {}).taken);
