@@ -2,18 +2,22 @@
 # Installs what is missing, builds, and runs the tests. Ends with CTest's summary; exits non-zero when
 # anything failed. Works from any directory, as root or as a user with sudo.
 #
-#   tests/run.sh            every test once, those of what reads foreign bytes under AddressSanitizer and UBSan; --format, --changed
-#   tests/run.sh --dev      every test without sanitizers: the quick one after a change
-#   tests/run.sh --asan     only the tests of all single parts under AddressSanitizer and UBSan
-#   tests/run.sh --whole    only the tests of whole nodes and programs, without sanitizers
-#   tests/run.sh --format   only whether clang-format would change a file, and shellcheck
-#   tests/run.sh --changed  only clang-tidy over the files that changed last
-#   tests/run.sh --tsan     only the tests of actors and threads under ThreadSanitizer
-#   tests/run.sh --tidy     only clang-tidy over all sources
-#   tests/run.sh --all      all of the above
-#   tests/run.sh ... -- A   passes A to CTest, for example: tests/run.sh --dev -- -R SchedulerTest
+#   tests/run.sh                 --format, --lint, and every test once; code that parses input runs under ASan and UBSan
+#   tests/run.sh --dev           every test without sanitizers: the quick one after a change
+#   tests/run.sh --asan          only the unit tests, under AddressSanitizer and UBSan
+#   tests/run.sh --whole         only the tests of whole nodes and programs, without sanitizers
+#   tests/run.sh --format        only clang-format
+#   tests/run.sh --lint          only the linters and type checkers, on new files (tests/tidy/lint.sh)
+#   tests/run.sh --tsan          only the tests of actors and threads under ThreadSanitizer
+#   tests/run.sh --tidy          only clang-tidy over all sources
+#   tests/run.sh --all           all of the above
+#   tests/run.sh --release       builds the Debian package; runs the whole-node tests and kill -9 rounds on its binary
+#   tests/run.sh --release FILE  the same with an existing overwatch package (.deb) or binary
+#   tests/run.sh ... -- A        passes A to CTest, for example: tests/run.sh --dev -- -R SchedulerTest
 #
 # Options can be combined. The tests without sanitizers run last, so their summary is the end of the output.
+# A failed test is never retried. With CI=true, a missing linter fails the run, and so does a skipped test that is not in
+# tests/allowed_skips.txt.
 set -euo pipefail
 
 root=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.." && pwd)
@@ -31,6 +35,9 @@ readonly unsanitized='backup\.(LargeTest|CrashTest|ManyFilesTest|CreateTest\.Kee
 readonly threaded=(messages actors http handlers system health user_task)
 # Of these, what needs threads of CAF's: their synchronisation is invisible to it, so its reports would be false.
 readonly real_scheduler='PoolTest|JournalTest\.Checkpoint'
+# Folders that --release leaves out: their tests do not run the node's binary, or (package) make their own package.
+readonly not_for_release=(actors rules simulation series snapshots runtime init_system notify cli health_monitor tidy
+  package)
 # Tests at once. Many wait; still more would make those with real processes wait for each other on a small machine.
 readonly parallel_tests=3
 
@@ -38,7 +45,7 @@ readonly parallel_tests=3
 export CCACHE_BASEDIR=$root CCACHE_NOHASHDIR=true
 
 usage() {
-  sed -n '2,16s/^# \{0,1\}//p' "$root/tests/run.sh"
+  sed -n '2,20s/^# \{0,1\}//p' "$root/tests/run.sh"
 }
 
 say() {
@@ -69,7 +76,7 @@ run_tests() {
   shift
   say "testing $preset"
   ctest --test-dir "$root/.build/$preset" -j "${at_once:-$parallel_tests}" --output-on-failure --no-tests=error \
-    "$@" "${ctest_options[@]}"
+    "$@" "${ctest_options[@]}" 2>&1 | "$root/tests/tidy/check_skips.sh" "$root/tests/allowed_skips.txt"
 }
 
 # run_sanitized(folders...)
@@ -105,26 +112,62 @@ whole_folders() {
 run_whole() {
   local folders
   mapfile -t folders < <(whole_folders)
-  # Real processes, clocks and disks of a machine that others use: what fails is run once more, and both are printed.
-  at_once=4 run_tests once --repeat until-pass:2 -R "$(tests_of "${folders[@]}")|$unsanitized"
+  at_once=4 run_tests once -R "$(tests_of "${folders[@]}")|$unsanitized"
 }
+
+# Replaces the node's binary in the `once` build with the packaged one while the tests run. Test programs and scripts
+# all take it from there, so none of them needs to know.
+run_release() (
+  local node=$root/.build/once/runtime/overwatch work=$root/.build/release-test folders
+  mapfile -t folders < <(whole_folders | grep -vxF -f <(printf '%s\n' "${not_for_release[@]}"))
+  mkdir -p "$work"
+  if [[ -z $release_file ]]; then
+    say "building the package"
+    release_file=$("$root/config/package.sh" | grep '/overwatch_[^/]*\.deb$')
+  fi
+  if [[ $release_file == *.deb ]]; then
+    dpkg-deb --fsys-tarfile "$release_file" | tar --extract --to-stdout ./usr/bin/overwatch >"$work/packaged"
+  else
+    cp -- "$release_file" "$work/packaged"
+  fi
+  chmod 755 "$work/packaged"
+  touch --date=@1 "$work/packaged" # if this script is killed, the next build replaces it
+  build once "${folders[@]}"
+  mv -- "$node" "$work/built"
+  trap 'mv -- "$work/built" "$node"' EXIT
+  mv -- "$work/packaged" "$node"
+  say "release under test: $release_file"
+  "$node" --version
+  at_once=4 run_tests once -R "$(tests_of "${folders[@]}")"
+)
 
 run_format() {
-  local scripts
-  say "clang-format, shellcheck"
-  (cd "$root" && git ls-files '*.cpp' '*.hpp' | xargs clang-format --dry-run --Werror)
-  mapfile -t scripts < <(cd "$root" && git ls-files '*.sh' .ci/run)
-  (cd "$root" && shellcheck -x "${scripts[@]}")
+  say "clang-format"
+  (cd "$root" && git ls-files '*.cpp' '*.hpp' | xargs -P "$jobs" -n 200 clang-format --dry-run --Werror)
 }
 
-run_changed() {
-  say "clang-tidy over what changed"
-  "$root/tests/tidy/changed.sh"
+# Lints in the background at the lowest priority, in the processor time that the following steps leave unused.
+start_lint() {
+  mkdir -p "$root/.build"
+  set -m # a process group of its own, which can be ended as a whole
+  (cd "$root" && exec nice -n 19 tests/tidy/lint.sh) </dev/null >"$root/.build/lint.log" 2>&1 &
+  linter=$!
+  set +m
+  trap 'kill -- "-$linter" 2>/dev/null || true' EXIT
+}
+
+finish_lint() {
+  local status=0
+  say "lint"
+  wait "$linter" || status=$?
+  trap - EXIT
+  cat "$root/.build/lint.log"
+  ((status == 0 || status == 77)) # 77: a linter is not available, and the log says which
 }
 
 run_tidy() {
   say "clang-tidy"
-  (cd "$root" && git ls-files '*.cpp' | tests/tidy/judge.sh)
+  (cd "$root" && git ls-files '*.cpp' '*.hpp' | tests/tidy/judge.sh)
 }
 
 # Whether a step is wanted.
@@ -135,10 +178,23 @@ has() {
 main() {
   local steps=() step folders
   ctest_options=()
+  release_file=
   while (($# > 0)); do
     case "$1" in
-      --dev | --asan | --tsan | --tidy | --whole | --format | --changed) steps+=("${1#--}") ;;
-      --all) steps+=(format tidy tsan asan dev) ;;
+      --dev | --asan | --tsan | --tidy | --whole | --format | --lint) steps+=("${1#--}") ;;
+      --changed) steps+=(lint) ;;
+      --release)
+        steps+=(release)
+        if [[ ${2:--} != -* ]]; then
+          [[ -f $2 ]] || {
+            printf 'run.sh: --release takes an overwatch package or binary, and %s is not a file\n' "$2" >&2
+            exit 2
+          }
+          release_file=$(realpath -- "$2")
+          shift
+        fi
+        ;;
+      --all) steps+=(format lint tidy tsan asan dev) ;;
       -h | --help)
         usage
         exit 0
@@ -155,9 +211,9 @@ main() {
     esac
     shift
   done
-  ((${#steps[@]} > 0)) || steps=(format changed bytes whole)
+  ((${#steps[@]} > 0)) || steps=(format lint bytes whole)
 
-  if has tidy || has format || has changed; then
+  if has tidy || has format || has lint || [[ ${CI:-} == true ]]; then
     "$root/config/install_packages.sh" tidy
   else
     "$root/config/install_packages.sh" tests
@@ -168,13 +224,19 @@ main() {
   ! has format || run_format
   if has dev; then
     build dev
+    export OVERWATCH_BUILD=$root/.build/dev
   elif has whole; then
     mapfile -t folders < <(whole_folders)
     build once "${folders[@]}" backup storage # the latter for what is too large under the sanitizers
+    export OVERWATCH_BUILD=$root/.build/once
   fi
-  for step in changed tidy tsan bytes asan; do
+  ! has tidy || run_tidy
+  ! has lint || start_lint
+  for step in tsan bytes asan; do
     ! has "$step" || "run_$step"
   done
+  ! has lint || finish_lint
+  ! has release || run_release
   if has dev; then
     run_tests dev
   elif has whole; then
