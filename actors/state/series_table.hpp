@@ -1,0 +1,55 @@
+#pragma once
+
+#include "actors/seams/series_command.hpp"
+#include "actors/state/stored_table.hpp"
+#include "messages/task.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace overwatch {
+
+/// Keys of metric history below a prefix. Blocks sort by level and time first, so one range deletion prunes all
+/// metrics.
+struct series_keys {
+  std::string prefix;
+
+  /// The keys of the replicated history, in `key_space::state`.
+  static series_keys replicated(partition_id partition);
+
+  std::string head(std::string_view name = {}) const;
+  std::string level(uint8_t level) const;
+  std::string block(uint8_t level, int64_t end_ms, std::string_view name = {}) const;
+};
+
+/// The newest update of a metric.
+struct series_head {
+  uint64_t version = 0;
+  uint64_t index = 0; ///< of the log entry that stored it
+  std::string value;
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, series_head& x) {
+  return f(x.version, x.index, x.value);
+}
+
+/// The replicated metric history of a partition. Holds only unflushed changes in memory; readers use the store.
+class series_table {
+public:
+  series_table(const store_reader& base, partition_id partition);
+
+  /// `index` is the position of the command's log entry.
+  void apply(const series_command& x, uint64_t index);
+
+  /// As in `stored_table`.
+  void flush(write_batch& batch, uint64_t number);
+  void flushed(uint64_t number) { heads_.flushed(number); }
+
+private:
+  series_keys keys_;
+  stored_table<series_head> heads_;
+  write_batch blocks_; // in log order
+};
+
+} // namespace overwatch
