@@ -18,6 +18,7 @@ overwatch_library(actors_front
     task_import.cpp
     task_intake.cpp
     workflow_answers.cpp
+    router_series.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::actors_events
        overwatch::actors_execution overwatch::messages overwatch::config)
 

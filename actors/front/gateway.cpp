@@ -10,6 +10,15 @@ namespace {
 constexpr uint32_t max_events = 4'096;
 constexpr auto max_event_wait = std::chrono::seconds{60};
 
+caf::result<store_series_reply> store_series(gateway_state& state, store_series_request& x) {
+  if (auto fault = state.intake.cannot_take(0, 0))
+    return make_error(fault);
+  auto promise = state.context.self->make_response_promise<store_series_reply>();
+  state.context.change(
+    std::move(x.changes), [promise](const command_result&) mutable { promise.deliver(store_series_reply{}); }, promise);
+  return promise;
+}
+
 } // namespace
 
 void gateway_state::connect(gateway_links links) {
@@ -135,6 +144,10 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       [&state](mirror_request& x) { return state.partition.mirror(x); },
       [&state](const statuses_request& x) { return state.partition.statuses(x); },
       [&context](const receipts_request& x) { return context.read<submit_reply>(context.links.replica, x); },
+      [&context](const series_parts_request& x) {
+        return context.forward<series_parts_reply>(context.links.watcher, x);
+      },
+      [&state](store_series_request& x) { return store_series(state, x); },
       [&state](gateway_links& x) { state.connect(std::move(x)); },
       [&context](const disk_report& x) { context.disk = x; }, [&context](caf::leave_atom) { context.leaving = true; },
       [&context](caf::tick_atom) { context.look_again(); },

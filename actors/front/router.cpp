@@ -59,7 +59,7 @@ router_state::interface::behavior_type router(router_state::pointer self, router
         auto merge = [](subsystems_reply& all, subsystems_reply&& one) { all.subsystems.merge(one.subsystems); };
         return state.from_all<subsystems_reply>(x, merge, subsystem_protocol);
       },
-      [&state](series_request& x) { return state.from_all<series_reply>(x, add_points, health_protocol); },
+      [&state](series_request& x) { return state.series(x); },
       [&state](dispatch_request& x) { return state.dispatch(x); },
       [&state](cluster_request& x) {
         return x.confirmed ? state.to_leader<cluster_status>(*x.confirmed, x, effect::none)
@@ -72,6 +72,11 @@ router_state::interface::behavior_type router(router_state::pointer self, router
       [&state](mirror_request& x) { return state.to_leader<mirror_reply>(x.partition, x, effect::repeatable); },
       [&state](statuses_request& x) { return state.to_leader<statuses_reply>(x.partition, x, effect::none); },
       [&state](receipts_request& x) { return state.to_leader<submit_reply>(x.partition, x, effect::none); },
+      [&state](series_parts_request& x) { return state.here<series_parts_reply>(x); },
+      // The series keeper retries by itself.
+      [&state](store_series_request& x) {
+        return state.to_leader<store_series_reply>(control_partition, x, effect::once);
+      },
       [&state](caf::join_atom, partition_id partition, const caf::strong_actor_ptr& own) {
         state.connect(partition, caf::actor_cast<partition_gateway_actor>(own));
       },

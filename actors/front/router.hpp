@@ -106,6 +106,7 @@ public:
   caf::result<import_reply> import(import_request& x);
   caf::result<node_status> status(status_request& x);
   caf::result<dispatch_reply> dispatch(dispatch_request& x);
+  caf::result<series_reply> series(const series_request& x);
 
 private:
   /// A request that is on its way to a node, or waits for a leader.

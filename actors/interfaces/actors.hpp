@@ -28,7 +28,11 @@ using partition_gateway_actor = gateway_actor::extend<
   // What became of tasks that tasks of another partition depend on.
   caf::replies_to<statuses_request>::with<statuses_reply>,
   // Whether tasks are here that another partition could have, too.
-  caf::replies_to<receipts_request>::with<submit_reply>>;
+  caf::replies_to<receipts_request>::with<submit_reply>,
+  // The history of a metric on this node, replicas included.
+  caf::replies_to<series_parts_request>::with<series_parts_reply>,
+  // Commits metric history in the control partition.
+  caf::replies_to<store_series_request>::with<store_series_reply>>;
 
 /// Brings the other partitions to what the control partition says; see `mirror.hpp`.
 using mirror_actor = caf::typed_actor<
@@ -275,6 +279,7 @@ using notifier_actor =
 /// Looks at the resources of its node, keeps the history of their metrics, and reports what changed.
 using watcher_actor =
   caf::typed_actor<caf::replies_to<series_request>::with<series_reply>,
+                   caf::replies_to<series_parts_request>::with<series_parts_reply>,
                    caf::replies_to<try_monitor_request>::with<resources_state_reply>,
                    // From the health manager here: it is judged and kept as if it had been collected.
                    caf::replies_to<push_metrics_request>::with<resources_state_reply>,

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/interfaces/execution.hpp"
+#include "actors/interfaces/series.hpp"
 #include "actors/interfaces/state_transfer.hpp"
 #include "actors/seams/replicated_log.hpp"
 #include "actors/state/format.hpp"
@@ -251,6 +252,10 @@ OVERWATCH_MESSAGE(overwatch_nodes, overwatch::receipts_request)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::start_request)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::output_batch)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::output_reply)
+OVERWATCH_MESSAGE(overwatch_nodes, overwatch::series_parts_request)
+OVERWATCH_MESSAGE(overwatch_nodes, overwatch::series_parts_reply)
+OVERWATCH_MESSAGE(overwatch_nodes, overwatch::store_series_request)
+OVERWATCH_MESSAGE(overwatch_nodes, overwatch::store_series_reply)
 CAF_END_TYPE_ID_BLOCK(overwatch_nodes)
 
 namespace overwatch {

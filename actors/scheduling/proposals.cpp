@@ -17,6 +17,8 @@ size_t bytes_of(const command& x) {
            32 * import->log.size() + 1024;
   if (const auto* output = std::get_if<output_command>(&x))
     return output->chunk.lines.size() + 128;
+  if (const auto* series = std::get_if<series_command>(&x))
+    return series->bytes();
   return 128;
 }
 

@@ -29,4 +29,5 @@ overwatch_library(actors_state LOOPS
     task_outline.cpp
     workflow_order.cpp
     wrong_clock.cpp
+    series_table.cpp
   LINK overwatch::actors_seams overwatch::messages overwatch::config)

@@ -245,6 +245,8 @@ uint32_t needed_format(const command& x) {
     return drive_format;
   if (std::holds_alternative<output_command>(x))
     return output_format;
+  if (std::holds_alternative<series_command>(x))
+    return series_format;
   auto is_of_clock = std::holds_alternative<clock_command>(x) || std::holds_alternative<move_times_command>(x);
   return is_of_clock ? clock_format : first_format;
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/seams/output_buffer.hpp"
+#include "actors/seams/series_command.hpp"
 #include "actors/state/keys.hpp"
 #include "actors/state/partition_requests.hpp"
 #include "actors/state/wrong_clock.hpp"
@@ -203,7 +204,7 @@ using command = std::variant<submit_command, start_command, finish_command, viol
                              promote_command, remove_command, setting_command, lead_command, put_command, patch_command,
                              approve_command, rollback_command, workflow_command, cancel_workflow_command,
                              compensated_command, forget_command, mirror_command, parents_ended_command, clock_command,
-                             move_times_command, drive_command, import_command, output_command>;
+                             move_times_command, drive_command, import_command, output_command, series_command>;
 
 /// The format that all members must know before it is proposed.
 uint32_t needed_format(const command& x);

@@ -44,10 +44,14 @@
 /// | state | partition `O` | how far the outlines of tasks are | outline_table | the same at start, task_reader |
 /// | state | partition `O` span number | outlines of tasks | outline_table | the same, task_reader (searches) |
 /// | state | partition `j` kind name | version, time, value | partition_state | the same at start |
-/// | state | partition `l` id sequence | output_chunk, whose first line has that sequence | output_table | task_reader
-/// | | state | partition `L` id | output_index | output_table | the same, task_reader | | state | partition `D` `p` or
-/// `c`, id | children that need a parent; a counted child | needed_parents | the same | | series | `l` task id,
-/// attempt, slot | log_entry, before `output_format` | pool via journal | task_reader |
+/// | state | partition `l` id sequence | output_chunk that begins with that line | output_table | task_reader |
+/// | state | partition `L` id | output_index | output_table | the same, task_reader |
+/// | state | partition `D` `p` id | number of its unfinished children | needed_parents | the same |
+/// | state | partition `D` `c` id | - (this child is counted) | needed_parents | the same |
+/// | state | partition `M` `h` metric source | version, newest points | series_table | the same, runtime/series |
+/// | state | partition `M` `b` level time metric source | points | series_table | runtime/series |
+/// | series | `m` ... | local metric history | runtime/series | the same |
+/// | series | `l` task id, attempt, slot | log_entry, before `output_format` | pool via journal | task_reader |
 ///
 /// (*) A task that reaches the store only once it has ended has its spec and payload behind its state, and no `s` key.
 ///

@@ -12,6 +12,7 @@
 #include "actors/state/parked_order.hpp"
 #include "actors/state/rate_bucket.hpp"
 #include "actors/state/scope_set.hpp"
+#include "actors/state/series_table.hpp"
 #include "actors/state/stored_table.hpp"
 #include "messages/control.hpp"
 #include "messages/gate.hpp"
@@ -374,6 +375,7 @@ private:
   command_result run(const drive_command& x, applied_entry& out);
   command_result run(const import_command& x, applied_entry& out);
   command_result run(const output_command& x, applied_entry& out);
+  command_result run(const series_command& x, applied_entry& out);
 
   using type_counts = std::array<std::array<uint64_t, priority_names.size()>, task_status_names.size()>;
 
@@ -396,6 +398,7 @@ private:
   parked_order parked_order_{base_, partition_};
   needed_parents needed_parents_{base_, partition_};
   output_table outputs_{base_, partition_};
+  series_table series_{base_, partition_};
   std::map<std::string, gate_record, std::less<>> gates_;      // those that are not simply open; without history
   std::map<std::string, type_flows, std::less<>> flows_;       // by task type
   std::unordered_map<std::string, uint32_t> held_;             // running tasks by reason: names and keys

@@ -267,6 +267,12 @@ command_result partition_state::run(const approve_command& x, applied_entry& out
   return accepted(x.id, state.status);
 }
 
+command_result partition_state::run(const series_command& x, applied_entry& out) {
+  series_.apply(x, out.index);
+  dirty_bytes_ += x.bytes();
+  return {};
+}
+
 command_result partition_state::run(const forget_command& x, applied_entry&) {
   auto time = lived();
   switch (x.kind) {

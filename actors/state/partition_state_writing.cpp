@@ -75,6 +75,7 @@ uint64_t partition_state::flush(write_batch& batch) {
   needed_parents_.flush(batch, flush_number_);
   outputs_.flush(batch, flush_number_);
   parked_order_.flush(flush_number_);
+  series_.flush(batch, flush_number_);
   documents_.flush(batch);
   for (const auto& key : changed_settings_)
     if (auto i = settings_.find(key); i != settings_.end())
@@ -257,6 +258,7 @@ void partition_state::flushed(uint64_t number) {
   needed_parents_.flushed(number);
   outputs_.flushed(number);
   parked_order_.flushed(number);
+  series_.flushed(number);
   outlines_.flushed(number);
   if (!unacknowledged_.empty() || !dirty_workflows_.empty())
     return;

@@ -336,6 +336,68 @@ TEST_F(RouterTest, LeaderThatIsTooOldForARequestIsNamed) {
   EXPECT_FALSE(*send<task_record>(cancel_request{{1, 1}, {}})) << "this one it knows";
 }
 
+/// Gateways that return fixed metric history. Each part has one point; its count identifies it in a sum.
+class RouterSeriesTest : public RouterTest {
+protected:
+  static series_reply reply_with(uint64_t count) { return {"%", 5min, {{timestamp{}, count, 1, 1, 1, 1, 1, 1}}, {}}; }
+
+  gateway_actor gateway_with(const std::vector<series_part>& parts) {
+    return caf::actor_cast<gateway_actor>(keep(system_.spawn([=](caf::event_based_actor*) -> caf::behavior {
+      return {[=](const series_parts_request&) { return series_parts_reply{parts}; },
+              [](const series_request&) { return reply_with(1000); }};
+    })));
+  }
+
+  void SetUp() override {
+    RouterTest::SetUp();
+    auto own =
+      gateway_with({{1, series_part::original, reply_with(1)}, {2, 7, reply_with(10)}, {3, 4, reply_with(100)}});
+    caf::anon_send(router_, caf::join_atom::value, control_partition, caf::actor_cast<caf::strong_actor_ptr>(own));
+  }
+
+  uint64_t count() {
+    auto answer = send<series_reply>(series_request{});
+    return *answer && **answer ? (**answer)->points.at(0).count : 0;
+  }
+};
+
+TEST_F(RouterSeriesTest, CountsTheMostCompleteCopyOfEachSourceOnce) {
+  EXPECT_EQ(count(), 111u);
+  peer("second", true, gateway_with({{2, series_part::original, reply_with(20)}, {3, 5, reply_with(200)}}));
+  EXPECT_EQ(count(), 221u);
+  peer("second", false, {});
+  EXPECT_EQ(count(), 111u);
+}
+
+TEST_F(RouterSeriesTest, AsksOlderNodesWithTheRequestTheyKnow) {
+  peer_report older;
+  older.node = "older";
+  older.up = true;
+  older.protocol = series_protocol - 1;
+  older.handles.gateways = {caf::actor_cast<caf::strong_actor_ptr>(gateway_with({}))};
+  caf::anon_send(router_, std::move(older));
+  EXPECT_EQ(count(), 1111u);
+}
+
+TEST_F(RouterSeriesTest, FailsWhenANodeIsUpAndDoesNotRespond) {
+  auto silent = keep(system_.spawn([](caf::event_based_actor* self) -> caf::behavior {
+    self->set_default_handler(caf::skip);
+    return {[](caf::tick_atom) {}};
+  }));
+  peer("silent", true, caf::actor_cast<gateway_actor>(silent));
+  auto answer = send<series_reply>(series_request{});
+  advance(4s);
+  ASSERT_TRUE(*answer);
+  ASSERT_FALSE(**answer);
+  EXPECT_EQ(describe((**answer).error()).code, ec::unavailable);
+  EXPECT_NE(describe((**answer).error()).message.find("node silent"), std::string::npos);
+
+  answer = send<series_reply>(series_request{});
+  peer("silent", false, {});
+  advance(4s);
+  EXPECT_TRUE(*answer && **answer) << "replicas stand in for a node that went down meanwhile";
+}
+
 /// A node that is alone with three partitions.
 class RouterPartitionsTest : public RouterTest {
 protected:

@@ -108,7 +108,8 @@ std::vector<command> one_of_each() {
         command{clock_command{clock_step{timestamp{9s}, timestamp{4s}}}}, command{move_times_command{{1, 2}}},
         command{drive_command{{1, 2}, drive_step::complete, "ann", {}, {}, std::make_shared<const std::string>("1")}},
         command{imported},
-        command{output_command{{1, 2}, 3, 4, true, {{5, 6}, {7, 8}, timestamp{9s}, timestamp{10s}, true, "lines"}}}})
+        command{output_command{{1, 2}, 3, 4, true, {{5, 6}, {7, 8}, timestamp{9s}, timestamp{10s}, true, "lines"}}},
+        command{series_command{{{"metric", 3, "head", {{1, 900, "points"}}}}, {0, 600}}}})
     commands.push_back(std::move(x));
   return commands;
 }
@@ -236,6 +237,7 @@ TEST(CommandTest, NumbersOfCommandsStay) {
   EXPECT_EQ(command{drive_command{}}.index(), 21u);
   EXPECT_EQ(command{import_command{}}.index(), 22u);
   EXPECT_EQ(command{output_command{}}.index(), 23u);
+  EXPECT_EQ(command{series_command{}}.index(), 24u);
 }
 
 TEST(CommandTest, CountThatIsTooLargeTakesNoMemory) {

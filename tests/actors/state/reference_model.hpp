@@ -99,6 +99,7 @@ private:
   bool run(const drive_command&) { return false; } // driven_state_test.cpp, imported_state_test.cpp
   bool run(const import_command&) { return false; }
   bool run(const output_command&) { return false; } // output_table_test.cpp
+  bool run(const series_command&) { return true; }  // tests/series/replication_test.cpp
 
   task* find(const task_id& id);
   bool add(const submission& given);
