@@ -258,11 +258,6 @@ caf::expected<root_options> make_root_options(const settings& config, const hand
   describe_machine(x, config);
   x.sample = make_host_sampler(config.node.data_dir);
   x.probes = make_node_probes(config, parts);
-  auto series = open_series(config.node.data_dir + "/node.series",
-                            {[](const std::string& problem) { log_line(severity::warning, "series", problem); }});
-  if (!series)
-    return series.error();
-  x.series = std::move(*series);
   x.judge = make_judge(config);
   x.default_rules = default_rules();
   x.parse_task = task_of_json;
@@ -492,6 +487,8 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
                            }};
   // Only now: a node that cannot serve leaves its data as they are, also for the version before. Other nodes come last.
   if (!fault) {
+    options.series = open_series(**db, {random_seed(), config.node.data_dir + "/node.series",
+                                        [](const std::string& x) { log_line(severity::warning, "series", x); }});
     top = actors.spawn(root, std::move(options), own_gateway, front);
     if (config.caf.port > 0)
       if (auto port = publish_front(public_front, config); !port)

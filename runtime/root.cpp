@@ -161,8 +161,11 @@ void root_state::start_all() {
 }
 
 void root_state::start_watcher() {
-  if (options_.series && !history_)
-    history_ = watch("series_keeper", self_->spawn<caf::detached>(series_keeper, options_.series));
+  if (options_.series && !history_) {
+    series_keeper_options keeping;
+    keeping.router = caf::actor_cast<partition_gateway_actor>(router_);
+    history_ = watch("series_keeper", self_->spawn<caf::detached>(series_keeper, options_.series, std::move(keeping)));
+  }
   watcher_options x;
   x.node = options_.node;
   x.probes = options_.probes;
@@ -232,6 +235,8 @@ void root_state::component_down(const caf::down_msg& x) {
   if (restarting_ || stop_.promise) {
     if (components_.empty())
       all_down();
+    else if (history_ && components_.size() == 1)
+      stop_components();
     return;
   }
   auto time = std::chrono::steady_clock::now();
@@ -253,7 +258,8 @@ void root_state::stop_components() {
   if (components_.empty())
     all_down();
   for (const auto& [address, component] : components_)
-    self_->send_exit(component.second, caf::exit_reason::kill);
+    if (address != history_.address() || components_.size() == 1) // last: it stores the watcher's final samples
+      self_->send_exit(component.second, caf::exit_reason::kill);
 }
 
 void root_state::all_down() {

@@ -205,6 +205,8 @@ void root_state::set_leader(const leader_report& x) {
   leaders_changed_ = std::chrono::steady_clock::now();
   if (x.partition == control_partition) {
     self_->send(access_follower_, x);
+    if (history_)
+      self_->send(history_, x);
     if (x.here && !links_.generator && !stop_.promise)
       start_singletons();
     else if (!x.here)

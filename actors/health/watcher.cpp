@@ -4,6 +4,7 @@
 #include "config/log.hpp"
 #include "messages/codec.hpp"
 
+#include <caf/send.hpp>
 #include <caf/typed_response_promise.hpp>
 
 #include <algorithm>
@@ -17,7 +18,7 @@ namespace {
 constexpr auto second_look = milliseconds{1'000};
 constexpr auto further_looks = milliseconds{10'000};
 constexpr size_t max_waiting_samples = 100'000;
-constexpr size_t history_batch = 1'000; ///< samples that are not kept waiting for the next report
+constexpr size_t history_batch = 1'000; ///< samples that are written without `history_delay`
 constexpr auto history_timeout = std::chrono::minutes{60};
 
 /// Two monitors with the same look at the same thing.
@@ -29,6 +30,11 @@ std::string thing_of(const monitor_definition& x) {
 }
 
 } // namespace
+
+watcher_state::~watcher_state() {
+  if (history_ && !samples_.empty())
+    caf::anon_send(history_, series_batch{std::move(samples_), std::nullopt});
+}
 
 void watcher_state::set_up(pointer self, watcher_options options, gateway_actor manager, series_keeper_actor history) {
   self_ = self;
@@ -255,8 +261,7 @@ caf::result<resources_state_reply> watcher_state::push(const push_metrics_reques
     news = view_->put(resource) || news;
   if (news)
     report_soon();
-  if (samples_.size() >= history_batch)
-    write_history();
+  write_history_soon();
   wake();
   return resources_state_reply{std::move(*changed)};
 }
@@ -303,9 +308,10 @@ void watcher_state::reported(watch_orders* answer, bool all) {
 
 // -- history -------------------------------------------------------------------
 
-caf::result<series_reply> watcher_state::read(const series_request& x) {
+template <class Reply, class Request>
+caf::result<Reply> watcher_state::read(const Request& x) {
   if (!history_)
-    return series_reply{};
+    return Reply{};
   write_history(); // the newest values, too
   return self_->delegate(history_, x);
 }
@@ -318,23 +324,31 @@ void watcher_state::keep(const std::vector<resource_state>& resources) {
       if (reading.value && reading.time == x.checked_at) // not once more what an earlier look measured
         samples_.push_back(
           {x.resource_type, x.resource_id, reading.metric, reading.unit, reading.time, *reading.value});
-  if (samples_.size() >= history_batch)
-    write_history();
+  write_history_soon();
 }
 
-void watcher_state::write_history() {
-  if (!history_) {
-    samples_.clear();
-    return;
-  }
-  if (writing_) {
+// The caller sets the timer.
+void watcher_state::write_history_soon() {
+  if (writes_ > 0) {
     if (samples_.size() > max_waiting_samples) {
       samples_.clear();
       log_line(severity::warning, "watcher", "values of metrics are missing in their history",
                {{"reason", "its disk does not answer"}});
     }
-    return;
+  } else if (samples_.size() >= history_batch) {
+    write_history();
+  } else if (!samples_.empty() && !write_at_) {
+    write_at_ = self_->clock().now() + options_.history_delay;
   }
+}
+
+// A second write may be in flight, so that a read sees the samples that arrived during the first.
+void watcher_state::write_history() {
+  write_at_.reset();
+  if (!history_)
+    samples_.clear();
+  if (!history_ || writes_ > 1)
+    return;
   auto now = self_->clock().now();
   series_batch batch{std::exchange(samples_, {}), std::nullopt};
   if (now >= prune_at_) {
@@ -343,16 +357,23 @@ void watcher_state::write_history() {
   }
   if (batch.samples.empty() && !batch.prune)
     return;
-  writing_ = true;
+  ++writes_;
+  auto written = [this] {
+    --writes_;
+    write_history_soon();
+    wake();
+  };
   self_->request(history_, history_timeout, std::move(batch))
     .then(
-      [this](const series_written& x) {
-        writing_ = false;
-        if (!x.problem.empty())
-          log_line(severity::warning, "watcher", "values of metrics are missing in their history",
-                   {{"reason", x.problem}});
+      [this, written](const series_written& x) {
+        written();
+        if (x.problem.empty() || self_->clock().now() < warn_at_)
+          return;
+        warn_at_ = self_->clock().now() + options_.report_interval;
+        log_line(severity::warning, "watcher", "values of metrics are missing in their history",
+                 {{"reason", x.problem}});
       },
-      [this](const caf::error&) { writing_ = false; });
+      [written](const caf::error&) { written(); });
 }
 
 // -- the timer -----------------------------------------------------------------
@@ -371,6 +392,8 @@ void watcher_state::tick(uint64_t generation) {
     news = view_->remove(x) || news;
   if (news)
     report_soon();
+  if (write_at_ && *write_at_ <= at.steady)
+    write_history();
   if (report_at_ && *report_at_ <= at.steady) {
     if (at.steady >= all_at_)
       write_history();
@@ -381,7 +404,7 @@ void watcher_state::tick(uint64_t generation) {
 
 void watcher_state::wake() {
   auto next = report_at_;
-  for (const auto& other : {plan_->next(), pushed_->next()})
+  for (const auto& other : {plan_->next(), pushed_->next(), write_at_})
     if (other && (!next || *other < *next))
       next = other;
   if (!next || (wakes_at_ && *wakes_at_ <= *next))
@@ -399,7 +422,8 @@ watcher_state::interface::behavior_type watcher(watcher_state::pointer self, wat
   self->set_exit_handler([=](const caf::exit_msg& x) { self->state.child_down(x); });
   self->state.set_up(self, std::move(options), std::move(manager), std::move(history));
   return {
-    [=](const series_request& x) { return self->state.read(x); },
+    [=](const series_request& x) { return self->state.read<series_reply>(x); },
+    [=](const series_parts_request& x) { return self->state.read<series_parts_reply>(x); },
     [=](const try_monitor_request& x) { return self->state.look_once(x); },
     [=](const push_metrics_request& x) { return self->state.push(x); },
     [=](const metrics_request&) { return self->state.metrics(); },

@@ -24,6 +24,7 @@ struct watcher_options {
   milliseconds report_timeout{5'000};
   milliseconds retry{2'000};           ///< after a report that nobody took
   milliseconds prune_interval{60'000}; ///< of the history
+  milliseconds history_delay{250};     ///< samples are batched for this long; kill -9 loses them until then
   size_t max_trials = 32;              ///< of monitors, at once
   /// Makes the thread of this number that looks; none: a detached actor.
   std::function<looker_actor(size_t number, const look_keeper& owner)> make_looker;
@@ -43,8 +44,12 @@ public:
   using interface = watcher_interface;
   using pointer = interface::stateful_pointer<watcher_state>;
 
+  /// Hands the remaining samples to the history.
+  ~watcher_state();
+
   void set_up(pointer self, watcher_options options, gateway_actor manager, series_keeper_actor history);
-  caf::result<series_reply> read(const series_request& x);
+  template <class Reply, class Request>
+  caf::result<Reply> read(const Request& x);
   caf::result<resources_state_reply> look_once(const try_monitor_request& x);
   caf::result<resources_state_reply> push(const push_metrics_request& x);
   metrics_reply metrics() const { return {families_of(view_->resources())}; }
@@ -77,6 +82,7 @@ private:
   void reported(watch_orders* answer, bool all);
   bool knows_all() const;
   void keep(const std::vector<resource_state>& resources);
+  void write_history_soon();
   void write_history();
   void wake();
   look_time time() const;
@@ -99,8 +105,10 @@ private:
   time_point not_before_;               ///< after one that failed
 
   std::vector<series_sample> samples_; ///< not given to the history yet
-  bool writing_ = false;
+  std::optional<time_point> write_at_; ///< when they are; none: there are none, or a write is in flight
+  size_t writes_ = 0;                  ///< in flight
   time_point prune_at_;
+  time_point warn_at_; ///< failed writes are not logged before then
 
   std::optional<time_point> wakes_at_;
   uint64_t generation_ = 0; ///< of the running timer

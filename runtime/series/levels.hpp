@@ -12,28 +12,31 @@ namespace overwatch {
 struct series_level {
   milliseconds width; ///< of a slot
   std::chrono::hours kept;
-  int64_t window; ///< slots that are stored, and dropped, as one piece
-
-  // What a point may take, on average over a piece; one that needs more gets coarser percentiles.
-  size_t most_bytes;
-  size_t fair_bytes; ///< when all levels together would take too much; with these they cannot
+  int64_t window;    ///< slots that are stored, and dropped, as one block
+  size_t most_bytes; ///< of a point, on average over a block; a block that needs more gets coarser percentiles
 };
 
-/// The finest first.
-inline constexpr std::array<series_level, 3> series_levels{{
-  {std::chrono::seconds{10}, std::chrono::hours{2 * 24}, 720, 7, 7},
-  {std::chrono::minutes{5}, std::chrono::hours{30 * 24}, 288, 16, 12},
-  {std::chrono::hours{1}, std::chrono::hours{2 * 365 * 24}, 384, 24, 18},
-}};
+inline constexpr uint8_t series_level_count = 3;
 
-/// Of a metric, on all levels, without what came since its file was last rewritten.
-inline constexpr size_t most_settled_bytes = 560'000;
+/// The finest first. The first stays on its node; the others are replicated.
+inline constexpr std::array<series_level, series_level_count> series_levels{{
+  {std::chrono::seconds{10}, std::chrono::hours{2 * 24}, 180, 7},
+  {std::chrono::minutes{5}, std::chrono::hours{30 * 24}, 288, 16},
+  {std::chrono::hours{1}, std::chrono::hours{2 * 365 * 24}, 384, 24},
+}};
 
 inline int64_t slot_of(int64_t time_ms, const series_level& level) { return time_ms / level.width.count(); }
 
-/// The slot of a coarser level that a slot of the finest lies in.
-inline int64_t coarser_slot(int64_t slot, const series_level& level) {
-  return slot * series_levels.front().width.count() / level.width.count();
+/// The end of the window that has `slot`, in milliseconds since 1970.
+inline int64_t window_end_ms(int64_t slot, const series_level& level) {
+  return (slot / level.window + 1) * level.window * level.width.count();
 }
+
+/// Windows that end at or before the result are past their retention at `now_ms`.
+inline int64_t expired_ms(int64_t now_ms, const series_level& level) {
+  return now_ms - milliseconds{level.kept}.count();
+}
+
+inline int64_t epoch_ms(timestamp x) { return std::chrono::floor<milliseconds>(x.time_since_epoch()).count(); }
 
 } // namespace overwatch

@@ -1,8 +1,7 @@
 #pragma once
 
 #include "actors/seams/series_store.hpp"
-
-#include <caf/expected.hpp>
+#include "actors/seams/store.hpp"
 
 #include <functional>
 #include <memory>
@@ -11,18 +10,16 @@
 namespace overwatch {
 
 struct series_options {
-  /// Told in one sentence of each file that is damaged, and of what is lost with it; on the calling thread.
+  uint64_t source = 1;          ///< a random id for this data directory; used if the store has none yet
+  std::string legacy_directory; ///< files of an earlier release to migrate; may be empty or missing
+  /// Receives one sentence for each problem of the migration, on the calling thread.
   std::function<void(const std::string& problem)> report;
 };
 
-/// Opens the history of metrics in `directory`, which is made when it is missing; a node's is `<data_dir>/node.series`.
-/// One process at a time. What `add` took is with the operating system when it returns: kill -9 costs nothing of it.
+/// Opens the metric history in a node's store, which must outlive it. Only one may be open per store.
 ///
-/// `prune` is to be called every minute or so: each call looks at a part of the metrics. What it removes goes by its
-/// `now`, and by that only once the clock has gone on for an hour without a leap: a wrong one does not cost the
-/// history.
-///
-/// Errors: `invalid` (the directory cannot be used), `conflict` (another process has it).
-caf::expected<std::unique_ptr<series_store>> open_series(const std::string& directory, series_options options = {});
+/// Moves the content of `legacy_directory` into the store and deletes the directory. A migration that a crash or a full
+/// disk interrupts continues at the next call.
+std::unique_ptr<series_store> open_series(store& db, const series_options& options = {});
 
 } // namespace overwatch

@@ -197,20 +197,6 @@ bool take_varint(std::string_view& bytes, uint64_t& value) {
   return false;
 }
 
-void append_text(std::string& out, std::string_view text) {
-  append_varint(out, text.size());
-  out += text;
-}
-
-bool take_text(std::string_view& bytes, std::string& text) {
-  uint64_t size = 0;
-  if (!take_varint(bytes, size) || size > bytes.size())
-    return false;
-  text = bytes.substr(0, size);
-  bytes.remove_prefix(size);
-  return true;
-}
-
 void merge_points(std::vector<point>& points) {
   std::stable_sort(points.begin(), points.end(), [](const point& x, const point& y) { return x.slot < y.slot; });
   size_t kept = 0;

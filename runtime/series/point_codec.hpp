@@ -39,10 +39,6 @@ void append_varint(std::string& out, uint64_t value);
 /// Takes a number off the front of `bytes`; false when there is none.
 [[nodiscard]] bool take_varint(std::string_view& bytes, uint64_t& value);
 
-/// Likewise text, with its size in front.
-void append_text(std::string& out, std::string_view text);
-[[nodiscard]] bool take_text(std::string_view& bytes, std::string& text);
-
 inline uint64_t zigzag(int64_t x) { return (static_cast<uint64_t>(x) << 1) ^ (x < 0 ? UINT64_MAX : 0); }
 inline int64_t unzigzag(uint64_t x) { return static_cast<int64_t>(x >> 1) ^ -static_cast<int64_t>(x & 1); }
 

@@ -6,8 +6,6 @@ namespace overwatch {
 
 namespace {
 
-int64_t ms_of(timestamp x) { return std::chrono::floor<std::chrono::milliseconds>(x.time_since_epoch()).count(); }
-
 constexpr int64_t rounded_up(int64_t x, int64_t unit) { return (x + unit - 1) / unit * unit; }
 
 } // namespace
@@ -16,8 +14,8 @@ std::optional<resolution> choose_resolution(const series_request& x,
                                             const std::array<std::optional<int64_t>, series_levels.size()>& begins) {
   constexpr auto most = static_cast<int64_t>(max_series_points);
   const auto width_of = [](size_t level) { return series_levels[level].width.count(); };
-  auto begin = ms_of(x.from);
-  const auto end = ms_of(x.to);
+  auto begin = epoch_ms(x.from);
+  const auto end = epoch_ms(x.to);
   std::optional<int64_t> oldest;
   for (const auto& one : begins)
     if (one)

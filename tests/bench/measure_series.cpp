@@ -1,6 +1,7 @@
 #include "messages/error_code.hpp"
-#include "runtime/series/open_series.hpp"
+#include "runtime/storage/rocks_store.hpp"
 #include "tests/bench/bench.hpp"
+#include "tests/series/series_node.hpp"
 
 #include <malloc.h>
 #include <time.h>
@@ -15,7 +16,7 @@ namespace overwatch::bench {
 namespace {
 
 constexpr std::chrono::seconds series_interval{10};
-constexpr int series_hours = 30; ///< files are rewritten about once a day: some of it belongs to the cost
+constexpr int series_hours = 30; ///< long enough for blocks to fill
 
 double cpu_seconds() {
   timespec time{};
@@ -34,14 +35,15 @@ struct series_cost {
   double read_ms = 0; ///< of 2,000 points
 };
 
-/// Feeds the store as a node does, by a clock that does not wait.
+/// Feeds and replicates as a node does, without the Raft log, by a clock that does not wait.
 series_cost feed_series(size_t metrics, int hours) {
   support::scratch_directory directory;
-  auto heap = heap_bytes();
-  auto opened = open_series(directory.path() + "/series");
+  auto opened = open_rocks_store(directory.path() + "/data", {});
   if (!opened)
     throw std::runtime_error{describe(opened.error()).message};
-  auto& store = **opened;
+  auto heap = heap_bytes();
+  test::series_node node{**opened};
+  auto& store = node.series();
   std::mt19937_64 random{1};
   std::normal_distribution<> noise{40, 10};
   std::vector<series_sample> samples;
@@ -62,6 +64,7 @@ series_cost feed_series(size_t metrics, int hours) {
     auto error = store.add(samples);
     if (!error && rounds % 6 == 0)
       error = store.prune(time);
+    node.replicate(time);
     cpu += cpu_seconds() - before;
     if (error)
       throw std::runtime_error{describe(error).message};

@@ -1,5 +1,6 @@
 // What is left of a history after kill -9.
 
+#include "runtime/series/open_series.hpp"
 #include "tests/series/values.hpp"
 #include "tests/storage/killed_writer.hpp"
 #include "tests/storage/temporary_directory.hpp"
@@ -9,14 +10,13 @@
 namespace overwatch::test {
 
 TEST(SeriesCrashTest, KillCostsNothingAndDoublesNothing) {
-  temporary_directory directory;
+  temporary_directory directory{place_in_memory()};
   int next = 0;
-  for (int enough : {1, 31, 33, 64, 700, 1500, 2300, 47, 5}) { // before, while and after samples move to their files
+  for (int enough : {1, 31, 33, 64, 700, 1500, 2300, 47, 5}) { // before, while and after samples are aggregated
     auto written = run_and_kill_writer({directory.path(), std::to_string(next)}, enough);
     ASSERT_GE(written, next);
-    std::vector<std::string> problems;
-    auto store = open_at(directory.path(), &problems);
-    EXPECT_TRUE(problems.empty());
+    auto db = open_small(directory.path());
+    auto store = open_series(*db);
     for (const auto* metric : {"cpu_percent", "memory_percent"}) {
       uint64_t count = 0;
       auto reply = store->read(request_for(start, start + hours{24}, hours{1}, metric));

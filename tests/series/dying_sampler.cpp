@@ -3,6 +3,8 @@
 //
 //     dying_sampler DIRECTORY FIRST
 
+#include "runtime/series/open_series.hpp"
+#include "runtime/storage/rocks_store.hpp"
 #include "tests/series/values.hpp"
 
 #include <cstdlib>
@@ -15,14 +17,16 @@ using namespace overwatch::test;
 int main(int argc, char** argv) {
   if (argc != 3)
     return 1;
-  auto store = open_at(argv[1]);
+  auto db = open_rocks_store(argv[1], {});
+  if (!db)
+    return 3;
+  auto store = open_series(**db);
   for (int i = std::atoi(argv[2]);; ++i) {
     auto time = start + seconds{i};
-    // Both lie in the same part, or not: moving one to its file meets the other.
     if (store->add({sample_of(time, i % 100), sample_of(time, i % 7, "memory_percent")}))
       return 2;
-    if (i % 500 == 0 && store->prune(time + hours{24 * 30})) // rewrites files
-      return 3;
+    if (i % 10 == 0)
+      store->maintain(time + minutes{5}, series_role::offline);
     auto line = std::to_string(i) + "\n";
     if (::write(STDOUT_FILENO, line.data(), line.size()) < 0)
       return 4;

@@ -1,31 +1,28 @@
-#include "tests/monitors/private_mounts.hpp"
+#include "tests/series/series_node.hpp"
 #include "tests/series/values.hpp"
 #include "tests/storage/temporary_directory.hpp"
+#include "tests/support/memory_store.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <filesystem>
-#include <fstream>
 #include <limits>
 
 namespace overwatch::test {
 
 namespace {
 
-uint64_t bytes_in(const std::string& directory) {
-  uint64_t result = 0;
-  for (const auto& x : std::filesystem::recursive_directory_iterator{directory})
-    if (x.is_regular_file())
-      result += x.file_size();
-  return result;
-}
-
 class SeriesStoreTest : public testing::Test {
 protected:
   void open() {
-    store.reset(); // the directory has one user at a time
-    store = open_at(directory.path(), &problems);
+    node.emplace(*db);
+    store = &node->series();
+  }
+
+  /// What the watcher and the series keeper do periodically.
+  void maintain(timestamp now) {
+    ASSERT_FALSE(store->prune(now));
+    node->replicate(now);
   }
 
   void SetUp() override { open(); }
@@ -39,15 +36,13 @@ protected:
   }
 
   uint64_t count_in(timestamp from, timestamp to, milliseconds step = milliseconds{0}) {
-    uint64_t result = 0;
-    for (const auto& x : read(from, to, step).points)
-      result += x.count;
-    return result;
+    return count_of(read(from, to, step));
   }
 
-  temporary_directory directory;
-  std::vector<std::string> problems;
-  std::unique_ptr<series_store> store;
+  temporary_directory directory{place_in_memory()};
+  std::unique_ptr<rocks_store> db = open_small(directory.path());
+  std::optional<series_node> node;
+  series_store* store = nullptr;
 };
 
 } // namespace
@@ -82,6 +77,8 @@ TEST_F(SeriesStoreTest, ARestartGoesOnInTheSameSlot) {
     add(start + seconds{i}, i);
     if (i % 7 == 0)
       open();
+    if (i % 30 == 0)
+      maintain(start + minutes{5});
   }
   auto reply = read(start, start + minutes{5}, minutes{5});
   ASSERT_EQ(reply.points.size(), 1u);
@@ -89,7 +86,6 @@ TEST_F(SeriesStoreTest, ARestartGoesOnInTheSameSlot) {
   EXPECT_EQ(reply.points[0].min, 0);
   EXPECT_EQ(reply.points[0].mean, 49.5);
   EXPECT_EQ(reply.points[0].max, 99);
-  EXPECT_TRUE(problems.empty());
 }
 
 TEST_F(SeriesStoreTest, WhatComesTwiceCountsOnce) {
@@ -101,6 +97,10 @@ TEST_F(SeriesStoreTest, WhatComesTwiceCountsOnce) {
   open();
   add(start, 5);
   EXPECT_EQ(count_in(start, start + minutes{1}), 11u);
+  maintain(start + minutes{5});
+  open();
+  add(start, 5);
+  EXPECT_EQ(count_in(start, start + minutes{1}), 11u) << "after it was aggregated";
 }
 
 TEST_F(SeriesStoreTest, LateValuesAndASetBackClockFindTheirPlace) {
@@ -128,8 +128,9 @@ TEST_F(SeriesStoreTest, RefusesWhatIsNoNumberAndKeepsTheRest) {
 
 TEST_F(SeriesStoreTest, AHugeValueSpoilsNoOther) {
   add(start, 1);
-  for (int i = 1; i < 33; ++i) // so many that they move to the file
+  for (int i = 1; i < 33; ++i)
     add(start + seconds{i}, std::numeric_limits<double>::max());
+  maintain(start + minutes{5});
   auto reply = read(start, start + minutes{5}, minutes{5});
   ASSERT_EQ(reply.points.size(), 1u);
   EXPECT_EQ(reply.points[0].count, 33u);
@@ -154,21 +155,6 @@ TEST_F(SeriesStoreTest, AnyIntervalIsFine) {
   }
 }
 
-TEST_F(SeriesStoreTest, OneProcessAtATime) {
-  auto second = open_series(directory.path());
-  ASSERT_FALSE(second);
-  EXPECT_EQ(describe(second.error()).code, ec::conflict);
-}
-
-TEST_F(SeriesStoreTest, SaysWhyADirectoryCannotBeUsed) {
-  auto file = directory.inside("a file");
-  std::ofstream{file} << "x";
-  auto opened = open_series(file + "/below");
-  ASSERT_FALSE(opened);
-  EXPECT_EQ(describe(opened.error()).code, ec::invalid);
-  EXPECT_THAT(describe(opened.error()).message, testing::HasSubstr(file));
-}
-
 // Two years of a busy machine, the last two months each 10 s: coarser with age, in bounds, and right.
 TEST_F(SeriesStoreTest, TwoYearsTakeLessThanTheirShare) {
   busy_machine machine;
@@ -184,10 +170,11 @@ TEST_F(SeriesStoreTest, TwoYearsTakeLessThanTheirShare) {
         first_day_max = std::max(first_day_max, samples.back().value);
     }
     ASSERT_FALSE(store->add(samples));
-    ASSERT_FALSE(store->prune(start + hours{24 * (day + 1)}));
+    maintain(start + hours{24 * (day + 1)});
   }
   auto end = start + hours{24 * days};
-  auto bytes = bytes_in(directory.path());
+  maintain(end); // clears the outbox
+  auto bytes = series_rows(*db, key_space::state).second + series_rows(*db, key_space::series).second;
   std::cout << "two years of a metric take " << bytes << " bytes\n";
   RecordProperty("bytes", std::to_string(bytes));
   EXPECT_LE(bytes, 600'000u);
@@ -211,7 +198,6 @@ TEST_F(SeriesStoreTest, TwoYearsTakeLessThanTheirShare) {
   auto all = read(timestamp{}, end);
   EXPECT_LE(all.points.size(), max_series_points);
   EXPECT_GE(all.points.size(), max_series_points / 2);
-  EXPECT_TRUE(problems.empty());
 }
 
 TEST_F(SeriesStoreTest, DropsMetricsThatNobodyWritesAnyMore) {
@@ -220,7 +206,7 @@ TEST_F(SeriesStoreTest, DropsMetricsThatNobodyWritesAnyMore) {
   auto time = start;
   auto advance_to = [&](timestamp end) {
     for (; time < end; time += hours{24})
-      ASSERT_FALSE(store->prune(time));
+      maintain(time);
   };
   advance_to(start + hours{24 * 20});
   EXPECT_EQ(read(start, start + hours{2}).step, minutes{5});
@@ -230,84 +216,54 @@ TEST_F(SeriesStoreTest, DropsMetricsThatNobodyWritesAnyMore) {
   EXPECT_EQ(count_in(start, start + hours{2}), 500u);
   advance_to(start + hours{24 * 800});
   EXPECT_EQ(count_in(start, start + hours{2}), 0u);
-  size_t files = 0;
-  for (const auto& x : std::filesystem::recursive_directory_iterator{directory.path()})
-    files += x.is_regular_file() && x.path().parent_path().filename() != "recent" && x.path().filename() != "lock";
-  EXPECT_EQ(files, 0u);
+  EXPECT_EQ(series_rows(*db, key_space::state).first, 0u);
+  EXPECT_EQ(series_rows(*db, key_space::series).first, 1u) << "the source id";
 }
 
 TEST_F(SeriesStoreTest, AClockThatIsWrongForAMomentCostsNothing) {
   for (int i = 0; i < 500; ++i)
     add(start + seconds{10 * i}, i);
   for (int i = 0; i < 59; ++i)
-    ASSERT_FALSE(store->prune(start + hours{24 * 3650} + minutes{i}));
-  ASSERT_FALSE(store->prune(start + hours{2}));
+    maintain(start + hours{24 * 3650} + minutes{i});
+  maintain(start + hours{2});
   EXPECT_EQ(read(start, start + hours{2}).step, seconds{10});
   EXPECT_EQ(count_in(start, start + hours{2}), 500u);
 }
 
-TEST_F(SeriesStoreTest, AFileThatWasRewrittenKnowsWhatItHas) {
-  for (int i = 0; i < 32; ++i) // so many that they move to the file
+TEST_F(SeriesStoreTest, AggregatedSamplesAreNotReplayedFromTheJournal) {
+  auto later = start + hours{1};
+  ASSERT_FALSE(store->add({sample_of(later, 1, "other")})); // keeps the journal from being truncated
+  for (int i = 0; i < 100; ++i)
     add(start + seconds{10 * i}, i);
-  ASSERT_FALSE(store->prune(start + hours{48}));
-  ASSERT_FALSE(store->prune(start + hours{50}));
-  EXPECT_EQ(count_in(start, start + hours{1}, hours{1}), 32u);
-  open(); // soon after: the journal of what moved is still there
-  EXPECT_EQ(count_in(start, start + hours{1}, hours{1}), 32u);
-}
-
-TEST_F(SeriesStoreTest, AJournalThatCannotBeMadeYetCostsNothing) {
-  namespace fs = std::filesystem;
-  store.reset();
-  std::vector<fs::path> journals;
-  for (const auto& x : fs::directory_iterator{directory.inside("recent")})
-    journals.push_back(x.path());
-  ASSERT_FALSE(journals.empty());
-  for (const auto& x : journals) {
-    fs::remove(x);
-    fs::create_directory(x);
-  }
+  maintain(later);
   open();
-  const std::vector<std::string> metrics{"a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k", "l"};
-  for (const auto& x : metrics)
-    EXPECT_TRUE(store->add({sample_of(start, 1, x)})) << "it is said";
-  for (const auto& x : journals)
-    fs::remove(x);
-  for (const auto& x : metrics)
-    EXPECT_FALSE(store->add({sample_of(start + seconds{1}, 2, x)}));
-  open();
-  for (const auto& x : metrics) {
-    auto reply = store->read(request_for(start, start + minutes{1}, minutes{1}, x));
-    ASSERT_TRUE(reply);
-    ASSERT_EQ(reply->points.size(), 1u) << x;
-    EXPECT_EQ(reply->points[0].count, 2u) << x;
-  }
+  EXPECT_EQ(count_in(start, later), 100u);
+  EXPECT_EQ(count_in(start, later, hours{1}), 100u);
+  EXPECT_EQ(count_of(*store->read(request_for(start, later + hours{1}, hours{1}, "other"))), 1u);
 }
 
 // While a disk is full the newest values wait in memory, within bounds.
 TEST_F(SeriesStoreTest, AFullDiskFillsNoMemory) {
-  auto small = directory.inside("small");
-  std::filesystem::create_directory(small);
-  if (!keep_mounts_private() || ::mount("none", small.c_str(), "tmpfs", 0, "size=8m") != 0)
-    GTEST_SKIP() << "needs the right to mount";
-  store = open_at(small, &problems);
-  constexpr int batch = 10'000;
+  memory_store small;
+  node.emplace(small);
+  store = &node->series();
+  small.fill_disk(true);
   auto time = start;
   for (int round = 0; round < 50; ++round) {
     std::vector<series_sample> samples;
-    for (int i = 0; i < batch; ++i)
+    for (int i = 0; i < 200; ++i)
       samples.push_back(sample_of(time += seconds{1}, i));
     EXPECT_EQ(describe(store->add(samples)).code, ec::no_space);
   }
-  ASSERT_EQ(::mount("none", small.c_str(), "tmpfs", MS_REMOUNT, "size=64m"), 0);
-  EXPECT_FALSE(store->add({sample_of(time += seconds{1}, 1)}));
-  EXPECT_LT(bytes_in(small), 2'500'000u);
-  store.reset();
-  store = open_at(small, &problems);
-  EXPECT_GE(count_in(time - seconds{batch}, time + seconds{1}), static_cast<uint64_t>(batch));
-  EXPECT_TRUE(problems.empty());
-  store.reset();
-  ::umount2(small.c_str(), MNT_DETACH);
+  auto kept = count_in(start, time + seconds{1});
+  EXPECT_LE(kept, 1024u);
+  EXPECT_EQ(count_in(time - seconds{490}, time + seconds{1}), 491u);
+  small.fill_disk(false);
+  maintain(time);
+  node.emplace(small);
+  store = &node->series();
+  EXPECT_EQ(count_in(start, time + seconds{1}), kept);
+  node.reset();
 }
 
 TEST_F(SeriesStoreTest, ForecastsAFullDisk) {

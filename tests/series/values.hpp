@@ -2,12 +2,10 @@
 
 #include "actors/seams/series_store.hpp"
 #include "messages/error_code.hpp"
-#include "runtime/series/open_series.hpp"
 
+#include <algorithm>
 #include <cmath>
-#include <memory>
 #include <random>
-#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -30,15 +28,12 @@ inline series_request request_for(timestamp from, timestamp to, milliseconds ste
   return {"system", "here", metric, from, to, step};
 }
 
-inline std::unique_ptr<series_store> open_at(const std::string& directory,
-                                             std::vector<std::string>* problems = nullptr) {
-  series_options options;
-  if (problems != nullptr)
-    options.report = [problems](const std::string& x) { problems->push_back(x); };
-  auto opened = open_series(directory, std::move(options));
-  if (!opened)
-    throw std::runtime_error{describe(opened.error()).message};
-  return std::move(*opened);
+/// The number of samples in all points.
+inline uint64_t count_of(const series_reply& x) {
+  uint64_t result = 0;
+  for (const auto& one : x.points)
+    result += one.count;
+  return result;
 }
 
 /// The load of a machine that people work with: by day and night, with noise that lasts, and peaks.

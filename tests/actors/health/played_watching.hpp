@@ -120,7 +120,19 @@ public:
     pruned.push_back(now);
     return {};
   }
+  std::vector<series_part> read_parts(const series_request& x) override {
+    return {{1, series_part::original, *read(x)}};
+  }
+  series_step maintain(timestamp, series_role role) override {
+    roles.push_back(role);
+    if (role == series_role::offline || unsent == 0)
+      return {};
+    return {{{{"metric", unsent, "head", {}}}, {}}, true};
+  }
+  void acknowledge(const series_command&) override { --unsent; }
 
+  std::vector<series_role> roles; ///< of each `maintain`
+  uint64_t unsent = 0;            ///< steps that have changes
   std::vector<series_sample> samples;
   std::vector<timestamp> pruned;
   size_t batches = 0;
@@ -175,7 +187,8 @@ protected:
       return caf::actor_cast<looker_actor>(threads.back());
     };
     auto above = ends_with_the_test(system_.spawn(played_manager, &manager, options.clock));
-    auto history = ends_with_the_test(system_.spawn(series_keeper, std::shared_ptr<series_store>{series}));
+    auto history =
+      ends_with_the_test(system_.spawn(series_keeper, std::shared_ptr<series_store>{series}, series_keeper_options{}));
     handle = ends_with_the_test(system_.spawn(watcher, options, caf::actor_cast<gateway_actor>(above), history));
     settle();
   }

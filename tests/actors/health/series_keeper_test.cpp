@@ -6,11 +6,33 @@ class SeriesKeeperTest : public watching {
 protected:
   template <class Reply, class Request>
   Reply ask_keeper(const Request& request, failure* fault = nullptr) {
-    auto keeper = ends_with_the_test(system_.spawn(series_keeper, std::shared_ptr<series_store>{series}));
+    auto keeper = start_keeper();
     auto response = self_->request(keeper, caf::infinite, request);
     settle();
     return take<Reply>(response, fault);
   }
+
+  series_keeper_actor start_keeper() {
+    auto router = ends_with_the_test(system_.spawn([this](caf::event_based_actor*) -> caf::behavior {
+      return {[this](const store_series_request&) -> caf::result<store_series_reply> {
+        ++requests;
+        if (refuses)
+          return make_error(ec::not_leader, "no leader");
+        return store_series_reply{};
+      }};
+    }));
+    series_keeper_options options;
+    options.router = caf::actor_cast<partition_gateway_actor>(router);
+    return ends_with_the_test(system_.spawn(series_keeper, std::shared_ptr<series_store>{series}, options));
+  }
+
+  void report_leader(const series_keeper_actor& keeper, const std::string& node, uint32_t format = series_format) {
+    caf::anon_send(keeper, leader_report{control_partition, node, node == "here", 1, {}, format});
+    settle();
+  }
+
+  size_t requests = 0;
+  bool refuses = false;
 };
 
 TEST_F(SeriesKeeperTest, WritesPrunesAndReads) {
@@ -29,6 +51,37 @@ TEST_F(SeriesKeeperTest, SaysWhatTheStoreSays) {
   failure fault;
   ask_keeper<series_reply>(series_request{}, &fault);
   EXPECT_EQ(fault.code, ec::no_space);
+}
+
+TEST_F(SeriesKeeperTest, ReplicatesOnlyWithALeaderAndTheNewFormat) {
+  auto keeper = start_keeper();
+  series->unsent = 1;
+  report_leader(keeper, "other", series_format - 1);
+  advance(10s);
+  report_leader(keeper, "");
+  advance(10s);
+  EXPECT_EQ(series->roles, (std::vector{series_role::offline, series_role::offline}));
+  EXPECT_EQ(requests, 0u);
+  report_leader(keeper, "other");
+  advance(11s);
+  EXPECT_EQ(series->roles.back(), series_role::follower);
+  EXPECT_EQ(series->unsent, 0u);
+  report_leader(keeper, "here");
+  advance(10s);
+  EXPECT_EQ(series->roles.back(), series_role::leader);
+}
+
+TEST_F(SeriesKeeperTest, PacesRequestsAndRetriesInTheNextPass) {
+  auto keeper = start_keeper();
+  series->unsent = 100;
+  refuses = true;
+  report_leader(keeper, "other");
+  advance(15s);
+  EXPECT_EQ(requests, 1u);
+  EXPECT_EQ(series->unsent, 100u);
+  refuses = false;
+  advance(10s);
+  EXPECT_EQ(series->unsent, 50u) << "one step each 100 ms, since 20.1 s";
 }
 
 } // namespace overwatch

@@ -269,7 +269,7 @@ TEST_F(WatcherTest, MissedHeartbeatIsReportedAtOnce) {
   EXPECT_EQ(known("backup")->status, health_status::unhealthy);
 }
 
-TEST_F(WatcherTest, HistoryGetsEachValueOnceAndInBatches) {
+TEST_F(WatcherTest, HistoryGetsEachValueOnce) {
   manager.monitors = {filesystem("/a"), filesystem("/b"), filesystem("/c")};
   for (const auto* target : {"/a", "/b", "/c"})
     set(target, 50);
@@ -281,8 +281,34 @@ TEST_F(WatcherTest, HistoryGetsEachValueOnceAndInBatches) {
   auto reply = ask<series_reply>(series_request{"filesystem", "/a", "used_percent", {}, {}, {}});
   EXPECT_EQ(reply.points.size(), things.by_target["/a"].looks) << "the newest, too";
   EXPECT_EQ(series->samples.size(), looks);
-  EXPECT_LE(series->batches, 65u);
   EXPECT_GE(series->pruned.size(), 8u);
+}
+
+TEST_F(WatcherTest, ValuesReachTheHistoryInOneBatchWithinASecond) {
+  start();
+  advance(3s);
+  for (double value : {1, 2, 3}) {
+    pushed_metric x;
+    x.resource_id = "mail";
+    x.metric = "depth";
+    x.value = value;
+    ask<resources_state_reply>(push_metrics_request{{x}});
+  }
+  advance(500ms);
+  EXPECT_EQ(series->samples.size(), 3u);
+  EXPECT_EQ(series->batches, 1u);
+}
+
+TEST_F(WatcherTest, LastValuesReachTheHistoryWhenTheWatcherEnds) {
+  start();
+  pushed_metric x;
+  x.resource_id = "mail";
+  x.metric = "depth";
+  x.value = 1;
+  ask<resources_state_reply>(push_metrics_request{{x}});
+  caf::anon_send_exit(handle, caf::exit_reason::kill);
+  settle();
+  EXPECT_EQ(series->samples.size(), 1u);
 }
 
 TEST_F(WatcherTest, ExportsItsReadings) {
