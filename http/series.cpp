@@ -1,6 +1,8 @@
 #include "http/json_text.hpp"
 #include "http/service.hpp"
 
+#include <algorithm>
+
 /// The history of a metric.
 namespace overwatch::http {
 
@@ -45,6 +47,23 @@ void read_range(const query& parameters, series_request& out, error_list& errors
   }
 }
 
+/// The members that were down at some time since `began`. The router uses replicas in their place.
+std::vector<std::string> unreachable_members(const cluster_status& cluster, timestamp began) {
+  std::vector<std::string> result;
+  for (const auto& member : cluster.partitions.front().members) {
+    auto was_up = [&](const node_summary& x) {
+      return x.node == member.node && x.up && (x.since <= began || x.since > now()); // or the clock was set back
+    };
+    if (member.node != cluster.node && std::none_of(cluster.nodes.begin(), cluster.nodes.end(), was_up))
+      result.push_back(member.node);
+  }
+  return result;
+}
+
+response history_unavailable(const std::string& reason) {
+  return error_response(make_error(ec::unavailable, "the metric history is not available: " + reason));
+}
+
 void append_point(std::string& out, const series_point& x) {
   object_writer json{out};
   json.time("time", x.time)
@@ -71,9 +90,19 @@ response metric_series(service& s, const request& x) {
   read_range(x.parameters, asked, errors);
   if (!errors.empty())
     return error_response(errors);
+  auto began = now();
   auto reply = s.ask<series_reply>(asked);
   if (!reply)
     return error_response(reply.error());
+  auto cluster = s.ask<cluster_status>(cluster_request{});
+  if (!cluster)
+    return error_response(cluster.error());
+  if (cluster->partitions.empty() || cluster->partitions.front().members.empty())
+    return history_unavailable("this node has not joined its cluster yet; try again, or ask another node");
+  auto unreachable = unreachable_members(*cluster, began);
+  if (reply->points.empty() && !unreachable.empty())
+    return history_unavailable("the reachable nodes have no points, and node " + unreachable.front() +
+                               " is unreachable; start it, or remove it from the cluster");
   response out;
   object_writer json{out.body};
   json.text("resource", asked.resource_type + "/" + asked.resource_id)
@@ -82,7 +111,9 @@ response metric_series(service& s, const request& x) {
     .time("from", asked.from)
     .time("to", asked.to)
     .seconds("step", reply->step)
-    .time("full_at", reply->full_at);
+    .time("full_at", reply->full_at)
+    .boolean("partial", !unreachable.empty())
+    .texts("unreachable_nodes", unreachable);
   auto& list = json.member("points");
   append_array(list, reply->points, [&](const series_point& point) { append_point(list, point); });
   json.close();

@@ -136,6 +136,8 @@ exit_code show_graph(const command_context& context, const graph_options& option
       console.out << '\n';
     }
     print_summary(console, content, chosen.reading, shown);
+    for (const auto& node : list_of(content, "unreachable_nodes"))
+      console.err << "warning: node " << printable(text_of(node)) << " is unreachable; points may be missing\n";
   });
 }
 

@@ -40,7 +40,7 @@ endif()
 # Clusters of real nodes.
 if(TARGET overwatch)
   add_executable(test_nodes access_nodes_test.cpp new_cluster_test.cpp partitions_test.cpp rolling_restart_test.cpp
-    task_output_test.cpp three_nodes_test.cpp)
+    series_nodes_test.cpp task_output_test.cpp three_nodes_test.cpp)
   target_link_libraries(test_nodes PRIVATE overwatch_process_support GTest::gmock_main)
   overwatch_use_headers(test_nodes overwatch_test_headers)
   add_dependencies(test_nodes overwatch)

@@ -24,6 +24,12 @@ TEST_F(SeriesRouteTest, AsksForTheResourceAndTheRange) {
   EXPECT_EQ(value.at("points").at(0).at("time").as_string(), "2026-12-20T10:00:00.000000Z");
 }
 
+TEST_F(SeriesRouteTest, NamesMembersThatAreDown) {
+  auto value = json_of(call("GET", series_path + good_series));
+  EXPECT_TRUE(value.at("partial").as_bool());
+  EXPECT_EQ(boost::json::serialize(value.at("unreachable_nodes")), R"(["b"])");
+}
+
 TEST_F(SeriesRouteTest, NamesTheParameterThatIsWrong) {
   const std::vector<std::pair<std::string, std::string>> cases{
     {"name=used_percent", "resource"},

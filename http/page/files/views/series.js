@@ -152,6 +152,7 @@ export function Series({resource, name, from, to, reading, path, query}) {
       ${all.length > 0 && html`<span class="quiet">${amount(Math.min(...all.map((p) => p.min)), unit)} to ${
         amount(Math.max(...all.map((p) => p.max)), unit)}, mean ${amount(all.reduce((sum, p) => sum + p.mean * p.count, 0) /
         all.reduce((sum, p) => sum + p.count, 0), unit)}</span>`}
+      ${x?.partial && html`<span class="warn">▲ Partial data: ${x.unreachable_nodes.join(', ')} unreachable</span>`}
       ${x?.full_at && html`<span class="warn">▲ full <${Time} value=${x.full_at} /></span>`}</figcaption>
     <${Loaded} of=${found}>${x && (all.length === 0 ? html`<p class="quiet">Nothing was read in this time.</p>` :
       html`<${Chart} data=${x} range=${[young ? Math.min(first, end - 60) : begin, end]} reading=${reading} zoom=${zoom} label=${word(name)} />`)}</${Loaded}></figure>`;
