@@ -105,7 +105,8 @@ public:
   virtual store_result finish(const write_batch& with_it) = 0;
 };
 
-/// A node's store. One writer: the journal. `write` and `checkpoint` block.
+/// A node's store. The journal writes all but the local metric history. `write` and `checkpoint` block, and may be
+/// called from several threads.
 class store : public store_reader {
 public:
   using write_result = store_result;
