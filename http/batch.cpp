@@ -47,9 +47,9 @@ struct entry {
   problem refusal;
 };
 
-entry read_entry(std::string_view text, timestamp time, const caller& who) {
+entry read_entry(std::string_view text, timestamp time, const caller& who, size_t refused_before) {
   std::optional<syntax_error> syntax;
-  error_list errors;
+  auto errors = error_list::for_entry(refused_before);
   auto task = parse_task(text, time, syntax, errors);
   if (task) {
     auto refused = limit_task(who, *task);
@@ -121,7 +121,7 @@ response create_tasks(service& s, const request& x) {
   entries.reserve(texts->size());
   submit_request batch;
   for (auto text : *texts) {
-    entries.push_back(read_entry(text, time, x.who));
+    entries.push_back(read_entry(text, time, x.who, entries.size() - batch.tasks.size()));
     if (entries.back().task)
       batch.tasks.push_back(*entries.back().task);
   }

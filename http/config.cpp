@@ -126,6 +126,8 @@ void read_setting(const input& in, const std::string& name, const http_options& 
     out.needs_restart.push_back(name);
     return;
   }
+  if (in.errors.count_if_full())
+    return;
   std::vector<std::string> allowed{std::string{slots_option}};
   for (const auto& one : live_settings)
     allowed.emplace_back(one.option);
@@ -145,7 +147,7 @@ std::optional<response> read_change(service& s, const request& x, change& out) {
   }
   if (!x.body.empty()) {
     json::value body;
-    if (auto error = parse_json(x.body, {}, body))
+    if (auto error = parse_bounded_json(x.body, {}, body))
       return error_response(to_problem(*error));
     place root;
     input in{body, root, errors};

@@ -2,6 +2,7 @@
 
 #include "http/json_text.hpp"
 #include "http/time_text.hpp"
+#include "messages/front_bytes.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -14,18 +15,12 @@ namespace {
 constexpr size_t shown_value_bytes = 80;  // of a wrong value in an error
 constexpr size_t nearest_names = 5;       // named in the sentence; all of them are in `allowed`
 constexpr size_t max_compared_bytes = 64; // of a name that is compared with the allowed ones
-
-bool is_continuation(char c) { return (static_cast<unsigned char>(c) & 0xC0) == 0x80; }
+constexpr size_t shown_key_bytes = 300;   // of a key in the place of an error; valid keys are shorter
+constexpr size_t detailed_entries = 100;  // of a batch
 
 // Cuts at a character of UTF-8.
-std::string shortened(std::string text) {
-  if (text.size() <= shown_value_bytes)
-    return text;
-  auto size = shown_value_bytes;
-  while (size > 0 && is_continuation(text[size]))
-    --size;
-  text.resize(size);
-  return text + "...";
+std::string shortened(std::string_view text, size_t max_bytes = shown_value_bytes) {
+  return std::string{front_bytes(text, max_bytes)} + (text.size() > max_bytes ? "..." : "");
 }
 
 std::string show(const json::value& value) {
@@ -37,7 +32,7 @@ std::string show(const json::value& value) {
   if (!text)
     return shortened(json_of(value));
   std::string out;
-  append_quoted(out, shortened(std::string{*text}));
+  append_quoted(out, shortened(*text));
   return out;
 }
 
@@ -93,9 +88,9 @@ std::string place::pointer() const {
   if (parent_ == nullptr)
     return {};
   if (root_ == document::query)
-    return std::string{key_};
+    return shortened(key_, shown_key_bytes);
   auto out = parent_->pointer();
-  append_pointer_part(out, is_index_ ? std::to_string(index_) : std::string{key_});
+  append_pointer_part(out, is_index_ ? std::to_string(index_) : shortened(key_, shown_key_bytes));
   return out;
 }
 
@@ -107,16 +102,29 @@ std::string place::location() const {
   if (is_index_)
     append_number(out, static_cast<uint64_t>(index_));
   else
-    append_quoted(out, key_);
+    append_quoted(out, shortened(key_, shown_key_bytes));
   return out + ']';
+}
+
+error_list error_list::for_entry(size_t refused_before) {
+  error_list out;
+  out.brief_ = refused_before >= detailed_entries;
+  return out;
+}
+
+bool error_list::count_if_full() {
+  if (errors_.size() < (brief_ ? 1 : max_errors))
+    return false;
+  ++dropped_;
+  return true;
 }
 
 void error_list::add(const place& at, std::string_view kind, std::string message, const json::value* value,
                      std::vector<std::string> allowed) {
-  if (errors_.size() >= max_errors) {
-    ++dropped_;
+  if (count_if_full())
     return;
-  }
+  if (brief_)
+    std::vector<std::string>{}.swap(allowed);
   errors_.push_back({at.pointer(), at.location(), std::string{kind}, std::move(message),
                      value == nullptr ? std::string{} : shown_json(*value), std::move(allowed)});
 }
@@ -132,13 +140,15 @@ std::string error_list::summary() const {
 }
 
 void input::refuse(std::string_view expected, std::vector<std::string> allowed) const {
+  if (errors.count_if_full())
+    return;
   errors.add(at, "value_error", "expected " + std::string{expected} + ", got " + show(value), &value,
              std::move(allowed));
 }
 
 bool is_json(std::string_view text) {
   json::value value;
-  return without_mark(text).size() == text.size() && !parse_json(text, {}, value);
+  return without_mark(text).size() == text.size() && !parse_bounded_json(text, {}, value, user_data::whole);
 }
 
 bool read_text(const input& in, size_t min_bytes, size_t max_bytes, std::string& out) {
@@ -273,15 +283,15 @@ void refuse_missing(const place& object, error_list& errors, std::string_view na
 }
 
 void refuse_unknown(const place& at, error_list& errors, std::string_view name, std::vector<std::string> allowed) {
-  auto compared = name.substr(0, max_compared_bytes);
-  auto nearest = allowed;
-  std::stable_sort(nearest.begin(), nearest.end(), [&](const std::string& x, const std::string& y) {
-    return distance(compared, x) < distance(compared, y);
-  });
-  nearest.resize(std::min(nearest.size(), nearest_names));
+  if (errors.count_if_full())
+    return;
+  std::vector<std::pair<size_t, size_t>> nearest; // distance, position in `allowed`
+  for (size_t i = 0; i < allowed.size(); ++i)
+    nearest.emplace_back(distance(name.substr(0, max_compared_bytes), allowed[i]), i);
+  std::sort(nearest.begin(), nearest.end());
   std::string message = "unknown field; the nearest that are allowed: ";
-  for (size_t i = 0; i < nearest.size(); ++i)
-    message.append(i == 0 ? "" : ", ").append(nearest[i]);
+  for (size_t i = 0; i < std::min(nearest.size(), nearest_names); ++i)
+    message.append(i == 0 ? "" : ", ").append(allowed[nearest[i].second]);
   errors.add(at, "extra_forbidden", std::move(message), nullptr, std::move(allowed));
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "messages/time.hpp"
-#include "config/text/json.hpp"
+#include "config/text/bounded_json.hpp"
 
 #include <boost/json.hpp>
 
@@ -60,6 +60,13 @@ class error_list {
 public:
   static constexpr size_t max_errors = 20; ///< more are counted, not kept
 
+  /// For an entry of a batch. After the first 100 refused entries it keeps one error each, without `allowed`, so that
+  /// the response stays in proportion to the request.
+  static error_list for_entry(size_t refused_before);
+
+  /// Counts an error that would not be kept and returns true; the caller then need not describe it.
+  bool count_if_full();
+
   void add(const place& at, std::string_view kind, std::string message, const json::value* value = nullptr,
            std::vector<std::string> allowed = {});
 
@@ -73,6 +80,7 @@ public:
 private:
   std::vector<field_error> errors_;
   size_t dropped_ = 0;
+  bool brief_ = false;
 };
 
 /// A value, its place, and where to report.
@@ -157,6 +165,8 @@ bool read_object(const input& in, const std::array<field_rule<Target>, N>& rules
       found->read(input{member.value(), at, in.errors}, target);
       continue;
     }
+    if (in.errors.count_if_full())
+      continue;
     std::vector<std::string> allowed;
     for (const auto& rule : rules)
       allowed.emplace_back(rule.name);

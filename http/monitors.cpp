@@ -165,7 +165,7 @@ std::string text_member(const json::object* object, std::string_view name) {
 // names. `name` is that of the path; without one the body may have it.
 std::optional<response> read_monitor(service& s, const request& x, std::string name, monitor_body& out) {
   json::value value;
-  if (auto error = parse_json(x.body, {}, value))
+  if (auto error = parse_bounded_json(x.body, {}, value))
     return error_response(to_problem(*error));
   const auto* object = value.if_object();
   const bool in_path = !name.empty();
@@ -369,7 +369,7 @@ response refused_values(const caf::error& error, bool is_list) {
 
 response push_values(service& s, const request& x) {
   json::value value;
-  if (auto error = parse_json(x.body, {}, value))
+  if (auto error = parse_bounded_json(x.body, {}, value))
     return error_response(to_problem(*error));
   push_metrics_request push;
   error_list errors;

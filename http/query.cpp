@@ -48,6 +48,10 @@ std::optional<std::string> url_text(std::string_view encoded, bool plus_is_blank
 
 query::query(std::string_view raw, error_list& errors) {
   place root{place::document::query};
+  if (raw.size() > max_bytes) {
+    errors.add(root, "value_error", "expected at most " + std::to_string(max_bytes) + " bytes of parameters");
+    return;
+  }
   split(raw, '&', [&](std::string_view part) {
     auto equals = part.find('=');
     auto name = url_text(part.substr(0, equals), true);

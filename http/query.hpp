@@ -19,6 +19,9 @@ class query {
 public:
   static constexpr size_t max_parameters = 256;
 
+  /// Whoever builds a query from JSON stops appending beyond this size; the constructor then refuses it.
+  static constexpr size_t max_bytes = 256 * 1024;
+
   query() = default;
 
   /// Damaged parameters are reported.

@@ -149,7 +149,7 @@ template <class Target, size_t N, class Check>
 std::optional<response> read_body(const request& x, const std::array<field_rule<Target>, N>& rules, Target& target,
                                   Check check) {
   json::value value;
-  if (auto error = parse_json(x.body, {}, value))
+  if (auto error = parse_bounded_json(x.body, {}, value))
     return error_response(to_problem(*error));
   error_list errors;
   read_object({value, place{}, errors}, rules, target);

@@ -11,6 +11,8 @@ namespace {
 std::string query_of(const input& in) {
   std::string out;
   auto add = [&](const place& at, std::string_view name, const json::value& value) {
+    if (out.size() > query::max_bytes)
+      return;
     if (auto text = if_text(value); text && text->find_first_not_of(',') != std::string_view::npos)
       out += percent_encode(name) + '=' + percent_encode(*text) + '&';
     else

@@ -331,7 +331,7 @@ std::optional<submission> parse_task(std::string_view text, timestamp now, std::
   unsigned char buffer[parse_memory_bytes];
   json::monotonic_resource memory{buffer, sizeof(buffer)};
   json::value value(&memory);
-  syntax = parse_json(text, &memory, value);
+  syntax = parse_bounded_json(text, &memory, value);
   if (syntax)
     return std::nullopt;
   return read_task({value, place{}, errors}, now);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 #include <unordered_map>
+#include <utility>
 
 namespace overwatch::http {
 
@@ -10,6 +11,7 @@ namespace {
 
 constexpr size_t max_name_bytes = 64;
 constexpr size_t max_shown_names = 20; // of a cycle
+constexpr size_t max_faults = 1000;    // among the parents, of which there can be a million
 
 using positions = std::unordered_map<std::string_view, size_t>;
 
@@ -43,14 +45,15 @@ positions check_names(const std::vector<workflow_task>& tasks, std::vector<graph
 
 void check_parents(const std::vector<workflow_task>& tasks, const positions& by_name,
                    std::vector<graph_fault>& faults) {
+  std::vector<size_t> last_child(tasks.size(), tasks.size()); // that named each task
   for (size_t i = 0; i < tasks.size(); ++i) {
     const auto& parents = tasks[i].depends_on;
-    for (auto parent = parents.begin(); parent != parents.end(); ++parent) {
-      auto position = static_cast<size_t>(parent - parents.begin());
-      if (by_name.count(*parent) == 0)
-        faults.push_back({i, "depends_on", position, "no task of the workflow has the name " + in_quotes(*parent)});
-      else if (std::find(parents.begin(), parent, *parent) != parent)
-        faults.push_back({i, "depends_on", position, in_quotes(*parent) + " is named twice"});
+    for (size_t position = 0; position < parents.size() && faults.size() < max_faults; ++position) {
+      const auto& name = parents[position];
+      if (auto parent = by_name.find(name); parent == by_name.end())
+        faults.push_back({i, "depends_on", position, "no task of the workflow has the name " + in_quotes(name)});
+      else if (std::exchange(last_child[parent->second], i) == i)
+        faults.push_back({i, "depends_on", position, in_quotes(name) + " is named twice"});
     }
   }
 }

@@ -1,9 +1,7 @@
 #include "config/text/json.hpp"
 
 #include "config/text/encoding.hpp"
-
-#include <boost/json/basic_parser_impl.hpp>
-#include <boost/json/value_stack.hpp>
+#include "config/text/json_parser.hpp"
 
 #include <charconv>
 #include <cmath>
@@ -15,82 +13,9 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr size_t parse_buffer_bytes = 2048;
-constexpr char number_mark = '\xFF';
+using json_parser::verbatim_mark;
+
 constexpr std::string_view replacement = "\xEF\xBF\xBD"; // U+FFFD
-
-// Builds the tree as Boost's own handler does, but for the numbers.
-class tree_builder {
-public:
-  static constexpr size_t max_object_size = json::object::max_size();
-  static constexpr size_t max_array_size = json::array::max_size();
-  static constexpr size_t max_key_size = json::string::max_size();
-  static constexpr size_t max_string_size = json::string::max_size();
-
-  tree_builder(const json::storage_ptr& memory, unsigned char* buffer, size_t size) : stack_{{}, buffer, size} {
-    stack_.reset(memory);
-  }
-
-  json::value release() { return stack_.release(); }
-
-  bool on_document_begin(json::error_code&) { return true; }
-  bool on_document_end(json::error_code&) { return true; }
-  bool on_object_begin(json::error_code&) { return true; }
-  bool on_object_end(size_t size, json::error_code&) {
-    stack_.push_object(size);
-    return true;
-  }
-  bool on_array_begin(json::error_code&) { return true; }
-  bool on_array_end(size_t size, json::error_code&) {
-    stack_.push_array(size);
-    return true;
-  }
-  bool on_key_part(json::string_view part, size_t, json::error_code&) {
-    stack_.push_chars(part);
-    return true;
-  }
-  bool on_key(json::string_view rest, size_t, json::error_code&) {
-    stack_.push_key(rest);
-    return true;
-  }
-  bool on_string_part(json::string_view part, size_t, json::error_code&) {
-    stack_.push_chars(part);
-    return true;
-  }
-  bool on_string(json::string_view rest, size_t, json::error_code&) {
-    stack_.push_string(rest);
-    return true;
-  }
-  bool on_number_part(json::string_view, json::error_code&) { return true; } // the whole text comes with the number
-  bool on_int64(int64_t number, json::string_view text, json::error_code& error) {
-    if (number == 0 && text.size() > 1) // -0
-      return on_double(0, text, error);
-    stack_.push_int64(number);
-    return true;
-  }
-  bool on_uint64(uint64_t number, json::string_view, json::error_code&) {
-    stack_.push_uint64(number);
-    return true;
-  }
-  bool on_double(double, json::string_view text, json::error_code&) {
-    stack_.push_chars({&number_mark, 1});
-    stack_.push_string(text);
-    return true;
-  }
-  bool on_bool(bool truth, json::error_code&) {
-    stack_.push_bool(truth);
-    return true;
-  }
-  bool on_null(json::error_code&) {
-    stack_.push_null();
-    return true;
-  }
-  bool on_comment_part(json::string_view, json::error_code&) { return true; }
-  bool on_comment(json::string_view, json::error_code&) { return true; }
-
-private:
-  json::value_stack stack_;
-};
 
 // What is not ASCII is looked at, because it may not be UTF-8.
 bool needs_care(unsigned char c) { return c < 0x20 || c == '"' || c == '\\' || c >= 0x80; }
@@ -129,7 +54,7 @@ void append_integer(std::string& out, Integer number) {
 
 std::string_view view(json::string_view text) { return {text.data(), text.size()}; }
 
-bool is_written_number(const json::string& text) { return !text.empty() && text.front() == number_mark; }
+bool is_written_number(const json::string& text) { return !text.empty() && text.front() == verbatim_mark; }
 
 double to_double(std::string_view text) {
   double number = 0;
@@ -141,26 +66,7 @@ double to_double(std::string_view text) {
 
 std::optional<syntax_error> parse_json(std::string_view text, const json::storage_ptr& memory, json::value& out,
                                        size_t max_depth) {
-  text = without_mark(text);
-  if (text.find_first_not_of(" \t\r\n") == std::string_view::npos)
-    return syntax_error{"there is no text; a JSON document is expected"};
-  json::parse_options options;
-  options.max_depth = max_depth;
-  unsigned char buffer[parse_buffer_bytes];
-  json::basic_parser<tree_builder> parser{options, memory, buffer, sizeof(buffer)};
-  json::error_code error;
-  auto position = parser.write_some(false, text.data(), text.size(), error);
-  if (!error && position < text.size())
-    error = json::error::extra_data;
-  if (!error) {
-    out = parser.handler().release();
-    return std::nullopt;
-  }
-  if (auto reason = why_not_utf8(text); !reason.empty())
-    return syntax_error{"not JSON: " + reason};
-  auto reason =
-    error == json::error::too_deep ? "nested deeper than " + std::to_string(max_depth) : std::string{error.message()};
-  return syntax_error{"not JSON at " + position_text(text, position) + ": " + reason};
+  return json_parser::parse<json_parser::tree_builder>(text, memory, out, max_depth);
 }
 
 std::optional<std::string_view> if_text(const json::value& value) {
@@ -274,8 +180,10 @@ void append_json(std::string& out, const json::value& value) {
     out += '{';
     for (const auto& member : value.get_object()) {
       separate();
-      append_quoted(out, view(member.key()));
-      out += ':';
+      if (member.key() != json::string_view{&verbatim_mark, 1}) {
+        append_quoted(out, view(member.key()));
+        out += ':';
+      }
       append_json(out, member.value());
     }
     out += '}';

@@ -1,6 +1,6 @@
 #include "http/socketio/packet.hpp"
 
-#include "config/text/json.hpp"
+#include "config/text/bounded_json.hpp"
 
 #include <algorithm>
 #include <array>
@@ -65,7 +65,7 @@ std::optional<packet> parse_packet(std::string_view text) {
     text.remove_prefix(std::min(end + 1, text.size()));
   }
   out.id = take_number(text);
-  if (!text.empty() && parse_json(text, {}, out.data))
+  if (!text.empty() && parse_bounded_json(text, {}, out.data))
     return std::nullopt;
   if (!is_well_formed(out))
     return std::nullopt;
