@@ -137,7 +137,7 @@ response submit(service& s, const request& x) {
   orchestrated_task read;
   read.spec.task_type.clear();
   json::value value;
-  if (auto error = parse_json(x.body, {}, value))
+  if (auto error = parse_bounded_json(x.body, {}, value))
     return error_response(to_problem(*error));
   error_list errors;
   place root;

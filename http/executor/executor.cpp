@@ -26,7 +26,7 @@ namespace {
 // Of what a problem was given: natively submitted tasks may have any payload.
 std::string parameters_of(const std::string& payload) {
   json::value value;
-  if (parse_json(payload, {}, value) || !value.is_object())
+  if (parse_bounded_json(payload, {}, value, user_data::whole) || !value.is_object())
     return "{}";
   const auto* parameters = value.as_object().if_contains("parameters");
   return json_of(parameters != nullptr && parameters->is_object() ? *parameters : value);
@@ -215,10 +215,10 @@ response no_such_worker(const std::string& name, int status) {
   return refuse(status, "Worker " + name.substr(0, worker_limits::name_bytes) + " not found");
 }
 
-std::optional<response> read_object_body(const request& x, json::value& out) {
+std::optional<response> read_object_body(const request& x, json::value& out, user_data where) {
   error_list errors;
   place root;
-  if (auto wrong = parse_json(x.body, {}, out))
+  if (auto wrong = parse_bounded_json(x.body, {}, out, where))
     errors.add(root, x.body.empty() ? "missing" : "json_invalid", x.body.empty() ? "Field required" : wrong->message);
   else if (!out.is_object())
     errors.add(root, "dict_type", "Input should be a valid dictionary", &out);

@@ -73,7 +73,7 @@ response refuse(int status, std::string detail);
 response no_such_worker(const std::string& name, int status = 404);
 
 /// What was sent, an object; or the refusal, 422 also when it is no JSON.
-std::optional<response> read_object_body(const request& x, json::value& out);
+std::optional<response> read_object_body(const request& x, json::value& out, user_data where = user_data::in_members);
 
 /// A member that is an object, as text; `{}` when it is missing. Reports what else it is.
 void read_dictionary(const json::object& body, std::string_view name, size_t max_bytes, std::string& out,

@@ -481,7 +481,7 @@ std::string transition_refusal(const std::string& id, bool completed, const task
 
 response finish(service& s, const request& x, bool completed) {
   json::value body;
-  if (auto refused = read_object_body(x, body))
+  if (auto refused = read_object_body(x, body, user_data::whole))
     return std::move(*refused);
   response refusal;
   auto worker = acting_worker(s, x, 400, refusal);

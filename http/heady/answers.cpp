@@ -59,7 +59,7 @@ std::optional<response> read_members(const request& x, json::object& out) {
   if (x.body.empty())
     return std::nullopt;
   json::value value;
-  if (auto error = parse_json(x.body, {}, value))
+  if (auto error = parse_bounded_json(x.body, {}, value))
     return refusal(400, error->message);
   if (!value.is_object())
     return refusal(400, "the body has to be a JSON object");

@@ -44,7 +44,7 @@ std::string context_of(const std::string& payload) {
   if (payload.empty() || payload == "{}")
     return {};
   boost::json::value value;
-  if (parse_json(payload, {}, value))
+  if (parse_bounded_json(payload, {}, value, user_data::whole))
     return checked_json(payload);
   return is_wrapped(value) ? json_of(value.as_object().begin()->value()) : payload;
 }
@@ -65,7 +65,7 @@ work work_of(const task_record& task) {
     return out;
   }
   boost::json::value payload;
-  if (parse_json(task.payload, {}, payload) || !payload.is_object())
+  if (parse_bounded_json(task.payload, {}, payload) || !payload.is_object())
     return out; // it was too long for an event
   const auto& object = payload.as_object();
   if (const auto* whole = object.if_contains("description"))

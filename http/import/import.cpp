@@ -64,15 +64,16 @@ std::string_view list_in_answer(std::string_view text) {
   return found;
 }
 
-import_entry read_import_entry(std::string_view text, const import_terms& terms, timestamp time, const caller& who) {
+import_entry read_import_entry(std::string_view text, const import_terms& terms, timestamp time, const caller& who,
+                               size_t refused_before) {
   import_entry out;
   json::value value;
-  if (auto error = parse_json(text, {}, value)) {
+  if (auto error = parse_bounded_json(text, {}, value)) {
     out.refusal = to_problem(*error);
     return out;
   }
   auto from = source_of(value);
-  error_list errors;
+  auto errors = error_list::for_entry(refused_before);
   place root;
   if (!from)
     input{value, root, errors}.refuse("a task of Heady, of a Task Executor or of Overwatch");
@@ -144,8 +145,11 @@ response import_tasks(service& s, const request& x) {
   auto time = now();
   std::vector<import_entry> entries;
   entries.reserve(texts->size());
-  for (auto text : *texts)
-    entries.push_back(read_import_entry(text, terms, time, x.who));
+  size_t refused = 0;
+  for (auto text : *texts) {
+    entries.push_back(read_import_entry(text, terms, time, x.who, refused));
+    refused += entries.back().task ? 0 : 1;
+  }
   if (auto error = terms.dry_run ? look_up_tasks(s, entries) : store_tasks(s, entries))
     return std::move(*error);
   return import_answer(entries, terms.dry_run);
