@@ -64,6 +64,8 @@ std::string plain_text(const json::value& x) {
 }
 
 void add_parameter(std::string& query, std::string_view name, const json::value& value) {
+  if (query.size() > http::query::max_bytes)
+    return;
   if (value.is_array()) {
     for (const auto& entry : value.get_array())
       add_parameter(query, name, entry);
@@ -292,7 +294,7 @@ response answer_single(service& s, const request& x, const rpc_message& message,
 
 response serve_mcp(service& s, const request& x, bool headers) {
   json::value value;
-  if (auto error = parse_json(x.body, {}, value, usual_json_depth + envelope_depth))
+  if (auto error = parse_bounded_json(x.body, {}, value, user_data::in_members, usual_json_depth + envelope_depth))
     return json_response(rpc_error({}, rpc_code::parse, error->message), 400);
   rpc_message message;
   auto is_message = !value.is_array() && read_message(value, message).empty();
