@@ -2,8 +2,8 @@ add_subdirectory(civetweb)
 
 overwatch_library(http
   SOURCES
-    access.cpp access_secret.cpp alerts.cpp audit_log.cpp base64.cpp batch.cpp body_deadlines.cpp bridge.cpp bulk.cpp
-    channel.cpp cluster.cpp config.cpp connection.cpp connection_loop.cpp control.cpp door.cpp door_caller.cpp
+    access.cpp access_secret.cpp alerts.cpp audit_log.cpp base64.cpp batch.cpp request_body.cpp bridge.cpp bulk.cpp
+    channel.cpp cluster.cpp config.cpp civetweb_workers.cpp connection_loop.cpp control.cpp door.cpp door_caller.cpp
     door_hosts.cpp door_limits.cpp door_options.cpp door_routes.cpp door_visitor.cpp events.cpp executor/executor.cpp
     executor/health.cpp executor/internal.cpp executor/tasks.cpp executor/worker_record.cpp executor/workers.cpp
     foreign_object.cpp gate_windows.cpp gates.cpp heady/answers.cpp heady/desk.cpp heady/errors.cpp heady/health.cpp
@@ -12,12 +12,12 @@ overwatch_library(http
     health.cpp health_summary.cpp held_connection.cpp http_metrics.cpp import/import.cpp import/executor.cpp import/heady.cpp
     import/id.cpp import/overwatch.cpp import/reader.cpp import/store.cpp json_reader.cpp json_text.cpp keys.cpp listener.cpp
     loop_calls.cpp mcp/mcp.cpp mcp/message.cpp mcp/tools.cpp mcp/wait.cpp metrics.cpp monitor_json.cpp monitor_limits.cpp monitors.cpp
-    open_types.cpp openapi.cpp orchestrator.cpp packing.cpp page/page.cpp pools.cpp prompt_requests.cpp query.cpp rate_limits.cpp receivers.cpp
+    open_types.cpp openapi.cpp orchestrator.cpp packing.cpp page/page.cpp pools.cpp dispatcher.cpp query.cpp rate_limits.cpp receivers.cpp
     request_head.cpp resources.cpp response.cpp router.cpp routes.cpp rules.cpp schedules.cpp series.cpp server.cpp sessions.cpp
     silences.cpp stats.cpp task_actions.cpp task_conditions.cpp task_control.cpp task_document.cpp task_json.cpp task_logs.cpp task_reader.cpp tasks.cpp
     time_text.cpp tls.cpp vehicle_task.cpp vehicles.cpp websocket.cpp websocket_client.cpp workers.cpp workflow_graph.cpp workflows.cpp
     socketio/engine.cpp socketio/engine_answers.cpp socketio/hub.cpp socketio/outgoing.cpp socketio/packet.cpp
-    socketio/random_id.cpp socketio/routes.cpp socketio/session.cpp
+    socketio/random_id.cpp socketio/routes.cpp socketio/session.cpp head_reader.cpp
   LINK overwatch::config overwatch::messages overwatch::text dep::json dep::civetweb dep::zlib dep::zstd)
 target_link_libraries(overwatch_http PRIVATE dep::date dep::sodium)
 

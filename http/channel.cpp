@@ -1,7 +1,9 @@
 #include "http/channel.hpp"
 
+#include <linux/sockios.h>
 #include <netinet/in.h>
 #include <openssl/err.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -60,21 +62,9 @@ progress channel::shake_hands() {
   return result == 1 ? progress::done : outcome_of(result);
 }
 
-progress channel::peek(char* buffer, size_t capacity, size_t& size) {
-  if (ssl_) {
-    ERR_clear_error();
-    return SSL_peek_ex(ssl_.get(), buffer, capacity, &size) == 1 ? progress::done : outcome_of(0);
-  }
-  return received(::recv(fd(), buffer, capacity, MSG_PEEK | MSG_DONTWAIT), size);
-}
-
-bool channel::drop(size_t count) {
-  if (!ssl_) // the system drops what it need not copy
-    return ::recv(fd(), nullptr, count, MSG_TRUNC | MSG_DONTWAIT) == static_cast<ssize_t>(count);
-  std::array<char, record_bytes> buffer{};
+progress channel::peek(char& byte) {
   size_t size = 0;
-  ERR_clear_error();
-  return SSL_read_ex(ssl_.get(), buffer.data(), std::min(count, buffer.size()), &size) == 1 && size == count;
+  return received(::recv(fd(), &byte, 1, MSG_PEEK | MSG_DONTWAIT), size);
 }
 
 progress channel::read(char* buffer, size_t capacity, size_t& size) {
@@ -112,19 +102,32 @@ bool channel::is_local() const {
   return peer == own || (is_v4 && peer[12] == loopback_net);
 }
 
-void channel::close() {
-  if (!socket_)
-    return;
+size_t channel::unacknowledged() const {
+  int bytes = 0;
+  return ::ioctl(fd(), SIOCOUTQ, &bytes) == 0 ? static_cast<size_t>(bytes) : 0;
+}
+
+void channel::stop_sending() {
   if (ssl_ && SSL_is_init_finished(ssl_.get())) {
     ERR_clear_error();
     SSL_shutdown(ssl_.get()); // says goodbye; nobody waits for the client's
   }
   ssl_.reset();
   ::shutdown(fd(), SHUT_WR);
+}
+
+progress channel::discard(size_t& size) {
+  constexpr size_t most = 1024 * 1024;
+  return received(::recv(fd(), nullptr, most, MSG_TRUNC | MSG_DONTWAIT), size);
+}
+
+void channel::close() {
+  if (!socket_)
+    return;
+  stop_sending();
   // What stays unread makes the system send a reset, which would take the last answer away from the client.
-  std::array<char, 4096> dropped{};
-  for (int i = 0; i < 16 && ::recv(fd(), dropped.data(), dropped.size(), MSG_DONTWAIT) > 0; ++i) {
-  }
+  size_t dropped = 0;
+  discard(dropped);
   socket_.reset();
 }
 

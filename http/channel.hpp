@@ -26,14 +26,8 @@ public:
   void encrypt(ssl_ptr ssl) { ssl_ = std::move(ssl); }
   progress shake_hands();
 
-  /// Done when the client has sent something, of which `buffer` gets what fits; it stays to be read.
-  progress peek(char* buffer, size_t capacity, size_t& size);
-
-  /// Drops the next `count` bytes, which `peek` has shown. False: the connection failed.
-  bool drop(size_t count);
-
-  /// Whether something was received that the system does not tell of any more.
-  bool has_unread() const { return ssl_ && SSL_has_pending(ssl_.get()) == 1; }
+  /// The first byte of a connection that is not encrypted yet; it stays to be read.
+  progress peek(char& byte);
 
   /// Reads what has come into `buffer`; `size` says how much. A `buffer` that holds a record of TLS leaves nothing of
   /// it in the library, where the system does not see it.
@@ -46,9 +40,14 @@ public:
   /// Whether the client is on this machine.
   bool is_local() const;
 
-  /// Gives the connection away.
-  owned_socket release_socket() { return std::move(socket_); }
-  ssl_ptr release_ssl() { return std::move(ssl_); }
+  /// Bytes in the kernel's send buffer that the client has not acknowledged.
+  size_t unacknowledged() const;
+
+  /// Ends the sending side. After it, only `discard` and `close` may be called.
+  void stop_sending();
+
+  /// Drops what has arrived, without copying or decrypting it; `size` says how much.
+  progress discard(size_t& size);
 
   void close();
 

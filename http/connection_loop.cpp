@@ -1,5 +1,6 @@
 #include "http/connection_loop.hpp"
 
+#include "http/civetweb/civetweb_unit.h"
 #include "http/held_connection.hpp"
 #include "http/loop_calls.hpp"
 
@@ -20,16 +21,15 @@ namespace {
 
 using clock = std::chrono::steady_clock;
 
-constexpr char first_byte_of_tls = 0x16;    // no method of HTTP begins with it
-constexpr int accepted_in_a_row = 128;      // then the others have their turn
-constexpr milliseconds crowded_interval{5}; // between looks whether CivetWeb has room again
-constexpr milliseconds max_gap{200};        // within a small request; then a thread of CivetWeb's waits for the rest
+constexpr char first_byte_of_tls = 0x16;  // no method of HTTP begins with it
+constexpr int accepted_in_a_row = 128;    // then the others have their turn
+constexpr int reads_in_a_row = 16;        // likewise
+constexpr milliseconds stop_interval{5};  // between checks whether the last responses are sent
+constexpr milliseconds max_drain{10'000}; // of a request that was refused before its end
+constexpr size_t max_drained_bytes = 256 * 1024 * 1024;
 
-// The system tells of a connection when so much has come.
-void tell_from(int fd, size_t bytes) {
-  auto count = static_cast<int>(bytes);
-  ::setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &count, sizeof(count));
-}
+// Longer than announced, so that a request sent at the last moment still finds the connection open.
+constexpr milliseconds idle_limit = keep_alive_timeout + std::chrono::seconds{5};
 
 void set_up(int fd) {
   int on = 1;
@@ -41,34 +41,17 @@ void set_up(int fd) {
 
 class connection_loop::state : public connection_holder {
 public:
-  state(std::vector<listener> listeners, std::unique_ptr<tls_identity> identity, http_metrics& metrics, options x)
-    : options_{std::move(x)}, metrics_{metrics}, identity_{std::move(identity)},
+  state(std::vector<listener> listeners, std::unique_ptr<tls_identity> identity, dispatcher& requests,
+        civetweb_workers& workers, http_metrics& metrics, options x)
+    : options_{std::move(x)}, requests_{requests}, workers_{workers}, metrics_{metrics}, identity_{std::move(identity)},
       listeners_{std::move(listeners)}, epoll_{::epoll_create1(EPOLL_CLOEXEC)} {
     watch(mailbox_->fd(), EPOLLIN);
   }
 
-  void start(mg_context* context) {
-    context_ = context;
+  void start() {
     for (const auto& x : listeners_)
       watch(x.socket.get(), EPOLLIN);
     thread_ = std::thread{[this] { run(); }};
-  }
-
-  void wait(waiting_request client, response answer, std::function<void(int)> answered) {
-    auto x = hold(channel{owned_socket{client.socket.fd}, ssl_ptr{client.socket.ssl}});
-    x->expect_answer(client, std::move(answer), std::move(answered));
-    mailbox_->put([this, x] { begin_answer(x); });
-  }
-
-  void await(civetweb_socket silent) {
-    auto x = hold(channel{owned_socket{silent.fd}, ssl_ptr{silent.ssl}});
-    mailbox_->put([this, x] {
-      clients_.emplace(x->connection.fd(), x);
-      if (stopping_)
-        end(*x);
-      else
-        look_for_request(x);
-    });
   }
 
   std::shared_ptr<connection_thread> thread() const { return calls_; }
@@ -85,8 +68,6 @@ private:
   using held = held_connection;
   using stage = held_connection::stage;
   using held_ptr = std::shared_ptr<held>;
-
-  held_ptr hold(channel x) { return std::make_shared<held>(*this, mailbox_, std::move(x), options_.max_idle); }
 
   void failed(const std::string& reason) override {
     if (options_.log)
@@ -123,7 +104,7 @@ private:
       for (int i = 0; i < count; ++i) {
         const auto& [what, about] = events[static_cast<size_t>(i)];
         if (auto found = clients_.find(about.fd); found != clients_.end())
-          go_on(held_ptr{found->second}, what);
+          guarded(found->second, [this, flags = what](const held_ptr& x) { go_on(x, flags); });
         else
           knocks = knocks || about.fd != mailbox_->fd();
       }
@@ -133,14 +114,12 @@ private:
         attempt(call);
       if (knocks)
         accept_all();
-      hand_over_crowd();
       if (auto now = clock::now(); now - looked >= precision) {
         looked = now;
         look_at_clocks(now);
       }
       // Last: else what new connections ask for would wait for the next round.
-      if (options_.prompt != nullptr)
-        options_.prompt->send_gathered();
+      requests_.send_gathered();
     }
     for (auto& [fd, x] : std::exchange(clients_, {}))
       close(*x);
@@ -156,9 +135,20 @@ private:
     }
   }
 
+  // An exception, such as a failed allocation, ends only the connection that caused it.
+  template <class Step>
+  void guarded(held_ptr x, Step step) {
+    try {
+      step(x);
+    } catch (const std::exception& e) {
+      failed(e.what());
+      end(*x);
+    }
+  }
+
   int time_to_sleep() const {
-    if (!crowd_.empty() || stopping_)
-      return static_cast<int>(crowded_interval.count());
+    if (stopping_)
+      return static_cast<int>(stop_interval.count());
     auto next = calls_->next();
     if (clients_.empty() && !full_ && next == clock::time_point::max())
       return -1;
@@ -168,14 +158,22 @@ private:
 
   void go_on(const held_ptr& x, uint32_t events) {
     switch (x->at) {
-    case stage::request:
-    case stage::partial:
-      look_for_request(x);
+    case stage::fresh:
+      choose_protocol(x);
       return;
     case stage::handshake:
       shake_hands(x);
       return;
-    case stage::crowded:
+    case stage::request:
+    case stage::body:
+      read_request(x);
+      return;
+    case stage::working: // the event comes again when the handler has returned
+      x->watched = false;
+      control(EPOLL_CTL_DEL, x->connection.fd(), 0);
+      return;
+    case stage::draining:
+      drain(*x);
       return;
     case stage::answer:
       // Who only ended its own side may still wait for one answer, but not for a stream.
@@ -203,109 +201,69 @@ private:
       for (int i = 0; i < accepted_in_a_row; ++i) {
         owned_socket fresh{::accept4(x.socket.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC)};
         if (!fresh) {
-          if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM)
-            pause_accepting();
+          if (errno != EMFILE && errno != ENFILE && errno != ENOBUFS && errno != ENOMEM)
+            break;
+          if (end_most_silent(true))
+            continue;
+          pause_accepting();
           break;
         }
         set_up(fresh.get());
         metrics_.connection_opened();
         if (clients_.size() - answering_ >= options_.max_silent)
-          end_most_silent();
-        auto client = hold(channel{std::move(fresh)});
+          end_most_silent(false);
+        auto client = std::make_shared<held>(*this, mailbox_, channel{std::move(fresh)}, options_.timeout);
+        std::array<char, 48> address{};
+        client->ends.port = static_cast<uint16_t>(
+          civetweb_ends_of(client->connection.fd(), address.data(), address.size(), &client->ends.client_port));
+        client->ends.address = address.data();
+        client->deadline = clock::now() + idle_limit;
         clients_.emplace(client->connection.fd(), client);
-        look_for_request(client);
+        guarded(client, [this](const held_ptr& one) { choose_protocol(one); });
       }
   }
 
   // Out of file descriptors: until the next look at the clocks the system keeps those that knock.
   void pause_accepting() {
-    end_most_silent();
     full_ = true;
     for (const auto& x : listeners_)
       control(EPOLL_CTL_MOD, x.socket.get(), 0);
   }
 
-  void end_most_silent() {
+  // Only a connection that waits for its client has a deadline.
+  bool end_most_silent(bool readers_too) {
     held_ptr oldest;
     for (const auto& [fd, x] : clients_)
-      if ((x->at == stage::request || x->at == stage::partial || x->at == stage::handshake) &&
-          (!oldest || x->deadline < oldest->deadline))
+      if (x->deadline != held::never && (readers_too || x->at != stage::answer) &&
+          (!oldest || x->active_at < oldest->active_at))
         oldest = x;
     if (oldest)
       end(*oldest);
+    return oldest != nullptr;
   }
 
-  void look_for_request(const held_ptr& x) {
-    size_t size = 0;
-    auto result = x->connection.peek(begin_.data(), begin_.size(), size);
-    if (result == progress::failed)
+  void choose_protocol(const held_ptr& x) {
+    char first = 0;
+    auto result = identity_ ? x->connection.peek(first) : progress::done;
+    if (result == progress::failed) {
       end(*x);
-    else if (result != progress::done)
+    } else if (result != progress::done) {
       watch(*x, result);
-    else if (x->connection.encrypted() || !identity_)
-      serve(x, size);
-    else if (begin_.front() == first_byte_of_tls)
+    } else if (first == first_byte_of_tls) {
       encrypt(x);
-    else if (x->connection.is_local())
-      serve(x, size);
-    else
-      refuse_plain(x);
-  }
-
-  // Here if it can be, else by CivetWeb. `begin_` has the first `size` bytes of the request.
-  void serve(const held_ptr& x, size_t size) {
-    if (options_.prompt == nullptr || stopping_) {
-      hand_over(x);
-      return;
-    }
-    auto& client = x->connection;
-    if (x->ends.port == 0) {
-      std::array<char, 48> address{};
-      x->ends.port = static_cast<uint16_t>(civetweb_ends_of(client.fd(), address.data(), address.size()));
-      x->ends.address = address.data();
-      x->ends.encrypted = client.encrypted();
-    }
-    bool was_partial = x->at == stage::partial;
-    prompt_requests::result taken;
-    try {
-      taken = options_.prompt->take(x->ends, begin_.data(), size);
-    } catch (const std::exception& e) { // CivetWeb's thread will find out and answer
-      failed(e.what());
-    }
-    if (taken.missing > 0 && !was_partial && !client.encrypted()) {
-      tell_from(client.fd(), size + taken.missing);
-      x->at = stage::partial;
-      x->deadline = clock::now() + max_gap;
-      watch(*x, EPOLLIN);
-      return;
-    }
-    if (was_partial)
-      tell_from(client.fd(), 1);
-    if (taken.bytes == 0)
-      hand_over(x);
-    else if (!client.drop(taken.bytes))
-      end(*x);
-    else
-      answer(x, std::move(taken));
-  }
-
-  void answer(const held_ptr& x, prompt_requests::result taken) {
-    waiting_request client;
-    client.keep = taken.keep;
-    client.drained = true;
-    ++answering_;
-    if (taken.answer.later) {
-      x->expect_answer(client, std::move(taken.answer), std::move(taken.answered));
-      x->ask();
+    } else if (identity_ && !x->connection.is_local()) {
+      refuse(*x, error_response(400, "malformed", "this address speaks HTTPS: use https:// in place of http://"));
     } else {
-      x->expect_answer(client, {}, std::move(taken.answered));
-      x->answer(std::move(taken.answer));
+      x->at = stage::request;
+      read_request(x);
     }
   }
 
   void encrypt(const held_ptr& x) {
     x->connection.encrypt(identity_->accept(x->connection.fd()));
+    x->ends.encrypted = true;
     x->at = stage::handshake;
+    x->deadline = clock::now() + options_.timeout;
     if (x->connection.encrypted())
       shake_hands(x);
     else
@@ -320,55 +278,113 @@ private:
       watch(*x, result);
     } else {
       x->at = stage::request;
-      look_for_request(x);
+      x->deadline = clock::now() + idle_limit;
+      read_request(x);
     }
   }
 
-  void refuse_plain(const held_ptr& x) {
-    x->expect_answer({}, {}, {});
-    ++answering_;
-    x->answer(error_response(400, "malformed", "this address speaks HTTPS: use https:// in place of http://"));
+  // Reads only when the inbox does not suffice, so at most one read of a body arrives before its client is authorized.
+  void read_request(const held_ptr& x) {
+    static_assert(channel::record_bytes <= small_body_bytes);
+    for (int i = 0; !parse_inbox(x); ++i) {
+      size_t size = 0;
+      auto result =
+        i < reads_in_a_row ? x->connection.read(buffer_.data(), buffer_.size(), size) : progress::wants_read;
+      if (result == progress::failed && x->at == stage::body) {
+        x->request->body.fail(error_response(400, "malformed", "the body ended too early"));
+      } else if (result == progress::failed) {
+        end(*x);
+        return;
+      } else if (result != progress::done) {
+        watch(*x, result);
+        return;
+      }
+      x->active_at = clock::now();
+      x->inbox.append(buffer_.data(), size);
+    }
   }
 
-  void hand_over_part(const held_ptr& x) {
-    tell_from(x->connection.fd(), 1);
-    hand_over(x);
-  }
-
-  void hand_over(const held_ptr& x) {
-    if (std::exchange(x->watched, false))
-      control(EPOLL_CTL_DEL, x->connection.fd(), 0);
-    x->at = stage::crowded;
-    x->deadline = held::never;
-    if (!give_to_civetweb(*x))
-      crowd_.push_back(x);
-  }
-
-  bool give_to_civetweb(held& x) {
-    auto fd = x.connection.fd();
-    auto ssl = x.connection.release_ssl();
-    if (civetweb_serve(context_, {fd, ssl.get()}) == 0) {
-      x.connection.encrypt(std::move(ssl));
+  // False if more bytes are needed.
+  bool parse_inbox(const held_ptr& x) {
+    if (x->at == stage::request) {
+      auto size = x->scanner.scan(x->inbox);
+      if (size == 0) {
+        if (!x->inbox.empty())
+          x->deadline = std::min(x->deadline, clock::now() + options_.timeout);
+        return false;
+      }
+      x->request = requests_.begin(std::string_view{x->inbox}.substr(0, size), x->ends);
+      x->inbox.erase(0, size);
+    }
+    auto& request = *x->request;
+    request.body.read(x->inbox);
+    if (x->at == stage::request && request.admission && request.body.wants_more())
+      expect_body(*x);
+    if (request.admission && request.body.wants_more())
       return false;
-    }
-    static_cast<void>(ssl.release());
-    static_cast<void>(x.connection.release_socket().release());
-    clients_.erase(fd);
+    dispatch(x);
     return true;
   }
 
-  void hand_over_crowd() {
-    auto first_left = std::find_if(crowd_.begin(), crowd_.end(), [this](const held_ptr& x) {
-      return x->connection.fd() >= 0 && !give_to_civetweb(*x);
-    });
-    crowd_.erase(crowd_.begin(), first_left);
+  void expect_body(held& x) {
+    requests_.expect_body(*x.request);
+    if (x.request->body.wants_more() && x.request->head.fields().expects_continue())
+      x.send_continue();
+    x.at = stage::body;
+    x.deadline = clock::now() + options_.timeout;
   }
 
-  void begin_answer(const held_ptr& x) {
-    clients_.emplace(x->connection.fd(), x);
+  void dispatch(const held_ptr& x) {
+    x->at = stage::working;
+    x->deadline = held::never;
     ++answering_;
-    watch(*x, 0);
-    x->ask();
+    if (x->request->fast) {
+      resume(x, requests_.run(*x->request));
+      return;
+    }
+    workers_.serve(x->request->head.text(), [this, x, request = x->request] {
+      mailbox_->put([this, x, answer = requests_.run(*request)]() mutable {
+        guarded(x, [&](const held_ptr& one) { resume(one, std::move(answer)); });
+      });
+    });
+  }
+
+  // With the result of `dispatcher::run`.
+  void resume(const held_ptr& x, std::optional<response> answer) {
+    if (!answer) {
+      x->at = stage::body;
+      --answering_;
+      expect_body(*x);
+      if (stopping_)
+        end(*x);
+      else
+        read_request(x);
+      return;
+    }
+    auto request = std::move(x->request);
+    waiting_request client;
+    client.head_only = request->head.fields().method() == "HEAD";
+    if (!request->head.error() && request->body.complete()) {
+      client.keep = request->head.fields().keeps_alive() && !stopping_;
+      client.drained = x->inbox.empty();
+    }
+    auto record = requests_.recorder(*request, *answer);
+    if (answer->later) {
+      x->expect_answer(client, std::move(*answer), std::move(record));
+      if (!x->watched)
+        watch(*x, 0);
+      x->ask();
+    } else {
+      x->expect_answer(client, {}, std::move(record));
+      x->answer(std::move(*answer));
+    }
+  }
+
+  // For a client whose headers were not read.
+  void refuse(held& x, response answer) {
+    x.expect_answer({}, {}, [this](int status) { metrics_.finished(router::none, status, {}, false); });
+    ++answering_;
+    x.answer(std::move(answer));
   }
 
   void flush(held& x) override {
@@ -385,23 +401,51 @@ private:
       x.go_on();
     } else if (x.keeps() && !stopping_) {
       --answering_;
-      x.await_request();
       await_next(x);
+    } else if (!x.drained() && !x.heeds_end() && !stopping_) {
+      --answering_;
+      begin_drain(x);
     } else {
       end(x);
     }
   }
 
-  // Not at once: a client that has asked for much in a row would keep the others waiting.
+  // The next request gets its own object, so a handler that still holds the old one cannot write into its response.
   void await_next(held& x) {
-    if (x.connection.has_unread())
-      mailbox_->put([this, next = x.shared_from_this()] {
+    auto next = std::make_shared<held>(*this, mailbox_, std::move(x.connection), options_.timeout);
+    next->ends = std::move(x.ends);
+    next->inbox = x.inbox;
+    next->watched = x.watched;
+    next->interest = x.interest;
+    next->at = stage::request;
+    next->deadline = clock::now() + idle_limit;
+    auto previous = std::exchange(clients_.at(next->connection.fd()), next);
+    previous->forget();
+    watch(*next, EPOLLIN);
+    // Not at once: a client that has asked for much in a row would keep the others waiting.
+    if (!next->inbox.empty())
+      mailbox_->put([this, next] {
         if (next->at == stage::request && next->connection.fd() >= 0)
-          look_for_request(next);
+          guarded(next, [this](const held_ptr& one) { read_request(one); });
       });
-    else
-      watch(x, EPOLLIN);
   }
+
+  // Closing a connection on which the client still sends would reset it and could destroy the response.
+  void begin_drain(held& x) {
+    x.forget();
+    x.at = stage::draining;
+    x.deadline = clock::now() + max_drain;
+    x.connection.stop_sending();
+    watch(x, EPOLLIN);
+  }
+
+  void drain(held& x) {
+    size_t size = 0;
+    if (x.connection.discard(size) == progress::failed || (x.discarded += size) > max_drained_bytes)
+      end(x);
+  }
+
+  static bool is_answering(const held& x) { return x.at == stage::working || x.at == stage::answer; }
 
   void end(held& x) override {
     auto found = clients_.find(x.connection.fd());
@@ -409,7 +453,7 @@ private:
       return;
     auto keeps_it = std::move(found->second);
     clients_.erase(found);
-    if (x.at == stage::answer)
+    if (is_answering(x))
       --answering_;
     close(x);
   }
@@ -424,16 +468,47 @@ private:
       for (const auto& x : listeners_)
         control(EPOLL_CTL_MOD, x.socket.get(), EPOLLIN);
     std::vector<held_ptr> due;
-    for (const auto& [fd, x] : clients_)
+    std::vector<held_ptr> slow_readers;
+    for (const auto& [fd, x] : clients_) {
       if (x->deadline <= now || x->remind_at <= now)
         due.push_back(x);
+      if (x->at == stage::answer && x->deadline != held::never)
+        slow_readers.push_back(x);
+    }
+    limit_slow_readers(std::move(slow_readers));
     for (const auto& x : due) {
-      if (x->at == stage::partial)
-        hand_over_part(x);
-      else if (x->deadline <= now)
-        end(*x);
-      else
+      if (x->connection.fd() < 0)
+        continue;
+      if (x->deadline <= now)
+        guarded(x, [this](const held_ptr& one) { time_out(one); });
+      else if (x->remind_at <= now)
         x->call_reminder();
+    }
+  }
+
+  void time_out(const held_ptr& x) {
+    auto too_slow = [this](const std::string& what) {
+      return error_response(408, "timed_out",
+                            what + " did not arrive within " + std::to_string(options_.timeout.count()) + " ms");
+    };
+    if (x->at == stage::body) {
+      x->request->body.fail(too_slow("the body"));
+      dispatch(x);
+    } else if (x->at == stage::request && !x->inbox.empty()) {
+      refuse(*x, too_slow("the headers"));
+    } else if (x->at != stage::answer || !x->extend_if_reading()) {
+      end(*x);
+    }
+  }
+
+  // The most recently active reader is spared, so that a single response of any size can be delivered.
+  void limit_slow_readers(std::vector<held_ptr> readers) {
+    std::sort(readers.begin(), readers.end(), [](const auto& a, const auto& b) { return a->active_at > b->active_at; });
+    size_t bytes = 0;
+    for (size_t i = 0; i < readers.size(); ++i) {
+      bytes += readers[i]->buffered();
+      if (i > 0 && (i >= options_.max_silent || bytes > options_.max_unsent_bytes))
+        end(*readers[i]);
     }
   }
 
@@ -443,13 +518,15 @@ private:
     listeners_.clear();
     std::vector<held_ptr> silent;
     for (const auto& [fd, x] : clients_)
-      if (x->at != stage::answer)
+      if (!is_answering(*x))
         silent.push_back(x);
     for (const auto& x : silent)
       end(*x);
   }
 
   const options options_;
+  dispatcher& requests_;
+  civetweb_workers& workers_;
   http_metrics& metrics_;
   std::unique_ptr<tls_identity> identity_;
   std::vector<listener> listeners_;
@@ -457,31 +534,24 @@ private:
   std::shared_ptr<mailbox> mailbox_ = std::make_shared<mailbox>();
   std::shared_ptr<loop_calls> calls_ = std::make_shared<loop_calls>(mailbox_);
   std::thread thread_;
-  mg_context* context_ = nullptr;
 
   // Of the thread.
-  std::unordered_map<int, held_ptr> clients_;            // by file descriptor
-  std::array<char, prompt_requests::max_bytes> begin_{}; // of the request that is looked at
-  std::vector<held_ptr> crowd_; // have a request, and no thread of CivetWeb's is free; oldest first
-  size_t answering_ = 0;        // clients in the stage `answer`
-  bool full_ = false;           // no file descriptors are left
+  std::unordered_map<int, held_ptr> clients_;        // by file descriptor
+  std::array<char, channel::record_bytes> buffer_{}; // for one read
+  size_t answering_ = 0;                             // clients in the stages `working` and `answer`
+  bool full_ = false;                                // no file descriptors are left
   bool stopping_ = false;
   clock::time_point stop_at_;
 };
 
 connection_loop::connection_loop(std::vector<listener> listeners, std::unique_ptr<tls_identity> identity,
-                                 http_metrics& metrics, options x)
-  : state_{std::make_unique<state>(std::move(listeners), std::move(identity), metrics, std::move(x))} {}
+                                 dispatcher& requests, civetweb_workers& workers, http_metrics& metrics, options x)
+  : state_{
+      std::make_unique<state>(std::move(listeners), std::move(identity), requests, workers, metrics, std::move(x))} {}
 
 connection_loop::~connection_loop() { stop(milliseconds{0}); }
 
-void connection_loop::start(mg_context* context) { state_->start(context); }
-
-void connection_loop::wait(waiting_request client, response answer, std::function<void(int)> answered) {
-  state_->wait(client, std::move(answer), std::move(answered));
-}
-
-void connection_loop::await(civetweb_socket silent) { state_->await(silent); }
+void connection_loop::start() { state_->start(); }
 
 std::shared_ptr<connection_thread> connection_loop::thread() const { return state_->thread(); }
 

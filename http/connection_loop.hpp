@@ -1,11 +1,10 @@
 #pragma once
 
-#include "http/civetweb/civetweb_unit.h"
-#include "http/connection.hpp"
+#include "http/civetweb_workers.hpp"
 #include "http/connection_thread.hpp"
+#include "http/dispatcher.hpp"
 #include "http/http_metrics.hpp"
 #include "http/listener.hpp"
-#include "http/prompt_requests.hpp"
 #include "http/tls.hpp"
 #include "http/waiting_client.hpp"
 
@@ -16,35 +15,31 @@
 
 namespace overwatch::http {
 
-/// Holds every connection that nothing is done for at the moment: those that have not asked yet, those in a TLS
-/// handshake, and those whose answer takes long. One thread serves them all, however many they are; one that has a
-/// request goes to a thread of CivetWeb's, unless the request is one of `prompt_requests`. Thread-safe.
+/// Does all socket I/O of the server on one thread, without blocking: TLS handshakes, requests, responses, streams and
+/// WebSockets. It runs fast-path requests itself and passes all others to `civetweb_workers`. Thread-safe.
 class connection_loop {
 public:
   struct options {
-    size_t max_silent =
-      4096; ///< connections that have not asked yet; beyond it the one that is silent for longest ends
-    milliseconds max_idle{5'000}; ///< for a handshake, a request, and a client that does not take what is sent
+    /// Connections that are idle or sending a request, and separately those that are slow to read a response. Beyond
+    /// it, the one that has been inactive for longest is closed.
+    size_t max_silent = 4096;
+    size_t max_unsent_bytes = 0; ///< of all responses that wait for slow readers; enforced likewise
+    /// For each of a handshake, the headers and a body to arrive, and for a client to take any part of a response.
+    milliseconds timeout{30'000};
     std::function<void(log_level, std::string)> log;
-    prompt_requests* prompt = nullptr; ///< what it serves itself; null: nothing
   };
 
   /// How exact deadlines are.
   static constexpr milliseconds precision{100};
 
-  /// With `identity`, clients from elsewhere have to speak TLS, and those on this machine may.
-  connection_loop(std::vector<listener> listeners, std::unique_ptr<tls_identity> identity, http_metrics& metrics,
-                  options x);
+  /// With `identity`, clients from elsewhere have to speak TLS, and those on this machine may. `workers` must be
+  /// stopped after this is stopped and before it is destroyed.
+  connection_loop(std::vector<listener> listeners, std::unique_ptr<tls_identity> identity, dispatcher& requests,
+                  civetweb_workers& workers, http_metrics& metrics, options x);
   ~connection_loop(); ///< stops
 
-  /// Begins to take connections and to hand them over.
-  void start(mg_context* context);
-
-  /// Serves a client whose answer comes later: calls `answer.later` with it. `answered` is told the status.
-  void wait(waiting_request client, response answer, std::function<void(int status)> answered);
-
-  /// Waits for the next request of a client that has been silent since its last answer.
-  void await(civetweb_socket silent);
+  /// Begins to accept connections.
+  void start();
 
   /// Its thread, which may be asked for things before it starts, too.
   std::shared_ptr<connection_thread> thread() const;

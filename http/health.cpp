@@ -97,7 +97,8 @@ std::string_view health_of(const node_status& status) {
 std::vector<route> health_routes() {
   return {
     {"GET", "/api/overwatch/health", needs::any_role, "", health},
-    {"GET", "/api/overwatch/health/live", needs::nothing, "", live},
+    {"GET", "/api/overwatch/health/live", needs::nothing, "", live, body_size::usual, last_segment::one, audited::yes,
+     live},
     {"GET", "/api/overwatch/health/ready", needs::nothing, "", ready},
     {"GET", "/", needs::any_role, "", root},
   };

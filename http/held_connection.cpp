@@ -18,7 +18,8 @@ void held_connection::answer(response x) {
   keep_ = keep_ && !x.close;
   x.headers.insert(0, answer_.headers);
   last_ = true;
-  outbox_ += text_of(x, keep_, head_only_);
+  auto text = text_of(x, keep_, head_only_);
+  outbox_ = outbox_.empty() ? std::move(text) : outbox_ + text;
   tell(x.status);
   owner_.flush(*this);
 }
@@ -116,7 +117,9 @@ progress held_connection::send() {
   auto result = connection.write(rest);
   if (auto sent = outbox_.size() - rest.size(); sent != sent_ || deadline == never) {
     sent_ = sent;
-    deadline = clock::now() + max_idle_;
+    active_at = clock::now();
+    deadline = active_at + max_idle_;
+    unacknowledged_ = result == progress::done ? 0 : connection.unacknowledged();
   }
   if (result == progress::done) {
     outbox_.clear();
@@ -127,6 +130,21 @@ progress held_connection::send() {
   if (result == progress::done || (speaks() && !last_))
     deadline = never;
   return result;
+}
+
+// What the socket does not take stays in the outbox, in front of the response.
+void held_connection::send_continue() {
+  outbox_ += "HTTP/1.1 100 Continue\r\n\r\n";
+  send();
+}
+
+bool held_connection::extend_if_reading() {
+  auto before = std::exchange(unacknowledged_, connection.unacknowledged());
+  if (unacknowledged_ >= before)
+    return false;
+  active_at = clock::now();
+  deadline = active_at + max_idle_;
+  return true;
 }
 
 progress held_connection::receive() {
@@ -148,14 +166,9 @@ void held_connection::go_on() {
     call(taken);
 }
 
-void held_connection::await_request() {
-  forget();
-  at = stage::request;
-  deadline = clock::now() + max_idle_;
-}
-
 void held_connection::close() {
   connection.close();
+  request.reset();
   auto then = std::exchange(told_end_, nullptr);
   forget();
   if (then)

@@ -138,7 +138,7 @@ std::vector<metric_family> http_metrics::families(size_t long_requests) const {
   }
   return {
     std::move(requests), std::move(durations),
-    gauge("overwatch_http_connections", "Connections that a thread serves now.",
+    gauge("overwatch_http_connections", "Open client connections.",
           static_cast<double>(connections_.load(std::memory_order_relaxed))),
     gauge("overwatch_http_long_requests", "Event streams and waits under way.", static_cast<double>(long_requests))};
 }

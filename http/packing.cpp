@@ -105,6 +105,23 @@ std::unique_ptr<unpacker> unpacker_of(packing how, std::string_view packed) {
   return std::make_unique<zlib_unpacker>(has_zlib_head(packed) ? MAX_WBITS : -MAX_WBITS);
 }
 
+// Passes each decompressed piece to `take` until that returns false. False if `packed` is malformed or incomplete.
+template <class Take>
+bool for_each_piece(packing how, std::string_view packed, Take take) {
+  auto source = unpacker_of(how, packed);
+  std::string piece(room_bytes, '\0');
+  for (;;) {
+    auto before = packed.size();
+    auto count = source->read(packed, piece.data(), piece.size());
+    if (!count)
+      return false;
+    if (*count == 0 && packed.size() == before)
+      return source->at_end();
+    if (!take(std::string_view{piece.data(), *count}))
+      return true;
+  }
+}
+
 } // namespace
 
 std::optional<packing> packing_of(std::string_view content_encoding) {
@@ -119,25 +136,19 @@ std::optional<packing> packing_of(std::string_view content_encoding) {
   return std::nullopt;
 }
 
-unpacked unpack(packing how, std::string_view packed, std::string& out, const std::function<bool(size_t)>& make_room) {
-  auto source = unpacker_of(how, packed);
-  auto size = out.size();
-  for (;;) {
-    if (size == out.size()) {
-      if (!make_room(room_bytes))
-        return unpacked::refused;
-      out.resize(size + room_bytes);
-    }
-    auto before = packed.size();
-    auto count = source->read(packed, out.data() + size, out.size() - size);
-    if (!count)
-      return unpacked::damaged;
-    size += *count;
-    if (*count == 0 && packed.size() == before)
-      break;
-  }
-  out.resize(size);
-  return source->at_end() ? unpacked::whole : unpacked::damaged;
+std::optional<size_t> unpacked_size(packing how, std::string_view packed, size_t limit) {
+  size_t size = 0;
+  auto count = [&](std::string_view piece) { return (size += piece.size()) <= limit; };
+  if (!for_each_piece(how, packed, count))
+    return std::nullopt;
+  return size;
+}
+
+std::string unpack(packing how, std::string_view packed, size_t size) {
+  std::string out;
+  out.reserve(size);
+  for_each_piece(how, packed, [&](std::string_view piece) { return out.append(piece).size() < size; });
+  return out;
 }
 
 std::string pack(std::string_view text) {

@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,11 +17,12 @@ inline constexpr std::string_view known_packings = "gzip, deflate, zstd";
 /// What a Content-Encoding says; nothing when it is not known here, or several stand in it.
 std::optional<packing> packing_of(std::string_view content_encoding);
 
-enum class unpacked : uint8_t { whole, damaged, refused };
+/// The decompressed size in bytes, counted without storing the output. Stops with some larger number once `limit` is
+/// exceeded. Nothing if `packed` is malformed or incomplete.
+std::optional<size_t> unpacked_size(packing how, std::string_view packed, size_t limit);
 
-/// Appends what `packed` holds to `out`, which never grows by more than `make_room` allowed just before: it is asked
-/// for each piece with its size, and ends the work by returning false.
-unpacked unpack(packing how, std::string_view packed, std::string& out, const std::function<bool(size_t)>& make_room);
+/// Decompresses data whose `unpacked_size` is `size`.
+std::string unpack(packing how, std::string_view packed, size_t size);
 
 /// As gzip, as small as that gets: for what is packed once and sent often.
 std::string pack(std::string_view text);

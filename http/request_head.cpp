@@ -44,12 +44,18 @@ std::string_view request_head::header(const char* name) const {
   return {};
 }
 
+// A list may be spread over several header lines.
+bool request_head::lists(const char* name, std::string_view token) const {
+  for (int i = 0; i < info_->num_headers; ++i)
+    if (equals(info_->http_headers[i].name, name))
+      for (auto entry : entries_of(info_->http_headers[i].value))
+        if (says(entry, token))
+          return true;
+  return false;
+}
+
 bool request_head::asks_for(std::string_view protocol) const {
-  auto names = [](std::string_view list, std::string_view wanted) {
-    auto all = entries_of(list); // Firefox sends `keep-alive, Upgrade`
-    return std::any_of(all.begin(), all.end(), [wanted](std::string_view x) { return says(x, wanted); });
-  };
-  return names(header("Connection"), "upgrade") && names(header("Upgrade"), protocol);
+  return lists("Upgrade", protocol) && lists("Connection", "upgrade");
 }
 
 std::optional<response> request_head::check() const {
@@ -87,9 +93,9 @@ std::optional<response> request_head::check() const {
 bool request_head::has_body() const { return info_->content_length > 0 || !header("Transfer-Encoding").empty(); }
 
 bool request_head::keeps_alive() const {
-  if (auto text = header("Connection"); !text.empty())
-    return says(text, "keep-alive");
-  return equals(info_->http_version, "1.1");
+  return !lists("Connection", "close") && (equals(info_->http_version, "1.1") || lists("Connection", "keep-alive"));
 }
+
+bool request_head::expects_continue() const { return !header("Expect").empty() && equals(info_->http_version, "1.1"); }
 
 } // namespace overwatch::http

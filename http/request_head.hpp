@@ -9,6 +9,9 @@
 
 namespace overwatch::http {
 
+/// The maximum size of a request line and its headers together.
+inline constexpr size_t max_head_bytes = 16 * 1024;
+
 /// What a request says before its body, as CivetWeb has read it. Views into `x`, which must live on.
 class request_head {
 public:
@@ -21,13 +24,16 @@ public:
   std::string_view header(const char* name) const; ///< empty when absent
   bool asks_for(std::string_view protocol) const;  ///< whether it wants to speak another one than HTTP
   bool has_body() const;
-  bool keeps_alive() const; ///< whether further requests may follow on its connection
+  bool keeps_alive() const;      ///< whether further requests may follow on its connection
+  bool expects_continue() const; ///< whether the client waits for `100 Continue` before it sends the body
 
   /// Refuses what two readers could understand differently: lengths that are no numbers, doubled or beside
   /// chunks, no or two hosts, more headers than CivetWeb keeps.
   std::optional<response> check() const;
 
 private:
+  bool lists(const char* name, std::string_view token) const;
+
   const mg_request_info* info_;
 };
 

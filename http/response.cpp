@@ -63,7 +63,10 @@ std::string head_of(const response& x, bool keep) {
   std::string out;
   out.reserve(256 + x.headers.size() + x.body.size());
   out.append("HTTP/1.1 ").append(std::to_string(x.status)).append(" ").append(reason_phrase(x.status));
-  out.append("\r\nConnection: ").append(keep ? "keep-alive" : "close");
+  if (keep)
+    out.append("\r\nConnection: keep-alive\r\nKeep-Alive: timeout=").append(std::to_string(keep_alive_timeout.count()));
+  else
+    out.append("\r\nConnection: close");
   out.append("\r\nCache-Control: ").append(x.cache).append("\r\n").append(x.headers);
   if (has_body(x))
     out.append("Content-Type: ").append(x.content_type).append("\r\n");

@@ -5,6 +5,7 @@
 
 #include <caf/error.hpp>
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <string>
@@ -15,6 +16,10 @@ namespace overwatch::http {
 
 class waiting_client; // http/waiting_client.hpp
 using client_ptr = std::shared_ptr<waiting_client>;
+
+/// How long clients are told that an idle connection stays open. It exceeds the 60 s of common proxies and load
+/// balancers, so that they close first.
+inline constexpr std::chrono::seconds keep_alive_timeout{75};
 
 struct response {
   int status = 200;

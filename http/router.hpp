@@ -35,7 +35,7 @@ struct request {
 
 using handler = response (*)(service&, const request&);
 
-enum class body_size : uint8_t { usual, batch };
+enum class body_size : uint8_t { usual, batch, socketio };
 enum class last_segment : uint8_t { one, rest }; ///< `rest`: takes all that follows, slashes included
 enum class audited : uint8_t { yes, no };        ///< `no`: the work itself, which the tasks tell of
 
@@ -49,7 +49,7 @@ struct route {
   body_size body = body_size::usual;
   last_segment last = last_segment::one;
   audited log = audited::yes;
-  handler prompt = nullptr; ///< does the same and never waits, for `prompt_requests`; only with an exact pattern
+  handler prompt = nullptr; ///< does the same and never waits, for the fast path; only with an exact pattern
   bool is_timed = true;     ///< `false`: how long an answer of `prompt` takes is the client's wish
 };
 

@@ -45,9 +45,10 @@ struct http_options {
   std::string key;
   uint32_t threads = 256;            ///< requests served at once; each costs a stack of 256 KB. More wait their turn
   uint32_t max_long_requests = 4096; ///< event streams and waits at once; they cost no thread
-  size_t max_body_bytes = 64u * 1024 * 1024; ///< of a batch; other requests: at most 8 MiB of it
+  size_t max_body_bytes = 64u * 1024 * 1024;    ///< of a batch; other requests: at most 8 MiB of it
+  size_t max_unsent_bytes = 256u * 1024 * 1024; ///< of responses that wait for slow readers; then the slowest is closed
   size_t max_gathered = 100'000; ///< submits that are sent to the gateway as one: no more than it takes at once
-  std::chrono::milliseconds request_timeout{30'000}; ///< for a whole body to arrive, and for an answer of the runtime
+  std::chrono::milliseconds request_timeout{30'000}; ///< for headers, a body, the runtime's answer, a stalled reader
   std::chrono::milliseconds event_heartbeat{15'000}; ///< an event stream is never silent for longer
   std::string version;
   /// As it is now; called from any thread.
@@ -84,8 +85,7 @@ public:
   /// Where it listens: the first one.
   uint16_t port() const;
 
-  /// Ends waiting requests with 503 and event streams; returns when all threads are gone, in 3 s at most unless
-  /// a client that does not read keeps one in a write (then up to 5 s).
+  /// Ends waiting requests with 503 and event streams; returns when all threads are gone, in 3 s at most.
   void stop();
 
 private:

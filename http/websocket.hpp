@@ -45,6 +45,8 @@ class websocket_reader {
 public:
   explicit websocket_reader(size_t max_message) : max_message_{max_message} {}
 
+  void set_max_message(size_t bytes) { max_message_ = bytes; }
+
   void put(std::string_view bytes) { buffer_ += bytes; }
 
   /// The next message. Nothing: it is not complete, or the client has broken the rules and `fault` says how.
@@ -70,7 +72,7 @@ private:
   std::optional<websocket_message> finish(websocket_kind kind, std::string data);
   std::optional<websocket_message> fail(uint16_t code);
 
-  const size_t max_message_;
+  size_t max_message_;
   std::string buffer_;
   size_t at_ = 0;         // of the buffer: what was read
   std::string fragments_; // of a message that is not complete

@@ -38,6 +38,8 @@ public:
 
   void close(uint16_t code, std::string_view reason = {});
 
+  void set_max_message(size_t bytes) { reader_.set_max_message(bytes); }
+
 private:
   websocket_client(client_ptr client, limits most, listener x)
     : client_{std::move(client)}, room_{std::move(most.room)}, reader_{most.max_message}, listener_{std::move(x)} {}

@@ -1,7 +1,7 @@
 #ifndef OVERWATCH_CIVETWEB_UNIT_H
 #define OVERWATCH_CIVETWEB_UNIT_H
 
-/* The way of connections into CivetWeb and out of it: what its own header does not offer. */
+/* Lets CivetWeb parse and serve requests that were received elsewhere: what its own header does not offer. */
 
 #ifdef __cplusplus
 extern "C" {
@@ -10,35 +10,19 @@ extern "C" {
 struct mg_connection;
 struct mg_context;
 struct mg_request_info;
-struct ssl_st;
 
-/* An open connection: a socket that does not block and, when it is encrypted, its TLS after the handshake. */
-struct civetweb_socket {
-  int fd;
-  struct ssl_st *ssl;
-};
+/* Makes one worker thread, as soon as one is free, open a connection without a socket. The callback `init_connection`
+ * must give it a request with `civetweb_set_request`. Thread-safe. */
+void civetweb_wake_worker(struct mg_context *context);
 
-/* Gives a connection to a thread of CivetWeb's, which reads requests from it and closes it. Zero, and nothing is given,
- * when all threads are busy and as many connections as the queue holds wait for one. */
-int civetweb_serve(struct mg_context *context, struct civetweb_socket connection);
+/* Copies a request line and its headers, at most `max_request_size` bytes, into the connection's receive buffer. */
+void civetweb_set_request(const struct mg_connection *connection, const char *head, int size);
 
-/* Reads the head of the request that `text` begins with, as CivetWeb does; `text` is changed, and `*head` shows into it.
- * Returns the size of the head; 0 when a part of it is missing, -1 when CivetWeb would refuse it. */
+/* Parses a request line and its headers in place; `*head` points into `text`. Returns 0 if they are malformed. */
 int civetweb_read_head(char *text, int size, struct mg_request_info *head);
 
-/* The address of the client, as in `mg_request_info::remote_addr`, and our port. */
-int civetweb_ends_of(int fd, char *address, int size);
-
-/* The socket of a request; -1 after it was taken. */
-int civetweb_socket_of(const struct mg_connection *connection);
-
-/* Takes the connection away from CivetWeb, which forgets it when the request returns. `*drained` is zero when CivetWeb
- * has read more than this request: then no further one can be read from the connection. */
-struct civetweb_socket civetweb_take(struct mg_connection *connection, int *drained);
-
-/* Likewise, for the callback `connection_close`: when the connection ends only because no further request came for a
- * while. The socket is -1, and nothing was taken, when the client has ended it, or nobody may ask further. */
-struct civetweb_socket civetweb_take_silent(const struct mg_connection *connection);
+/* Sets the address of the client, as in `mg_request_info::remote_addr`, and its port. Returns our port. */
+int civetweb_ends_of(int fd, char *address, int size, int *client_port);
 
 /* CivetWeb listens nowhere. Its main thread wakes up, to see that it shall stop, when `fd` can be read; it closes it.
  * To be called by that thread at its start. */

@@ -95,6 +95,11 @@ session_ptr engine::find(const std::string& sid) {
   return out->is_closed() ? nullptr : out;
 }
 
+bool engine::is_authenticated(const std::string& sid) const {
+  auto found = sessions_.find(sid);
+  return found != sessions_.end() && found->second->is_authenticated();
+}
+
 void engine::flush_soon(const session_ptr& x) {
   unflushed_.push_back(x);
   if (unflushed_.size() > 1)

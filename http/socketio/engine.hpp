@@ -24,6 +24,9 @@ public:
   /// What a client that polls says.
   response post(const request& x);
 
+  /// Of the thread: whether this session exists and its client is authenticated.
+  bool is_authenticated(const std::string& sid) const;
+
   /// Of the thread: ends all sessions, and takes no more.
   void stop();
 

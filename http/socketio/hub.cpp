@@ -110,8 +110,7 @@ void hub::opened(const session_ptr& x) {
       auto late = weak.lock();
       if (!self || !late)
         return;
-      auto found = self->clients_.find(late.get());
-      if (found != self->clients_.end() && !found->second.was_in)
+      if (self->clients_.count(late.get()) > 0 && !late->was_accepted())
         late->close();
     },
     options_.connect_timeout);
@@ -176,7 +175,7 @@ bool hub::take_text(const session_ptr& x, client& from, std::string_view text) {
   if (what->attachments == 0)
     return take(x, from, *what, {});
   from.incomplete = std::move(what);
-  return true;
+  return from.sockets.count(from.incomplete->name_space) > 0; // or `take` would refuse it after its attachments
 }
 
 bool hub::take_attachment(const session_ptr& x, client& from, std::string_view data) {
@@ -251,7 +250,7 @@ void hub::connect(const session_ptr& x, const packet& what) {
     return; // it ended meanwhile
   auto socket =
     std::make_shared<namespace_socket>(static_cast<socket_owner&>(*this), x, std::move(who), std::move(*identity));
-  client->second.was_in = true;
+  x->accept();
   client->second.sockets.emplace(what.name_space, socket);
   welcome(socket, what, std::move(missed).value_or(packets{}));
 }

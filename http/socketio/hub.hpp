@@ -42,7 +42,6 @@ private:
   // Of one connection.
   struct client {
     std::map<std::string, namespace_socket_ptr> sockets; // by namespace
-    bool was_in = false;                                 // in any of them
     std::optional<packet> incomplete;
     std::vector<std::string> attachments;
     size_t attachment_bytes = 0;

@@ -31,7 +31,7 @@ std::vector<route> socketio_routes() {
   constexpr auto one = last_segment::one;
   return {
     {"GET", "/socket.io/", needs::nothing, "*", ask_engine, usual, one, audited::yes, ask_engine, false},
-    {"POST", "/socket.io/", needs::nothing, "*", tell_engine, usual, one, audited::no, tell_engine},
+    {"POST", "/socket.io/", needs::nothing, "*", tell_engine, body_size::socketio, one, audited::no, tell_engine},
     {"PUT", "/socket.io/", needs::nothing, "*", refuse_put, usual, one, audited::no},
   };
 }

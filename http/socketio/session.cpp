@@ -2,6 +2,7 @@
 
 #include "http/base64.hpp"
 #include "http/json_text.hpp"
+#include "http/request_body.hpp"
 #include "http/socketio/engine_answers.hpp"
 
 #include <algorithm>
@@ -229,10 +230,20 @@ bool session::take_packet(std::string_view x) {
 
 std::shared_ptr<websocket_client> session::speak(const client_ptr& client, std::string_view key, int number) {
   auto self = shared_from_this();
+  auto limits = owner_.websocket_limits();
+  if (!is_authenticated())
+    limits.max_message = std::min(limits.max_message, small_body_bytes);
   return websocket_client::accept(
-    client, key, owner_.websocket_limits(),
+    client, key, std::move(limits),
     {[self, number](bool is_text, const std::string& data) { self->hear(number, is_text, data); },
      [self, number] { self->lose(number); }});
+}
+
+void session::accept() {
+  accepted_ = true;
+  for (const auto& socket : {socket_, probe_})
+    if (socket)
+      socket->set_max_message(owner_.options().max_payload);
 }
 
 void session::open_websocket(const client_ptr& client, std::string_view key) {

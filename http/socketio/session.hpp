@@ -56,6 +56,13 @@ public:
   const std::string& id() const { return id_; }
   const greeting& first_words() const { return greeting_; }
 
+  /// Whether the client needs no access key, or has sent one. Until then its messages must be small.
+  bool is_authenticated() const { return accepted_ || greeting_.who.role || !owner_.options().find_caller; }
+
+  /// The client has been let into a namespace.
+  void accept();
+  bool was_accepted() const { return accepted_; }
+
   void send(const outgoing_ptr& x);
 
   /// Ends it behind what was sent.
@@ -110,6 +117,7 @@ private:
   const greeting greeting_;
   stage at_ = stage::open;
   bool told_ = false; // that it is closed
+  bool accepted_ = false;
 
   std::deque<outgoing_ptr> outbox_;
   size_t outbox_bytes_ = 0;

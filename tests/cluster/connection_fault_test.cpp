@@ -153,7 +153,7 @@ TEST_F(ConnectionFaultTest, SlowBodiesEndAndOthersAreServed) {
     slow.push_back(std::make_unique<raw_connection>(node_->http_port()));
     ASSERT_TRUE(slow.back()->send(std::string{submit_head} + "{\"name\":"));
   }
-  EXPECT_EQ(client_->get("/health").status, 200); // by the eighth thread
+  EXPECT_EQ(client_->get("/health").status, 200);
   for (auto& x : slow)
     EXPECT_EQ(x->status(), 408);
 

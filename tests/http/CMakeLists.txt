@@ -7,5 +7,6 @@ overwatch_test(http
     orchestrator_test.cpp packing_test.cpp page_test.cpp prompt_requests_test.cpp rate_limits_test.cpp raw_client.cpp routes_test.cpp rules_test.cpp
     schedules_test.cpp series_test.cpp server_test.cpp sessions_test.cpp silences_test.cpp task_control_test.cpp
     tls_test.cpp vehicles_test.cpp websocket_test.cpp workers_test.cpp workflow_graph_test.cpp workflows_test.cpp
+    message_syntax_test.cpp request_cost_test.cpp slow_clients_test.cpp
   LINK overwatch::http dep::rapidcheck)
 target_compile_definitions(test_http PRIVATE OVERWATCH_PAGE_FILES="${PROJECT_SOURCE_DIR}/http/page/files")

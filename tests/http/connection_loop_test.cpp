@@ -82,20 +82,20 @@ TEST_F(ConnectionLoopTest, AConnectionGoesOnAfterAWait) {
 TEST_F(ConnectionLoopTest, AConnectionOutlivesASilence) {
   start();
   raw_client client{server->port()};
-  for (auto silence : {0, 700, 700}) { // a thread waits for 500 ms
+  for (auto silence : {0, 700, 700}) {
     pollfd readable{client.fd(), POLLIN, 0};
     EXPECT_EQ(poll(&readable, 1, silence), 0) << "the server ended it, or said something";
     EXPECT_EQ(client.request("GET", "/api/overwatch/health/live").status, 200);
   }
 }
 
-TEST_F(ConnectionLoopTest, AWaitEndsTheConnectionOfAClientThatHasAskedFurther) {
+TEST_F(ConnectionLoopTest, ARequestPipelinedAfterAWaitIsServed) {
   start();
   auto wait = "GET /api/overwatch/tasks/" + create() + "?wait=0.01 HTTP/1.1\r\nHost: a\r\n\r\n";
   raw_client client{server->port()};
   client.send(wait + wait);
-  EXPECT_EQ(client.read().headers["connection"], "close");
-  EXPECT_TRUE(client.ended());
+  EXPECT_EQ(client.read().status, 200);
+  EXPECT_EQ(client.read().status, 200);
 }
 
 TEST_F(ConnectionLoopTest, HeadOfAStreamHasNoBody) {

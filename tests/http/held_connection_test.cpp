@@ -16,16 +16,25 @@ public:
   void failed(const std::string&) override {}
 };
 
+class HeldConnectionTest : public testing::Test {
+protected:
+  void SetUp() override {
+    int ends[2];
+    ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
+    client = owned_socket{ends[1]};
+    x = std::make_shared<held_connection>(owner, std::make_shared<mailbox>(), channel{owned_socket{ends[0]}},
+                                          milliseconds{1000});
+  }
+
+  owned_socket client;
+  idle_holder owner;
+  std::shared_ptr<held_connection> x;
+};
+
 } // namespace
 
 // What waits for a client most often holds it, too: together they would stay for ever.
-TEST(HeldConnectionTest, KeepsNoFunctionOnceItIsClosed) {
-  int ends[2];
-  ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
-  const owned_socket other{ends[1]};
-  idle_holder owner;
-  auto x = std::make_shared<held_connection>(owner, std::make_shared<mailbox>(), channel{owned_socket{ends[0]}},
-                                             milliseconds{1000});
+TEST_F(HeldConnectionTest, KeepsNoFunctionOnceItIsClosed) {
   waiting_request asked;
   asked.drained = true; // so it may speak another protocol
   x->expect_answer(asked, {}, {});
@@ -42,4 +51,15 @@ TEST(HeldConnectionTest, KeepsNoFunctionOnceItIsClosed) {
   EXPECT_EQ(content.use_count(), 1);
   give();
   EXPECT_EQ(content.use_count(), 1);
+}
+
+TEST_F(HeldConnectionTest, AReaderIsAliveWhileTheKernelBufferDrains) {
+  x->expect_answer({}, {}, {});
+  x->answer(json_response(std::string(16'000'000, ' ')));
+  ASSERT_EQ(x->send(), progress::wants_write);
+  EXPECT_FALSE(x->extend_if_reading());
+  std::string piece(100'000, '\0');
+  ASSERT_GT(::recv(client.get(), piece.data(), piece.size(), 0), 0);
+  EXPECT_TRUE(x->extend_if_reading());
+  EXPECT_FALSE(x->extend_if_reading());
 }

@@ -32,6 +32,18 @@ protected:
     return out;
   }
 
+  void require_the_key_hers() {
+    options.door.loopback_role = std::nullopt;
+    options.mode = [] { return access_mode::closed; };
+    options.find_key = [](std::string_view hash) -> std::optional<access_key> {
+      access_key key;
+      key.name = "ann";
+      key.role = access_role::viewer;
+      key.hash = hash;
+      return hash == http::hash_of_secret("hers") ? std::optional{key} : std::nullopt;
+    };
+  }
+
   std::shared_ptr<http::socketio::echo_application> application = std::make_shared<http::socketio::echo_application>();
 };
 
@@ -115,19 +127,30 @@ TEST_F(LiveClientsTest, PollsAreServedWhileAllThreadsAreBusy) {
 }
 
 TEST_F(LiveClientsTest, StrangersNeedAKeyWhichMayComeInTheFirstWords) {
-  options.door.loopback_role = std::nullopt;
-  options.mode = [] { return access_mode::closed; };
-  options.find_key = [](std::string_view hash) -> std::optional<access_key> {
-    access_key key;
-    key.name = "ann";
-    key.role = access_role::viewer;
-    key.hash = hash;
-    return hash == http::hash_of_secret("hers") ? std::optional{key} : std::nullopt;
-  };
+  require_the_key_hers();
   start();
   auto stranger = connect();
   EXPECT_THAT(stranger->read_until("44{\"message\":\"an access key is needed"), HasSubstr("44{"));
   EXPECT_THAT(connect(R"({"token":"hers"})")->read_until("\"auth\""), HasSubstr("40{\"sid\""));
+}
+
+TEST_F(LiveClientsTest, MessagesAreSmallUntilTheKeyHasCome) {
+  require_the_key_hers();
+  start();
+  const auto large = R"(42["message",")" + std::string(100'000, 'x') + "\"]";
+  auto stranger = connect();
+  stranger->send(message(large));
+  EXPECT_THAT(stranger->read_until("\x88\x02\x03\xf1"), HasSubstr("\x88\x02\x03\xf1")) << "close code 1009";
+  auto known = connect(R"({"token":"hers"})");
+  known->send(message(large));
+  EXPECT_THAT(known->read_until("xxx\""), HasSubstr("message-back"));
+
+  auto opened = fetch(server->port(), "GET", "/socket.io/?EIO=4&transport=polling");
+  auto sid = std::string{boost::json::parse(opened.body.substr(1)).at("sid").as_string().c_str()};
+  auto path = "/socket.io/?EIO=4&transport=polling&sid=" + sid;
+  EXPECT_EQ(fetch(server->port(), "POST", path, large).status, 413);
+  EXPECT_EQ(fetch(server->port(), "POST", path, R"(40{"token":"hers"})").body, "ok");
+  EXPECT_EQ(fetch(server->port(), "POST", path, large).body, "ok");
 }
 
 TEST_F(LiveClientsTest, AServerWithoutThemHasNoSuchPath) {

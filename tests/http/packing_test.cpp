@@ -30,11 +30,10 @@ std::string zstd_packed(const std::string& text) {
   return out;
 }
 
-// What came out, and how it ended.
-std::pair<unpacked, std::string> result_of(packing how, const std::string& packed, size_t room = SIZE_MAX) {
-  std::string out;
-  auto end = unpack(how, packed, out, [&](size_t bytes) { return out.size() + bytes <= room; });
-  return {end, std::move(out)};
+// Nothing if it is malformed.
+std::optional<std::string> result_of(packing how, const std::string& packed) {
+  auto size = unpacked_size(how, packed, SIZE_MAX);
+  return size ? std::optional{unpack(how, packed, *size)} : std::nullopt;
 }
 
 std::string long_text() {
@@ -48,18 +47,18 @@ std::string long_text() {
 
 TEST(PackingTest, UnpacksWhatItPacked) {
   for (const auto& text : {std::string{}, std::string{"{}"}, long_text()})
-    EXPECT_EQ(result_of(packing::gzip, pack(text)), (std::pair{unpacked::whole, text}));
+    EXPECT_EQ(result_of(packing::gzip, pack(text)), text);
 }
 
 TEST(PackingTest, UnpacksWhatClientsPack) {
   for (const auto& text : {std::string{}, std::string{"{}"}, long_text()}) {
-    const std::pair whole{unpacked::whole, text};
+    const std::optional whole{text};
     EXPECT_EQ(result_of(packing::gzip, gzip_packed(text)), whole);
     EXPECT_EQ(result_of(packing::deflate, zlib_packed(text, MAX_WBITS)), whole);
     EXPECT_EQ(result_of(packing::deflate, zlib_packed(text, -MAX_WBITS)), whole) << "without the head of zlib";
     EXPECT_EQ(result_of(packing::zstd, zstd_packed(text)), whole);
   }
-  const std::pair both{unpacked::whole, std::string{"ab"}};
+  const std::string both = "ab";
   EXPECT_EQ(result_of(packing::gzip, gzip_packed("a") + gzip_packed("b")), both);
   EXPECT_EQ(result_of(packing::zstd, zstd_packed("a") + zstd_packed("b")), both);
 }
@@ -70,10 +69,10 @@ TEST(PackingTest, RefusesWhatIsDamagedOrCut) {
     auto packed = how == packing::gzip      ? gzip_packed(text)
                   : how == packing::deflate ? zlib_packed(text, MAX_WBITS)
                                             : zstd_packed(text);
-    EXPECT_EQ(result_of(how, packed.substr(0, packed.size() - 1)).first, unpacked::damaged);
-    EXPECT_EQ(result_of(how, packed + "x").first, unpacked::damaged);
-    EXPECT_EQ(result_of(how, "{\"name\": \"plain\"}").first, unpacked::damaged);
-    EXPECT_EQ(result_of(how, "").first, unpacked::damaged);
+    EXPECT_EQ(result_of(how, packed.substr(0, packed.size() - 1)), std::nullopt);
+    EXPECT_EQ(result_of(how, packed + "x"), std::nullopt);
+    EXPECT_EQ(result_of(how, "{\"name\": \"plain\"}"), std::nullopt);
+    EXPECT_EQ(result_of(how, ""), std::nullopt);
   }
 }
 
@@ -81,9 +80,9 @@ TEST(PackingTest, StopsWhenThereIsNoRoom) {
   const std::string zeros(100'000'000, '\0');
   for (const auto& [how, packed] :
        {std::pair{packing::gzip, gzip_packed(zeros)}, std::pair{packing::zstd, zstd_packed(zeros)}}) {
-    auto [end, out] = result_of(how, packed, 1'000'000);
-    EXPECT_EQ(end, unpacked::refused);
-    EXPECT_LE(out.size(), 1'000'000u);
+    auto size = unpacked_size(how, packed, 1'000'000).value_or(0);
+    EXPECT_GT(size, 1'000'000u);
+    EXPECT_LT(size, 1'100'000u);
   }
 }
 

@@ -32,9 +32,9 @@ protected:
 };
 
 std::string unpacked_text(const std::string& packed) {
-  std::string out;
-  EXPECT_EQ(http::unpack(http::packing::gzip, packed, out, [](size_t) { return true; }), http::unpacked::whole);
-  return out;
+  auto size = http::unpacked_size(http::packing::gzip, packed, SIZE_MAX);
+  EXPECT_TRUE(size);
+  return http::unpack(http::packing::gzip, packed, size.value_or(0));
 }
 
 } // namespace

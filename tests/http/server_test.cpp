@@ -1,4 +1,4 @@
-#include "http/connection.hpp"
+#include "http/request_body.hpp"
 #include "tests/http/server_fixture.hpp"
 
 #include <gmock/gmock.h>
@@ -135,7 +135,7 @@ TEST_F(ServerTest, RefusalsReachClientsThatStillSend) {
 
 TEST_F(ServerTest, AHeadThatIsTooLongIsRefusedWithItsLimit) {
   auto reply = say("GET /api/overwatch/" + std::string(20'000, 'x') + " HTTP/1.1\r\nHost: a\r\n\r\n");
-  EXPECT_THAT(reply.status, testing::AnyOf(400, 413));
+  EXPECT_EQ(reply.status, 414);
   EXPECT_THAT(reply.body, HasSubstr("16 KiB"));
 }
 
