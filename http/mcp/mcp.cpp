@@ -106,6 +106,7 @@ response ask_route(service& s, const request& x, const mcp_tool& tool, const rou
     call.what.parameters.check(route.query, call.errors);
   } else {
     append_json(call.what.body, arguments);
+    arguments.clear(); // before the route parses them again
   }
   if (!call.errors.empty())
     return error_response(call.errors);
