@@ -26,6 +26,8 @@ constexpr size_t always_affordable_bytes = 16 * 1024; // no text of this size ca
 constexpr size_t element_cost = sizeof(json::value);
 constexpr size_t member_cost = sizeof(json::key_value_pair) + 40;
 constexpr size_t container_cost = 32;
+constexpr size_t string_cost = 24;
+constexpr size_t inline_string_bytes = 14;                  // cost nothing
 constexpr size_t stack_slot_cost = 2 * sizeof(json::value); // the parser's stack is copied when it grows
 
 template <size_t N>
@@ -41,6 +43,7 @@ public:
     : tree_builder{memory, buffer, size}, structure_budget_{4 * text_bytes + 4 * mebibyte},
       data_budget_{text_bytes + mebibyte}, next_is_data_{where == user_data::whole} {}
 
+  // NOLINTBEGIN(bugprone-derived-method-shadowing-base-method): the parser is a template that calls them by name
   bool on_object_begin(json::error_code& error) { return open('{', error); }
   bool on_array_begin(json::error_code& error) { return open('[', error); }
   bool on_object_end(size_t, json::error_code& error) { return close('}', error); }
@@ -74,10 +77,12 @@ public:
     if (!begin_value(error))
       return false;
     auto whole = joined(rest);
-    if (is_text_)
+    if (is_text_) {
       append_quoted(text(), whole);
-    else
+    } else {
+      charge_string(whole.size());
       tree_builder::on_string({whole.data(), whole.size()}, size, error);
+    }
     parts_.clear();
     return true;
   }
@@ -97,6 +102,7 @@ public:
   bool on_null(json::error_code& error) {
     return begin_value(error) && (is_text_ ? write("null") : tree_builder::on_null(error));
   }
+  // NOLINTEND(bugprone-derived-method-shadowing-base-method): see above
 
 private:
   // An open container in the tree.
@@ -127,6 +133,14 @@ private:
     return true;
   }
 
+  // A string is only known after its entry was admitted, so any shortfall affects the next entry.
+  void charge_string(size_t bytes) {
+    if (bytes <= inline_string_bytes || open_.empty())
+      return;
+    auto& budget = open_.back().data_depth == 0 ? structure_budget_ : data_budget_;
+    budget -= std::min(budget, bytes + string_cost);
+  }
+
   bool fits_tree(container& parent, std::string_view key) {
     auto slots = stack_slots_ + (parent.is_object ? 2 : 1);
     auto cost = (parent.is_object ? member_cost : element_cost) + (parent.entries == 0 ? container_cost : 0) +
@@ -135,8 +149,9 @@ private:
     bool is_searchable = parent.data_depth == 1 && parent.is_object &&
                          (parent.entries < searchable_members || is_among(interpreted_names, key));
     // Once a container has text, later entries follow it there, which keeps their order.
-    if (!(!is_structure && parent.text.empty() && spend(data_budget_, cost)) &&
-        !((is_structure || is_searchable) && spend(structure_budget_, cost)))
+    bool fits_as_data = !is_structure && parent.text.empty() && spend(data_budget_, cost);
+    bool fits = fits_as_data || ((is_structure || is_searchable) && spend(structure_budget_, cost));
+    if (!fits)
       return false;
     ++parent.entries;
     stack_slots_ = slots;

@@ -71,7 +71,7 @@ TEST(BoundedJsonTest, InterpretedMembersOfAWideObjectAreFound) {
 }
 
 TEST(BoundedJsonTest, DenseStructureIsRefusedEarly) {
-  for (const auto* entry : {"0", "[[[[]]]]", R"({"":0})"}) {
+  for (const auto* entry : {"0", "[[[[]]]]", R"({"":0})", R"("fifteen letters")"}) {
     auto text = R"({"tags":[)" + entries_like(entry, 2 * test_mebibyte) + "]}";
     counting_memory memory;
     boost::json::value value(&memory);
