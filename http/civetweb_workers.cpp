@@ -23,7 +23,7 @@ civetweb_workers& workers_of(const mg_connection* raw) { return workers_of(mg_ge
 caf::error civetweb_workers::start(uint32_t threads) {
   static const auto initialized = mg_init_library(0);
   static_cast<void>(initialized);
-  static thread_local job current;
+  static thread_local queued_request current;
   mg_callbacks callbacks{};
   callbacks.init_thread = [](const mg_context* raw, int kind) -> void* {
     if (kind == 0)
@@ -81,7 +81,7 @@ void civetweb_workers::stop() {
   queue_.clear();
 }
 
-civetweb_workers::job civetweb_workers::take() {
+civetweb_workers::queued_request civetweb_workers::take() {
   std::lock_guard lock{mutex_};
   auto out = std::move(queue_.front());
   queue_.pop_front();
@@ -89,7 +89,7 @@ civetweb_workers::job civetweb_workers::take() {
 }
 
 // An exception that reached CivetWeb would abort the process.
-void civetweb_workers::run(job& x) const noexcept {
+void civetweb_workers::run(queued_request& x) const noexcept {
   try {
     if (auto handler = std::exchange(x.handler, nullptr))
       handler();

@@ -37,19 +37,19 @@ public:
   void stop();
 
 private:
-  struct job {
+  struct queued_request {
     std::string head;
     std::function<void()> handler;
   };
 
-  job take();
-  void run(job& x) const noexcept;
+  queued_request take();
+  void run(queued_request& x) const noexcept;
 
   const log_function log_;
   mg_context* context_ = nullptr;
   int wake_fd_ = -1; // CivetWeb closes it
   std::mutex mutex_;
-  std::deque<job> queue_;
+  std::deque<queued_request> queue_;
 };
 
 } // namespace overwatch::http
