@@ -36,14 +36,26 @@ bool is_among(const std::array<std::string_view, N>& names, std::string_view nam
 }
 
 // Decides for each element or member whether it goes to the tree or to the text of its container.
-class bounded_builder : public json_parser::tree_builder {
+class bounded_builder {
 public:
+  static constexpr size_t max_object_size = json_parser::tree_builder::max_object_size;
+  static constexpr size_t max_array_size = json_parser::tree_builder::max_array_size;
+  static constexpr size_t max_key_size = json_parser::tree_builder::max_key_size;
+  static constexpr size_t max_string_size = json_parser::tree_builder::max_string_size;
+
   bounded_builder(const json::storage_ptr& memory, unsigned char* buffer, size_t size, size_t text_bytes,
                   user_data where)
-    : tree_builder{memory, buffer, size}, structure_budget_{4 * text_bytes + 4 * mebibyte},
+    : tree_{memory, buffer, size}, structure_budget_{4 * text_bytes + 4 * mebibyte},
       data_budget_{text_bytes + mebibyte}, next_is_data_{where == user_data::whole} {}
 
-  // NOLINTBEGIN(bugprone-derived-method-shadowing-base-method): the parser is a template that calls them by name
+  json::value release() { return tree_.release(); }
+
+  bool on_document_begin(json::error_code&) { return true; }
+  bool on_document_end(json::error_code&) { return true; }
+  bool on_number_part(json::string_view, json::error_code&) { return true; }
+  bool on_comment_part(json::string_view, json::error_code&) { return true; }
+  bool on_comment(json::string_view, json::error_code&) { return true; }
+
   bool on_object_begin(json::error_code& error) { return open('{', error); }
   bool on_array_begin(json::error_code& error) { return open('[', error); }
   bool on_object_end(size_t, json::error_code& error) { return close('}', error); }
@@ -65,7 +77,7 @@ public:
       append_quoted(text(), key);
       text() += ':';
     } else {
-      tree_builder::on_key({key.data(), key.size()}, size, error);
+      tree_.on_key({key.data(), key.size()}, size, error);
     }
     next_is_data_ = is_among(user_data_names, key);
     has_key_ = true;
@@ -81,28 +93,27 @@ public:
       append_quoted(text(), whole);
     } else {
       charge_string(whole.size());
-      tree_builder::on_string({whole.data(), whole.size()}, size, error);
+      tree_.on_string({whole.data(), whole.size()}, size, error);
     }
     parts_.clear();
     return true;
   }
 
   bool on_int64(int64_t number, json::string_view written, json::error_code& error) {
-    return begin_value(error) && (is_text_ ? write(written) : tree_builder::on_int64(number, written, error));
+    return begin_value(error) && (is_text_ ? write(written) : tree_.on_int64(number, written, error));
   }
   bool on_uint64(uint64_t number, json::string_view written, json::error_code& error) {
-    return begin_value(error) && (is_text_ ? write(written) : tree_builder::on_uint64(number, written, error));
+    return begin_value(error) && (is_text_ ? write(written) : tree_.on_uint64(number, written, error));
   }
   bool on_double(double number, json::string_view written, json::error_code& error) {
-    return begin_value(error) && (is_text_ ? write(written) : tree_builder::on_double(number, written, error));
+    return begin_value(error) && (is_text_ ? write(written) : tree_.on_double(number, written, error));
   }
   bool on_bool(bool truth, json::error_code& error) {
-    return begin_value(error) && (is_text_ ? write(truth ? "true" : "false") : tree_builder::on_bool(truth, error));
+    return begin_value(error) && (is_text_ ? write(truth ? "true" : "false") : tree_.on_bool(truth, error));
   }
   bool on_null(json::error_code& error) {
-    return begin_value(error) && (is_text_ ? write("null") : tree_builder::on_null(error));
+    return begin_value(error) && (is_text_ ? write("null") : tree_.on_null(error));
   }
-  // NOLINTEND(bugprone-derived-method-shadowing-base-method): see above
 
 private:
   // An open container in the tree.
@@ -204,14 +215,14 @@ private:
     stack_slots_ -= done.entries * (done.is_object ? 2 : 1);
     if (!done.text.empty()) {
       if (done.is_object)
-        tree_builder::on_key({&json_parser::verbatim_mark, 1}, 1, error);
-      tree_builder::on_string(done.text, done.text.size(), error);
+        tree_.on_key({&json_parser::verbatim_mark, 1}, 1, error);
+      tree_.on_string(done.text, done.text.size(), error);
       ++done.entries;
     }
-    return done.is_object ? tree_builder::on_object_end(done.entries, error)
-                          : tree_builder::on_array_end(done.entries, error);
+    return done.is_object ? tree_.on_object_end(done.entries, error) : tree_.on_array_end(done.entries, error);
   }
 
+  json_parser::tree_builder tree_;
   size_t structure_budget_; // bytes left
   size_t data_budget_;
   size_t stack_slots_ = 0;
