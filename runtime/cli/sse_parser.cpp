@@ -20,7 +20,7 @@ void sse_parser::take_line(std::string_view line) {
     if (const auto read = std::from_chars(value.data(), end, number); read.ec == std::errc{} && read.ptr == end)
       pause_ = milliseconds{number};
   } else if (field == "data") {
-    if (event_.data.size() + value.size() > max_event_bytes) {
+    if (event_.data.size() + value.size() > max_bytes_) {
       too_long_ = true;
       return;
     }
@@ -36,7 +36,7 @@ bool sse_parser::feed(std::string_view piece, const std::function<bool(const sse
     if (second_half)
       continue;
     if (c != '\n' && c != '\r') {
-      if (line_.size() < max_event_bytes)
+      if (line_.size() < max_bytes_)
         line_ += c;
       else
         too_long_ = true;
@@ -49,6 +49,8 @@ bool sse_parser::feed(std::string_view piece, const std::function<bool(const sse
     }
     const bool complete = has_data_ && !too_long_;
     const auto event = event_;
+    last_id_ = event_.id;
+    overflowed_ = overflowed();
     event_.name.clear();
     event_.data.clear();
     has_data_ = too_long_ = false;

@@ -60,4 +60,10 @@ TEST(SseParserTest, StopsWhenTold) {
   EXPECT_EQ(seen, 1);
 }
 
+TEST(SseParserTest, AStreamResumesAfterTheLastCompleteEvent) {
+  sse_parser parser;
+  parser.feed("id: 1\n\nid: 2\ndata: half", [](const sse_event&) { return true; });
+  EXPECT_EQ(parser.last_id(), "1");
+}
+
 } // namespace overwatch::cli
