@@ -49,6 +49,7 @@ private:
   struct call {
     std::string id;     // JSON; empty: of a message without one
     bool waits = false; // for a task
+    bool is_request = false; // it must get a response
     std::atomic<bool> cancelled{false};
     std::atomic<bool> late{false}; // cancelled because the input has ended
     std::future<void> done;
@@ -94,6 +95,7 @@ private:
     }
     auto& one = calls_.emplace_back();
     one.id = name;
+    one.is_request = id != nullptr && !method.empty();
     one.waits = waits_for_task(content);
     one.done = std::async(std::launch::async, [this, &one, line] { pass_on(one, line); });
   }
@@ -128,33 +130,47 @@ private:
   }
 
   void ask(const call& one, const std::string& line) {
-    sse_parser parser;
+    sse_parser parser{rest_client::max_reply_bytes};
     std::string whole;
-    // JSON begins with a bracket, a stream does not.
+    std::optional<bool> is_stream;
+    bool answered = false;
     const auto on_data = [&](std::string_view piece) {
-      if (!whole.empty() || piece.front() == '{' || piece.front() == '[') {
+      if (!is_stream && !piece.empty()) // JSON begins with a bracket, a stream does not
+        is_stream = piece.front() != '{' && piece.front() != '[';
+      if (!is_stream.value_or(false)) {
         whole += piece;
-        return true;
+        return whole.size() <= rest_client::max_reply_bytes;
       }
-      return parser.feed(piece, [this](const sse_event& event) {
-        write(event.data);
+      return parser.feed(piece, [&](const sse_event& event) {
+        answered = relay(event.data) || answered;
         return true;
       });
     };
     const milliseconds usual{std::llround(context_.options.timeout_seconds * 1000)};
     const auto reply =
       context_.client().post_and_stream("/mcp", line, on_data, one.cancelled, one.waits ? usual + longest_wait : usual);
-    if (one.late && whole.empty())
+    if (answered)
+      return;
+    if (one.late && !parse_json(whole))
       throw command_failure{exit_code::failed, "the input has ended before the task: ask again for its end"};
-    if (one.cancelled)
+    if (one.cancelled && !one.late)
       return;
     if (!reply.good() && reply.body.rfind(R"({"jsonrpc")", 0) != 0)
       throw reply.status == 404 ? command_failure{exit_code::refused, "the node at " + context_.options.url +
                                                                         " is of a version without MCP: upgrade it"}
                                 : failure_of(reply);
     whole += reply.body;
-    if (!whole.empty())
-      write(whole);
+    if (!relay(whole) && (one.is_request || !whole.empty()))
+      throw command_failure{exit_code::unreachable,
+                            "the node's response ended early or is not JSON; the outcome of the request is unknown"};
+  }
+
+  // Writes a message of the node, unless it is not JSON. True when it is a response.
+  bool relay(const std::string& message) {
+    const auto content = parse_json(message);
+    if (content)
+      write(message);
+    return content && find_field(*content, "method") == nullptr;
   }
 
   void write(const std::string& message) {

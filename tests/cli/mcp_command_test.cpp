@@ -67,4 +67,19 @@ TEST(McpCommandTest, FailuresAreAnswers) {
             "{\"jsonrpc\":\"2.0\",\"id\":null,\"error\":{\"code\":-32700,\"message\":\"no JSON\"}}\n");
 }
 
+TEST(McpCommandTest, ALargeEventArrivesWholeWhereverItIsCut) {
+  stub_node node;
+  const auto message = R"({"id":1,"result":")" + std::string(5'000'000, '{') + "\"}";
+  node.on("POST /mcp", {200, "data: " + message + "\n\n", "Content-Type: text/event-stream\r\n"});
+  EXPECT_TRUE(run_agent(node.url(), list).out == message + '\n');
+}
+
+TEST(McpCommandTest, AResponseThatEndsEarlyBecomesAnError) {
+  for (const auto* body : {"", R"({"jsonrpc":"2.0","id":1,"res)", ": it goes on\n\ndata: {\"jsonrpc\""}) {
+    stub_node node;
+    node.on("POST /mcp", {200, body});
+    EXPECT_THAT(run_agent(node.url(), list).out, testing::StartsWith(R"({"jsonrpc":"2.0","id":1,"error")")) << body;
+  }
+}
+
 } // namespace overwatch::cli
