@@ -18,9 +18,10 @@ namespace json = boost::json;
 struct reply {
   enum class fate : uint8_t {
     answered,
-    refused, ///< the server says why: `problem`, and `code` of JSON-RPC
-    stopped, ///< nobody wants the answer any more; the server was told
-    lost     ///< whether it was done is unknown: `problem`
+    refused,    ///< the server says why: `problem`, and `code` of JSON-RPC
+    unreadable, ///< the server responded, but the response cannot be used: `problem`
+    stopped,    ///< nobody wants the answer any more; the server was told
+    lost        ///< whether it was done is unknown: `problem`
   };
 
   fate what = fate::lost;

@@ -133,10 +133,11 @@ private:
   void read() {
     auto end = program_.run(stop_.get(), [this](process::stream from, std::string_view bytes) {
       if (from == process::stream::output)
-        messages_.feed(bytes, [this](output_line line) { take(line); });
+        take_output(bytes);
       else
         errors_.feed(bytes, [this](output_line line) { take_error(line); });
     });
+    take_last_line();
     std::lock_guard lock{mutex_};
     ended_ = true;
     why_ended_ = "its program ended with " + (end.signal != 0 ? "signal " + std::to_string(end.signal)
@@ -146,26 +147,54 @@ private:
     changed_.notify_all();
   }
 
-  void take(output_line line) {
-    auto message = line.size > line.text.size() ? std::nullopt : read_message(line.text);
-    if (!message) { // programs greet people there, too
-      if (log_enabled(severity::debug))
+  void take_output(std::string_view bytes) {
+    for (auto end = bytes.find('\n'); end != std::string_view::npos; end = bytes.find('\n')) {
+      messages_.feed(bytes.substr(0, end));
+      bytes.remove_prefix(end + 1);
+      auto messages = messages_.finish();
+      if (messages.empty() && log_enabled(severity::debug)) // programs greet people there, too
         log_line(severity::debug, "mcp", "a line that is no message", {{"server", name_}});
-      return;
+      for (auto& message : messages)
+        take(message);
     }
-    if (!message->response.empty()) {
-      write(message->response);
+    messages_.feed(bytes);
+  }
+
+  // The output may end without a line end. A response that is cut off there means that the program died.
+  void take_last_line() {
+    for (auto& message : messages_.finish())
+      if (messages_.problem().empty())
+        take(message);
+  }
+
+  // A parse error on either side can leave a response without an id. It belongs to a request when only one is open.
+  void take_answer(incoming& message) {
+    const auto is_parse_error =
+      message.answer->what == reply::fate::unreadable || message.answer->code == parse_error_code;
+    auto found = questions_.end();
+    if (message.answered)
+      found = questions_.find(*message.answered);
+    else if (is_parse_error && questions_.size() == 1)
+      found = questions_.begin();
+    else if (is_parse_error)
+      log_line(severity::warning, "mcp", "a response has no id, so its call cannot be identified", {{"server", name_}});
+    if (found != questions_.end() && !found->second.answer)
+      found->second.answer = std::move(message.answer);
+    changed_.notify_all();
+  }
+
+  void take(incoming& message) {
+    if (!message.response.empty()) {
+      write(message.response);
       return;
     }
     std::lock_guard lock{mutex_};
-    if (message->answered) {
-      if (auto found = questions_.find(*message->answered); found != questions_.end())
-        found->second.answer = std::move(message->answer);
-      changed_.notify_all();
-    } else if (message->method == "notifications/tools/list_changed") {
+    if (message.answer) {
+      take_answer(message);
+    } else if (message.method == "notifications/tools/list_changed") {
       tools_changed_ = true;
     } else {
-      pass_on(*message);
+      pass_on(message);
     }
   }
 
@@ -192,7 +221,7 @@ private:
   owned_fd stop_;
   std::mutex writing_;
   std::unique_ptr<program_input> input_;
-  line_splitter messages_{longest_message}; // this and the next: the reader's
+  message_reader messages_; // this and the next: the reader's
   line_splitter errors_{kept_error_bytes};
   std::thread reader_;
 

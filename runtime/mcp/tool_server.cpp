@@ -115,7 +115,7 @@ std::map<std::string, std::string> served_types(const std::string& server, const
 
 std::string task_result(const json::value& answer) {
   if (!answer.is_object())
-    throw attempt_failed{"the server answered something that is no result of a tool"};
+    throw attempt_failed{"the server answered something that is no result of a tool", false};
   const auto& object = answer.get_object();
   if (text_of(object, "resultType") == "input_required")
     throw attempt_failed{"the tool asks for more input while it runs, which a task cannot give", false};
@@ -273,6 +273,9 @@ std::string tool_server::call(const std::string& tool, remote_attempt& attempt) 
   case reply::fate::refused:
     throw attempt_failed{"the server refused the call: " + valid_utf8(answer.problem, task_limits::message_bytes / 2),
                          answer.code != unknown_method && answer.code != wrong_parameters};
+  case reply::fate::unreadable: // the tool has run: a retry would run it again, most likely with the same response
+    throw attempt_failed{
+      "the server's response cannot be read: " + valid_utf8(answer.problem, task_limits::message_bytes / 2), false};
   case reply::fate::stopped:
     throw attempt_failed{"stopped: " + std::string{name_of(attempt.reason().value_or(stop_reason::cancelled))}};
   case reply::fate::lost:

@@ -66,18 +66,20 @@ private:
           pause = first_pause;
       }
       if (is_ending())
-        return;
+        break;
       say(problem);
       if (wait_for(pause))
-        return;
+        break;
       pause = std::min(2 * pause, longest_pause);
+      drop_finished_workers();
     }
+    leaving_.clear();
   }
 
   // Until the server is away or this ends. False when it never told of its tools.
   bool serve(const std::shared_ptr<tool_server>& server, std::string& problem) {
     type_map served;
-    std::vector<std::unique_ptr<tool_worker>> workers; // the last one takes tasks, the others end theirs
+    std::unique_ptr<tool_worker> worker;
     auto known = false;
     while (!is_ending() && server->alive()) {
       auto tools = server->list_tools([this] { return is_ending(); }, problem);
@@ -85,22 +87,32 @@ private:
         break;
       problem = "it has ended";
       if (auto types = types_of(*tools); types != served || !known) {
-        if (!workers.empty())
-          workers.back()->leave();
+        retire(std::exchange(worker, nullptr));
         if (!types.empty())
-          workers.push_back(begin(server, types));
+          worker = begin(server, types);
         log_line(severity::info, "mcp", "tools run tasks", {{"server", name_}, {"task_types", types.size()}});
         served = std::move(types);
         known = true;
       }
-      watch(*server, workers);
+      watch(*server);
     }
-    if (!workers.empty())
-      workers.back()->leave();
-    for (auto left = last_words; left.count() > 0 && !wait_for(short_look); left -= short_look)
-      if (std::all_of(workers.begin(), workers.end(), [](const auto& x) { return x->done(); }))
-        break;
+    retire(std::move(worker));
+    for (auto left = last_words; left.count() > 0 && !leaving_.empty() && !wait_for(short_look); left -= short_look)
+      drop_finished_workers();
     return known;
+  }
+
+  // It takes no new tasks. Its calls go on over the link on which they began, however long they take.
+  void retire(std::unique_ptr<tool_worker> worker) {
+    if (!worker)
+      return;
+    worker->leave();
+    leaving_.push_back(std::move(worker));
+  }
+
+  void drop_finished_workers() {
+    leaving_.erase(std::remove_if(leaving_.begin(), leaving_.end(), [](const auto& x) { return x->done(); }),
+                   leaving_.end());
   }
 
   type_map types_of(const std::vector<std::string>& tools) {
@@ -127,13 +139,12 @@ private:
   }
 
   // Until it is time to ask for the tools again.
-  void watch(tool_server& server, std::vector<std::unique_ptr<tool_worker>>& workers) {
+  void watch(tool_server& server) {
     auto next = std::chrono::steady_clock::now() + listing_interval;
     while (std::chrono::steady_clock::now() < next && server.alive() && !server.take_change()) {
       if (wait_for(glance_interval))
         return;
-      auto has_ended = [&](const auto& x) { return x != workers.back() && x->done(); };
-      workers.erase(std::remove_if(workers.begin(), workers.end(), has_ended), workers.end());
+      drop_finished_workers();
     }
   }
 
@@ -149,6 +160,7 @@ private:
   const mcp_server_settings settings_;
   std::vector<std::string> problems_; // of its tools, as they were told
   std::string said_;
+  std::vector<std::unique_ptr<tool_worker>> leaving_; // that still have calls
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   bool ending_ = false;

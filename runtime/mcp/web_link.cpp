@@ -1,6 +1,7 @@
 #include "runtime/mcp/web_link.hpp"
 
 #include "config/url_host.hpp"
+#include "http/door_visitor.hpp"
 #include "runtime/cli/sse_parser.hpp"
 #include "runtime/handlers/output_lines.hpp"
 #include "runtime/mcp/rpc.hpp"
@@ -26,10 +27,11 @@ using list_ptr = std::unique_ptr<curl_slist, void (*)(curl_slist*)>;
 constexpr milliseconds dial_limit{5'000};
 constexpr milliseconds short_limit{5'000};     // of a notification
 constexpr milliseconds resume_pause{1'000};    // unless the server names another
-constexpr milliseconds longest_resume{60'000}; // that it can name
+constexpr milliseconds shortest_resume{10};
 constexpr milliseconds look_for_end{100};
-constexpr uint32_t most_resumes = 100; // of one answer whose stream ends before it is there
-constexpr size_t shown_bytes = 200;    // of an answer that nobody expected
+constexpr uint32_t most_failed_resumes = 5;  // in a row
+constexpr size_t shown_bytes = 200;          // of an answer that nobody expected
+constexpr size_t searched_bytes = 16 * 1024; // for secrets, so that none is cut in two before it is hidden
 
 struct web_settings {
   std::string url;
@@ -37,51 +39,76 @@ struct web_settings {
   std::string ca_file;
 };
 
-// One transfer, and what came.
+// One HTTP request, and what came.
+struct web_transfer {
+  CURLcode code = CURLE_OK;
+  long status = 0;
+  bool is_stream = false;
+  std::string body; // unless it is a stream; cut off just above `longest_message`
+  cli::sse_parser events{longest_message};
+};
+
+// One message to the server, through all the transfers that its answer takes.
 struct exchange {
   int64_t id = 0; // of the question; 0: a notification
   const question* asked = nullptr;
+  std::function<void(const std::string&)> respond; // to a request of the server; may be empty
   steady::time_point until = steady::time_point::max();
-  bool is_stream = false;
+  web_transfer transfer; // the newest
   std::string session;
-  std::string body;
-  cli::sse_parser events;
-  std::vector<std::string> responses; // to what the server asks
+  std::string last_event; // where the stream can be resumed
+  milliseconds resume_after = resume_pause;
+  std::string unread; // why an event could not be parsed
   std::optional<reply> answer;
   bool tools_changed = false;
   bool stopped = false;
-  size_t bytes = 0;
 
-  void take(std::string_view text) {
-    auto message = read_message(text);
-    if (!message)
-      return;
-    if (!message->response.empty())
-      responses.push_back(std::move(message->response));
-    else if (message->answered == id)
-      answer = std::move(message->answer);
-    else if (message->method == "notifications/tools/list_changed")
-      tools_changed = true;
-    else if (!message->method.empty() && asked != nullptr && asked->heard)
-      asked->heard(message->method, message->parameters);
+  // Why `text` could not be parsed; empty when it could. A transfer belongs to one request, so a response without an id
+  // is for that request, unless it `needs_id`.
+  std::string take(std::string_view text, bool needs_id = false) {
+    message_reader reader;
+    reader.feed(text);
+    for (auto& message : reader.finish()) {
+      if (message.answer && !answer && (message.answered ? *message.answered == id : !needs_id))
+        answer = std::move(message.answer);
+      else if (!message.response.empty() && respond)
+        respond(message.response);
+      else if (message.method == "notifications/tools/list_changed")
+        tools_changed = true;
+      else if (!message.method.empty() && asked != nullptr && asked->heard)
+        asked->heard(message.method, message.parameters);
+    }
+    return reader.problem();
+  }
+
+  void take_events(std::string_view piece) {
+    auto& events = transfer.events;
+    events.feed(piece, [this](const cli::sse_event& event) {
+      auto problem = take(event.data);
+      if (!problem.empty() && !event.data.empty() && (event.name.empty() || event.name == "message"))
+        unread = std::move(problem);
+      return true;
+    });
+    if (!events.last_id().empty())
+      last_event = events.last_id();
+    resume_after = events.pause().value_or(resume_after);
+    if (!answer && events.overflowed())
+      answer = unreadable_reply(too_large_text());
   }
 };
 
 size_t take_web_body(char* data, size_t size, size_t count, void* context) {
   auto& x = *static_cast<exchange*>(context);
   const std::string_view piece{data, size * count};
-  x.bytes += piece.size();
-  if (x.is_stream)
-    x.events.feed(piece, [&](const cli::sse_event& event) {
-      x.take(event.data);
-      return true;
-    });
-  else if (x.bytes > longest_message)
-    return 0;
+  if (x.transfer.is_stream)
+    x.take_events(piece);
   else
-    x.body += piece;
-  return piece.size();
+    x.transfer.body += piece;
+  return x.transfer.body.size() > longest_message ? 0 : piece.size();
 }
+
+// The server is busy or out of reach: the same request may succeed later.
+bool is_temporary_status(long status) { return status == 408 || status == 429 || (status >= 502 && status <= 504); }
 
 size_t take_web_header(char* data, size_t size, size_t count, void* context) {
   auto& x = *static_cast<exchange*>(context);
@@ -97,7 +124,7 @@ size_t take_web_header(char* data, size_t size, size_t count, void* context) {
   if (name == "mcp-session-id")
     x.session = value;
   else if (name == "content-type")
-    x.is_stream = value.substr(0, 17) == "text/event-stream";
+    x.transfer.is_stream = http::says(value.substr(0, 17), "text/event-stream");
   return line.size();
 }
 
@@ -126,16 +153,26 @@ public:
     own.asked = &x;
     if (x.limit.count() > 0)
       own.until = steady::now() + x.limit;
+    const auto adopt_session = [this, &own, greets = x.method == "initialize"] {
+      const std::lock_guard lock{mutex_};
+      if (greets)
+        session_ = own.session;
+    };
+    own.respond = [&](const std::string& response) { // at once: the server may wait for it before it answers
+      adopt_session();
+      post(response);
+    };
     auto problem = send("POST", request_text(own.id, x.method, std::move(x.parameters)), {}, own);
-    // A server may end the stream before the answer, and say the rest to who comes back.
-    for (uint32_t i = 0; i < most_resumes && is_unfinished(own, problem) && !pause(own); ++i)
-      problem = send("GET", {}, own.events.last_id(), own);
+    adopt_session();
+    const auto was_accepted = has_stream(own);
+    if (was_accepted)
+      problem = resume(own);
     if (own.tools_changed)
       tools_changed_ = true;
-    if (x.method == "initialize" && own.answer) {
-      const std::lock_guard lock{mutex_};
-      session_ = own.session;
-    }
+    if (!own.answer && !own.stopped && !own.unread.empty())
+      own.answer = unreadable_reply(own.unread);
+    if (own.answer)
+      own.answer->problem = without_secrets(std::move(own.answer->problem));
     if (own.answer)
       return std::move(*own.answer);
     reply out;
@@ -143,11 +180,13 @@ public:
     if (own.stopped) {
       out.what = reply::fate::stopped;
       out.problem = host_ + " did not answer in time";
-      if (x.method != "initialize" && x.headers.empty()) // since 2026-07-28 the end of the connection says it
-        tell("notifications/cancelled", {{"requestId", own.id}, {"reason", "the task was stopped"}});
     } else {
       tools_changed_ = true; // it may have started anew, and know nothing of this session
     }
+    // Since 2026-07-28 the end of the connection cancels. Before that a lost call would go on beside its repetition.
+    if ((own.stopped || (was_accepted && !gone_)) && x.method != "initialize" && x.headers.empty())
+      tell("notifications/cancelled",
+           {{"requestId", own.id}, {"reason", own.stopped ? "the task was stopped" : "the connection was lost"}});
     return out;
   }
 
@@ -169,13 +208,35 @@ private:
     return session_;
   }
 
-  static bool is_unfinished(const exchange& x, const std::string& problem) {
-    return problem.empty() && x.is_stream && !x.answer && !x.stopped && !x.events.last_id().empty();
+  // Servers repeat in their errors what they were sent.
+  std::string without_secrets(std::string text) const {
+    receiver_secrets secrets;
+    secrets.url = settings_.url;
+    secrets.token = settings_.token;
+    return secrets.hidden_in(std::move(text));
+  }
+
+  static bool has_stream(const exchange& x) { return x.transfer.is_stream && x.transfer.status == 200; }
+
+  // A server may end the stream before the answer, any number of times, and send the rest to a client that polls. Only
+  // the limit of the request ends that. Returns why there is no answer, when there is more to say than that.
+  std::string resume(exchange& x) {
+    std::string problem;
+    uint32_t failures = 0;
+    while (!x.answer && !x.last_event.empty() && failures < most_failed_resumes) {
+      if (pause(x, std::max(x.resume_after, failures > 0 ? resume_pause : shortest_resume)))
+        break;
+      problem = send("GET", {}, x.last_event, x);
+      if (x.transfer.status != 0 && !has_stream(x) && !is_temporary_status(x.transfer.status))
+        break;
+      failures = has_stream(x) ? 0 : failures + 1;
+    }
+    return problem;
   }
 
   // True when nobody wants the answer any more.
-  static bool pause(exchange& x) {
-    const auto until = steady::now() + std::min(x.events.pause().value_or(resume_pause), longest_resume);
+  static bool pause(exchange& x, milliseconds length) {
+    const auto until = steady::now() + length;
     std::mutex mutex;
     std::condition_variable never;
     std::unique_lock lock{mutex};
@@ -218,6 +279,7 @@ private:
 
   // Empty, or why there is no answer.
   std::string send(const char* method, const std::string& body, const std::string& last_event, exchange& x) {
+    x.transfer = {}; // an event that the last connection left unfinished is sent again
     static const auto initialised = curl_global_init(CURL_GLOBAL_DEFAULT);
     const curl_ptr opened{initialised == CURLE_OK ? curl_easy_init() : nullptr, curl_easy_cleanup};
     if (!opened)
@@ -247,34 +309,42 @@ private:
       curl_easy_setopt(handle, CURLOPT_CAINFO, settings_.ca_file.c_str());
     if (is_local_url(settings_.url))
       curl_easy_setopt(handle, CURLOPT_PROXY, "");
-    const auto code = curl_easy_perform(handle);
-    for (const auto& response : std::exchange(x.responses, {}))
-      post(response);
-    if (x.answer || x.stopped)
+    x.transfer.code = curl_easy_perform(handle);
+    curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &x.transfer.status);
+    if (x.answer || x.stopped || has_stream(x))
       return {};
-    long status = 0;
-    curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
-    return judge(code, status, x);
+    return evaluate(x, !last_event.empty());
   }
 
-  std::string judge(CURLcode code, long status, exchange& x) {
-    if (!x.is_stream && !x.body.empty())
-      x.take(x.body);
-    if (x.answer)
-      return {};
-    if (code == CURLE_COULDNT_CONNECT || code == CURLE_COULDNT_RESOLVE_HOST)
+  // Of a transfer that is not an event stream. Sets the answer where the server gave one, however unusable.
+  std::string evaluate(exchange& x, bool resumes) {
+    const auto& got = x.transfer;
+    if (!resumes && (got.code == CURLE_COULDNT_CONNECT || got.code == CURLE_COULDNT_RESOLVE_HOST))
       gone_ = true;
-    if (code != CURLE_OK && (!x.is_stream || status != 200))
-      return host_ + " cannot be asked: " + curl_easy_strerror(code);
-    if (status < 300)
-      return {};
-    if (status == 404 && !session().empty()) {
+    if (got.code != CURLE_OK && got.body.size() <= longest_message)
+      return host_ + " cannot be asked: " + curl_easy_strerror(got.code);
+    const auto has_session = !session().empty();
+    if (got.status == 404 && has_session) {
       gone_ = true;
       return host_ + " has forgotten this session";
     }
-    if (status == 401 || status == 403)
-      return host_ + " wants another token: it answered " + std::to_string(status);
-    return host_ + " answered " + std::to_string(status) + ": " + valid_utf8(x.body, shown_bytes);
+    // Many servers reject a session that they do not know with 400.
+    const auto is_denied = got.status == 401 || got.status == 403;
+    const auto is_lost = resumes || is_denied || is_temporary_status(got.status) || (got.status == 400 && has_session);
+    const auto problem = x.take(got.body, is_lost);
+    if (is_denied)
+      return host_ + " wants another token: it answered " + std::to_string(got.status);
+    auto said = host_ + " answered " + std::to_string(got.status) + ": " +
+                valid_utf8(without_secrets(got.body.substr(0, searched_bytes)), shown_bytes);
+    if (x.answer || is_lost)
+      return said;
+    if (got.status < 300) {
+      x.answer = unreadable_reply(problem.empty() ? "it is not the response to this request" : problem);
+    } else {
+      x.answer.emplace().what = reply::fate::refused;
+      x.answer->problem = std::move(said);
+    }
+    return {};
   }
 
   const web_settings settings_;
