@@ -1,6 +1,7 @@
 #include "runtime/backup/backup_request.hpp"
 
 #include "config/path_text.hpp"
+#include "config/text/postgres_connection.hpp"
 #include "runtime/backup/failure.hpp"
 #include "runtime/backup/file_bytes.hpp"
 #include "runtime/handlers/json_text.hpp"
@@ -147,7 +148,8 @@ std::string read_postgres(const json::value& value, std::vector<postgres_source>
     }
     for (const auto& text : {x.database, x.host, x.user, x.system_user})
       if (!is_plain(text))
-        return what + " has '" + text.substr(0, shown_bytes) + "': letters, digits and _ . : / - are allowed";
+        return what + " has '" + split_postgres_secrets(text).target.substr(0, shown_bytes) +
+               "': letters, digits and _ . : / - are allowed";
     if (x.database.empty() || x.database.find('/') != std::string::npos)
       return what + " has " + json_text(one).substr(0, shown_bytes) + ": each must name a database";
     result.push_back(std::move(x));

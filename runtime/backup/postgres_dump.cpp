@@ -1,5 +1,6 @@
 #include "runtime/backup/postgres_dump.hpp"
 
+#include "config/text/postgres_connection.hpp"
 #include "runtime/backup/failure.hpp"
 #include "runtime/system/process.hpp"
 
@@ -13,8 +14,17 @@ constexpr size_t kept_error_bytes = 1000;
 
 process_options command_for(const postgres_source& x) {
   process_options result;
-  // Never ask for a password: that of the user comes from ~/.pgpass.
-  result.argv = {"pg_dump", "--format=custom", "--compress=0", "--no-password", "--dbname=" + x.database};
+  // Every user of the machine can read arguments, so secrets go through the environment and standard input.
+  const auto connection = split_postgres_secrets(x.database);
+  if (!connection.password.empty())
+    result.environment["PGPASSWORD"] = connection.password;
+  if (!connection.ssl_password.empty()) { // libpq has no variable for it
+    result.environment["PGSERVICEFILE"] = "/dev/stdin";
+    result.environment["PGSERVICE"] = "overwatch";
+    result.input = "[overwatch]\nsslpassword=" + connection.ssl_password + '\n';
+  }
+  // Never ask for a password: without one here it comes from ~/.pgpass.
+  result.argv = {"pg_dump", "--format=custom", "--compress=0", "--no-password", "--dbname=" + connection.target};
   if (!x.host.empty())
     result.argv.push_back("--host=" + x.host);
   if (x.port != 0)
@@ -62,7 +72,7 @@ std::vector<dump> postgres_dumps(const std::vector<postgres_source>& databases, 
                         "; install postgresql-client, or leave postgresql out"};
   probe.run(stop_fd, [](process::stream, std::string_view) {});
   for (const auto& x : databases) {
-    auto name = (x.host.empty() ? "" : x.host + "-") + x.database + ".dump";
+    auto name = (x.host.empty() ? "" : x.host + "-") + split_postgres_secrets(x.database).target + ".dump";
     std::replace(name.begin(), name.end(), '/', '_'); // a host can be the directory of a socket
     result.push_back({postgres_directory + ("/" + name),
                       [x, stop_fd](const std::function<void(std::string_view)>& out) { return run(x, stop_fd, out); }});
