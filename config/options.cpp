@@ -2,6 +2,7 @@
 
 #include "config/heady_options.hpp"
 #include "config/text/address.hpp"
+#include "config/text/postgres_connection.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -372,6 +373,8 @@ std::string flag_name(const option& which) {
 
 std::string option_text(const option& which, const settings& values) {
   auto copy = values;
+  for (auto& database : copy.backup.postgresql)
+    database = split_postgres_secrets(database).target;
   auto text = value_text(which.field(copy));
   return which.rules.secret && !text.empty() ? "(set)" : with_hidden_secrets(text);
 }
