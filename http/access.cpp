@@ -3,6 +3,8 @@
 #include "http/service.hpp"
 #include "http/sessions.hpp"
 
+#include <future>
+
 /// Access keys: list, create, get, revoke; and whether the cluster is open.
 namespace overwatch::http {
 
@@ -116,6 +118,16 @@ response put_access(service& s, const request& x) {
   return access_response(s.ask<access_reply>(std::move(body.change)));
 }
 
+// The node applies a new key a moment after the leader has confirmed it, and the client's next request may use it.
+void wait_until_accepted(const service& s, const std::string& hash) {
+  constexpr milliseconds limit{1'000};
+  constexpr milliseconds step{2};
+  std::promise<void> never;
+  const auto pause = never.get_future();
+  for (milliseconds waited{0}; waited < limit && s.options.find_key && !s.options.find_key(hash); waited += step)
+    pause.wait_for(step);
+}
+
 response create_access_key(service& s, const request& x) {
   access_key_body body;
   body.now = now();
@@ -124,7 +136,10 @@ response create_access_key(service& s, const request& x) {
   body.key.by = author(x.who, std::move(body.key.by));
   auto secret = new_access_secret();
   body.key.hash = hash_of_secret(secret);
-  return access_key_response(s.ask<access_key>(create_access_key_request{std::move(body.key)}), secret);
+  auto key = s.ask<access_key>(create_access_key_request{body.key});
+  if (key)
+    wait_until_accepted(s, body.key.hash);
+  return access_key_response(key, secret);
 }
 
 response get_access_key(service& s, const request& x) {

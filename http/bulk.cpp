@@ -200,9 +200,7 @@ void act_on(service& s, const request& x, const bulk_request& what, const std::v
 // Those that are named: each that cannot be meant is a failure.
 void act_on_named(service& s, const request& x, const bulk_request& what, bulk_outcome& out) {
   auto judge = [action = *what.action, who = x.who](const task_record& task) -> verdict {
-    if (auto refused = refuse_type(who, task.spec.task_type))
-      return refused;
-    if (auto refused = refuse_subsystem(who, task.spec.subsystem))
+    if (auto refused = refuse_spec(who, task.spec))
       return refused;
     if (allows(action, task.state.status))
       return std::nullopt;

@@ -18,14 +18,14 @@ constexpr uint32_t recorded_refusals = 60; // a minute, of one address
 constexpr std::string_view preflight_headers =
   "Access-Control-Allow-Methods: GET, HEAD, POST, PUT, PATCH, DELETE\r\n"
   "Access-Control-Allow-Headers: Authorization, Content-Type, Content-Encoding, If-Match, Last-Event-ID, "
-  "Mcp-Protocol-Version, Mcp-Session-Id, X-Api-Key, X-Request-ID\r\n"
+  "Mcp-Method, Mcp-Name, Mcp-Protocol-Version, Mcp-Session-Id, X-Api-Key, X-Request-ID\r\n"
   "Access-Control-Max-Age: 600\r\n"
   "Access-Control-Allow-Private-Network: true\r\n";
 constexpr std::string_view exposed_headers =
   "Link, Location, Overwatch-Cut-Short, Overwatch-Existing, Overwatch-Next-Cursor, RateLimit-Limit, "
   "RateLimit-Remaining, RateLimit-Reset, Retry-After, X-Request-ID";
 
-bool only_reads(std::string_view method) { return method == "GET" || method == "HEAD" || method == "OPTIONS"; }
+bool only_reads(std::string_view method) { return intent_of(method) == intent::read; }
 
 // `https://Example.org:443` and `example.org` are one authority: who ends TLS before us changes the scheme.
 std::string authority_of(std::string_view text) {
@@ -85,7 +85,19 @@ std::string request_id_of(std::string_view sent) {
   return to_string(task_id{(random() & ~version) | 0x4000, (random() & ~variant) | 0x8000000000000000});
 }
 
+problem keys_not_current() {
+  return {503,
+          "unavailable",
+          "this node cannot confirm that its access keys are current: it is starting, has no leader, or lags behind "
+          "it. Try again, or use another node; requests without a key from the node's own machine are still served",
+          {}};
+}
+
 response refuse_role(const caller& who, needs needed) {
+  if (who.confined)
+    return error_response(403, "forbidden",
+                          "this needs the role admin; a program that runs as the `user` of a command or MCP server, or "
+                          "whose user cannot be determined, has at most the role operator without an access key");
   auto has =
     who.key ? "the key \"" + who.key->name + "\" has the role " + std::string{name_of(who.key->role)}
             : "programs without a key have the role " + std::string{name_of(*who.role)} + " here (http.loopback-role)";
@@ -143,8 +155,12 @@ door::admission door::admit(const visitor& x, needs needed) {
   recognize(x, out.who);
   if ((out.answer = refuse_haste(out.who, out.headers)) || needed == needs::nothing)
     return out;
+  if (needed == needs::admin || x.path == session_path) // elsewhere the role operator gives the same
+    confine(x, out.who);
   if (!out.who.role)
     out.answer = refuse_stranger(x, out.who);
+  else if (auto refusal = out.who.by_open_mode ? recheck(out.who, intent_of(x.method)) : std::nullopt)
+    out.answer = error_response(*refusal);
   else if (!permits(*out.who.role, needed))
     out.answer = refuse_role(out.who, needed);
   else if (exceeds_limits(out.who, needed))
@@ -165,6 +181,8 @@ std::optional<door::admission> door::admit_at_once(const visitor& x, needs neede
   recognize(x, out.who);
   bool is_counted = out.who.key && out.who.key->requests_per_minute > 0;
   if (is_counted || !out.who.role || !permits(*out.who.role, needed) || exceeds_limits(out.who, needed))
+    return std::nullopt;
+  if (needed == needs::admin || (out.who.by_open_mode && recheck(out.who, intent_of(x.method))))
     return std::nullopt;
   out.headers = "X-Request-ID: " + request_id_of(x.request_id) + "\r\n";
   return out;
@@ -222,57 +240,87 @@ std::optional<response> door::refuse_page(const visitor& x, bool proxied) const 
 
 // -- who it is -------------------------------------------------------------------
 
-std::optional<access_key> door::find_key(const std::string& hash) const {
-  return hash.empty() || !options_.find_key ? std::nullopt : options_.find_key(hash);
+bool door::keys_are_current() const { return !options_.knows_access || options_.knows_access(); }
+
+// Asks before and after the lookup: a valid key must not get 401 because the state changed in between.
+void door::find_key(const std::string& hash, caller& who) const {
+  bool was_current = keys_are_current();
+  who.key = hash.empty() || !options_.find_key ? std::nullopt : options_.find_key(hash);
+  who.unconfirmed = !who.key && !(was_current && keys_are_current());
 }
 
 void door::recognize(const visitor& x, caller& who) {
   if (auto secret = secret_of(x); !secret.empty()) {
-    who.key = find_key(hash_of_secret(secret));
+    find_key(hash_of_secret(secret), who);
     if (!who.key && is_access_secret(secret))
       return; // it was revoked or has expired: that gives nobody more than it did
   } else if (auto session = find_cookie(x.cookies, who.cookie); !session.empty()) {
     who.session = session;
-    who.key = find_key(sessions_.find(session));
+    find_key(sessions_.find(session), who);
   }
   auto peer = parse_ip(x.address);
-  if (who.key)
+  if (who.key) {
     who.role = who.key->role;
-  else if (!x.forwarded && peer && is_loopback(*peer))
+  } else if (!x.forwarded && peer && is_loopback(*peer)) {
     who.role = options_.door.loopback_role;
-  else if (!options_.mode || options_.mode() == access_mode::open)
+  } else if (!options_.mode || options_.mode() == access_mode::open) {
     who.role = access_role::admin;
+    who.by_open_mode = true;
+  }
+}
+
+void door::confine(const visitor& x, caller& who) const {
+  if (who.key || who.role != access_role::admin || !options_.door.is_confined)
+    return;
+  auto peer = parse_ip(x.address);
+  who.confined = peer && options_.door.is_confined({*peer, x.peer_port, x.port});
+  if (who.confined)
+    who.role = access_role::operator_;
 }
 
 std::string door::recognize_late(caller& who, std::string_view secret) {
-  auto key = secret.empty() ? std::nullopt : find_key(hash_of_secret(secret));
-  if (key) {
-    who.role = key->role;
-    who.key = std::move(key);
-  } else if (is_access_secret(secret)) { // as in `recognize`
-    who.role = std::nullopt;
-    who.key = std::nullopt;
+  caller owner;
+  find_key(secret.empty() ? std::string{} : hash_of_secret(secret), owner);
+  if (owner.key || is_access_secret(secret)) { // as in `recognize`
+    who.role = owner.key ? std::optional{owner.key->role} : std::nullopt;
+    who.key = std::move(owner.key);
+    who.by_open_mode = false;
   }
   if (who.role)
-    return {};
-  if (refuse_while_unknown())
-    return "this node has just started and does not know yet who may come in; try again in a moment";
+    return recheck(who, intent::read).value_or(problem{}).message;
+  if (owner.unconfirmed)
+    return keys_not_current().message;
   if (!secret.empty() && !failures_.take(shared_address(who.address), failures_per_minute).allowed)
     return "too many unknown keys came from " + who.address;
   return secret.empty() ? "an access key is needed, as the `token` of `auth`"
                         : "this access key is not known: it was revoked, has expired, or never was one";
 }
 
-std::optional<response> door::refuse_while_unknown() const {
-  if (!options_.knows_access || options_.knows_access())
-    return std::nullopt;
-  return error_response(503, "unavailable",
-                        "this node has just started and does not know yet who may come in; try again in a moment");
+std::optional<problem> door::recheck(const caller& who, intent purpose) const {
+  if (who.key) {
+    caller owner;
+    find_key(who.key->hash, owner);
+    if (owner.unconfirmed)
+      return keys_not_current();
+    if (!owner.key)
+      return problem{401, "unauthorized", "the access key \"" + who.key->name + "\" was revoked, or has expired", {}};
+  } else if (who.by_open_mode) {
+    if (options_.mode && options_.mode() != access_mode::open)
+      return problem{401, "unauthorized", "the cluster was closed: remote clients need an access key", {}};
+    if (purpose == intent::change && !keys_are_current()) // local reads stay available without a quorum
+      return keys_not_current();
+  }
+  return std::nullopt;
+}
+
+std::optional<response> door::charge(const caller& who) {
+  std::string headers;
+  return refuse_haste(who, headers);
 }
 
 std::optional<response> door::refuse_stranger(const visitor& x, const caller& who) {
-  if (auto refused = refuse_while_unknown())
-    return refused;
+  if (who.unconfirmed || !keys_are_current())
+    return error_response(keys_not_current());
   if (!secret_of(x).empty() || !who.session.empty())
     return refuse_secret(who.address);
   auto peer = parse_ip(x.address);
@@ -318,11 +366,11 @@ std::optional<response> door::refuse_haste(const caller& who, std::string& heade
 
 response door::sign_in(const caller& who, std::string_view secret) {
   auto hash = hash_of_secret(secret);
-  auto key = find_key(hash);
-  if (!key) {
-    auto early = refuse_while_unknown();
-    return early ? std::move(*early) : refuse_secret(who.address);
-  }
+  caller owner;
+  find_key(hash, owner);
+  const auto& key = owner.key;
+  if (!key)
+    return owner.unconfirmed ? error_response(keys_not_current()) : refuse_secret(who.address);
   keep({now(), key->name, name_of(key->role), who.address, "SIGN-IN", "", 200});
   response out;
   object_writer{out.body}.text("key", key->name).text("role", name_of(key->role)).close();

@@ -19,6 +19,8 @@
 
 namespace overwatch::http {
 
+inline constexpr std::string_view session_path = "/api/overwatch/access/session";
+
 /// Judges each request before its body is read: the name that it was sent to, the page that sent it, who asks, how
 /// often, and whether the route is for them. Thread-safe.
 class door {
@@ -45,6 +47,13 @@ public:
   /// What it returns is why the client may not come in; empty: it may.
   std::string recognize_late(caller& who, std::string_view secret);
 
+  /// Checks again a caller that was admitted earlier: 401 when its key was revoked or has expired, or when the cluster
+  /// was closed; 503 when this node cannot confirm that its keys are current. Never waits.
+  std::optional<problem> recheck(const caller& who, intent purpose) const;
+
+  /// Counts a further operation within one request or connection against the caller's rate limit. 429 above it.
+  std::optional<response> charge(const caller& who);
+
   /// Adds an answered request to the audit log: those that were refused here, and all that change something unless
   /// `is_traffic` (the work itself, which the tasks tell of).
   void record(const visitor& x, const caller& who, bool is_traffic, int status);
@@ -58,11 +67,12 @@ public:
 private:
   bool is_trusted(const ip_address& x) const;
   std::string client_address(const visitor& x, bool proxied) const;
-  std::optional<access_key> find_key(const std::string& hash) const;
+  bool keys_are_current() const;
+  void find_key(const std::string& hash, caller& who) const;
+  void confine(const visitor& x, caller& who) const;
   void recognize(const visitor& x, caller& who);
   std::optional<response> refuse_host(const visitor& x, bool proxied);
   std::optional<response> refuse_page(const visitor& x, bool proxied) const;
-  std::optional<response> refuse_while_unknown() const;
   std::optional<response> refuse_stranger(const visitor& x, const caller& who);
   std::optional<response> refuse_haste(const caller& who, std::string& headers);
   response refuse_secret(const std::string& address);

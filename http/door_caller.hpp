@@ -25,6 +25,13 @@ std::string_view name_of(needs x);
 
 bool permits(access_role has, needs needed);
 
+enum class intent : uint8_t { read, change };
+
+/// Of a request with this HTTP method.
+inline intent intent_of(std::string_view method) {
+  return method == "GET" || method == "HEAD" || method == "OPTIONS" ? intent::read : intent::change;
+}
+
 /// Who sent a request, once the door has looked at it.
 struct caller {
   std::string address;             ///< of the client itself when a trusted proxy passes it on
@@ -33,7 +40,13 @@ struct caller {
   std::string session;             ///< the secret of its cookie; empty: none
   std::string cookie;              ///< name of the cookie that a session has here
   bool encrypted = false;          ///< what it gets travels under TLS to the client
+  bool by_open_mode = false;       ///< it has its role only because the cluster is open
+  bool unconfirmed = false;        ///< its key was not accepted at a time when the node's keys were not current
+  bool confined = false;           ///< it lost the role admin because it runs as the `user` of a command
 };
+
+/// True when `x` can lose its role: with its key, or when the cluster is closed.
+inline bool is_revocable(const caller& x) { return x.key || x.by_open_mode; }
 
 /// True when the key of `x` may have to do with some tasks only.
 inline bool is_limited(const caller& x) {
@@ -43,6 +56,11 @@ inline bool is_limited(const caller& x) {
 /// True when a route is about more than the tasks to which the key of `x` is limited.
 inline bool exceeds_limits(const caller& x, needs needed) {
   return is_limited(x) && (needed == needs::operator_ || needed == needs::admin);
+}
+
+/// True when `x` may act for workers that others registered.
+inline bool manages_all_workers(const caller& x) {
+  return x.role && permits(*x.role, needs::operator_) && !is_limited(x);
 }
 
 /// Who a history names: the key that was used, else who the request says it is.

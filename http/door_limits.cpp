@@ -1,6 +1,10 @@
 #include "http/door_limits.hpp"
 
+#include "config/text/percent.hpp"
+#include "messages/vehicle.hpp"
+
 #include <algorithm>
+#include <set>
 
 namespace overwatch::http {
 
@@ -10,9 +14,54 @@ problem beyond_limits(const caller& who, std::string message) {
   return {403, "forbidden", "the key \"" + who.key->name + "\" is only for " + std::move(message), {}};
 }
 
-std::optional<problem> refuse_spec(const caller& who, const task_spec& spec) {
-  auto out = refuse_type(who, spec.task_type);
-  return out ? out : refuse_subsystem(who, spec.subsystem);
+// For a task whose snapshot may be restored.
+std::optional<problem> refuse_spec_or_scope(const caller& who, const task_spec& spec) {
+  if (auto refused = refuse_spec(who, spec))
+    return refused;
+  if (!is_limited(who) || (spec.snapshot.keys.empty() && spec.snapshot.files.empty()))
+    return std::nullopt;
+  return beyond_limits(who, "some tasks, and a rollback of `snapshot` changes KV keys and files that others use: leave "
+                            "`snapshot` out, or use a key without limits");
+}
+
+// Depends on the limits alone, so a key that replaces another one keeps its names.
+std::string name_prefix(const access_limits& limits) {
+  constexpr size_t max_scope_bytes = 64;
+  std::string scope;
+  for (const auto& type : std::set<std::string>{limits.task_types.begin(), limits.task_types.end()})
+    scope += (scope.empty() ? "" : "+") + percent_encode(type);
+  if (!limits.subsystem.empty())
+    scope += '@' + percent_encode(limits.subsystem);
+  return "limited:" + (scope.size() > max_scope_bytes ? hash_of_secret(scope) : scope) + ':';
+}
+
+void add_prefix(const std::string& prefix, std::string& name) {
+  if (name.empty() || name.compare(0, prefix.size(), prefix) == 0)
+    return;
+  name = prefix + (prefix.size() + name.size() > task_limits::label_bytes ? hash_of_secret(name) : name);
+}
+
+void prefix_shared_names(const access_limits& limits, task_spec& spec) {
+  const auto prefix = name_prefix(limits);
+  for (auto* name : {&spec.unique_key, &spec.cache.key, &spec.concurrency.key, &spec.rate.key})
+    add_prefix(prefix, *name);
+  // A vehicle's adapter serves one task at a time, whoever submitted it.
+  const auto adapter = exclusive_name_of_vehicle({});
+  for (auto& name : spec.resources.exclusive)
+    if (spec.task_type != vehicle_task_type || name.compare(0, adapter.size(), adapter) != 0)
+      add_prefix(prefix, name);
+}
+
+std::optional<response> refuse_stored(service& s, const caller& who, const task_id& id,
+                                      std::optional<problem> (*check)(const caller&, const task_spec&)) {
+  if (!is_limited(who))
+    return std::nullopt;
+  auto task = s.ask<task_record>(get_request{id});
+  if (!task)
+    return error_response(task.error());
+  if (auto refused = check(who, task->spec))
+    return error_response(*refused);
+  return std::nullopt;
 }
 
 } // namespace
@@ -35,26 +84,32 @@ std::optional<problem> refuse_subsystem(const caller& who, std::string_view subs
   return beyond_limits(who, "tasks of the subsystem " + who.key->limits.subsystem + ", not " + std::string{subsystem});
 }
 
+std::optional<problem> refuse_spec(const caller& who, const task_spec& spec) {
+  auto out = refuse_type(who, spec.task_type);
+  return out ? out : refuse_subsystem(who, spec.subsystem);
+}
+
 std::optional<problem> limit_task(const caller& who, submission& task) {
-  if (auto refused = refuse_spec(who, *task.spec))
+  if (!who.key || (!is_limited(who) && who.key->limits.fairness_key.empty()))
+    return std::nullopt;
+  if (auto refused = refuse_spec_or_scope(who, *task.spec))
     return refused;
-  if (who.key && !who.key->limits.fairness_key.empty()) {
-    auto spec = std::make_shared<task_spec>(*task.spec);
-    spec->fairness_key = who.key->limits.fairness_key;
-    task.spec = std::move(spec);
-  }
+  const auto& limits = who.key->limits;
+  auto spec = std::make_shared<task_spec>(*task.spec);
+  if (!limits.fairness_key.empty())
+    spec->fairness_key = limits.fairness_key;
+  if (is_limited(who))
+    prefix_shared_names(limits, *spec);
+  task.spec = std::move(spec);
   return std::nullopt;
 }
 
 std::optional<response> refuse_task(service& s, const caller& who, const task_id& id) {
-  if (!is_limited(who))
-    return std::nullopt;
-  auto task = s.ask<task_record>(get_request{id});
-  if (!task)
-    return error_response(task.error());
-  if (auto refused = refuse_spec(who, task->spec))
-    return error_response(*refused);
-  return std::nullopt;
+  return refuse_stored(s, who, id, refuse_spec);
+}
+
+std::optional<response> refuse_rollback(service& s, const caller& who, const task_id& id) {
+  return refuse_stored(s, who, id, refuse_spec_or_scope);
 }
 
 } // namespace overwatch::http

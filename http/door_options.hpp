@@ -1,8 +1,10 @@
 #pragma once
 
+#include "config/text/ip_address.hpp"
 #include "messages/access.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -10,6 +12,13 @@
 namespace overwatch {
 
 struct settings;
+
+/// The client's end of a TCP connection.
+struct tcp_peer {
+  ip_address address{};
+  uint16_t port = 0;
+  uint16_t server_port = 0; ///< to which it is connected
+};
 
 /// Who may come in, beside what access keys say. The options of section `http` say more of each.
 struct door_options {
@@ -20,6 +29,8 @@ struct door_options {
   uint32_t requests_per_minute = 0;                              ///< 0: no limit
   std::string audit_file;                                        ///< empty: no audit log
   std::string hosts_file = "/etc/hosts";
+  /// Whether the client runs as the `user` of a command. Called from any thread and may block; empty: none does.
+  std::function<bool(const tcp_peer&)> is_confined;
 };
 
 /// What the settings of a node say. The audit log is in its data directory.

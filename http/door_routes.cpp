@@ -63,10 +63,10 @@ response access_log(service& s, const request& x) {
 
 std::vector<route> door_routes() {
   return {
-    {"POST", "/api/overwatch/access/session", needs::nothing, "", sign_in, body_size::usual, last_segment::one,
+    {"POST", session_path, needs::nothing, "", sign_in, body_size::usual, last_segment::one,
      audited::no}, // the door notes it, with the key
-    {"GET", "/api/overwatch/access/session", needs::any_role, "", show_caller},
-    {"DELETE", "/api/overwatch/access/session", needs::nothing, "", sign_out},
+    {"GET", session_path, needs::any_role, "", show_caller},
+    {"DELETE", session_path, needs::nothing, "", sign_out},
     {"GET", "/api/overwatch/access/log", needs::admin, "limit", access_log},
   };
 }

@@ -14,6 +14,7 @@ struct visitor {
   std::string_view method;
   std::string_view path;
   std::string_view address; ///< of the other end of the connection
+  uint16_t peer_port = 0;   ///< likewise
   uint16_t port = 0;        ///< of ours
   bool encrypted = false;
 

@@ -1,3 +1,4 @@
+#include "http/door_guard.hpp"
 #include "http/json_text.hpp"
 #include "http/service.hpp"
 #include "http/task_json.hpp"
@@ -31,9 +32,9 @@ void append_position(std::string& out, const event_position& next) {
 // thread.
 class event_feed : public std::enable_shared_from_this<event_feed> {
 public:
-  event_feed(service& s, event_request first, const std::optional<access_key>& key, client_ptr client)
-    : service_{s}, request_{std::move(first)}, key_{key ? key->hash : ""}, came_to_open_{!key && is_open(s.options)},
-      known_position_{request_.after.has_value()}, client_{std::move(client)} {}
+  event_feed(service& s, event_request first, client_ptr client)
+    : service_{s}, request_{std::move(first)}, known_position_{request_.after.has_value()}, client_{std::move(client)} {
+  }
 
   void start() {
     response head;
@@ -43,17 +44,6 @@ public:
   }
 
 private:
-  static bool is_open(const http_options& options) { return options.mode && options.mode() == access_mode::open; }
-
-  // Why the client may not read on; empty: it may.
-  std::string farewell() const {
-    if (!key_.empty() && !service_.options.find_key(key_))
-      return "the access key of this stream was revoked, or has expired";
-    if (came_to_open_ && !is_open(service_.options)) // programs on this machine come again
-      return "the cluster was closed: who comes from another machine needs an access key";
-    return {};
-  }
-
   void poll() {
     // Without a cursor the first poll only finds out where the stream is now.
     request_.wait = known_position_ ? time_to_heartbeat() : milliseconds{0};
@@ -62,15 +52,11 @@ private:
                                     if (batch)
                                       self->pass_on(*batch);
                                     else
-                                      self->client_->end(error_message(to_problem(describe(batch.error()))));
+                                      self->client_->end(error_event(to_problem(describe(batch.error()))));
                                   });
   }
 
   void pass_on(event_batch& batch) {
-    if (auto why = farewell(); !why.empty()) {
-      client_->end(error_message({401, "unauthorized", std::move(why), {}}));
-      return;
-    }
     std::string out;
     auto& position = batch.from;
     for (const auto& x : batch.events) {
@@ -99,17 +85,8 @@ private:
     return std::clamp(left, milliseconds{1}, max_poll);
   }
 
-  // The client reconnects after it by itself.
-  static std::string error_message(const problem& x) {
-    std::string out = "event: error\ndata: ";
-    append_problem(out, x);
-    return out + "\n\n";
-  }
-
   service& service_;
   event_request request_;
-  const std::string key_;   // the hash of its secret; empty: it came without one
-  const bool came_to_open_; // without a key, while nobody needed one
   bool known_position_;
   client_ptr client_;
   clock::time_point last_write_ = clock::now();
@@ -151,10 +128,8 @@ response events(service& s, const request& x) {
   if (!permit)
     return too_many_long_requests();
   response out;
-  out.later = [&s, first = std::move(first), key = x.who.key,
-               held = std::make_shared<long_requests::permit>(std::move(*permit))](const client_ptr& client) {
-    std::make_shared<event_feed>(s, first, key, client)->start();
-  };
+  out.later = [&s, first = std::move(first), held = std::make_shared<long_requests::permit>(std::move(*permit))](
+                const client_ptr& client) { std::make_shared<event_feed>(s, first, client)->start(); };
   return out;
 }
 

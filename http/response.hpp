@@ -16,12 +16,15 @@ namespace overwatch::http {
 
 class waiting_client; // http/waiting_client.hpp
 using client_ptr = std::shared_ptr<waiting_client>;
+struct problem;
 
 /// How long clients are told that an idle connection stays open. It exceeds the 60 s of common proxies and load
 /// balancers, so that they close first.
 inline constexpr std::chrono::seconds keep_alive_timeout{75};
 
 struct response {
+  using interruption = std::function<void(waiting_client&, const problem&)>;
+
   int status = 200;
   std::string body;
   std::string_view content_type = "application/json";
@@ -30,6 +33,7 @@ struct response {
   bool close = false;                           ///< end the connection after this answer
   std::function<void(const client_ptr&)> later; ///< when set, the answer comes later, from here, and no thread waits
                                                 ///< for it; of the others only `headers` count
+  interruption interrupt; ///< ends a `later` response whose caller lost access; empty: it ends with that error
 
   response& header(std::string_view name, std::string_view value);
 };

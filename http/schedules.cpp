@@ -1,3 +1,4 @@
+#include "http/door_limits.hpp"
 #include "http/json_text.hpp"
 #include "http/service.hpp"
 #include "http/task_json.hpp"
@@ -135,6 +136,8 @@ response put_schedule(service& s, const request& x) {
   body.now = now();
   if (auto error = read_body(x, schedule_rules, body, check_schedule))
     return std::move(*error);
+  if (auto refused = limit_task(x.who, body.definition.task))
+    return error_response(*refused);
   return schedule_response(s.ask<schedule_record>(put_schedule_request{x.values.front(), std::move(body.definition)}));
 }
 

@@ -59,7 +59,7 @@ struct http_options {
     monitor_limits; ///< those of each kind: they tell on which side a metric is bad when a client does not
   std::function<std::optional<access_key>(std::string_view hash)>
     find_key; ///< a key that counts now, by the hash of its secret; called from any thread; empty: there are none
-  std::function<bool()> knows_access; ///< whether these two are known by now; any thread; empty: they are
+  std::function<bool()> knows_access; ///< whether these two are current; any thread; empty: they are
   std::function<access_mode()> mode;  ///< whether strangers from elsewhere need a key; any thread; empty: `open`
   door_options door;
   heady_options heady;

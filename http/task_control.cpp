@@ -94,7 +94,7 @@ response roll_back_task(service& s, const request& x) {
   if (!x.body.empty())
     if (auto error = read_body(x, rollback_rules, rollback))
       return std::move(*error);
-  if (auto refused = refuse_task(s, x.who, *id))
+  if (auto refused = refuse_rollback(s, x.who, *id))
     return std::move(*refused);
   rollback.by = author(x.who, std::move(rollback.by));
   return task_response(s.ask<task_record>(std::move(rollback)));

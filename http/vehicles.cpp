@@ -272,11 +272,13 @@ response clear_vehicle(service& s, const request& x) {
       return std::move(*error);
   if (auto refused = refuse_vehicle(s, name))
     return std::move(*refused);
+  auto diagnosis = task_of(name, "diagnose", "Read " + name + " before its codes are cleared");
+  if (auto refused = refuse_spec(x.who, *diagnosis.spec)) // before the gate is declared
+    return error_response(*refused);
   if (auto error = need_approval(s))
     return error_response(error);
   task_id report;
-  auto reading =
-    submit_vehicle_task(s, x.who, task_of(name, "diagnose", "Read " + name + " before its codes are cleared"), &report);
+  auto reading = submit_vehicle_task(s, x.who, std::move(diagnosis), &report);
   if (report.is_nil())
     return reading;
   auto clearing = task_of(name, "clear", "Clear the codes of " + name);

@@ -71,15 +71,14 @@ std::string own_id(const caller& who, const std::string& worker) {
   return who.key ? worker + '.' + hash_of_secret(who.key->hash + worker).substr(0, proof_digits) : worker;
 }
 
-/// The worker that the path names, as the nodes know it. With the role worker it has to be one's own; operators may
-/// look after all.
+/// The worker that the path names, as the nodes know it. It has to be one's own, except for an operator
+/// whose key is not limited.
 caf::expected<std::string> worker_of(const request& x) {
   const auto& id = x.values.front();
   auto random = id.rfind(':'); // a node's name may have dots
   auto worker = id.substr(0, random == std::string::npos ? random : id.find('.', random));
-  auto is_operator = x.who.role && permits(*x.who.role, access_role::operator_);
   // Hashes, so that the time that it takes says nothing of the proof.
-  if (is_operator || hash_of_secret(id) == hash_of_secret(own_id(x.who, worker)))
+  if (manages_all_workers(x.who) || hash_of_secret(id) == hash_of_secret(own_id(x.who, worker)))
     return worker;
   return make_error(ec::not_found, "no worker \"" + id.substr(0, worker_limits::name_bytes) + "\" was registered " +
                                      (x.who.key ? "with the key \"" + x.who.key->name + '"' : "without a key") +
@@ -230,7 +229,16 @@ response claim(service& s, const request& x) {
   auto limit = body.wait;
   if (limit.count() == 0)
     return claim_response(s.ask<claim_reply>(std::move(body)));
-  return wait_for<claim_reply>(s, std::move(body), limit, claim_response);
+  // The claim still waits at the gateway. A worker whose own key is gone leaves, so that no task is assigned to it.
+  auto interrupt = [&s, worker = body.worker, is_own = x.values.front() == own_id(x.who, body.worker)](
+                     waiting_client& client, const problem& why) {
+    if (is_own && why.status == 401)
+      s.gateway.ask_for<leave_reply>(leave_request{worker}, [](const auto&) {});
+    client.answer(error_response(why));
+  };
+  auto out = wait_for<claim_reply>(s, std::move(body), limit, claim_response);
+  out.interrupt = std::move(interrupt);
+  return out;
 }
 
 // -- reports and outcomes --------------------------------------------------------

@@ -18,6 +18,7 @@
 #include "runtime/backup/data_backup.hpp"
 #include "runtime/builtin.hpp"
 #include "runtime/configuration.hpp"
+#include "runtime/confined_users.hpp"
 #include "runtime/exchangeable_handlers.hpp"
 #include "runtime/node_condition.hpp"
 #include "runtime/node_signals.hpp"
@@ -329,10 +330,12 @@ http_options make_http_options(const settings& config, const probe_registry& pro
   for (const auto& [kind, probe] : probes)
     x.monitor_limits[kind] = probe.limits;
   x.find_key = [access, own = heady_key(config)](std::string_view hash) {
-    return own && own->hash == hash ? own : access->find(hash, now());
+    if (own && own->hash == hash)
+      return own;
+    return access->is_current(access_view::clock::now()) ? access->find(hash, now()) : std::nullopt;
   };
   x.mode = [access] { return access->mode(); };
-  x.knows_access = [access] { return access->known(); };
+  x.knows_access = [access] { return access->is_current(access_view::clock::now()); };
   x.door = make_door_options(config);
   x.heady = make_heady_options(config);
   x.live = http::heady::make_live;
@@ -469,6 +472,9 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
   auto serving = make_http_options(config, *options.probes, options.access);
   auto shown = make_shown_configuration(config); // accessed with std::atomic_* only
   serving.configuration = [&shown] { return std::atomic_load(&shown); };
+  confined_users confined;
+  confined.add(config);
+  serving.door.is_confined = [&confined](const tcp_peer& peer) { return confined.own(peer); };
   root_actor top;
   std::unique_ptr<http_server> server;
   failure fault;
@@ -481,6 +487,7 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
       fault = describe(error);
   std::unique_ptr<mcp::tool_servers> tools;
   configuration configured{loaded, [&](const reread_settings& x) {
+                             confined.add(x.values);
                              handlers.exchange(make_handlers(x.values, parts));
                              std::atomic_store(&shown, make_shown_configuration(x.values));
                              caf::anon_send(top, make_new_configuration(x, parts));

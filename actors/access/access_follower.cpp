@@ -3,6 +3,7 @@
 #include "actors/state/access_setting.hpp"
 #include "messages/codec.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace overwatch {
@@ -22,6 +23,51 @@ void access_follower_state::set_up(pointer self, access_follower_options options
   front_ = std::move(front);
   self_->send(replica_, caf::subscribe_atom::value, caf::actor_cast<caf::strong_actor_ptr>(self_));
   look();
+  renew();
+}
+
+// -- confirmation --------------------------------------------------------------
+
+// Requests overlap, so that one that waits for a lost leader does not delay the next.
+void access_follower_state::renew() {
+  self_->delayed_send(self_, options_.confirm_interval, caf::update_atom::value);
+  if (!known_)
+    return;
+  if (!confirmations_.empty())
+    look(); // the replica does not publish membership entries or an installed snapshot
+  apply_confirmations();
+  if (view_->grants_nothing()) // a request would keep the Raft group from quiescing
+    view_->confirm_until(self_->clock().now() + options_.validity);
+  else
+    ask_leader([](bool) {});
+}
+
+void access_follower_state::ask_leader(const std::function<void(bool answered)>& then) {
+  auto expires = self_->clock().now() + options_.validity;
+  self_->request(front_, options_.request_timeout, cluster_request{control_partition})
+    .then(
+      [this, expires, then](const cluster_status& x) {
+        if (!x.partitions.empty()) {
+          auto committed = x.partitions.front().committed;
+          needed_ = needed_.value_or(committed);
+          confirmations_.push_back({committed, expires});
+          apply_confirmations();
+        }
+        then(!x.partitions.empty());
+      },
+      [then](const caf::error&) { then(false); });
+}
+
+void access_follower_state::apply_confirmations() {
+  if (!known_ || confirmations_.empty())
+    return;
+  for (const auto& x : confirmations_)
+    if (x.committed <= position_)
+      view_->confirm_until(x.expires);
+  auto is_over = [this, now = self_->clock().now()](const access_confirmation& x) {
+    return x.committed <= position_ || x.expires <= now;
+  };
+  confirmations_.erase(std::remove_if(confirmations_.begin(), confirmations_.end(), is_over), confirmations_.end());
 }
 
 // -- reading -------------------------------------------------------------------
@@ -31,23 +77,8 @@ void access_follower_state::look() {
     again_ = true;
   else if (needed_)
     read_state();
-  else
-    ask_leader();
-}
-
-// A state that lags behind may have keys that were revoked.
-void access_follower_state::ask_leader() {
-  self_->request(front_, options_.request_timeout, cluster_request{control_partition})
-    .then(
-      [this](const cluster_status& x) {
-        if (x.partitions.empty()) {
-          retry();
-          return;
-        }
-        needed_ = x.partitions.front().committed;
-        read_state();
-      },
-      [this](const caf::error&) { retry(); });
+  else // a state that lags behind may have keys that were revoked
+    ask_leader([this](bool answered) { answered ? read_state() : retry(); });
 }
 
 void access_follower_state::read_state() {
@@ -62,7 +93,7 @@ void access_follower_state::read_state() {
         for (const auto& one : x.values)
           if (one.kind == mirrored_kind::setting && one.name == access_setting && one.value)
             mode = *one.value;
-        reading_.emplace().mode = access_mode_of(mode);
+        reading_ = access_reading{{}, access_mode_of(mode), x.mark.position};
         read_keys({});
       },
       [this](const caf::error&) { retry(); });
@@ -94,6 +125,8 @@ void access_follower_state::read_all() {
   view_->replace(all.keys, all.mode);
   auto is_news = !std::exchange(known_, true) || told_ != all.mode;
   told_ = all.mode;
+  position_ = all.position;
+  apply_confirmations();
   if (is_news && options_.on_mode)
     options_.on_mode(all.mode);
   looking_ = false;
@@ -120,6 +153,11 @@ void access_follower_state::applied(const applied_entry& entry) {
   for (const auto& [key, value] : entry.settings)
     if (key == access_setting)
       take_mode(access_mode_of(value));
+  if (reading_ && entry.index == reading_->position + 1)
+    ++reading_->position;
+  if (entry.index == position_ + 1)
+    ++position_;
+  apply_confirmations();
 }
 
 /// What the log has; null: nothing.
@@ -156,6 +194,7 @@ access_follower_actor::behavior_type access_follower(access_follower_state::poin
     [=](const applied_ptr& x) { self->state.applied(*x); },
     [=](const leader_report&) { self->state.look(); },
     [=](caf::tick_atom) { self->state.look_again(); },
+    [=](caf::update_atom) { self->state.renew(); },
   };
 }
 

@@ -1,5 +1,6 @@
 #include "actors/access/access_view.hpp"
 
+#include <algorithm>
 #include <mutex>
 
 namespace overwatch {
@@ -17,9 +18,19 @@ access_mode access_view::mode() const {
   return mode_;
 }
 
-bool access_view::known() const {
+bool access_view::is_current(clock::time_point now) const {
   std::shared_lock lock{mutex_};
-  return known_;
+  return now < confirmed_until_;
+}
+
+bool access_view::grants_nothing() const {
+  std::shared_lock lock{mutex_};
+  return by_hash_.empty() && mode_ == access_mode::closed;
+}
+
+void access_view::confirm_until(clock::time_point until) {
+  std::lock_guard lock{mutex_};
+  confirmed_until_ = std::max(confirmed_until_, until);
 }
 
 void access_view::replace(const keys& all, access_mode mode) {
@@ -31,7 +42,6 @@ void access_view::replace(const keys& all, access_mode mode) {
     hashes_[name] = key.hash;
   }
   mode_ = mode;
-  known_ = true;
 }
 
 void access_view::put(const access_key& x) {

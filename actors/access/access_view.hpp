@@ -2,6 +2,7 @@
 
 #include "messages/access.hpp"
 
+#include <chrono>
 #include <map>
 #include <optional>
 #include <shared_mutex>
@@ -14,14 +15,23 @@ namespace overwatch {
 class access_view {
 public:
   using keys = std::map<std::string, access_key>; ///< by name
+  using clock = std::chrono::steady_clock;
 
   /// The key whose secret has this hash, unless it has expired.
   std::optional<access_key> find(std::string_view hash, timestamp now) const;
 
   access_mode mode() const;
-  bool known() const; ///< has it been told yet?
 
-  /// What the log has by now; from here on all is known.
+  /// Whether the keys and the mode were confirmed recently enough to be trusted. False until the first confirmation.
+  bool is_current(clock::time_point now) const;
+
+  /// True when the cluster is closed and has no keys, so that there is nothing to revoke.
+  bool grants_nothing() const;
+
+  /// The view may be trusted until then. An earlier time than before has no effect.
+  void confirm_until(clock::time_point until);
+
+  /// What the log has by now.
   void replace(const keys& all, access_mode mode);
   void put(const access_key& x);
   void remove(const std::string& name);
@@ -32,7 +42,7 @@ private:
   std::map<std::string, access_key, std::less<>> by_hash_;
   std::map<std::string, std::string> hashes_; ///< by name
   access_mode mode_ = access_mode::closed;
-  bool known_ = false;
+  clock::time_point confirmed_until_ = clock::time_point::min();
 };
 
 } // namespace overwatch

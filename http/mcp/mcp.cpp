@@ -1,6 +1,7 @@
 #include "http/mcp/mcp.hpp"
 
 #include "config/text/percent.hpp"
+#include "http/door_guard.hpp"
 #include "http/mcp/message.hpp"
 #include "http/mcp/tools.hpp"
 #include "http/mcp/wait.hpp"
@@ -113,7 +114,10 @@ response ask_route(service& s, const request& x, const mcp_tool& tool, const rou
   call.what.path = call.path;
   call.what.content_type = "application/json";
   call.what.who = x.who;
-  return route.handle(s, call.what);
+  auto out = run_route(s, route, call.what);
+  if (out.later)
+    return error_response(400, "invalid", std::string{tool.name} + " does not wait: use wait_for_task");
+  return out;
 }
 
 response call_tool(service& s, const request& x, const mcp_tool& tool, json::object arguments) {
@@ -242,14 +246,24 @@ response answered(std::string text) {
   return json_response(std::move(text));
 }
 
+// The HTTP request was counted against the rate limit, which covers one call. Each further call counts by itself.
+std::string answer_batch_entry(service& s, const request& x, const json::value& value, size_t& calls) {
+  rpc_message message;
+  auto is_call = read_message(value, message).empty() && !message.id.empty() && message.method == "tools/call";
+  if (auto refused = is_call && ++calls > 1 ? s.entrance.charge(x.who) : std::nullopt)
+    return rpc_result(message.id, tool_result(*refused));
+  return answer_message(s, x, value);
+}
+
 // Clients of 2025-03-26 may send several messages at once. None of them waits for a task.
 response answer_batch(service& s, const request& x, const json::array& batch) {
   if (batch.empty() || batch.size() > most_messages)
     return json_response(
       rpc_error({}, rpc_code::request, "a batch has 1 to " + std::to_string(most_messages) + " messages"), 400);
   std::string all;
+  size_t calls = 0;
   for (const auto& value : batch)
-    if (auto text = answer_message(s, x, value); !text.empty())
+    if (auto text = answer_batch_entry(s, x, value, calls); !text.empty())
       all.append(all.empty() ? "[" : ",").append(text);
   return answered(all.empty() ? all : all + ']');
 }
@@ -267,7 +281,7 @@ std::optional<response> begin_wait(service& s, const request& x, const rpc_messa
     wait.progress_token = json_of(*token);
   if (auto refused = read_wait(arguments_of(message), wait))
     return json_response(rpc_result(message.id, tool_result(*refused), head));
-  return hold_for_task(s, x.who, std::move(wait));
+  return hold_for_task(s, std::move(wait));
 }
 
 // Clients of later versions take this for the sign to greet first, as those before them do.

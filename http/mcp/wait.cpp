@@ -72,12 +72,19 @@ std::string text_result(const std::vector<std::string>& texts, bool failed) {
 
 std::string event_with(const std::string& message) { return "event: message\ndata: " + message + "\n\n"; }
 
+void finish_wait(waiting_client& client, const mcp_wait& what, const std::string& result) {
+  auto message = rpc_result(what.request_id, result, what.result_head);
+  if (what.progress_token.empty())
+    client.answer(json_response(message));
+  else
+    client.end(event_with(message));
+}
+
 // One client that waits for a task. All on the client's thread.
 class agent_wait : public std::enable_shared_from_this<agent_wait> {
 public:
-  agent_wait(service& s, const caller& who, mcp_wait what, client_ptr client)
-    : service_{s}, key_{who.key ? who.key->hash : ""}, what_{std::move(what)}, client_{std::move(client)},
-      until_{steady::now() + what_.limit} {}
+  agent_wait(service& s, mcp_wait what, client_ptr client)
+    : service_{s}, what_{std::move(what)}, client_{std::move(client)}, until_{steady::now() + what_.limit} {}
 
   void start() {
     if (streams()) {
@@ -101,10 +108,6 @@ private:
   }
 
   void take(const caf::expected<task_record>& task) {
-    if (!key_.empty() && !service_.options.find_key(key_)) {
-      finish(tool_result(error_response(401, "unauthorized", "the access key was revoked, or has expired")));
-      return;
-    }
     if (!task) {
       finish(tool_result(error_response(task.error())));
       return;
@@ -148,16 +151,9 @@ private:
     return ": it goes on\n\n";
   }
 
-  void finish(const std::string& result) {
-    auto message = rpc_result(what_.request_id, result, what_.result_head);
-    if (streams())
-      client_->end(event_with(message));
-    else
-      client_->answer(json_response(message));
-  }
+  void finish(const std::string& result) { finish_wait(*client_, what_, result); }
 
   service& service_;
-  const std::string key_; // the hash of its secret; empty: it came without one
   const mcp_wait what_;
   const client_ptr client_;
   const steady::time_point until_;
@@ -206,13 +202,16 @@ std::optional<response> read_wait(const json::object& arguments, mcp_wait& out) 
   return std::nullopt;
 }
 
-response hold_for_task(service& s, const caller& who, mcp_wait what) {
+response hold_for_task(service& s, mcp_wait what) {
   auto permit = s.long_ones.enter();
   if (!permit)
     return json_response(rpc_result(what.request_id, tool_result(too_many_long_requests()), what.result_head));
   response out;
-  out.later = [&s, who, what = std::move(what), held = std::make_shared<long_requests::permit>(std::move(*permit))](
-                const client_ptr& client) { std::make_shared<agent_wait>(s, who, what, client)->start(); };
+  out.interrupt = [what](waiting_client& client, const problem& why) {
+    finish_wait(client, what, tool_result(error_response(why)));
+  };
+  out.later = [&s, what = std::move(what), held = std::make_shared<long_requests::permit>(std::move(*permit))](
+                const client_ptr& client) { std::make_shared<agent_wait>(s, what, client)->start(); };
   return out;
 }
 

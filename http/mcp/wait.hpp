@@ -26,6 +26,6 @@ struct mcp_wait {
 std::optional<response> read_wait(const json::object& arguments, mcp_wait& out);
 
 /// Answers when the task has ended or the limit has passed. With a token the answer is a stream that tells of progress.
-response hold_for_task(service& s, const caller& who, mcp_wait what);
+response hold_for_task(service& s, mcp_wait what);
 
 } // namespace overwatch::http

@@ -58,4 +58,27 @@ TEST_F(AccessNodesTest, GoByWhatOneOfThemWasTold) {
   EXPECT_TRUE(all_are("closed")) << "the first key closes it";
 }
 
+TEST_F(AccessNodesTest, KeysOutlastAnElectionButNotTheLossOfTheMajority) {
+  ASSERT_TRUE(support::eventually([&] { return nodes_->is_whole(); }));
+  auto made = nodes_->ask("a", "/access/keys", R"({"name":"k","role":"viewer"})", "POST");
+  ASSERT_TRUE(made && made->status == 200);
+  const auto request = "GET /api/overwatch/access/session HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer " +
+                       support::text_at(json::parse(made->body).as_object(), "secret") + "\r\n\r\n";
+  std::string leader;
+  ASSERT_TRUE(support::eventually([&] { return !(leader = nodes_->current_leader()).empty(); }));
+  auto others = nodes_->names();
+  others.erase(std::find(others.begin(), others.end(), leader));
+  const auto status = [&] { return support::http_client{nodes_->process(others[0]).http_port()}.send(request).status; };
+  ASSERT_TRUE(support::eventually([&] { return status() == 200; }));
+  nodes_->process(leader).kill();
+  EXPECT_TRUE(support::eventually([&] {
+    EXPECT_EQ(status(), 200);
+    return !nodes_->current_leader().empty();
+  }));
+  nodes_->process(others[1]).kill();
+  EXPECT_TRUE(support::eventually([&] { return status() == 503; }));
+  nodes_->process(leader).start();
+  EXPECT_TRUE(support::eventually([&] { return status() == 200; }));
+}
+
 } // namespace overwatch

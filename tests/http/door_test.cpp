@@ -23,9 +23,10 @@ protected:
     options.find_key = [this](std::string_view hash) -> std::optional<access_key> {
       std::lock_guard lock{mutex};
       auto found = keys.find(std::string{hash});
-      return found == keys.end() ? std::nullopt : std::optional{found->second};
+      return found == keys.end() || !current ? std::nullopt : std::optional{found->second};
     };
-    options.mode = [] { return access_mode::closed; };
+    options.knows_access = [this] { return current.load(); };
+    options.mode = [this] { return mode.load(); };
     options.door.trusted_proxies = {"127.0.0.1"};
     options.door.audit_file = directory / "log.jsonl";
   }
@@ -59,6 +60,41 @@ protected:
     return mkdtemp(pattern.data());
   }
 
+  /// Sends a request whose response does not come, and returns once the gateway has it.
+  void begin_wait(raw_client& client, const std::string& line, const std::string& headers,
+                  const std::string& body = {}) {
+    std::unique_lock lock{node->mutex};
+    node->silent = true;
+    const auto before = node->unanswered;
+    lock.unlock();
+    client.send(line + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + std::to_string(body.size()) + "\r\n" +
+                headers + "\r\n" + body);
+    EXPECT_TRUE(wait_until([&] {
+      const std::lock_guard held{node->mutex};
+      return node->unanswered > before;
+    }));
+    lock.lock();
+    node->silent = false;
+  }
+
+  std::string register_worker(const std::string& key) {
+    return json_of(call("POST", "/workers", R"({"name":"w","types":{"build":1}})", bearer(key)))
+      .at("id")
+      .as_string()
+      .c_str();
+  }
+
+  /// The task as it is stored.
+  task_spec submit(const std::string& task, const std::string& key) {
+    const auto reply = call("POST", "/tasks", task, bearer(key));
+    EXPECT_EQ(reply.status, 200) << reply.body;
+    const auto id = parse_task_id(json_of(reply).at("id").as_string().c_str());
+    const std::lock_guard lock{node->mutex};
+    return node->tasks.at(*id).spec;
+  }
+
+  std::atomic<bool> current{true};
+  std::atomic<access_mode> mode{access_mode::closed};
   std::mutex mutex;
   std::map<std::string, access_key> keys; // by hash
   std::filesystem::path directory = temporary_directory();
@@ -160,6 +196,7 @@ TEST_F(DoorTest, AllowedOriginsGetCors) {
   auto preflight = call("OPTIONS", "/tasks", {}, origin + elsewhere + "Access-Control-Request-Method: POST\r\n");
   EXPECT_EQ(preflight.status, 204);
   EXPECT_THAT(preflight.headers["access-control-allow-headers"], HasSubstr("Authorization"));
+  EXPECT_THAT(preflight.headers["access-control-allow-headers"], HasSubstr("Mcp-Method, Mcp-Name"));
   EXPECT_EQ(call("GET", "/stats", {}, origin + elsewhere).status, 401) << "a page needs a key like everybody";
 }
 
@@ -374,4 +411,194 @@ TEST_F(DoorTest, TheAuditLogHasOneLineForASignIn) {
   EXPECT_EQ(entries[0].at("status").as_int64(), 401);
   EXPECT_EQ(entries[1].at("method").as_string(), "SIGN-IN");
   EXPECT_EQ(entries[1].at("key").as_string(), "viewer");
+}
+
+TEST_F(DoorTest, ANewKeyIsAcceptedAsSoonAsItIsReturned) {
+  options.find_key = [lookups = std::make_shared<std::atomic<int>>(0)](std::string_view hash) {
+    access_key key;
+    key.hash = hash;
+    return ++*lookups < 4 ? std::nullopt : std::optional{key}; // the node applies it late
+  };
+  start();
+  const auto made = json_of(call("POST", "/access/keys", R"({"name":"k","role":"viewer"})"));
+  EXPECT_EQ(call("GET", "/stats", {}, bearer(made.at("secret").as_string().c_str())).status, 200);
+}
+
+// -- revocation ------------------------------------------------------------------
+
+TEST_F(DoorTest, ANodeWhoseKeysAreNotCurrentAcceptsNone) {
+  start();
+  const auto wait = "GET /api/overwatch/tasks/" + create() + "?wait=60";
+  raw_client waiting{server->port()};
+  begin_wait(waiting, wait, elsewhere + bearer("viewer"));
+  current = false;
+  EXPECT_EQ(waiting.read().status, 503);
+  EXPECT_EQ(call("GET", "/stats", {}, elsewhere + bearer("admin")).status, 503);
+  EXPECT_EQ(call("GET", "/stats").status, 200) << "the node's own machine needs no key";
+  mode = access_mode::open; // or it was, when the node last knew
+  EXPECT_EQ(call("POST", "/tasks", R"({"name":"n"})", elsewhere).status, 503);
+  EXPECT_EQ(call("GET", "/stats", {}, elsewhere).status, 200);
+  current = true;
+  EXPECT_EQ(call("POST", "/tasks", R"({"name":"n"})", elsewhere).status, 200);
+}
+
+TEST_F(DoorTest, AWaitingClaimEndsWithItsKeyAndItsWorkerLeaves) {
+  start();
+  const auto claim = "POST /api/overwatch/workers/" + register_worker("worker") + "/claim";
+  raw_client client{server->port()};
+  begin_wait(client, claim, bearer("worker"), R"({"wait":"60s"})");
+  revoke("worker");
+  EXPECT_EQ(client.read().status, 401);
+  EXPECT_TRUE(wait_until([&] {
+    const std::lock_guard lock{node->mutex};
+    return node->workers.empty();
+  }));
+  EXPECT_EQ(client.request("GET", "/api/overwatch/stats").status, 200) << "the connection is still usable";
+}
+
+TEST_F(DoorTest, AWaitChecksItsKeyBeforeItDelivers) {
+  start();
+  const auto wait = "GET /api/overwatch/tasks/" + create() + "?wait=60";
+  raw_client client{server->port()};
+  begin_wait(client, wait, bearer("viewer"));
+  revoke("viewer");
+  release(gateway);
+  EXPECT_EQ(client.read().status, 401);
+}
+
+TEST_F(DoorTest, AWaitWithoutAKeyEndsWhenTheClusterIsClosed) {
+  mode = access_mode::open;
+  start();
+  const auto wait = "GET /api/overwatch/tasks/" + create() + "?wait=60";
+  raw_client client{server->port()};
+  begin_wait(client, wait, elsewhere);
+  mode = access_mode::closed;
+  EXPECT_EQ(client.read().status, 401);
+}
+
+TEST_F(DoorTest, AnMcpWaitEndsWithItsKey) {
+  start();
+  const auto id = create();
+  for (const std::string meta : {"", R"("_meta":{"progressToken":1},)"}) {
+    const std::string key = meta.empty() ? "viewer" : "operator";
+    raw_client client{server->port()};
+    begin_wait(client, "POST /mcp", bearer(key),
+               R"({"jsonrpc":"2.0","id":7,"method":"tools/call","params":{)" + meta +
+                 R"("name":"wait_for_task","arguments":{"id":")" + id + R"("}}})");
+    revoke(key);
+    EXPECT_THAT(client.read_until("\"isError\":true"), testing::AllOf(HasSubstr("\"id\":7"), HasSubstr("revoked")));
+  }
+}
+
+TEST_F(DoorTest, AKeyThatIsRevokedWhileTheBodyArrivesChangesNothing) {
+  options.find_key = [this, find = options.find_key](std::string_view hash) {
+    auto key = find(hash);
+    revoke("operator"); // right after the request's headers were checked
+    return key;
+  };
+  start();
+  EXPECT_EQ(call("PUT", "/gates/g", R"({"open":false})", bearer("operator")).status, 401);
+  EXPECT_EQ(call("GET", "/gates/g").status, 404);
+}
+
+// -- limits ----------------------------------------------------------------------
+
+TEST_F(DoorTest, ALimitedKeySharesNamesOnlyWithKeysOfTheSameLimits) {
+  add_key("ci", access_role::operator_).limits.task_types = {"test", "build"};
+  add_key("rotated", access_role::operator_).limits.task_types = {"build", "test"};
+  add_key("team", access_role::operator_).limits.subsystem = "core";
+  start();
+  const std::string task = R"({"name":"n","task_type":"build","unique_key":"x","cache":{"key":"x","ttl":60},
+    "concurrency":{"key":"x"},"rate":{"key":"x"},"resources":{"exclusive":["x"]}})";
+  const std::map<std::string, std::string> names{
+    {"ci", "limited:build+test:x"}, {"team", "limited:@core:x"}, {"operator", "x"}};
+  for (const auto& [key, name] : names) {
+    const auto spec = submit(task, key);
+    EXPECT_THAT((std::vector{spec.unique_key, spec.cache.key, spec.concurrency.key, spec.rate.key,
+                             spec.resources.exclusive.at(0)}),
+                testing::Each(name));
+  }
+  const auto with_key = [](const std::string& name) {
+    return R"({"name":"n","task_type":"build","unique_key":")" + name + "\"}";
+  };
+  const auto first = submit(task, "ci");
+  EXPECT_EQ(submit(task, "rotated").id, first.id);
+  EXPECT_EQ(submit(with_key(first.unique_key), "ci").id, first.id) << "the prefix is added once";
+  EXPECT_NE(submit(with_key(first.unique_key), "team").id, first.id);
+  EXPECT_LE(submit(with_key(std::string(task_limits::label_bytes, 'x')), "ci").unique_key.size(),
+            task_limits::label_bytes);
+}
+
+TEST_F(DoorTest, AVehicleStaysExclusiveForALimitedKey) {
+  add_key("garage", access_role::operator_).limits.task_types = {"obd2_diagnostic"};
+  start();
+  const auto spec = submit(R"({"name":"n","task_type":"obd2_diagnostic","payload":{"vehicle":"van"}})", "garage");
+  EXPECT_THAT(spec.resources.exclusive, testing::ElementsAre("obd2:van"));
+}
+
+TEST_F(DoorTest, ALimitedKeyRollsBackNoKeysOrFiles) {
+  add_key("ci", access_role::operator_).limits.task_types = {"build"};
+  start();
+  for (const std::string scope : {R"({"keys":["prod/"]})", R"({"files":["/srv/site"]})"}) {
+    const auto task = R"({"name":"n","task_type":"build","snapshot":)" + scope + "}";
+    EXPECT_EQ(call("POST", "/tasks", task, bearer("ci")).status, 403);
+    EXPECT_EQ(call("POST", "/workflows", R"({"name":"w","tasks":[)" + task + "]}", bearer("ci")).status, 403);
+    EXPECT_EQ(call("POST", "/tasks/" + create(task) + "/rollback", {}, bearer("ci")).status, 403);
+  }
+}
+
+TEST_F(DoorTest, ALimitedOperatorActsOnlyForItsOwnWorkers) {
+  add_key("ci", access_role::operator_).limits.subsystem = "ci";
+  start();
+  const auto other = "/workers/" + register_worker("worker");
+  EXPECT_EQ(call("POST", other + "/claim", {}, bearer("ci")).status, 404);
+  EXPECT_EQ(call("DELETE", other, {}, bearer("ci")).status, 404);
+  const auto executor = [this](const std::string& path, const std::string& number, const std::string& key) {
+    const auto body = R"({"worker_id":"worker-)" + number + R"(-kind","backend_type":"b"})";
+    return fetch(server->port(), "POST", "/api/v1/workers/" + path, body, bearer(key)).status;
+  };
+  ASSERT_EQ(executor("register", "001", "worker"), 201);
+  EXPECT_EQ(executor("register", "001", "ci"), 403);
+  EXPECT_EQ(executor("worker-001-kind/claim", "001", "ci"), 403);
+  ASSERT_EQ(executor("register", "002", "ci"), 201);
+  EXPECT_EQ(executor("worker-002-kind/claim", "002", "ci"), 200);
+  {
+    const std::lock_guard lock{node->mutex};
+    EXPECT_THAT(node->subsystems, testing::ElementsAre("ci")) << "it claims tasks of its subsystem only";
+  }
+  EXPECT_EQ(call("DELETE", "/workers/" + register_worker("ci"), {}, bearer("ci")).status, 200);
+}
+
+TEST_F(DoorTest, AScheduleGetsTheFairnessKeyOfItsAuthor) {
+  add_key("team", access_role::operator_).limits.fairness_key = "team-a";
+  start();
+  ASSERT_EQ(call("PUT", "/schedules/s", R"({"interval":60,"task":{"name":"n"}})", bearer("team")).status, 200);
+  const std::lock_guard lock{node->mutex};
+  EXPECT_EQ(node->schedules.at("s").definition.task.spec->fairness_key, "team-a");
+}
+
+TEST_F(DoorTest, EachCallOfAnMcpBatchCountsAgainstTheRate) {
+  add_key("agent", access_role::operator_).requests_per_minute = 2;
+  start();
+  boost::json::array batch;
+  for (int i = 0; i < 5; ++i)
+    batch.push_back(boost::json::parse(R"({"jsonrpc":"2.0","method":"tools/call","id":)" + std::to_string(i) +
+                                       R"(,"params":{"name":"submit_task","arguments":{"name":"n"}}})"));
+  const auto replies = json_of(fetch(server->port(), "POST", "/mcp", boost::json::serialize(batch), bearer("agent")));
+  ASSERT_EQ(replies.as_array().size(), 5u);
+  EXPECT_THAT(boost::json::serialize(replies.at(4)), HasSubstr("more than 2 requests a minute"));
+  const std::lock_guard lock{node->mutex};
+  EXPECT_EQ(node->tasks.size(), 2u);
+}
+
+TEST_F(DoorTest, AConfinedUserIsNeverAdminWithoutAKey) {
+  options.door.is_confined = [](const tcp_peer& peer) { return peer.port != 0 && peer.port != peer.server_port; };
+  mode = access_mode::open;
+  start();
+  for (const auto& headers : {std::string{}, elsewhere}) {
+    EXPECT_EQ(call("POST", "/access/keys", R"({"name":"k","role":"admin"})", headers).status, 403);
+    EXPECT_EQ(json_of(call("GET", "/access/session", {}, headers)).at("role").as_string(), "operator");
+    EXPECT_EQ(call("POST", "/tasks", R"({"name":"n"})", headers).status, 200);
+  }
+  EXPECT_EQ(call("GET", "/access", {}, bearer("admin")).status, 200);
 }

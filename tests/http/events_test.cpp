@@ -118,7 +118,7 @@ TEST_F(EventsTest, ClosingTheClusterEndsTheStreamsOfThoseWithoutAKey) {
   program.read_until("heartbeat");
   *mode = access_mode::open;
   raw_client stranger{server->port()};
-  stranger.send(get(""));
+  stranger.send(get("", "X-Forwarded-For: 203.0.113.9\r\n"));
   stranger.read_until("heartbeat");
   *mode = access_mode::closed;
   EXPECT_THAT(stranger.read_until("}\n\n"), HasSubstr("event: error\ndata: {\"code\":\"unauthorized\""));

@@ -278,6 +278,15 @@ TEST_F(McpTest, AWaitWithATokenTellsOfProgress) {
   EXPECT_EQ(reply.find("\"progress\":40", told + 60), std::string::npos) << "it is told when it grows";
 }
 
+TEST_F(McpTest, AToolThatDoesNotWaitRefusesTo) {
+  start();
+  auto refused = answer_in(json_of(
+    post(R"({"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"show_task","arguments":{"wait":5,"id":")" +
+         create() + R"("}}})")));
+  EXPECT_TRUE(refused.failed);
+  EXPECT_THAT(refused.text, HasSubstr("wait_for_task"));
+}
+
 TEST_F(McpTest, AgentsHaveTheRightsOfTheirKey) {
   access_key viewer;
   viewer.name = "reader";

@@ -86,4 +86,73 @@ TEST_F(AccessFollowerTest, ReadsAnewWhenTheLeaderChanges) {
   EXPECT_EQ(view->mode(), access_mode::closed);
 }
 
+/// The leader is a stand-in that can be silent, or ahead of this node.
+class AccessFreshnessTest : public AccessFollowerTest {
+protected:
+  void follow_leader() {
+    auto leader = system_.spawn([this](caf::event_based_actor*) -> caf::behavior {
+      return {[this](const cluster_request&) -> caf::result<cluster_status> {
+        ++requests;
+        if (!reachable)
+          return make_error(ec::not_leader, "no leader");
+        cluster_status x;
+        x.partitions.emplace_back().committed = committed;
+        return x;
+      }};
+    });
+    spawned_.push_back(leader);
+    follow(caf::actor_cast<gateway_actor>(leader));
+  }
+
+  /// Whether the view was current at each of the next seconds.
+  bool stays_current(int seconds) {
+    auto always = true;
+    for (int i = 0; i < seconds; ++i) {
+      advance(1s);
+      always = always && is_current();
+    }
+    return always;
+  }
+
+  bool is_current() { return view->is_current(system_.clock().now()); }
+
+  bool reachable = true;
+  uint64_t committed = 0;
+  size_t requests = 0;
+};
+
+TEST_F(AccessFreshnessTest, KeysOutlastAnElectionButNotALongerAbsenceOfTheLeader) {
+  begin();
+  create(key("a"));
+  follow_leader();
+  EXPECT_TRUE(stays_current(20));
+  reachable = false;
+  EXPECT_TRUE(stays_current(6));
+  advance(2s);
+  EXPECT_FALSE(is_current());
+  reachable = true;
+  advance(1s);
+  EXPECT_TRUE(is_current());
+}
+
+TEST_F(AccessFreshnessTest, ANodeThatLagsIsNotCurrentUntilItCatchesUp) {
+  begin();
+  create(key("a"));
+  follow_leader();
+  committed = ask<group_status>(links.replica, group_request{}).committed + 1;
+  EXPECT_FALSE(stays_current(8));
+  revoke("a");
+  EXPECT_TRUE(is_current());
+  EXPECT_FALSE(knows('a'));
+}
+
+TEST_F(AccessFreshnessTest, AClusterWithoutKeysIsNotPolled) {
+  begin();
+  follow_leader();
+  EXPECT_TRUE(stays_current(20));
+  EXPECT_EQ(requests, 1u);
+  create(key("a"));
+  EXPECT_TRUE(stays_current(20));
+}
+
 } // namespace overwatch::test
