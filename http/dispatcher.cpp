@@ -1,5 +1,6 @@
 #include "http/dispatcher.hpp"
 
+#include "http/door_guard.hpp"
 #include "http/heady/errors.hpp"
 #include "http/page/page.hpp"
 #include "http/socketio/engine.hpp"
@@ -124,7 +125,7 @@ response dispatcher::handle(exchange& x, const route& row) {
   call.parameters.check(row.query, errors);
   if (!errors.empty())
     return error_response(errors);
-  return (x.fast ? row.prompt : row.handle)(service_, call);
+  return x.fast ? row.prompt(service_, call) : run_route(service_, row, call);
 }
 
 const route* dispatcher::route_at(const exchange& x) const {
