@@ -78,8 +78,7 @@ std::string proof_of(const caller& who, const std::string& name) {
 }
 
 std::optional<response> refuse_other(const caller& who, const worker_record& x) {
-  auto is_operator = who.role && permits(*who.role, access_role::operator_);
-  if (is_operator || hash_of_secret(x.owner) == hash_of_secret(proof_of(who, x.name)))
+  if (manages_all_workers(who) || hash_of_secret(x.owner) == hash_of_secret(proof_of(who, x.name)))
     return std::nullopt;
   return refuse(403, x.name + " was registered with another access key");
 }
@@ -323,9 +322,12 @@ response heartbeat(service& s, const request& x) {
 // -- claim -----------------------------------------------------------------------
 
 // Attaches it to the runtime, unless another request of the same worker did so meanwhile.
-caf::expected<worker_record> attach(service& s, const worker_record& x, const std::string& address) {
-  register_worker_request request{x.name, {{std::string{task_type}, 1}}, address, {}};
-  auto registered = s.ask<worker_registration>(std::move(request));
+caf::expected<worker_record> attach(service& s, const worker_record& x, const caller& who) {
+  register_worker_request request{x.name, {{std::string{task_type}, 1}}, who.address, {}};
+  auto subsystem = who.key ? who.key->limits.subsystem : std::string{};
+  auto registered = subsystem.empty()
+                      ? s.ask<worker_registration>(std::move(request))
+                      : s.ask<worker_registration>(register_for_subsystems_request{std::move(request), {subsystem}});
   if (!registered)
     return std::move(registered.error());
   auto stored = change_worker(s, x.name, [&](worker_record& worker) {
@@ -347,7 +349,7 @@ caf::expected<bool> may_claim(service& s, const worker_record& x) {
 
 // What it gets, with the id by which it is attached in `x`. It attaches anew when its lease has ended, or when it left
 // with a task: another request of the same worker may have done so meanwhile.
-caf::expected<claim_reply> claim_for(service& s, worker_record& x, const std::string& address) {
+caf::expected<claim_reply> claim_for(service& s, worker_record& x, const caller& who) {
   for (bool attached_now = false;; attached_now = true) {
     auto allowed = may_claim(s, x);
     if (!allowed)
@@ -362,7 +364,7 @@ caf::expected<claim_reply> claim_for(service& s, worker_record& x, const std::st
       if (attached_now)
         return claim_reply{};
     }
-    auto attached = attach(s, x, address);
+    auto attached = attach(s, x, who);
     if (!attached)
       return std::move(attached.error());
     x = std::move(*attached);
@@ -414,7 +416,7 @@ response claim(service& s, const request& x) {
   auto worker = acting_worker(s, x, 404, refusal);
   if (!worker)
     return refusal;
-  auto reply = claim_for(s, *worker, x.who.address);
+  auto reply = claim_for(s, *worker, x.who);
   if (!reply)
     return error_response(reply.error());
   if (reply->attempts.empty())

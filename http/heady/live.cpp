@@ -130,7 +130,7 @@ public:
   }
 
   void connected(const socket_ptr& x, const boost::json::value&) override {
-    clients_[x->id()] = {x, !x->who().key && is_open()};
+    clients_[x->id()] = {x};
     if (!x->recovered() || interrupted_.erase(x->id()) > 0)
       newcomers_[x->id()] = x;
     newest_ = x->id();
@@ -146,8 +146,9 @@ public:
     auto found = clients_.find(x->id());
     if (found == clients_.end() || found->second.socket != x)
       return; // it came back already
+    const bool was_paused = found->second.paused;
     clients_.erase(found);
-    if (newcomers_.erase(x->id()) > 0 && interrupted_.size() < max_interrupted)
+    if ((newcomers_.erase(x->id()) > 0 || was_paused) && interrupted_.size() < max_interrupted)
       interrupted_.insert(x->id());
     last_seen_ = clock::now();
   }
@@ -167,15 +168,13 @@ public:
 private:
   struct client {
     socket_ptr socket;
-    bool came_to_open = false; // without a key, while nobody needed one
+    bool paused = false; // it gets no events while the node cannot confirm its key
   };
 
   std::shared_ptr<live_line> find_line() {
     std::lock_guard lock{line_mutex_};
     return line_;
   }
-
-  bool is_open() const { return service_.options.mode && service_.options.mode() == access_mode::open; }
 
   void tick() {
     if (clients_.empty() && clock::now() > last_seen_ + longest_absence) {
@@ -186,25 +185,45 @@ private:
       ticks_ = false;
       return;
     }
-    expel();
+    check_access();
     tell_who_came();
     feed_->tick();
     greet_soon();
     line_->post([this] { tick(); }, between_ticks);
   }
 
-  // Those whose keys count no longer.
-  void expel() {
-    std::vector<socket_ptr> gone; // each that goes changes the list
-    for (const auto& [id, x] : clients_) {
-      const auto& key = x.socket->who().key;
-      const bool may_stay =
-        key ? service_.options.find_key && service_.options.find_key(key->hash) : !x.came_to_open || is_open();
-      if (!may_stay)
+  // Disconnects clients that lost access. One whose key cannot be confirmed is paused instead, because Socket.IO
+  // clients do not reconnect after the server has disconnected them.
+  void check_access() {
+    std::vector<socket_ptr> gone;             // each that goes changes the list
+    std::map<std::string_view, int> statuses; // by the hash of the key; empty: the cluster was open
+    for (auto& [id, x] : clients_) {
+      const auto& who = x.socket->who();
+      if (!is_revocable(who))
+        continue;
+      auto [status, is_new] = statuses.try_emplace(who.key ? std::string_view{who.key->hash} : std::string_view{}, 200);
+      if (auto refusal = is_new ? service_.entrance.recheck(who, intent::read) : std::nullopt)
+        status->second = refusal->status;
+      if (status->second == 401)
         gone.push_back(x.socket);
+      else
+        set_paused(x, status->second != 200);
     }
     for (const auto& x : gone)
       x->disconnect(true);
+  }
+
+  // A client that resumes gets the current state, like a new one.
+  void set_paused(client& x, bool paused) {
+    if (std::exchange(x.paused, paused) == paused)
+      return;
+    if (!paused) {
+      newcomers_[x.socket->id()] = x.socket;
+      return;
+    }
+    newcomers_.erase(x.socket->id());
+    for (auto topic : all_topics)
+      x.socket->leave(std::string{name_of(topic)});
   }
 
   // -- what happens ------------------------------------------------------------------
@@ -212,6 +231,7 @@ private:
   void tell(live_topic topic, std::string_view event, const std::string& content) {
     if (!ticks_)
       return; // nobody is there, or will come back to what was missed
+    check_access();
     line_->all().emit(main_space, name_of(topic), event, content);
   }
 
@@ -287,6 +307,7 @@ private:
       for (const auto& [topic, messages] : state)
         for (const auto& x : messages)
           tell(topic, x.event, x.content);
+    check_access();
     if (newcomers_.empty())
       return;
     // Those who are new share a room, which they keep: who loses the connection now is told when it is back.
@@ -302,7 +323,7 @@ private:
 
   void subscribe(const socket_ptr& x, live_topic topic) {
     x->join(choice_of(topic));
-    if (newcomers_.count(x->id()) == 0)
+    if (newcomers_.count(x->id()) == 0 && !clients_.at(x->id()).paused)
       let_hear(*x);
   }
 

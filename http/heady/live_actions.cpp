@@ -34,11 +34,6 @@ std::optional<problem> problem_of(const caf::expected<Reply>& x, std::string_vie
   return out;
 }
 
-std::optional<problem> refuse_spec_of(const caller& who, const task_spec& spec) {
-  auto refused = refuse_type(who, spec.task_type);
-  return refused ? refused : refuse_subsystem(who, spec.subsystem);
-}
-
 } // namespace
 
 bool live_actions::take(const socketio::socket_ptr& x, const std::string& event, const boost::json::array& arguments,
@@ -90,11 +85,13 @@ live_actions::done live_actions::answer_to(const socketio::socket_ptr& x, const 
 
 // One who may not, or does it too often.
 live_actions::outcome live_actions::refuse(const caller& who, bool is_about_task) {
+  if (auto refusal = service_.entrance.recheck(who, intent::change))
+    return refusal;
   if (!who.role || !permits(*who.role, needs::operator_))
     return problem{403, "forbidden", "an access key with the role operator is needed", {}};
   if (!is_about_task && is_limited(who))
     return problem{403, "forbidden", "the key \"" + who.key->name + "\" is limited to some tasks", {}};
-  if (refuse_haste(service_, who, purpose::standard))
+  if (service_.entrance.charge(who) || refuse_haste(service_, who, purpose::standard))
     return problem{429, "rate_limited", "too many requests in this minute", {}};
   return std::nullopt;
 }
@@ -110,7 +107,7 @@ void live_actions::cancel(const socketio::socket_ptr& x, const task_id& id, cons
     return;
   }
   line_->ask<task_record>(get_request{id}, [x, then, go_on](const caf::expected<task_record>& task) {
-    if (auto refused = task ? refuse_spec_of(x->who(), task->spec) : problem_of(task, no_unfinished_task))
+    if (auto refused = task ? refuse_spec(x->who(), task->spec) : problem_of(task, no_unfinished_task))
       then(refused);
     else
       go_on();

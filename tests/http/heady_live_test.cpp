@@ -361,6 +361,56 @@ TEST_F(HeadyLiveTest, WhoseKeyIsRevokedHearsNothingMore) {
   EXPECT_TRUE(packet.empty() || packet.front() == '1') << packet;
 }
 
+TEST_F(HeadyLiveTest, AnEventAfterTheRevocationIsNotDelivered) {
+  start();
+  live_client client{server->port(), add_key("viewer", access_role::viewer)};
+  client.next("initial:alerts");
+  {
+    std::lock_guard lock{mutex};
+    keys.clear();
+  }
+  publish(create(R"({"name":"afterwards"})"), event_kind::task_created, task_status::queued);
+  release(gateway);
+  for (auto packet = client.next_packet(); !packet.empty() && packet.front() == '2'; packet = client.next_packet())
+    EXPECT_THAT(packet, testing::Not(HasSubstr("afterwards")));
+}
+
+TEST_F(HeadyLiveTest, AClientIsPausedWhileItsKeyCannotBeConfirmed) {
+  auto current = std::make_shared<std::atomic<bool>>(true);
+  options.knows_access = [current] { return current->load(); };
+  options.find_key = [current, find = options.find_key](std::string_view hash) {
+    return *current ? find(hash) : std::nullopt;
+  };
+  start();
+  live_client client{server->port(), add_key("operator", access_role::operator_)};
+  live_client local{server->port()};
+  client.next("initial:alerts");
+  local.next("initial:alerts");
+  *current = false;
+  auto id = create();
+  publish(id, event_kind::task_created, task_status::queued);
+  release(gateway);
+  local.next("task:created");
+  client.emit("task:cancel", '"' + id + '"');
+  auto event = client.next();
+  for (; !event.first.empty() && event.first != "task:cancel:response"; event = client.next())
+    EXPECT_NE(event.first, "task:created");
+  EXPECT_THAT(boost::json::serialize(event.second), HasSubstr("cannot confirm"));
+  *current = true;
+  EXPECT_EQ(client.next("initial:tasks").as_array().size(), 1u);
+}
+
+TEST_F(HeadyLiveTest, ActionsCountAgainstTheRateOfTheKey) {
+  add_key("slow", access_role::operator_);
+  keys.begin()->second.requests_per_minute = 1;
+  start();
+  live_client client{server->port(), {}, R"({"token":"slow"})"};
+  client.emit("task:cancel", '"' + create() + '"');
+  EXPECT_TRUE(client.next("task:cancel:response").at("success").as_bool());
+  client.emit("task:cancel", '"' + create() + '"');
+  EXPECT_THAT(std::string{client.next("task:cancel:response").at("error").as_string()}, HasSubstr("too many"));
+}
+
 TEST_F(HeadyLiveTest, WhoMissedSomethingGetsTheNewestTasksAgain) {
   start();
   live_client client{server->port()};
