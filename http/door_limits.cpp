@@ -1,7 +1,6 @@
 #include "http/door_limits.hpp"
 
 #include "config/text/percent.hpp"
-#include "messages/vehicle.hpp"
 
 #include <algorithm>
 #include <set>
@@ -41,15 +40,11 @@ void add_prefix(const std::string& prefix, std::string& name) {
   name = prefix + (prefix.size() + name.size() > task_limits::label_bytes ? hash_of_secret(name) : name);
 }
 
+// Concurrency keys and exclusive names stay shared: tasks rely on excluding each other, whoever submitted them.
 void prefix_shared_names(const access_limits& limits, task_spec& spec) {
   const auto prefix = name_prefix(limits);
-  for (auto* name : {&spec.unique_key, &spec.cache.key, &spec.concurrency.key, &spec.rate.key})
+  for (auto* name : {&spec.unique_key, &spec.cache.key, &spec.rate.key})
     add_prefix(prefix, *name);
-  // A vehicle's adapter serves one task at a time, whoever submitted it.
-  const auto adapter = exclusive_name_of_vehicle({});
-  for (auto& name : spec.resources.exclusive)
-    if (spec.task_type != vehicle_task_type || name.compare(0, adapter.size(), adapter) != 0)
-      add_prefix(prefix, name);
 }
 
 std::optional<response> refuse_stored(service& s, const caller& who, const task_id& id,

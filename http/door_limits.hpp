@@ -15,8 +15,8 @@ std::optional<problem> refuse_subsystem(const caller& who, std::string_view subs
 std::optional<problem> refuse_spec(const caller& who, const task_spec& spec);
 
 /// Checks a task that is submitted through any API, and applies the key's limits to it. The task gets the key's
-/// fairness key. With a limited key it may have no snapshot scope, and its unique, cache, concurrency and rate keys and
-/// its exclusive names get a prefix (`limited:build:db`), so that it shares them only with keys of the same limits.
+/// fairness key. With a limited key it may have no snapshot scope, and its unique, cache and rate keys get a
+/// prefix (`limited:build:db`), so that it shares them only with keys of the same limits.
 std::optional<problem> limit_task(const caller& who, submission& task);
 
 /// Looks at a stored task, when the key is limited.

@@ -514,9 +514,8 @@ TEST_F(DoorTest, ALimitedKeySharesNamesOnlyWithKeysOfTheSameLimits) {
     {"ci", "limited:build+test:x"}, {"team", "limited:@core:x"}, {"operator", "x"}};
   for (const auto& [key, name] : names) {
     const auto spec = submit(task, key);
-    EXPECT_THAT((std::vector{spec.unique_key, spec.cache.key, spec.concurrency.key, spec.rate.key,
-                             spec.resources.exclusive.at(0)}),
-                testing::Each(name));
+    EXPECT_THAT((std::vector{spec.unique_key, spec.cache.key, spec.rate.key}), testing::Each(name));
+    EXPECT_THAT((std::vector{spec.concurrency.key, spec.resources.exclusive.at(0)}), testing::Each("x"));
   }
   const auto with_key = [](const std::string& name) {
     return R"({"name":"n","task_type":"build","unique_key":")" + name + "\"}";
