@@ -66,14 +66,18 @@ public:
                                   [self = shared_from_this()](const auto& page) { self->send(page); });
   }
 
+  void fail(waiting_client& client, const problem& why) const {
+    if (opened_) // the status has been sent
+      client.end("\n[this download is incomplete: " + why.message + "]\n");
+    else
+      client.answer(error_response(why));
+  }
+
 private:
   void send(const caf::expected<output_page>& page) {
     auto client = client_.lock();
     if (!page) {
-      if (opened_) // the status has been sent
-        client->end("\n[this download is incomplete: " + describe(page.error()).message + "]\n");
-      else
-        client->answer(error_response(page.error()));
+      fail(*client, to_problem(describe(page.error())));
       return;
     }
     if (!std::exchange(opened_, true)) {
@@ -117,9 +121,9 @@ response download_task_log(service& s, const request& x) {
   if (!permit)
     return too_many_long_requests();
   response out;
-  out.later = [download = std::make_shared<log_download>(s, *id, std::move(*permit))](const client_ptr& client) {
-    download->read(client);
-  };
+  auto download = std::make_shared<log_download>(s, *id, std::move(*permit));
+  out.later = [download](const client_ptr& client) { download->read(client); };
+  out.interrupt = [download](waiting_client& client, const problem& why) { download->fail(client, why); };
   return out;
 }
 
