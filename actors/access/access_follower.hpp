@@ -71,8 +71,8 @@ private:
   std::optional<access_reading> reading_;
   uint64_t position_ = 0;                          ///< the Raft log up to this index is in the view, without a gap
   std::vector<access_confirmation> confirmations_; ///< that the view has not reached; expired ones are dropped
-  bool looking_ = false; ///< a question or a timer is under way
-  bool again_ = false;   ///< look once more afterwards
+  bool looking_ = false;                           ///< a question or a timer is under way
+  bool again_ = false;                             ///< look once more afterwards
   bool known_ = false;
   access_mode told_ = access_mode::closed;
 };

@@ -47,8 +47,8 @@ public:
 
 private:
   struct call {
-    std::string id;     // JSON; empty: of a message without one
-    bool waits = false; // for a task
+    std::string id;          // JSON; empty: of a message without one
+    bool waits = false;      // for a task
     bool is_request = false; // it must get a response
     std::atomic<bool> cancelled{false};
     std::atomic<bool> late{false}; // cancelled because the input has ended

@@ -25,8 +25,8 @@ using curl_ptr = std::unique_ptr<CURL, void (*)(CURL*)>;
 using list_ptr = std::unique_ptr<curl_slist, void (*)(curl_slist*)>;
 
 constexpr milliseconds dial_limit{5'000};
-constexpr milliseconds short_limit{5'000};     // of a notification
-constexpr milliseconds resume_pause{1'000};    // unless the server names another
+constexpr milliseconds short_limit{5'000};  // of a notification
+constexpr milliseconds resume_pause{1'000}; // unless the server names another
 constexpr milliseconds shortest_resume{10};
 constexpr milliseconds look_for_end{100};
 constexpr uint32_t most_failed_resumes = 5;  // in a row
