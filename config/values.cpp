@@ -25,7 +25,7 @@ std::string lower(std::string_view text) {
   return result;
 }
 
-std::string quoted(std::string_view value) {
+std::string in_quotes(std::string_view value) {
   constexpr size_t shown = 80;
   const auto text = with_hidden_secrets(value);
   return "\"" + text.substr(0, shown) + (text.size() > shown ? "...\"" : "\"");
@@ -43,7 +43,7 @@ std::string join(const std::vector<std::string_view>& words) {
 /// What a value is, for "must be a number, not ...".
 std::string kind_text(const config_value& value) {
   struct {
-    std::string operator()(const std::string& x) const { return "the text " + quoted(x); }
+    std::string operator()(const std::string& x) const { return "the text " + in_quotes(x); }
     std::string operator()(int64_t x) const { return std::to_string(x); }
     std::string operator()(double) const { return "a number with a fraction"; }
     std::string operator()(bool x) const { return x ? "true" : "false"; }
@@ -157,7 +157,7 @@ struct assigner {
       if (text == nullptr)
         return "must be " + expected + "; one entry is " + entry_text(item);
       if (rules.task_types && !names_task_type(*text))
-        return quoted(*text) + " cannot name a task type: " + std::string{task_type_rule};
+        return in_quotes(*text) + " cannot name a task type: " + std::string{task_type_rule};
       result.push_back(*text);
     }
     *place = std::move(result);
@@ -167,10 +167,10 @@ struct assigner {
   std::string operator()(std::map<std::string, uint32_t>* place) const {
     return map(*place, [this](const config_entry& entry, uint32_t& target) {
       if (rules.task_types && !names_task_type(entry.key))
-        return quoted(entry.key) + " cannot name a task type: " + std::string{task_type_rule};
+        return in_quotes(entry.key) + " cannot name a task type: " + std::string{task_type_rule};
       if (number(entry.value, target).empty())
         return std::string{};
-      return "must be " + expected + "; " + quoted(entry.key) + " has " + kind_text(entry.value);
+      return "must be " + expected + "; " + in_quotes(entry.key) + " has " + kind_text(entry.value);
     });
   }
 
@@ -178,7 +178,7 @@ struct assigner {
     return map(*place, [this](const config_entry& entry, std::string& target) {
       auto* text = std::get_if<std::string>(&entry.value.data);
       if (text == nullptr)
-        return "must be " + expected + "; " + quoted(entry.key) + " has " + entry_text(entry.value);
+        return "must be " + expected + "; " + in_quotes(entry.key) + " has " + entry_text(entry.value);
       target = *text;
       return std::string{};
     });
@@ -193,7 +193,7 @@ struct assigner {
     for (auto& entry : source->entries) {
       auto [at, fresh] = result.emplace(entry.key, typename Map::mapped_type{});
       if (!fresh)
-        return quoted(entry.key) + " occurs twice";
+        return in_quotes(entry.key) + " occurs twice";
       if (auto wrong = read(entry, at->second); !wrong.empty())
         return wrong;
     }
