@@ -22,6 +22,8 @@ DEFAULT_PORT = "8765"
 TIMEOUT_SECONDS = 240  # reached only when a page waits for something that never happens
 PR_SET_CHILD_SUBREAPER = 36
 FENCE = re.compile(r"^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
+FILE_NAME = re.compile(r"# (\w+\.py)\n")
+PYTHON_LIBRARY = Path(__file__).resolve().parents[2] / "http/clients/python"
 
 
 @dataclass
@@ -40,6 +42,8 @@ def parse_steps(page: str) -> list[Step]:
         line = page.count("\n", 0, block.start()) + 1
         if language == "sh":
             steps.append(Step(line, body))
+        elif language == "python" and (named := FILE_NAME.match(body)):
+            steps.append(Step(line, f"printf %s {shlex.quote(body)} > {named[1]}\n"))
         elif language == "python":
             steps.append(Step(line, f"python3 -c {shlex.quote(body)}\n"))
         elif language == "text" and steps:
@@ -100,6 +104,8 @@ def run_steps(steps: list[Step], binary: Path, scratch: Path, default_port: str)
         "HOME": str(scratch / "home"),
         "LANG": "C.UTF-8",
         "TZ": "UTC",
+        "PYTHONPATH": str(PYTHON_LIBRARY),
+        "PYTHONDONTWRITEBYTECODE": "1",
         "OVERWATCH_URL": f"http://127.0.0.1:{default_port}",
     }
     failure = None
