@@ -181,7 +181,7 @@ void pool_state::start(uint64_t number, std::vector<assignment> batch) {
     attempt x;
     x.worker = number;
     x.stop = std::make_shared<cancellation>();
-    x.report = std::make_shared<attempt_report>(options_.output_limit);
+    x.report = std::make_shared<attempt_report>(options_.output_limit, options_.clock);
     x.began = time;
     x.deadline = spec.deadline;
     x.timeout_at = ticks + spec.timeout;

@@ -47,7 +47,7 @@ void attempt_report::progress(double percent, std::string message) {
 void attempt_report::log(log_level level, std::string message, std::string data) {
   if (data.size() > task_limits::message_bytes)
     data = R"({"dropped_data_bytes":)" + std::to_string(data.size()) + '}';
-  auto time = now();
+  auto time = clock_();
   std::lock_guard lock{mutex_};
   if (closed_)
     return;

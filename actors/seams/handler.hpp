@@ -55,8 +55,9 @@ public:
     bool empty() const { return !has_progress && lines.empty() && dropped == 0; }
   };
 
-  /// `output_limit`: bytes of output that the attempt keeps, at least 1 MiB.
-  explicit attempt_report(uint64_t output_limit = default_output_limit) : output_{output_limit} {}
+  /// `output_limit`: bytes of output that the attempt keeps, at least 1 MiB. `clock` is called from any thread.
+  explicit attempt_report(uint64_t output_limit = default_output_limit, std::function<timestamp()> clock = now)
+    : clock_{std::move(clock)}, output_{output_limit} {}
 
   void progress(double percent, std::string message);
 
@@ -77,6 +78,7 @@ public:
 private:
   void add(log_entry line);
 
+  std::function<timestamp()> clock_;
   std::mutex mutex_;
   content content_;
   size_t oldest_ = 0; // index of the oldest line once the ring is full
