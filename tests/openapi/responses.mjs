@@ -209,11 +209,13 @@ async function checkOneTask() {
     await call("GET", one, { values: [task.id] });
     await call("GET", one + "/why", { values: [task.id] });
     await call("GET", one + "/logs", { values: [task.id], query: "after=0&limit=1000" });
+    await call("GET", one + "/logs", { values: [task.id], query: "oldest=true&q=hello" });
+    await call("GET", one + "/logs/download", { values: [task.id] });
   }
   if (failed.error === null || hello.result === null)
     api.report("GET task", "no failed task and no result was checked");
   for (const query of ["wait=61", "wait=x"]) await call("GET", one, { values: [done.id], query, expect: 422 });
-  for (const query of ["after=-1", "limit=0", "limit=1001"])
+  for (const query of ["after=-1", "limit=0", "limit=10001", "oldest=x"])
     await call("GET", one + "/logs", { values: [done.id], query, expect: 422 });
 
   await call("DELETE", one, { values: [running.id], expect: 409 });
@@ -234,6 +236,7 @@ async function checkOneTask() {
       ["POST", one + "/cancel"],
       ["POST", one + "/retry"],
       ["GET", one + "/logs"],
+      ["GET", one + "/logs/download"],
       ["GET", one + "/why"],
     ])
       await call(method, path, { values: [id], expect: 404 });
