@@ -62,7 +62,8 @@ std::vector<refused_body> damaged_bodies() {
     {"null", "null", 422},
     {"no name", R"({"task_type":"noop"})", 422},
     {"long name", R"({"name":")" + std::string(257, 'n') + "\"}", 422},
-    {"many unknown fields", R"({"name":"x")" + repeated(R"(,"zz":1)", 50'000) + "}", 422},
+    {"many unknown fields", R"({"name":"x")" + repeated(R"(,"zz":1)", 10'000) + "}", 422},
+    {"more fields than the parser takes", R"({"name":"x")" + repeated(R"(,"zz":1)", 50'000) + "}", 400},
     {"payload above its limit", R"({"name":"x","payload":{"a":")" + std::string(1 << 20, 'a') + "\"}}", 422},
   };
 }

@@ -23,7 +23,7 @@ TEST_F(SecretsTest, ADatabasePasswordAppearsInNoOutput) {
                          " password=hunter2 sslpassword=hunter2\", \"postgresql://app:hunter2@[::1/shop\"] }\n";
   start();
   const auto config = client_->get("/config").body;
-  EXPECT_THAT(config, testing::HasSubstr("postgresql://app@127.0.0.1"));
+  EXPECT_THAT(config, testing::HasSubstr("postgresql://***@127.0.0.1"));
   const auto id = client_->submit(typed_task("data_backup"));
   const auto task = boost::json::serialize(client_->ended(id));
   EXPECT_THAT(task, testing::HasSubstr("pg_dump"));
