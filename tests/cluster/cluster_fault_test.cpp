@@ -125,8 +125,10 @@ TEST_F(ClusterFaultTest, FullDisksOfOneNodeAndOfAllLoseNothing) {
   EXPECT_TRUE(all_->repair());
   for (const auto& name : all_->names())
     all_->disk(name).fill(0);
+  int probes = 0; // some are accepted until the nodes notice; the history wants a name for each
   EXPECT_TRUE(eventually([&] {
-    auto answer = all_->nodes().ask(leader, "/tasks", R"({"name":"probe","task_type":"noop"})", "POST");
+    auto probe = R"({"task_type":"noop","name":"probe )" + std::to_string(++probes) + "\"}";
+    auto answer = all_->nodes().ask(leader, "/tasks", probe, "POST");
     return answer && answer->status == 507;
   }))
     << "there is no room anywhere, and it says so";
