@@ -140,11 +140,8 @@ protected:
 
   std::vector<fault> disk_faults() {
     auto fill = [this](const std::string& x) { all_->disk(x).fill(0); };
-    auto fill_some = fault{"fill the disks of a minority", true, for_each_of(any_nodes(minority()), fill), {}};
-    // A leader whose disk is full keeps the lead and says so: nothing is accepted until there is room.
-    fill_some.majority_works = false;
     return {
-      fill_some,
+      {"fill the disks of a minority", true, for_each_of(any_nodes(minority()), fill), {}},
       {"fill all disks", false, for_each_of(all_->names(), fill), {}},
     };
   }
