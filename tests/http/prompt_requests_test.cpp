@@ -5,7 +5,7 @@ using testing::HasSubstr;
 
 namespace {
 
-std::string post(const std::string& body, const std::string& headers = {}) {
+std::string submit_text(const std::string& body, const std::string& headers = {}) {
   return "POST /api/overwatch/tasks HTTP/1.1\r\nHost: a\r\n" + headers +
          "Content-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
 }
@@ -30,7 +30,7 @@ TEST_F(PromptRequestsTest, SubmitsThatWaitTakeNoThreads) {
   std::vector<std::unique_ptr<raw_client>> clients;
   for (int i = 0; i < 40; ++i) {
     clients.push_back(std::make_unique<raw_client>(server->port()));
-    clients.back()->send(post(task(i)));
+    clients.back()->send(submit_text(task(i)));
   }
   EXPECT_EQ(call("GET", "/health/live").status, 200);
   hold(false);
@@ -52,7 +52,7 @@ TEST_F(PromptRequestsTest, ManyInARowAreAnsweredInTheirOrder) {
   raw_client client{server->port()};
   std::string all;
   for (int i = 0; i < 100; ++i)
-    all += post(task(i)) + (i % 10 == 9 ? "GET /api/overwatch/health/live HTTP/1.1\r\nHost: a\r\n\r\n" : "");
+    all += submit_text(task(i)) + (i % 10 == 9 ? "GET /api/overwatch/health/live HTTP/1.1\r\nHost: a\r\n\r\n" : "");
   client.send(all);
   for (int i = 0; i < 100; ++i) {
     EXPECT_THAT(client.read().body, HasSubstr("\"name\":\"n" + std::to_string(i) + "\""));
@@ -64,7 +64,7 @@ TEST_F(PromptRequestsTest, ManyInARowAreAnsweredInTheirOrder) {
 TEST_F(PromptRequestsTest, ARequestMayComeInPieces) {
   start();
   raw_client client{server->port()};
-  auto whole = post(task(1));
+  auto whole = submit_text(task(1));
   for (auto cut : {size_t{1}, size_t{30}, whole.size() - 10, whole.size() - 1}) {
     client.send(whole.substr(0, cut));
     std::this_thread::yield();
@@ -85,11 +85,11 @@ TEST_F(PromptRequestsTest, ABodyThatNeverComesIsSaid) {
 TEST_F(PromptRequestsTest, UnusualOnesAreServedAsWell) {
   start();
   raw_client client{server->port()};
-  client.send(post("{\"name\":\"n\",\"payload\":{\"x\":\"" + std::string(20'000, 'y') + "\"}}"));
+  client.send(submit_text("{\"name\":\"n\",\"payload\":{\"x\":\"" + std::string(20'000, 'y') + "\"}}"));
   EXPECT_EQ(client.read().status, 200);
-  client.send(post("{\"name\":1}"));
+  client.send(submit_text("{\"name\":1}"));
   EXPECT_EQ(client.read().status, 422);
-  client.send(post(task(2), "Sec-Fetch-Site: cross-site\r\n"));
+  client.send(submit_text(task(2), "Sec-Fetch-Site: cross-site\r\n"));
   EXPECT_EQ(client.read().status, 403);
   EXPECT_TRUE(client.ended());
 }
@@ -97,9 +97,9 @@ TEST_F(PromptRequestsTest, UnusualOnesAreServedAsWell) {
 TEST_F(PromptRequestsTest, HeadersOfAnAnswerAreThoseOfAThread) {
   start();
   raw_client client{server->port()};
-  client.send(post(task(1), "X-Request-ID: mine\r\n"));
+  client.send(submit_text(task(1), "X-Request-ID: mine\r\n"));
   auto here = client.read();
-  client.send(post(task(1), "X-Request-ID: mine\r\nSec-Fetch-Site: same-origin\r\n"));
+  client.send(submit_text(task(1), "X-Request-ID: mine\r\nSec-Fetch-Site: same-origin\r\n"));
   auto there = client.read();
   for (auto* x : {&here, &there}) {
     EXPECT_THAT(x->headers["location"], HasSubstr("/api/overwatch/tasks/"));
