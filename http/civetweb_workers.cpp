@@ -23,7 +23,6 @@ civetweb_workers& workers_of(const mg_connection* raw) { return workers_of(mg_ge
 caf::error civetweb_workers::start(uint32_t threads) {
   static const auto initialized = mg_init_library(0);
   static_cast<void>(initialized);
-  static thread_local queued_request current;
   mg_callbacks callbacks{};
   callbacks.init_thread = [](const mg_context* raw, int kind) -> void* {
     if (kind == 0)
@@ -31,17 +30,17 @@ caf::error civetweb_workers::start(uint32_t threads) {
     return nullptr;
   };
   callbacks.init_connection = [](const mg_connection* raw, void**) {
-    current = workers_of(raw).take();
-    civetweb_set_request(raw, current.head.data(), static_cast<int>(current.head.size()));
+    auto& x = current() = workers_of(raw).take();
+    civetweb_set_request(raw, x.head.data(), static_cast<int>(x.head.size()));
     return 0;
   };
   callbacks.begin_request = [](mg_connection* raw) {
     mg_disable_keep_alive(raw); // or CivetWeb would wait for the body
-    workers_of(raw).run(current);
+    workers_of(raw).run(current());
     return 1;
   };
   // CivetWeb skips `begin_request` for `OPTIONS *`.
-  callbacks.connection_close = [](const mg_connection* raw) { workers_of(raw).run(current); };
+  callbacks.connection_close = [](const mg_connection* raw) { workers_of(raw).run(current()); };
   callbacks.http_error = [](mg_connection*, int, const char*) { return 0; };
   callbacks.log_message = [](const mg_connection* raw, const char* text) {
     if (const auto& log = workers_of(raw).log_)
@@ -79,6 +78,11 @@ void civetweb_workers::stop() {
   ::eventfd_write(wake_fd_, 1);
   mg_stop(std::exchange(context_, nullptr));
   queue_.clear();
+}
+
+civetweb_workers::queued_request& civetweb_workers::current() {
+  static thread_local queued_request request;
+  return request;
 }
 
 civetweb_workers::queued_request civetweb_workers::take() {

@@ -42,6 +42,7 @@ private:
     std::function<void()> handler;
   };
 
+  static queued_request& current(); // of the calling thread
   queued_request take();
   void run(queued_request& x) const noexcept;
 
