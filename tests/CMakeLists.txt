@@ -5,7 +5,8 @@ overwatch_find(rapidcheck rapidcheck.h rapidcheck)
 overwatch_headers(overwatch_test_headers ${common_headers} <gmock/gmock.h>)
 target_link_libraries(overwatch_test_headers PRIVATE GTest::gmock)
 
-# overwatch_test(folder SOURCES ... LINK ...): one test program per mirrored folder, `test_<folder>`.
+# overwatch_test(folder SOURCES ... LINK ...): one test program per mirrored folder, `test_<folder>`. Its tests are named
+# after the top folder below tests/, because tests/run.sh selects them by that.
 function(overwatch_test name)
   cmake_parse_arguments(arg "" "" "SOURCES;LINK" ${ARGN})
   add_executable(test_${name} ${arg_SOURCES})
@@ -13,7 +14,9 @@ function(overwatch_test name)
   add_dependencies(test_${name} check_test_sources)
   overwatch_fill_units(test_${name})
   overwatch_use_headers(test_${name} overwatch_test_headers)
-  gtest_discover_tests(test_${name} TEST_PREFIX ${name}. DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 300)
+  file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
+  string(REGEX REPLACE "/.*" "" folder ${folder})
+  gtest_discover_tests(test_${name} TEST_PREFIX ${folder}. DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 300)
 endfunction()
 
 add_subdirectory(support)
