@@ -1,6 +1,6 @@
 #pragma once
 
-#include "config/settings.hpp"
+#include "messages/task.hpp"
 
 #include <caf/error.hpp>
 

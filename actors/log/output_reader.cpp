@@ -75,13 +75,15 @@ output_page read_oldest(const store_reader& db, partition_id partition, const ou
   uint64_t bytes = 0;
   for (auto at = db.scan(key_space::state, first, keys::output_chunk(partition, x.id, UINT64_MAX)); at->valid();
        at->next()) {
-    if ((page.more = bytes >= max_page_bytes))
+    page.more = bytes >= max_page_bytes;
+    if (page.more)
       return page;
     auto chunk = chunk_at(*at);
     for (auto& entry : entries_of(chunk, before)) {
       if (entry.sequence <= x.after)
         continue;
-      if ((page.more = page.entries.size() == x.limit))
+      page.more = page.entries.size() == x.limit;
+      if (page.more)
         return page;
       page.next = entry.sequence;
       if (contains_text(entry, x.contains))
@@ -104,7 +106,8 @@ output_page read_newest(const store_reader& db, partition_id partition, const ou
     auto before = current();
     auto entries = entries_of(*chunk, before);
     for (auto entry = entries.rbegin(); entry != entries.rend() && entry->sequence > x.after; ++entry) {
-      if ((page.more = page.entries.size() == x.limit || bytes >= max_page_bytes))
+      page.more = page.entries.size() == x.limit || bytes >= max_page_bytes;
+      if (page.more)
         break;
       bytes += entry->message.size() + entry->data.size();
       page.entries.push_back(std::move(*entry));
