@@ -298,6 +298,7 @@ TEST_F(HeadyTest, AConfiguredKeyIsNeededForEveryWrite) {
   options.find_key = [](std::string_view hash) {
     access_key key;
     key.name = "heady";
+    key.hash = hash;
     key.role = access_role::operator_;
     return hash == http::hash_of_secret("right") ? std::optional{key} : std::nullopt;
   };
