@@ -31,7 +31,7 @@ readonly sanitized=(messages storage config http socketio handlers system health
 # standard library and to CAF.
 readonly sanitized_apart=(actors rules simulation)
 # Of these, what measures its own memory, or is killed a hundred times: too slow there.
-readonly unsanitized='backup\.(LargeTest|CrashTest|ManyFilesTest|CreateTest\.KeepsManyRandomTrees)|storage\.ReplacementCrashTest|simulation\.NodeSimulationTest\.(Finds|Nothing|Runs)'
+readonly unsanitized='backup\.(LargeTest|CrashTest|ManyFilesTest|CreateTest\.KeepsManyRandomTrees)|storage\.ReplacementCrashTest|user_task\.UserTaskTest\.(Flood|HugeLine)|simulation\.NodeSimulationTest\.(Finds|Nothing|Runs)'
 readonly threaded=(messages actors http handlers system health user_task)
 # Of these, what needs threads of CAF's: their synchronisation is invisible to it, so its reports would be false.
 readonly real_scheduler='PoolTest|JournalTest\.Checkpoint'
@@ -227,7 +227,7 @@ main() {
     export OVERWATCH_BUILD=$root/.build/dev
   elif has whole; then
     mapfile -t folders < <(whole_folders)
-    build once "${folders[@]}" backup storage # the latter for what is too large under the sanitizers
+    build once "${folders[@]}" backup storage user_task # the latter for what is too large under the sanitizers
     export OVERWATCH_BUILD=$root/.build/once
   fi
   ! has tidy || run_tidy
