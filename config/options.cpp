@@ -263,7 +263,7 @@ std::vector<option> backups() {
      "", "", false, "likewise, weeks", "disk space"},
     {"backup.keep-monthly", "months", [](settings& s) -> value_ref { return &s.backup.keep_monthly; },
      between(0, 100'000), "", "", false, "likewise, months", "disk space"},
-    {"backup.postgresql", "", [](settings& s) -> value_ref { return &s.backup.postgresql; }, any_text, "", "", false,
+    {"backup.postgresql", "", [](settings& s) -> value_ref { return &s.backup.postgresql; }, secret_text, "", "", false,
      "PostgreSQL databases that such a backup dumps with pg_dump", ""},
   };
 }
@@ -374,10 +374,11 @@ std::string flag_name(const option& which) {
 
 std::string option_text(const option& which, const settings& values) {
   auto copy = values;
+  const bool is_database = which.name == "backup.postgresql"; // shown without its passwords
   for (auto& database : copy.backup.postgresql)
     database = split_postgres_secrets(database).target;
   auto text = value_text(which.field(copy));
-  return which.rules.secret && !text.empty() ? "(set)" : with_hidden_secrets(text);
+  return which.rules.secret && !is_database && !text.empty() ? "(set)" : with_hidden_secrets(text);
 }
 
 std::string default_text(const option& which) {

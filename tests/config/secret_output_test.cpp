@@ -34,6 +34,7 @@ TEST(SecretOutputTest, NoMistakeInAConfigurationPrintsTheSecret) {
          R"(heady { api-key-file = "x4711" })",
          "HC_AUTOMATION_API_KEY=x4711",
          R"(backup { key-file = "x4711" })",
+         R"(backup { postgresql = "host=db password=x4711" })",
          R"(notify { heartbeat-url-file = "https://example.org/x4711" })",
          R"(receivers { a { kind = "slack", url-file = "https://example.org/x4711" } })",
          R"(mcp { a { url = "https://example.org", token-file = "x4711" } })",
