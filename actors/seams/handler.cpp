@@ -1,5 +1,6 @@
 #include "actors/seams/handler.hpp"
 
+#include "messages/front_bytes.hpp"
 #include "messages/task_output.hpp"
 
 #include <algorithm>
@@ -21,14 +22,6 @@ std::string cut(std::string text) {
     text += "...";
   }
   return text;
-}
-
-// Bytes of `text`, which is longer than an entry, that go into one: up to the start of a UTF-8 sequence.
-size_t entry_size_of(std::string_view text) {
-  auto size = task_limits::message_bytes;
-  for (int i = 0; i < 3 && (static_cast<unsigned char>(text[size]) & 0xC0) == 0x80; ++i)
-    --size;
-  return size;
 }
 
 } // namespace
@@ -53,7 +46,9 @@ void attempt_report::log(log_level level, std::string message, std::string data)
     return;
   std::string_view rest = message;
   while (rest.size() > task_limits::message_bytes) {
-    auto size = entry_size_of(rest);
+    auto size = front_bytes(rest, task_limits::message_bytes).size();
+    if (size == 0) // not UTF-8
+      size = task_limits::message_bytes;
     add({time, level, 0, 0, std::string{rest.substr(0, size)}, std::string{continued_line}});
     rest.remove_prefix(size);
   }

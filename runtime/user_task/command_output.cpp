@@ -1,5 +1,6 @@
 #include "runtime/user_task/command_output.hpp"
 
+#include "messages/front_bytes.hpp"
 #include "messages/task_output.hpp"
 #include "runtime/handlers/output_lines.hpp"
 
@@ -11,13 +12,6 @@ namespace {
 
 // A longer line is logged in parts. It cannot be the command's result.
 constexpr size_t max_open_bytes = task_limits::result_bytes + 4;
-
-// The largest size up to `limit` that does not split a UTF-8 sequence of `text`, which is longer.
-size_t character_boundary(std::string_view text, size_t limit) {
-  for (int i = 0; i < 3 && (static_cast<unsigned char>(text[limit]) & 0xC0) == 0x80; ++i)
-    --limit;
-  return limit;
-}
 
 } // namespace
 
@@ -31,7 +25,9 @@ void command_output::take(process::stream from, std::string_view bytes) {
   }
   open.append(bytes);
   while (open.size() > max_open_bytes) {
-    auto size = character_boundary(open, task_limits::result_bytes);
+    auto size = front_bytes(open, task_limits::result_bytes).size();
+    if (size == 0) // not UTF-8
+      size = task_limits::result_bytes;
     take_part(from, std::string_view{open}.substr(0, size), false);
     open.erase(0, size);
   }
