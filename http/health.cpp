@@ -10,9 +10,15 @@ namespace {
 // A health answer must not wait as long as work does.
 constexpr milliseconds health_timeout{2'000};
 
+// A node that refuses requests with an access key is not ready.
 caf::expected<node_status> ask_status(service& s) {
-  return s.gateway.ask<node_status>(status_request{},
-                                    std::min(health_timeout, milliseconds{s.options.request_timeout}));
+  auto status =
+    s.gateway.ask<node_status>(status_request{}, std::min(health_timeout, milliseconds{s.options.request_timeout}));
+  if (status && status->ready && s.options.knows_access && !s.options.knows_access()) {
+    status->ready = false;
+    status->problem = "this node has not confirmed that its access keys are current";
+  }
+  return status;
 }
 
 // The runtime does not answer: the process lives, but nothing else is known.

@@ -295,6 +295,17 @@ TEST_F(DoorTest, WhoComesBeforeKeysAreKnownIsToldToComeAgain) {
   EXPECT_EQ(call("POST", "/access/session", R"({"key":"viewer"})", elsewhere).status, 503);
 }
 
+TEST_F(DoorTest, NodeIsNotReadyUntilItsKeysAreCurrent) {
+  current = false;
+  start();
+  auto reply = call("GET", "/health/ready");
+  EXPECT_EQ(reply.status, 503);
+  EXPECT_THAT(reply.body, HasSubstr("access keys are current"));
+  EXPECT_EQ(call("GET", "/health/live").status, 200);
+  current = true;
+  EXPECT_EQ(call("GET", "/health/ready").status, 200);
+}
+
 TEST_F(DoorTest, AnEventStreamEndsWithItsKey) {
   options.event_heartbeat = milliseconds{50};
   start();
