@@ -3,6 +3,8 @@
 #include "http/json_text.hpp"
 #include "http/service.hpp"
 
+#include <thread>
+
 namespace overwatch::http {
 
 namespace {
@@ -10,11 +12,22 @@ namespace {
 // A health answer must not wait as long as work does.
 constexpr milliseconds health_timeout{2'000};
 
+// The first confirmation comes a moment after the node has a leader. Runs on a request thread.
+bool await_current_keys(const service& s) {
+  const auto deadline = std::chrono::steady_clock::now() + milliseconds{500};
+  while (s.options.knows_access && !s.options.knows_access()) {
+    if (std::chrono::steady_clock::now() >= deadline)
+      return false;
+    std::this_thread::sleep_for(milliseconds{10});
+  }
+  return true;
+}
+
 // A node that refuses requests with an access key is not ready.
 caf::expected<node_status> ask_status(service& s) {
   auto status =
     s.gateway.ask<node_status>(status_request{}, std::min(health_timeout, milliseconds{s.options.request_timeout}));
-  if (status && status->ready && s.options.knows_access && !s.options.knows_access()) {
+  if (status && status->ready && !await_current_keys(s)) {
     status->ready = false;
     status->problem = "this node has not confirmed that its access keys are current";
   }
