@@ -138,9 +138,9 @@ TEST_F(LiveClientsTest, MessagesAreSmallUntilTheKeyHasCome) {
   require_the_key_hers();
   start();
   const auto large = R"(42["message",")" + std::string(100'000, 'x') + "\"]";
-  auto stranger = connect();
-  stranger->send(message(large));
-  EXPECT_THAT(stranger->read_until("\x88\x02\x03\xf1"), HasSubstr("\x88\x02\x03\xf1")) << "close code 1009";
+  auto unauthenticated = connect();
+  unauthenticated->send(message(large));
+  EXPECT_THAT(unauthenticated->read_until("\x88\x02\x03\xf1"), HasSubstr("\x88\x02\x03\xf1")) << "close code 1009";
   auto known = connect(R"({"token":"hers"})");
   known->send(message(large));
   EXPECT_THAT(known->read_until("xxx\""), HasSubstr("message-back"));
