@@ -2,8 +2,7 @@
 #include "http/json_text.hpp"
 #include "http/service.hpp"
 #include "http/sessions.hpp"
-
-#include <future>
+#include "http/wait_until.hpp"
 
 /// Access keys: list, create, get, revoke; and whether the cluster is open.
 namespace overwatch::http {
@@ -120,12 +119,7 @@ response put_access(service& s, const request& x) {
 
 // The node applies a new key a moment after the leader has confirmed it, and the client's next request may use it.
 void wait_until_accepted(const service& s, const std::string& hash) {
-  constexpr milliseconds limit{1'000};
-  constexpr milliseconds step{2};
-  std::promise<void> never;
-  const auto pause = never.get_future();
-  for (milliseconds waited{0}; waited < limit && s.options.find_key && !s.options.find_key(hash); waited += step)
-    pause.wait_for(step);
+  wait_until(milliseconds{1'000}, [&] { return !s.options.find_key || s.options.find_key(hash); });
 }
 
 response create_access_key(service& s, const request& x) {

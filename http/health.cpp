@@ -2,8 +2,7 @@
 
 #include "http/json_text.hpp"
 #include "http/service.hpp"
-
-#include <thread>
+#include "http/wait_until.hpp"
 
 namespace overwatch::http {
 
@@ -14,13 +13,7 @@ constexpr milliseconds health_timeout{2'000};
 
 // The first confirmation comes a moment after the node has a leader. Runs on a request thread.
 bool await_current_keys(const service& s) {
-  const auto deadline = std::chrono::steady_clock::now() + milliseconds{500};
-  while (s.options.knows_access && !s.options.knows_access()) {
-    if (std::chrono::steady_clock::now() >= deadline)
-      return false;
-    std::this_thread::sleep_for(milliseconds{10});
-  }
-  return true;
+  return wait_until(milliseconds{500}, [&] { return !s.options.knows_access || s.options.knows_access(); });
 }
 
 // A node that refuses requests with an access key is not ready.
