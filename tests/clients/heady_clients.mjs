@@ -112,12 +112,30 @@ async function comeBack(page) {
   ok(page.socket.recovered);
 }
 
+// The machine that runs this test may have alerts of its own, for a full disk for example.
+const isOurs = (alert) => alert.service === "orders";
+
+async function raiseAlert() {
+  const page = new Page(node.base);
+  await page.next("initial:alerts");
+  const body = JSON.stringify({ resource_id: "orders", name: "waiting", value: 12, critical: 10 });
+  ok((await fetch(`${node.base}/api/overwatch/monitors/values`, { method: "POST", headers, body })).ok);
+  const alert = await page.next("alert:created", isOurs);
+  page.socket.close();
+  return alert;
+}
+
+const alert = await raiseAlert();
 for (const options of [{}, { transports: ["websocket"] }, { transports: ["polling"] }]) {
   const page = new Page(node.base, options);
   await page.next("connect");
   ok(Array.isArray(await page.next("initial:tasks")));
   ok((await page.next("initial:stats")).total >= 0);
-  deepStrictEqual(await page.next("initial:alerts"), []);
+  const open = (await page.next("initial:alerts")).filter(isOurs);
+  deepStrictEqual(
+    open.map((x) => [x.id, x.severity, x.resolved]),
+    [[alert.id, "critical", false]],
+  );
   const metrics = await page.next("system:metrics");
   ok(metrics.cpu.usage >= 0 && metrics.memory.usagePercent > 0);
   await page.socket.timeout(limitMs).emitWithAck("subscribe:tasks");
