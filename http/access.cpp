@@ -2,7 +2,6 @@
 #include "http/json_text.hpp"
 #include "http/service.hpp"
 #include "http/sessions.hpp"
-#include "http/wait_until.hpp"
 
 /// Access keys: list, create, get, revoke; and whether the cluster is open.
 namespace overwatch::http {
@@ -119,7 +118,8 @@ response put_access(service& s, const request& x) {
 
 // The node applies a new key a moment after the leader has confirmed it, and the client's next request may use it.
 void wait_until_accepted(const service& s, const std::string& hash) {
-  wait_until(milliseconds{1'000}, [&] { return !s.options.find_key || s.options.find_key(hash); });
+  if (s.options.find_key)
+    s.options.wait_for_access(milliseconds{1'000}, [&] { return s.options.find_key(hash).has_value(); });
 }
 
 response create_access_key(service& s, const request& x) {

@@ -2,7 +2,6 @@
 
 #include "http/json_text.hpp"
 #include "http/service.hpp"
-#include "http/wait_until.hpp"
 
 namespace overwatch::http {
 
@@ -13,7 +12,7 @@ constexpr milliseconds health_timeout{2'000};
 
 // The first confirmation comes a moment after the node has a leader. Runs on a request thread.
 bool await_current_keys(const service& s) {
-  return wait_until(milliseconds{500}, [&] { return !s.options.knows_access || s.options.knows_access(); });
+  return !s.options.knows_access || s.options.wait_for_access(milliseconds{500}, s.options.knows_access);
 }
 
 // A node that refuses requests with an access key is not ready.

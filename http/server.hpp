@@ -61,6 +61,9 @@ struct http_options {
     find_key; ///< a key that counts now, by the hash of its secret; called from any thread; empty: there are none
   std::function<bool()> knows_access; ///< whether these two are current; any thread; empty: they are
   std::function<access_mode()> mode;  ///< whether strangers from elsewhere need a key; any thread; empty: `open`
+  /// Blocks until a condition on the access keys holds, for at most the given time, and returns its last value.
+  std::function<bool(std::chrono::milliseconds, const std::function<bool()>&)> wait_for_access =
+    [](std::chrono::milliseconds, const std::function<bool()>& condition) { return condition(); };
   door_options door;
   heady_options heady;
   http::socketio::engine_options socketio; ///< `find_caller` is set by the server

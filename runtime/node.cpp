@@ -336,6 +336,7 @@ http_options make_http_options(const settings& config, const probe_registry& pro
   };
   x.mode = [access] { return access->mode(); };
   x.knows_access = [access] { return access->is_current(access_view::clock::now()); };
+  x.wait_for_access = [access](auto limit, const auto& condition) { return access->wait_for(limit, condition); };
   x.door = make_door_options(config);
   x.heady = make_heady_options(config);
   x.live = http::heady::make_live;

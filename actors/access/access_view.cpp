@@ -28,28 +28,42 @@ bool access_view::grants_nothing() const {
   return by_hash_.empty() && mode_ == access_mode::closed;
 }
 
-void access_view::confirm_until(clock::time_point until) {
+template <class Change>
+void access_view::change_and_notify(Change change) {
+  std::lock_guard waiters{wait_mutex_};
   std::lock_guard lock{mutex_};
-  confirmed_until_ = std::max(confirmed_until_, until);
+  change();
+  changed_.notify_all();
+}
+
+bool access_view::wait_for(std::chrono::milliseconds limit, const std::function<bool()>& condition) const {
+  std::unique_lock lock{wait_mutex_};
+  return changed_.wait_for(lock, limit, condition);
+}
+
+void access_view::confirm_until(clock::time_point until) {
+  change_and_notify([&] { confirmed_until_ = std::max(confirmed_until_, until); });
 }
 
 void access_view::replace(const keys& all, access_mode mode) {
-  std::lock_guard lock{mutex_};
-  by_hash_.clear();
-  hashes_.clear();
-  for (const auto& [name, key] : all) {
-    by_hash_[key.hash] = key;
-    hashes_[name] = key.hash;
-  }
-  mode_ = mode;
+  change_and_notify([&] {
+    by_hash_.clear();
+    hashes_.clear();
+    for (const auto& [name, key] : all) {
+      by_hash_[key.hash] = key;
+      hashes_[name] = key.hash;
+    }
+    mode_ = mode;
+  });
 }
 
 void access_view::put(const access_key& x) {
-  std::lock_guard lock{mutex_};
-  auto& hash = hashes_[x.name];
-  by_hash_.erase(hash);
-  hash = x.hash;
-  by_hash_[hash] = x;
+  change_and_notify([&] {
+    auto& hash = hashes_[x.name];
+    by_hash_.erase(hash);
+    hash = x.hash;
+    by_hash_[hash] = x;
+  });
 }
 
 void access_view::remove(const std::string& name) {

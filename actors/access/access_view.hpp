@@ -3,7 +3,10 @@
 #include "messages/access.hpp"
 
 #include <chrono>
+#include <condition_variable>
+#include <functional>
 #include <map>
+#include <mutex>
 #include <optional>
 #include <shared_mutex>
 #include <string>
@@ -31,6 +34,10 @@ public:
   /// The view may be trusted until then. An earlier time than before has no effect.
   void confirm_until(clock::time_point until);
 
+  /// Blocks until `condition` holds or `limit` has passed, and returns its last value. The condition may read this
+  /// view; it is evaluated again after each confirmation and each new key. Not for actors.
+  bool wait_for(std::chrono::milliseconds limit, const std::function<bool()>& condition) const;
+
   /// What the log has by now.
   void replace(const keys& all, access_mode mode);
   void put(const access_key& x);
@@ -38,6 +45,11 @@ public:
   void set_mode(access_mode mode);
 
 private:
+  template <class Change>
+  void change_and_notify(Change change);
+
+  mutable std::mutex wait_mutex_; ///< locked before `mutex_`
+  mutable std::condition_variable changed_;
   mutable std::shared_mutex mutex_;
   std::map<std::string, access_key, std::less<>> by_hash_;
   std::map<std::string, std::string> hashes_; ///< by name

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <future>
+
 using namespace std::chrono_literals;
 
 namespace overwatch {
@@ -39,6 +41,15 @@ TEST(AccessViewTest, FindsKeysByTheirHash) {
   EXPECT_EQ(view.find("3", noon)->name, "a");
   view.replace({}, access_mode::closed);
   EXPECT_FALSE(view.find("3", noon));
+}
+
+TEST(AccessViewTest, WaitEndsWhenAKeyArrives) {
+  access_view view;
+  auto has_key = [&] { return view.find("1", noon).has_value(); };
+  EXPECT_FALSE(view.wait_for(1ms, has_key));
+  auto waiter = std::async(std::launch::async, [&] { return view.wait_for(1h, has_key); });
+  view.put(key("a", "1"));
+  EXPECT_TRUE(waiter.get());
 }
 
 TEST(AccessViewTest, ExpiredKeysDoNotCount) {
