@@ -425,10 +425,15 @@ TEST_F(DoorTest, TheAuditLogHasOneLineForASignIn) {
 }
 
 TEST_F(DoorTest, ANewKeyIsAcceptedAsSoonAsItIsReturned) {
-  options.find_key = [lookups = std::make_shared<std::atomic<int>>(0)](std::string_view hash) {
+  auto applied = std::make_shared<std::atomic<bool>>(false);
+  options.find_key = [applied](std::string_view hash) {
     access_key key;
     key.hash = hash;
-    return ++*lookups < 4 ? std::nullopt : std::optional{key}; // the node applies it late
+    return *applied ? std::optional{key} : std::nullopt;
+  };
+  options.wait_for_access = [applied](milliseconds, const std::function<bool()>& condition) {
+    *applied = !condition(); // the node applies the key only while the handler waits for it
+    return condition();
   };
   start();
   const auto made = json_of(call("POST", "/access/keys", R"({"name":"k","role":"viewer"})"));
