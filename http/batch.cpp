@@ -47,12 +47,13 @@ struct entry {
   problem refusal;
 };
 
-entry read_entry(std::string_view text, timestamp time, const caller& who, size_t refused_before) {
+entry read_entry(std::string_view text, timestamp time, const request& x, size_t refused_before) {
   std::optional<syntax_error> syntax;
   auto errors = error_list::for_entry(refused_before);
   auto task = parse_task(text, time, syntax, errors);
   if (task) {
-    auto refused = limit_task(who, *task);
+    auto refused = limit_task(x.who, *task);
+    add_trace_context(x.trace, *task);
     return refused ? entry{std::nullopt, std::move(*refused)} : entry{std::move(task), {}};
   }
   return {std::nullopt, syntax ? to_problem(*syntax) : to_problem(errors)};
@@ -121,7 +122,7 @@ response create_tasks(service& s, const request& x) {
   entries.reserve(texts->size());
   submit_request batch;
   for (auto text : *texts) {
-    entries.push_back(read_entry(text, time, x.who, entries.size() - batch.tasks.size()));
+    entries.push_back(read_entry(text, time, x, entries.size() - batch.tasks.size()));
     if (entries.back().task)
       batch.tasks.push_back(*entries.back().task);
   }

@@ -33,6 +33,7 @@ request request_of(const request_head& head, std::vector<std::string> values, st
   out.mcp_version = head.header("MCP-Protocol-Version");
   out.mcp_method = head.header("Mcp-Method");
   out.mcp_name = head.header("Mcp-Name");
+  out.trace = {head.header("traceparent"), head.header("tracestate")};
   if (head.asks_for("websocket")) {
     out.websocket_key = head.header("Sec-WebSocket-Key");
     out.websocket_version = head.header("Sec-WebSocket-Version");

@@ -18,7 +18,7 @@ constexpr uint32_t recorded_refusals = 60; // a minute, of one address
 constexpr std::string_view preflight_headers =
   "Access-Control-Allow-Methods: GET, HEAD, POST, PUT, PATCH, DELETE\r\n"
   "Access-Control-Allow-Headers: Authorization, Content-Type, Content-Encoding, If-Match, Last-Event-ID, "
-  "Mcp-Method, Mcp-Name, Mcp-Protocol-Version, Mcp-Session-Id, X-Api-Key, X-Request-ID\r\n"
+  "Mcp-Method, Mcp-Name, Mcp-Protocol-Version, Mcp-Session-Id, X-Api-Key, X-Request-ID, Traceparent, Tracestate\r\n"
   "Access-Control-Max-Age: 600\r\n"
   "Access-Control-Allow-Private-Network: true\r\n";
 constexpr std::string_view exposed_headers =

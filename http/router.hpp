@@ -3,6 +3,7 @@
 #include "http/door_caller.hpp"
 #include "http/query.hpp"
 #include "http/response.hpp"
+#include "http/trace_context.hpp"
 
 #include <cstddef>
 #include <string>
@@ -30,6 +31,7 @@ struct request {
   std::string_view mcp_name;          ///< likewise
   std::string_view websocket_key;     ///< of a client that wants to speak WebSocket; empty: it does not
   std::string_view websocket_version; ///< likewise
+  trace_headers trace;
   caller who;
 };
 

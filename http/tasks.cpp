@@ -28,6 +28,7 @@ std::optional<response> read_submission(const request& x, std::optional<submissi
     return error_response(errors);
   if (auto refused = limit_task(x.who, *out))
     return error_response(*refused);
+  add_trace_context(x.trace, *out);
   return std::nullopt;
 }
 

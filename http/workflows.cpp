@@ -107,9 +107,11 @@ response create_workflow(service& s, const request& x) {
   };
   if (auto error = read_body(x, workflow_rules, body, check))
     return std::move(*error);
-  for (auto& member : body.request.tasks)
+  for (auto& member : body.request.tasks) {
     if (auto refused = limit_task(x.who, member.task))
       return error_response(*refused);
+    add_trace_context(x.trace, member.task);
+  }
   auto workflow = s.ask<workflow_record>(std::move(body.request));
   auto out = workflow_response(workflow);
   if (workflow)

@@ -37,6 +37,9 @@ process_options options_for(const attempt_context& ctx, const named_command& com
   result.environment["OVERWATCH_TASK_ID"] = to_string(ctx.task().id);
   result.environment["OVERWATCH_ATTEMPT"] = std::to_string(ctx.attempt());
   result.environment["OVERWATCH_TASK_NAME"] = ctx.task().name;
+  for (const auto& [entry, variable] : {std::pair{"traceparent", "TRACEPARENT"}, {"tracestate", "TRACESTATE"}})
+    if (const auto found = ctx.task().context.find(entry); found != ctx.task().context.end())
+      result.environment[variable] = found->second;
   if (!api.empty())
     result.environment["OVERWATCH_API"] = api;
   if (!parents.path().empty())
