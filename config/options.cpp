@@ -125,7 +125,8 @@ std::vector<option> node_and_network() {
 std::vector<option> tasks_and_storage() {
   return {
     {"tasks.max-concurrent-tasks", "tasks", [](settings& s) -> value_ref { return &s.tasks.max_concurrent_tasks; },
-     between(1, 65536), "OVERWATCH_MAX_CONCURRENT_TASKS", "--max-tasks", true, "tasks that run at once on this node",
+     between(1, 65536), "OVERWATCH_MAX_CONCURRENT_TASKS", "--max-tasks", true,
+     "tasks that run at once on this node; when set, tasks of attached workers count too",
      "a thread or process each, unless their handler does not block"},
     {"tasks.generation-interval", "", [](settings& s) -> value_ref { return &s.tasks.generation_interval; },
      between(0, year), "OVERWATCH_GENERATION_INTERVAL", "--generation-interval", true,

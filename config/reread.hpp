@@ -13,6 +13,7 @@ struct reread_settings {
   settings values;                       ///< in force from now on
   std::vector<std::string> changed;      ///< what is new in them: options, and what has a name as `commands.backup`
   std::vector<std::string> need_restart; ///< what differs, and stays as it was until then
+  bool limit_is_default = false;         ///< no source sets `tasks.max-concurrent-tasks`; filled in by the caller
 };
 
 /// Takes from `wanted` what can change while a node runs with `current`.

@@ -186,6 +186,7 @@ std::vector<route> control_routes();
 std::vector<route> stats_routes();
 std::vector<route> config_routes();
 std::vector<route> pool_routes();
+std::vector<route> task_type_routes();
 std::vector<route> receiver_routes();
 std::vector<route> event_routes();
 std::vector<route> metrics_routes();

@@ -11,6 +11,8 @@ namespace overwatch {
 
 namespace {
 
+constexpr const char* limit_option = "tasks.max-concurrent-tasks";
+
 std::string listed(const std::vector<std::string>& names) {
   std::string result;
   for (const auto& name : names)
@@ -20,8 +22,14 @@ std::string listed(const std::vector<std::string>& names) {
 
 } // namespace
 
-configuration::configuration(load_result first, user use)
-  : current_{std::move(first.values)}, load_{std::move(first.again)}, use_{std::move(use)} {
+bool has_default_limit(const load_result& x) {
+  const auto source = x.sources.find(limit_option);
+  return (source == x.sources.end() || source->second == "default") &&
+         x.values.tasks.max_concurrent_tasks == settings{}.tasks.max_concurrent_tasks;
+}
+
+configuration::configuration(const load_result& first, user use)
+  : current_{first.values}, load_{first.again}, use_{std::move(use)}, limit_is_default_{has_default_limit(first)} {
   note_.pid = ::getpid();
 }
 
@@ -53,6 +61,10 @@ void configuration::read_again() {
     return;
   }
   auto taken = take_over(current_, loaded.values);
+  taken.limit_is_default = has_default_limit(loaded);
+  if (std::exchange(limit_is_default_, taken.limit_is_default) != taken.limit_is_default &&
+      current_.tasks.max_concurrent_tasks == taken.values.tasks.max_concurrent_tasks)
+    taken.changed.emplace_back(limit_option);
   note_.changed = taken.changed;
   note_.need_restart = taken.need_restart;
   current_ = taken.values;

@@ -14,7 +14,7 @@ public:
   /// Puts settings into force; called when something changed.
   using user = std::function<void(const reread_settings&)>;
 
-  configuration(load_result first, user use);
+  configuration(const load_result& first, user use);
 
   /// In force.
   const settings& current() const { return current_; }
@@ -35,8 +35,12 @@ private:
   settings current_;
   std::function<load_result()> load_;
   user use_;
+  bool limit_is_default_;
   cli::reload_note note_;
 };
+
+/// Whether no source, and no program that embeds the node, set `tasks.max-concurrent-tasks`.
+bool has_default_limit(const load_result& x);
 
 /// One sentence about it.
 std::string describe(const cli::reload_note& x);

@@ -226,6 +226,7 @@ new_configuration_ptr make_new_configuration(const reread_settings& reread, cons
   x->config = reread.values;
   begin_without_internal_workers(x->config);
   x->changed = reread.changed;
+  x->limit_is_default = reread.limit_is_default;
   x->gateway_settings = make_gateway_settings(reread.values);
   describe_machine(*x, reread.values);
   x->judge = make_judge(reread.values);
@@ -447,6 +448,7 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
   if (!made)
     return fail(describe(made.error()));
   auto& options = *made;
+  options.limit_is_default = has_default_limit(loaded);
   for (const auto& [task_type, subsystems] : pool_subsystems(config))
     if (options.handlers.entries().count(task_type) == 0)
       log_line(severity::warning, "config",

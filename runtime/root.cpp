@@ -130,7 +130,7 @@ void root_state::start_all() {
   keeper_ = nullptr;
   access_follower_ = nullptr;
   history_ = nullptr;
-  places_ = std::make_shared<running_limit>(config.tasks.max_concurrent_tasks);
+  places_ = std::make_shared<running_limit>(config.tasks.max_concurrent_tasks, options_.limit_is_default);
   auto restarts = links_.restarts;
   links_ = {};
   links_.restarts = restarts;

@@ -26,6 +26,7 @@ struct root_options {
   std::set<std::string> task_types;
   std::shared_ptr<node_services> services; ///< for handlers
   std::shared_ptr<file_snapshots> files;
+  bool limit_is_default = false;                         ///< nobody set `tasks.max-concurrent-tasks`
   double cpus = 0;                                       ///< that tasks may ask for shares of
   uint64_t memory_mb = 0;                                ///< that tasks may ask for
   std::function<std::map<std::string, double>()> sample; ///< of the host
@@ -57,6 +58,7 @@ struct new_configuration {
   std::map<std::string, std::string> gateway_settings; ///< as in `gateway_options`
   double cpus = 0;                                     ///< this and the others as in `root_options`
   uint64_t memory_mb = 0;
+  bool limit_is_default = false;
   std::map<std::string, std::string> labels;
   std::shared_ptr<rule_judge> judge;
   std::shared_ptr<const probe_registry> probes;

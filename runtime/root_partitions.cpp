@@ -340,8 +340,11 @@ void root_state::look_around() {
 }
 
 node_capacity root_state::capacity() const {
-  return {options_.node, options_.config.tasks.max_concurrent_tasks, options_.cpus, options_.memory_mb,
-          options_.labels};
+  node_capacity x{options_.node, options_.config.tasks.max_concurrent_tasks, options_.cpus, options_.memory_mb,
+                  options_.labels};
+  if (options_.limit_is_default)
+    x.labels.emplace(default_limit_label, "true");
+  return x;
 }
 
 // Pools work for the scheduler where the partition leads.

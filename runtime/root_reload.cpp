@@ -25,6 +25,7 @@ void root_state::reconfigure(const new_configuration& x) {
   options_.cpus = x.cpus;
   options_.memory_mb = x.memory_mb;
   options_.labels = x.labels;
+  options_.limit_is_default = x.limit_is_default;
   options_.judge = x.judge;
   options_.probes = x.probes;
   options_.gateway.settings = x.gateway_settings;
@@ -32,7 +33,7 @@ void root_state::reconfigure(const new_configuration& x) {
   links_.configured = std::make_shared<const std::map<std::string, std::string>>(x.gateway_settings);
   if (restarting_ || stop_.promise)
     return; // what starts next begins with it
-  places_->configure(x.config.tasks.max_concurrent_tasks);
+  places_->configure(x.config.tasks.max_concurrent_tasks, x.limit_is_default);
   auto pool = links_.pools.begin(); // in the order of their handlers
   for (const auto& [task_type, handler] : options_.handlers.entries())
     self_->send(caf::actor_cast<pool_state::interface>(*pool++), caf::put_atom::value, slots_of(task_type, handler),

@@ -24,10 +24,11 @@ void pool_state::set_up(pointer self, pool_options options, journal_actor journa
   journal_ = std::move(journal);
   if (!options_.places)
     return;
-  member_ = options_.places->join([address = self->address()] {
+  auto wake = [address = self->address()] {
     if (auto pool = caf::actor_cast<caf::strong_actor_ptr>(address))
       caf::anon_send(caf::actor_cast<pool_actor>(pool), caf::flush_atom::value);
-  });
+  };
+  member_ = options_.places->join(wake, kind_of_pool(options_.task_type, options_.name));
 }
 
 void pool_state::configure(uint32_t slots, bool follows_node_limit) {

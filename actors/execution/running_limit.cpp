@@ -5,16 +5,16 @@
 
 namespace overwatch {
 
-uint64_t running_limit::join(std::function<void()> wake) {
+uint64_t running_limit::join(std::function<void()> wake, pool_kind kind) {
   std::lock_guard lock{mutex_};
-  members_[next_].wake = std::move(wake);
+  members_[next_] = {std::move(wake), kind};
   return next_++;
 }
 
 void running_limit::leave(uint64_t member) {
   std::lock_guard lock{mutex_};
   const auto& x = members_.at(member);
-  taken_ -= x.taken + x.kept;
+  taken_by(x) -= x.taken + x.kept;
   members_.erase(member);
   waiting_.erase(std::remove(waiting_.begin(), waiting_.end(), member), waiting_.end());
   wake_next();
@@ -25,8 +25,8 @@ bool running_limit::take(uint64_t member) {
   auto& x = members_.at(member);
   if (x.kept > 0) {
     --x.kept;
-  } else if (taken_ < limit_) {
-    ++taken_;
+  } else if (has_room_for(x.kind)) {
+    ++taken_by(x);
   } else {
     if (!std::exchange(x.waits, true))
       waiting_.push_back(member);
@@ -38,14 +38,16 @@ bool running_limit::take(uint64_t member) {
 
 void running_limit::give_back(uint64_t member, uint32_t count) {
   std::lock_guard lock{mutex_};
-  members_.at(member).taken -= count;
-  taken_ -= count;
+  auto& x = members_.at(member);
+  x.taken -= count;
+  taken_by(x) -= count;
   wake_next();
 }
 
 void running_limit::give_up_kept(uint64_t member) {
   std::lock_guard lock{mutex_};
-  taken_ -= std::exchange(members_.at(member).kept, 0);
+  auto& x = members_.at(member);
+  taken_by(x) -= std::exchange(x.kept, 0);
   wake_next();
 }
 
@@ -56,8 +58,9 @@ void running_limit::set_limit(uint32_t limit) {
   wake_next();
 }
 
-void running_limit::configure(uint32_t configured) {
+void running_limit::configure(uint32_t configured, bool is_default) {
   std::lock_guard lock{mutex_};
+  is_default_ = is_default;
   configured_ = configured;
   if (!is_set_)
     limit_ = configured;
@@ -69,14 +72,31 @@ uint32_t running_limit::limit() const {
   return limit_;
 }
 
+bool running_limit::counts(pool_kind kind) const {
+  std::lock_guard lock{mutex_};
+  return applies_to(kind);
+}
+
+bool running_limit::has_room_for(pool_kind kind) const {
+  uint64_t counted = 0;
+  for (size_t i = 0; i < taken_.size(); ++i)
+    counted += applies_to(static_cast<pool_kind>(i)) ? taken_[i] : 0;
+  return !applies_to(kind) || counted < limit_;
+}
+
 // A place that gets free is kept for the one whose turn it is, so that nobody is faster.
 void running_limit::wake_next() {
-  while (taken_ < limit_ && !waiting_.empty()) {
-    auto& x = members_.at(waiting_.front());
-    waiting_.pop_front();
+  // No kind that can be refused has room when attached workers have none.
+  for (auto i = waiting_.begin(); i != waiting_.end() && has_room_for(pool_kind::attached);) {
+    auto& x = members_.at(*i);
+    if (!has_room_for(x.kind)) {
+      ++i;
+      continue;
+    }
+    i = waiting_.erase(i);
     x.waits = false;
     ++x.kept;
-    ++taken_;
+    ++taken_by(x);
     x.wake();
   }
 }

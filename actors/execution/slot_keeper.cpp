@@ -148,7 +148,8 @@ void slot_keeper_state::divide() {
     one.claim.demand = {};
   for (auto& [name, pool] : pools_) {
     divide(pool);
-    add_node_demand(pool);
+    if (options_.places->counts(kind_of_pool(name.first, name.second)))
+      add_node_demand(pool);
   }
   divide(node_);
   for (auto& [number, one] : partitions_)

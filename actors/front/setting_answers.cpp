@@ -1,10 +1,12 @@
 #include "actors/front/setting_answers.hpp"
 
 #include "actors/front/gateway_requests.hpp"
+#include "actors/seams/notification.hpp"
 #include "actors/state/access_setting.hpp"
 #include "actors/state/declared_types.hpp"
 #include "actors/state/format.hpp"
 #include "actors/state/log_level_setting.hpp"
+#include "actors/state/paused_types.hpp"
 #include "config/log.hpp"
 
 #include <algorithm>
@@ -52,7 +54,8 @@ failure setting_answers::check(const std::string& key, const std::string& value)
                                    {"generation_interval", 0, 31'536'000},
                                    {"retention", 0, 3'153'600'000},
                                    {"slots.", 1, 1'000'000},
-                                   {task_types_setting, 1, 1}};
+                                   {task_types_setting, 1, 1},
+                                   {paused_types_setting, 1, 1}};
   for (const auto& rule : rules) {
     auto is_prefix = rule.key.back() == '.';
     if (is_prefix ? key.compare(0, rule.key.size(), rule.key) != 0 : key != rule.key)
@@ -60,6 +63,10 @@ failure setting_answers::check(const std::string& key, const std::string& value)
     auto type = key.substr(std::min(key.size(), rule.key.size()));
     if (rule.key == "slots." && gateway_.types.count(type) == 0)
       return {ec::not_found, '/' + key, "there is no task type " + type};
+    if (rule.key == paused_types_setting && !value.empty() && gateway_.types.count(type) == 0)
+      return {ec::not_found, '/' + key, "there is no task type " + type.substr(0, 64)};
+    if (rule.key == paused_types_setting && type == notification_type)
+      return {ec::invalid, '/' + key, "notifications cannot be paused; add a silence instead"};
     if (rule.key == task_types_setting && !is_task_type(type))
       return {ec::invalid, '/' + key,
               "\"" + type.substr(0, 64) +
@@ -78,19 +85,31 @@ failure setting_answers::check(const std::string& key, const std::string& value)
             "\"" + value.substr(0, 64) + "\" is not a whole number from " + std::to_string(rule.low) + " to " +
               std::to_string(rule.high)};
   }
-  return {ec::invalid, '/' + key,
-          "is not a setting that can change while the node runs; those are: max_concurrent_tasks, "
-          "generation_interval, retention, log.level, slots.<task type>, task_types.<task type>"};
+  return {
+    ec::invalid, '/' + key,
+    "is not a setting that can change while the node runs; those are: max_concurrent_tasks, "
+    "generation_interval, retention, log.level, slots.<task type>, task_types.<task type>, paused_types.<task type>"};
 }
 
 caf::result<settings_reply> setting_answers::settings(const settings_request& x) {
+  auto promise = gateway_.self->make_response_promise<settings_reply>();
+  auto names_unknown_type = [this](const auto& one) { return check(one.first, one.second).code == ec::not_found; };
+  if (std::any_of(x.set.begin(), x.set.end(), names_unknown_type)) // it may have been declared under another leader
+    gateway_.with_declared_types([this, x, promise] { change(x, promise); }, promise);
+  else
+    change(x, promise);
+  return promise;
+}
+
+void setting_answers::change(const settings_request& x, caf::typed_response_promise<settings_reply> promise) {
   std::vector<command> commands;
   for (const auto& [key, value] : x.set) {
-    if (auto fault = check(key, value))
-      return make_error(fault);
+    if (auto fault = check(key, value)) {
+      promise.deliver(make_error(fault));
+      return;
+    }
     commands.emplace_back(setting_command{key, value});
   }
-  auto promise = gateway_.self->make_response_promise<settings_reply>();
   auto answer = [this, promise](const scheduler_status& now) mutable {
     gateway_.learn_types(now.settings);
     settings_reply reply{gateway_.options.settings};
@@ -119,7 +138,6 @@ caf::result<settings_reply> setting_answers::settings(const settings_request& x)
           promise);
       },
       promise);
-  return promise;
 }
 
 } // namespace overwatch

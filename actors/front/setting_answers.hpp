@@ -15,6 +15,7 @@ public:
   caf::result<dispatch_reply> dispatch(const dispatch_request& x);
 
 private:
+  void change(const settings_request& x, caf::typed_response_promise<settings_reply> promise);
   failure check(const std::string& key, const std::string& value) const;
 
   gateway_context& gateway_;

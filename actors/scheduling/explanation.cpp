@@ -152,8 +152,7 @@ why_reply explain_slots(const task_record& record, const scheduler_view& by,
   if (std::none_of(usable.begin(), usable.end(), [&](const auto* pool) { return fleet::has_room(*pool->host, key); }))
     return explain_room(record, by);
   for (const auto* pool : usable) {
-    const auto& node = *pool->host;
-    if (node.work.busy >= by.nodes.limit_of(node))
+    if (by.nodes.is_at_node_limit(*pool))
       continue;
     reply.kind = wait_kind::turn;
     reply.sentence = "It starts as soon as it is its turn; " + queue;
@@ -195,6 +194,11 @@ why_reply explain_queue(const task_record& record, const scheduler_view& by) {
                "Dispatch is stopped: resume it with `overwatch resume` or POST /api/overwatch/start.");
   case standstill::disk_full:
     return say(wait_kind::disk, "The node's disk is full; tasks start again when there is space.");
+  }
+  if (by.nodes.is_paused(spec.task_type)) {
+    reply.data["task_type"] = spec.task_type;
+    return say(wait_kind::pause, "The task type " + spec.task_type +
+                                   " is paused: resume it with `overwatch resume --type " + spec.task_type + "`.");
   }
   const auto& pools = by.nodes.pools_of(spec.task_type);
   if (pools.empty() && !missing_vehicle(spec).empty())

@@ -9,6 +9,7 @@ fleet::address address_of(const caf::actor_addr& x) { return x ? fleet::address{
 resource_demand demand_of(const task_spec& x) { return {x.resources.cpu, x.resources.io, x.resources.memory_mb}; }
 
 void fleet::start_over() {
+  paused_.clear(); // the settings are read again
   for (auto& [who, pool] : pools_)
     pool->work = {};
   for (auto& [name, node] : nodes_)
@@ -28,6 +29,7 @@ bool fleet::add(const pool_actor& handle, const address& who, const pool_offer& 
   added.handle = handle;
   added.task_type = x.task_type;
   added.name = x.name.empty() ? x.task_type : x.name;
+  added.kind = kind_of_pool(x.task_type, x.name);
   added.host = &at(x.node);
   added.subsystems.insert(subsystems.begin(), subsystems.end());
   pools_of_type_[x.task_type].push_back(&added);
@@ -79,6 +81,7 @@ void fleet::update(const node_capacity& x) {
   to.cpus = x.cpus;
   to.memory_mb = x.memory_mb;
   to.labels = x.labels;
+  to.limit_is_default = to.labels.erase(std::string{default_limit_label}) > 0;
 }
 
 bool fleet::update(const slot_share& x, const caf::strong_actor_ptr& keeper) {
@@ -124,6 +127,13 @@ const std::vector<fleet::pool*>& fleet::pools_of(const std::string& task_type) c
 }
 
 // -- settings ------------------------------------------------------------------
+
+void fleet::set_paused(const std::string& task_type, bool paused) {
+  if (paused)
+    paused_.insert(task_type);
+  else
+    paused_.erase(task_type);
+}
 
 void fleet::drain(const std::string& name, std::optional<timestamp> until) {
   auto& work = at(name).work;
@@ -193,12 +203,27 @@ uint32_t fleet::limit_of(const node& x) const {
   return limit_ ? limit_ : x.limit;
 }
 
+bool fleet::counts(pool_kind kind, const node& host) const {
+  return counts_against_limit(kind, host.limit_is_default && limit_ == 0);
+}
+
+uint32_t fleet::load_of(const node& x) const {
+  uint32_t load = 0;
+  for (size_t i = 0; i < x.work.busy_by_kind.size(); ++i)
+    load += counts(static_cast<pool_kind>(i), x) ? x.work.busy_by_kind[i] : 0;
+  return load;
+}
+
+bool fleet::is_at_node_limit(const pool& x) const {
+  return counts(x.kind, *x.host) && load_of(*x.host) >= limit_of(*x.host);
+}
+
 // Of those that can take the task, the one with the largest part of its slots free, on the node with the largest part
 // of its limit free: so work spreads over nodes by what each has. Pools that take tasks of all subsystems are left to
 // those that no other takes.
 fleet::pool* fleet::free_pool(const std::string& task_type, const ready_key& task) const {
   auto pools = pools_of_subsystem_.find(task_type);
-  if (pools == pools_of_subsystem_.end())
+  if (pools == pools_of_subsystem_.end() || is_paused(task_type))
     return nullptr;
   auto best_of = [&, &all = pools->second](const std::string& subsystem) {
     pool* best = nullptr;
@@ -209,12 +234,12 @@ fleet::pool* fleet::free_pool(const std::string& task_type, const ready_key& tas
     for (auto* one : i->second) {
       const auto& host = *one->host;
       auto slots = one->usable_slots();
-      auto limit = limit_of(host);
+      auto limit = std::max(limit_of(host), 1U);
       auto open =
-        one->work.agreed && one->live && one->work.busy < slots && host.work.busy < limit && !host.work.draining;
+        one->work.agreed && one->live && one->work.busy < slots && !is_at_node_limit(*one) && !host.work.draining;
       if (!open || !may_run_on(task, *one) || !has_room(host, task))
         continue;
-      std::pair share{1 - static_cast<double>(one->work.busy) / slots, 1 - static_cast<double>(host.work.busy) / limit};
+      std::pair share{1 - static_cast<double>(one->work.busy) / slots, 1 - static_cast<double>(load_of(host)) / limit};
       if (best && share <= most)
         continue;
       best = one;
@@ -232,6 +257,7 @@ void fleet::take(pool& x, const resource_demand& demand) {
   ++x.work.busy;
   auto& work = x.host->work;
   ++work.busy;
+  ++work.busy_by_kind[static_cast<size_t>(x.kind)];
   work.held = {work.held.cpu + demand.cpu, work.held.io + demand.io, work.held.memory_mb + demand.memory_mb};
 }
 
@@ -239,6 +265,7 @@ void fleet::give_back(pool& x, const resource_demand& demand) {
   --x.work.busy;
   auto& work = x.host->work;
   --work.busy;
+  --work.busy_by_kind[static_cast<size_t>(x.kind)];
   work.held = {work.held.cpu - demand.cpu, work.held.io - demand.io, work.held.memory_mb - demand.memory_mb};
 }
 

@@ -1,8 +1,10 @@
 #pragma once
 
 #include "actors/interfaces/actors.hpp"
+#include "actors/interfaces/pool_kind.hpp"
 #include "actors/scheduling/ready_queue.hpp"
 
+#include <array>
 #include <map>
 #include <memory>
 #include <optional>
@@ -24,6 +26,7 @@ public:
   struct node {
     std::string name;
     uint32_t limit = 0; ///< attempts at once; 0: not told
+    bool limit_is_default = false;
     double cpus = 0;
     uint64_t memory_mb = 0;
     std::map<std::string, std::string> labels;
@@ -39,7 +42,8 @@ public:
 
     struct {
       uint32_t busy = 0;
-      resource_demand held; ///< by what starts and runs there
+      std::array<uint32_t, 3> busy_by_kind{}; ///< by `pool_kind`
+      resource_demand held;                   ///< by what starts and runs there
       std::optional<task_id> reserved_for;
       bool draining = false; ///< nothing starts here
       std::optional<timestamp> drain_until;
@@ -51,6 +55,7 @@ public:
     pool_actor handle;
     std::string task_type;
     std::string name; ///< on its node
+    pool_kind kind = pool_kind::local;
     node* host = nullptr;
     std::set<std::string> subsystems; ///< whose tasks it takes; none: of all
     uint32_t slots = 0;
@@ -107,6 +112,10 @@ public:
   void set_limit(uint32_t attempts) { limit_ = attempts; }
   uint32_t limit() const { return limit_; }
 
+  /// No task of a paused type starts.
+  void set_paused(const std::string& task_type, bool paused);
+  bool is_paused(const std::string& task_type) const { return paused_.count(task_type) > 0; }
+
   /// `until`: when what still runs there goes back to the queue; none: never.
   void drain(const std::string& name, std::optional<timestamp> until);
   void end_drain(const std::string& name);
@@ -127,6 +136,12 @@ public:
   bool captures(const task_spec& x) const;
   uint32_t limit_of(const node& x) const;
 
+  /// Attempts on the node that count against `limit_of`.
+  uint32_t load_of(const node& x) const;
+
+  /// Whether the limit of its node keeps the pool from starting another attempt.
+  bool is_at_node_limit(const pool& x) const;
+
   /// Where the task should start now; null: nowhere.
   pool* free_pool(const std::string& task_type, const ready_key& task) const;
 
@@ -138,12 +153,14 @@ public:
 
 private:
   static void share(pool& x);
+  bool counts(pool_kind kind, const node& host) const;
 
   std::map<std::string, node> nodes_;
   std::map<address, std::unique_ptr<pool>> pools_;
   std::map<std::string, std::vector<pool*>> pools_of_type_;
   std::map<std::string, std::map<std::string, std::vector<pool*>>>
     pools_of_subsystem_; // by task type and subsystem; "": those that take all
+  std::set<std::string> paused_;
   uint32_t limit_ = 0;
   bool has_shares_ = false;
 };

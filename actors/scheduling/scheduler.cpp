@@ -3,6 +3,7 @@
 #include "actors/events/task_log.hpp"
 #include "actors/scheduling/explanation.hpp"
 #include "actors/state/drain_setting.hpp"
+#include "actors/state/paused_types.hpp"
 #include "actors/state/wait_reason.hpp"
 #include "config/log.hpp"
 #include "messages/task_rank.hpp"
@@ -300,6 +301,8 @@ void scheduler_state::use_setting(const std::string& key, const std::string& val
         resize(*pool);
   } else if (key == format_setting) {
     format_ = format_of(settings_);
+  } else if (auto task_type = paused_type(key)) {
+    fleet_.set_paused(*task_type, !value.empty());
   } else if (auto node = drained_node(key)) {
     if (value.empty())
       fleet_.end_drain(*node);

@@ -17,9 +17,10 @@ bool slot_demands::has_news(const view& x, const fleet::pool& pool) {
   const auto& own = pools_[&pool];
   const auto& host = *pool.host;
   auto fell = [](uint32_t busy, uint32_t told, uint32_t share) { return busy < told && told > share; };
-  if (fell(pool.work.busy, own.busy, pool.usable_slots()) || fell(host.work.busy, nodes_[host.name].busy, host.share))
+  if (fell(pool.work.busy, own.busy, pool.usable_slots()) ||
+      fell(x.nodes.load_of(host), nodes_[host.name].busy, host.share))
     return true;
-  if (own.wanting || (pool.work.busy < pool.usable_slots() && host.work.busy < host.share))
+  if (own.wanting || (pool.work.busy < pool.usable_slots() && !x.nodes.is_at_node_limit(pool)))
     return false;
   return any_of_them(x.waiting(pool));
 }
@@ -39,7 +40,7 @@ slot_demands::report slot_demands::make(const view& x, const fleet::node& of, to
   auto taken = x.taken(of);
   slot_demand demand;
   demand.heard = of.heard_share;
-  demand.busy = told.busy = of.work.busy;
+  demand.busy = told.busy = x.nodes.load_of(of);
   told.wanting_at.reset();
   for (const auto& [who, pool] : x.nodes.pools()) {
     if (pool->host != &of)

@@ -26,7 +26,7 @@ void task_starts::add_to(command_batch& entry, size_t limit, timestamp now, stan
     const std::string* best_type = nullptr;
     std::optional<ready_queue::candidate> best;
     for (const auto& [task_type, pools] : nodes_.pools_by_type()) {
-      if (holds_up(still, task_type))
+      if (holds_up(still, task_type) || nodes_.is_paused(task_type))
         continue;
       auto fits = [&, &name = task_type](const ready_key& task) { return nodes_.free_pool(name, task) != nullptr; };
       auto candidate = ready_.best(task_type, now, fits);
@@ -76,7 +76,7 @@ void task_starts::start_submitted(command_batch& entry, size_t submits, timestam
 }
 
 priority_counts task_starts::waiting_for(const fleet::pool& x, timestamp now) const {
-  if (!x.work.agreed || !x.live || x.host->work.draining)
+  if (!x.work.agreed || !x.live || x.host->work.draining || nodes_.is_paused(x.task_type))
     return {};
   return ready_.waiting(x.task_type, now, std::max(x.slots, least_said), [&](const ready_key& task) {
     return fleet::may_run_on(task, x) && fleet::has_room(*x.host, task);
@@ -97,7 +97,7 @@ void task_starts::reserve(timestamp now) {
     };
     auto first =
       ready_.first_with_demand(task_type, now, [&](const ready_key& x) { return find_pool(x, true) != nullptr; });
-    if (!first) {
+    if (!first || nodes_.is_paused(task_type)) {
       waiting_.erase(task_type);
       continue;
     }

@@ -1,6 +1,7 @@
 #include "actors/state/command.hpp"
 
 #include "actors/state/format.hpp"
+#include "actors/state/paused_types.hpp"
 #include "messages/codec.hpp"
 #include "messages/rule.hpp"
 
@@ -247,6 +248,8 @@ uint32_t needed_format(const command& x) {
     return output_format;
   if (std::holds_alternative<series_command>(x))
     return series_format;
+  if (const auto* setting = std::get_if<setting_command>(&x); setting && paused_type(setting->key))
+    return paused_types_format;
   auto is_of_clock = std::holds_alternative<clock_command>(x) || std::holds_alternative<move_times_command>(x);
   return is_of_clock ? clock_format : first_format;
 }

@@ -154,6 +154,17 @@ exit_code resume_dispatch(const command_context& context) {
   });
 }
 
+exit_code switch_task_type(const command_context& context, const std::string& task_type, bool pause) {
+  const auto path = "/task-types/" + percent_encode(task_type) + (pause ? "/pause" : "/resume");
+  return answer(context, context.client().request("POST", path, "{}"), [&](const boost::json::value&) {
+    const auto name = printable(task_type);
+    context.console.out
+      << name
+      << (pause ? " is paused: running tasks finish, and no others start until `overwatch resume --type " + name + "`\n"
+                : " is resumed\n");
+  });
+}
+
 exit_code generate_tasks(const command_context& context) {
   const auto reply = context.client().request("POST", "/tasks/generate", "{}");
   return answer(context, reply, [&](const boost::json::value& content) {
@@ -182,13 +193,21 @@ void add_node_commands(CLI::App& app, command_context& context) {
 
   auto now_too = std::make_shared<bool>(false);
   auto* pause = app.add_subcommand("pause", "Start no more tasks; running ones end by themselves");
-  pause->add_flag("--now", *now_too, "Cancel the running ones too");
+  auto task_type = std::make_shared<std::string>();
+  auto* now_flag = pause->add_flag("--now", *now_too, "Cancel the running ones too");
+  auto* paused =
+    pause->add_option("--type", *task_type, "Pause only this task type")->type_name("TYPE")->excludes(now_flag);
   pause->footer("The node remembers it over restarts; `overwatch resume` goes on.\nExample:\n  overwatch pause --now");
-  runs(pause, context, [&context, now_too] { return pause_dispatch(context, *now_too); });
+  runs(pause, context, [&context, now_too, task_type, paused] {
+    return paused->count() > 0 ? switch_task_type(context, *task_type, true) : pause_dispatch(context, *now_too);
+  });
 
   auto* resume = app.add_subcommand("resume", "Start tasks again after a pause");
+  auto* resumed = resume->add_option("--type", *task_type, "Resume only this task type")->type_name("TYPE");
   resume->footer("Example:\n  overwatch resume");
-  runs(resume, context, [&context] { return resume_dispatch(context); });
+  runs(resume, context, [&context, task_type, resumed] {
+    return resumed->count() > 0 ? switch_task_type(context, *task_type, false) : resume_dispatch(context);
+  });
 
   auto* generate = app.add_subcommand("generate", "Create the node's periodic tasks now");
   generate->footer("Example:\n  overwatch generate");

@@ -28,7 +28,8 @@ if(TARGET overwatch)
     store_backup_test.cpp
     store_fault_test.cpp
     supervised_node_test.cpp
-    secrets_test.cpp)
+    secrets_test.cpp
+    task_types_test.cpp)
   target_compile_definitions(test_faults PRIVATE
     CUSTOM_HANDLER_BINARY="$<TARGET_FILE:custom_handler>" FAULT_NODE_BINARY="$<TARGET_FILE:fault_node>")
   target_link_libraries(test_faults PRIVATE overwatch_process_support GTest::gmock_main)

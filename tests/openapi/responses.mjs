@@ -347,6 +347,14 @@ async function checkSettings() {
     await call("PUT", pool, { values: ["noop"], content, expect: 422 });
   await call("PUT", pool, { values: ["custom"], content: { slots: 4 }, valid: true, expect: 404 });
   await call("PUT", pool, { values: ["noop"], body: "{", expect: 400 });
+
+  const type = root + "/task-types/{type}";
+  await call("PUT", type, { values: ["declared"] });
+  await call("PUT", type, { values: ["Not A Type"], valid: true, expect: 422 });
+  await call("POST", type + "/pause", { values: ["declared"] });
+  await call("POST", type + "/pause", { values: ["unknown"], valid: true, expect: 404 });
+  await call("GET", root + "/task-types");
+  await call("POST", type + "/resume", { values: ["declared"] });
 }
 
 // Calls `check` with each entry, some at once.

@@ -30,6 +30,24 @@ TEST_F(RunningLimitTest, TakesNoMoreThanTheLimit) {
   EXPECT_FALSE(places.take(a));
 }
 
+TEST_F(RunningLimitTest, AttachedWorkersCountOnlyAgainstAnExplicitLimit) {
+  auto local = join("l");
+  auto attached = places.join([this] { woken += "a"; }, pool_kind::attached);
+  EXPECT_TRUE(places.take(local));
+  EXPECT_TRUE(places.take(local));
+  EXPECT_FALSE(places.take(local));
+  EXPECT_FALSE(places.take(attached));
+  EXPECT_TRUE(places.take(places.join({}, pool_kind::notification)));
+  places.configure(2, true);
+  EXPECT_EQ(woken, "a");
+  for (int i = 0; i < 5; ++i)
+    EXPECT_TRUE(places.take(attached));
+  places.give_back(local, 1);
+  EXPECT_EQ(woken, "al");
+  places.set_limit(7);
+  EXPECT_FALSE(places.take(attached));
+}
+
 TEST_F(RunningLimitTest, PlaceThatGetsFreeIsKeptForTheOneWhoseTurnItIs) {
   auto a = join("a");
   auto b = join("b");

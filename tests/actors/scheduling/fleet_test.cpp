@@ -86,6 +86,17 @@ TEST_F(FleetTest, LimitOfANodeIsForAllItsPools) {
   EXPECT_TRUE(place(task()));
 }
 
+TEST_F(FleetTest, NotificationsStartOnAFullNodeAndTakeNothingOfItsLimit) {
+  add_node("a", 1);
+  auto& tasks = add("a", 5);
+  auto& notifications = add("a", 5, {}, "notification");
+  subject.take(notifications, {});
+  EXPECT_EQ(place(task()), &tasks);
+  subject.take(tasks, {});
+  EXPECT_FALSE(place(task()));
+  EXPECT_EQ(subject.free_pool("notification", task()), &notifications);
+}
+
 TEST_F(FleetTest, TaskRunsOnlyWhereItIsPlaced) {
   add_node("a", 9, {{"disk", "hdd"}});
   add_node("b", 9, {{"disk", "ssd"}});

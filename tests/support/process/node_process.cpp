@@ -81,7 +81,9 @@ node_process::~node_process() { kill(); }
 void node_process::write_config() const {
   std::ofstream file{directory() + "/overwatch.conf"};
   file << "log {\n  level = " << quoted(options_.log_level) << "\n  format = \"text\"\n}\n";
-  file << "tasks {\n  max-concurrent-tasks = " << options_.max_concurrent_tasks << "\n  generation-interval = 0s\n";
+  file << "tasks {\n  generation-interval = 0s\n";
+  if (options_.max_concurrent_tasks > 0) // otherwise the default
+    file << "  max-concurrent-tasks = " << options_.max_concurrent_tasks << "\n";
   file << "  max-lost = " << options_.max_lost << "\n";
   file << "  slots {\n";
   for (const auto& [type, slots] : options_.slots)
