@@ -2,6 +2,7 @@
 
 #include "config/certificates.hpp"
 #include "config/cluster_nodes.hpp"
+#include "config/env_file.hpp"
 #include "config/http_addresses.hpp"
 #include "config/pool_subsystems.hpp"
 #include "config/secret_file_check.hpp"
@@ -139,6 +140,16 @@ void check_command(const std::string& name, const named_command& command, std::v
   }
   if (!command.directory.empty() && command.directory.front() != '/')
     findings.push_back({at + "directory", "must be an absolute path"});
+  if (const auto& path = command.environment_file; !path.empty() && path.front() != '/') {
+    findings.push_back({at + "environment-file", "must be an absolute path"});
+  } else if (!path.empty()) {
+    std::string error;
+    read_command_environment(path, error);
+    if (!error.empty())
+      findings.push_back({at + "environment-file", error + "; each task of the command will fail", false});
+  }
+  if (!command.input_text.empty() && command.input != "text")
+    findings.push_back({at + "input-text", "has no effect: add input = \"text\""});
   if (!command.user.empty() && geteuid() != 0)
     findings.push_back({at + "user", "needs a node that runs as root: each task of the command will fail", false});
 }

@@ -134,6 +134,21 @@ env_file parse_env_file(std::string_view text, const std::map<std::string, std::
   return env_parser{text, environment}.parse();
 }
 
+std::map<std::string, std::string> read_command_environment(const std::string& path, std::string& error) {
+  constexpr size_t max_bytes = size_t{1024} * 1024;
+  const auto content = read_text_file(path, max_bytes);
+  auto parsed = parse_env_file(content.text, {});
+  std::map<std::string, std::string> result;
+  for (auto& [name, variable] : parsed.variables)
+    result[name] = std::move(variable.value);
+  if (!content.error.empty())
+    error = quoted_secret_path(path) + ' ' + content.error;
+  else if (!parsed.errors.empty())
+    error = quoted_secret_path(path) + ", line " + std::to_string(parsed.errors.front().line) + ": " +
+            parsed.errors.front().message;
+  return result;
+}
+
 std::string_view without_env_syntax(std::string_view value) {
   value = without_env_comment(value);
   const bool is_quoted = value.size() >= 2 && starts_with_quote(value) && value.back() == value.front();

@@ -28,6 +28,10 @@ struct env_file {
 /// @param text UTF-8 with LF line endings
 env_file parse_env_file(std::string_view text, const std::map<std::string, std::string>& environment);
 
+/// Reads and parses the `environment-file` of a command. `error` is empty, or the first error with the path and line.
+/// Blocks on I/O.
+std::map<std::string, std::string> read_command_environment(const std::string& path, std::string& error);
+
 /// A value without the trailing comment and the quotes that `docker --env-file` and similar tools leave in it. Not for
 /// free text, where both may be intended.
 std::string_view without_env_syntax(std::string_view value);

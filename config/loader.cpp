@@ -1,6 +1,7 @@
 #include "config/loader.hpp"
 
 #include "config/checks.hpp"
+#include "config/config_directory.hpp"
 #include "config/default_directory.hpp"
 #include "config/document.hpp"
 #include "config/env_file.hpp"
@@ -14,6 +15,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <optional>
 #include <set>
 #include <tuple>
@@ -24,6 +26,7 @@ namespace {
 
 constexpr std::string_view variable_prefix = "OVERWATCH_";
 constexpr const char* env_file_flag = "env-file";
+constexpr const char* config_dir_option = "node.config-dir";
 
 std::string dashed(std::string name) {
   std::replace(name.begin(), name.end(), '_', '-');
@@ -76,8 +79,11 @@ public:
       read_file(file);
     if (auto env_path = command_line.find(env_file_flag); env_path != command_line.end())
       add_env_file(env_path->second, environment);
+    const auto config_dir = find_config_dir(file, environment, command_line);
+    read_config_dir(config_dir, file);
     read_environment(environment);
     read_command_line(command_line);
+    result_.values.node.config_dir = config_dir;
     if (result_.values.node.data_dir.empty() || result_.sources["node.data-dir"] == "default")
       find_data(environment);
     check();
@@ -88,14 +94,43 @@ public:
   }
 
 private:
+  struct file_position {
+    std::string file;
+    config_position at;
+  };
+
   void problem(config_position at, std::string message) {
     result_.problems.push_back({file_, at.line, at.column, std::move(message)});
   }
 
   // -- file -----------------------------------------------------------------------------------------------------
 
+  // Its files come before the environment and the command line, which may name it.
+  std::string find_config_dir(const std::string& file, const std::map<std::string, std::string>& environment,
+                              const std::map<std::string, std::string>& command_line) const {
+    auto result = result_.values.node.config_dir;
+    const auto variable = environment.find(environment_name(*find_option(config_dir_option)));
+    if (variable != environment.end() && !variable->second.empty())
+      result = variable->second;
+    if (const auto flag = command_line.find(config_dir_option); flag != command_line.end())
+      result = flag->second;
+    std::error_code ignored;
+    return result.empty() ? default_config_directory(file, environment)
+                          : std::filesystem::absolute(result, ignored).lexically_normal().string();
+  }
+
+  void read_config_dir(const std::string& directory, const std::string& main_file) {
+    const auto listing = list_config_directory(directory, main_file);
+    if (!listing.error.empty())
+      result_.problems.push_back({directory, 0, 0, listing.error});
+    in_config_dir_ = true;
+    for (const auto& file : listing.files)
+      read_file(file);
+  }
+
   void read_file(const std::string& file) {
     file_ = file;
+    const auto earlier_problems = static_cast<std::ptrdiff_t>(result_.problems.size());
     const auto content = read_file_bytes(file, config_limits::file_bytes);
     if (!content.error.empty())
       return problem({}, content.error);
@@ -107,7 +142,7 @@ private:
     for (auto& section : document.sections.entries)
       read_section(section);
     // In the order of the file: a reader fixes them from top to bottom.
-    std::stable_sort(result_.problems.begin(), result_.problems.end(), [](auto& a, auto& b) {
+    std::stable_sort(result_.problems.begin() + earlier_problems, result_.problems.end(), [](auto& a, auto& b) {
       return std::pair{a.line, a.column} < std::pair{b.line, b.column};
     });
   }
@@ -158,13 +193,15 @@ private:
     auto* known = find_option(name);
     if (known == nullptr)
       return problem(entry.position, unknown_option(section, entry.key));
+    if (in_config_dir_ && name == config_dir_option)
+      return problem(entry.position, "`" + name + "` can be set only in the main configuration file");
     if (duplicate(name, entry))
       return;
     auto wrong = assign(known->field(result_.values), known->rules, entry.value);
     if (!wrong.empty())
       return problem(entry.value.position, "`" + name + "` " + wrong);
     result_.sources[name] = file_ + ":" + std::to_string(entry.position.line);
-    positions_[name] = entry.value.position;
+    positions_[name] = {file_, entry.value.position};
   }
 
   std::string unknown_option(const std::string& section, const std::string& key) const {
@@ -180,9 +217,10 @@ private:
   }
 
   bool duplicate(const std::string& name, const config_entry& entry) {
-    auto [first, fresh] = seen_.emplace(name, entry.position.line);
+    auto [first, fresh] = seen_.emplace(name, file_position{file_, entry.position});
     if (!fresh)
-      problem(entry.position, "`" + name + "` is set twice: first in line " + std::to_string(first->second));
+      problem(entry.position, "`" + name + "` is set twice: first in line " + std::to_string(first->second.at.line) +
+                                (first->second.file == file_ ? "" : " of " + first->second.file));
     return !fresh;
   }
 
@@ -212,7 +250,7 @@ private:
       return problem(entry.position, "`" + prefix + "` must be a " + kind + ": " + entry.key + " { " + example + " }");
     if (duplicate(prefix, entry))
       return;
-    positions_[prefix] = entry.position;
+    positions_[prefix] = {file_, entry.position};
     auto& target = all[entry.key];
     for (auto& option : content->entries)
       read_named_option(prefix, kind, option, table, target);
@@ -236,7 +274,7 @@ private:
     if (duplicate(name, entry))
       return;
     // A refused argv is not missing as well.
-    positions_[name] = entry.value.position;
+    positions_[name] = {file_, entry.value.position};
     auto wrong = assign(known->field(target), known->rules, entry.value);
     if (!wrong.empty()) {
       refused_.insert(name);
@@ -405,7 +443,7 @@ private:
       position = positions_.find(name.substr(0, name.rfind('.')));
     auto message = "`" + name + "` " + finding.message;
     if (position != positions_.end())
-      return {file_, position->second.line, position->second.column, message};
+      return {position->second.file, position->second.at.line, position->second.at.column, message};
     auto source = result_.sources.find(name);
     if (source == result_.sources.end() || source->second == "default")
       return {{}, 0, 0, message};
@@ -413,9 +451,10 @@ private:
   }
 
   load_result result_;
-  std::string file_;
-  std::map<std::string, config_position> positions_; ///< of values that came from the file
-  std::map<std::string, unsigned> seen_;             ///< name -> line
+  std::string file_; ///< that is being read
+  bool in_config_dir_ = false;
+  std::map<std::string, file_position> positions_; ///< of values that came from a file
+  std::map<std::string, file_position> seen_;      ///< of names
   std::set<std::string> refused_;
   std::map<std::string, std::string> env_file_lines_; ///< variable -> `file:line`
 };

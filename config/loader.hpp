@@ -34,7 +34,8 @@ struct load_result {
   bool ok() const { return problems.empty(); }
 };
 
-/// Defaults, then the file, then the environment, then the command line: later ones win.
+/// Defaults, then the file and those in `node.config-dir`, then the environment, then the command line: later ones win.
+/// Two files may not set the same option.
 /// @param file         empty: none
 /// @param environment  all variables of the process; those of other programs are ignored
 /// @param command_line option name (`http.port`) -> text; `http` and `caf` take ADDRESS:PORT and set both

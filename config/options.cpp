@@ -27,6 +27,10 @@ std::vector<option> node_and_network() {
      "directory of everything durable; created when missing; one node at a time; empty: overwatch in XDG_DATA_HOME or "
      "~/.local/share",
      ""},
+    {"node.config-dir", "", [](settings& s) -> value_ref { return &s.node.config_dir; }, any_text, "", "", false,
+     "directory whose *.conf files are read after the configuration file; empty: conf.d next to that file, or "
+     "overwatch/conf.d in XDG_CONFIG_HOME or ~/.config if there is none",
+     ""},
     {"node.drain-timeout", "", [](settings& s) -> value_ref { return &s.node.drain_timeout; }, between(0, hour), "", "",
      false, "how long running tasks may go on after SIGTERM; then they are stopped and queued again",
      "delays a stop by as much"},
@@ -347,6 +351,16 @@ const std::vector<command_option>& command_options() {
      "processes of its user at once"},
     {"background", "", [](named_command& c) -> value_ref { return &c.background; }, one_of({"stop", "leave"}),
      "what becomes of that which still runs in the background when it ends; leave: for commands that start a service"},
+    {"environment-file", "", [](named_command& c) -> value_ref { return &c.environment_file; }, any_text,
+     "env file with more variables, read at each start; they override environment, and their values are masked in "
+     "the output"},
+    {"input", "", [](named_command& c) -> value_ref { return &c.input; }, one_of({"payload", "text"}),
+     "standard input when a task runs it: the task's payload, or input-text"},
+    {"input-text", "", [](named_command& c) -> value_ref { return &c.input_text; }, secret_text,
+     "standard input if input is text"},
+    {"interrupted", "", [](named_command& c) -> value_ref { return &c.interrupted; }, one_of({"rerun", "count"}),
+     "after a node stop or crash interrupts an attempt: always run it again, or count it against the task's "
+     "max_attempts"},
   };
   return table;
 }

@@ -21,6 +21,11 @@ struct named_command {
   uint32_t file_mb = 0;                           ///< RLIMIT_FSIZE
   uint32_t processes = 0;                         ///< RLIMIT_NPROC
   std::string background = "stop";                ///< what becomes of what it leaves running at its end; or `leave`
+
+  std::string environment_file;      ///< more variables, read at each start; their values are masked in the output
+  std::string input = "payload";     ///< standard input of a task: its payload, or `text`
+  std::string input_text;            ///< with `input` text
+  std::string interrupted = "rerun"; ///< or `count`: an interrupted attempt counts against the task's attempt limit
 };
 
 /// Who is told of alerts, and how. Secrets may stand in files (`..._file`), which are read each time.
@@ -92,6 +97,7 @@ struct settings {
   struct {
     std::string name; ///< empty: the host's name
     std::string data_dir = "overwatch-data";
+    std::string config_dir;                    ///< of additional configuration files; the loader fills in the default
     std::chrono::seconds drain_timeout{10};    ///< how long running tasks may go on after SIGTERM
     std::map<std::string, std::string> labels; ///< that the placement of tasks can ask for
   } node;

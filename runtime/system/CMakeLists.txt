@@ -13,4 +13,5 @@ overwatch_library(system LOOPS
     process_tree.cpp
     procfs.cpp
     system_program.cpp
-  LINK overwatch::handlers overwatch::messages)
+    secret_mask.cpp
+  LINK overwatch::config overwatch::handlers overwatch::messages)

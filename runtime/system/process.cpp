@@ -1,5 +1,6 @@
 #include "runtime/system/process.hpp"
 
+#include "config/env_file.hpp"
 #include "runtime/system/guard.hpp"
 #include "runtime/system/keeper.hpp"
 #include "runtime/system/process_launch.hpp"
@@ -130,6 +131,8 @@ std::string process::start(const process_options& options) {
     return error;
 
   auto environment = options.environment;
+  if (auto error = add_environment_file(options.environment_file, environment); !error.empty())
+    return "environment-file " + error;
   environment.emplace("PATH", default_path);
   environment.emplace("HOME", home);
   environment.emplace("LANG", "C.UTF-8");
@@ -169,6 +172,19 @@ std::string process::start(const process_options& options) {
   plan.standard[2] = writing[1].get();
 
   return connect(plan, options.lease);
+}
+
+std::string process::add_environment_file(const std::string& path, std::map<std::string, std::string>& environment) {
+  std::string error;
+  if (path.empty())
+    return error;
+  for (const auto& [name, value] : read_command_environment(path, error)) {
+    if (name.rfind("OVERWATCH_", 0) != 0 || environment.count(name) == 0)
+      environment[name] = value;
+    for (auto& mask : masks_)
+      mask.add(value);
+  }
+  return error;
 }
 
 std::string process::connect(const launch_plan& plan, int lease) {
@@ -217,6 +233,13 @@ void process::forget_guard() {
 void process::tell(int signal) const { ::send(guard_.get(), &signal, sizeof(signal), MSG_NOSIGNAL); }
 
 process_end process::run(int stop_fd, const on_output& output) {
+  const auto pass_on = [&](stream from, std::string_view bytes) {
+    if (!bytes.empty())
+      output(from, bytes);
+  };
+  const on_output masked = [&](stream from, std::string_view bytes) {
+    pass_on(from, masks_[static_cast<size_t>(from)].feed(bytes));
+  };
   process_end end;
   auto started = steady_clock::now();
   steady_clock::time_point kill_at{};
@@ -239,7 +262,7 @@ process_end process::run(int stop_fd, const on_output& output) {
         continue;
       auto n = ::read(waited[i].fd, piece.data(), piece.size());
       if (n > 0)
-        output(static_cast<stream>(i), {piece.data(), static_cast<size_t>(n)});
+        masked(static_cast<stream>(i), {piece.data(), static_cast<size_t>(n)});
       else if (n == 0)
         waited[i].fd = -1; // closed: the program may go on without it
     }
@@ -257,7 +280,9 @@ process_end process::run(int stop_fd, const on_output& output) {
   if (waited[2].revents == 0)
     tell(SIGKILL);
   take(next_report(kill_limit + guard_delay), end);
-  drain(output);
+  drain(masked);
+  for (const auto from : {stream::output, stream::error})
+    pass_on(from, masks_[static_cast<size_t>(from)].finish());
   forget_guard();
   end.peak_memory_bytes = std::max(end.peak_memory_bytes, memory.peak());
   end.elapsed_s = std::chrono::duration<double>(steady_clock::now() - started).count();

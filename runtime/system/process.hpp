@@ -2,6 +2,7 @@
 
 #include "messages/time.hpp"
 #include "runtime/system/owned_fd.hpp"
+#include "runtime/system/secret_mask.hpp"
 
 #include <sys/types.h>
 
@@ -39,6 +40,10 @@ struct process_options {
   uint64_t file_bytes = 0;
   uint64_t open_files = 0;
   uint64_t processes = 0;
+
+  /// An env file that is read at the start. Its variables override `environment`, except those that begin with
+  /// OVERWATCH_ there, and their values are masked in the output. Empty: none.
+  std::string environment_file;
 };
 
 /// How a program ended, and what it took, with the children that it waited for.
@@ -72,7 +77,7 @@ public:
 
   enum class stream : uint8_t { output, error };
 
-  /// Gets what the program wrote, in pieces of at most 64 KiB. What it does not take in time stays in a
+  /// Gets what the program wrote, in pieces of about 64 KiB at most. What it does not take in time stays in a
   /// pipe, which holds the program up.
   using on_output = std::function<void(stream from, std::string_view bytes)>;
 
@@ -92,6 +97,7 @@ public:
   process_end run(int stop_fd, const on_output& output);
 
 private:
+  std::string add_environment_file(const std::string& path, std::map<std::string, std::string>& environment);
   std::string connect(const launch_plan& plan, int lease);
   std::optional<guard_report> next_report(milliseconds limit);
   void tell(int signal) const;
@@ -103,6 +109,7 @@ private:
   bool counts_ = true;    // among the running
   owned_fd guard_;        // null: it does not run
   owned_fd streams_[2];   // reading ends, by `stream`
+  secret_mask masks_[2];  // likewise
   std::string temporary_; // a directory to remove
 };
 

@@ -7,6 +7,7 @@ process_options options_of(const named_command& command) {
   process_options result;
   result.argv = command.argv;
   result.environment = command.environment;
+  result.environment_file = command.environment_file;
   result.directory = command.directory;
   result.user = command.user;
   result.cpu_seconds = command.cpu_seconds;

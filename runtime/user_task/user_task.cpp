@@ -44,7 +44,7 @@ process_options options_for(const attempt_context& ctx, const named_command& com
     result.environment["OVERWATCH_API"] = api;
   if (!parents.path().empty())
     result.environment["OVERWATCH_PARENTS"] = parents.path();
-  result.input = ctx.payload();
+  result.input = command.input == "text" ? command.input_text : ctx.payload();
   return result;
 }
 
@@ -140,6 +140,10 @@ outcome run_user_task(const attempt_context& ctx, const std::map<std::string, na
 
 outcome run_named_command(const attempt_context& ctx, const std::string& name, const named_command& command,
                           const std::string& api) {
+  // Only an interruption leads to a start beyond the limit.
+  if (command.interrupted == "count" && ctx.attempt() > ctx.task().retry.max_attempts)
+    return outcome::failed_for_good("command \"" + name +
+                                    "\" was interrupted because its node stopped, and is not run again");
   auto stop_fd = ctx.stop_fd(); // throws when there is no descriptor left: before anything runs
   parents_file parents{ctx.parents(), command.user};
   process program;

@@ -349,3 +349,40 @@ TEST_F(LoaderTest, MaintenanceRulesThatWouldDoHarmAreRefused) {
                          HasSubstr("7:26: `keep_newest` is not an option: names have dashes"),
                          HasSubstr("9:12: `maintenance.rotate.log` must be a rule")));
 }
+
+TEST_F(LoaderTest, ConfDIsReadAfterTheFileAndBeforeTheEnvironment) {
+  std::filesystem::create_directory(directory_ / "conf.d");
+  std::filesystem::permissions(directory_ / "conf.d", std::filesystem::perms::owner_all);
+  std::ofstream{directory_ / "conf.d/a.conf"} << "commands { a { argv = [\"/bin/true\"] } }\nhttp { port = 1 }";
+  for (const auto* ignored : {"a.conf~", "a.conf.dpkg-old", ".hidden.conf", "a.json"})
+    std::ofstream{directory_ / "conf.d" / ignored} << "}";
+  auto result = load("commands { b { argv = [\"/bin/true\"] } }", {{"OVERWATCH_HTTP_PORT", "2"}});
+  EXPECT_TRUE(result.ok());
+  EXPECT_EQ(result.values.commands.size(), 2u);
+  EXPECT_EQ(result.values.http.port, 2);
+  EXPECT_EQ(result.values.node.config_dir, (directory_ / "conf.d").string());
+  EXPECT_THAT(load("", {}, {{"node.config-dir", "/nonexistent"}}).values.commands, IsEmpty());
+  EXPECT_EQ(load_settings("", {{"HOME", "/home/ann"}}, {}).values.node.config_dir,
+            "/home/ann/.config/overwatch/conf.d");
+}
+
+TEST_F(LoaderTest, ProblemsInConfDNameTheirFile) {
+  const auto conf_d = directory_ / "conf.d";
+  std::filesystem::create_directory(conf_d);
+  std::filesystem::permissions(conf_d, std::filesystem::perms::owner_all);
+  std::ofstream{conf_d / "a.conf"} << "http { port = 1 }\ncommands { a { argv = [\"x/y\"] } }";
+  std::ofstream{conf_d / "b.conf"} << "node { config-dir = \"/x\" }";
+  std::vector<std::string> found;
+  for (const auto& one : load("\nhttp { port = 2 }").problems)
+    found.push_back(one.to_string());
+  EXPECT_THAT(found,
+              ElementsAre(HasSubstr("a.conf:1:8: `http.port` is set twice: first in line 2 of " + file_.string()),
+                          HasSubstr("b.conf:1:8: `node.config-dir` can be set only in the main"),
+                          HasSubstr("a.conf:2:23: `commands.a.argv`")));
+
+  std::filesystem::permissions(conf_d, std::filesystem::perms::all);
+  const auto open_to_all = load("");
+  ASSERT_EQ(open_to_all.problems.size(), 1u);
+  EXPECT_THAT(open_to_all.problems[0].to_string(), HasSubstr("conf.d: is writable by every user"));
+  EXPECT_THAT(open_to_all.values.commands, IsEmpty());
+}

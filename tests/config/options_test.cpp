@@ -87,7 +87,7 @@ TEST(OptionsTest, TheSampleFileLoadsAndChangesNoDefault) {
   for (auto& problem : result.problems)
     ADD_FAILURE() << problem.to_string();
   for (auto& one : options()) {
-    if (one.name != "node.data-dir") { // an empty one becomes a directory of whoever loads it
+    if (one.name != "node.data-dir" && one.name != "node.config-dir") { // the loader fills in an empty one
       EXPECT_EQ(option_text(one, result.values), default_text(one)) << one.name;
     }
     EXPECT_NE(result.sources[std::string{one.name}], "default") << one.name << " is missing in the sample";

@@ -291,3 +291,43 @@ TEST(UserTaskTest, SeveralAtOnceDoNotMixUp) {
   for (size_t i = 0; i < results.size(); ++i)
     EXPECT_EQ(json::parse(results[i]).at("n"), i);
 }
+
+TEST(UserTaskTest, ValuesOfTheEnvironmentFileArriveAndAreMasked) {
+  const support::written_file file{"\xEF\xBB\xBFTOKEN='s3cret value'\r\nSHORT=on\r\nOVERWATCH_ATTEMPT=999\r\n"};
+  named_command command;
+  command.argv = {"/bin/sh", "-c",
+                  R"(echo "${#TOKEN} $SHORT $OVERWATCH_ATTEMPT"; printf s3c; echo "bad $TOKEN" >&2; exit 1)"};
+  command.environment["TOKEN"] = "weaker";
+  command.environment_file = file.path();
+  attempt attempt{"{}"};
+  const auto result = run_named_command(*attempt.context, "do", command, {});
+  const auto said = attempt.report->take();
+  EXPECT_THAT(result.message, EndsWith(": bad ***"));
+  EXPECT_EQ(lines_at(said, log_level::info), "12 on 3\ns3c\n");
+  EXPECT_EQ(lines_at(said, log_level::warning), "bad ***\n");
+}
+
+TEST(UserTaskTest, ABadEnvironmentFileKeepsTheCommandFromStarting) {
+  const support::written_file file{"A=1\ns3cret\n"};
+  named_command command;
+  command.argv = {"/bin/true"};
+  command.environment_file = file.path();
+  attempt attempt{"{}"};
+  EXPECT_THAT(run_named_command(*attempt.context, "do", command, {}).message,
+              AllOf(HasSubstr("did not start: environment-file"), HasSubstr("line 2"), Not(HasSubstr("s3cret"))));
+}
+
+TEST(UserTaskTest, SecretsAreMaskedWhereverTheOutputIsSplit) {
+  const std::string text = "abcdef abcd abc cdef\nline two; aaaaaa line one ab";
+  for (size_t first = 0; first <= text.size(); ++first)
+    for (size_t second = first; second <= text.size(); ++second) {
+      secret_mask mask;
+      for (const auto* value : {"abcd", "cdef", "aaaa", "line one\nline two", "ab"})
+        mask.add(value);
+      std::string masked;
+      for (const auto& piece : {text.substr(0, first), text.substr(first, second - first), text.substr(second)})
+        masked += mask.feed(piece);
+      masked += mask.finish();
+      ASSERT_EQ(masked, "*** *** abc ***\n***; *** *** ab") << first << ' ' << second;
+    }
+}
