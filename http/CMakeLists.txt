@@ -18,6 +18,7 @@ overwatch_library(http
     time_text.cpp tls.cpp vehicle_task.cpp vehicles.cpp websocket.cpp websocket_client.cpp workers.cpp workflow_graph.cpp workflows.cpp
     socketio/engine.cpp socketio/engine_answers.cpp socketio/hub.cpp socketio/outgoing.cpp socketio/packet.cpp
     socketio/random_id.cpp socketio/routes.cpp socketio/session.cpp head_reader.cpp door_guard.cpp task_types.cpp trace_context.cpp
+    definitions.cpp
   LINK overwatch::config overwatch::messages overwatch::text dep::json dep::civetweb dep::zlib dep::zstd)
 target_link_libraries(overwatch_http PRIVATE dep::date dep::sodium)
 

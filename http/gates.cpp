@@ -1,3 +1,4 @@
+#include "http/definitions.hpp"
 #include "http/gate_windows.hpp"
 #include "http/json_text.hpp"
 #include "http/service.hpp"
@@ -228,7 +229,7 @@ response put_gate(service& s, const request& x) {
   change.open = body.open;
   change.by = author(x.who, std::move(body.by));
   change.reason = std::move(body.reason);
-  return gate_response(s.ask<gate_record>(std::move(change)));
+  return gate_response(put_definition(s, x, std::move(change)));
 }
 
 response remove_gate(service& s, const request& x) {
@@ -241,7 +242,7 @@ std::vector<route> gate_routes() {
   return {
     {"GET", "/api/overwatch/gates", needs::viewer, "", list_gates},
     {"GET", "/api/overwatch/gates/{name}", needs::viewer, "", get_gate},
-    {"PUT", "/api/overwatch/gates/{name}", needs::operator_, "", put_gate},
+    {"PUT", "/api/overwatch/gates/{name}", needs::operator_, "dry_run", definition_handler<put_gate>},
     {"DELETE", "/api/overwatch/gates/{name}", needs::operator_, "", remove_gate},
   };
 }

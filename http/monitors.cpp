@@ -1,4 +1,5 @@
 #include "config/text/address.hpp"
+#include "http/definitions.hpp"
 #include "http/json_text.hpp"
 #include "http/monitor_json.hpp"
 #include "http/monitor_limits.hpp"
@@ -285,8 +286,8 @@ response put_monitor(service& s, const request& x) {
   monitor_body body;
   if (auto error = read_monitor(s, x, x.values.front(), body))
     return std::move(*error);
-  auto stored = s.ask<monitor_record>(
-    put_monitor_request{x.values.front(), std::move(body.definition), author(x.who, std::move(body.by))});
+  auto stored = put_definition(
+    s, x, put_monitor_request{x.values.front(), std::move(body.definition), author(x.who, std::move(body.by))});
   return stored ? monitor_response(stored) : refused_definition(stored.error());
 }
 
@@ -395,7 +396,7 @@ std::vector<route> monitor_routes() {
   return {
     {"GET", "/api/overwatch/monitors", needs::viewer, "", list_monitors},
     {"GET", "/api/overwatch/monitors/{name}", needs::viewer, "", get_monitor},
-    {"PUT", "/api/overwatch/monitors/{name}", needs::operator_, "", put_monitor},
+    {"PUT", "/api/overwatch/monitors/{name}", needs::operator_, "dry_run", definition_handler<put_monitor>},
     {"DELETE", "/api/overwatch/monitors/{name}", needs::operator_, "by", remove_monitor},
     {"POST", "/api/overwatch/monitors/test", needs::operator_, "", try_monitor},
     {"POST", "/api/overwatch/monitors/values", needs::operator_, "", push_values, body_size::usual, last_segment::one,

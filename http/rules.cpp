@@ -1,3 +1,4 @@
+#include "http/definitions.hpp"
 #include "http/json_text.hpp"
 #include "http/service.hpp"
 #include "http/task_json.hpp"
@@ -144,7 +145,7 @@ response put_rule(service& s, const request& x) {
     return std::move(*error);
   auto definition = definition_of(s, x, std::move(body));
   if (definition)
-    return rule_response(s.ask<rule_record>(put_rule_request{x.values.front(), std::move(*definition)}));
+    return rule_response(put_definition(s, x, put_rule_request{x.values.front(), std::move(*definition)}));
   if (describe(definition.error()).code != ec::not_found)
     return error_response(definition.error());
   error_list errors;
@@ -196,7 +197,7 @@ std::vector<route> rule_routes() {
   return {
     {"GET", "/api/overwatch/rules", needs::viewer, "", list_rules},
     {"GET", "/api/overwatch/rules/{name}", needs::viewer, "", get_rule},
-    {"PUT", "/api/overwatch/rules/{name}", needs::operator_, "", put_rule},
+    {"PUT", "/api/overwatch/rules/{name}", needs::operator_, "dry_run", definition_handler<put_rule>},
     {"DELETE", "/api/overwatch/rules/{name}", needs::operator_, "", remove_rule},
     {"POST", "/api/overwatch/rules/{name}/test", needs::operator_, "", test_rule},
     {"POST", "/api/overwatch/rules/test", needs::operator_, "", test_definition},

@@ -1,3 +1,4 @@
+#include "http/definitions.hpp"
 #include "http/door_limits.hpp"
 #include "http/json_text.hpp"
 #include "http/service.hpp"
@@ -138,7 +139,7 @@ response put_schedule(service& s, const request& x) {
     return std::move(*error);
   if (auto refused = limit_task(x.who, body.definition.task))
     return error_response(*refused);
-  return schedule_response(s.ask<schedule_record>(put_schedule_request{x.values.front(), std::move(body.definition)}));
+  return schedule_response(put_definition(s, x, put_schedule_request{x.values.front(), std::move(body.definition)}));
 }
 
 response remove_schedule(service& s, const request& x) {
@@ -177,7 +178,7 @@ std::vector<route> schedule_routes() {
   return {
     {"GET", "/api/overwatch/schedules", needs::viewer, "", list_schedules},
     {"GET", "/api/overwatch/schedules/{name}", needs::viewer, "", get_schedule},
-    {"PUT", "/api/overwatch/schedules/{name}", needs::operator_, "", put_schedule},
+    {"PUT", "/api/overwatch/schedules/{name}", needs::operator_, "dry_run", definition_handler<put_schedule>},
     {"DELETE", "/api/overwatch/schedules/{name}", needs::operator_, "", remove_schedule},
     {"POST", "/api/overwatch/schedules/{name}/pause", needs::operator_, "", pause_schedule},
     {"POST", "/api/overwatch/schedules/{name}/resume", needs::operator_, "", resume_schedule},

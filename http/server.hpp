@@ -22,6 +22,7 @@
 namespace overwatch {
 
 namespace http {
+class definition_validator;
 struct route;
 struct service;
 namespace socketio {
@@ -34,6 +35,8 @@ struct shown_configuration {
   std::map<std::string, std::string> restart_settings; ///< a PUT of one says that it changes in the file
   std::map<std::string, std::string> commands;         ///< named commands of this node -> description
   std::map<std::string, std::string> receivers;        ///< who is told of alerts -> kind
+
+  std::shared_ptr<const http::definition_validator> validator; ///< for dry runs; null: they are not available
 };
 
 struct http_options {

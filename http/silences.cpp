@@ -1,3 +1,4 @@
+#include "http/definitions.hpp"
 #include "http/gate_windows.hpp"
 #include "http/json_text.hpp"
 #include "http/service.hpp"
@@ -105,7 +106,7 @@ response store_silence(service& s, const request& x, std::string name) {
   if (auto error = read_body(x, silence_rules, body, check_silence))
     return std::move(*error);
   body.what.by = author(x.who, std::move(body.what.by));
-  return silence_response(s.ask<silence_record>(put_silence_request{std::move(name), std::move(body.what)}));
+  return silence_response(put_definition(s, x, put_silence_request{std::move(name), std::move(body.what)}));
 }
 
 response put_silence(service& s, const request& x) { return store_silence(s, x, x.values.front()); }
@@ -125,7 +126,7 @@ std::vector<route> silence_routes() {
     {"GET", "/api/overwatch/silences", needs::viewer, "", list_silences},
     {"POST", "/api/overwatch/silences", needs::operator_, "", add_silence},
     {"GET", "/api/overwatch/silences/{name}", needs::viewer, "", get_silence},
-    {"PUT", "/api/overwatch/silences/{name}", needs::operator_, "", put_silence},
+    {"PUT", "/api/overwatch/silences/{name}", needs::operator_, "dry_run", definition_handler<put_silence>},
     {"DELETE", "/api/overwatch/silences/{name}", needs::operator_, "by", remove_silence},
   };
 }

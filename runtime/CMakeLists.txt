@@ -24,7 +24,7 @@ add_subdirectory(mcp)
 overwatch_library(runtime
   SOURCES builtin.cpp configuration.cpp exchangeable_handlers.cpp gateway_services.cpp machine_sampler.cpp
           node.cpp node_condition.cpp node_signals.cpp root.cpp root_partitions.cpp root_reload.cpp root_stop.cpp run_main.cpp
-          confined_users.cpp
+          confined_users.cpp definition_checks.cpp reboot_schedules.cpp
   LINK overwatch::actors overwatch::http overwatch::storage overwatch::replication overwatch::cluster
        overwatch::system overwatch::init_system overwatch::health overwatch::user_task overwatch::monitors overwatch::notify overwatch::series
        overwatch::snapshots overwatch::rules overwatch::backup overwatch::maintenance overwatch::security overwatch::cli

@@ -19,6 +19,7 @@
 #include "runtime/builtin.hpp"
 #include "runtime/configuration.hpp"
 #include "runtime/confined_users.hpp"
+#include "runtime/definition_checks.hpp"
 #include "runtime/exchangeable_handlers.hpp"
 #include "runtime/node_condition.hpp"
 #include "runtime/node_signals.hpp"
@@ -34,6 +35,7 @@
 #include "runtime/notify/receivers.hpp"
 #include "runtime/obd2/diagnostic.hpp"
 #include "runtime/random_seed.hpp"
+#include "runtime/reboot_schedules.hpp"
 #include "runtime/replication/make_raft_log.hpp"
 #include "runtime/root.hpp"
 #include "runtime/rules/default_rules.hpp"
@@ -303,13 +305,16 @@ heady_options make_heady_options(const settings& config) {
   return x;
 }
 
-std::shared_ptr<const shown_configuration> make_shown_configuration(const settings& config) {
+std::shared_ptr<const shown_configuration> make_shown_configuration(const settings& config, const node_parts& parts,
+                                                                    const std::set<std::string>& task_types) {
   auto x = std::make_shared<shown_configuration>();
   for (const auto& name : restart_only_options())
     x->restart_settings[name] = option_text(*find_option(name), config);
   for (const auto& [name, command] : config.commands)
     x->commands[name] = command.description;
   x->receivers = receiver_kinds(config);
+  x->validator = make_definition_validator({node_name(config), task_types, config.snapshots.roots,
+                                            make_node_probes(config, parts), [config] { return make_judge(config); }});
   return x;
 }
 
@@ -473,7 +478,8 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
   options.services = make_gateway_services(actors, public_front, config.http.request_timeout);
   options.looking = make_probe_services(actors, public_front, config.http.request_timeout);
   auto serving = make_http_options(config, *options.probes, options.access);
-  auto shown = make_shown_configuration(config); // accessed with std::atomic_* only
+  const auto task_types = options.task_types;
+  auto shown = make_shown_configuration(config, parts, task_types); // accessed with std::atomic_* only
   serving.configuration = [&shown] { return std::atomic_load(&shown); };
   confined_users confined;
   confined.add(config);
@@ -492,7 +498,7 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
   configuration configured{loaded, [&](const reread_settings& x) {
                              confined.add(x.values);
                              handlers.exchange(make_handlers(x.values, parts));
-                             std::atomic_store(&shown, make_shown_configuration(x.values));
+                             std::atomic_store(&shown, make_shown_configuration(x.values, parts, task_types));
                              caf::anon_send(top, make_new_configuration(x, parts));
                            }};
   // Only now: a node that cannot serve leaves its data as they are, also for the version before. Other nodes come last.
@@ -512,6 +518,7 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
     log_line(severity::info, "node", "listening",
              {{"http", address}, {"data_dir", config.node.data_dir}, {"pid", ::getpid()}});
     start_internal_workers(actors, public_front, config);
+    run_reboot_schedules(actors, public_front, config);
     silent_workers_options silent;
     silent.max_lost = config.tasks.max_lost;
     watch_silent_workers(actors, public_front, silent);

@@ -13,6 +13,7 @@
 #include "actors/state/access_setting.hpp"
 #include "actors/scheduling/scheduler.hpp"
 #include "config/log.hpp"
+#include "runtime/definition_checks.hpp"
 #include "runtime/notify/alert_message.hpp"
 #include "runtime/notify/receivers.hpp"
 #include "runtime/random_seed.hpp"
@@ -45,17 +46,6 @@ scheduler_options make_scheduler_options(const std::string& node, const settings
   x.restore_limit = config.snapshots.restore_limit;
   x.seed = random_seed();
   return x;
-}
-
-/// What is wrong with a monitor, as far as this node can tell. Commands are in the configuration of each node.
-failure why_not_looked_at(const probe_registry& probes, const monitor_definition& x, const std::string& node) {
-  auto how = probes.find(x.kind);
-  if (how == probes.end())
-    return {ec::invalid, "/kind", "nothing here can look at monitors of kind " + std::string{name_of(x.kind)}};
-  auto made = how->second.make(x, {});
-  auto fault = made ? failure{} : describe(made.error());
-  auto is_of_another = !x.node.empty() && x.node != node && fault.field == "/options/command";
-  return is_of_another ? failure{} : fault;
 }
 
 template <class Handle>

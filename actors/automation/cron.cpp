@@ -84,13 +84,15 @@ public:
     for (auto& c : text)
       c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
     auto words = words_of(text);
+    if (words.size() == 1 && words[0] == reboot_cron)
+      return result_;
     if (words.size() == 1 && words[0].front() == '@') {
       auto i =
         std::find_if(std::begin(shorthands), std::end(shorthands), [&](const auto& x) { return x.first == words[0]; });
       if (i == std::end(shorthands))
         return fault("\"" + words[0] +
                      "\" is not known; there are @yearly, @annually, @monthly, @weekly, @daily, "
-                     "@midnight and @hourly");
+                     "@midnight, @hourly and @reboot");
       words = words_of(i->second);
     }
     if (words.size() != 5 && words.size() != 6)
@@ -288,6 +290,8 @@ std::optional<seconds> cron_schedule::next_wall(seconds from, seconds end) const
 
 // Goes from one change of the zone's offset to the next: between them wall time is UTC plus a constant.
 std::optional<timestamp> cron_schedule::next(timestamp after, const time_zone& zone) const {
+  if (months_ == 0) // @reboot
+    return std::nullopt;
   auto from = date::floor<seconds>(after.time_since_epoch()) + seconds{1};
   auto last = from + horizon;
   while (from < last) {

@@ -8,6 +8,9 @@
 
 namespace overwatch {
 
+/// The expression of a schedule that has no times: a node runs it once after its machine boots.
+inline constexpr std::string_view reboot_cron = "@reboot";
+
 /// A cron expression: `minute hour day month weekday`, or six fields with the second before them. A field is a list of
 /// values, ranges (`9-17`) and steps (`*/5`, `10-30/5`, `10/5`: from 10 on); `*` is every value, `?` the same for days.
 /// Months and weekdays have English names of three letters in any case; weekdays are 0 to 7, Sunday is 0 and 7.

@@ -21,6 +21,9 @@ overwatch_library(cli
           vehicles/diagnose_command.cpp vehicles/live_command.cpp vehicles/live_view.cpp vehicles/play_command.cpp
           vehicles/raw_command.cpp vehicles/record_command.cpp vehicles/report_view.cpp vehicles/values_command.cpp
           vehicles/vehicle_choice.cpp vehicles/vehicle_commands.cpp
+          definitions/apply_command.cpp definitions/definition_file.cpp definitions/export_command.cpp
+          definitions/node_definitions.cpp definitions/apply_plan.cpp
+          crontab/crontab.cpp crontab/crontab_files.cpp crontab/crontab_import.cpp crontab/crontab_times.cpp crontab/crontab_machine.cpp
   LINK overwatch::config overwatch::init_system overwatch::messages overwatch::text overwatch::vehicles overwatch::system overwatch::security
        dep::json CLI11::CLI11 CURL::libcurl)
 target_link_libraries(overwatch_cli PRIVATE dep::date)

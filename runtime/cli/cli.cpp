@@ -106,6 +106,8 @@ void add_commands(CLI::App& app, command_context& context) {
   add_maintenance_commands(app, context);
   add_restore_command(app, context);
   add_import_command(app, context);
+  add_export_command(app, context);
+  add_apply_command(app, context);
   add_security_commands(app, context);
   add_notify_commands(app, context);
   add_watch_command(app, context);

@@ -2,6 +2,7 @@
 
 #include "runtime/cli/access_key.hpp"
 #include "runtime/cli/json_fields.hpp"
+#include "runtime/cli/text.hpp"
 
 #include <cmath>
 #include <ostream>
@@ -27,6 +28,13 @@ boost::json::value content_of(const rest_reply& reply) {
   if (!content)
     throw command_failure{exit_code::server, "the answer is not JSON: is there an overwatch node at this URL?"};
   return std::move(*content);
+}
+
+void print_warnings(const console& console, const boost::json::value& content, const std::string& subject) {
+  if (!content.is_object())
+    return;
+  for (const auto& warning : list_of(content, "warnings"))
+    console.err << paint(console, colour::yellow, "warning") << ": " << printable(subject + text_of(warning)) << '\n';
 }
 
 void runs(CLI::App* command, command_context& context, std::function<exit_code()> action) {

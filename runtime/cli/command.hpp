@@ -44,13 +44,19 @@ boost::json::value content_of(const rest_reply& reply);
 /// Makes `action` what `command` does. `action` is called at most once.
 void runs(CLI::App* command, command_context& context, std::function<exit_code()> action);
 
-/// Prints an answer: with `--json` as the node sent it, else by `show`.
+/// Prints the `warnings` of a response on standard error, each after `subject`.
+void print_warnings(const console& console, const boost::json::value& content, const std::string& subject = {});
+
+/// Prints an answer: with `--json` as the node sent it, else by `show` and with its warnings.
 template <class Show>
 exit_code answer(const command_context& context, const rest_reply& reply, Show show) {
-  if (context.options.json)
+  if (context.options.json) {
     context.print_raw(reply.body);
-  else
-    show(content_of(reply));
+  } else {
+    const auto content = content_of(reply);
+    show(content);
+    print_warnings(context.console, content);
+  }
   return exit_code::good;
 }
 
@@ -90,6 +96,8 @@ void add_maintenance_commands(CLI::App& app, command_context& context);
 void add_security_commands(CLI::App& app, command_context& context);
 void add_notify_commands(CLI::App& app, command_context& context);
 void add_import_command(CLI::App& app, command_context& context);
+void add_export_command(CLI::App& app, command_context& context);
+void add_apply_command(CLI::App& app, command_context& context);
 void add_watch_command(CLI::App& app, command_context& context);
 void add_events_command(CLI::App& app, command_context& context);
 void add_mcp_command(CLI::App& app, command_context& context);

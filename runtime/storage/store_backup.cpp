@@ -69,7 +69,7 @@ uint64_t missing_bytes(rocks_store& store, const std::map<std::string, uint64_t>
   return result;
 }
 
-/// The node's own small files. Not its lock, process id and log; and not its snapshots: they are directories.
+/// The node's own small files. Not its lock, process id, boot id and log; and not its snapshots: they are directories.
 std::vector<fs::path> node_files(const fs::path& data_directory) {
   std::vector<fs::path> result;
   std::error_code failed;
@@ -77,8 +77,9 @@ std::vector<fs::path> node_files(const fs::path& data_directory) {
        i.increment(failed)) {
     auto name = i->path().filename().string();
     std::error_code unknown;
-    if (name.rfind("node.", 0) == 0 && name != "node.pid" && name != "node.reload" && name.rfind("node.log", 0) != 0 &&
-        i->symlink_status(unknown).type() == fs::file_type::regular && i->file_size(unknown) <= small_file_bytes)
+    if (name.rfind("node.", 0) == 0 && name != "node.pid" && name != "node.reload" && name != "node.boot" &&
+        name.rfind("node.log", 0) != 0 && i->symlink_status(unknown).type() == fs::file_type::regular &&
+        i->file_size(unknown) <= small_file_bytes)
       result.push_back(i->path());
   }
   std::sort(result.begin(), result.end());

@@ -9,7 +9,7 @@ overwatch_test(cli
           self_test_test.cpp sent_text_test.cpp service_url_test.cpp sse_parser_test.cpp start_stop_test.cpp stub_node.cpp table_test.cpp
           task_commands_test.cpp task_options_test.cpp text_test.cpp usage_test.cpp vehicles_at_hand_test.cpp
           vehicles_commands_test.cpp vehicles_record_test.cpp vehicles_values_test.cpp watch_test.cpp
-          workflow_commands_test.cpp
-  LINK overwatch::cli overwatch_process_support)
+          workflow_commands_test.cpp crontab_test.cpp
+  LINK overwatch::cli overwatch::actors_automation overwatch_process_support)
 target_compile_definitions(test_cli PRIVATE PROJECT_DIRECTORY="${PROJECT_SOURCE_DIR}")
 add_subdirectory(doctor)

@@ -97,3 +97,9 @@ if(TARGET overwatch)
   gtest_discover_tests(test_attached TEST_PREFIX cluster. DISCOVERY_TIMEOUT 60
     PROPERTIES LABELS process TIMEOUT 900)
 endif()
+
+# The crontab import, export and apply.
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+add_test(NAME cluster.definitions
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/definitions_test.py $<TARGET_FILE:overwatch>)
+set_tests_properties(cluster.definitions PROPERTIES LABELS process TIMEOUT 600)

@@ -2,6 +2,8 @@
 
 #include "config/text/json.hpp"
 #include "messages/import.hpp"
+#include "runtime/cli/arguments.hpp"
+#include "runtime/cli/crontab/crontab_import.hpp"
 #include "runtime/cli/import/import_records.hpp"
 #include "runtime/cli/import/import_report.hpp"
 #include "runtime/cli/import/log_shelf.hpp"
@@ -223,25 +225,40 @@ exit_code import_tasks(const command_context& context, const import_options& opt
 
 void add_import_command(CLI::App& app, command_context& context) {
   auto options = std::make_shared<import_options>();
-  auto* command = app.add_subcommand("import", "Take tasks over from Heady, a Task Executor or another Overwatch");
+  auto* command =
+    app.add_subcommand("import", "Import a crontab, or tasks from Heady, a Task Executor or another Overwatch");
   command
-    ->add_option(
-      "FILE", options->files,
-      "Answers of their APIs, as curl saved them, a dump by pg_dump, or the tables tasks and task_logs as CSV; -: "
-      "standard input")
+    ->add_option("FILE", options->files,
+                 "A crontab; or answers of their APIs, as curl saved them, a dump by pg_dump, or the tables tasks and "
+                 "task_logs as CSV; -: "
+                 "standard input")
     ->required();
-  command->add_option("--from", options->from, "Take only tasks of this system; else each tells by its fields")
+  command
+    ->add_option("--from", options->from, "crontab; or take only tasks of this system, else each tells by its fields")
     ->type_name("SYSTEM")
-    ->check(CLI::IsMember({"heady", "executor", "overwatch"}));
+    ->check(CLI::IsMember({"heady", "executor", "overwatch", "crontab"}));
   command->add_flag("--dry-run", options->dry_run, "Say what would be done, and do nothing");
+  auto crontab = std::make_shared<crontab_options>();
+  add_crontab_options(command, *crontab);
   command->footer(
     "What had ended is here with its outcome and log; what had not runs here. A task that is here already\n"
     "is left alone, so a command can be repeated.\n"
     "Examples:\n"
     "  curl -s http://old:4100/api/tasks > heady.json\n"
     "  overwatch import --dry-run heady.json\n"
-    "  overwatch import dump.sql");
-  runs(command, context, [&context, options] { return import_tasks(context, *options); });
+    "  overwatch import dump.sql\n"
+    "  crontab -l | overwatch import --from crontab -");
+  runs(command, context, [&context, options, crontab, command] {
+    if (options->from == "crontab") {
+      if (options->files.size() > 1)
+        throw usage_failure("--from crontab takes one file: run the command once for each");
+      return import_crontab(context, options->files.front(), *crontab, options->dry_run);
+    }
+    for (const auto* option : command->get_options())
+      if (option->get_group() == crontab_option_group && option->count() > 0)
+        throw usage_failure(option->get_name() + " needs --from crontab");
+    return import_tasks(context, *options);
+  });
 }
 
 } // namespace overwatch::cli

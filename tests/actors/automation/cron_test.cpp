@@ -84,8 +84,8 @@ TEST(CronTest, FaultNamesTheFieldAndWhatItTakes) {
     {"? * * * *", "/cron field \"minute\": ? stands only for days and weekdays; write *"},
     {"* * L-31 * *", "/cron field \"day\": \"31\" is not a number from 0 to 30"},
     {"* * * * 5#6", "/cron field \"weekday\": \"6\" is not a number from 1 to 5"},
-    {"@often", "/cron \"@often\" is not known; there are @yearly, @annually, @monthly, @weekly, @daily, @midnight and "
-               "@hourly"},
+    {"@often", "/cron \"@often\" is not known; there are @yearly, @annually, @monthly, @weekly, @daily, @midnight, "
+               "@hourly and @reboot"},
   };
   for (const auto& [text, fault] : cases)
     EXPECT_EQ(fault_of(text).substr(0, std::string{fault}.size()), fault) << text;
@@ -119,6 +119,7 @@ TEST(CronTest, NamesAndCasesMeanTheNumbers) {
   EXPECT_TRUE(same("@hourly", "0 * * * *"));
   EXPECT_TRUE(same("@Daily", "0 0 * * *"));
   EXPECT_TRUE(same("@midnight", "0 0 * * *"));
+  EXPECT_FALSE(cron("@reboot").next(utc("2026-01-01 00:00:00"), zone("UTC")));
   EXPECT_TRUE(same("@weekly", "0 0 * * 0"));
   EXPECT_TRUE(same("@monthly", "0 0 1 * *"));
   EXPECT_TRUE(same("@yearly", "0 0 1 1 *"));

@@ -1,0 +1,77 @@
+#include "runtime/reboot_schedules.hpp"
+
+#include "actors/automation/cron.hpp"
+#include "config/cluster_nodes.hpp"
+#include "config/log.hpp"
+#include "config/text/text_file.hpp"
+
+#include <caf/actor_system.hpp>
+#include <caf/event_based_actor.hpp>
+
+#include <fstream>
+
+namespace overwatch {
+
+namespace {
+
+constexpr std::chrono::seconds reboot_request_timeout{30};
+constexpr std::chrono::milliseconds reboot_retry_delay{250}; // while there is no leader
+
+void record_boot(const std::string& path, const std::string& boot_id) {
+  if (!(std::ofstream{path} << boot_id << std::flush))
+    log_line(severity::warning, "node", "the boot id cannot be written: @reboot schedules may not run as expected",
+             {{"file", path}});
+}
+
+bool runs_after_boot(const schedule_definition& x, const std::string& node) {
+  if (x.cron != reboot_cron || x.paused || (x.starts_at && now() < *x.starts_at) || (x.ends_at && *x.ends_at <= now()))
+    return false;
+  const auto& placed_on = x.task.spec->placement.node;
+  return placed_on.empty() || placed_on == node;
+}
+
+// Detached, because it writes a file. A failed request to run is not repeated: it may have taken effect.
+caf::behavior reboot_runner(caf::event_based_actor* self, const gateway_actor& front, const std::string& node,
+                            const std::string& path, const std::string& boot_id) {
+  const auto run = [=](const std::string& name) {
+    self->request(front, reboot_request_timeout, control_schedule_request{name, schedule_action::run_now})
+      .then([](const schedule_record&) {},
+            [name](const caf::error& error) {
+              log_line(severity::error, "node", "an @reboot schedule could not be run",
+                       {{"schedule", name}, {"reason", describe(error).message}});
+            });
+  };
+  self->monitor(front);
+  self->set_down_handler([self](const caf::down_msg&) { self->quit(); });
+  self->send(self, caf::tick_atom::value);
+  return {
+    [=](caf::tick_atom) {
+      self->request(front, reboot_request_timeout, schedules_request{})
+        .then(
+          [=](const schedules_reply& reply) {
+            record_boot(path, boot_id);
+            for (const auto& schedule : reply.schedules)
+              if (runs_after_boot(schedule.definition, node))
+                run(schedule.name);
+            self->unbecome(); // ends once the responses have arrived
+          },
+          [=](const caf::error&) { self->delayed_send(self, reboot_retry_delay, caf::tick_atom::value); });
+    },
+  };
+}
+
+} // namespace
+
+void run_reboot_schedules(caf::actor_system& system, const gateway_actor& front, const settings& config) {
+  const auto path = config.node.data_dir + "/node.boot";
+  const auto boot_id = read_secret_file("/proc/sys/kernel/random/boot_id").text;
+  const auto last_boot_id = read_secret_file(path).text;
+  if (boot_id.empty() || boot_id == last_boot_id)
+    return;
+  if (last_boot_id.empty())
+    record_boot(path, boot_id);
+  else
+    system.spawn<caf::detached>(reboot_runner, front, node_name(config), path, boot_id);
+}
+
+} // namespace overwatch

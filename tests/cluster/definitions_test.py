@@ -1,0 +1,265 @@
+#!/usr/bin/env python3
+"""The crontab import, export and apply against real nodes. Usage: definitions_test.py OVERWATCH [TEST...]"""
+
+import json
+import os
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+from pathlib import Path
+
+BINARY = str(Path(sys.argv.pop(1)).resolve())
+WAIT_SECONDS = 60
+NOOP = {"name": "n", "task_type": "noop"}
+DEFINITIONS = {
+    "gates": [
+        {"name": "calm", "kind": "health", "condition": {"metric": "cpu_percent", "above": 90, "for": "30s"}},
+        {"name": "deploy", "kind": "manual"},
+        {"name": "night", "kind": "window", "windows": [{"days": ["mon-fri"], "from": "22:00", "to": "06:00"}]},
+    ],
+    "silences": [{"name": "sunday", "reason": "r", "hours": [{"days": ["sun"], "from": "02:00", "to": "04:00"}]}],
+    "monitors": [
+        {"name": "a-child", "kind": "heartbeat", "interval": "1d", "depends_on": ["z-parent"]},
+        {"name": "z-parent", "kind": "custom", "thresholds": {"n": {"warning": 1.5, "critical": 2}}},
+    ],
+    "schedules": [{"name": "night ly", "cron": "0 3 1 1 *", "task": {**NOOP, "payload": {"n": 10**30}}}],
+    "rules": [{"name": "never", "condition": "false", "cooldown": "10m", "task": NOOP}],
+}
+
+
+class Node:
+    """A node without a configuration file, in a home directory of its own."""
+
+    def __init__(self, test):
+        self.home = Path(test.enterContext(tempfile.TemporaryDirectory(prefix="overwatch-definitions-")))
+        reserved = test.enterContext(socket.socket())
+        reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        reserved.bind(("127.0.0.1", 0))
+        self.port = reserved.getsockname()[1]
+        self.data = self.home / ".local/share/overwatch"
+        self.conf_d = self.home / ".config/overwatch/conf.d"
+        self.environment = {
+            "PATH": os.environ["PATH"],
+            "HOME": str(self.home),
+            "TZ": "Europe/Berlin",
+            "OVERWATCH_URL": f"http://127.0.0.1:{self.port}",
+            "OVERWATCH_HTTP_PORT": str(self.port),
+            "OVERWATCH_NODE_DRAIN_TIMEOUT": "0s",
+        }
+        test.addCleanup(self.run, "stop", code=None)
+
+    def run(self, *arguments, text="", code=0):
+        result = subprocess.run(
+            [BINARY, *map(str, arguments)],
+            input=text,
+            env=self.environment,
+            cwd=self.home,
+            capture_output=True,
+            encoding="utf-8",
+            timeout=WAIT_SECONDS,
+            check=False,
+        )
+        assert code in (None, result.returncode), f"{arguments}: {result.returncode}\n{result.stdout}{result.stderr}"
+        return result
+
+    def json(self, *arguments, text=""):
+        return json.loads(self.run("--json", *arguments, text=text).stdout)
+
+    def start(self):
+        self.run("start", "--daemon")
+        return self
+
+    def apply(self, definitions, *flags, code=0):
+        return self.run("apply", "-", *flags, text=json.dumps(definitions), code=code)
+
+    def names(self, section):
+        return [x["name"] for x in self.json("export", section)[section]]
+
+    def last_task(self, schedule):
+        return next((run["task"] for run in self.json("schedules", "show", schedule)["history"]), None)
+
+    def finished_task(self, schedule):
+        task = wait_for(lambda: self.last_task(schedule))
+        wait_for(lambda: self.json("show", task)["status"] in ("completed", "failed"))
+        return self.json("show", task)
+
+
+def wait_for(condition):
+    deadline = time.monotonic() + WAIT_SECONDS
+    while not (value := condition()):
+        assert time.monotonic() < deadline, "the condition never held"
+        time.sleep(0.2)
+    return value
+
+
+class CrontabImportTest(unittest.TestCase):
+    def test_three_commands_turn_a_windows_file_into_running_schedules(self):
+        node = Node(self).start()
+        lines = [
+            f"HOME={node.home}",
+            "WHO = 'the team'",
+            "30 2 1 1 * echo \"$WHO 100\\% $PATH\" | tr a-z A-Z > out",
+            "61 * * * * never",
+            "@yearly cat >> out%one%two",
+            "@yearly tee -a out",
+        ]
+        (node.home / "mine.cron").write_bytes(("\ufeff" + "\r\n".join(lines)).encode())
+        imported = node.run("import", "--from", "crontab", "mine.cron", code=1)
+        self.assertIn('mine.cron:4: not converted: minute "61"', imported.stderr)
+        self.assertIn(f"  overwatch config reload\n  overwatch apply {node.conf_d}/mine.json\n", imported.stdout)
+        self.assertEqual((node.conf_d / "mine.conf").stat().st_mode & 0o777, 0o600)
+        self.assertEqual(node.names("schedules"), [])
+        node.run("config", "reload")
+        self.assertEqual(node.run("apply", node.conf_d / "mine.json").stderr, "")
+
+        for name in ("mine-echo", "mine-cat", "mine-tee"):
+            node.run("schedules", "run", name)
+            self.assertEqual(node.finished_task(name)["status"], "completed")
+        self.assertEqual((node.home / "out").read_text(), "THE TEAM 100% /USR/BIN:/BIN\none\ntwo\n")
+        schedule = node.json("schedules", "show", "mine-echo")
+        self.assertEqual([schedule[x] for x in ("time_zone", "missed", "overlap")], ["Europe/Berlin", "skip", "allow"])
+        self.assertIn("-01-01T01:30:00", schedule["next"])
+
+    def test_a_restart_reruns_nothing_and_only_a_boot_runs_reboot_lines(self):
+        node = Node(self)
+        crontab = f"HOME={node.home}\n@reboot echo up >> boots\n@yearly date >> starts; sleep 1000\n"
+        self.assertIn("overwatch start --daemon", node.run("import", "--from", "crontab", "-", text=crontab).stdout)
+        node.start().run("apply", node.conf_d / "cron.json")
+        starts = node.home / "starts"
+        node.run("schedules", "run", "cron-date")
+        wait_for(lambda: starts.exists() and starts.read_text())
+        node.run("stop")
+        self.assertIn("was interrupted", node.start().finished_task("cron-date")["error"]["message"])
+        self.assertEqual(len(starts.read_text().splitlines()), 1)
+        self.assertIsNone(node.last_task("cron-echo"))
+
+        node.run("stop")
+        (node.data / "node.boot").write_text("an earlier boot")
+        self.assertEqual(node.start().finished_task("cron-echo")["status"], "completed")
+        self.assertEqual((node.home / "boots").read_text(), "up\n")
+        self.assertNotEqual((node.data / "node.boot").read_text(), "an earlier boot")
+
+    def test_nothing_is_guessed_or_overwritten(self):
+        node = Node(self)
+
+        def run(text, *flags, code):
+            return node.run("import", "--from", "crontab", "-", *flags, text=text, code=code)
+
+        self.assertIn("pass --system", run("@daily root /bin/a\n@daily /bin/b\n", code=2).stderr)
+        self.assertIn("no command", run("# empty\n", code=2).stderr)
+        run("@daily /bin/a\n", "--dry-run", code=0)
+        self.assertFalse(node.conf_d.exists())
+        run("@daily /bin/a\n", code=0)
+        run("@daily /bin/a\n", code=0)
+        self.assertIn("--force", run("@daily /bin/b\n", code=2).stderr)
+        self.assertNotIn("/bin/b", (node.conf_d / "cron.conf").read_text())
+        run("@daily /bin/b\n", "--force", code=0)
+        self.assertIn("/bin/b", (node.conf_d / "cron.conf").read_text())
+
+
+class ApplyTest(unittest.TestCase):
+    def setUp(self):
+        self.node = Node(self).start()
+        self.node.apply(DEFINITIONS)
+        self.exported = self.node.json("export")
+
+    def test_an_export_changes_nothing_here_and_reproduces_everything_elsewhere(self):
+        self.node.run("gates", "close", "deploy", "--reason", "freeze")
+        for definitions in (DEFINITIONS, self.exported):
+            self.assertRegex(self.node.apply(definitions, "--prune").stdout, "^0 changed")
+        self.assertFalse(self.node.json("gates", "show", "deploy")["open"])
+        other = Node(self).start()
+        other.apply(self.exported)
+        self.assertEqual(other.json("export"), self.exported)
+
+    def test_a_dry_run_shows_a_diff_and_prune_keeps_other_sections_and_built_ins(self):
+        wanted = {"schedules": [{**DEFINITIONS["schedules"][0], "cron": "0 4 1 1 *"}], "monitors": [], "rules": []}
+        diff = self.node.apply(wanted, "--dry-run", "--prune").stdout
+        self.assertIn('update schedule night ly\n  - cron: "0 3 1 1 *"\n  + cron: "0 4 1 1 *"\n', diff)
+        self.assertIn("delete rule never\n", diff)
+        self.assertEqual(self.node.json("export"), self.exported)
+        self.assertRegex(self.node.apply(wanted).stdout, "\n1 changed")
+        self.assertRegex(self.node.apply(wanted, "--prune").stdout, "\n3 changed")
+        self.assertEqual(self.node.names("monitors"), ["disk", "node", "system", "task_queue"])
+        self.assertEqual(self.node.names("gates"), ["calm", "deploy", "night"])
+
+    def test_a_bad_file_names_every_error_and_changes_nothing(self):
+        bad = {
+            "gates": [{"name": "good", "kind": "manual"}, {**DEFINITIONS["gates"][2], "time_zone": "Mars"}],
+            "silences": [{"name": "s", "ends_at": "+1h"}, {"reason": "r"}],
+            "monitors": [
+                {"name": "m", "kind": "heartbeat", "depends_on": ["missing"]},
+                {"name": "p", "kind": "process"},
+                DEFINITIONS["monitors"][0],
+                {"name": "z-parent", "kind": "custom", "depends_on": ["a-child"]},
+            ],
+            "schedules": [
+                {"name": "c", "cron": "61 * * * *", "task": NOOP},
+                {"name": "t", "interval": 60, "task": {"name": "n", "task_type": "unknown"}},
+                {"name": "f", "crom": "@daily", "task": NOOP},
+                {"name": "f"},
+            ],
+            "rules": [{"name": "r", "condition": "1 +", "task": NOOP}],
+            "commands": [],
+        }
+        errors = self.node.apply(bad, "--prune", code=2).stderr
+        for expected in (
+            "gate night: /time_zone",
+            "silence s: /reason",
+            'entry 2 of "silences"',
+            "monitor m: /depends_on",
+            "monitor p: /target",
+            "depend on itself",
+            "schedule c: /cron",
+            "schedule t: /task/task_type",
+            "schedule f: /crom",
+            "schedule f is already defined",
+            "rule r: /condition",
+            '"commands" is not a section',
+        ):
+            self.assertIn(expected, errors)
+        repeated = self.node.run("apply", "-", "--prune", text='{"gates": [],\n"gates": []}', code=2)
+        self.assertIn('"gates" is repeated at line 2', repeated.stderr)
+        self.assertEqual(self.node.json("export"), self.exported)
+
+    def test_a_change_that_the_node_refuses_late_reverts_the_earlier_ones(self):
+        late = {
+            "gates": [{"name": "new", "kind": "manual"}, {"name": "deploy", "kind": "manual", "description": "d"}],
+            "monitors": [{"name": "second", "kind": "system"}],  # conflicts with the built-in monitor
+        }
+        self.assertIn("All earlier changes were reverted", self.node.apply(late, code=4).stderr)
+        self.assertEqual(self.node.json("export"), self.exported)
+
+    def test_hidden_secrets_are_kept_and_never_stored_as_asterisks(self):
+        target = f"http://u:s3cret@127.0.0.1:{self.node.port}/"
+        web = {"name": "web", "kind": "service", "target": target, "paused": True}
+        self.assertNotIn("s3cret", self.node.apply({"monitors": [web]}, "--dry-run").stdout)
+        for _ in range(2):
+            self.assertRegex(self.node.apply({"monitors": [web]}).stdout, "\n1 changed")
+        exported = self.node.json("export", "monitors")
+        self.assertRegex(self.node.apply(exported).stdout, "^0 changed")
+        renamed = [{**x, "name": "site"} for x in exported["monitors"] if x["name"] == "web"]
+        self.assertIn("write the secret itself", self.node.apply({"monitors": renamed}, code=2).stderr)
+
+    def test_a_monitor_is_renamed_with_prune(self):
+        web = {"name": "web", "kind": "service", "target": f"http://127.0.0.1:{self.node.port}/", "paused": True}
+        self.node.apply({"monitors": [web]})
+        renamed = {"monitors": [{**web, "name": "site"}]}
+        self.assertIn("has the same target", self.node.apply(renamed, code=2).stderr)
+        self.node.apply(renamed, "--prune")
+        self.assertIn("site", self.node.names("monitors"))
+
+    def test_an_unknown_command_gets_a_warning_at_once(self):
+        warning = 'command "nope" is not configured on this node'
+        result = self.node.run("schedules", "set", "s", "--cron", "@yearly", "--payload", '{"command": "nope"}')
+        self.assertIn(warning, result.stderr)
+        repair = {"monitors": [{"name": "m", "kind": "heartbeat", "repair": {"command": "nope"}}]}
+        self.assertIn(f"monitor m: {warning}", self.node.apply(repair).stderr)
+        self.assertIn(warning, self.node.run("monitors", "set", "m", "--every", "2h").stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
