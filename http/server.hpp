@@ -36,7 +36,7 @@ struct shown_configuration {
   std::map<std::string, std::string> commands;         ///< named commands of this node -> description
   std::map<std::string, std::string> receivers;        ///< who is told of alerts -> kind
 
-  std::shared_ptr<const http::definition_validator> validator; ///< for dry runs; null: they are not available
+  std::shared_ptr<const http::definition_validator> validator = nullptr; ///< for dry runs; null: there are none
 };
 
 struct http_options {

@@ -33,6 +33,8 @@ std::string when_of(const json::value& schedule) {
 table::cell next_of(const json::value& schedule) {
   if (is_true(schedule, "paused"))
     return {"paused", colour::yellow};
+  if (text_of(schedule, "cron") == "@reboot")
+    return {"boot"};
   const auto next = short_time(text_of(schedule, "next"));
   return next.empty() ? table::cell{"ended", colour::dim} : table::cell{next};
 }

@@ -135,6 +135,7 @@ class CrontabImportTest(unittest.TestCase):
         self.assertIn("was interrupted", node.start().finished_task("cron-date")["error"]["message"])
         self.assertEqual(len(starts.read_text().splitlines()), 1)
         self.assertIsNone(node.last_task("cron-echo"))
+        self.assertRegex(node.run("schedules").stdout, r"@reboot +Europe/Berlin +boot")
 
         node.run("stop")
         (node.data / "node.boot").write_text("an earlier boot")

@@ -1,6 +1,7 @@
 #include "runtime/user_task/user_task.hpp"
 
 #include "runtime/system/procfs.hpp"
+#include "runtime/system/secret_mask.hpp"
 #include "tests/handlers/attempt.hpp"
 #include "tests/support/written_file.hpp"
 
