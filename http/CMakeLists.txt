@@ -19,6 +19,7 @@ overwatch_library(http
     socketio/engine.cpp socketio/engine_answers.cpp socketio/hub.cpp socketio/outgoing.cpp socketio/packet.cpp
     socketio/random_id.cpp socketio/routes.cpp socketio/session.cpp head_reader.cpp door_guard.cpp task_types.cpp trace_context.cpp
     definitions.cpp
+    worker_reports.cpp
   LINK overwatch::config overwatch::messages overwatch::text dep::json dep::civetweb dep::zlib dep::zstd)
 target_link_libraries(overwatch_http PRIVATE dep::date dep::sodium)
 

@@ -3,64 +3,15 @@
 #include "http/service.hpp"
 #include "http/sessions.hpp"
 #include "http/task_json.hpp"
+#include "http/worker_reports.hpp"
 
-#include <charconv>
+#include <algorithm>
+#include <utility>
 
 /// Attached workers: programs in any language that execute tasks.
 namespace overwatch::http {
 
 namespace {
-
-// An attempt is named by its task and a token; the two numbers of the token are nobody's business.
-std::string token_of(const fencing_token& fence) {
-  return std::to_string(fence.epoch) + '.' + std::to_string(fence.attempt);
-}
-
-bool read_token(const input& in, fencing_token& out) {
-  std::string text;
-  if (!read_text(in, 3, 32, text))
-    return false;
-  const auto* end = text.data() + text.size();
-  auto epoch = std::from_chars(text.data(), end, out.epoch);
-  if (epoch.ec == std::errc{} && epoch.ptr != end && *epoch.ptr == '.') {
-    auto attempt = std::from_chars(epoch.ptr + 1, end, out.attempt);
-    if (attempt.ec == std::errc{} && attempt.ptr == end)
-      return true;
-  }
-  in.refuse("the token of a claimed attempt");
-  return false;
-}
-
-void read_claimed_id(const input& in, task_id& out) {
-  std::string text;
-  if (!read_text(in, 36, 36, text))
-    return;
-  if (auto id = parse_task_id(text))
-    out = *id;
-  else
-    in.refuse("the id of a claimed task");
-}
-
-/// An array of objects; `Item` has the members `id` and `fence`, which must be set.
-template <class Item, size_t N>
-void read_attempts(const input& in, const std::array<field_rule<Item>, N>& rules, std::vector<Item>& out) {
-  const auto* array = in.value.if_array();
-  if (!array || array->size() > worker_limits::attempts) {
-    in.refuse("an array of at most " + std::to_string(worker_limits::attempts) + " attempts");
-    return;
-  }
-  for (size_t i = 0; i < array->size(); ++i) {
-    auto at = in.at.child(i);
-    Item item;
-    if (!read_object({(*array)[i], at, in.errors}, rules, item))
-      continue;
-    if (item.id.is_nil())
-      refuse_missing(at, in.errors, "id");
-    if (item.fence.attempt == 0)
-      refuse_missing(at, in.errors, "token");
-    out.push_back(std::move(item));
-  }
-}
 
 // -- whose worker it is ----------------------------------------------------------
 
@@ -71,10 +22,9 @@ std::string own_id(const caller& who, const std::string& worker) {
   return who.key ? worker + '.' + hash_of_secret(who.key->hash + worker).substr(0, proof_digits) : worker;
 }
 
-/// The worker that the path names, as the nodes know it. It has to be one's own, except for an operator
+/// The worker with this id, as the nodes know it. It has to be one's own, except for an operator
 /// whose key is not limited.
-caf::expected<std::string> worker_of(const request& x) {
-  const auto& id = x.values.front();
+caf::expected<std::string> worker_of(const request& x, const std::string& id) {
   auto random = id.rfind(':'); // a node's name may have dots
   auto worker = id.substr(0, random == std::string::npos ? random : id.find('.', random));
   // Hashes, so that the time that it takes says nothing of the proof.
@@ -85,42 +35,61 @@ caf::expected<std::string> worker_of(const request& x) {
                                      "; register again");
 }
 
+caf::expected<std::string> worker_of(const request& x) { return worker_of(x, x.values.front()); }
+
 // -- registration ----------------------------------------------------------------
 
-constexpr std::array<field_rule<register_for_subsystems_request>, 3> worker_rules{{
-  {"name", [](const input& in,
-              register_for_subsystems_request& x) { read_text(in, 1, worker_limits::name_bytes, x.worker.name); }},
+void read_served_types(const input& in, attach_request& x) {
+  const auto* object = in.value.if_object();
+  if (!object) {
+    in.refuse("an object: task types and their slots");
+    return;
+  }
+  for (const auto& member : *object) {
+    std::string_view type{member.key().data(), member.key().size()};
+    auto at = in.at.child(type);
+    served_type served{std::string{type}, 1};
+    if (read_unsigned({member.value(), at, in.errors}, 1, worker_limits::slots, served.slots))
+      x.registration.worker.types.push_back(std::move(served));
+  }
+}
+
+constexpr std::array<field_rule<worker_capacity>, 1> worker_resource_rules{{
+  {"memory_mb", [](const input& in, worker_capacity& x) { read_unsigned(in, 0, UINT32_MAX, *x.memory_mb); }},
+}};
+
+constexpr std::array<field_rule<attach_request>, 6> worker_rules{{
+  {"name",
+   [](const input& in, attach_request& x) { read_text(in, 1, worker_limits::name_bytes, x.registration.worker.name); }},
   {"subsystems",
-   [](const input& in, register_for_subsystems_request& x) {
-     read_texts(in, worker_limits::subsystems, task_limits::label_bytes, x.subsystems);
+   [](const input& in, attach_request& x) {
+     read_texts(in, worker_limits::subsystems, task_limits::label_bytes, x.registration.subsystems);
    }},
-  {"types",
-   [](const input& in, register_for_subsystems_request& x) {
-     const auto* object = in.value.if_object();
-     if (!object) {
-       in.refuse("an object: task types and their slots");
-       return;
-     }
-     for (const auto& member : *object) {
-       std::string_view type{member.key().data(), member.key().size()};
-       auto at = in.at.child(type);
-       served_type served{std::string{type}, 1};
-       if (read_unsigned({member.value(), at, in.errors}, 1, worker_limits::slots, served.slots))
-         x.worker.types.push_back(std::move(served));
-     }
+  {"types", read_served_types},
+  {"lease", [](const input& in,
+               attach_request& x) { read_duration(in, worker_limits::min_lease, worker_limits::max_lease, x.lease); }},
+  {"labels",
+   [](const input& in, attach_request& x) {
+     read_text_map(in, task_limits::list_entries, task_limits::label_bytes, x.capacity.labels);
+   }},
+  {"resources",
+   [](const input& in, attach_request& x) {
+     x.capacity.memory_mb = 0;
+     read_object(in, worker_resource_rules, x.capacity);
    }},
 }};
 
 response create_worker(service& s, const request& x) {
-  register_for_subsystems_request body;
-  auto check = [](const register_for_subsystems_request& read, error_list& errors) {
-    if (read.worker.name.empty())
+  attach_request whole;
+  auto check = [](const attach_request& read, error_list& errors) {
+    if (read.registration.worker.name.empty())
       refuse_missing(place{}, errors, "name");
-    if (read.worker.types.empty())
+    if (read.registration.worker.types.empty())
       refuse_missing(place{}, errors, "types");
   };
-  if (auto error = read_body(x, worker_rules, body, check))
+  if (auto error = read_body(x, worker_rules, whole, check))
     return std::move(*error);
+  auto& body = whole.registration;
   for (const auto& served : body.worker.types)
     if (auto refused = refuse_type(x.who, served.task_type))
       return error_response(*refused);
@@ -130,12 +99,12 @@ response create_worker(service& s, const request& x) {
     if (auto refused = refuse_subsystem(x.who, subsystem))
       return error_response(*refused);
   body.worker.address = x.who.address;
-  auto reply = s.ask<worker_registration>(std::move(body));
+  auto reply = s.ask<worker_registration>(std::move(whole));
   if (!reply)
     return error_response(reply.error());
   auto id = own_id(x.who, reply->worker);
   response out;
-  object_writer{out.body}.text("id", id).seconds("lease", reply->lease).close();
+  object_writer{out.body}.text("id", id).seconds("lease", reply->lease).boolean("sync", true).close();
   return out.header("Location", std::string{api_root} + "/workers/" + id);
 }
 
@@ -182,7 +151,8 @@ void append_claimed(std::string& out, const claimed_attempt& x) {
     .texts("tags", spec.tags)
     .map("context", spec.context)
     .raw("payload", checked_json(*x.task.payload))
-    .seconds("limit", x.limit);
+    .seconds("limit", x.limit)
+    .boolean("exclusive", must_not_run_twice(spec));
   auto& parents = json.member("parents");
   append_array(parents, x.parents, [&](const parent_result& parent) { append_parent(parents, parent); });
   json.close();
@@ -211,6 +181,40 @@ response claim_response(const caf::expected<claim_reply>& reply) {
   return out;
 }
 
+// The claim of a client that disconnects or loses access still waits at the node, so it is withdrawn. A worker whose
+// own key is gone leaves.
+template <class Reply, class Request, class Answer>
+response wait_for_claim(service& s, Request message, bool is_own, Answer answer) {
+  auto worker = message.worker;
+  auto limit = message.wait;
+  auto answered = std::make_shared<bool>(false); // then the connection may close normally
+  auto out = wait_for<Reply>(s, std::move(message), limit, [answered, answer](const caf::expected<Reply>& reply) {
+    *answered = true;
+    return answer(reply);
+  });
+  if (!out.later)
+    return out;
+  auto withdraw = [gateway = s.gateway.line(), worker, answered] {
+    if (std::exchange(*answered, true))
+      return;
+    sync_request request{worker};
+    request.withdraw = true;
+    gateway.ask_for<sync_reply>(std::move(request), [](const auto&) {});
+  };
+  out.later = [withdraw, ask = std::move(out.later)](const client_ptr& client) {
+    ask(client);
+    client->tell_end(withdraw);
+  };
+  out.interrupt = [&s, worker, is_own, withdraw](waiting_client& client, const problem& why) {
+    if (is_own && why.status == 401)
+      s.gateway.ask_for<leave_reply>(leave_request{worker}, [](const auto&) {});
+    else
+      withdraw();
+    client.answer(error_response(why));
+  };
+  return out;
+}
+
 response claim(service& s, const request& x) {
   auto worker = worker_of(x);
   if (!worker)
@@ -225,150 +229,249 @@ response claim(service& s, const request& x) {
   if (is_limited(x.who))
     if (auto refused = refuse_type(x.who, body.task_type))
       return error_response(*refused);
-  body.worker = std::move(*worker);
-  auto limit = body.wait;
-  if (limit.count() == 0)
+  body.worker = *worker;
+  if (body.wait.count() == 0)
     return claim_response(s.ask<claim_reply>(std::move(body)));
-  // The claim still waits at the gateway. A worker whose own key is gone leaves, so that no task is assigned to it.
-  auto interrupt = [&s, worker = body.worker, is_own = x.values.front() == own_id(x.who, body.worker)](
-                     waiting_client& client, const problem& why) {
-    if (is_own && why.status == 401)
-      s.gateway.ask_for<leave_reply>(leave_request{worker}, [](const auto&) {});
-    client.answer(error_response(why));
-  };
-  auto out = wait_for<claim_reply>(s, std::move(body), limit, claim_response);
-  out.interrupt = std::move(interrupt);
-  return out;
+  return wait_for_claim<claim_reply>(s, std::move(body), x.values.front() == own_id(x.who, *worker), claim_response);
 }
 
-// -- reports and outcomes --------------------------------------------------------
+// -- heartbeats and outcomes -----------------------------------------------------
 
-void read_line(const input& in, log_entry& out) {
-  static constexpr std::array<field_rule<log_entry>, 3> rules{{
-    {"level", [](const input& in, log_entry& x) { read_name(in, log_level_names, x.level); }},
-    {"message", [](const input& in, log_entry& x) { read_text(in, 0, 4 * task_limits::message_bytes, x.message); }},
-    {"data", [](const input& in, log_entry& x) { append_json(x.data, in.value); }},
-  }};
-  if (if_text(in.value))
-    read_text(in, 0, 4 * task_limits::message_bytes, out.message);
-  else
-    read_object(in, rules, out);
+struct worker_report_body {
+  std::string worker;
+  attempt_list<attempt_beat> beats;
+  attempt_list<worker_outcome> outcomes;
+  sync_request rest;
+};
+
+template <size_t N>
+std::optional<response> read_report(const request& x, const std::array<field_rule<worker_report_body>, N>& rules,
+                                    worker_report_body& out) {
+  json::value value;
+  if (auto error = parse_worker_report(x.body, value))
+    return error_response(to_problem(*error));
+  error_list errors;
+  read_object({value, place{}, errors}, rules, out);
+  return errors.empty() ? std::nullopt : std::optional{error_response(errors)};
 }
 
-void read_lines(const input& in, std::vector<log_entry>& out) {
-  const auto* array = in.value.if_array();
-  if (!array || array->size() > worker_limits::lines) {
-    in.refuse("an array of at most " + std::to_string(worker_limits::lines) + " lines");
-    return;
+void read_listed_beats(const input& in, worker_report_body& x) { read_heartbeats(in, x.beats); }
+void read_listed_outcomes(const input& in, worker_report_body& x) { read_outcomes(in, x.outcomes); }
+
+bool is_obsolete(const listed_attempt& x) { return x.error && x.error->code == "conflict"; }
+
+// For the routes that older nodes serve, too: their requests cannot carry the limits of a key. Returns an error if
+// the tasks cannot be read, or if every item is refused.
+std::optional<response> check_each(service& s, const caller& who, std::vector<listed_attempt>& all) {
+  for (auto& x : all) {
+    if (x.error || !is_limited(who))
+      continue;
+    auto task = s.ask<task_record>(get_request{x.id});
+    if (task)
+      x.error = refuse_spec(who, task->spec);
+    else if (describe(task.error()).code == ec::not_found)
+      x.error = to_problem(failure{ec::conflict, {}, "task " + to_string(x.id) + " was deleted"});
+    else
+      return error_response(task.error());
   }
-  for (size_t i = 0; i < array->size(); ++i) {
-    auto at = in.at.child(i);
-    log_entry line;
-    read_line({(*array)[i], at, in.errors}, line);
-    out.push_back(std::move(line));
-  }
+  if (!all.empty() && std::all_of(all.begin(), all.end(), [](const auto& x) { return x.error && !is_obsolete(x); }))
+    return error_response(*all.front().error);
+  return std::nullopt;
 }
 
-constexpr std::array<field_rule<attempt_beat>, 5> beat_rules{{
-  {"id", [](const input& in, attempt_beat& x) { read_claimed_id(in, x.id); }},
-  {"token", [](const input& in, attempt_beat& x) { read_token(in, x.fence); }},
-  {"progress",
-   [](const input& in, attempt_beat& x) {
-     double percent = 0;
-     if (read_number(in, 0, 100, percent))
-       x.percent = percent;
-   }},
-  {"message", [](const input& in, attempt_beat& x) { read_text(in, 0, task_limits::message_bytes, x.message); }},
-  {"log", [](const input& in, attempt_beat& x) { read_lines(in, x.lines); }},
-}};
+// `receipts` are those of the items without an error.
+void append_receipts(std::string& out, const std::vector<listed_attempt>& listed,
+                     const std::vector<finish_receipt>& receipts) {
+  std::vector<listed_attempt> resolved;
+  auto next = receipts.begin();
+  for (auto x : listed) {
+    if (!x.error && next != receipts.end())
+      if (const auto& error = (next++)->error)
+        x.error = to_problem(error);
+    if (x.is_named())
+      resolved.push_back(std::move(x));
+  }
+  append_array(out, resolved, [&](const listed_attempt& x) {
+    object_writer item{out};
+    item.text("id", to_string(x.id)).text("token", token_of(x.fence)).boolean("durable", !x.error);
+    if (x.error)
+      append_problem(item.member("error"), *x.error);
+    else
+      item.null("error");
+    item.close();
+  });
+}
 
-constexpr std::array<field_rule<heartbeat_request>, 1> heartbeat_rules{{
-  {"attempts", [](const input& in, heartbeat_request& x) { read_attempts(in, beat_rules, x.attempts); }},
-}};
+using rejected_items = std::vector<std::pair<std::string, problem>>; // by JSON pointer
+
+// The refused items that get neither a receipt nor a stop.
+void add_rejected(rejected_items& to, const std::string& field, const std::vector<listed_attempt>& listed,
+                  bool with_receipts) {
+  for (size_t i = 0; i < listed.size(); ++i)
+    if (const auto& x = listed[i]; x.error && !is_obsolete(x) && !(with_receipts && x.is_named()))
+      to.emplace_back(field + std::to_string(i), *x.error);
+}
+
+void append_rejected(object_writer& json, const rejected_items& items) {
+  auto& list = json.member("rejected");
+  append_array(list, items, [&](const auto& x) {
+    object_writer item{list};
+    append_problem(item.text("field", x.first).member("error"), x.second);
+    item.close();
+  });
+}
 
 response heartbeat(service& s, const request& x) {
+  static constexpr std::array<field_rule<worker_report_body>, 1> rules{{{"attempts", read_listed_beats}}};
   auto worker = worker_of(x);
   if (!worker)
     return error_response(worker.error());
-  heartbeat_request body;
+  worker_report_body body;
   if (!x.body.empty())
-    if (auto error = read_body(x, heartbeat_rules, body))
+    if (auto error = read_report(x, rules, body))
       return std::move(*error);
-  for (const auto& attempt : body.attempts)
-    if (auto refused = refuse_task(s, x.who, attempt.id))
-      return std::move(*refused);
-  body.worker = std::move(*worker);
-  auto reply = s.ask<heartbeat_reply>(std::move(body));
+  if (auto error = check_each(s, x.who, body.beats.listed))
+    return std::move(*error);
+  auto reply = s.ask<heartbeat_reply>(heartbeat_request{std::move(*worker), body.beats.take_valid()});
+  if (!reply)
+    return error_response(reply.error());
+  for (const auto& listed : body.beats.listed)
+    if (is_obsolete(listed))
+      reply->stops.push_back({listed.id, listed.fence, stop_reason::stale});
+  rejected_items rejected;
+  add_rejected(rejected, "/attempts/", body.beats.listed, false);
+  response out;
+  object_writer json{out.body};
+  json.seconds("lease", reply->lease);
+  append_stops(json, reply->stops);
+  append_rejected(json, rejected);
+  json.close();
+  return out;
+}
+
+// The worker's node may be an older one, so `sync_request` is used only where it is needed.
+caf::expected<finish_reply> send_outcomes(service& s, std::string worker, std::vector<worker_outcome> outcomes) {
+  if (std::any_of(outcomes.begin(), outcomes.end(), [](const auto& x) { return x.released || x.retry_after; })) {
+    auto reply = s.ask<sync_reply>(sync_request{std::move(worker), std::move(outcomes)});
+    if (!reply)
+      return std::move(reply.error());
+    return finish_reply{std::move(reply->receipts)};
+  }
+  finish_request request{std::move(worker), {}};
+  for (auto& x : outcomes)
+    request.attempts.push_back(std::move(x.how));
+  return s.ask<finish_reply>(std::move(request));
+}
+
+response finish_attempt(service& s, const request& x) {
+  static constexpr std::array<field_rule<worker_report_body>, 1> rules{{{"attempts", read_listed_outcomes}}};
+  auto worker = worker_of(x);
+  if (!worker)
+    return error_response(worker.error());
+  worker_report_body body;
+  if (auto error = read_report(x, rules, body))
+    return std::move(*error);
+  auto& listed = body.outcomes.listed;
+  if (listed.empty()) {
+    error_list errors;
+    refuse_missing(place{}, errors, "attempts");
+    return error_response(errors);
+  }
+  if (auto error = check_each(s, x.who, listed))
+    return std::move(*error);
+  auto reply = send_outcomes(s, std::move(*worker), body.outcomes.take_valid());
+  if (!reply)
+    return error_response(reply.error());
+  rejected_items rejected;
+  add_rejected(rejected, "/attempts/", listed, true);
+  response out;
+  object_writer json{out.body};
+  append_receipts(json.member("attempts"), listed, reply->receipts);
+  append_rejected(json, rejected);
+  json.close();
+  return out;
+}
+
+// -- all in one request ----------------------------------------------------------
+
+void read_claims(const input& in, worker_report_body& x) {
+  const auto* object = in.value.if_object();
+  if (!object || object->size() > worker_limits::task_types) {
+    in.refuse("an object: at most " + std::to_string(worker_limits::task_types) + " task types, each with a count");
+    return;
+  }
+  for (const auto& member : *object) {
+    std::string type{member.key().data(), member.key().size()};
+    auto at = in.at.child(type);
+    uint32_t limit = 0;
+    if (type.empty())
+      in.errors.add(at, "value_error", "expected the name of a task type");
+    else if (read_unsigned({member.value(), at, in.errors}, 0, worker_limits::claim, limit) && limit > 0)
+      x.rest.claims[type] = limit;
+  }
+}
+
+constexpr std::array<field_rule<worker_report_body>, 6> sync_rules{{
+  {"worker", [](const input& in, worker_report_body& x) { read_text(in, 1, 2 * task_limits::label_bytes, x.worker); }},
+  {"finish", read_listed_outcomes},
+  {"heartbeat", read_listed_beats},
+  {"claim", read_claims},
+  {"wait", [](const input& in,
+              worker_report_body& x) { read_duration(in, milliseconds{0}, worker_limits::wait, x.rest.wait); }},
+  {"withdraw", [](const input& in, worker_report_body& x) { read_boolean(in, x.rest.withdraw); }},
+}};
+
+response sync_response(const caf::expected<sync_reply>& reply, const std::vector<listed_attempt>& outcomes,
+                       const rejected_items& rejected) {
   if (!reply)
     return error_response(reply.error());
   response out;
   object_writer json{out.body};
   json.seconds("lease", reply->lease);
+  append_receipts(json.member("finished"), outcomes, reply->receipts);
+  auto& list = json.member("attempts");
+  append_array(list, reply->attempts, [&](const claimed_attempt& attempt) { append_claimed(list, attempt); });
   append_stops(json, reply->stops);
+  append_rejected(json, rejected);
   json.close();
   return out;
 }
 
-enum class finished_status : uint8_t { completed, failed };
-constexpr std::array<std::string_view, 2> finished_status_names{"completed", "failed"};
-
-constexpr std::array<field_rule<finished_attempt>, 8> finished_rules{{
-  {"id", [](const input& in, finished_attempt& x) { read_claimed_id(in, x.id); }},
-  {"token", [](const input& in, finished_attempt& x) { read_token(in, x.fence); }},
-  {"status",
-   [](const input& in, finished_attempt& x) {
-     finished_status status{};
-     if (read_name(in, finished_status_names, status))
-       x.completed = status == finished_status::completed;
-   }},
-  {"result", [](const input& in, finished_attempt& x) { append_json(x.result, in.value); }},
-  {"message", [](const input& in, finished_attempt& x) { read_text(in, 0, task_limits::message_bytes, x.message); }},
-  {"retryable", [](const input& in, finished_attempt& x) { read_boolean(in, x.retryable); }},
-  {"execution_time",
-   [](const input& in, finished_attempt& x) {
-     double seconds = 0;
-     constexpr double most = 1e9;
-     if (read_number(in, 0, most, seconds))
-       x.execution = std::chrono::microseconds{static_cast<int64_t>(seconds * 1e6)};
-   }},
-  {"log", [](const input& in, finished_attempt& x) { read_lines(in, x.lines); }},
-}};
-
-constexpr std::array<field_rule<finish_request>, 1> finish_rules{{
-  {"attempts", [](const input& in, finish_request& x) { read_attempts(in, finished_rules, x.attempts); }},
-}};
-
-response finish_attempt(service& s, const request& x) {
-  auto worker = worker_of(x);
+// Never blocks: the limits of the key travel with the request.
+response sync_worker(service& s, const request& x) {
+  worker_report_body body;
+  if (auto error = read_report(x, sync_rules, body))
+    return std::move(*error);
+  if (body.worker.empty()) {
+    error_list errors;
+    refuse_missing(place{}, errors, "worker");
+    return error_response(errors);
+  }
+  auto worker = worker_of(x, body.worker);
   if (!worker)
     return error_response(worker.error());
-  finish_request body;
-  auto check = [](const finish_request& read, error_list& errors) {
-    if (read.attempts.empty())
-      refuse_missing(place{}, errors, "attempts");
+  auto& message = body.rest;
+  for (const auto& [type, limit] : message.claims)
+    if (auto refused = refuse_type(x.who, type))
+      return error_response(*refused);
+  if (x.who.key)
+    message.limits = x.who.key->limits;
+  message.worker = *worker;
+  message.outcomes = body.outcomes.take_valid();
+  message.running = body.beats.take_valid();
+  rejected_items rejected;
+  add_rejected(rejected, "/finish/", body.outcomes.listed, true);
+  add_rejected(rejected, "/heartbeat/", body.beats.listed, false);
+  auto answer = [outcomes = std::move(body.outcomes.listed), rejected](const caf::expected<sync_reply>& reply) {
+    return sync_response(reply, outcomes, rejected);
   };
-  if (auto error = read_body(x, finish_rules, body, check))
-    return std::move(*error);
-  for (const auto& attempt : body.attempts)
-    if (auto refused = refuse_task(s, x.who, attempt.id))
-      return std::move(*refused);
-  body.worker = std::move(*worker);
-  auto reply = s.ask<finish_reply>(std::move(body));
-  if (!reply)
-    return error_response(reply.error());
-  response out;
-  object_writer json{out.body};
-  auto& list = json.member("attempts");
-  append_array(list, reply->receipts, [&](const finish_receipt& receipt) {
-    object_writer item{list};
-    item.text("id", to_string(receipt.id)).text("token", token_of(receipt.fence)).boolean("durable", !receipt.error);
-    if (receipt.error)
-      append_problem(item.member("error"), to_problem(receipt.error));
-    else
-      item.null("error");
-    item.close();
-  });
-  json.close();
+  if (!message.claims.empty())
+    return wait_for_claim<sync_reply>(s, std::move(message), body.worker == own_id(x.who, *worker), std::move(answer));
+  response out; // heartbeats do not count against the limit of long requests
+  out.later = [&s, message = std::move(message), answer](const client_ptr& client) {
+    s.ask_for<sync_reply>(client, message, milliseconds{0},
+                          [client, answer](const caf::expected<sync_reply>& reply) { client->answer(answer(reply)); });
+  };
   return out;
 }
 
@@ -377,6 +480,8 @@ response finish_attempt(service& s, const request& x) {
 std::vector<route> worker_routes() {
   return {
     {"POST", "/api/overwatch/workers", needs::worker, "", create_worker},
+    {"POST", "/api/overwatch/workers/sync", needs::worker, "", sync_worker, body_size::usual, last_segment::one,
+     audited::no, sync_worker, false},
     {"DELETE", "/api/overwatch/workers/{worker}", needs::worker, "", remove_worker},
     {"POST", "/api/overwatch/workers/{worker}/claim", needs::worker, "", claim, body_size::usual, last_segment::one,
      audited::no},

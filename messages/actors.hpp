@@ -117,10 +117,12 @@ using access_requests = caf::typed_actor<caf::replies_to<access_request>::with<a
 using control_requests =
   cluster_requests::extend_with<gate_requests, schedule_requests, rule_requests, health_requests, access_requests>;
 
-/// Attached workers, once they are registered. Answered by the node in the worker's id.
-using worker_requests = caf::typed_actor<
-  caf::replies_to<claim_request>::with<claim_reply>, caf::replies_to<heartbeat_request>::with<heartbeat_reply>,
-  caf::replies_to<finish_request>::with<finish_reply>, caf::replies_to<leave_request>::with<leave_reply>>;
+/// Attached workers, once they are registered. Answered by the node in the worker's id, if it is reachable.
+using worker_requests =
+  caf::typed_actor<caf::replies_to<claim_request>::with<claim_reply>,
+                   caf::replies_to<heartbeat_request>::with<heartbeat_reply>,
+                   caf::replies_to<finish_request>::with<finish_reply>,
+                   caf::replies_to<leave_request>::with<leave_reply>, caf::replies_to<sync_request>::with<sync_reply>>;
 
 /// Answered by the node that is asked.
 using local_requests = caf::typed_actor<
@@ -131,6 +133,7 @@ using local_requests = caf::typed_actor<
   // A program attaches as a worker.
   caf::replies_to<register_worker_request>::with<worker_registration>,
   caf::replies_to<register_for_subsystems_request>::with<worker_registration>,
+  caf::replies_to<attach_request>::with<worker_registration>,
   // Looks at something once; tries a receiver of messages.
   caf::replies_to<try_monitor_request>::with<resources_state_reply>,
   caf::replies_to<try_receiver_request>::with<try_receiver_reply>>;

@@ -149,6 +149,9 @@ OVERWATCH_MESSAGE(overwatch, overwatch::import_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::import_reply)
 OVERWATCH_MESSAGE(overwatch, overwatch::output_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::output_page)
+OVERWATCH_MESSAGE(overwatch, overwatch::attach_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::sync_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::sync_reply)
 CAF_END_TYPE_ID_BLOCK(overwatch)
 
 namespace caf {

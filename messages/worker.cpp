@@ -1,10 +1,42 @@
 #include "messages/worker.hpp"
 
+#include <algorithm>
+#include <charconv>
+
 namespace overwatch {
 
 std::string node_of_worker(const std::string& worker) {
   auto end = worker.rfind(':'); // a node's name may hold one, the random part does not
   return end == std::string::npos ? std::string{} : worker.substr(0, end);
+}
+
+std::string id_suffix_of(const failover_terms& x) {
+  return '-' + std::to_string(x.lease.count()) + (x.restricted ? "r" : "");
+}
+
+std::optional<failover_terms> failover_terms_of(std::string_view worker) {
+  auto random = worker.rfind(':');
+  auto suffix = random == std::string_view::npos ? random : worker.find('-', random);
+  if (suffix == std::string_view::npos)
+    return std::nullopt;
+  const auto* end = worker.data() + worker.size();
+  uint32_t lease = 0;
+  const auto* rest = std::from_chars(worker.data() + suffix + 1, end, lease).ptr;
+  std::string_view flag{rest, static_cast<size_t>(end - rest)};
+  if (lease == 0 || milliseconds{lease} > worker_limits::max_lease || (!flag.empty() && flag != "r"))
+    return std::nullopt;
+  return failover_terms{milliseconds{lease}, !flag.empty()};
+}
+
+bool must_not_run_twice(const task_spec& x) {
+  return !x.resources.exclusive.empty() || !x.concurrency.key.empty() || !x.snapshot.files.empty() ||
+         !x.snapshot.keys.empty();
+}
+
+bool permits_task(const access_limits& limits, const task_spec& x) {
+  const auto& types = limits.task_types;
+  return (types.empty() || std::find(types.begin(), types.end(), x.task_type) != types.end()) &&
+         (limits.subsystem.empty() || limits.subsystem == x.subsystem);
 }
 
 } // namespace overwatch

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "messages/access.hpp"
 #include "messages/error_code.hpp"
 #include "messages/inspect_std.hpp"
 #include "messages/requests.hpp"
@@ -7,16 +8,18 @@
 
 #include <caf/actor_control_block.hpp>
 
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 /// Attached workers: programs outside the nodes that execute tasks. One registers with the task types that it serves,
 /// claims attempts, says with heartbeats that it lives and how they go on, and finishes each with one outcome.
 ///
-/// Each of these requests is answered by the node at which the worker is registered; its name is in the worker's id. An
-/// id that is not known (any more) is `not_found`: register again; what the worker still runs is lost and starts again
-/// elsewhere.
+/// Requests go to the node named in the worker's id while it is reachable; otherwise the node that received them
+/// handles them. An attempt belongs to whoever has its fencing token, so it outlives that node and the registration. An
+/// unknown id is `not_found`: register again, and keep listing the running attempts until a response stops them.
 namespace overwatch {
 
 namespace worker_limits {
@@ -29,7 +32,18 @@ inline constexpr uint32_t claim = 1'000;    ///< attempts that one claim gets
 inline constexpr milliseconds wait{60'000}; ///< of a claim
 inline constexpr size_t attempts = 10'000;  ///< that one heartbeat or finish names
 inline constexpr size_t lines = 10'000;     ///< of one attempt in one heartbeat or finish; older ones are dropped
+inline constexpr milliseconds min_lease{1'000};
+inline constexpr milliseconds max_lease{3'600'000};
+inline constexpr milliseconds retry_after = task_limits::max_timeout;
+inline constexpr milliseconds stop_grace{10'000}; ///< after a stop request, until the task proceeds without the attempt
 } // namespace worker_limits
+
+/// Whether two concurrent attempts would do harm: the task has an exclusive name, a concurrency key or a snapshot
+/// scope.
+bool must_not_run_twice(const task_spec& x);
+
+/// Whether the task types and the subsystem of an access key permit the task.
+bool permits_task(const access_limits& limits, const task_spec& x);
 
 struct served_type {
   std::string task_type; ///< 1 to 64 characters of [a-z0-9_.-]
@@ -64,8 +78,32 @@ typename Inspector::result_type inspect(Inspector& f, register_for_subsystems_re
   return f(x.worker, x.subsystems);
 }
 
+/// What a worker has of its own, in place of its node's.
+struct worker_capacity {
+  std::map<std::string, std::string> labels{}; ///< for `placement`, at most 64; empty: the node's
+  std::optional<uint32_t> memory_mb{};         ///< MiB; if set, it also has its own CPU and I/O shares
+
+  bool empty() const { return labels.empty() && !memory_mb; }
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, worker_capacity& x) {
+  return f(x.labels, x.memory_mb);
+}
+
+/// A registration with the worker's own lease, labels or resources.
+struct attach_request {
+  static constexpr uint32_t since_protocol = 6;
+  register_for_subsystems_request registration;
+  milliseconds lease{0}; ///< 1 s to 1 h; 0: the node's `workers.lease`
+  worker_capacity capacity{};
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, attach_request& x) {
+  return f(x.registration, x.lease, x.capacity);
+}
+
 struct worker_registration {
-  std::string worker;    ///< its id: `<node>:<random>`
+  std::string worker;    ///< its id: `<node>:<random>`, and the suffix of `failover_terms`
   milliseconds lease{0}; ///< how long it may say nothing; send a heartbeat every third of it
 };
 template <class Inspector>
@@ -75,6 +113,17 @@ typename Inspector::result_type inspect(Inspector& f, worker_registration& x) {
 
 /// The node in the id of a worker; empty when it is no such id.
 std::string node_of_worker(const std::string& worker);
+
+/// What other nodes need to know to serve a worker. It is a suffix of the worker's id, which the Raft log records with
+/// the start of each attempt.
+struct failover_terms {
+  milliseconds lease{0};
+  bool restricted = false; ///< it has subsystems, labels or resources, which only its registration records
+};
+std::string id_suffix_of(const failover_terms& x);
+
+/// Nothing for a worker that ends with its node, for one registered before protocol 6, and for any other string.
+std::optional<failover_terms> failover_terms_of(std::string_view worker);
 
 /// What became of a task that another one depends on.
 struct parent_result {
@@ -223,6 +272,48 @@ struct finish_reply {
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, finish_reply& x) {
   return f(x.receipts);
+}
+
+/// An outcome, with what should happen next.
+struct worker_outcome {
+  finished_attempt how;
+  bool released = false; ///< the task returns to the queue, and the attempt counts as neither failure nor loss
+  std::optional<milliseconds> retry_after{}; ///< of a failure: replaces the backoff; clamped to 0 to 30 days
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, worker_outcome& x) {
+  return f(x.how, x.released, x.retry_after);
+}
+
+/// A heartbeat, a finish and claims in one request. The outcomes and the starts in the freed slots commit as one log
+/// entry. Returns when all outcomes are resolved and, if there are claims, one of them is served or `wait` has passed.
+///
+/// After an error no outcome or claim was processed. `not_found` and `conflict` occur only with claims: register again.
+/// `unavailable`: this node cannot renew the leases; try another one.
+struct sync_request {
+  static constexpr uint32_t since_protocol = 6;
+  std::string worker;
+  std::vector<worker_outcome> outcomes{};   ///< at most 10,000
+  std::vector<attempt_beat> running{};      ///< at most 10,000; only these are renewed
+  std::map<std::string, uint32_t> claims{}; ///< task type, and 1 to 1,000 attempts
+  milliseconds wait{0};                     ///< 0 to 60 s
+  bool withdraw = false;                    ///< first ends the worker's waiting claims
+  access_limits limits{};                   ///< of the caller; attempts outside them count as someone else's
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, sync_request& x) {
+  return f(x.worker, x.outcomes, x.running, x.claims, x.wait, x.withdraw, x.limits);
+}
+
+struct sync_reply {
+  milliseconds lease{0};
+  std::vector<finish_receipt> receipts{}; ///< in the order of `outcomes`
+  std::vector<claimed_attempt> attempts{};
+  std::vector<attempt_stop> stops{};
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, sync_reply& x) {
+  return f(x.lease, x.receipts, x.attempts, x.stops);
 }
 
 /// The worker takes nothing new. What it claimed may finish under the same rules; then it is forgotten.

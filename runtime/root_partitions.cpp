@@ -357,6 +357,7 @@ void root_state::tell_pools_of(partition_id number) {
     leader.knows_subsystems = peer->second.protocol >= subsystem_protocol;
     leader.allows_starts = peer->second.protocol >= start_protocol;
     leader.takes_output = peer->second.protocol >= output_protocol;
+    leader.knows_failover = peer->second.protocol >= failover_protocol;
   }
   for (const auto& one : links_.pools)
     self_->send(one, leader);

@@ -1,6 +1,5 @@
 overwatch_library(actors_execution LOOPS
   SOURCES
-    attached_worker.cpp
     output_queue.cpp
     pool.cpp
     pool_capture.cpp
@@ -16,4 +15,6 @@ overwatch_library(actors_execution LOOPS
     worker_sessions.cpp
     worker_sessions_claims.cpp
     worker_sessions_outcomes.cpp
+    worker_sessions_requests.cpp
+    worker_sessions_failover.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::messages)

@@ -89,7 +89,8 @@ uint64_t pool_state::idle_worker() {
     handle = self_->spawn<caf::detached>(worker, number, handler.run, owner);
   else
     handle = self_->spawn(worker, number, handler.run, owner);
-  self_->monitor(handle);
+  if (!options_.gives_all) // that worker outlives its pools
+    self_->monitor(handle);
   return number;
 }
 
@@ -153,6 +154,8 @@ void pool_state::start_waiting() {
 // False when there is no worker, or nothing that may begin.
 bool pool_state::start_some() {
   auto batch_size = options_.handler.options.blocking ? size_t{1} : options_.inline_batch;
+  if (options_.gives_all)
+    batch_size = waiting_.size();
   auto number = idle_worker();
   if (number == 0)
     return false;
@@ -168,6 +171,8 @@ bool pool_state::start_some() {
     return false;
   }
   start(number, std::move(batch));
+  if (options_.gives_all)
+    idle_.push_back(number);
   return true;
 }
 
@@ -194,7 +199,8 @@ void pool_state::start(uint64_t number, std::vector<assignment> batch) {
                                                                        x.stop, x.report, std::move(what.parents),
                                                                        options_.services, begin_by(what)));
     pass_lease(what, *x.stop);
-    worker.tasks.push_back(spec.id);
+    if (!options_.gives_all)
+      worker.tasks.push_back(spec.id);
     x.what = std::move(what);
     set_stop_time(x);
     tick_at(x.stop_at);
@@ -218,6 +224,7 @@ attempt_outcome pool_state::outcome_of(const attempt& x, const outcome& how) con
   result.kind = how.kind;
   result.message = how.message;
   result.retryable = how.retryable;
+  result.retry_after = how.retry_after;
   result.percent = x.percent;
   result.progress = x.message;
   result.started_at = x.began;
@@ -233,7 +240,8 @@ attempt_outcome pool_state::outcome_of(const attempt& x, const outcome& how) con
   }
   switch (cause) {
   case cancellation::cause::none:
-    result.requeue = how.kind == violation::lost && lacks_lease(x.what); // the guard was faster than this pool
+    // Lost without a lease: the guard was faster than this pool.
+    result.requeue = how.released || (how.kind == violation::lost && lacks_lease(x.what));
     break;
   case cancellation::cause::cancelled:
   case cancellation::cause::stale:
@@ -276,7 +284,8 @@ void pool_state::take_outcomes(attempts_done& x) {
     if (item.begun)
       ++(item.how.kind == violation::none ? worker.completed : worker.failed);
     auto found = running_.find(item.id);
-    if (found == running_.end() || found->second.worker != x.worker) { // fenced off
+    if (found == running_.end() || found->second.worker != x.worker ||
+        (options_.gives_all && found->second.what.fence != item.fence)) { // fenced off
       unwanted.outcomes.push_back({item.id, item.fence, false});
       continue;
     }
@@ -301,13 +310,17 @@ void pool_state::take_outcomes(attempts_done& x) {
   send_reports(std::move(progress)); // before the outcome, while the attempt still runs
   if (options_.make_worker && !unwanted.outcomes.empty())
     self_->send(worker.handle, std::move(unwanted));
-  worker.tasks.clear();
-  worker.retired =
-    worker.abandoned || workers_.size() - 1 >= std::max<size_t>(options_.slots, options_.max_inline_workers);
-  if (worker.retired)
-    dismiss(i);
-  else
-    idle_.push_back(x.worker);
+  if (!options_.gives_all) {
+    worker.tasks.clear();
+    worker.retired =
+      worker.abandoned || workers_.size() - 1 >= std::max<size_t>(options_.slots, options_.max_inline_workers);
+    if (worker.retired)
+      dismiss(i);
+    else
+      idle_.push_back(x.worker);
+  }
+  if (x.slots && *x.slots != set_slots_)
+    resize(*x.slots);
   send_outcomes();
   start_waiting();
 }

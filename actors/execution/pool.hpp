@@ -31,7 +31,8 @@ struct pool_options {
   std::shared_ptr<running_limit> places;   ///< of this node; null: only its own slots limit the pool
   snapshotter_actor snapshotter;           ///< of this node; may be null when no task has a scope of files
   std::shared_ptr<node_services> services; ///< for handlers; may be null
-  bool gives_all = false;   ///< attempts go to workers however few the slots: it is for these to say what they take
+  bool gives_all = false;   ///< one worker gets all attempts, however few the slots, and ends them in any order
+  worker_capacity capacity; ///< of an attached worker
   worker_maker make_worker; ///< empty: workers that call the handler; else its `blocking` should be true
   milliseconds offer_interval{2'000}; ///< an offer is repeated until the scheduler answers
   milliseconds resend_after{5'000};   ///< outcomes that are not settled by then are sent again
@@ -105,6 +106,7 @@ private:
     milliseconds lease{4'000};          // as it grants them
     std::optional<time_point> renew_at; // all of them
     bool takes_output = true;
+    bool knows_failover = true;
     output_queue output;
     uint64_t output_request = 0; // number of the one in flight; 0: none
   };

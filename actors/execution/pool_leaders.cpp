@@ -19,6 +19,7 @@ void pool_state::join(const leader_in_sight& what) {
     x.handle = std::move(scheduler);
     x.knows_subsystems = what.knows_subsystems;
     x.takes_output = what.takes_output;
+    x.knows_failover = what.knows_failover;
     x.output_request = 0; // the new one gets the batch again
     if (x.handle) {       // leases of the last one count until they run out
       x.allows_starts = what.allows_starts;
@@ -60,7 +61,10 @@ void pool_state::offer(partition_id partition, leader& to) {
     if (held.outcome.partition == partition)
       x.held.push_back({key.id, key.fence, true});
   auto own = caf::actor_cast<caf::strong_actor_ptr>(self_);
-  if (!options_.subsystems.empty() && to.knows_subsystems) {
+  x.live = x.live && (options_.capacity.empty() || to.knows_failover); // else it would get tasks meant for its node
+  if (!options_.capacity.empty() && to.knows_failover) {
+    self_->send(to.handle, worker_offer{{std::move(x), options_.subsystems}, options_.capacity}, own);
+  } else if (!options_.subsystems.empty() && to.knows_subsystems) {
     self_->send(to.handle, subsystem_offer{std::move(x), options_.subsystems}, own);
   } else {
     x.live = x.live && options_.subsystems.empty(); // else it would get tasks of all subsystems
@@ -171,16 +175,21 @@ void pool_state::send_again(time_point time) {
 }
 
 void pool_state::settle(const std::vector<settled_outcome>& outcomes) {
+  std::map<uint64_t, settled_batch> by_worker;
   for (const auto& x : outcomes) {
     auto i = ended_.find({x.id, x.fence});
     if (i == ended_.end())
       continue;
-    auto worker = workers_.find(i->second.worker);
+    by_worker[i->second.worker].outcomes.push_back(x);
     ended_.erase(i);
+  }
+  for (auto& [number, batch] : by_worker) {
+    auto worker = workers_.find(number);
     if (worker == workers_.end())
       continue;
-    self_->send(worker->second.handle, settled_batch{{x}});
-    if (--worker->second.unsettled == 0 && worker->second.retired)
+    worker->second.unsettled -= batch.outcomes.size();
+    self_->send(worker->second.handle, std::move(batch));
+    if (worker->second.retired)
       dismiss(worker);
   }
   finish_drain();

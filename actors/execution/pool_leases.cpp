@@ -11,16 +11,6 @@
 /// the scheduler does not know.
 namespace overwatch {
 
-namespace {
-
-/// Holds what nobody else may hold, or what another attempt may change: two at a time would do harm.
-bool must_not_run_twice(const task_spec& x) {
-  return !x.resources.exclusive.empty() || !x.concurrency.key.empty() || !x.snapshot.files.empty() ||
-         !x.snapshot.keys.empty();
-}
-
-} // namespace
-
 bool pool_state::lacks_lease(const assignment& what) const {
   auto i = leases_.find({what.task.spec->id, what.fence});
   return must_not_run_twice(*what.task.spec) &&

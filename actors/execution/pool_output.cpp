@@ -3,6 +3,7 @@
 
 #include <caf/event_based_actor.hpp>
 
+#include <algorithm>
 #include <utility>
 
 /// The part of the pool that sends the output of its attempts to the leaders of their partitions.
@@ -81,7 +82,10 @@ void pool_state::output_stored(partition_id partition) {
 
 // If the request fails, the outcomes are not settled, and are sent again with their chunks.
 void pool_state::send_with_output(const leader& to, output_batch x) {
-  if (x.chunks.empty() || !to.takes_output) {
+  const auto& outcomes = x.ended.outcomes;
+  if (std::any_of(outcomes.begin(), outcomes.end(), [](const auto& one) { return one.retry_after.has_value(); }))
+    x.pack_delays();
+  if ((x.chunks.empty() && x.retry_delays.empty()) || !to.takes_output) {
     store_locally(x.chunks);
     self_->send(to.handle, std::move(x.ended));
     return;

@@ -309,6 +309,9 @@ workers_reply pool_state::workers() const {
     }
     reply.workers.push_back(std::move(x));
   };
+  if (options_.gives_all)
+    for (auto i = running_.begin(); i != running_.end() && reply.workers.size() < max_workers_in_reply; ++i)
+      add(i->second.worker, {{}, {i->first}});
   for (auto busy : {true, false})
     for (const auto& [number, worker] : workers_)
       if (worker.tasks.empty() != busy && reply.workers.size() < max_workers_in_reply)

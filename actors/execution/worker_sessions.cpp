@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <cstdio>
 
-/// Who is attached. What they are given is in worker_sessions_claims.cpp, how it ends in worker_sessions_outcomes.cpp.
+/// Registration, departure and listing of attached workers.
 namespace overwatch {
 
 namespace {
@@ -33,6 +33,23 @@ failure check_subsystems(const std::vector<std::string>& subsystems) {
   for (size_t i = 0; i < subsystems.size(); ++i)
     if (auto fault = check_session_text("/subsystems/" + std::to_string(i), subsystems[i], 1, task_limits::label_bytes))
       return fault;
+  return {};
+}
+
+failure check_terms(const attach_request& x) {
+  if (x.lease.count() != 0 && (x.lease < limits::min_lease || x.lease > limits::max_lease))
+    return {ec::invalid, "/lease", std::to_string(x.lease.count()) + " ms is not between 1 s and 1 h"};
+  const auto& labels = x.capacity.labels;
+  if (labels.size() > task_limits::list_entries)
+    return {ec::invalid, "/labels",
+            std::to_string(labels.size()) + " labels; at most " + std::to_string(task_limits::list_entries) +
+              " are allowed"};
+  for (const auto& [name, value] : labels) {
+    if (auto fault = check_session_text("/labels", name, 1, task_limits::label_bytes))
+      return fault;
+    if (auto fault = check_session_text("/labels/" + name, value, 0, task_limits::label_bytes))
+      return fault;
+  }
   return {};
 }
 
@@ -69,6 +86,10 @@ caf::error worker_sessions_state::refuse_unknown(const std::string& id) {
                     "no worker \"" + id.substr(0, 256) + "\" is attached here (any more); register again");
 }
 
+caf::error worker_sessions_state::refuse_drained() const {
+  return make_error(ec::unavailable, "node " + options_.node + " is drained; register at another node");
+}
+
 void worker_sessions_state::set_up(pointer self, worker_sessions_options options, gateway_actor front,
                                    journal_actor journal) {
   self_ = self;
@@ -85,67 +106,108 @@ worker_sessions_state::session* worker_sessions_state::find(const std::string& i
 
 // -- coming and going ------------------------------------------------------------
 
-caf::result<worker_registration> worker_sessions_state::add(const register_for_subsystems_request& x) {
+// A program inside this node has nothing to fail over to.
+bool worker_sessions_state::ends_with_node(const register_worker_request& x) const {
+  return x.program && x.program->node() == self_->node();
+}
+
+caf::result<worker_registration> worker_sessions_state::add(const attach_request& x) {
   if (draining_)
     return refuse_stopping();
-  if (auto fault = check_registration(x.worker))
-    return make_error(fault);
-  if (auto fault = check_subsystems(x.subsystems))
-    return make_error(fault);
+  const auto& [worker, subsystems] = x.registration;
+  for (const auto& fault : {check_registration(worker), check_subsystems(subsystems), check_terms(x)})
+    if (fault)
+      return make_error(fault);
   auto promise = self_->make_response_promise<worker_registration>();
+  if (ends_with_node(worker))
+    declare_types(x, promise);
+  else if (partitions_without_leader() > 0 && partitions_without_leader() == leaders_.size())
+    promise.deliver(refuse_leaderless());
+  else
+    check_drained([this, x, promise]() mutable {
+      if (drained_)
+        promise.deliver(refuse_drained());
+      else
+        declare_types(x, promise);
+    });
+  return promise;
+}
+
+void worker_sessions_state::check_drained(std::function<void()> then) {
+  next_drain_check_ = self_->clock().now() + options_.drain_check;
+  self_->request(front_, options_.drain_check, cluster_request{})
+    .then(
+      [this, then](const cluster_status& cluster) {
+        auto is_own_and_drained = [this](const auto& x) { return x.node == options_.node && x.draining; };
+        auto takes_workers = [](const auto& x) { return x.up && !x.draining; };
+        const auto& nodes = cluster.nodes;
+        drained_ = std::any_of(nodes.begin(), nodes.end(), is_own_and_drained) &&
+                   std::any_of(nodes.begin(), nodes.end(), takes_workers);
+        then();
+      },
+      [then](const caf::error&) { then(); }); // the previous result stays in force
+}
+
+void worker_sessions_state::declare_types(const attach_request& x,
+                                          caf::typed_response_promise<worker_registration> promise) {
   settings_request declared;
-  for (const auto& type : x.worker.types)
+  for (const auto& type : x.registration.worker.types)
     if (options_.task_types.count(type.task_type) == 0)
       declared.set["task_types." + type.task_type] = "1";
   if (declared.set.empty()) {
     open(x, promise);
-    return promise;
+    return;
   }
   self_->request(front_, options_.request_timeout, std::move(declared))
     .then([this, x, promise](const settings_reply&) { open(x, promise); },
           [promise](caf::error& error) mutable { promise.deliver(std::move(error)); });
-  return promise;
 }
 
-void worker_sessions_state::open(const register_for_subsystems_request& x,
-                                 caf::typed_response_promise<worker_registration> promise) {
+void worker_sessions_state::open(const attach_request& x, caf::typed_response_promise<worker_registration> promise) {
   if (sessions_.size() >= options_.max_sessions) {
     promise.deliver(make_error(ec::overloaded, std::to_string(sessions_.size()) + " workers are attached to node " +
                                                  options_.node + " (setting workers.max); try another node"));
     return;
   }
+  const auto& [worker, subsystems] = x.registration;
+  auto lease = x.lease.count() > 0 ? x.lease : options_.lease;
   char text[17];
   std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(random_()));
   auto id = options_.node + ':' + text;
+  if (!ends_with_node(worker))
+    id += id_suffix_of({lease, !subsystems.empty() || !x.capacity.empty()});
   auto& session = sessions_[id];
   session.id = id;
-  session.what = x.worker;
-  session.subsystems = x.subsystems;
-  session.until = self_->clock().now() + options_.lease;
-  for (const auto& type : x.worker.types)
+  session.what = worker;
+  session.subsystems = subsystems;
+  session.capacity = x.capacity;
+  session.lease = lease;
+  session.until = self_->clock().now() + lease;
+  for (const auto& type : worker.types)
     session.services[type.task_type].slots = type.slots;
-  if (x.worker.program)
-    self_->monitor(caf::actor_cast<caf::actor>(x.worker.program));
+  if (worker.program)
+    self_->monitor(caf::actor_cast<caf::actor>(worker.program));
   keep_ticking();
-  promise.deliver(worker_registration{id, options_.lease});
+  promise.deliver(worker_registration{id, lease});
 }
 
+// Only the connection may be gone. The program then relies on the full lease of attempts that must not run twice.
 void worker_sessions_state::program_down(const caf::actor_addr& program) {
   auto until = self_->clock().now() + options_.gone_after;
   for (auto& [id, x] : sessions_) {
     if (!x.what.program || caf::actor_cast<caf::actor_addr>(x.what.program) != program)
       continue;
     x.until = std::min(x.until, until);
-    for (auto& [type, served] : x.services)
-      drop_claims(served); // their answers would reach nobody
+    for (const auto& which : x.attempts) {
+      auto& held = attempts_.at(which);
+      if (must_not_run_twice(held.context->task()))
+        x.until = std::max(x.until, held.until);
+      else
+        held.until = std::min(held.until, until);
+    }
+    drop_claims(x); // their answers would reach nobody
+    update_pools(x);
   }
-}
-
-void worker_sessions_state::drop_claims(service& x) {
-  for (auto& claim : x.claims)
-    claim.promise.deliver(claim_reply{});
-  x.claims.clear();
-  offer(x);
 }
 
 caf::result<leave_reply> worker_sessions_state::leave(const leave_request& x) {
@@ -153,12 +215,9 @@ caf::result<leave_reply> worker_sessions_state::leave(const leave_request& x) {
   if (!session)
     return refuse_unknown(x.worker);
   session->leaving = true;
-  leave_reply reply;
-  for (auto& [type, served] : session->services) {
-    drop_claims(served);
-    give_back_all(served);
-    reply.running += served.claimed;
-  }
+  drop_claims(*session);
+  give_back_all(*session);
+  leave_reply reply{static_cast<uint32_t>(session->attempts.size())};
   if (reply.running == 0)
     close(x.worker);
   return reply;
@@ -167,18 +226,18 @@ caf::result<leave_reply> worker_sessions_state::leave(const leave_request& x) {
 // Its lease has ended, or it has left and nothing of it runs.
 void worker_sessions_state::close(const std::string& id) {
   auto i = sessions_.find(id);
-  auto session = std::move(i->second);
-  for (auto& [type, served] : session.services) {
-    for (auto& claim : served.claims)
-      claim.promise.deliver(refuse_unknown(id));
-    give_back_all(served);
-  }
-  for (const auto& which : session.attempts)
-    lose(which, "its worker " + session.what.name + " (" + id + ") said nothing for " +
-                  std::to_string(options_.lease.count() / 1000) + " s or lost its connection");
+  auto& session = i->second;
+  drop_claims(session, refuse_unknown(id));
+  while (!session.attempts.empty())
+    give_up(session, attempt_name{*session.attempts.begin()}, violation::lost,
+            "its worker " + session.what.name + " (" + id + ") said nothing for " +
+              std::to_string(session.lease.count() / 1000) + " s or lost its connection");
+  give_back_all(session);
   for (auto& [type, served] : session.services)
-    if (served.pool)
+    if (served.pool) {
+      sessions_by_pool_.erase(served.pool.id());
       retire(served.pool);
+    }
   sessions_.erase(i);
 }
 
@@ -208,12 +267,10 @@ caf::result<drain_reply> worker_sessions_state::drain(const drain_request& x) {
   };
   auto all = std::make_shared<sum>();
   all->promise = self_->make_response_promise<drain_reply>();
-  for (auto& [id, session] : sessions_)
+  for (auto& [id, session] : sessions_) {
+    drop_claims(session, refuse_stopping());
+    give_back_all(session);
     for (auto& [type, served] : session.services) {
-      for (auto& claim : served.claims)
-        claim.promise.deliver(refuse_stopping());
-      served.claims.clear();
-      give_back_all(served);
       if (!served.pool)
         continue;
       ++all->missing;
@@ -226,12 +283,18 @@ caf::result<drain_reply> worker_sessions_state::drain(const drain_request& x) {
           },
           [all](const caf::error&) { all->count_down(); });
     }
+  }
   all->count_down();
   return all->promise;
 }
 
 void worker_sessions_state::join(const leader_in_sight& x) {
   leaders_[x.partition] = x;
+  if (x.scheduler)
+    leaderless_since_.erase(x.partition);
+  else
+    leaderless_since_.try_emplace(x.partition, self_->clock().now());
+  pursue_reports();
   for (auto& [id, session] : sessions_)
     for (auto& [type, served] : session.services)
       if (served.pool)
@@ -286,7 +349,7 @@ workers_reply worker_sessions_state::workers() const {
       x.busy = served.claimed > 0;
       for (const auto& which : session.attempts)
         if (const auto& attempt = attempts_.at(which);
-            attempt.what.task_type == type && (!x.since || attempt.claimed_at < *x.since)) {
+            attempt.context->task().task_type == type && (!x.since || attempt.claimed_at < *x.since)) {
           x.task = which.id;
           x.since = attempt.claimed_at;
         }
@@ -311,20 +374,23 @@ worker_sessions_actor::behavior_type worker_sessions(worker_sessions_state::poin
   self->set_down_handler([=](const caf::down_msg& x) { self->state.program_down(x.source); });
   return {
     [=](const register_worker_request& x) {
-      return self->state.add({x, {}});
+      return self->state.add({{x, {}}});
     },
-    [=](const register_for_subsystems_request& x) { return self->state.add(x); },
+    [=](const register_for_subsystems_request& x) { return self->state.add({x}); },
+    [=](const attach_request& x) { return self->state.add(x); },
     [=](const claim_request& x) { return self->state.claim(x); },
     [=](const heartbeat_request& x) { return self->state.heartbeat(x); },
     [=](finish_request& x) { return self->state.finish(x); },
     [=](const leave_request& x) { return self->state.leave(x); },
+    [=](sync_request& x) { return self->state.sync(x); },
     [=](const pools_request&) { return self->state.pools(); },
     [=](const workers_request&) { return self->state.workers(); },
     [=](const subsystems_request&) { return self->state.subsystems(); },
     [=](const leader_in_sight& x) { self->state.join(x); },
     [=](caf::subscribe_atom, const caf::strong_actor_ptr& keeper) { self->state.share_slots(keeper); },
     [=](const drain_request& x) { return self->state.drain(x); },
-    [=](parked_attempt& x) { self->state.park(x); },
+    [=](const work& x) { self->state.park(x, caf::actor_cast<pool_actor>(self->current_sender())); },
+    [=](const stop_attempt& x) { self->state.begin_stop(x); },
     [=](const settled_batch& x) { self->state.settle(x); },
     [=](caf::flush_atom) { self->state.hand_out(); },
     [=](caf::tick_atom) { self->state.tick(); },

@@ -4,25 +4,16 @@
 #include "actors/interfaces/actors.hpp"
 
 #include <deque>
+#include <functional>
 #include <random>
 
 namespace overwatch {
-
-// -- what only these actors say to each other ------------------------------------
-
-/// An attempt that waits to be claimed.
-struct parked_attempt {
-  std::string session;
-  std::string task_type;
-  std::shared_ptr<const attempt_context> context;
-  pool_actor pool;   ///< to which its outcome goes
-  uint64_t slot = 0; ///< the number by which the pool knows who runs it
-};
 
 /// The programs that are attached to this node as workers. See `messages/worker.hpp`.
 using worker_sessions_actor =
   worker_requests::extend<caf::replies_to<register_worker_request>::with<worker_registration>,
                           caf::replies_to<register_for_subsystems_request>::with<worker_registration>,
+                          caf::replies_to<attach_request>::with<worker_registration>,
                           // Their pools, and they themselves.
                           caf::replies_to<pools_request>::with<pools_reply>,
                           caf::replies_to<workers_request>::with<workers_reply>,
@@ -31,10 +22,8 @@ using worker_sessions_actor =
                           caf::reacts_to<caf::subscribe_atom, caf::strong_actor_ptr>,
                           // The node stops.
                           caf::replies_to<drain_request>::with<drain_reply>,
-                          // From an attached worker's slot: there is something to claim.
-                          caf::reacts_to<parked_attempt>,
-                          // From the same: what became of outcomes.
-                          caf::reacts_to<settled_batch>,
+                          // From its pools, for which it is the `worker_actor`.
+                          caf::reacts_to<work>, caf::reacts_to<stop_attempt>, caf::reacts_to<settled_batch>,
                           // Internal: hand out what is parked.
                           caf::reacts_to<caf::flush_atom>,
                           // Internal: leases, waits.
@@ -44,10 +33,13 @@ using worker_sessions_actor =
 
 struct worker_sessions_options {
   std::string node;
-  milliseconds lease{15'000};        ///< how long a worker, or one of its attempts, may go without a word
-  uint32_t max_sessions = 1'000;     ///< workers attached at once
-  milliseconds gone_after{2'000};    ///< a CAF program whose connection ended may come back for so long
-  milliseconds settle_limit{20'000}; ///< how long a finish waits until the outcome is in the log
+  milliseconds lease{15'000};          ///< how long a worker, or one of its attempts, may be silent, by default
+  uint32_t max_sessions = 1'000;       ///< workers attached at once
+  milliseconds gone_after{2'000};      ///< a CAF program whose connection ended may come back for so long
+  milliseconds settle_limit{20'000};   ///< how long a finish waits until the outcome is in the log
+  milliseconds report_limit{3'000};    ///< how long a request waits for the leaders after a failover
+  milliseconds leader_patience{2'000}; ///< after this long without a leader, workers are sent to other nodes
+  milliseconds drain_check{2'000};     ///< between two checks whether the node is drained
   milliseconds tick_interval{250};
   milliseconds gather_limit{200}; ///< attempts wait so long for others that their pool has and their claim has room for
   milliseconds spread_limit{20};  ///< and for those of other partitions, of which nobody knows yet
@@ -68,13 +60,18 @@ inline bool operator<(const attempt_name& x, const attempt_name& y) {
   return std::tie(x.id, x.fence.epoch, x.fence.attempt) < std::tie(y.id, y.fence.epoch, y.fence.attempt);
 }
 
+/// The receipt's error for an outcome that came too late.
+failure outcome_not_wanted(const task_id& id);
+
 /// The sessions of attached workers: one pool per session and task type, whose attempts are parked until a claim takes
 /// them.
 ///
 /// A pool offers as many slots as claims ask for, beside those that are taken: nothing is given to a worker that does
 /// not wait for it. A claim is answered when it has all that it asks for, or when no more is on its way. Owns the
-/// pools. A session whose lease ends, and an attempt that no heartbeat names, are lost; their pools say so to the
-/// scheduler. Nothing here is durable: after a restart workers register again.
+/// pools. When a lease ends here, the pool reports the attempt as lost.
+///
+/// Nothing here is durable. Heartbeats and outcomes of attempts that it does not hold go to the schedulers, which then
+/// time the lease themselves (`worker_report`).
 class worker_sessions_state {
 public:
   static inline const char* name = "worker_sessions";
@@ -83,10 +80,11 @@ public:
   void set_up(pointer self, worker_sessions_options options, gateway_actor front, journal_actor journal);
 
   // One method per message; see `worker_sessions_actor`.
-  caf::result<worker_registration> add(const register_for_subsystems_request& x);
+  caf::result<worker_registration> add(const attach_request& x);
   caf::result<claim_reply> claim(const claim_request& x);
   caf::result<heartbeat_reply> heartbeat(const heartbeat_request& x);
   caf::result<finish_reply> finish(finish_request& x);
+  caf::result<sync_reply> sync(sync_request& x);
   caf::result<leave_reply> leave(const leave_request& x);
   pools_reply pools() const;
   workers_reply workers() const;
@@ -94,7 +92,8 @@ public:
   void join(const leader_in_sight& x);
   void share_slots(caf::strong_actor_ptr keeper);
   caf::result<drain_reply> drain(const drain_request& x);
-  void park(parked_attempt& x);
+  void park(const work& x, const pool_actor& pool);
+  void begin_stop(const stop_attempt& x);
   void settle(const settled_batch& x);
   void hand_out();
   void tick();
@@ -102,9 +101,23 @@ public:
 
 private:
   using time_point = caf::actor_clock::time_point;
+  using context_ptr = std::shared_ptr<const attempt_context>;
+
+  // One claim, heartbeat, finish or sync, until it is answered.
+  struct exchange {
+    sync_request request;
+    bool is_sync = false;
+    std::function<void(caf::expected<sync_reply>)> done; // empty: answered
+    sync_reply reply;
+    std::vector<bool> open; // by outcome: unresolved
+    size_t missing = 1;     // parts: each outcome, all claims together, and one until it has been read
+    time_point until;       // for its outcomes
+  };
+  using exchange_ptr = std::shared_ptr<exchange>;
+  using finish_place = std::pair<exchange_ptr, size_t>;
 
   struct waiting_claim {
-    caf::typed_response_promise<claim_reply> promise;
+    exchange_ptr of;
     uint32_t limit = 0;
     time_point since;
     time_point until;
@@ -116,10 +129,11 @@ private:
     uint32_t slots = 0;
     pool_actor pool; // from the first claim on
     uint32_t offered = 0;
-    uint32_t claimed = 0;                                     // attempts that are not finished
-    std::deque<std::pair<parked_attempt, time_point>> parked; // since then
+    uint32_t claimed = 0;                                  // attempts that are not finished
+    std::deque<std::pair<context_ptr, time_point>> parked; // since then
     std::deque<waiting_claim> claims;
-    bool looks_for_more = false; // its pool is asked what it has
+    std::vector<attempts_done::item> ended; // go to the pool with the next `update_pools`
+    bool looks_for_more = false;            // its pool is asked what it has
     uint64_t started = 0;
     uint64_t completed = 0;
     uint64_t failed = 0;
@@ -129,80 +143,123 @@ private:
     std::string id;
     register_worker_request what;
     std::vector<std::string> subsystems; // none: all
+    worker_capacity capacity;
+    milliseconds lease{0};
     std::map<std::string, service> services;
     std::set<attempt_name> attempts; // claimed, not finished
+    std::set<attempt_name> stopping; // those of them that must stop
     time_point until;                // end of its lease
     bool leaving = false;
+    bool resumed = false; // its registration is lost: types and slots follow its claims
   };
-
-  // A finish that is answered when the fate of all its outcomes is known.
-  struct waiting_finish {
-    caf::typed_response_promise<finish_reply> promise;
-    finish_reply reply;
-    std::vector<bool> open;
-    size_t missing = 0;
-    time_point until;
-  };
-  using finish_place = std::pair<std::shared_ptr<waiting_finish>, size_t>;
 
   // An attempt that a worker has claimed, until its outcome is settled.
   struct attempt {
-    parked_attempt what;
+    context_ptr context;
+    std::string session;
     timestamp claimed_at;
-    time_point until;                    // end of its lease
-    std::optional<finished_attempt> how; // its outcome is on the way into the log; without the result
-    time_point asked;                    // when that was, or when the log was asked for it last
+    time_point until;                       // end of its lease
+    time_point stop_by = time_point::max(); // end of the grace period after a stop
+    std::optional<worker_outcome> how;      // its outcome is on the way into the log; without the result
+    time_point asked;                       // when that was, or when the log was asked for it last
     std::vector<finish_place> waiting;
   };
   using attempt_place = std::map<attempt_name, attempt>::iterator;
 
+  // A report to the leaders of all partitions. `complete` is false if one of them did not respond.
+  using report_taker = std::function<void(const worker_report_reply&, bool complete)>;
+  struct waiting_report {
+    worker_report report;
+    report_taker then; // empty: ended
+    worker_report_reply merged;
+    std::map<partition_id, caf::strong_actor_ptr> asked;
+    std::set<partition_id> answered;
+    time_point until;
+  };
+  using report_ptr = std::shared_ptr<waiting_report>;
+
+  // worker_sessions.cpp
   static caf::error refuse_stopping();
   static caf::error refuse_unknown(const std::string& id);
+  caf::error refuse_drained() const;
   session* find(const std::string& id);
-  void open(const register_for_subsystems_request& x, caf::typed_response_promise<worker_registration> promise);
-  void start_pool(const session& x, const std::string& task_type, service& served);
-  void offer(service& x);
-  void take_parked(session& x, service& served, uint32_t limit, claim_reply& reply);
-  void hand_out(session& x, service& served);
-  void answer_first_claim(session& x, service& served);
-  void look_for_more(const session& x, service& served);
-  bool more_may_come(const service& served, const pool_status& pool) const;
-  void add_stops(const session& x, std::vector<attempt_stop>& stops) const;
-  void report(const attempt& x, const attempt_beat& beat) const;
-  void drop_claims(service& x);
-  void give_back(const parked_attempt& x);
-  void give_back_all(service& x);
-  void end(const parked_attempt& x, outcome how, timestamp since, std::chrono::microseconds execution);
+  bool ends_with_node(const register_worker_request& x) const;
+  void declare_types(const attach_request& x, caf::typed_response_promise<worker_registration> promise);
+  void open(const attach_request& x, caf::typed_response_promise<worker_registration> promise);
+  void check_drained(std::function<void()> then);
   void close(const std::string& id);
   void retire(const pool_actor& pool);
 
-  // The half in worker_sessions_outcomes.cpp.
-  void begin_finish(const attempt_name& which, attempt& x, finished_attempt& how);
-  void lose(const attempt_name& which, const std::string& message);
+  // worker_sessions_requests.cpp
+  template <class Reply, class Convert>
+  exchange_ptr begin_exchange(sync_request x, caf::typed_response_promise<Reply> promise, Convert convert);
+  caf::error check_claims(const exchange& x);
+  void take_heartbeats(const exchange_ptr& x);
+  void take_outcomes_and_claims(const exchange_ptr& x);
+  static void report(const attempt_context& to, const attempt_beat& beat);
+  void add_stops(const session& x, std::vector<attempt_stop>& stops) const;
+  void count_down(const exchange_ptr& x);
+  static void refuse(exchange& x, caf::error why);
+
+  // worker_sessions_claims.cpp
+  void start_pool(const session& x, const std::string& task_type, service& served);
+  void update_pools(session& x);
+  void add_claims(session& x, const exchange_ptr& request);
+  void take_parked(session& x, service& served, uint32_t limit, sync_reply& reply);
+  void hand_out(session& x);
+  void answer_claim(session& x, exchange_ptr request);
+  void drop_claims(session& x, const caf::error& why = {});
+  void look_for_more(const session& x, const std::string& task_type, service& served);
+  bool more_may_come(const service& served, const pool_status& pool) const;
+  void watch_claims(session& x, time_point time);
+
+  // worker_sessions_outcomes.cpp
+  attempts_done::item unclaimed(const attempt_context& x) const;
+  void give_back_all(session& x);
+  service& take_from(session& owner, const attempt_name& which);
+  void give_up(session& owner, const attempt_name& which, violation kind, const std::string& message);
+  static outcome outcome_of(worker_outcome& x);
+  void take_outcomes(const exchange_ptr& x);
+  void begin_finish(const attempt_name& which, attempt& x, worker_outcome& how);
   void decide(attempt_place i, const failure& error);
   void resolve(const finish_place& where, failure error);
-  void ask_log(const attempt_name& which, const finished_attempt& how, std::function<void(const failure&)> then);
+  void resolve_by_log(const finish_place& where);
+  void ask_log(const worker_outcome& x, const access_limits& limits, std::function<void(const failure&)> then);
   void remember(const attempt_name& which, bool completed);
-  void answer_waits(session& owner, service& x, time_point time);
-  void watch_parked(service& x, time_point time);
+  void watch_attempts(session& x, time_point time);
   void watch_finishes(time_point time);
   void keep_ticking();
+
+  // worker_sessions_failover.cpp
+  size_t partitions_without_leader() const;
+  caf::error refuse_leaderless() const;
+  void renew_at_leaders(const exchange_ptr& x, const std::vector<const attempt_beat*>& beats);
+  void finish_at_leaders(const exchange_ptr& x, const std::vector<size_t>& positions);
+  void resume(const exchange_ptr& x);
+  void add_output(worker_report& to, const attempt_beat& beat, bool renews) const;
+  void send_report(worker_report x, report_taker then);
+  void pursue(const report_ptr& x);
+  void pursue_reports();
 
   pointer self_ = nullptr;
   worker_sessions_options options_;
   gateway_actor front_;
   journal_actor journal_;
   std::map<partition_id, leader_in_sight> leaders_;
+  std::map<partition_id, time_point> leaderless_since_;
   caf::strong_actor_ptr keeper_;
   std::mt19937_64 random_;
   std::map<std::string, session> sessions_;
+  std::map<caf::actor_id, std::string> sessions_by_pool_;
   std::map<attempt_name, attempt> attempts_;
   std::map<attempt_name, bool> settled_; // the newest outcomes that became durable: completed?
   std::deque<attempt_name> settled_order_;
-  std::vector<std::shared_ptr<waiting_finish>> finishes_;
-  bool handing_out_ = false;
+  std::vector<exchange_ptr> finishes_; // with outcomes; pruned at each tick
+  std::vector<report_ptr> reports_;    // likewise
+  time_point next_drain_check_;
+  bool drained_ = false; // by an operator, and another node can take its workers
   bool ticking_ = false;
-  bool draining_ = false;
+  bool draining_ = false; // the node stops
 };
 
 worker_sessions_actor::behavior_type worker_sessions(worker_sessions_state::pointer self,
@@ -210,5 +267,3 @@ worker_sessions_actor::behavior_type worker_sessions(worker_sessions_state::poin
                                                      journal_actor journal);
 
 } // namespace overwatch
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::parked_attempt)

@@ -1,41 +1,22 @@
-#include "actors/execution/attached_worker.hpp"
+#include "actors/execution/worker_sessions.hpp"
 
 #include <caf/event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
 
 #include <algorithm>
 
-/// What the sessions of attached workers do between a claim and an outcome.
+/// Offers slots for waiting claims, and hands out the attempts that start in them.
 namespace overwatch {
 
 namespace {
 
-namespace limits = worker_limits;
-
 // A task comes only once a claim has asked for it.
 constexpr milliseconds shortest_wait{200};
 
-stop_reason reason_of(cancellation::cause cause) {
-  switch (cause) {
-  case cancellation::cause::timeout:
-    return stop_reason::timeout;
-  case cancellation::cause::deadline:
-    return stop_reason::deadline;
-  case cancellation::cause::shutdown:
-    return stop_reason::shutdown;
-  case cancellation::cause::stale:
-    return stop_reason::stale;
-  case cancellation::cause::none:
-  case cancellation::cause::cancelled:
-  case cancellation::cause::gate:
-    break;
-  }
-  return stop_reason::cancelled;
-}
+// The sessions are the only worker of each of their pools.
+constexpr uint64_t sessions_worker_number = 1;
 
 } // namespace
-
-// -- giving out ------------------------------------------------------------------
 
 void worker_sessions_state::start_pool(const session& x, const std::string& task_type, service& served) {
   auto options = options_.pool;
@@ -44,91 +25,78 @@ void worker_sessions_state::start_pool(const session& x, const std::string& task
   options.name = x.id; // other programs on this node may serve the type, too
   options.slots = 0;   // it offers what claims ask for
   options.subsystems = x.subsystems;
-  options.max_inline_workers = served.slots; // none is ended because fewer slots are offered for a moment
+  options.capacity = x.capacity;
   options.handler.options.description = "attached worker " + x.what.name;
   options.handler.options.blocking = true;
   options.gives_all = true; // what comes too late for a claim is parked, and then given back
-  options.make_worker = [place = parked_attempt{x.id, task_type, {}, {}, 0}, sessions = worker_sessions_actor{self_}](
-                          caf::actor_system& system, uint64_t number, const pool_actor& owner) {
-    auto slot = place;
-    slot.pool = owner;
-    slot.slot = number;
-    return worker_actor{system.spawn(attached_worker, std::move(slot), sessions)};
+  // The sessions end an attempt that ignores a stop: they withdraw its slot in the same message.
+  options.stop_grace = task_limits::max_timeout;
+  options.make_worker = [sessions = self_->address()](caf::actor_system&, uint64_t, const pool_actor&) {
+    return caf::actor_cast<worker_actor>(sessions);
   };
   served.pool = self_->spawn<caf::linked>(pool, std::move(options), journal_);
+  sessions_by_pool_[served.pool.id()] = x.id;
   if (keeper_)
     self_->send(served.pool, caf::subscribe_atom::value, keeper_);
   for (const auto& [partition, leader] : leaders_)
     self_->send(served.pool, leader);
 }
 
-void worker_sessions_state::offer(service& x) {
-  uint32_t wanted = 0;
-  for (const auto& claim : x.claims)
-    wanted = std::min(wanted + claim.limit, limits::slots);
-  auto slots = x.claimed + std::min(wanted, x.slots - std::min(x.slots, x.claimed));
-  if (!x.pool || slots == x.offered)
-    return;
-  x.offered = slots;
-  self_->send(x.pool, caf::update_atom::value, slots);
+// Outcomes and the number of slots go in one message. A freed slot is then refilled in the same log entry if a claim
+// waits for it, and not at all otherwise.
+void worker_sessions_state::update_pools(session& x) {
+  for (auto& [type, served] : x.services) {
+    uint32_t wanted = 0;
+    for (const auto& claim : served.claims)
+      wanted = std::min(wanted + claim.limit, worker_limits::slots);
+    auto slots = served.claimed + std::min(wanted, served.slots - std::min(served.slots, served.claimed));
+    if (!served.ended.empty())
+      self_->send(served.pool, attempts_done{sessions_worker_number, std::exchange(served.ended, {}), slots});
+    else if (slots != served.offered)
+      self_->send(served.pool, caf::update_atom::value, slots);
+    served.offered = slots;
+  }
 }
 
-caf::result<claim_reply> worker_sessions_state::claim(const claim_request& x) {
-  auto* session = find(x.worker);
-  if (!session)
-    return refuse_unknown(x.worker);
-  if (draining_)
-    return refuse_stopping();
-  auto type = session->services.find(x.task_type);
-  if (x.task_type.empty() && session->services.size() == 1)
-    type = session->services.begin();
-  if (type == session->services.end())
-    return make_error(ec::invalid,
-                      "this worker did not register for \"" + x.task_type +
-                        "\"; say for which of its task types "
-                        "it claims",
-                      "/task_type");
-  if (x.limit < 1 || x.limit > limits::claim)
-    return make_error(ec::invalid, std::to_string(x.limit) + " is not between 1 and " + std::to_string(limits::claim),
-                      "/limit");
-  if (x.wait.count() < 0 || x.wait > limits::wait)
-    return make_error(ec::invalid, std::to_string(x.wait.count()) + " ms is not between 0 and 60 s", "/wait");
-  if (session->leaving)
-    return make_error(ec::conflict, "this worker has left; register again");
-  auto& served = type->second;
+void worker_sessions_state::add_claims(session& x, const exchange_ptr& request) {
   auto time = self_->clock().now();
-  session->until = time + options_.lease;
-  if (!served.pool)
-    start_pool(*session, type->first, served);
-  auto promise = self_->make_response_promise<claim_reply>();
-  auto until = time + std::min(std::max(x.wait, shortest_wait), options_.lease * 2 / 3);
-  served.claims.push_back({promise, x.limit, time, until, !served.parked.empty()});
-  hand_out(*session, served);
-  return promise;
+  auto until = time + std::min(std::max(request->request.wait, shortest_wait), x.lease * 2 / 3);
+  ++request->missing;
+  for (const auto& [wanted, limit] : request->request.claims) {
+    auto& [type, served] = *(wanted.empty() ? x.services.begin() : x.services.try_emplace(wanted).first);
+    if (x.resumed)
+      served.slots = std::min(std::max(served.slots, served.claimed + limit), worker_limits::slots);
+    if (!served.pool)
+      start_pool(x, type, served);
+    served.claims.push_back({request, limit, time, until, !served.parked.empty()});
+  }
 }
 
-void worker_sessions_state::park(parked_attempt& x) {
-  auto* session = find(x.session);
+void worker_sessions_state::park(const work& x, const pool_actor& pool) {
+  auto owner = sessions_by_pool_.find(pool.id());
+  auto* session = owner == sessions_by_pool_.end() ? nullptr : find(owner->second);
   if (!session || session->leaving || draining_) {
-    give_back(x);
+    attempts_done done{sessions_worker_number, {}};
+    for (const auto& context : x.attempts)
+      done.items.push_back(unclaimed(*context));
+    self_->send(pool, std::move(done));
     return;
   }
-  session->services.at(x.task_type).parked.emplace_back(std::move(x), self_->clock().now());
-  if (!std::exchange(handing_out_, true))
-    self_->send(self_, caf::flush_atom::value); // after the others that are here
+  for (const auto& context : x.attempts)
+    session->services.at(context->task().task_type).parked.emplace_back(context, self_->clock().now());
+  hand_out(*session);
 }
 
-void worker_sessions_state::take_parked(session& x, service& served, uint32_t limit, claim_reply& reply) {
+void worker_sessions_state::take_parked(session& x, service& served, uint32_t limit, sync_reply& reply) {
   auto time = options_.pool.clock();
-  auto until = self_->clock().now() + options_.lease;
+  auto until = self_->clock().now() + x.lease;
   while (!served.parked.empty() && limit > 0 && served.claimed < served.slots) {
-    auto parked = std::move(served.parked.front().first);
+    auto context = std::move(served.parked.front().first);
     served.parked.pop_front();
-    if (parked.context->stopping() || self_->clock().now() >= parked.context->begin_by()) {
-      give_back(parked);
+    if (context->stopping() || self_->clock().now() >= context->begin_by()) {
+      served.ended.push_back(unclaimed(*context));
       continue;
     }
-    const auto& context = parked.context;
     const auto& spec = context->task();
     claimed_attempt given;
     given.task.spec = {context, &spec};
@@ -142,10 +110,12 @@ void worker_sessions_state::take_parked(session& x, service& served, uint32_t li
     reply.attempts.push_back(std::move(given));
     attempt_name which{spec.id, context->fence()};
     auto& claimed = attempts_[which];
-    claimed.what = std::move(parked);
+    claimed.context = context;
+    claimed.session = x.id;
     claimed.claimed_at = time;
     claimed.until = until;
     x.attempts.insert(which);
+    x.until = std::max(x.until, until); // the worker counts this lease from now
     ++served.claimed;
     ++served.started;
     --limit;
@@ -153,46 +123,66 @@ void worker_sessions_state::take_parked(session& x, service& served, uint32_t li
 }
 
 void worker_sessions_state::hand_out() {
-  handing_out_ = false;
   for (auto& [id, session] : sessions_)
-    for (auto& [type, served] : session.services)
-      if (!served.parked.empty() && !served.claims.empty())
-        hand_out(session, served);
+    hand_out(session);
 }
 
-void worker_sessions_state::hand_out(session& x, service& served) {
-  while (!served.parked.empty() && !served.claims.empty()) {
-    auto wanted = std::min(served.claims.front().limit, served.slots - std::min(served.slots, served.claimed));
-    if (served.parked.size() < wanted) {
-      look_for_more(x, served);
-      break;
+void worker_sessions_state::hand_out(session& x) {
+  for (auto& [type, served] : x.services) {
+    while (!served.parked.empty() && !served.claims.empty()) {
+      auto first = served.claims.front();
+      auto wanted = std::min(first.limit, served.slots - std::min(served.slots, served.claimed));
+      if (served.parked.size() < wanted) {
+        look_for_more(x, type, served);
+        break;
+      }
+      if (wanted == 0)
+        break;
+      answer_claim(x, first.of);
     }
-    if (wanted == 0)
-      break;
-    answer_first_claim(x, served);
   }
-  offer(served);
+  update_pools(x);
 }
 
-void worker_sessions_state::answer_first_claim(session& x, service& served) {
-  claim_reply reply;
-  take_parked(x, served, served.claims.front().limit, reply);
-  if (reply.attempts.empty())
+// With what is parked for any of its task types.
+void worker_sessions_state::answer_claim(session& x, exchange_ptr request) {
+  auto is_own = [&](const waiting_claim& claim) { return claim.of == request; };
+  auto is_over = false;
+  for (auto& [type, served] : x.services)
+    if (auto claim = std::find_if(served.claims.begin(), served.claims.end(), is_own); claim != served.claims.end()) {
+      take_parked(x, served, claim->limit, request->reply);
+      is_over = claim->until <= self_->clock().now();
+    }
+  if (request->reply.attempts.empty() && !is_over)
     return; // they were to stop
-  add_stops(x, reply.stops);
-  served.claims.front().promise.deliver(std::move(reply));
-  served.claims.pop_front();
+  for (auto& [type, served] : x.services)
+    served.claims.erase(std::remove_if(served.claims.begin(), served.claims.end(), is_own), served.claims.end());
+  count_down(request);
+}
+
+// A sync may have outcomes to report, so it never gets the error.
+void worker_sessions_state::drop_claims(session& x, const caf::error& why) {
+  std::vector<exchange_ptr> dropped;
+  for (auto& [type, served] : x.services)
+    for (auto& claim : std::exchange(served.claims, {}))
+      if (std::find(dropped.begin(), dropped.end(), claim.of) == dropped.end())
+        dropped.push_back(std::move(claim.of));
+  for (const auto& request : dropped) {
+    if (why && !request->is_sync)
+      refuse(*request, why);
+    count_down(request);
+  }
 }
 
 // What starts together does not arrive together: one attempt waits for its snapshot, another for leave to begin.
-void worker_sessions_state::look_for_more(const session& x, service& served) {
+void worker_sessions_state::look_for_more(const session& x, const std::string& task_type, service& served) {
   if (std::exchange(served.looks_for_more, true))
     return;
-  auto decide = [this, id = x.id, type = served.parked.front().first.task_type](const pool_status& pool) {
-    auto* owner = find(id);
+  auto decide = [this, id = x.id, task_type, asked_pool = served.pool.id()](const pool_status& pool) {
+    auto* owner = sessions_by_pool_.count(asked_pool) > 0 ? find(id) : nullptr;
     if (!owner)
       return;
-    auto& asked = owner->services.at(type);
+    auto& asked = owner->services.at(task_type);
     asked.looks_for_more = false;
     if (asked.parked.empty() || asked.claims.empty())
       return;
@@ -200,8 +190,8 @@ void worker_sessions_state::look_for_more(const session& x, service& served) {
       self_->delayed_send(self_, options_.look_interval, caf::flush_atom::value);
       return;
     }
-    answer_first_claim(*owner, asked);
-    hand_out(*owner, asked);
+    answer_claim(*owner, asked.claims.front().of);
+    hand_out(*owner);
   };
   self_->request(served.pool, options_.request_timeout, pools_request{}).then(decide, [decide](const caf::error&) {
     decide({});
@@ -216,48 +206,24 @@ bool worker_sessions_state::more_may_come(const service& served, const pool_stat
   return (has_more && waited < options_.gather_limit) || (from_others && waited < options_.spread_limit);
 }
 
-// -- while they run --------------------------------------------------------------
-
-void worker_sessions_state::add_stops(const session& x, std::vector<attempt_stop>& stops) const {
-  for (const auto& which : x.attempts)
-    if (const auto& context = attempts_.at(which).what.context; context->stopping())
-      stops.push_back({which.id, which.fence, reason_of(context->stop_cause())});
-}
-
-void worker_sessions_state::report(const attempt& x, const attempt_beat& beat) const {
-  auto skipped = beat.lines.size() > limits::lines ? beat.lines.size() - limits::lines : 0;
-  for (auto line = beat.lines.begin() + static_cast<std::ptrdiff_t>(skipped); line != beat.lines.end(); ++line)
-    x.what.context->log(std::min(line->level, log_level::error), line->message, line->data);
-  if (beat.percent)
-    x.what.context->progress(*beat.percent, beat.message);
-}
-
-caf::result<heartbeat_reply> worker_sessions_state::heartbeat(const heartbeat_request& x) {
-  auto* session = find(x.worker);
-  if (!session)
-    return refuse_unknown(x.worker);
-  if (x.attempts.size() > limits::attempts)
-    return make_error(ec::too_large,
-                      std::to_string(x.attempts.size()) + " attempts in one heartbeat; at most " +
-                        std::to_string(limits::attempts) + " are allowed: send several",
-                      "/attempts");
-  auto until = self_->clock().now() + options_.lease;
-  session->until = until;
-  heartbeat_reply reply;
-  reply.lease = options_.lease;
-  for (const auto& beat : x.attempts) {
-    attempt_name which{beat.id, beat.fence};
-    if (session->attempts.count(which) > 0) {
-      auto& attempt = attempts_.at(which);
-      attempt.until = until;
-      report(attempt, beat);
-    } else if (attempts_.count(which) == 0 &&
-               settled_.count(which) == 0) { // else its finish has overtaken the heartbeat
-      reply.stops.push_back({beat.id, beat.fence, stop_reason::stale});
-    }
+// A parked attempt that nobody waits for, or that must stop, goes back to the queue. Claims end with their wait.
+void worker_sessions_state::watch_claims(session& x, time_point time) {
+  std::vector<exchange_ptr> over;
+  for (auto& [type, served] : x.services) {
+    auto limit = served.claims.empty() ? options_.keep_unclaimed : x.lease;
+    for (auto i = served.parked.begin(); i != served.parked.end();)
+      if (i->first->stopping() || time - i->second >= limit) {
+        served.ended.push_back(unclaimed(*i->first));
+        i = served.parked.erase(i);
+      } else {
+        ++i;
+      }
+    for (const auto& claim : served.claims)
+      if (claim.until <= time && std::find(over.begin(), over.end(), claim.of) == over.end())
+        over.push_back(claim.of);
   }
-  add_stops(*session, reply.stops);
-  return reply;
+  for (const auto& request : over)
+    answer_claim(x, request);
 }
 
 } // namespace overwatch

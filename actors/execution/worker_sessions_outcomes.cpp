@@ -1,5 +1,7 @@
 #include "actors/execution/worker_sessions.hpp"
 
+#include "messages/front_bytes.hpp"
+
 #include <caf/event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
 
@@ -8,20 +10,18 @@
 /// How attempts of attached workers end: by an outcome, by a lease, or unclaimed.
 namespace overwatch {
 
-namespace {
-
-namespace limits = worker_limits;
-
-constexpr size_t max_remembered = 10'000;               // outcomes that a finish may repeat without a look at the log
-constexpr auto ask_log_after = std::chrono::seconds{5}; // without word from the pool
-
-failure not_wanted(const task_id& id) {
+failure outcome_not_wanted(const task_id& id) {
   return {ec::conflict,
           {},
           "this attempt of task " + to_string(id) +
             " had ended before: its lease, a limit of time or a cancel "
             "was faster; its outcome is not wanted any more"};
 }
+
+namespace {
+
+constexpr size_t max_remembered = 10'000;               // outcomes that a finish may repeat without a look at the log
+constexpr auto ask_log_after = std::chrono::seconds{5}; // without word from the pool
 
 failure not_known(const task_id& id) {
   return {ec::unavailable,
@@ -31,155 +31,154 @@ failure not_known(const task_id& id) {
 
 // Whether a task, as the log has it, ended its attempt the way its worker says. Only the worker that held the fencing
 // token can have completed the attempt.
-failure judge(const task_record& task, const fencing_token& fence, const finished_attempt& how) {
+failure judge(const task_record& task, const worker_outcome& x) {
   const auto& state = task.state;
-  if (state.fence != fence)
-    return not_wanted(how.id);
+  const auto& how = x.how;
+  if (state.fence != how.fence)
+    return outcome_not_wanted(how.id);
   if (state.status == task_status::running)
     return not_known(how.id);
+  if (x.released)
+    return state.status == task_status::completed ? outcome_not_wanted(how.id) : failure{};
   if (how.completed)
-    return state.status == task_status::completed ? failure{} : not_wanted(how.id);
+    return state.status == task_status::completed ? failure{} : outcome_not_wanted(how.id);
   auto same = state.error.kind == violation::exception && state.error.message == how.message;
-  return same || state.status == task_status::cancelled ? failure{} : not_wanted(how.id);
-}
-
-outcome outcome_of(finished_attempt& how) {
-  if (how.result.size() > task_limits::result_bytes)
-    return outcome::failed_for_good("the result has " + std::to_string(how.result.size()) + " bytes; at most " +
-                                    std::to_string(task_limits::result_bytes) +
-                                    " are kept: store it elsewhere and return where it is");
-  if (how.completed)
-    return outcome::completed(std::move(how.result));
-  if (how.message.size() > task_limits::message_bytes)
-    how.message.resize(task_limits::message_bytes);
-  auto result = outcome::failed(how.message, std::move(how.result));
-  result.retryable = how.retryable;
-  return result;
+  return same || state.status == task_status::cancelled ? failure{} : outcome_not_wanted(how.id);
 }
 
 } // namespace
 
 // -- without an outcome of its own -----------------------------------------------
 
-void worker_sessions_state::end(const parked_attempt& x, outcome how, timestamp since,
-                                std::chrono::microseconds execution) {
-  attempts_done done;
-  done.worker = x.slot;
-  done.items.push_back({x.context->task().id, std::move(how), since, execution, x.context->fence()});
-  self_->send(x.pool, std::move(done));
-}
-
 // Nobody has claimed it: it goes back to the queue, and this start does not count as a failure.
-void worker_sessions_state::give_back(const parked_attempt& x) {
-  const auto& context = *x.context;
-  if (!context.stopping())
-    self_->send(x.pool, stop_attempt{context.task().id, context.fence(), cancellation::cause::shutdown});
-  end(x, outcome::failed("no worker had taken it yet"), options_.pool.clock(), {});
+attempts_done::item worker_sessions_state::unclaimed(const attempt_context& x) const {
+  return {x.task().id, outcome::handed_back("no worker had taken it yet"), options_.pool.clock(), {}, x.fence()};
 }
 
-void worker_sessions_state::give_back_all(service& x) {
-  for (auto& [parked, since] : x.parked)
-    give_back(parked);
-  x.parked.clear();
+void worker_sessions_state::give_back_all(session& x) {
+  for (auto& [type, served] : x.services)
+    for (const auto& [context, since] : std::exchange(served.parked, {}))
+      served.ended.push_back(unclaimed(*context));
+  update_pools(x);
 }
 
-void worker_sessions_state::lose(const attempt_name& which, const std::string& message) {
-  auto i = attempts_.find(which);
-  outcome lost;
-  lost.kind = violation::lost;
-  lost.message = message;
-  auto since = i->second.claimed_at;
-  end(i->second.what, std::move(lost), since, std::max(std::chrono::microseconds{0}, options_.pool.clock() - since));
-  attempts_.erase(i);
+// The attempt no longer occupies a slot of its session.
+worker_sessions_state::service& worker_sessions_state::take_from(session& owner, const attempt_name& which) {
+  auto& served = owner.services.at(attempts_.at(which).context->task().task_type);
+  --served.claimed;
+  owner.stopping.erase(which);
+  owner.attempts.erase(which);
+  return served;
+}
+
+void worker_sessions_state::give_up(session& owner, const attempt_name& which, violation kind,
+                                    const std::string& message) {
+  auto since = attempts_.at(which).claimed_at;
+  auto how = outcome::failed(message);
+  how.kind = kind;
+  auto& served = take_from(owner, which);
+  ++served.failed;
+  served.ended.push_back({which.id, std::move(how), since,
+                          std::max(std::chrono::microseconds{0}, options_.pool.clock() - since), which.fence});
+  attempts_.erase(which);
+}
+
+void worker_sessions_state::begin_stop(const stop_attempt& x) {
+  auto i = attempts_.find({x.id, x.fence});
+  if (i == attempts_.end() || i->second.how)
+    return;
+  i->second.stop_by = self_->clock().now() + worker_limits::stop_grace;
+  sessions_.at(i->second.session).stopping.insert(i->first);
 }
 
 // -- finishing -------------------------------------------------------------------
 
-caf::result<finish_reply> worker_sessions_state::finish(finish_request& x) {
-  if (x.attempts.size() > limits::attempts)
-    return make_error(ec::too_large,
-                      std::to_string(x.attempts.size()) + " attempts in one request; at most " +
-                        std::to_string(limits::attempts) + " are allowed: send several",
-                      "/attempts");
-  auto time = self_->clock().now();
-  if (auto* session = find(x.worker)) // an outcome counts by its fencing token, also after a new registration
-    session->until = time + options_.lease;
-  auto all = std::make_shared<waiting_finish>();
-  all->promise = self_->make_response_promise<finish_reply>();
-  all->missing = x.attempts.size();
-  all->open.assign(x.attempts.size(), true);
-  all->until = time + options_.settle_limit;
-  for (const auto& how : x.attempts)
-    all->reply.receipts.push_back({how.id, how.fence, {}});
-  if (x.attempts.empty()) {
-    all->promise.deliver(finish_reply{});
-    return all->promise;
+// Takes the result, and leaves in `x` what the log will show.
+outcome worker_sessions_state::outcome_of(worker_outcome& x) {
+  auto& how = x.how;
+  how.message.resize(front_bytes(how.message, task_limits::message_bytes).size());
+  auto result = outcome::failed(how.message, std::exchange(how.result, {}));
+  if (x.released) {
+    result = outcome::handed_back(how.message.empty() ? "its worker handed it back" : how.message);
+  } else if (result.result.size() > task_limits::result_bytes) {
+    result = outcome::failed_for_good("the result has " + std::to_string(result.result.size()) + " bytes; at most " +
+                                      std::to_string(task_limits::result_bytes) +
+                                      " are kept: store it elsewhere and return where it is");
+  } else if (how.completed) {
+    result = outcome::completed(std::move(result.result));
+  } else {
+    result.retryable = how.retryable;
+    result.retry_after = x.retry_after;
   }
-  finishes_.push_back(all);
-  keep_ticking();
-  for (size_t i = 0; i < x.attempts.size(); ++i) {
-    auto& how = x.attempts[i];
-    attempt_name which{how.id, how.fence};
-    finish_place place{all, i};
-    if (auto known = attempts_.find(which); known != attempts_.end()) {
-      known->second.waiting.push_back(place);
-      if (!known->second.how)
-        begin_finish(which, known->second, how);
-    } else if (auto old = settled_.find(which); old != settled_.end()) {
-      resolve(place, old->second == how.completed ? failure{} : not_wanted(how.id));
-    } else {
-      ask_log(which, how, [this, place](const failure& error) { resolve(place, error); });
-    }
-  }
-  return all->promise;
+  how.completed = result.kind == violation::none;
+  how.message = result.message;
+  return result;
 }
 
-void worker_sessions_state::begin_finish(const attempt_name& which, attempt& x, finished_attempt& how) {
-  report(x, {which.id, which.fence, {}, {}, std::move(how.lines)});
-  auto spent = std::max(std::chrono::microseconds{0}, options_.pool.clock() - x.claimed_at);
-  auto execution = how.execution.count() > 0 ? how.execution : spent;
-  auto ends = outcome_of(how);
-  how.completed = ends.kind == violation::none;
-  how.message = ends.message;
-  x.how = finished_attempt{which.id, which.fence, how.completed, {}, how.message, how.retryable, execution, {}};
-  x.asked = self_->clock().now();
-  if (auto* owner = find(x.what.session)) {
-    auto& served = owner->services.at(x.what.task_type);
-    ++(how.completed ? served.completed : served.failed);
-    --served.claimed;
-    owner->attempts.erase(which);
-    offer(served); // before the outcome: nothing is started in the slot until the worker claims again
+// An outcome counts by its fencing token, whichever registration sends it.
+void worker_sessions_state::take_outcomes(const exchange_ptr& x) {
+  auto& outcomes = x->request.outcomes;
+  if (outcomes.empty())
+    return;
+  x->missing += outcomes.size();
+  x->open.assign(outcomes.size(), true);
+  x->until = self_->clock().now() + options_.settle_limit;
+  finishes_.push_back(x);
+  keep_ticking();
+  std::set<std::string> owners;
+  std::vector<size_t> elsewhere;
+  for (size_t i = 0; i < outcomes.size(); ++i) {
+    const auto& how = outcomes[i].how;
+    x->reply.receipts.push_back({how.id, how.fence, {}});
+    attempt_name which{how.id, how.fence};
+    auto known = attempts_.find(which);
+    if (known != attempts_.end() && !permits_task(x->request.limits, known->second.context->task())) {
+      resolve({x, i}, outcome_not_wanted(how.id));
+    } else if (known != attempts_.end()) {
+      known->second.waiting.emplace_back(x, i);
+      if (known->second.how)
+        continue;
+      owners.insert(known->second.session);
+      begin_finish(which, known->second, outcomes[i]);
+    } else if (auto old = settled_.find(which); old != settled_.end()) {
+      resolve({x, i}, old->second == (how.completed && !outcomes[i].released) ? failure{} : outcome_not_wanted(how.id));
+    } else if (failover_terms_of(x->request.worker)) {
+      elsewhere.push_back(i);
+    } else {
+      resolve_by_log({x, i});
+    }
   }
-  end(x.what, std::move(ends), x.claimed_at, execution);
-  if (auto* owner = find(x.what.session); owner && owner->leaving && owner->attempts.empty())
-    close(owner->id);
+  if (!elsewhere.empty())
+    finish_at_leaders(x, elsewhere);
+  for (const auto& id : owners)
+    if (auto& owner = sessions_.at(id); owner.leaving && owner.attempts.empty())
+      close(id);
+    else
+      update_pools(owner);
+}
+
+void worker_sessions_state::begin_finish(const attempt_name& which, attempt& x, worker_outcome& how) {
+  report(*x.context, {which.id, which.fence, {}, {}, std::exchange(how.how.lines, {})});
+  auto spent = std::max(std::chrono::microseconds{0}, options_.pool.clock() - x.claimed_at);
+  auto execution = how.how.execution.count() > 0 ? how.how.execution : spent;
+  auto& served = take_from(sessions_.at(x.session), which);
+  served.ended.push_back({which.id, outcome_of(how), x.claimed_at, execution, which.fence});
+  if (!how.released)
+    ++(how.how.completed ? served.completed : served.failed);
+  x.how = how;
+  x.asked = self_->clock().now();
 }
 
 void worker_sessions_state::settle(const settled_batch& x) {
-  for (const auto& outcome : x.outcomes) {
-    attempt_name which{outcome.id, outcome.fence};
-    auto i = attempts_.find(which);
-    if (i == attempts_.end())
-      continue;
-    if (!i->second.how) { // its pool gave it up: it did not stop in time
-      if (auto* owner = find(i->second.what.session)) {
-        auto& served = owner->services.at(i->second.what.task_type);
-        --served.claimed;
-        ++served.failed;
-        owner->attempts.erase(which);
-        offer(served);
-      }
-      attempts_.erase(i);
-    } else {
-      decide(i, outcome.accepted ? failure{} : not_wanted(outcome.id));
-    }
-  }
+  for (const auto& outcome : x.outcomes)
+    if (auto i = attempts_.find({outcome.id, outcome.fence}); i != attempts_.end() && i->second.how)
+      decide(i, outcome.accepted ? failure{} : outcome_not_wanted(outcome.id));
 }
 
 // The fate of an outcome is known.
 void worker_sessions_state::decide(attempt_place i, const failure& error) {
   if (!error)
-    remember(i->first, i->second.how->completed);
+    remember(i->first, i->second.how->how.completed);
   auto waiting = std::move(i->second.waiting);
   attempts_.erase(i);
   for (const auto& place : waiting)
@@ -197,27 +196,34 @@ void worker_sessions_state::remember(const attempt_name& which, bool completed) 
 }
 
 void worker_sessions_state::resolve(const finish_place& where, failure error) {
-  auto& all = *where.first;
-  if (!all.open[where.second])
+  const auto& [request, position] = where;
+  if (!request->open[position])
     return;
-  all.open[where.second] = false;
-  all.reply.receipts[where.second].error = std::move(error);
-  if (--all.missing > 0)
-    return;
-  all.promise.deliver(std::move(all.reply));
-  finishes_.erase(std::remove(finishes_.begin(), finishes_.end(), where.first), finishes_.end());
+  request->open[position] = false;
+  request->reply.receipts[position].error = std::move(error);
+  count_down(request);
 }
 
-void worker_sessions_state::ask_log(const attempt_name& which, const finished_attempt& how,
+void worker_sessions_state::resolve_by_log(const finish_place& where) {
+  const auto& [x, position] = where;
+  if (x->open[position])
+    ask_log(x->request.outcomes[position], x->request.limits,
+            [this, where](const failure& error) { resolve(where, error); });
+}
+
+void worker_sessions_state::ask_log(const worker_outcome& x, const access_limits& limits,
                                     std::function<void(const failure&)> then) {
-  auto said = how;
-  said.result.clear();
-  self_->request(front_, options_.request_timeout, get_request{which.id})
-    .then([=](const task_record& task) { then(judge(task, which.fence, said)); },
-          [=](const caf::error& error) {
-            auto reason = describe(error);
-            then(reason.code == ec::not_found ? not_wanted(which.id) : not_known(which.id));
-          });
+  auto said = x;
+  outcome_of(said);
+  const auto& id = x.how.id;
+  self_->request(front_, options_.request_timeout, get_request{id})
+    .then(
+      [=](const task_record& task) {
+        then(permits_task(limits, task.spec) ? judge(task, said) : outcome_not_wanted(id));
+      },
+      [=](const caf::error& error) {
+        then(describe(error).code == ec::not_found ? outcome_not_wanted(id) : not_known(id));
+      });
 }
 
 // -- time ------------------------------------------------------------------------
@@ -227,29 +233,22 @@ void worker_sessions_state::keep_ticking() {
     self_->delayed_send(self_, options_.tick_interval, caf::tick_atom::value);
 }
 
-void worker_sessions_state::answer_waits(session& owner, service& x, time_point time) {
-  auto passed =
-    std::stable_partition(x.claims.begin(), x.claims.end(), [&](const auto& claim) { return claim.until > time; });
-  for (auto claim = passed; claim != x.claims.end(); ++claim) {
-    claim_reply reply;
-    take_parked(owner, x, claim->limit, reply);
-    add_stops(owner, reply.stops);
-    claim->promise.deliver(std::move(reply));
+// A worker that ignores a shutdown may have failed over. Reported as lost, its attempt goes on if the scheduler has
+// renewed it.
+void worker_sessions_state::watch_attempts(session& x, time_point time) {
+  for (auto i = x.attempts.begin(); i != x.attempts.end();) {
+    auto which = *i++;
+    const auto& held = attempts_.at(which);
+    if (held.stop_by <= time)
+      give_up(x, which,
+              held.context->stop_cause() == cancellation::cause::shutdown ? violation::lost : violation::exception,
+              "it was told to stop and did not within " + std::to_string(worker_limits::stop_grace.count() / 1000) +
+                " s; its handler may still be running");
+    else if (held.until <= time)
+      give_up(x, which, violation::lost,
+              "its worker " + x.what.name + " (" + x.id + ") said nothing of it for " +
+                std::to_string(x.lease.count() / 1000) + " s");
   }
-  x.claims.erase(passed, x.claims.end());
-  offer(x);
-}
-
-// Parked attempts come first in, first out; one that nobody waits for, or that must stop, goes back to the queue.
-void worker_sessions_state::watch_parked(service& x, time_point time) {
-  auto limit = x.claims.empty() ? options_.keep_unclaimed : options_.lease;
-  for (auto i = x.parked.begin(); i != x.parked.end();)
-    if (i->first.context->stopping() || time - i->second >= limit) {
-      give_back(i->first);
-      i = x.parked.erase(i);
-    } else {
-      ++i;
-    }
 }
 
 void worker_sessions_state::watch_finishes(time_point time) {
@@ -257,17 +256,18 @@ void worker_sessions_state::watch_finishes(time_point time) {
     if (!x.how || time - x.asked < ask_log_after)
       continue;
     x.asked = time;
-    ask_log(which, *x.how, [this, which = which](const failure& error) {
+    ask_log(*x.how, {}, [this, which = which](const failure& error) {
       if (auto i = attempts_.find(which); i != attempts_.end() && error.code != ec::unavailable)
         decide(i, error);
     });
   }
-  auto waiting = finishes_;
-  for (const auto& all : waiting)
+  for (const auto& all : finishes_)
     if (all->until <= time)
       for (size_t i = 0; i < all->open.size(); ++i)
         if (all->open[i]) // the last one sends the reply away
           resolve({all, i}, not_known(all->reply.receipts[i].id));
+  finishes_.erase(std::remove_if(finishes_.begin(), finishes_.end(), [](const auto& x) { return !x->done; }),
+                  finishes_.end());
 }
 
 void worker_sessions_state::tick() {
@@ -275,33 +275,21 @@ void worker_sessions_state::tick() {
   auto time = self_->clock().now();
   std::vector<std::string> ended;
   for (auto& [id, session] : sessions_) {
-    if (session.until <= time) {
+    if (session.until > time) {
+      watch_attempts(session, time);
+      watch_claims(session, time);
+      update_pools(session);
+    }
+    if (session.until <= time || (session.leaving && session.attempts.empty()))
       ended.push_back(id);
-      continue;
-    }
-    for (auto i = session.attempts.begin(); i != session.attempts.end();) {
-      auto which = *i++;
-      const auto& x = attempts_.at(which);
-      if (x.until > time)
-        continue;
-      auto& served = session.services.at(x.what.task_type);
-      --served.claimed;
-      ++served.failed;
-      session.attempts.erase(which);
-      lose(which, "its worker " + session.what.name + " (" + id + ") said nothing of it for " +
-                    std::to_string(options_.lease.count() / 1000) + " s");
-    }
-    if (session.leaving && session.attempts.empty())
-      ended.push_back(id);
-    for (auto& [type, served] : session.services) {
-      watch_parked(served, time);
-      answer_waits(session, served, time);
-    }
   }
   for (const auto& id : ended)
     close(id);
   watch_finishes(time);
-  if (!sessions_.empty() || !attempts_.empty() || !finishes_.empty())
+  pursue_reports();
+  if (!sessions_.empty() && time >= next_drain_check_)
+    check_drained([] {});
+  if (!sessions_.empty() || !attempts_.empty() || !finishes_.empty() || !reports_.empty())
     keep_ticking();
 }
 

@@ -134,6 +134,7 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       [&context](const register_for_subsystems_request& x) {
         return context.forward<worker_registration>(context.links.sessions, x);
       },
+      [&context](const attach_request& x) { return context.forward<worker_registration>(context.links.sessions, x); },
       [&context](const try_monitor_request& x) {
         return context.forward<resources_state_reply>(context.links.watcher, x);
       },

@@ -87,5 +87,6 @@ milliseconds patience_of(const Request&) {
 }
 inline milliseconds patience_of(const wait_request& x) { return std::max(milliseconds{0}, x.limit); }
 inline milliseconds patience_of(const claim_request& x) { return x.wait; }
+inline milliseconds patience_of(const sync_request& x) { return x.wait; }
 
 } // namespace overwatch

@@ -37,9 +37,7 @@ router_state::interface::behavior_type router(router_state::pointer self, router
     else
       return state.to_leader<Reply>(control_partition, x, effect_of(x));
   };
-  auto to_worker = [&state](auto& x, auto reply) {
-    return state.to_node<typename decltype(reply)::type>(node_of_worker(x.worker), x, patience_of(x));
-  };
+  auto to_worker = [&state](auto& x, auto reply) { return state.to_worker<typename decltype(reply)::type>(x); };
   auto here = [&state](auto& x, auto reply) { return state.here<typename decltype(reply)::type>(x); };
   return behavior_of<router_state::interface::behavior_type>(
     std::make_tuple(

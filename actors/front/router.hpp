@@ -80,9 +80,9 @@ public:
   /// A read of a task: by the leader, or by this node when it may be old.
   caf::result<task_record> get(get_request& x);
 
-  /// Answered by the node with this name.
+  /// Answered by the node in the worker's id, or by this one if that is or becomes unreachable.
   template <class Reply, class Request>
-  caf::result<Reply> to_node(const std::string& node, Request& x, milliseconds extra = milliseconds{0});
+  caf::result<Reply> to_worker(Request& x);
 
   /// Adds an answer to those before.
   template <class Reply>

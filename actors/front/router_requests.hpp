@@ -112,37 +112,57 @@ caf::result<Reply> router_state::to_task(Request& x, effect what, milliseconds e
 // -- several nodes or partitions -----------------------------------------------------
 
 template <class Reply, class Request>
-caf::result<Reply> router_state::to_node(const std::string& node, Request& x, milliseconds extra) {
-  if (node == options_.node || node.empty())
-    return here<Reply>(x);
+caf::result<Reply> router_state::to_worker(Request& x) {
+  auto node = node_of_worker(x.worker);
   auto to = gateway_of(node, control_partition);
-  auto away = make_error(ec::unavailable, "node " + node + " is not in touch; try again, or register at another node");
-  if (!to && peers_.count(node) > 0)
-    return away;
+  if (node == options_.node || node.empty() || (!to && (peers_.count(node) > 0 || failover_terms_of(x.worker))))
+    return here<Reply>(x);
+  if (to && peers_.at(node).protocol < first_protocol<Request>::value)
+    return make_error(ec::unavailable, "this worker is registered at node " + node + ", which is too old: upgrade it");
   auto promise = self_->make_response_promise<Reply>();
-  auto fail = [promise](caf::error why) mutable { promise.deliver(std::move(why)); };
+  auto done = [promise](Reply& reply) mutable { promise.deliver(std::move(reply)); };
+  failer refuse = [promise](caf::error why) mutable { promise.deliver(std::move(why)); };
+  auto limit = options_.request_timeout + patience_of(x);
   auto request = std::make_shared<Request>(std::move(x));
-  auto ask = [this, request, promise, fail, extra](const partition_gateway_actor& whom) {
-    self_->request(whom, options_.request_timeout + extra, *request)
-      .then([promise](Reply& reply) mutable { promise.deliver(std::move(reply)); },
-            [fail](caf::error& why) mutable { fail(std::move(why)); });
+  auto ask_here = [this, request, limit, done, refuse] {
+    self_->request(own_.front(), limit, *request).then(done, [refuse](caf::error& why) { refuse(std::move(why)); });
   };
-  if (to) {
-    ask(to);
+  auto op = operation_of(control_partition, effect::once);
+  if (to) { // as an operation, it fails when the link to the node goes down
+    op->node = node;
+    op->number = ++newest_operation_;
+    op->fail = [this, node, refuse, ask_here](caf::error why) {
+      if (gateway_of(node, control_partition))
+        refuse(std::move(why));
+      else
+        ask_here();
+    };
+    operations_.insert(op);
+    self_->request(to, limit, *request)
+      .then(
+        [this, op, done](Reply& reply) mutable {
+          if (operations_.erase(op) > 0)
+            done(reply);
+        },
+        [this, op](caf::error& why) {
+          if (operations_.erase(op) > 0)
+            op->fail(std::move(why));
+        });
     return promise;
   }
-  // A node that has just started may not have met it yet. If there is none of that name, this one says so.
+  // This worker cannot fail over, and a node that has just started may not have met its node yet: the members decide.
+  op->what = effect::none;
   ask_leader<cluster_status>(
-    operation_of(control_partition, effect::none),
-    std::make_shared<cluster_request>(cluster_request{control_partition}),
-    [this, node, ask, fail, away](const cluster_status& found) mutable {
+    op, std::make_shared<cluster_request>(cluster_request{control_partition}),
+    [node, ask_here, refuse](const cluster_status& found) {
       const auto& members = found.partitions.front().members;
       if (std::any_of(members.begin(), members.end(), [&](const auto& member) { return member.node == node; }))
-        fail(away);
+        refuse(
+          make_error(ec::unavailable, "node " + node + " is not in touch; try again, or register at another node"));
       else
-        ask(own_.front());
+        ask_here();
     },
-    fail);
+    refuse);
   return promise;
 }
 

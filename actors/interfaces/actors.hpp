@@ -85,7 +85,8 @@ using scheduler_actor = caf::typed_actor<
   caf::replies_to<rollback_request>::with<task_record>, caf::replies_to<resources_request>::with<resources_reply>,
   caf::reacts_to<snapshotter_offer>, caf::reacts_to<role_report>, caf::reacts_to<format_report>,
   caf::reacts_to<applied_ptr>, caf::reacts_to<pool_offer, caf::strong_actor_ptr>,
-  caf::reacts_to<subsystem_offer, caf::strong_actor_ptr>, caf::reacts_to<node_capacity>,
+  caf::reacts_to<subsystem_offer, caf::strong_actor_ptr>, caf::reacts_to<worker_offer, caf::strong_actor_ptr>,
+  caf::reacts_to<node_capacity>,
   // From the keeper of a node's slots, which is the second value.
   caf::reacts_to<slot_share, caf::strong_actor_ptr>,
   // From pools. Answered with a `lease_grant` for those that may, a `stop_attempt` for those that may not, or not at
@@ -93,6 +94,8 @@ using scheduler_actor = caf::typed_actor<
   caf::reacts_to<lease_request>, caf::reacts_to<start_request>, caf::reacts_to<outcome_batch>,
   // Answered when the output is in the Raft log.
   caf::replies_to<output_batch>::with<output_reply>, caf::reacts_to<progress_batch>, caf::reacts_to<disk_report>,
+  // From the sessions of attached workers that have failed over.
+  caf::replies_to<worker_report>::with<worker_report_reply>,
   // Cancels every running task of the partition.
   caf::reacts_to<caf::close_atom>,
   // The node stops: nothing new is taken or started.
@@ -125,6 +128,7 @@ struct attempts_done {
   };
   uint64_t worker = 0;
   std::vector<item> items;
+  std::optional<uint32_t> slots{}; ///< the pool's new number of slots, in force before these attempts free theirs
 };
 
 /// The scheduler that leads a partition, on whatever node.
@@ -134,6 +138,7 @@ struct leader_in_sight {
   bool knows_subsystems = true;    ///< false: it is of an older protocol
   bool allows_starts = true;       ///< likewise; asked right before them
   bool takes_output = true;        ///< likewise; it knows `output_batch`
+  bool knows_failover = true;      ///< likewise; it knows `worker_report` and `worker_offer`
 };
 
 /// The workers of one task type on one node.

@@ -5,6 +5,7 @@
 #include "actors/state/change.hpp"
 #include "messages/inspect_std.hpp"
 #include "messages/requests.hpp"
+#include "messages/worker.hpp"
 
 #include <caf/actor_control_block.hpp>
 
@@ -80,6 +81,16 @@ typename Inspector::result_type inspect(Inspector& f, subsystem_offer& x) {
   return f(x.offer, x.subsystems);
 }
 
+/// The offer of an attached worker that has its own labels or resources. Since protocol 6.
+struct worker_offer {
+  subsystem_offer offer; ///< may have no subsystems
+  worker_capacity capacity;
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, worker_offer& x) {
+  return f(x.offer, x.capacity);
+}
+
 /// How an attempt ended, from its pool.
 struct attempt_outcome {
   task_id id;
@@ -95,6 +106,7 @@ struct attempt_outcome {
   std::chrono::microseconds execution{0};
   resource_usage usage;
   partition_id partition = control_partition; ///< that has the task; known to the pool, and not sent
+  std::optional<milliseconds> retry_after{};  ///< replaces the backoff; sent only in `output_batch::retry_delays`
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, attempt_outcome& x) {
@@ -116,10 +128,24 @@ typename Inspector::result_type inspect(Inspector& f, outcome_batch& x) {
 struct output_batch {
   std::vector<output_command> chunks;
   outcome_batch ended{};
+  std::vector<std::optional<milliseconds>> retry_delays{}; ///< by position in `ended`, whose layout cannot grow
+
+  /// Before sending: copies `retry_after` from the outcomes.
+  void pack_delays() {
+    retry_delays.clear();
+    for (const auto& x : ended.outcomes)
+      retry_delays.push_back(x.retry_after);
+  }
+
+  /// After receiving: copies it back.
+  void unpack_delays() {
+    for (size_t i = 0; i < retry_delays.size() && i < ended.outcomes.size(); ++i)
+      ended.outcomes[i].retry_after = retry_delays[i];
+  }
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, output_batch& x) {
-  return f(x.chunks, x.ended);
+  return f(x.chunks, x.ended, x.retry_delays);
 }
 
 struct output_reply {
@@ -171,6 +197,52 @@ struct start_request {
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, start_request& x) {
   return f(x.asked);
+}
+
+// -- from worker sessions ------------------------------------------------------
+
+/// Heartbeats and outcomes of attempts that no session of the sending node holds, because their worker failed over.
+/// Sent to the leader of every partition; each acts on the attempts that it runs. Since protocol 6.
+struct worker_report {
+  std::string worker{}; ///< if set, and no listed attempt runs: look for any other attempt of this worker
+  access_limits limits{};
+  progress_batch running{}; ///< their leases are renewed
+  output_batch output{};
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, worker_report& x) {
+  return f(x.worker, x.limits, x.running, x.output);
+}
+
+/// Returned once the outcomes are in the Raft log.
+struct worker_report_reply {
+  struct renewal {
+    task_id id;
+    fencing_token fence;
+    milliseconds lease{0};
+    std::optional<stop_reason> stop;
+  };
+  struct receipt {
+    task_id id;
+    fencing_token fence;
+    bool accepted = true; ///< false: a cancel or a time limit overruled the outcome
+  };
+  uint32_t partitions = 0;       ///< of the cluster
+  std::vector<renewal> renewed;  ///< without attempts that do not run here
+  std::vector<receipt> receipts; ///< likewise
+  std::string task_type;         ///< of a running attempt of `worker`; empty: none was found
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, worker_report_reply::renewal& x) {
+  return f(x.id, x.fence, x.lease, x.stop);
+}
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, worker_report_reply::receipt& x) {
+  return f(x.id, x.fence, x.accepted);
+}
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, worker_report_reply& x) {
+  return f(x.partitions, x.renewed, x.receipts, x.task_type);
 }
 
 // -- from nodes ----------------------------------------------------------------

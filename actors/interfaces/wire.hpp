@@ -37,12 +37,13 @@ namespace overwatch {
 /// (`start_request`).
 /// 4: monitors and alerts (`health_requests`, `series_request`), access keys (`access_requests`).
 /// 5: clients drive tasks (`drive_request`), and bring those of other systems (`import_request`).
-/// 6: task output and metric history are replicated.
+/// 6: task output and metric history are replicated; attached workers fail over (`worker_report`, `sync_request`).
 inline constexpr uint32_t protocol_version = 6;
 inline constexpr uint32_t subsystem_protocol = 3;
 inline constexpr uint32_t start_protocol = 3;
 inline constexpr uint32_t health_protocol = 4;
 inline constexpr uint32_t output_protocol = 6;
+inline constexpr uint32_t failover_protocol = 6;
 inline constexpr uint32_t oldest_protocol = 2;
 
 /// The newest version of what is in the log and the store that this program understands.
@@ -256,6 +257,9 @@ OVERWATCH_MESSAGE(overwatch_nodes, overwatch::series_parts_request)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::series_parts_reply)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::store_series_request)
 OVERWATCH_MESSAGE(overwatch_nodes, overwatch::store_series_reply)
+OVERWATCH_MESSAGE(overwatch_nodes, overwatch::worker_offer)
+OVERWATCH_MESSAGE(overwatch_nodes, overwatch::worker_report)
+OVERWATCH_MESSAGE(overwatch_nodes, overwatch::worker_report_reply)
 CAF_END_TYPE_ID_BLOCK(overwatch_nodes)
 
 namespace overwatch {

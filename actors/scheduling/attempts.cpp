@@ -96,7 +96,6 @@ attempts::outcomes attempts::begin(const task_change& change) {
 // -- the log -------------------------------------------------------------------
 
 void attempts::load(const running_page& x, time_point now) {
-  auto lost_at = now + options_.adopt_timeout;
   for (const auto& [task, state] : x.tasks) {
     if (is_terminal(state.status))
       continue; // it is being rolled back
@@ -105,9 +104,11 @@ void attempts::load(const running_page& x, time_point now) {
         running_[task.spec->id] = {nullptr, {}, task.spec, state};
       continue;
     }
-    auto& running = running_[task.spec->id] = {nullptr, {}, task.spec, state, false, {}, nullptr, lost_at};
+    auto& running = running_[task.spec->id] = {nullptr, {}, task.spec, state};
     running.state.cancel_requested |= cancelled_early_.count(task.spec->id) > 0;
-    next_loss_ = lost_at;
+    lose_at(running, now + patience_for(running));
+    if (auto terms = failover_terms_of(state.worker))
+      running.held_until = now + terms->lease;
   }
   driven_early_.clear();
   loaded_ = true;
@@ -144,6 +145,8 @@ attempts::outcomes attempts::follow(const task_change& change) {
     if (change.before == task_status::running) {
       if (running.reporter)
         talk_.settle(*running.reporter, {id, running.state.fence, !running.overruled});
+      if (running.acknowledge)
+        running.acknowledge(!running.overruled);
       running_.erase(i);
     }
     break;
@@ -247,13 +250,17 @@ attempts::outcomes attempts::agree(fleet::pool& pool, const pool_offer& x) {
   });
   talk_.tell(pool); // heard, or it would offer itself again until there is work for it
   outcomes gone;
-  for (const auto& [id, running] : running_) {
+  for (auto& [id, running] : running_) {
     auto earlier = !running.pool && running.state.node == pool.host->name && running.state.worker == pool.name &&
                    running.spec->task_type == pool.task_type;
     if (running.finishing || named.count(id) || (running.pool != &pool && !earlier) || x.heard < running.mark)
       continue;
-    gone.push_back(earlier ? lost_attempt(running, "the node stopped while the task ran")
-                           : sent_back(running, "its pool was not told of it"));
+    if (!earlier && running.held_until)
+      leave_pool(running, *running.held_until);
+    else if (!earlier)
+      gone.push_back(sent_back(running, "its pool was not told of it"));
+    else if (!failover_terms_of(pool.name))
+      gone.push_back(lost_attempt(running, "the node stopped while the task ran"));
   }
   return gone;
 }
@@ -278,7 +285,10 @@ bool attempts::adopt(fleet::pool& pool, const held_attempt& held) {
     if (running.pool) // the connection is another one now
       nodes_.give_back(*running.pool, running.demand);
     running.pool = &pool;
+    auto isolated = running.demand.isolated;
     running.demand = demand_of(*running.spec);
+    if (is_suspect(running.state.lost_in_a_row))
+      running.demand.isolated = std::max(isolated, isolation::draining);
     running.lost_at.reset();
     nodes_.take(pool, running.demand);
   }
@@ -289,8 +299,10 @@ bool attempts::adopt(fleet::pool& pool, const held_attempt& held) {
   return true;
 }
 
-void attempts::grant(const lease_request& x, const fleet::pool& pool, bool begins) {
+void attempts::grant(const lease_request& x, const fleet::pool& pool, bool begins, bool with_failover) {
   lease_grant answer{x.partition, x.sent_at, talk_.settings().lease, {}};
+  if (auto terms = failover_terms_of(pool.name); terms && with_failover)
+    answer.lease += extension_of(*terms);
   for (const auto& held : x.attempts) {
     const auto* running = find(held.id, held.fence);
     if (!running || running->finishing)
@@ -352,22 +364,29 @@ attempts::outcomes attempts::remove(fleet::pool& pool, time_point now) {
     }
   free_handed_over(pool, [](const auto&) { return true; });
   outcomes lost;
-  auto lost_at = now + options_.adopt_timeout;
   for (auto& [id, running] : running_) {
     if (running.reporter == &pool)
       running.reporter = nullptr;
     if (running.pool != &pool)
       continue;
-    nodes_.give_back(pool, running.demand);
-    running.pool = nullptr;
-    if (talk_.is_here(pool)) {
+    if (talk_.is_here(pool) && !failover_terms_of(pool.name)) {
+      nodes_.give_back(*std::exchange(running.pool, nullptr), running.demand);
       lost.push_back(lost_attempt(running, "the pool that ran it failed"));
-      continue;
+    } else {
+      leave_pool(running, now + patience_for(running));
     }
-    running.lost_at = lost_at;
-    next_loss_ = std::min(next_loss_.value_or(lost_at), lost_at);
   }
   return lost;
+}
+
+void attempts::leave_pool(attempt& x, time_point lost_at) {
+  nodes_.give_back(*std::exchange(x.pool, nullptr), x.demand);
+  lose_at(x, lost_at);
+}
+
+void attempts::lose_at(attempt& x, time_point time) {
+  x.lost_at = time;
+  next_loss_ = std::min(next_loss_.value_or(time), time);
 }
 
 attempts::outcomes attempts::take_lost(time_point now) {
@@ -379,7 +398,7 @@ attempts::outcomes attempts::take_lost(time_point now) {
     if (!running.is_away() || !running.lost_at)
       continue;
     if (*running.lost_at <= now)
-      lost.push_back(lost_attempt(running, "node " + running.state.node + " went away while the task ran there"));
+      lost.push_back(outcome_of_absence(running));
     else
       next_loss_ = std::min(next_loss_.value_or(*running.lost_at), *running.lost_at);
   }
@@ -434,8 +453,14 @@ finish_command attempts::finish(const attempt_outcome& x, rollback_status rollba
   if (x.kind == violation::none || command.requeue)
     return command;
   auto clean = rollback != rollback_status::failed; // else another attempt would begin on what the failed one left
-  auto decision =
-    decide_retry(*running.spec, running.state, x.kind, x.retryable && clean, now, options_.max_lost, random());
+  // A task that shared its worker may be the victim of another one, so it gets a few more chances to run alone.
+  constexpr uint32_t losses_with_neighbours = 3;
+  auto had_neighbours = !is_driven(running.state) && !node_of_worker(running.state.worker).empty() &&
+                        running.demand.isolated != isolation::alone && options_.max_lost > 0;
+  auto max_lost = options_.max_lost + (had_neighbours ? losses_with_neighbours : 0);
+  auto decision = decide_retry(*running.spec, running.state, x.kind, x.retryable && clean, now, max_lost, random());
+  if (decision.retry_at && x.retry_after)
+    decision.retry_at = now + std::clamp(*x.retry_after, milliseconds{0}, worker_limits::retry_after);
   command.kind = decision.kind;
   if (clean)
     command.retry_at = decision.retry_at;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/scheduling/pool_talk.hpp"
+#include "actors/state/wrong_clock.hpp"
 #include "messages/drive.hpp"
 #include "messages/event.hpp"
 
@@ -21,6 +22,9 @@ namespace overwatch {
 ///
 /// A leader knows from the log what runs, and each pool says what it holds; here the two agree. Whatever ends an
 /// attempt is returned as its outcome: what becomes of that is decided elsewhere, and `end` is told of it.
+///
+/// An attached worker's attempt outlives its pool. It then waits for the worker's lease, and the worker renews and ends
+/// it through any node (`attempts_workers.cpp`).
 class attempts {
 public:
   using time_point = std::chrono::steady_clock::time_point;
@@ -43,6 +47,11 @@ public:
     bool overruled = false;              ///< it completed, and was cancelled before
     uint32_t log_lines = 0;              ///< as far as was heard
 
+    // Of an attached worker that may have failed over.
+    std::optional<time_point> held_until{};           ///< end of the last lease that a scheduler may have granted
+    std::optional<stop_reason> stop{};                ///< that it was given with a renewal
+    std::function<void(bool accepted)> acknowledge{}; ///< called when its outcome is in the log
+
     bool is_away() const { return !pool && !finishing && !is_driven(state); }
   };
 
@@ -56,6 +65,9 @@ public:
 
   /// It was cancelled, is the copy of another, or has to wait for something.
   void refuse_start(const task_id& id);
+
+  /// Whether the next loss would make a task poison.
+  bool is_suspect(uint32_t losses) const { return losses > 0 && losses >= options_.max_lost; }
 
   bool starts(const task_id& id) const { return starting_.count(id) > 0; }
   bool starts_or_runs(const task_id& id) const { return starts(id) || find(id); }
@@ -86,8 +98,9 @@ public:
   /// What the pool names is adopted or stopped. What it does not name is gone once it has answered what it holds.
   outcomes agree(fleet::pool& pool, const pool_offer& x);
 
-  /// Says which attempts may go on; those that are about to begin need open gates.
-  void grant(const lease_request& x, const fleet::pool& pool, bool begins);
+  /// Says which attempts may go on; those that are about to begin need open gates. `with_failover`: every
+  /// future leader waits for the leases of attached workers.
+  void grant(const lease_request& x, const fleet::pool& pool, bool begins, bool with_failover = false);
 
   /// True when the outcome counts: the attempt runs. `from`: null when no pool says it. A pool that says how an attempt
   /// ended which a client took over has its slot free again.
@@ -105,6 +118,30 @@ public:
 
   /// What still runs on drained nodes goes back to the queue when their time has come.
   void stop_drained(timestamp now);
+
+  // -- attached workers that have failed over
+
+  /// The clocks against which leases and time limits are checked.
+  struct moment {
+    time_point steady;
+    timestamp wall;
+    const clock_record& corrections;
+  };
+
+  /// Extends the lease of an attempt, or says why it must stop. Nothing if it does not run, or `limits` exclude it.
+  std::optional<worker_report_reply::renewal> renew(const task_id& id, const fencing_token& fence,
+                                                    const access_limits& limits, const moment& now);
+
+  /// Like `take`, for an outcome that bypasses the pool. Applies the time limits to `x`.
+  bool take_from_worker(attempt_outcome& x, const access_limits& limits, const moment& now,
+                        std::function<void(bool accepted)> acknowledge);
+
+  /// True if the pool reports a worker as silent whose lease may have been renewed here. The attempt then goes on
+  /// without the pool, and the outcome is settled.
+  bool outlives_pool(const attempt_outcome& x, const fleet::pool& from, time_point now);
+
+  /// The type of any attempt that the worker runs; empty if there is none.
+  std::string task_type_of(const std::string& worker) const;
 
   // -- ending
 
@@ -135,6 +172,12 @@ private:
   void follow_early(const task_change& change);
   void settle(const attempt& x);
   bool adopt(fleet::pool& pool, const held_attempt& held);
+  attempt* find_leased(const task_id& id, const fencing_token& fence, const access_limits& limits);
+  milliseconds patience_for(const attempt& x) const;
+  static milliseconds extension_of(const failover_terms& x);
+  void leave_pool(attempt& x, time_point lost_at);
+  void lose_at(attempt& x, time_point time);
+  static attempt_outcome outcome_of_absence(const attempt& x);
   bool finds_closed_gate(const task_spec& x) const;
 
   options options_;

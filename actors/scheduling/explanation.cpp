@@ -34,6 +34,8 @@ why_reply explain_room(const task_record& record, const scheduler_view& by) {
     if (const auto& other = node.work.reserved_for; other && *other != spec.id)
       reply.data["reserved_for"] = to_string(*other);
   }
+  for (const auto* pool : by.nodes.pools_of(spec.task_type))
+    most = std::max(most, pool->machine().memory_mb);
   reply.data["memory_mb"] = std::to_string(most);
   if (spec.resources.memory_mb > most)
     reply.sentence = "It asks for " + std::to_string(spec.resources.memory_mb) +
@@ -149,8 +151,17 @@ why_reply explain_slots(const task_record& record, const scheduler_view& by,
     reply.sentence = "All " + std::to_string(slots) + " slots of " + spec.task_type + " are taken; " + queue;
     return reply;
   }
-  if (std::none_of(usable.begin(), usable.end(), [&](const auto* pool) { return fleet::has_room(*pool->host, key); }))
+  if (std::none_of(usable.begin(), usable.end(),
+                   [&](const auto* pool) { return fleet::has_room(pool->machine(), key); }))
     return explain_room(record, by);
+  if (by.running.is_suspect(key.losses))
+    key.demand.isolated = isolation::alone;
+  if (std::none_of(usable.begin(), usable.end(), [&](const auto* pool) { return fleet::has_room(*pool, key); })) {
+    reply.sentence = by.running.is_suspect(key.losses)
+                       ? "Its attempts were lost repeatedly, so it waits for an idle worker and runs there alone."
+                       : "Its workers are reserved for tasks that were lost repeatedly and run alone.";
+    return reply;
+  }
   for (const auto* pool : usable) {
     if (by.nodes.is_at_node_limit(*pool))
       continue;
@@ -289,6 +300,12 @@ why_reply explain_run(const task_record& record, const scheduler_view& by) {
   } else if (state.rollback == rollback_status::running) {
     reply.kind = wait_kind::rollback;
     reply.sentence = "Its " + attempt + " has failed; what it changed is being put back.";
+  } else if (running && running->is_away() && failover_terms_of(state.worker)) {
+    reply.data["worker"] = state.worker;
+    reply.data["seconds"] = seconds_until(running->lost_at.value_or(by.steady_now));
+    reply.sentence = "Its " + attempt + " runs at worker " + state.worker + ", whose session on node " + state.node +
+                     " has ended. It is lost unless a heartbeat reaches any node within " + reply.data["seconds"] +
+                     " s.";
   } else if (running && running->is_away()) {
     reply.kind = wait_kind::node;
     reply.data["node"] = state.node;

@@ -14,12 +14,18 @@ void fleet::start_over() {
     pool->work = {};
   for (auto& [name, node] : nodes_)
     node.work = {};
+  for (const auto& [id, known] : programs_)
+    if (auto owner = known.lock()) {
+      owner->work = {};
+      if (owner->machine)
+        owner->machine->work = {};
+    }
 }
 
 // -- who is there --------------------------------------------------------------
 
 bool fleet::add(const pool_actor& handle, const address& who, const pool_offer& x,
-                const std::vector<std::string>& subsystems) {
+                const std::vector<std::string>& subsystems, const worker_capacity& capacity) {
   auto [i, fresh] = pools_.try_emplace(who);
   if (!fresh)
     return false;
@@ -32,6 +38,16 @@ bool fleet::add(const pool_actor& handle, const address& who, const pool_offer& 
   added.kind = kind_of_pool(x.task_type, x.name);
   added.host = &at(x.node);
   added.subsystems.insert(subsystems.begin(), subsystems.end());
+  if (!node_of_worker(added.name).empty()) {
+    auto& known = programs_[added.name];
+    added.owner = known.lock();
+    if (!added.owner) {
+      known = added.owner = std::make_shared<program>();
+      added.owner->labels = capacity.labels;
+      if (capacity.memory_mb)
+        (added.owner->machine = node{})->memory_mb = *capacity.memory_mb;
+    }
+  }
   pools_of_type_[x.task_type].push_back(&added);
   auto& by_subsystem = pools_of_subsystem_[x.task_type];
   if (subsystems.empty())
@@ -59,6 +75,8 @@ std::unique_ptr<fleet::pool> fleet::remove(const address& who) {
     return nullptr;
   auto gone = std::move(i->second);
   pools_.erase(i);
+  if (gone->owner.use_count() == 1)
+    programs_.erase(gone->name);
   auto leave = [&](std::vector<pool*>& siblings) {
     siblings.erase(std::remove(siblings.begin(), siblings.end(), gone.get()), siblings.end());
     return siblings.empty();
@@ -175,8 +193,9 @@ std::set<std::string> fleet::named_subsystems(const std::string& task_type) cons
 }
 
 bool fleet::may_run_on(const ready_key& task, const pool& x) {
+  const auto& labels = x.owner && !x.owner->labels.empty() ? x.owner->labels : x.host->labels;
   return (x.subsystems.empty() || x.subsystems.count(task.subsystem) > 0) &&
-         (!task.where || allows(*task.where, x.host->name, x.host->labels));
+         (!task.where || allows(*task.where, x.host->name, labels));
 }
 
 bool fleet::has_room(const node& x, const ready_key& task) {
@@ -189,6 +208,12 @@ bool fleet::has_room(const node& x, const ready_key& task) {
   const auto& held = x.work.held;
   return held.cpu + demand.cpu <= whole && held.io + demand.io <= whole &&
          (demand.memory_mb == 0 || held.memory_mb + demand.memory_mb <= x.memory_mb);
+}
+
+bool fleet::has_room(const pool& x, const ready_key& task) {
+  if (x.owner && (x.owner->work.suspects > 0 || (task.demand.isolated == isolation::alone && x.owner->work.busy > 0)))
+    return false;
+  return has_room(x.machine(), task);
 }
 
 bool fleet::captures(const task_spec& x) const {
@@ -237,7 +262,7 @@ fleet::pool* fleet::free_pool(const std::string& task_type, const ready_key& tas
       auto limit = std::max(limit_of(host), 1U);
       auto open =
         one->work.agreed && one->live && one->work.busy < slots && !is_at_node_limit(*one) && !host.work.draining;
-      if (!open || !may_run_on(task, *one) || !has_room(host, task))
+      if (!open || !may_run_on(task, *one) || !has_room(*one, task))
         continue;
       std::pair share{1 - static_cast<double>(one->work.busy) / slots, 1 - static_cast<double>(load_of(host)) / limit};
       if (best && share <= most)
@@ -258,7 +283,12 @@ void fleet::take(pool& x, const resource_demand& demand) {
   auto& work = x.host->work;
   ++work.busy;
   ++work.busy_by_kind[static_cast<size_t>(x.kind)];
-  work.held = {work.held.cpu + demand.cpu, work.held.io + demand.io, work.held.memory_mb + demand.memory_mb};
+  auto& held = x.machine().work.held;
+  held = {held.cpu + demand.cpu, held.io + demand.io, held.memory_mb + demand.memory_mb};
+  if (x.owner) {
+    ++x.owner->work.busy;
+    x.owner->work.suspects += demand.isolated != isolation::none ? 1 : 0;
+  }
 }
 
 void fleet::give_back(pool& x, const resource_demand& demand) {
@@ -266,7 +296,12 @@ void fleet::give_back(pool& x, const resource_demand& demand) {
   auto& work = x.host->work;
   --work.busy;
   --work.busy_by_kind[static_cast<size_t>(x.kind)];
-  work.held = {work.held.cpu - demand.cpu, work.held.io - demand.io, work.held.memory_mb - demand.memory_mb};
+  auto& held = x.machine().work.held;
+  held = {held.cpu - demand.cpu, held.io - demand.io, held.memory_mb - demand.memory_mb};
+  if (x.owner) {
+    --x.owner->work.busy;
+    x.owner->work.suspects -= demand.isolated != isolation::none ? 1 : 0;
+  }
 }
 
 resources_reply fleet::resources() const {

@@ -50,6 +50,17 @@ public:
     } work;
   };
 
+  /// What the pools of one attached worker have in common.
+  struct program {
+    std::map<std::string, std::string> labels; ///< empty: those of its node
+    std::optional<node> machine;               ///< its own resources; none: those of its node
+
+    struct {
+      uint32_t busy = 0;
+      uint32_t suspects = 0; ///< see `isolation`
+    } work;
+  };
+
   struct pool {
     address who;
     pool_actor handle;
@@ -71,6 +82,11 @@ public:
       bool agreed = false; ///< it has answered that: it gets work
     } work;
 
+    std::shared_ptr<program> owner; ///< null: it is a pool of the node itself
+
+    /// Whose resources its attempts use.
+    node& machine() const { return owner && owner->machine ? *owner->machine : *host; }
+
     /// Attempts of this partition that it may run at once.
     uint32_t usable_slots() const { return shared ? std::min(slots, share) : slots; }
     bool is_content() const { return work.agreed && work.busy == 0; } ///< it waits for nothing
@@ -83,7 +99,7 @@ public:
 
   /// False: it was offered before. What it has is said by `update`.
   bool add(const pool_actor& handle, const address& who, const pool_offer& x,
-           const std::vector<std::string>& subsystems);
+           const std::vector<std::string>& subsystems, const worker_capacity& capacity = {});
 
   /// False: the offer was overtaken by a newer one.
   bool update(pool& to, const pool_offer& x);
@@ -132,6 +148,9 @@ public:
   static bool may_run_on(const ready_key& task, const pool& x);
   static bool has_room(const node& x, const ready_key& task);
 
+  /// Also respects the `isolation` of the task, and of those that the pool's worker runs.
+  static bool has_room(const pool& x, const ready_key& task);
+
   /// Something is captured before each attempt of the task. A node that is away is taken for one like the others.
   bool captures(const task_spec& x) const;
   uint32_t limit_of(const node& x) const;
@@ -158,6 +177,7 @@ private:
   std::map<std::string, node> nodes_;
   std::map<address, std::unique_ptr<pool>> pools_;
   std::map<std::string, std::vector<pool*>> pools_of_type_;
+  std::map<std::string, std::weak_ptr<program>> programs_; // by the id of the worker
   std::map<std::string, std::map<std::string, std::vector<pool*>>>
     pools_of_subsystem_; // by task type and subsystem; "": those that take all
   std::set<std::string> paused_;

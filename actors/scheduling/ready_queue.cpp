@@ -39,7 +39,8 @@ ready_key ready_key_of(const task_spec& spec, const task_state& state) {
           state.queued_at.value_or(spec.created_at),
           {x.cpu, x.io, x.memory_mb},
           spec.placement.empty() ? nullptr : std::make_shared<const task_placement>(spec.placement),
-          spec.subsystem};
+          spec.subsystem,
+          state.lost_in_a_row};
 }
 
 bool allows(const task_placement& x, const std::string& node, const std::map<std::string, std::string>& labels) {
@@ -164,7 +165,8 @@ std::optional<ready_queue::candidate> ready_queue::best(const std::string& task_
         next = candidate{importance, key, rank(importance, key.queued, now), resources};
     };
     for (const auto* own : open) {
-      if (const auto& tasks = own->plain.at(importance); !tasks.empty())
+      if (const auto& tasks = own->plain.at(importance);
+          !tasks.empty() && (tasks.front().losses == 0 || has_room(tasks.front())))
         look(tasks.front(), false);
       if (auto key = first_that_fits(own->demanding.at(importance), has_room))
         look(*key, true);

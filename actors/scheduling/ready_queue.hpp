@@ -15,11 +15,19 @@
 
 namespace overwatch {
 
+/// How an attached worker runs a suspect: a task whose next loss would make it poison.
+enum class isolation : uint8_t {
+  none,
+  draining, ///< nothing else starts beside it
+  alone,    ///< and nothing else ran when it started
+};
+
 /// What an attempt takes of its node.
 struct resource_demand {
   double cpu = 0; ///< share of the node
   double io = 0;
   uint64_t memory_mb = 0;
+  isolation isolated = isolation::none;
 };
 
 /// Where a queued task stands within its type and priority, and what a decision about it needs.
@@ -30,6 +38,7 @@ struct ready_key {
   resource_demand demand;
   std::shared_ptr<const task_placement> where; ///< null: anywhere
   std::string subsystem;
+  uint32_t losses = 0; ///< attempts lost in a row
 };
 
 inline bool operator<(const ready_key& x, const ready_key& y) {

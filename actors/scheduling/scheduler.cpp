@@ -633,9 +633,10 @@ void scheduler_state::load_times() {
 
 // -- nodes and pools -----------------------------------------------------------
 
-void scheduler_state::offer(const pool_offer& x, const pool_actor& pool, const std::vector<std::string>& subsystems) {
+void scheduler_state::offer(const pool_offer& x, const pool_actor& pool, const std::vector<std::string>& subsystems,
+                            const worker_capacity& capacity) {
   auto who = address_of(pool.address());
-  auto fresh = fleet_.add(pool, who, x, subsystems);
+  auto fresh = fleet_.add(pool, who, x, subsystems, capacity);
   auto& known = *fleet_.find(who);
   if (fresh) {
     if (lead_ && !subsystems.empty())
@@ -653,7 +654,7 @@ void scheduler_state::offer(const pool_offer& x, const pool_actor& pool, const s
 
 void scheduler_state::agree(fleet::pool& pool, const pool_offer& x) {
   end_attempts(lead_->running.agree(pool, x));
-  if (!pool.work.agreed)
+  if (!pool.work.agreed || lead_->running.next_loss())
     arm_watch(); // it was asked, and is asked again when it says nothing
 }
 
@@ -766,7 +767,7 @@ void scheduler_state::lease(lease_request& x, const caf::strong_actor_ptr& from,
   ask<uint64_t>(lead_->replica, confirm_timeout, confirm_request{},
                 [this, x = std::move(x), begins, who = address_of(caf::actor_cast<caf::actor_addr>(from))](uint64_t&) {
                   if (const auto* pool = fleet_.find(who))
-                    lead_->running.grant(x, *pool, begins);
+                    lead_->running.grant(x, *pool, begins, format_ >= failover_format);
                 });
 }
 
@@ -776,7 +777,9 @@ void scheduler_state::finish(outcome_batch& x, const caf::strong_actor_ptr& from
   auto who = address_of(caf::actor_cast<caf::actor_addr>(from));
   auto* sender = fleet_.find(who);
   for (const auto& outcome : x.outcomes)
-    if (lead_->running.take(outcome, sender))
+    if (sender && lead_->running.outlives_pool(outcome, *sender, self_->clock().now()))
+      arm_watch();
+    else if (lead_->running.take(outcome, sender))
       end_attempt(outcome);
     else if (sender && !lead_->running.find(outcome.id, outcome.fence))
       settle_stale(outcome, who);
@@ -785,6 +788,7 @@ void scheduler_state::finish(outcome_batch& x, const caf::strong_actor_ptr& from
 
 caf::result<output_reply> scheduler_state::take_output(output_batch& x, const caf::strong_actor_ptr& from) {
   auto promise = self_->make_response_promise<output_reply>();
+  x.unpack_delays();
   store_output(x, from, promise);
   return promise;
 }
@@ -804,13 +808,7 @@ void scheduler_state::store_output(output_batch& x, const caf::strong_actor_ptr&
   if (format_ < output_format) {
     reply.deliver(output_reply{false});
   } else {
-    propose_request chunks;
-    for (auto& one : x.chunks) {
-      if (disk_ != disk_state::ok) // the remaining space is for outcomes; readers get a notice
-        one.chunk.lines.clear();
-      chunks.commands.emplace_back(std::move(one));
-    }
-    lead_->entries.add(std::move(chunks), [reply](const caf::expected<propose_reply>& done) mutable {
+    propose_output(std::move(x.chunks), [reply](const caf::expected<propose_reply>& done) mutable {
       if (done)
         reply.deliver(output_reply{});
       else
@@ -818,6 +816,68 @@ void scheduler_state::store_output(output_batch& x, const caf::strong_actor_ptr&
     });
   }
   finish(x.ended, from);
+}
+
+void scheduler_state::propose_output(std::vector<output_command> chunks, proposals::answer done) {
+  propose_request request;
+  for (auto& one : chunks) {
+    if (disk_ != disk_state::ok) // the remaining space is for outcomes; readers get a notice
+      one.chunk.lines.clear();
+    request.commands.emplace_back(std::move(one));
+  }
+  lead_->entries.add(std::move(request), std::move(done));
+}
+
+// A renewal needs the confirmation of a quorum, like a pool's lease: the next leader waits one lease from its election.
+caf::result<worker_report_reply> scheduler_state::take_report(worker_report& x) {
+  if (!has_loaded())
+    return make_error(ec::not_leader, "this node does not lead the partition");
+  auto promise = self_->make_response_promise<worker_report_reply>();
+  ask<uint64_t>(
+    lead_->replica, confirm_timeout, confirm_request{},
+    [this, x = std::move(x), promise](uint64_t&) mutable { apply_report(x, promise); },
+    [promise](const caf::error& why) mutable { promise.deliver(why); });
+  return promise;
+}
+
+void scheduler_state::apply_report(worker_report& x, caf::typed_response_promise<worker_report_reply> promise) {
+  auto& running = lead_->running;
+  auto reply = std::make_shared<worker_report_reply>();
+  reply->partitions = lead_->partitions;
+  const attempts::moment time{self_->clock().now(), options_.clock(), lead_->times.clock()};
+  progress_batch live;
+  for (auto& beat : x.running.attempts)
+    if (auto renewal = running.renew(beat.id, beat.fence, x.limits, time)) {
+      reply->renewed.push_back(*renewal);
+      if (beat.has_progress || !beat.lines.empty())
+        live.attempts.push_back(std::move(beat));
+    }
+  progress(live);
+  if (!x.worker.empty() && reply->renewed.empty())
+    reply->task_type = running.task_type_of(x.worker);
+  std::vector<output_command> chunks;
+  for (auto& one : x.output.chunks)
+    if (const auto* of = running.find(one.id); of && of->state.fence.attempt == one.attempt && !of->finishing &&
+                                               permits_task(x.limits, *of->spec) && format_ >= output_format)
+      chunks.push_back(std::move(one));
+  propose_output(std::move(chunks), [](const caf::expected<propose_reply>&) {});
+  auto count_down = [reply, promise, missing = std::make_shared<size_t>(x.output.ended.outcomes.size() + 1)]() mutable {
+    if (--*missing == 0)
+      promise.deliver(std::move(*reply));
+  };
+  x.output.unpack_delays();
+  for (auto& outcome : x.output.ended.outcomes) {
+    auto acknowledge = [reply, count_down, id = outcome.id, fence = outcome.fence](bool accepted) mutable {
+      reply->receipts.push_back({id, fence, accepted});
+      count_down();
+    };
+    if (running.take_from_worker(outcome, x.limits, time, acknowledge))
+      end_attempt(std::move(outcome));
+    else
+      count_down();
+  }
+  count_down();
+  arm_watch();
 }
 
 // The attempt does not run any more: its outcome was sent twice, or somebody else ended it.
@@ -950,6 +1010,9 @@ scheduler_actor::behavior_type scheduler(scheduler_state::pointer self, schedule
     [=](const subsystem_offer& x, const caf::strong_actor_ptr& pool) {
       self->state.offer(x.offer, caf::actor_cast<pool_actor>(pool), x.subsystems);
     },
+    [=](const worker_offer& x, const caf::strong_actor_ptr& pool) {
+      self->state.offer(x.offer.offer, caf::actor_cast<pool_actor>(pool), x.offer.subsystems, x.capacity);
+    },
     [=](const node_capacity& x) { self->state.set_capacity(x); },
     [=](const slot_share& x, const caf::strong_actor_ptr& keeper) { self->state.set_share(x, keeper); },
     [=](lease_request& x) { self->state.lease(x, self->current_sender(), false); },
@@ -958,6 +1021,7 @@ scheduler_actor::behavior_type scheduler(scheduler_state::pointer self, schedule
     [=](output_batch& x) { return self->state.take_output(x, self->current_sender()); },
     [=](progress_batch& x) { self->state.progress(x); },
     [=](const disk_report& x) { self->state.set_disk(x); },
+    [=](worker_report& x) { return self->state.take_report(x); },
     [=](caf::close_atom) { self->state.cancel_running(); },
     [=](caf::leave_atom) { self->state.leave(); },
     [=](caf::flush_atom) { self->state.send_gathered(); },

@@ -58,13 +58,15 @@ public:
   void take_role(const role_report& x, replica_actor replica);
   void take_formats(const format_report& x);
   void applied(const applied_entry& entry);
-  void offer(const pool_offer& x, const pool_actor& pool, const std::vector<std::string>& subsystems = {});
+  void offer(const pool_offer& x, const pool_actor& pool, const std::vector<std::string>& subsystems = {},
+             const worker_capacity& capacity = {});
   void set_capacity(const node_capacity& x);
   void set_snapshotter(const snapshotter_offer& x);
   void set_share(const slot_share& x, const caf::strong_actor_ptr& keeper);
   void lease(lease_request& x, const caf::strong_actor_ptr& from, bool begins);
   void finish(outcome_batch& x, const caf::strong_actor_ptr& from);
   caf::result<output_reply> take_output(output_batch& x, const caf::strong_actor_ptr& from);
+  caf::result<worker_report_reply> take_report(worker_report& x);
   void progress(progress_batch& x);
   void set_disk(const disk_report& x);
   void cancel_running();
@@ -114,6 +116,8 @@ private:
   standstill still() const;
   void agree(fleet::pool& pool, const pool_offer& x);
   void settle_stale(const attempt_outcome& x, const fleet::address& who);
+  void apply_report(worker_report& x, caf::typed_response_promise<worker_report_reply> promise);
+  void propose_output(std::vector<output_command> chunks, proposals::answer done);
   void end_attempts(attempts::outcomes x);
   void end_attempt(attempt_outcome x);
   void finish_attempt(const attempt_outcome& x, rollback_status rollback, std::string message);

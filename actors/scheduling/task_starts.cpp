@@ -28,7 +28,12 @@ void task_starts::add_to(command_batch& entry, size_t limit, timestamp now, stan
     for (const auto& [task_type, pools] : nodes_.pools_by_type()) {
       if (holds_up(still, task_type) || nodes_.is_paused(task_type))
         continue;
-      auto fits = [&, &name = task_type](const ready_key& task) { return nodes_.free_pool(name, task) != nullptr; };
+      auto fits = [&, &name = task_type](const ready_key& task) {
+        if (!running_.is_suspect(task.losses))
+          return nodes_.free_pool(name, task) != nullptr;
+        auto suspect = task;
+        return place(name, suspect, now) != nullptr;
+      };
       auto candidate = ready_.best(task_type, now, fits);
       if (!candidate ||
           (best && std::pair{best->rank, best->key.queued} < std::pair{candidate->rank, candidate->key.queued}))
@@ -41,14 +46,32 @@ void task_starts::add_to(command_batch& entry, size_t limit, timestamp now, stan
     ready_.pop(*best_type, *best);
     if (running_.starts(best->key.id))
       continue; // its submit came twice and started it already; it was read from the store since
-    start(best->key, best->importance, *nodes_.free_pool(*best_type, best->key), entry);
+    auto& pool = *place(*best_type, best->key, now);
+    suspects_.erase(best->key.id);
+    start(best->key, best->importance, pool, entry);
   }
   start_submitted(entry, submits, now, still);
 }
 
+// Also sets the isolation of a suspect.
+fleet::pool* task_starts::place(const std::string& task_type, ready_key& task, timestamp now) {
+  constexpr size_t max_suspects = 10'000; // cancelled ones are never erased
+  if (!running_.is_suspect(task.losses))
+    return nodes_.free_pool(task_type, task);
+  task.demand.isolated = isolation::alone;
+  if (auto* idle = nodes_.free_pool(task_type, task))
+    return idle;
+  if (suspects_.size() > max_suspects)
+    suspects_.clear();
+  if (now - suspects_.try_emplace(task.id, now).first->second < reserve_after_)
+    return nullptr;
+  task.demand.isolated = isolation::draining;
+  return nodes_.free_pool(task_type, task);
+}
+
 void task_starts::start(const ready_key& task, priority importance, fleet::pool& pool, command_batch& entry) {
   running_.start(task.id, pool, task.demand, importance);
-  if (auto& reserved = pool.host->work.reserved_for; reserved == task.id)
+  if (auto& reserved = pool.machine().work.reserved_for; reserved == task.id)
     reserved.reset();
   entry.commands.emplace_back(start_command{task.id, pool.host->name, pool.name});
 }
@@ -78,19 +101,20 @@ void task_starts::start_submitted(command_batch& entry, size_t submits, timestam
 priority_counts task_starts::waiting_for(const fleet::pool& x, timestamp now) const {
   if (!x.work.agreed || !x.live || x.host->work.draining || nodes_.is_paused(x.task_type))
     return {};
-  return ready_.waiting(x.task_type, now, std::max(x.slots, least_said), [&](const ready_key& task) {
-    return fleet::may_run_on(task, x) && fleet::has_room(*x.host, task);
-  });
+  return ready_.waiting(x.task_type, now, std::max(x.slots, least_said),
+                        [&](const ready_key& task) { return fleet::may_run_on(task, x) && fleet::has_room(x, task); });
 }
 
 void task_starts::reserve(timestamp now) {
   for (auto& [name, node] : nodes_.nodes())
     node.work.reserved_for.reset();
+  for (const auto& [who, pool] : nodes_.pools())
+    pool->machine().work.reserved_for.reset();
   for (const auto& [task_type, pools] : nodes_.pools_by_type()) {
     auto find_pool = [&list = pools](const ready_key& task, bool reserved_too) {
       auto i = std::find_if(list.begin(), list.end(), [&](const auto* pool) {
-        const auto& host = *pool->host;
-        return pool->live && !host.work.draining && fleet::may_run_on(task, *pool) &&
+        const auto& host = pool->machine();
+        return pool->live && !pool->host->work.draining && fleet::may_run_on(task, *pool) &&
                task.demand.memory_mb <= host.memory_mb && (reserved_too || !host.work.reserved_for);
       });
       return i == list.end() ? nullptr : *i;
@@ -109,7 +133,7 @@ void task_starts::reserve(timestamp now) {
     if (now - since < reserve_after_)
       continue;
     if (auto* pool = find_pool(first->key, false))
-      pool->host->work.reserved_for = first->key.id;
+      pool->machine().work.reserved_for = first->key.id;
   }
 }
 

@@ -19,7 +19,8 @@ bool holds_up(standstill x, const std::string& task_type);
 /// Decides which tasks start next, and where.
 ///
 /// Owns: who waits first for room, and since when. A task that waits for room while smaller ones keep passing it gets a
-/// node to itself after a while: nothing else that asks for resources starts there before it.
+/// node to itself after a while: nothing else that asks for resources starts there before it. A suspect (see
+/// `isolation`) waits at the front of its queue for an idle worker, and after the same time accepts a busy one.
 class task_starts {
 public:
   /// `reserve_after`: for so long others may pass.
@@ -34,10 +35,14 @@ public:
   priority_counts waiting_for(const fleet::pool& x, timestamp now) const;
 
   /// The clock was corrected: nobody has waited for long.
-  void forget_waits() { waiting_.clear(); }
+  void forget_waits() {
+    waiting_.clear();
+    suspects_.clear();
+  }
 
 private:
   void reserve(timestamp now);
+  fleet::pool* place(const std::string& task_type, ready_key& task, timestamp now);
   void start(const ready_key& task, priority importance, fleet::pool& pool, command_batch& entry);
   void start_submitted(command_batch& entry, size_t submits, timestamp now, standstill still);
 
@@ -46,6 +51,7 @@ private:
   fleet& nodes_;
   attempts& running_;
   std::map<std::string, std::pair<task_id, timestamp>> waiting_; // by task type
+  std::map<task_id, timestamp> suspects_;                        // since when each has waited for an idle worker
 };
 
 } // namespace overwatch

@@ -23,11 +23,13 @@ namespace overwatch {
 
 /// How an attempt ended, as its handler says it.
 struct outcome {
-  violation kind = violation::none; ///< `none`: success
-  std::string message;              ///< of a violation: a sentence
-  std::string result;               ///< JSON as text, at most `task_limits::result_bytes`; may be empty
-  bool retryable = true;            ///< false: the failure will not go away by itself, do not try again
-  resource_usage usage;             ///< as far as the handler measured it
+  violation kind = violation::none;          ///< `none`: success
+  std::string message;                       ///< of a violation: a sentence
+  std::string result;                        ///< JSON as text, at most `task_limits::result_bytes`; may be empty
+  bool retryable = true;                     ///< false: the failure will not go away by itself, do not try again
+  resource_usage usage;                      ///< as far as the handler measured it
+  std::optional<milliseconds> retry_after{}; ///< of a violation: replaces the backoff; clamped to 0 to 30 days
+  bool released = false; ///< of a violation: the task returns to the queue, and the attempt does not count
 
   static outcome completed(std::string result = {}) { return {violation::none, {}, std::move(result), true, {}}; }
   static outcome failed(std::string message, std::string result = {}) {
@@ -35,6 +37,12 @@ struct outcome {
   }
   static outcome failed_for_good(std::string message) {
     return {violation::exception, std::move(message), {}, false, {}};
+  }
+  static outcome failed_retry_after(std::string message, milliseconds delay) {
+    return {violation::exception, std::move(message), {}, true, {}, delay};
+  }
+  static outcome handed_back(std::string message) {
+    return {violation::exception, std::move(message), {}, true, {}, {}, true};
   }
 };
 

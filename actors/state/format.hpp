@@ -25,6 +25,7 @@ inline constexpr uint32_t access_format = 5;       ///< access keys are document
 inline constexpr uint32_t drive_format = 6;        ///< clients drive tasks, and bring those of other systems
 inline constexpr uint32_t history_format = 7;      ///< ended attempts are kept
 inline constexpr uint32_t output_format = 8;       ///< task output is in the log
+inline constexpr uint32_t failover_format = 8;     ///< every scheduler waits for the lease of an attached worker
 inline constexpr uint32_t series_format = 8;       ///< 5-minute and hourly points of metrics are in the log
 inline constexpr uint32_t ordering_format = 8;     ///< rates hold in any window; tasks of one key start in order
 inline constexpr uint32_t kept_parents_format = 8; ///< a task that an unfinished one needs cannot be removed

@@ -276,8 +276,8 @@ void client::serve(std::string task_type, uint32_t slots, remote_handler handler
     throw client_error{
       {ec::invalid, "/slots",
        std::to_string(slots) + " slots; 1 to " + std::to_string(worker_limits::slots) + " are allowed"}};
-  remote_service_options x{options_.name, host_and_process(), {std::move(task_type)},
-                           slots,         std::move(handler), std::move(subsystems)};
+  remote_service_options x{options_.name,      host_and_process(),    {std::move(task_type)}, slots,
+                           std::move(handler), std::move(subsystems), options_.lease,         options_.capacity};
   auto service = std::make_shared<remote_service>(std::move(x), connection_->poster());
   auto registered = std::make_shared<std::promise<failure>>();
   auto answer = registered->get_future();

@@ -22,6 +22,10 @@ struct client_options {
   std::string certificate;
   std::string key;
   std::string ca;
+
+  // For `serve`. If either is set, nodes before protocol 6 count as not answering.
+  milliseconds lease{0};      ///< 1 s to 1 h; 0: the node's `workers.lease`
+  worker_capacity capacity{}; ///< labels and resources, for each call of `serve` separately
 };
 
 /// Why a call failed. `what().code`: see `ec`.

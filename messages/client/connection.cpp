@@ -181,6 +181,11 @@ void connection_state::connected(const caf::strong_actor_ptr& gateway) {
     listener(time);
 }
 
+void connection_state::switch_node() {
+  if (gateway_ && options_.addresses.size() > 1)
+    disconnect();
+}
+
 void connection_state::disconnect() {
   self_->demonitor(gateway_.address());
   lost(gateway_.address());

@@ -54,6 +54,9 @@ public:
   /// Called about ten times a second, inside a node twice, and when the connection is there again.
   void on_tick(std::function<void(time_point)> f) { listeners_.push_back(std::move(f)); }
 
+  /// Connects to the next address, if there are several.
+  void switch_node();
+
   caf::strong_actor_ptr handle() const { return caf::actor_cast<caf::strong_actor_ptr>(self_); }
   time_point now() const { return self_->clock().now(); }
 

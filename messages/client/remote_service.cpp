@@ -10,11 +10,13 @@ constexpr milliseconds claim_wait{30'000};
 constexpr milliseconds answer_limit{30'000};      // beside the wait
 constexpr milliseconds attach_limit{86'400'000};  // a cluster that is away may come back
 constexpr milliseconds beat_while_running{1'000}; // progress and cancels travel with heartbeats
+constexpr milliseconds heartbeat_limit{5'000};    // then the next one is sent, perhaps to another node
 constexpr milliseconds pause_after_error{500};
 constexpr milliseconds pause_after_loss{5'000}; // who does the work may be gone, and not noticed yet
 constexpr size_t bytes_under_way = 1 << 20;     // of outcomes: more would hold up heartbeats on a slow line
 
-size_t bytes_of(const finished_attempt& x) {
+size_t bytes_of(const worker_outcome& outcome) {
+  const auto& x = outcome.how;
   auto bytes = x.result.size() + x.message.size();
   for (const auto& line : x.lines)
     bytes += line.message.size() + line.data.size();
@@ -22,8 +24,9 @@ size_t bytes_of(const finished_attempt& x) {
 }
 
 // Nothing when it is lost.
-std::optional<finished_attempt> run(const remote_handler& handler, remote_attempt& attempt) {
-  finished_attempt how;
+std::optional<worker_outcome> run(const remote_handler& handler, remote_attempt& attempt) {
+  worker_outcome outcome;
+  auto& how = outcome.how;
   how.id = attempt.task().id;
   how.fence = attempt.fence();
   auto begin = std::chrono::steady_clock::now();
@@ -34,7 +37,11 @@ std::optional<finished_attempt> run(const remote_handler& handler, remote_attemp
   } catch (const attempt_lost& error) {
     attempt.log(log_level::error, error.what());
     return std::nullopt;
+  } catch (const attempt_released& error) {
+    how.message = error.what();
+    outcome.released = true;
   } catch (const attempt_failed& error) {
+    outcome.retry_after = error.retry_after();
     how.message = error.what();
     how.retryable = error.retryable();
   } catch (const std::exception& error) {
@@ -45,7 +52,7 @@ std::optional<finished_attempt> run(const remote_handler& handler, remote_attemp
   auto spent = std::chrono::steady_clock::now() - begin;
   how.execution = std::max(std::chrono::microseconds{1}, std::chrono::duration_cast<std::chrono::microseconds>(spent));
   how.lines = attempt.take_beat().lines;
-  return how;
+  return outcome;
 }
 
 } // namespace
@@ -54,7 +61,8 @@ remote_service::remote_service(remote_service_options options, poster post)
   : options_{std::move(options)}, post_{std::move(post)} {
   for (const auto& type : options_.task_types)
     queues_[type];
-  threads_ = std::make_shared<handler_threads>(options_.slots * static_cast<uint32_t>(queues_.size()));
+  // Each slot has a spare thread, for a handler that ignores a stop.
+  threads_ = std::make_shared<handler_threads>(2 * options_.slots * static_cast<uint32_t>(queues_.size()));
 }
 
 void remote_service::start(connection_state& connection, std::function<void(const failure&)> registered) {
@@ -65,6 +73,7 @@ void remote_service::start(connection_state& connection, std::function<void(cons
 }
 
 void remote_service::tick(time_point time) {
+  watch_leases(time);
   if (worker_.empty() && !done())
     attach();
   if (worker_.empty())
@@ -83,7 +92,11 @@ void remote_service::attach() {
   for (const auto& type : options_.task_types)
     request.types.push_back({type, options_.slots});
   auto done = [this](caf::expected<worker_registration> reply) { attached(std::move(reply)); };
-  if (options_.subsystems.empty()) // older nodes know this one
+  if (options_.lease.count() != 0 || !options_.capacity.empty())
+    connection_->begin<worker_registration>(
+      attach_request{{std::move(request), options_.subsystems}, options_.lease, options_.capacity}, true, attach_limit,
+      done);
+  else if (options_.subsystems.empty()) // older nodes know this one
     connection_->begin<worker_registration>(std::move(request), true, attach_limit, done);
   else
     connection_->begin<worker_registration>(register_for_subsystems_request{std::move(request), options_.subsystems},
@@ -95,7 +108,7 @@ void remote_service::attached(caf::expected<worker_registration> reply) {
   if (reply) {
     worker_ = reply->worker;
     lease_ = reply->lease;
-    next_beat_ = connection_->now() + lease_ / 3;
+    next_beat_ = connection_->now() + (running_.empty() ? lease_ / 3 : milliseconds{0});
   }
   if (auto tell = std::exchange(registered_, nullptr))
     tell(reply ? failure{} : describe(reply.error()));
@@ -103,13 +116,11 @@ void remote_service::attached(caf::expected<worker_registration> reply) {
     tick(connection_->now());
 }
 
-// The node has forgotten this worker: what runs was lost with it and is started again. Outcomes are still sent: the log
-// knows which of them count.
+// Its attempts go on under the next registration, whose first heartbeat stops those that were lost.
 void remote_service::forgotten(const std::string& worker) {
   if (worker_ != worker)
     return;
   worker_.clear();
-  stop(stop_reason::stale);
   attach();
 }
 
@@ -162,8 +173,9 @@ void remote_service::execute(claimed_attempt what) {
   if (!fresh)
     return;
   place->second.attempt = attempt;
+  place->second.renewed = connection_->now();
   ++queues_[attempt->task().task_type].running;
-  next_beat_ = std::min(next_beat_, connection_->now() + beat_while_running);
+  next_beat_ = std::min(next_beat_, connection_->now() + std::min(lease_ / 3, beat_while_running));
   threads_->run([attempt, key, handler = options_.handler, post = post_, self = weak_from_this()] {
     post([self, key, how = run(handler, *attempt)](connection_state&) {
       if (auto service = self.lock())
@@ -172,8 +184,15 @@ void remote_service::execute(claimed_attempt what) {
   });
 }
 
-void remote_service::ended(const attempt_key& key, std::optional<finished_attempt> how) {
+void remote_service::ended(const attempt_key& key, std::optional<worker_outcome> how) {
   auto& x = running_.at(key);
+  if (how && !failover_terms_of(worker_).has_value() && !worker_.empty()) { // its node may not know `sync_request`
+    how->retry_after.reset();
+    if (how->released)
+      how.reset();
+  } else if (how && !how->how.completed && x.attempt->reason() == stop_reason::shutdown) {
+    how->released = true;
+  }
   x.how = std::move(how);
   x.lost = !x.how;
   if (x.lost)
@@ -186,7 +205,8 @@ void remote_service::forget(const attempt_key& key) {
   auto x = running_.find(key);
   if (x == running_.end())
     return;
-  --queues_[x->second.attempt->task().task_type].running;
+  auto& queue = queues_[x->second.attempt->task().task_type];
+  --(x->second.abandoned ? queue.abandoned : queue.running);
   running_.erase(x);
 }
 
@@ -196,60 +216,92 @@ void remote_service::send_heartbeat(time_point time) {
   beating_ = true;
   next_beat_ = time + (running_.empty() ? lease_ / 3 : std::min(lease_ / 3, beat_while_running));
   heartbeat_request request{worker_, {}};
-  std::vector<attempt_key> lost;
+  std::vector<attempt_key> listed;
   for (auto& [key, x] : running_) {
     request.attempts.push_back(x.attempt->take_beat());
-    if (x.lost)
-      lost.push_back(key);
+    listed.push_back(key);
   }
-  for (const auto& key : lost)
-    forget(key);
-  connection_->begin<heartbeat_reply>(std::move(request), true, lease_ / 3,
-                                      [this, worker = worker_](caf::expected<heartbeat_reply> reply) {
+  for (const auto& key : listed)
+    if (running_.at(key).lost)
+      forget(key);
+  connection_->begin<heartbeat_reply>(std::move(request), true, std::min(lease_ / 3, heartbeat_limit),
+                                      [this, listed, time, worker = worker_](caf::expected<heartbeat_reply> reply) {
                                         beating_ = false;
+                                        auto code = reply ? ec::none : describe(reply.error()).code;
                                         if (reply)
-                                          obey(reply->stops);
-                                        else if (describe(reply.error()).code == ec::not_found && !done())
+                                          take_heartbeat_reply(*reply, listed, time);
+                                        else if (code == ec::not_found && !done())
                                           forgotten(worker);
+                                        else if (code == ec::unavailable)
+                                          connection_->switch_node();
                                       });
 }
 
-// An outcome is sent until a node says what became of it.
+void remote_service::take_heartbeat_reply(const heartbeat_reply& reply, const std::vector<attempt_key>& listed,
+                                          time_point sent) {
+  lease_ = reply.lease;
+  for (const auto& key : listed)
+    if (auto x = running_.find(key); x != running_.end())
+      x->second.renewed = sent;
+  obey(reply.stops);
+}
+
+// The cluster gives an exclusive name to another task one lease after the last heartbeat. The rest is time to stop.
+void remote_service::watch_leases(time_point time) {
+  for (auto& [key, x] : running_)
+    if (!x.how && time - x.renewed >= lease_ * 4 / 5 && must_not_run_twice(x.attempt->task()))
+      x.attempt->stop(stop_reason::shutdown);
+}
+
+// An outcome is sent until a node says what became of it. Only those that need it go in a `sync_request`.
 void remote_service::send_outcomes(time_point time) {
-  finish_request request{worker_, {}};
+  finish_request plain{worker_, {}};
+  sync_request extended{worker_};
+  std::vector<attempt_key> in_plain;
+  std::vector<attempt_key> in_extended;
   size_t bytes = 0;
   for (const auto& [key, x] : running_)
     bytes += x.sent ? bytes_of(*x.how) : 0;
   for (auto& [key, x] : running_) {
-    if (!x.how || x.sent || x.next_try > time || request.attempts.size() == worker_limits::attempts)
+    if (!x.how || x.sent || x.next_try > time || in_plain.size() + in_extended.size() == worker_limits::attempts)
       continue;
     auto more = bytes_of(*x.how);
     if (bytes > 0 && bytes + more > bytes_under_way)
       break;
     bytes += more;
-    request.attempts.push_back(*x.how);
     x.sent = true;
+    if (x.how->released || x.how->retry_after) {
+      extended.outcomes.push_back(*x.how);
+      in_extended.push_back(key);
+    } else {
+      plain.attempts.push_back(x.how->how);
+      in_plain.push_back(key);
+    }
   }
-  if (request.attempts.empty())
+  auto taking = [this](std::vector<attempt_key> sent) {
+    return [this, sent = std::move(sent)](const auto& reply) {
+      take_receipts(sent, reply ? reply->receipts : std::vector<finish_receipt>{});
+    };
+  };
+  if (!in_plain.empty())
+    connection_->begin<finish_reply>(std::move(plain), true, answer_limit, taking(std::move(in_plain)));
+  if (!in_extended.empty())
+    connection_->begin<sync_reply>(std::move(extended), true, answer_limit, taking(std::move(in_extended)));
+}
+
+void remote_service::take_receipts(const std::vector<attempt_key>& sent, const std::vector<finish_receipt>& receipts) {
+  auto again = connection_->now() + pause_after_error;
+  for (const auto& key : sent)
+    if (auto x = running_.find(key); x != running_.end()) {
+      x->second.sent = false;
+      x->second.next_try = again;
+    }
+  for (const auto& receipt : receipts)
+    settle(receipt);
+  if (receipts.empty() || worker_.empty())
     return;
-  std::vector<attempt_key> sent;
-  for (const auto& how : request.attempts)
-    sent.push_back(key_of(how.id, how.fence));
-  connection_->begin<finish_reply>(std::move(request), true, answer_limit,
-                                   [this, sent = std::move(sent)](caf::expected<finish_reply> reply) {
-                                     auto again = connection_->now() + pause_after_error;
-                                     for (const auto& key : sent)
-                                       if (auto x = running_.find(key); x != running_.end()) {
-                                         x->second.sent = false;
-                                         x->second.next_try = again;
-                                       }
-                                     if (!reply)
-                                       return;
-                                     for (const auto& receipt : reply->receipts)
-                                       settle(receipt);
-                                     send_outcomes(connection_->now());
-                                     claim(connection_->now());
-                                   });
+  send_outcomes(connection_->now());
+  claim(connection_->now());
 }
 
 void remote_service::settle(const finish_receipt& receipt) {
@@ -257,10 +309,24 @@ void remote_service::settle(const finish_receipt& receipt) {
     forget(key_of(receipt.id, receipt.fence));
 }
 
+// A handler that still runs after the task has proceeded without it keeps its thread, but not its slot.
 void remote_service::obey(const std::vector<attempt_stop>& stops) {
-  for (const auto& stop : stops)
-    if (auto x = running_.find(key_of(stop.id, stop.fence)); x != running_.end() && !x->second.how)
-      x->second.attempt->stop(stop.reason);
+  auto time = connection_->now();
+  for (const auto& stop : stops) {
+    auto found = running_.find(key_of(stop.id, stop.fence));
+    if (found == running_.end() || found->second.how)
+      continue;
+    auto& x = found->second;
+    x.attempt->stop(stop.reason);
+    x.stopped_at = x.stopped_at.value_or(time);
+    auto& queue = queues_[x.attempt->task().task_type];
+    if (stop.reason == stop_reason::stale && time - *x.stopped_at >= worker_limits::stop_grace && !x.abandoned &&
+        queue.abandoned < options_.slots) {
+      x.abandoned = true;
+      --queue.running;
+      ++queue.abandoned;
+    }
+  }
 }
 
 } // namespace overwatch

@@ -12,11 +12,13 @@ struct remote_service_options {
   uint32_t slots = 1;                  ///< of each
   remote_handler handler;
   std::vector<std::string> subsystems; ///< whose tasks it takes; none: of all
+  milliseconds lease{0};               ///< 0: the node's
+  worker_capacity capacity{};
 };
 
 /// Serves task types as an attached worker: registers, claims, reports, finishes; registers again when the node has
-/// forgotten it. Lives on the connection's thread; handlers run on threads of its own. `post` brings a call to the
-/// connection's thread.
+/// forgotten it, and keeps its attempts. Lives on the connection's thread; handlers run on threads of its own. `post`
+/// brings a call to the connection's thread.
 class remote_service : public std::enable_shared_from_this<remote_service> {
 public:
   using poster = std::function<void(connection_call)>;
@@ -41,14 +43,18 @@ private:
 
   struct running {
     std::shared_ptr<remote_attempt> attempt;
-    std::optional<finished_attempt> how; // it has ended
-    bool sent = false;                   // and is on its way
-    bool lost = false;                   // it has no end: one heartbeat brings its last lines, the next ones forget it
+    std::optional<worker_outcome> how; // it has ended
+    bool sent = false;                 // and is on its way
+    bool lost = false;                 // it has no end: one heartbeat brings its last lines, the next ones forget it
     time_point next_try;
+    time_point renewed;                   // when the last confirmed heartbeat was sent
+    std::optional<time_point> stopped_at; // by a node
+    bool abandoned = false;               // its handler ignores the stop, and no longer occupies a slot
   };
 
   struct task_queue {
     uint32_t running = 0;
+    uint32_t abandoned = 0;
     uint32_t asked = 0; // attempts that claims under way ask for
   };
 
@@ -60,10 +66,13 @@ private:
   void claim(time_point time);
   void claim_from(const std::string& task_type, task_queue& x);
   void execute(claimed_attempt what);
-  void ended(const attempt_key& key, std::optional<finished_attempt> how);
+  void ended(const attempt_key& key, std::optional<worker_outcome> how);
   void forget(const attempt_key& key);
   void send_heartbeat(time_point time);
+  void take_heartbeat_reply(const heartbeat_reply& reply, const std::vector<attempt_key>& listed, time_point sent);
+  void watch_leases(time_point time);
   void send_outcomes(time_point time);
+  void take_receipts(const std::vector<attempt_key>& sent, const std::vector<finish_receipt>& receipts);
   void settle(const finish_receipt& receipt);
   void obey(const std::vector<attempt_stop>& stops);
 

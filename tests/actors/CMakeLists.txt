@@ -38,7 +38,6 @@ overwatch_test(actors
     events/metrics_test.cpp
     events/task_events_test.cpp
     events/task_log_test.cpp
-    execution/attached_worker_test.cpp
     execution/execution_test.cpp
     execution/output_queue_test.cpp
     execution/pool_leaders_test.cpp

@@ -75,6 +75,60 @@ TEST_F(AttachedClientTest, FailuresAreRetriedUnlessTheySayNo) {
   EXPECT_EQ(calls, 3);
 }
 
+TEST_F(AttachedClientTest, HandlerReleasesAttemptsAndSetsTheRetryDelay) {
+  program->serve("mail", 1, [](remote_attempt& x) -> std::string {
+    if (x.number() <= 5)
+      throw attempt_released{"not now"};
+    throw attempt_failed{"429", 1h};
+  });
+  auto spec = task("mail");
+  spec.retry.max_attempts = 2;
+  auto id = program->submit(spec).id;
+  ASSERT_TRUE(support::eventually([&] { return program->get(id).state.status == task_status::retrying; }));
+  auto state = program->get(id).state;
+  EXPECT_EQ(state.fence.attempt, 6u);
+  EXPECT_GT(*state.due - *state.started_at, 59min);
+}
+
+TEST_F(AttachedClientTest, RunningHandlerSurvivesARestartOfTheNode) {
+  std::atomic<bool> may_end{false};
+  std::atomic<bool> began{false};
+  client worker{client_options{{address()}, "worker", 30s, {}, {}, {}, 5min}};
+  worker.serve("long", 1, [&](remote_attempt& x) {
+    began = true;
+    while (!may_end && !x.wait_for(10ms))
+      x.progress(50);
+    return std::string{x.stopping() ? "false" : "true"};
+  });
+  auto id = program->submit(task("long")).id;
+  EXPECT_TRUE(support::eventually([&] { return began.load(); }));
+  node_->kill();
+  start();
+  EXPECT_TRUE(support::eventually([&] { return program->get(id).state.percent == 50; }));
+  may_end = true;
+  auto ended = program->wait(id, patience);
+  EXPECT_EQ(ended.result, "true");
+  EXPECT_EQ(ended.state.fence.attempt, 1u);
+}
+
+TEST_F(AttachedClientTest, ExclusiveHandlerStopsWhenNoNodeRenewsItsLease) {
+  std::atomic<bool> began{false};
+  std::atomic<bool> stopped{false};
+  client worker{client_options{{address()}, "worker", 30s, {}, {}, {}, 2s}};
+  worker.serve("ledger", 1, [&](remote_attempt& x) {
+    if (!began.exchange(true))
+      stopped = x.wait_for(patience);
+    return std::string{};
+  });
+  auto spec = task("ledger");
+  spec.resources.exclusive = {"ledger"};
+  program->submit(spec);
+  EXPECT_TRUE(support::eventually([&] { return began.load(); }));
+  node_->kill();
+  EXPECT_TRUE(support::eventually([&] { return stopped.load(); }));
+  start();
+}
+
 TEST_F(AttachedClientTest, ServesOnlyTheSubsystemsThatItNames) {
   program->serve("cut", 2, [](remote_attempt& x) { return '"' + x.task().subsystem + '"'; }, {"film"});
   auto other = program->submit(task("cut"));

@@ -54,6 +54,8 @@ caf::result<worker_registration> register_for_subsystems(fake_node& node, const 
 caf::result<claim_reply> claim(fake_node& node, const claim_request& x);
 caf::result<heartbeat_reply> heartbeat(fake_node& node, const heartbeat_request& x);
 caf::result<finish_reply> finish(fake_node& node, const finish_request& x);
+caf::result<worker_registration> attach(fake_node& node, const attach_request& x);
+caf::result<sync_reply> sync_worker(fake_node& node, const sync_request& x);
 caf::result<leave_reply> leave(fake_node& node, const leave_request& x);
 
 caf::result<monitors_reply> monitors(fake_node& node, const monitors_request& x);

@@ -343,6 +343,8 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
         by(self, fake::heartbeat),
         by(self, fake::finish),
         by(self, fake::leave),
+        by(self, fake::attach),
+        by(self, fake::sync_worker),
         by(self, fake::monitors),
         by(self, fake::put_monitor),
         by(self, fake::remove_monitor),

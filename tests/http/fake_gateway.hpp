@@ -44,6 +44,8 @@ struct fake_node {
   std::vector<overwatch::claim_request> claims;
   std::vector<overwatch::heartbeat_request> heartbeats;
   std::vector<overwatch::finish_request> finishes;
+  std::vector<overwatch::attach_request> attachments;
+  std::vector<overwatch::sync_request> syncs;
   std::vector<size_t> submit_sizes;
   std::vector<overwatch::list_request> lists;
   std::vector<overwatch::event_request> polls;

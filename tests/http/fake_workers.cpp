@@ -1,6 +1,7 @@
 #include "tests/http/fake_control.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace overwatch::fake {
 
@@ -47,6 +48,21 @@ caf::result<finish_reply> finish(fake_node& node, const finish_request& x) {
     auto stale = task != node.tasks.end() && task->second.spec.name == "stale";
     reply.receipts.push_back({how.id, how.fence, stale ? failure{ec::conflict, {}, "it had ended before"} : failure{}});
   }
+  return reply;
+}
+
+caf::result<worker_registration> attach(fake_node& node, const attach_request& x) {
+  node.attachments.push_back(x);
+  return register_for_subsystems(node, x.registration);
+}
+
+caf::result<sync_reply> sync_worker(fake_node& node, const sync_request& x) {
+  node.syncs.push_back(x);
+  sync_reply reply{std::chrono::seconds{15}, {}, {}, node.stops};
+  for (const auto& outcome : x.outcomes)
+    reply.receipts.push_back({outcome.how.id, outcome.how.fence, {}});
+  if (!x.claims.empty())
+    reply.attempts = std::exchange(node.claimable, {});
   return reply;
 }
 

@@ -171,6 +171,128 @@ TEST_F(WorkersTest, AttemptWithoutIdOrTokenIsRefused) {
   EXPECT_EQ(call("POST", "/workers/" + worker + "/finish", R"({"attempts":[]})").status, 422);
 }
 
+TEST_F(WorkersTest, RegistrationCarriesLeaseLabelsAndResources) {
+  auto reply = call("POST", "/workers",
+                    R"({"name":"n","types":{"a":1},"lease":"2m","labels":{"gpu":"yes"},"resources":{"memory_mb":64}})");
+  EXPECT_TRUE(json_of(reply).at("sync").as_bool());
+  EXPECT_EQ(error_field(call("POST", "/workers", R"({"name":"n","types":{"a":1},"lease":0.5})")), "/lease");
+  std::lock_guard lock{node->mutex};
+  const auto& sent = node->attachments.at(0);
+  EXPECT_EQ(sent.lease.count(), 120'000);
+  EXPECT_EQ(sent.capacity.labels.at("gpu"), "yes");
+  EXPECT_EQ(sent.capacity.memory_mb, 64u);
+}
+
+TEST_F(WorkersTest, SyncCarriesOutcomesHeartbeatsAndClaims) {
+  auto worker = attach();
+  {
+    std::lock_guard lock{node->mutex};
+    node->claimable = {attempt(5)};
+  }
+  auto reply = call("POST", "/workers/sync",
+                    R"({"worker":")" + worker + R"(","claim":{"resize":2,"encode":0},"wait":5,"heartbeat":[)" +
+                      named(1) + R"(,7],"finish":[)" + named(2, R"(,"status":"failed","retry_after":"1m")") + ',' +
+                      named(3, R"(,"status":"paused")") + ',' + named(4, R"(,"status":"released")") + "]}");
+  ASSERT_EQ(reply.status, 200) << reply.body;
+  auto body = json_of(reply);
+  EXPECT_EQ(body.at("finished").at(1).at("error").at("code").as_string(), "invalid");
+  EXPECT_TRUE(body.at("finished").at(2).at("durable").as_bool());
+  EXPECT_EQ(body.at("rejected").at(0).at("field").as_string(), "/heartbeat/1");
+  EXPECT_FALSE(body.at("attempts").at(0).at("exclusive").as_bool());
+  std::lock_guard lock{node->mutex};
+  const auto& sent = node->syncs.at(0);
+  EXPECT_EQ(sent.claims, (std::map<std::string, uint32_t>{{"resize", 2}}));
+  EXPECT_EQ(sent.running.size(), 1u);
+  ASSERT_EQ(sent.outcomes.size(), 2u);
+  EXPECT_EQ(sent.outcomes[0].retry_after, milliseconds{60'000});
+  EXPECT_TRUE(sent.outcomes[1].released);
+}
+
+TEST_F(WorkersTest, DiagnosticsAreRepairedAndNeverRefused) {
+  auto worker = attach();
+  auto odd = R"(,"progress":140,"log":["caf\udce9 \ud83d\ude00 )" + std::string{"\xff"} +
+             R"(",7,{"level":"WARN","message":null,"data":NaN}],"message":")" + std::string(5'000, 'x') + '"';
+  auto reply = call("POST", "/workers/" + worker + "/heartbeat",
+                    R"({"attempts":[)" + named(1, odd) + ',' + named(2, R"(,"progress":NaN)") + "]}");
+  ASSERT_EQ(reply.status, 200) << reply.body;
+  std::lock_guard lock{node->mutex};
+  const auto& beats = node->heartbeats.at(0).attempts;
+  ASSERT_EQ(beats.size(), 2u);
+  EXPECT_EQ(beats[0].percent, 100);
+  EXPECT_EQ(beats[0].message.size(), task_limits::message_bytes);
+  EXPECT_EQ(beats[0].lines.at(0).message, "caf\uFFFD \U0001F600 \uFFFD");
+  EXPECT_EQ(beats[0].lines.at(1).message, "7");
+  EXPECT_EQ(beats[0].lines.at(2).level, log_level::warning);
+  EXPECT_FALSE(beats[1].percent);
+}
+
+TEST_F(WorkersTest, ResultThatIsNotJsonFailsOnlyItsOwnTask) {
+  auto worker = attach();
+  auto deep = std::string(40, '[') + std::string(40, ']');
+  auto body = R"({"attempts":[)" + named(1, R"(,"result":{"mean":-Infinity})") + ',' +
+              named(2, R"(,"result":"\ud800")") + ',' + named(3, R"(,"result":)" + deep) + ',' +
+              named(4, R"(,"result":"NaN \\ud800","log":["\ud800"])") + "]}";
+  ASSERT_EQ(call("POST", "/workers/" + worker + "/finish", body).status, 200);
+  std::lock_guard lock{node->mutex};
+  const auto& sent = node->finishes.at(0).attempts;
+  ASSERT_EQ(sent.size(), 4u);
+  for (size_t i = 0; i < 3; ++i)
+    EXPECT_FALSE(sent[i].completed || sent[i].retryable) << i;
+  EXPECT_TRUE(sent[3].completed);
+  EXPECT_EQ(sent[3].result, R"("NaN \\ud800")");
+}
+
+TEST_F(WorkersTest, ClaimIsWithdrawnOnlyIfItsConnectionClosesEarly) {
+  const auto path = "/workers/" + attach() + "/claim";
+  auto count = [this](auto of) {
+    std::lock_guard lock{node->mutex};
+    return of(*node);
+  };
+  auto be_silent = [&](bool silent) { count([silent](fake_node& x) { return x.silent = silent; }); };
+  EXPECT_EQ(call("POST", path, R"({"wait":9})", "Connection: close\r\n").status, 200);
+  EXPECT_EQ(call("POST", path).status, 200);
+  EXPECT_TRUE(count([](const fake_node& x) { return x.syncs.empty(); }));
+  {
+    be_silent(true);
+    raw_client client{server->port()};
+    client.send("POST /api/overwatch" + path +
+                " HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n\r\n{\"wait\":9}");
+    ASSERT_TRUE(wait_until([&] { return count([](const fake_node& x) { return x.unanswered > 0; }); }));
+    be_silent(false);
+  }
+  EXPECT_TRUE(
+    wait_until([&] { return count([](const fake_node& x) { return !x.syncs.empty() && x.syncs[0].withdraw; }); }));
+}
+
+TEST_F(WorkersTest, DeletedAndForeignTasksDoNotVoidTheReportOfALimitedKey) {
+  server.reset();
+  access_key key;
+  key.name = "resizer";
+  key.role = access_role::worker;
+  key.hash = http::hash_of_secret("secret");
+  key.limits.task_types = {"resize"};
+  options.find_key = [key](std::string_view) { return std::optional{key}; };
+  start();
+  {
+    std::lock_guard lock{node->mutex};
+    node->tasks[{1, 1}].spec.task_type = "resize";
+    node->tasks[{3, 1}].spec.task_type = "encode";
+  }
+  const std::string with_key = "x-api-key: secret\r\n";
+  auto worker = json_of(call("POST", "/workers", R"({"name":"n","types":{"resize":2}})", with_key));
+  auto path = "/workers/" + std::string{worker.at("id").as_string()};
+  auto all = R"({"attempts":[)" + named(1) + ',' + named(2) + ',' + named(3) + "]}";
+  auto beat = json_of(call("POST", path + "/heartbeat", all, with_key));
+  EXPECT_EQ(beat.at("stop").at(0).at("id").as_string(), to_string(task_id{2, 1}));
+  EXPECT_EQ(beat.at("rejected").at(0).at("error").at("code").as_string(), "forbidden");
+  auto receipts = json_of(call("POST", path + "/finish", all, with_key)).at("attempts");
+  EXPECT_TRUE(receipts.at(0).at("durable").as_bool());
+  EXPECT_EQ(receipts.at(1).at("error").at("code").as_string(), "conflict");
+  EXPECT_EQ(receipts.at(2).at("error").at("code").as_string(), "forbidden");
+  std::lock_guard lock{node->mutex};
+  EXPECT_EQ(node->finishes.at(0).attempts.size(), 1u);
+}
+
 TEST_F(WorkersTest, LeavesOnce) {
   auto worker = attach();
   auto reply = call("DELETE", "/workers/" + worker);

@@ -29,7 +29,7 @@ export function workerChecks({ api, call, create, ended }) {
     if (attempt?.id !== task.id) api.report("claim", "the attempt of the task was not claimed");
     const named = { id: attempt.id, token: attempt.token };
 
-    await refused(worker + "/heartbeat", values, [{ attempts: [{}] }, { attempts: [{ ...named, progress: 101 }] }]);
+    await refused(worker + "/heartbeat", values, [{ attempts: [{}] }, { attempts: [{ ...named, token: "x" }] }]);
     const half = { ...named, progress: 50, message: "half", log: ["a", { level: "warning", message: "b", data: [1] }] };
     await call("POST", worker + "/heartbeat", { values, content: { attempts: [half] } });
 
@@ -40,7 +40,19 @@ export function workerChecks({ api, call, create, ended }) {
     if (again.attempts[0].error?.code !== "conflict") api.report("finish", "a second, different outcome was not refused");
     if ((await ended(task.id)).status !== "completed") api.report("finish", "the task is not completed");
 
+    const sync = root + "/workers/sync";
+    await refused(sync, [], [{}, { worker: id, claim: { by_hand: -1 } }, { worker: id, x: 1 }]);
+    await create({ name: "handed back", task_type: "by_hand" });
+    const claim = { worker: id, claim: { by_hand: 1 }, wait: 10 };
+    const { value: { attempts: [first] } } = await call("POST", sync, { content: claim });
+    const released = { id: first.id, token: first.token, status: "released" };
+    const { value: { attempts: [second] } } = await call("POST", sync, { content: { ...claim, finish: [released] } });
+    if (second?.id !== first.id) api.report("sync", "a released attempt was not claimed again");
+
     await call("DELETE", worker, { values });
+    await call("POST", sync, { content: claim, expect: 409, valid: true });
+    await call("POST", sync, { content: { worker: id, finish: [{ id: second.id, token: second.token }] } });
+    await call("POST", sync, { content: { ...claim, worker: nobody }, expect: 404, valid: true });
     await call("DELETE", worker, { values: [nobody], expect: 404 });
     for (const route of ["/claim", "/heartbeat"]) await call("POST", worker + route, { values: [nobody], content: {}, expect: 404, valid: true });
   }

@@ -21,6 +21,7 @@ overwatch_library(node_simulation LOOPS
     small_log.cpp
     task_checker.cpp
     wire.cpp
+    worker_cluster.cpp
   LINK overwatch::simulation overwatch::test_support overwatch::actors)
 
 add_executable(simulation main.cpp)

@@ -29,7 +29,8 @@ enum class mutation {
   sleep_on,
   lease_asleep,
   believe_alone,
-  trust_ids
+  trust_ids,
+  ignore_worker_lease
 };
 
 /// What a node keeps: what `actors/state/keys.hpp` keeps in RocksDB, in the same bytes.

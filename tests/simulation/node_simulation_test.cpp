@@ -1,5 +1,6 @@
 #include "tests/simulation/node_cluster.hpp"
 #include "tests/simulation/seeds.hpp"
+#include "tests/simulation/worker_cluster.hpp"
 
 #include <gtest/gtest.h>
 
@@ -109,5 +110,25 @@ TEST(NodeSimulationTest, FindsSlotsThatAreNotStoredWithTheirTasks) { EXPECT_NE(f
 TEST(NodeSimulationTest, FindsANodeThatBelievesItselfAlone) { EXPECT_NE(finds(mutation::believe_alone), ""); }
 
 TEST(NodeSimulationTest, FindsARouterThatTrustsTheIdsOfClients) { EXPECT_NE(finds(mutation::trust_ids), ""); }
+
+TEST(WorkerSimulationTest, AttemptsSurviveTheirNodesAndNoNameIsHeldTwice) {
+  auto result = run_seeds(
+    first_seed_from_environment(), 1'000'000, time_for_seeds() / 3, [](uint64_t x) { return run_worker_cluster(x); },
+    {}, 2);
+  if (result.failure)
+    FAIL() << "simulation --of workers --seeds 1 --from " << result.failure->seed << "\n" << result.failure->reason;
+  EXPECT_GE(result.done, 2U);
+}
+
+TEST(WorkerSimulationTest, FindsASchedulerThatIgnoresTheWorkersLease) {
+  auto result = run_seeds(
+    first_seed, seeds_for_mutation, time_for_mutation,
+    [](uint64_t x) { return run_worker_cluster(x, mutation::ignore_worker_lease); }, {}, 1);
+  ASSERT_TRUE(result.failure);
+  const auto& reason = result.failure->reason;
+  EXPECT_TRUE(reason.find("held by more than one") != std::string::npos ||
+              reason.find("a healthy worker") != std::string::npos)
+    << reason;
+}
 
 } // namespace overwatch::simulation

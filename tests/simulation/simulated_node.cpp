@@ -97,6 +97,8 @@ void simulated_node::start() {
     host_->tamper = [this](caf::message& x) { forge_tokens(x); };
   if (world_.fault == mutation::unheard_share)
     host_->tamper = forge_answers;
+  if (world_.fault == mutation::ignore_worker_lease)
+    host_->tamper = hide_worker_leases;
   spawn_components(*identity);
 }
 
@@ -130,6 +132,14 @@ void simulated_node::forge_tokens(caf::message& x) {
 void simulated_node::forge_answers(caf::message& x) {
   if (x.match_elements<slot_demand>())
     x.get_mutable_as<slot_demand>(0).heard = 0;
+}
+
+// As a scheduler would that gives up an attached worker's attempts together with its node.
+void simulated_node::hide_worker_leases(caf::message& x) {
+  if (!x.match_elements<pool_offer, caf::strong_actor_ptr>())
+    return;
+  if (auto& name = x.get_mutable_as<pool_offer>(0).name; failover_terms_of(name))
+    name.erase(name.rfind('-'));
 }
 
 void simulated_node::wipe() { disk_.wipe(); }
@@ -281,6 +291,15 @@ void simulated_node::spawn_pools() {
     host_->keep(pointer(handle));
     parts_->links.pools.push_back(handle);
   }
+  if (!world_.with_sessions)
+    return;
+  worker_sessions_options x;
+  x.node = name_;
+  x.pool.places = parts_->places;
+  x.pool.clock = [this] { return wall_clock(); };
+  x.seed = seed();
+  parts_->links.sessions = host_->system().spawn(worker_sessions, std::move(x), front_, parts_->links.journal);
+  host_->keep(pointer(parts_->links.sessions));
 }
 
 caf::behavior simulated_node::supervisor(caf::event_based_actor* self) {
@@ -336,6 +355,8 @@ void simulated_node::start_slot_keeper() {
   host_->keep(pointer(own.keeper));
   for (const auto& one : own.links.pools)
     caf::anon_send(one, caf::subscribe_atom::value, pointer(own.keeper));
+  if (own.links.sessions)
+    caf::anon_send(own.links.sessions, caf::subscribe_atom::value, pointer(own.keeper));
 }
 
 void simulated_node::start_replica(partition_id number) {
@@ -491,6 +512,8 @@ void simulated_node::tell_pools(partition_id number) {
     caf::anon_send(own.keeper, caf::join_atom::value, number, next);
   for (const auto& one : own.links.pools)
     caf::anon_send(one, leader_in_sight{number, next});
+  if (own.links.sessions)
+    caf::anon_send(own.links.sessions, leader_in_sight{number, next});
 }
 
 } // namespace overwatch::simulation

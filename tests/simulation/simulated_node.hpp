@@ -30,7 +30,8 @@ struct node_world {
   gate_checker gates{checker};
   mutation fault = mutation::none;
   uint32_t partitions = 1;
-  bool any_order = false; ///< see `host::any_order`
+  bool any_order = false;     ///< see `host::any_order`
+  bool with_sessions = false; ///< nodes accept attached workers
   host_id newest_host = 0;
   uint64_t steps = 0; ///< of lives that are over
 };
@@ -81,6 +82,7 @@ private:
   uint64_t seed() { return world_.random.number(1, UINT32_MAX); }
   void forge_tokens(caf::message& x);
   static void forge_answers(caf::message& x);
+  static void hide_worker_leases(caf::message& x);
   void spawn_components(const node_identity& identity);
   void spawn_partition(partition_id number);
   void spawn_pools();

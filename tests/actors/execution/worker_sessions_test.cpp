@@ -86,6 +86,47 @@ protected:
     return ask<heartbeat_reply>(gateway_handle, request, fault);
   }
 
+  /// The reply to a sync, after at most half a second.
+  sync_reply sync(const sync_request& request, failure* fault = nullptr) {
+    auto pending = self_->request(gateway_handle, caf::infinite, request);
+    settle();
+    advance(500ms);
+    sync_reply result;
+    pending.receive([&](sync_reply& reply) { result = std::move(reply); },
+                    [&](caf::error& error) {
+                      if (fault)
+                        *fault = describe(error);
+                      else
+                        ADD_FAILURE() << describe(error).message;
+                    });
+    return result;
+  }
+
+  std::string attach_with(milliseconds lease, worker_capacity capacity = {}, uint32_t slots = 8) {
+    attach_request request{{{"resizer", {{"resize", slots}}, {}, {}}, {}}, lease, std::move(capacity)};
+    return ask<worker_registration>(gateway_handle, request).worker;
+  }
+
+  task_id submit_exclusive() {
+    return submit("ledger",
+                  [](task_spec& x) {
+                    x.task_type = "resize";
+                    x.resources.exclusive = {"ledger"};
+                  })
+      .id;
+  }
+
+  void restart() {
+    crash(memory_store::survival::none);
+    start();
+    start_sessions();
+  }
+
+  void pass(std::chrono::seconds duration) {
+    for (auto left = 4 * duration.count(); left > 0; --left)
+      advance(250ms);
+  }
+
   worker_sessions_options options;
   worker_sessions_actor sessions;
 };
@@ -326,9 +367,221 @@ TEST_F(WorkerSessionsTest, OutcomeIsJudgedByTheLogAfterARestart) {
   start_sessions();
   auto second = attach();
   EXPECT_FALSE(finish(second, done(attempt)));
-  EXPECT_EQ(finish(second, done(unfinished)).code, ec::unavailable) << "a pool may still say that it has it";
-  advance(10s);
-  EXPECT_EQ(finish(second, done(unfinished)).code, ec::conflict);
+  EXPECT_FALSE(finish(second, done(unfinished))) << "its lease has not ended";
+  EXPECT_EQ(get(unfinished.task.spec->id).result, R"({"width":100})");
+}
+
+TEST_F(WorkerSessionsTest, WorkerKeepsItsIdAndItsAttemptsOverARestart) {
+  auto worker = attach();
+  auto id = submit_resize();
+  auto attempt = claim_one(worker);
+  restart();
+  for (int i = 0; i < 8; ++i) {
+    pass(5s);
+    heartbeat_request request{worker, {{id, attempt.fence, 40.0, "half", {}}}};
+    request.attempts[0].lines.emplace_back().message = "a line";
+    EXPECT_TRUE(ask<heartbeat_reply>(gateway_handle, request).stops.empty());
+  }
+  EXPECT_EQ(get(id).state.percent, 40);
+  EXPECT_EQ(ask<output_page>(gateway_handle, output_request{id, 0, 10}).entries.size(), 8u);
+  auto next = submit_resize();
+  EXPECT_EQ(claim_one(worker).task.spec->id, next) << "a released worker would stop its attempts after a 404";
+  EXPECT_FALSE(finish(worker, done(attempt)));
+  EXPECT_EQ(get(id).state.fence.attempt, 1u);
+}
+
+TEST_F(WorkerSessionsTest, IdleWorkerRegistersAgainAfterARestart) {
+  auto worker = attach();
+  restart();
+  failure fault;
+  claim(worker, 1, &fault);
+  EXPECT_EQ(fault.code, ec::not_found);
+}
+
+TEST_F(WorkerSessionsTest, WorkerWithLabelsIsNotRestoredWithoutThem) {
+  auto worker = attach_with(15s, {{{"gpu", "yes"}}});
+  submit_resize();
+  auto attempt = claim_one(worker);
+  restart();
+  failure fault;
+  claim(worker, 1, &fault);
+  EXPECT_EQ(fault.code, ec::unavailable);
+  EXPECT_TRUE(beat(worker, {attempt}).stops.empty());
+}
+
+TEST_F(WorkerSessionsTest, ExclusiveNameIsKeptForTheLeaseThatTheWorkerChose) {
+  auto worker = attach_with(60s);
+  auto id = submit_exclusive();
+  claim_one(worker);
+  restart();
+  pass(80s);
+  EXPECT_EQ(status_of(id), task_status::running) << "a node that was cut off may have renewed it";
+  pass(10s);
+  EXPECT_EQ(get(id).state.error.kind, violation::lost);
+}
+
+TEST_F(WorkerSessionsTest, AttemptOutlivesItsSessionUnderANewRegistration) {
+  auto first = attach();
+  auto id = submit_resize();
+  auto attempt = claim_one(first);
+  auto second = attach();
+  for (int i = 0; i < 8; ++i) {
+    pass(5s);
+    EXPECT_TRUE(beat(second, {attempt}).stops.empty());
+  }
+  EXPECT_EQ(status_of(id), task_status::running);
+  ask<task_record>(gateway_handle, cancel_request{id, "enough"});
+  EXPECT_EQ(beat(second, {attempt}).stops.at(0).reason, stop_reason::cancelled);
+  EXPECT_EQ(finish(second, done(attempt)).code, ec::conflict);
+  EXPECT_EQ(status_of(id), task_status::cancelled);
+}
+
+TEST_F(WorkerSessionsTest, TimeoutStillAppliesAfterFailover) {
+  auto worker = attach();
+  auto id = submit_resize(4s);
+  auto attempt = claim_one(worker);
+  restart();
+  pass(5s);
+  EXPECT_EQ(beat(worker, {attempt}).stops.at(0).reason, stop_reason::timeout);
+  pass(6s);
+  beat(worker, {attempt});
+  pass(6s);
+  EXPECT_EQ(get(id).state.error.kind, violation::timeout) << "heartbeats do not extend the grace period";
+}
+
+TEST_F(WorkerSessionsTest, NodeWithoutALeaderSendsWorkersElsewhere) {
+  auto worker = attach();
+  submit_resize();
+  auto attempt = claim_one(worker);
+  caf::anon_send(sessions, leader_in_sight{0, nullptr});
+  pass(3s);
+  failure of_heartbeat;
+  failure of_claim;
+  beat(worker, {attempt}, &of_heartbeat);
+  claim(worker, 1, &of_claim);
+  EXPECT_EQ(of_heartbeat.code, ec::unavailable);
+  EXPECT_EQ(of_claim.code, ec::unavailable);
+}
+
+TEST_F(WorkerSessionsTest, KeyLimitsApplyToEachAttemptWhereverItIsHeld) {
+  auto worker = attach();
+  auto id = submit_resize();
+  auto attempt = claim_one(worker);
+  sync_request request{worker, {{done(attempt)}}};
+  request.limits.task_types = {"encode"};
+  EXPECT_EQ(sync(request).receipts.at(0).error.code, ec::conflict);
+  restart();
+  request.running.push_back({id, attempt.fence, {}, {}, {}});
+  auto reply = sync(request);
+  EXPECT_EQ(reply.receipts.at(0).error.code, ec::conflict);
+  EXPECT_EQ(reply.stops.at(0).reason, stop_reason::stale);
+  EXPECT_EQ(status_of(id), task_status::running);
+}
+
+TEST_F(WorkerSessionsTest, SyncCommitsOutcomesAndTheNextStartsInOneEntry) {
+  auto worker = attach(3);
+  for (int i = 0; i < 7; ++i)
+    submit_resize();
+  sync_request request{worker, {}, {}, {{"resize", 3}}};
+  for (const auto& attempt : sync(request).attempts)
+    request.outcomes.push_back({done(attempt)});
+  auto before = ask<uint64_t>(links.replica, flush_request{});
+  auto reply = sync(request);
+  EXPECT_EQ(ask<uint64_t>(links.replica, flush_request{}), before + 1);
+  ASSERT_EQ(reply.receipts.size(), 3u);
+  EXPECT_FALSE(reply.receipts[2].error);
+  EXPECT_EQ(reply.attempts.size(), 3u);
+}
+
+TEST_F(WorkerSessionsTest, WithdrawnClaimGetsNothing) {
+  auto worker = attach();
+  auto pending = self_->request(gateway_handle, caf::infinite, claim_request{worker, {}, 1, 10s});
+  sync_request withdrawal{worker};
+  withdrawal.withdraw = true;
+  sync(withdrawal);
+  pending.receive([](claim_reply& reply) { EXPECT_TRUE(reply.attempts.empty()); }, [](caf::error&) { FAIL(); });
+  EXPECT_EQ(get(submit_resize()).state.fence.attempt, 0u);
+}
+
+TEST_F(WorkerSessionsTest, ReleasedAttemptsDoNotCount) {
+  auto worker = attach();
+  auto id = submit_resize();
+  for (int i = 0; i < 8; ++i) {
+    auto attempt = claim_one(worker);
+    if (i % 2 == 1)
+      restart();
+    EXPECT_FALSE(sync({worker, {{done(attempt), true}}}).receipts.at(0).error);
+    worker = attach();
+  }
+  auto state = get(id).state;
+  EXPECT_EQ(state.status, task_status::queued);
+  EXPECT_EQ(state.failures + state.lost_in_a_row, 0u);
+}
+
+TEST_F(WorkerSessionsTest, RetryAfterReplacesTheBackoff) {
+  for (auto fails_over : {false, true}) {
+    auto worker = attach();
+    auto id = submit("mail", [](task_spec& x) {
+                x.task_type = "resize";
+                x.retry.max_attempts = 2;
+              }).id;
+    auto how = done(claim_one(worker));
+    how.completed = false;
+    if (fails_over)
+      restart();
+    auto failed_at = time();
+    EXPECT_FALSE(sync({worker, {{how, false, 1h}}}).receipts.at(0).error);
+    EXPECT_EQ(get(id).state.due, failed_at + 1h);
+  }
+}
+
+TEST_F(WorkerSessionsTest, SlotOfAHungHandlerIsNotRefilledWithoutAClaim) {
+  auto worker = attach(1);
+  submit_resize(1s);
+  auto hung = claim_one(worker);
+  auto next = submit_resize();
+  for (int i = 0; i < 30; ++i) {
+    pass(1s);
+    beat(worker, {hung});
+  }
+  EXPECT_EQ(get(next).state.fence.attempt, 0u);
+  EXPECT_EQ(claim_one(worker).task.spec->id, next);
+}
+
+TEST_F(WorkerSessionsTest, OnlyTheTaskThatCrashesItsWorkerIsPoison) {
+  attach();
+  std::vector<task_id> ids;
+  for (int i = 0; i < 20; ++i)
+    ids.push_back(submit_resize());
+  auto crashes = [&](const task_id& id) { return id == ids[0] || id == ids[5] || id == ids[12]; };
+  for (int life = 0; life < 60; ++life) {
+    auto worker = attach_with(2s);
+    auto attempts = claim(worker, 8).attempts;
+    if (std::none_of(attempts.begin(), attempts.end(), [&](const auto& x) { return crashes(x.task.spec->id); }))
+      for (const auto& attempt : attempts)
+        finish(worker, done(attempt));
+    pass(3s);
+  }
+  for (const auto& id : ids) {
+    EXPECT_TRUE(is_terminal(status_of(id)));
+    EXPECT_EQ(get(id).state.error.kind, crashes(id) ? violation::poison : violation::none);
+  }
+}
+
+TEST_F(WorkerSessionsTest, WorkerHasItsOwnLabelsAndResources) {
+  auto plain = attach();
+  auto large = attach_with(15s, {{{"gpu", "yes"}}, 1'000'000});
+  for (int i = 0; i < 3; ++i)
+    submit("train", [](task_spec& x) {
+      x.task_type = "resize";
+      x.placement.labels = {{"gpu", "yes"}};
+      x.resources.memory_mb = 400'000;
+    });
+  EXPECT_TRUE(claim(plain, 2).attempts.empty());
+  auto attempts = claim(large, 8).attempts;
+  ASSERT_EQ(attempts.size(), 2u);
+  EXPECT_FALSE(finish(large, done(attempts[0])));
+  EXPECT_EQ(claim(large, 8).attempts.size(), 1u);
 }
 
 TEST_F(WorkerSessionsTest, OutcomesThatAreDurableAreToldWithOneThatIsNotInTime) {

@@ -1,0 +1,125 @@
+#include "actors/scheduling/attempts.hpp"
+
+#include <algorithm>
+#include <utility>
+
+/// The leases of attached workers, which the scheduler times itself once a worker bypasses its pool.
+namespace overwatch {
+
+namespace {
+
+std::optional<stop_reason> exceeded_limit(const attempts::attempt& x, const attempts::moment& now) {
+  if (x.spec->deadline && *x.spec->deadline <= now.wall)
+    return stop_reason::deadline;
+  if (x.state.started_at && now.corrections.age(*x.state.started_at, now.wall) >= x.spec->timeout)
+    return stop_reason::timeout;
+  return std::nullopt;
+}
+
+void fail_by_limit(attempt_outcome& x, const task_spec& spec, std::optional<stop_reason> reason) {
+  if (reason != stop_reason::timeout && reason != stop_reason::deadline)
+    return;
+  x.kind = violation::timeout;
+  x.requeue = false;
+  x.retryable = x.retryable && reason == stop_reason::timeout;
+  x.message = reason == stop_reason::timeout
+                ? "it took longer than its timeout of " + std::to_string(spec.timeout.count()) + " ms"
+                : "its deadline passed while it ran";
+}
+
+} // namespace
+
+// Of the pool's lease on attempts that must not run twice, so that they survive an election.
+milliseconds attempts::extension_of(const failover_terms& x) { return x.lease / 3; }
+
+// After its pool is gone. An unreachable node accepts heartbeats until the pool's lease ends, and the worker relies on
+// the last of them for one more lease of its own.
+milliseconds attempts::patience_for(const attempt& x) const {
+  auto terms = failover_terms_of(x.state.worker);
+  if (!terms)
+    return options_.adopt_timeout;
+  if (!must_not_run_twice(*x.spec))
+    return std::max(options_.adopt_timeout, terms->lease);
+  return options_.adopt_timeout + extension_of(*terms) + terms->lease;
+}
+
+attempt_outcome attempts::outcome_of_absence(const attempt& x) {
+  attempt_outcome result;
+  result.id = x.spec->id;
+  result.fence = x.state.fence;
+  result.kind = violation::lost;
+  result.message = failover_terms_of(x.state.worker) ? "its worker " + x.state.worker + " lost its session on node " +
+                                                         x.state.node + " and did not renew its lease at any node"
+                                                     : "node " + x.state.node + " went away while the task ran there";
+  fail_by_limit(result, *x.spec, x.stop);
+  return result;
+}
+
+attempts::attempt* attempts::find_leased(const task_id& id, const fencing_token& fence, const access_limits& limits) {
+  auto i = running_.find(id);
+  if (i == running_.end())
+    return nullptr;
+  auto& x = i->second;
+  auto is_leased = x.state.fence == fence && !x.finishing && !is_driven(x.state) && failover_terms_of(x.state.worker);
+  return is_leased && permits_task(limits, *x.spec) ? &x : nullptr;
+}
+
+// The first stop grants a grace period, which nothing extends.
+std::optional<worker_report_reply::renewal> attempts::renew(const task_id& id, const fencing_token& fence,
+                                                            const access_limits& limits, const moment& now) {
+  auto* x = find_leased(id, fence, limits);
+  if (!x)
+    return std::nullopt;
+  auto lease = failover_terms_of(x->state.worker)->lease;
+  if (!x->stop) {
+    x->stop = x->state.cancel_requested ? stop_reason::cancelled : exceeded_limit(*x, now);
+    auto until = now.steady + (x->stop ? worker_limits::stop_grace : lease);
+    x->held_until = until;
+    if (!x->pool)
+      lose_at(*x, x->stop || !must_not_run_twice(*x->spec) ? until : std::max(until, x->lost_at.value_or(until)));
+  }
+  return worker_report_reply::renewal{id, fence, lease, x->stop};
+}
+
+bool attempts::take_from_worker(attempt_outcome& x, const access_limits& limits, const moment& now,
+                                std::function<void(bool)> acknowledge) {
+  auto* running = find_leased(x.id, x.fence, limits);
+  if (!running)
+    return false;
+  if (auto limit = exceeded_limit(*running, now)) {
+    running->overruled = x.kind == violation::none;
+    if (running->overruled)
+      x.result = nullptr;
+    fail_by_limit(x, *running->spec, limit);
+  }
+  x.started_at = running->state.started_at;
+  if (x.started_at && x.execution.count() <= 0)
+    x.execution = now.corrections.age(*x.started_at, now.wall);
+  if (auto* pool = std::exchange(running->pool, nullptr)) { // no claim waits for its slot
+    talk_.say(*pool, stop_attempt{x.id, x.fence, cancellation::cause::stale});
+    handed_over_[key_of(x.id, x.fence)] = {pool, running->demand, running->spec->importance};
+  }
+  running->acknowledge = std::move(acknowledge);
+  return true;
+}
+
+bool attempts::outlives_pool(const attempt_outcome& x, const fleet::pool& from, time_point now) {
+  auto* running = x.kind == violation::lost && x.started_at ? find_leased(x.id, x.fence, {}) : nullptr;
+  if (!running || !running->held_until || *running->held_until <= now)
+    return false;
+  if (running->pool)
+    leave_pool(*running, *running->held_until);
+  assignment_batch settled;
+  settled.settled.push_back({x.id, x.fence, false});
+  talk_.tell(from, std::move(settled));
+  return true;
+}
+
+std::string attempts::task_type_of(const std::string& worker) const {
+  for (const auto& [id, x] : running_)
+    if (x.state.worker == worker && !x.finishing && !is_driven(x.state))
+      return x.spec->task_type;
+  return {};
+}
+
+} // namespace overwatch

@@ -1,0 +1,355 @@
+#include "tests/simulation/worker_cluster.hpp"
+
+#include "actors/execution/worker_sessions.hpp"
+#include "tests/simulation/simulated_node.hpp"
+#include "tests/support/virtual_time.hpp"
+
+#include <algorithm>
+#include <array>
+#include <functional>
+#include <optional>
+
+namespace overwatch::simulation {
+
+namespace {
+
+constexpr milliseconds worker_step{10};
+constexpr milliseconds worker_lease{15'000};
+constexpr milliseconds claim_wait{1'000};
+constexpr uint32_t worker_slots = 3;
+constexpr auto remote_type = "remote";
+
+using three_nodes = std::array<std::unique_ptr<simulated_node>, 3>;
+
+/// Calls `then` with the reply or the error, unless the node dies first.
+template <class Reply, class Request>
+void ask_node(node_world& world, simulated_node& node, Request what, std::function<void(Reply*, ec)> then) {
+  if (!node.is_up())
+    return;
+  auto tell = [&world, life = node.life().id(), then = std::move(then)](Reply* reply, ec code) {
+    if (world.net.living(life) != nullptr)
+      then(reply, code);
+  };
+  node.call([front = node.front(), what = std::move(what), tell](caf::event_based_actor* self) {
+    self->request(front, std::chrono::seconds{100}, what)
+      .then([tell](Reply& reply) { tell(&reply, ec::none); },
+            [tell](const caf::error& why) { tell(nullptr, overwatch::describe(why).code); });
+  });
+}
+
+/// A worker that follows docs/workers.md. Its handlers complete unless they are stopped.
+class attached_program {
+public:
+  attached_program(node_world& world, three_nodes& nodes, host_id number)
+    : world_{world}, nodes_{nodes}, number_{number},
+      is_behind_proxy_{world.random.one_in(2)}, node_{world.random.number(0, 2)} {}
+
+  void step() {
+    for (auto& [which, x] : running_)
+      if (!x.outcome && now() >= x.ends_at)
+        end(which, x, true);
+      else if (!x.outcome && x.is_exclusive && now() - x.renewed >= worker_lease * 4 / 5)
+        end(which, x, false);
+    if (is_free(beats_) && now() >= next_beat_ && !running_.empty())
+      send_heartbeat();
+    if (is_free(work_) && is_registered_)
+      send_work();
+    else if (work_.until == milliseconds{0})
+      send_registration();
+  }
+
+  void cut_off_for(milliseconds duration) { cut_until_ = now() + duration; }
+  bool has_registered() const { return !id_.empty(); }
+  uint64_t stopped() const { return stopped_; }
+  uint64_t fenced() const { return fenced_; }
+
+private:
+  struct attempt {
+    milliseconds ends_at{0};
+    milliseconds renewed{0};
+    bool is_exclusive = false;
+    std::optional<worker_outcome> outcome;
+  };
+
+  // Carries one request at a time.
+  struct lane {
+    uint64_t number = 0;
+    milliseconds until{0}; // 0: free
+  };
+
+  milliseconds now() const { return world_.time.now(); }
+
+  bool is_free(lane& x) {
+    if (x.until != milliseconds{0} && now() >= x.until) {
+      x = {x.number + 1, {}};
+      ++node_;
+    }
+    return x.until == milliseconds{0};
+  }
+
+  template <class Reply, class Request>
+  void send(lane& on, milliseconds timeout, Request what, std::function<void(Reply&)> then) {
+    constexpr milliseconds pause{200};
+    node_ += is_behind_proxy_ ? world_.random.number(0, 2) : 0;
+    auto& node = *nodes_.at(node_ % nodes_.size());
+    on = {on.number + 1, now() + (node.is_up() ? timeout : pause)};
+    if (now() < cut_until_)
+      return;
+    ask_node<Reply>(world_, node, std::move(what), [this, &on, number = on.number, pause, then](Reply* reply, ec code) {
+      if (on.number != number || now() < cut_until_)
+        return;
+      on.until = reply != nullptr ? milliseconds{0} : now() + pause;
+      if (reply != nullptr)
+        then(*reply);
+      else if (code == ec::not_found)
+        is_registered_ = false;
+    });
+  }
+
+  void send_registration() {
+    register_worker_request request{"program", {{remote_type, worker_slots}}, {}, {}};
+    send<worker_registration>(work_, worker_lease / 3, std::move(request), [this](worker_registration& x) {
+      id_ = x.worker;
+      is_registered_ = true;
+    });
+  }
+
+  void send_heartbeat() {
+    sync_request request{id_};
+    std::vector<attempt_name> listed;
+    for (const auto& [which, x] : running_) {
+      request.running.push_back({which.id, which.fence, {}, {}, {}});
+      listed.push_back(which);
+    }
+    send<sync_reply>(beats_, worker_lease / 5, std::move(request), [this, listed, sent = now()](sync_reply& reply) {
+      next_beat_ = sent + worker_lease / 5;
+      for (const auto& which : listed)
+        if (auto x = running_.find(which); x != running_.end())
+          x->second.renewed = sent;
+      obey(reply.stops);
+    });
+  }
+
+  void send_work() {
+    sync_request request{id_};
+    for (const auto& [which, x] : running_)
+      if (x.outcome)
+        request.outcomes.push_back(*x.outcome);
+    auto free = worker_slots + request.outcomes.size() - std::min<size_t>(running_.size(), worker_slots);
+    if (free > 0)
+      request.claims[remote_type] = static_cast<uint32_t>(free);
+    else
+      return;
+    request.wait = claim_wait;
+    send<sync_reply>(work_, claim_wait + worker_lease / 5, std::move(request), [this](sync_reply& reply) {
+      for (const auto& receipt : reply.receipts)
+        if (receipt.error.code != ec::unavailable)
+          running_.erase({receipt.id, receipt.fence});
+      for (const auto& x : reply.attempts)
+        begin(x);
+      obey(reply.stops);
+    });
+  }
+
+  void begin(const claimed_attempt& x) {
+    const auto& spec = *x.task.spec;
+    world_.checker.began(number_, spec, x.fence);
+    auto longest = world_.random.one_in(2) ? milliseconds{40'000} : milliseconds{2'000};
+    running_[{spec.id, x.fence}] = {now() + world_.random.between(milliseconds{1}, longest), now(),
+                                    must_not_run_twice(spec), std::nullopt};
+  }
+
+  void end(const attempt_name& which, attempt& x, bool completed) {
+    world_.checker.ended(number_, which.id, which.fence, completed ? violation::none : violation::exception);
+    stopped_ += completed ? 0 : 1;
+    auto& outcome = x.outcome.emplace();
+    outcome.how.id = which.id;
+    outcome.how.fence = which.fence;
+    outcome.how.completed = completed;
+    outcome.released = !completed;
+  }
+
+  void obey(const std::vector<attempt_stop>& stops) {
+    for (const auto& stop : stops)
+      if (auto x = running_.find({stop.id, stop.fence}); x != running_.end() && !x->second.outcome) {
+        fenced_ += stop.reason == stop_reason::stale ? 1 : 0;
+        end(x->first, x->second, false);
+      }
+  }
+
+  node_world& world_;
+  three_nodes& nodes_;
+  host_id number_;
+  bool is_behind_proxy_; // each request goes to any node
+  uint64_t node_;
+  std::string id_;
+  bool is_registered_ = false;
+  lane beats_;
+  lane work_;
+  milliseconds next_beat_{0};
+  milliseconds cut_until_{0};
+  std::map<attempt_name, attempt> running_;
+  uint64_t stopped_ = 0;
+  uint64_t fenced_ = 0; // of those: the cluster had given them to another worker
+};
+
+class worker_cluster {
+public:
+  worker_cluster(uint64_t seed, mutation fault) : world_{seed}, ids_{seed}, is_gentle_{seed % 2 == 0} {
+    constexpr host_id first_program = 1'000'000;
+    world_.fault = fault;
+    world_.with_sessions = true;
+    world_.any_order = world_.random.one_in(2);
+    // The planted bug renames pools, which would also break the division of slots among partitions.
+    world_.partitions = world_.random.one_in(3) && fault == mutation::none ? 3 : 1;
+    const std::vector<std::string> names{"n1", "n2", "n3"};
+    for (size_t i = 0; i < nodes_.size(); ++i) {
+      nodes_.at(i) = std::make_unique<simulated_node>(world_, names[i], names);
+      nodes_.at(i)->set_clock_rate(static_cast<int>(world_.random.number(94, 106)));
+      nodes_.at(i)->start();
+      programs_.push_back(std::make_unique<attached_program>(world_, nodes_, first_program + i));
+    }
+  }
+
+  std::string run() {
+    pass_until([this] { return is_formed(); }, "no cluster forms");
+    for (int round = 0; round < 3; ++round) {
+      submit();
+      pass(milliseconds{500}, milliseconds{3'000});
+      disturb();
+      for (int i = 0; i < 2 && !is_gentle_; ++i) {
+        programs_.at(world_.random.number(0, 2))->cut_off_for(world_.random.between(worker_step, 2 * worker_lease));
+        pass(worker_step, milliseconds{6'000});
+        disturb();
+      }
+      pass(milliseconds{200}, milliseconds{25'000});
+      heal();
+      pass_until([this] { return is_formed(); }, "the cluster does not recover");
+      pass(milliseconds{3'000}, milliseconds{6'000});
+    }
+    pass_until([this] { return all_completed(); }, "not all tasks complete");
+    for (const auto* name : {"n1", "n2"}) // their workers have to move to the third node
+      ask_node<cluster_status>(world_, any_node(), drain_node_request{name}, [](cluster_status*, ec) {});
+    pass(milliseconds{3'000}, milliseconds{4'000});
+    submit();
+    pass(milliseconds{3'000}, milliseconds{4'000});
+    pass_until([this] { return all_completed(); }, "workers stay at drained nodes");
+    return std::to_string(world_.checker.tasks().size()) + " tasks, " + std::to_string(world_.checker.attempts) +
+           " attempts, history " + std::to_string(world_.net.digest());
+  }
+
+private:
+  void advance() {
+    world_.time.run_until(world_.time.now() + milliseconds{2});
+    if (world_.time.now().count() % worker_step.count() == 0)
+      for (auto& x : programs_)
+        x->step();
+    for (auto& x : nodes_)
+      x->run();
+    if (const auto& finding = world_.checker.finding(); !finding.empty())
+      throw broken_rule{finding};
+    for (const auto& x : programs_) // a node that is cut off may still tell its workers to hand attempts back
+      if (is_gentle_ && (was_cut_ ? x->fenced() : x->stopped()) > 0)
+        throw broken_rule{"a healthy worker lost an attempt because one node failed"};
+  }
+
+  void pass(milliseconds least, milliseconds most) {
+    for (auto end = world_.time.now() + world_.random.between(least, most); world_.time.now() < end;)
+      advance();
+  }
+
+  void pass_until(const std::function<bool()>& done, const char* otherwise) {
+    for (auto end = world_.time.now() + milliseconds{600'000}; !done(); pass(worker_step, 20 * worker_step))
+      if (world_.time.now() > end)
+        throw broken_rule{otherwise};
+  }
+
+  const replica_state* leader_of(partition_id partition) const {
+    for (const auto& x : nodes_)
+      if (x->leads(partition))
+        return x->replica_of(partition);
+    return nullptr;
+  }
+
+  bool is_formed() const {
+    for (partition_id partition = 0; partition < world_.partitions; ++partition) {
+      const auto* leader = leader_of(partition);
+      if (leader == nullptr)
+        return false;
+      const auto members = leader->log->log().configuration().members;
+      if (std::count_if(members.begin(), members.end(), [](const auto& x) { return x.voter; }) < 3)
+        return false;
+    }
+    return std::all_of(programs_.begin(), programs_.end(), [](const auto& x) { return x->has_registered(); });
+  }
+
+  bool all_completed() const {
+    const auto& tasks = world_.checker.tasks();
+    return !tasks.empty() && std::all_of(tasks.begin(), tasks.end(), [this](const task_id& id) {
+      const auto* leader = leader_of(id.partition());
+      auto task = leader != nullptr ? leader->machine->find(id) : std::nullopt;
+      return task && task->state.status == task_status::completed;
+    });
+  }
+
+  void submit() {
+    submit_request request;
+    for (int i = 0; i < 8; ++i) {
+      auto spec = std::make_shared<task_spec>();
+      spec->name = "task";
+      spec->task_type = remote_type;
+      auto partition = static_cast<partition_id>(world_.random.number(0, world_.partitions - 1));
+      if (i < 4) {
+        spec->resources.exclusive = {i % 2 == 0 ? "door" : "window"};
+        partition = control_partition;
+      }
+      spec->id = ids_.next(test::virtual_beginning + world_.time.now(), partition);
+      request.tasks.push_back({std::move(spec), std::make_shared<const std::string>("{}")});
+    }
+    ask_node<submit_reply>(world_, any_node(), std::move(request), [this](submit_reply* reply, ec) {
+      if (reply != nullptr)
+        for (const auto& receipt : reply->receipts)
+          world_.checker.acknowledged(receipt);
+    });
+  }
+
+  simulated_node& any_node() { return *nodes_.at(world_.random.number(0, 2)); }
+
+  void disturb() {
+    auto& victim = any_node();
+    if (victim.is_up() && !world_.random.one_in(3)) {
+      victim.crash();
+      return;
+    }
+    was_cut_ = true;
+    auto breaks = world_.random.one_in(2);
+    for (const auto& other : nodes_) {
+      if (other.get() == &victim || (!is_gentle_ && world_.random.one_in(3)))
+        continue;
+      world_.net.cut(victim.name(), other->name());
+      world_.net.cut(other->name(), victim.name());
+      if (breaks)
+        world_.net.break_connections(victim.name(), other->name());
+    }
+  }
+
+  void heal() {
+    world_.net.heal();
+    for (auto& x : nodes_)
+      if (!x->is_up())
+        x->start();
+  }
+
+  node_world world_;
+  task_id_generator ids_;
+  bool is_gentle_;
+  bool was_cut_ = false;
+  std::vector<std::unique_ptr<attached_program>> programs_; // outlive the nodes, whose actors refer to them
+  three_nodes nodes_;
+};
+
+} // namespace
+
+std::string run_worker_cluster(uint64_t seed, mutation fault) { return worker_cluster{seed, fault}.run(); }
+
+} // namespace overwatch::simulation

@@ -1,0 +1,16 @@
+#pragma once
+
+#include "tests/simulation/log_node.hpp"
+
+#include <cstdint>
+#include <string>
+
+namespace overwatch::simulation {
+
+/// Runs three nodes with three attached workers, and returns a summary. Throws `broken_rule`.
+///
+/// Even seeds lose one node at a time, and no attempt may be rerun for it. Odd seeds overlap faults and also cut
+/// workers off. In all seeds every task completes, and no exclusive name is held twice.
+std::string run_worker_cluster(uint64_t seed, mutation fault = mutation::none);
+
+} // namespace overwatch::simulation
