@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { App, type Monitor, type Progress, type TaskFilter, Worker } from '@overwatch/client';
+import { App, type Monitor, type Progress, type TaskFilter, type TaskHandler, Worker } from '@overwatch/client';
 import { LocalNode, runTask } from '@overwatch/client/testing';
 
 const app = new App();
@@ -23,6 +23,17 @@ const generate = app.task('code_generation', async (ctx, { framework }: { framew
   await progressSeen;
   return { code: `// ${framework}` };
 });
+
+class Converter implements TaskHandler<{ file: string }, string> {
+  constructor(private readonly extension: string) {}
+  canHandle(_: unknown, { file }: { file: string }) {
+    return file.endsWith(this.extension);
+  }
+  async execute() {
+    return this.extension;
+  }
+}
+const convert = app.task('convert', [new Converter('.png'), new Converter('.txt')]);
 
 export async function rejectedByTheCompiler(): Promise<void> {
   // @ts-expect-error the payload is required
@@ -52,6 +63,33 @@ test('a handler runs without a node', async () => {
   assert.deepEqual(updates, [{ percent: 50, message: 'scaled' }]);
   assert.deepEqual(lines, [{ level: 'info', message: 'resized', data: { path: 'a.png' } }]);
   await assert.rejects(runTask(app, spec, { signal: AbortSignal.abort() }), { reason: 'cancelled' });
+});
+
+test('the first handler object that can handle a task runs it', async () => {
+  const extension: string = await runTask(app, convert.spec({ file: 'a.txt' }));
+  assert.equal(extension, '.txt');
+  await assert.rejects(runTask(app, convert.spec({ file: 'a.pdf' })), /no handler of the task type 'convert'/);
+});
+
+test('a rollback follows a failure or a stop, and its own failure is final', async () => {
+  const local = new App();
+  const undone: string[] = [];
+  const stop = new AbortController();
+  const rollback = ({ name }: { name: string }) => {
+    undone.push(name);
+    if (name === 'stuck') throw new Error('disk full');
+  };
+  const publish = local.task('publish', { rollback }, ({ name }) => {
+    if (name === 'stopped') stop.abort();
+    else if (name !== 'fine') throw new RangeError('too long');
+  });
+  const run = (name: string) => runTask(local, publish.spec({}, { name }), { signal: stop.signal });
+  await run('fine');
+  await assert.rejects(run('failed'), RangeError);
+  await assert.rejects(run('stuck'), { name: 'NonRetryableError', message: /too long; rollback failed.*disk full/ });
+  await assert.rejects(run('stopped'), { reason: 'cancelled' });
+  await assert.rejects(run('never started'), { reason: 'cancelled' });
+  assert.deepEqual(undone, ['failed', 'stuck', 'stopped']);
 });
 
 describe('with a node', { timeout: 200_000 }, () => {

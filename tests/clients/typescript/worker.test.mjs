@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
 import { AccessDeniedError, App, Client, NonRetryableError, Worker } from '@overwatch/client';
-import { LocalNode } from '@overwatch/client/testing';
+import { LocalNode, runTask } from '@overwatch/client/testing';
 import { app as isolatedApp } from './app.mjs';
 import { aborted, collect, defer, first, PATIENT_NODE, PATIENT_WORKER, proxy, serve, until } from './support.mjs';
 
@@ -251,6 +251,46 @@ describe('worker', { concurrency: 6 }, () => {
     assert.deepEqual(calls, ['outer', 'inner']);
     await assert.rejects((await timed.submit({ wait: true }, { timeout: '3s' })).result(), { kind: 'timeout' });
     assert.equal(await until(() => reason), 'timeout');
+  });
+
+  test('console output and child tasks belong to the attempt that made them', async (t) => {
+    const app = createApp();
+    const leaf = app.task('leaf', () => {});
+    let ended = false;
+    let late;
+    const talks = app.task('talks', async (ctx) => {
+      const child = await leaf.submit();
+      console.warn('%s says', ctx.name, { n: 1 });
+      late ??= until(() => ended).then(() => console.log('too late'));
+      return (await child.info()).origin;
+    });
+    await start(t, app);
+    const handles = await Promise.all(['a', 'b'].map((name) => talks.submit({}, { name })));
+    for (const [index, handle] of handles.entries()) {
+      assert.deepEqual(await handle.result(), { kind: 'task', id: handle.id });
+      const lines = (await collect(handle.logs())).map(({ level, message }) => [level, message]);
+      assert.deepEqual(lines, [['warning', `${'ab'[index]} says { n: 1 }`]]);
+    }
+    ended = true;
+    await late;
+    await (await leaf.submit()).result();
+    assert.deepEqual(app.warnings, []);
+  });
+
+  test('a rule runs once per interval across workers, and a repeated run submits nothing twice', async (t) => {
+    const app = createApp();
+    const digest = app.task('digest', () => {});
+    app.rule('digests', '1s', async function* () {
+      yield digest.spec();
+    });
+    defer(t, () => client.deleteSchedule('rule.digests'));
+    await Promise.all([start(t, app), start(t, app)]);
+    const list = () => collect(client.listTasks({ taskType: 'digest' }));
+    const generated = await until(() => list().then((tasks) => tasks.length > 1 && tasks));
+    const runs = await Promise.all(generated.map(({ origin }) => client.handle(origin.id).info()));
+    assert.deepEqual(new Set(runs.map(({ origin }) => origin.id)), new Set(['rule.digests']));
+    assert.equal(new Set(runs.map(({ id }) => id)).size, generated.length);
+    assert.deepEqual(await runTask(app, { taskType: 'rule.digests', id: runs[0].id }), [generated[0].id]);
   });
 
   test('a heartbeat that is refused for one attempt does not harm the others', async (t) => {

@@ -1,12 +1,31 @@
 import { inspect } from 'node:util';
 import { Client } from './client';
 import type { Context } from './context';
-import { mergeOptions } from './fields';
+import { mergeOptions, milliseconds } from './fields';
 import type { TaskHandle } from './handle';
-import type { ClientOptions, TaskOptions, TaskSpec } from './types';
+import { childId } from './ids';
+import type { ClientOptions, Duration, TaskOptions, TaskSpec } from './types';
 
 /** Runs one attempt. The payload is a JSON object; the result is any JSON value of up to 1 MiB. */
 export type Handler<Payload, Result> = (ctx: Context, payload: Payload) => Result | Promise<Result>;
+
+/**
+ * Undoes the effects of an attempt that failed with `error` or was stopped. It is skipped if the worker has lost the
+ * attempt, because the next one may be running. If it throws, the task is not retried.
+ */
+export type Rollback = (ctx: Context, error: unknown) => unknown;
+
+/** A handler with state. One instance serves all concurrent attempts. */
+export interface TaskHandler<Payload = Record<string, unknown>, Result = unknown> {
+  /** Whether this handler takes the task. If not, the next one is asked. Default: true. */
+  canHandle?(ctx: Context, payload: Payload): boolean | Promise<boolean>;
+  execute(ctx: Context, payload: Payload): Result | Promise<Result>;
+  /** See `Rollback`. It replaces that of the task definition. */
+  rollback?(ctx: Context, error: unknown): unknown;
+}
+
+/** Returns or yields the tasks to submit. */
+export type Rule = () => Iterable<TaskSpec> | AsyncIterable<TaskSpec> | Promise<Iterable<TaskSpec>>;
 
 /** Wraps every attempt. It returns the attempt's result, usually that of `next()`. */
 export type Middleware = (ctx: Context, next: () => Promise<unknown>) => unknown;
@@ -17,6 +36,7 @@ export interface TaskDefinition extends Omit<TaskOptions, 'id'> {
   slots?: number;
   /** Runs each attempt in a reusable child process, which is killed if it does not stop. */
   process?: boolean;
+  rollback?: Rollback;
 }
 
 /** The payload may be left out if it has no required member. */
@@ -34,8 +54,11 @@ export interface Task<Payload extends object, Result> {
   spec(...args: SubmitArguments<Payload>): TaskSpec<Result>;
 }
 
+type Handlers<Payload, Result> = Handler<Payload, Result> | readonly TaskHandler<Payload, Result>[];
+
 interface Registration {
-  handler: Handler<never, unknown>;
+  handlers: readonly TaskHandler[];
+  rollback: Rollback | undefined;
   slots: number | undefined;
   process: boolean;
 }
@@ -44,7 +67,10 @@ interface Registration {
 export class App {
   /** @internal */
   readonly types = new Map<string, Registration>();
-  readonly #middleware: Middleware[] = [];
+  /** @internal The interval of each rule, by its task type. */
+  readonly rules = new Map<string, Duration>();
+  /** @internal */
+  readonly middleware: Middleware[] = [];
   readonly #submitHooks: ((spec: TaskSpec) => void)[] = [];
   #client!: Client;
 
@@ -64,29 +90,30 @@ export class App {
     this.#client.connection.submitHooks = this.#submitHooks;
   }
 
-  /** Defines a task type. Its name has 1 to 64 characters of `a-z`, `0-9`, `_`, `.` and `-`. */
-  task<Payload extends object, Result>(taskType: string, handler: Handler<Payload, Result>): Task<Payload, Result>;
+  /**
+   * Defines a task type. Its name has 1 to 64 characters of `a-z`, `0-9`, `_`, `.` and `-`. `handler` is a function,
+   * or a list of objects of which the first that can handle a task runs it.
+   */
+  task<Payload extends object, Result>(taskType: string, handler: Handlers<Payload, Result>): Task<Payload, Result>;
   task<Payload extends object, Result>(
     taskType: string,
     definition: TaskDefinition,
-    handler: Handler<Payload, Result>,
+    handler: Handlers<Payload, Result>,
   ): Task<Payload, Result>;
-  task(
-    taskType: string,
-    second: TaskDefinition | Handler<object, unknown>,
-    third?: Handler<object, unknown>,
-  ): Task<object, unknown> {
-    const [definition, handler] = typeof second === 'function' ? [{}, second] : [second, third];
+  task(taskType: string, second: object, third?: object): Task<object, unknown> {
+    const [definition, handler] = third === undefined ? [{}, second] : [second, third];
     if (typeof taskType !== 'string' || !/^[a-z0-9_.-]{1,64}$/.test(taskType)) {
       throw new TypeError(`invalid task type ${inspect(taskType)}: use 1 to 64 characters of a-z, 0-9, _, . and -`);
     }
-    if (typeof handler !== 'function' || (third && typeof second === 'function')) {
-      throw new TypeError(`the last argument of task('${taskType}', ...) must be its handler`);
+    const handlers = Array.isArray(handler) ? [...handler] : [{ execute: handler }];
+    if (!handlers.length || handlers.some((each) => typeof each?.execute !== 'function')) {
+      const expected = 'its handler: a function, or a list of objects with an execute method';
+      throw new TypeError(`the last argument of task('${taskType}', ...) must be ${expected}`);
     }
     if (this.types.has(taskType)) throw new TypeError(`the task type '${taskType}' is already defined; rename one`);
-    const { slots, process = false, ...defaults }: TaskDefinition = definition;
+    const { slots, process = false, rollback, ...defaults }: TaskDefinition = definition;
     if (slots !== undefined) checkSlots(slots);
-    this.types.set(taskType, { handler, slots, process });
+    this.types.set(taskType, { handlers, rollback, slots, process });
     return {
       taskType,
       submit: (payload, options) => this.#client.submit(taskType, payload, mergeOptions(defaults, options)),
@@ -94,25 +121,30 @@ export class App {
     };
   }
 
+  /**
+   * Defines a function that generates tasks. It runs on one worker once per `interval` (at least 1 s). Workers create
+   * the schedule `rule.NAME` for it, so they need the operator role. The schedule stays until it is deleted.
+   */
+  rule(name: string, interval: Duration, generate: Rule): void {
+    if (milliseconds('interval', interval) < 1000) throw new RangeError(`interval is '${interval}'; the minimum is '1s'`);
+    this.task(`rule.${name}`, { slots: 1 }, async (ctx) => {
+      const specs: TaskSpec[] = [];
+      for await (const spec of await generate()) specs.push(spec);
+      const submit = async ({ taskType, payload, ...options }: TaskSpec, index: number) =>
+        (await this.#client.submit(taskType, payload, { ...options, id: options.id ?? childId(ctx.id, index) })).id;
+      return Promise.all(specs.map(submit));
+    });
+    this.rules.set(`rule.${name}`, interval);
+  }
+
   /** Adds middleware. The first one added is the outermost. */
   use(middleware: Middleware): void {
-    this.#middleware.push(middleware);
+    this.middleware.push(middleware);
   }
 
   /** Adds a function that may change each submitted task, such as its `context`. It runs inside the submit call. */
   beforeSubmit(hook: (spec: TaskSpec & { context: Record<string, string> }) => void): void {
     this.#submitHooks.push(hook as (spec: TaskSpec) => void);
-  }
-
-  /** @internal Runs the middleware and the handler. */
-  async execute(ctx: Context): Promise<unknown> {
-    const registration = this.types.get(ctx.taskType);
-    if (!registration) throw new TypeError(`the app has no task type '${ctx.taskType}'; define it with app.task`);
-    const call = async (index: number): Promise<unknown> => {
-      const middleware = this.#middleware[index];
-      return middleware ? middleware(ctx, () => call(index + 1)) : registration.handler(ctx, ctx.payload as never);
-    };
-    return call(0);
   }
 }
 

@@ -2,6 +2,8 @@ import { Connection } from './connection';
 import { openEvents } from './events';
 import { type Fields, fromApi, pathOf, taskFields, toApi } from './fields';
 import { cancel, TaskHandle } from './handle';
+import { newId } from './ids';
+import { currentContext } from './run';
 import type * as api from './types';
 
 const PAGE_SIZE = 1000;
@@ -77,7 +79,7 @@ export class Client {
     options: { id?: string; compensate?: boolean } = {},
   ): Promise<Workflow<Specs>> {
     const steps = Object.entries(tasks).map(([step, spec]) => this.#fields({ ...spec, name: step }));
-    const body = { ...options, id: options.id ?? this.connection.submitter.newId(), name, tasks: steps };
+    const body = { ...options, id: options.id ?? newId(), name, tasks: steps };
     const send = () => this.connection.send<api.WorkflowInfo>('POST', '/workflows', { body });
     const stored = (await this.connection.withTypes(Object.values(tasks), send)).body;
     const handles = Object.fromEntries(stored.tasks.map((task) => [task.name, this.handle(task.id)]));
@@ -239,7 +241,10 @@ export class Client {
     const { submitHooks } = this.connection;
     const own = submitHooks.length ? { ...spec, context: { ...spec.context } } : spec;
     for (const hook of submitHooks) hook(own);
-    return taskFields(own);
+    const fields = taskFields(own);
+    const parent = currentContext();
+    if (parent) fields.origin = { kind: 'task', id: parent.id };
+    return fields;
   }
 
   async *#pages<Item>(collection: 'keys' | 'alerts', query: Fields, cursorName: string): AsyncGenerator<Item, void> {

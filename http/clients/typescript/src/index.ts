@@ -1,6 +1,15 @@
 // Only the names listed here and those of `@overwatch/client/testing` are public.
 
-export { App, type Handler, type Middleware, type Task, type TaskDefinition } from './app';
+export {
+  App,
+  type Handler,
+  type Middleware,
+  type Rollback,
+  type Rule,
+  type Task,
+  type TaskDefinition,
+  type TaskHandler,
+} from './app';
 export { Client, type Subscription, type Workflow } from './client';
 export { AttemptStoppedError, type Context, type Parent, type StopReason } from './context';
 export {

@@ -204,10 +204,9 @@ export class Session {
 
   /** Queues the outcome. It is sent until it is durable or refused, or the attempt's lease expires. */
   finish(attempt: Attempt, outcome: Outcome): void {
-    const { stopReason } = attempt;
-    const stopped = stopReason && { message: `stopped: ${stopReason}`, retryable: true, seconds: outcome.seconds };
     attempt.ended = true;
-    if (!attempt.givenUp) attempt.outcome = outcomeMembers(stopped ?? outcome);
+    if ('result' in outcome) attempt.givenUp = false;
+    if (!attempt.givenUp) attempt.outcome = outcomeMembers(outcome);
     if (attempt.givenUp || attempt.hasBacklog) this.#heartbeatDue.notify();
     this.#finishDue.notify();
   }

@@ -1,9 +1,9 @@
 // Combines concurrent submits into batch requests. Client-chosen ids make every batch safe to repeat.
 
-import { randomUUID } from 'node:crypto';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { ApiError, errorFromProblem, OutcomeUnknownError, type Problem, UnavailableError } from './errors';
 import type { Fields } from './fields';
+import { newId } from './ids';
 import { encode } from './json';
 import type { Transport } from './transport';
 
@@ -28,8 +28,6 @@ interface Pending {
   reject(error: unknown): void;
 }
 
-const hex = (value: number, digits: number) => value.toString(16).padStart(digits, '0');
-
 /** Keeps one batch in flight; the submits that arrive meanwhile form the next. */
 export class Submitter {
   readonly #transport: Transport;
@@ -37,25 +35,9 @@ export class Submitter {
   #queuedBytes = 0;
   #sending = false;
   #partitions = 0; // not known yet
-  #idTime = 0;
-  #idSequence = 0;
 
   constructor(transport: Transport) {
     this.#transport = transport;
-  }
-
-  /** Returns a UUIDv7 in Overwatch's layout: 48 bits of time, 12 of sequence, 16 of partition, 46 random. */
-  newId(partition = 0): string {
-    const now = Date.now();
-    if (now > this.#idTime || ++this.#idSequence > 0xfff) {
-      this.#idTime = Math.max(now, this.#idTime + 1);
-      this.#idSequence = 0;
-    }
-    const time = hex(this.#idTime, 12);
-    const random = randomUUID().slice(-12);
-    const low = hex(((partition & 3) << 2) | (Number.parseInt(random.charAt(0), 16) & 3), 1) + random.slice(1);
-    const variant = hex(0x8000 | (partition >> 2), 4);
-    return `${time.slice(0, 8)}-${time.slice(8)}-7${hex(this.#idSequence, 3)}-${variant}-${low}`;
   }
 
   /** Resolves with the id of the stored task. */
@@ -148,7 +130,7 @@ export class Submitter {
     const partition = Math.floor(Math.random() * this.#partitions);
     for (const task of batch) {
       if (task.id !== undefined) continue;
-      task.id = this.newId(task.anyPartition ? partition : 0);
+      task.id = newId(task.anyPartition ? partition : 0);
       task.body = `{"id":"${task.id}",${task.body.slice(1)}`;
     }
   }

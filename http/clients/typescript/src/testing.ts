@@ -7,10 +7,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { App } from './app';
-import { AttemptStoppedError, type Parent } from './context';
+import type { Parent } from './context';
 import { OverwatchError } from './errors';
-import { createContext, encodeResult, type Report } from './executor';
+import type { Report } from './executor';
 import { decode, encode } from './json';
+import { Run } from './run';
 import { forwardAbort } from './sync';
 import { Transport } from './transport';
 import type { LogLevel, Progress, TaskSpec } from './types';
@@ -30,7 +31,7 @@ export interface RunOptions {
 
 /**
  * Runs one attempt in this process, without a node. Resolves with its result or rejects with the handler's error. As in
- * a worker, the middleware runs, and the payload and the result pass through JSON.
+ * a worker, middleware, `canHandle` and rollback run, and the payload and the result pass through JSON.
  */
 export async function runTask<Result>(app: App, spec: TaskSpec<Result>, options: RunOptions = {}): Promise<Result> {
   const { attempt = 1, parents = [], signal, onProgress, onLog } = options;
@@ -42,13 +43,9 @@ export async function runTask<Result>(app: App, spec: TaskSpec<Result>, options:
     if (message.kind === 'progress') onProgress?.({ percent: message.percent, message: message.message });
     if (message.kind === 'log') for (const entry of message.entries) onLog?.(decode(entry) as never);
   };
-  const controller = new AbortController();
-  const cancel = { abort: () => controller.abort(new AttemptStoppedError('cancelled')) };
-  const unlink = forwardAbort(signal, cancel);
-  const assignment = { ...fields, key: id, token: `1.${attempt}`, timeoutMs: 1_800_000 };
-  const result = await app.execute(createContext(assignment, report, () => controller.signal)).finally(unlink);
-  controller.signal.throwIfAborted();
-  return decode(encodeResult(result)) as Result;
+  const run = new Run({ ...fields, key: id, token: `1.${attempt}`, timeoutMs: 1_800_000 }, report);
+  const unlink = forwardAbort(signal, { abort: () => run.stop('cancelled') });
+  return decode(await run.execute(app).finally(unlink)) as Result;
 }
 
 export interface LocalNodeOptions {

@@ -119,6 +119,8 @@ export interface TaskInfo<Result = unknown> extends TaskSummary {
   executionTime: number | null;
   node: string | null;
   worker: string | null;
+  /** What submitted it, such as a `task` or a `schedule`. */
+  origin: { kind: string; id: string | null };
   workflow: string | null;
   dependsOn: string[];
   uniqueKey: string | null;

@@ -1,8 +1,10 @@
 import { hostname } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker as Thread } from 'node:worker_threads';
 import { type App, checkSlots } from './app';
-import { errorFromProblem, OverwatchError } from './errors';
+import type { Client } from './client';
+import { errorFromProblem, NotFoundError, OverwatchError, UnavailableError } from './errors';
 import { Executor, moduleUrl } from './executor';
 import { milliseconds } from './fields';
 import { CHILD_MARK } from './processes';
@@ -34,6 +36,7 @@ const SIGNALS = ['SIGTERM', 'SIGINT'];
 /** Runs an app's handlers. A worker can be started once. Background errors go to the app's `onError`. */
 export class Worker {
   readonly #app: App;
+  readonly #client: Client;
   readonly #config: Omit<SupervisorConfig, 'port'>;
   readonly #onError: (error: unknown) => void;
   #port: MessagePort | undefined;
@@ -58,6 +61,7 @@ export class Worker {
     }
     const types = Object.fromEntries(taskTypes.map((type) => [type, app.types.get(type)?.slots ?? slots]));
     this.#app = app;
+    this.#client = app.client;
     this.#onError = app.client.connection.onError;
     this.#config = {
       settings: app.client.connection.settings,
@@ -72,7 +76,7 @@ export class Worker {
 
   /**
    * Resolves when the worker has registered, or was stopped before that. It waits for an unreachable cluster, and
-   * rejects with an `ApiError` if the cluster refuses the worker.
+   * rejects with an `ApiError` if the cluster refuses the worker or the schedule of one of its rules.
    */
   async start(): Promise<void> {
     if (CHILD_MARK in globalThis) {
@@ -112,6 +116,31 @@ export class Worker {
       });
     });
     if (this.#failure) throw this.#failure;
+    try {
+      for (const [taskType, interval] of this.#app.rules) {
+        if (taskType in this.#config.identity.types) await this.#scheduleRule(taskType, interval);
+      }
+    } catch (error) {
+      await this.stop();
+      throw error;
+    }
+  }
+
+  /** Leaves a matching schedule alone, so that a restart neither shifts nor resumes it. */
+  async #scheduleRule(taskType: string, interval: Duration): Promise<void> {
+    while (!this.#stopping) {
+      try {
+        const old = await this.#client.getSchedule(taskType).catch((error) => {
+          if (!(error instanceof NotFoundError)) throw error;
+        });
+        if (old?.interval === milliseconds('interval', interval) / 1000) return;
+        await this.#client.setSchedule(taskType, { taskType }, { interval, paused: old?.paused });
+        return;
+      } catch (error) {
+        if (!(error instanceof UnavailableError)) throw error;
+        await sleep(1000); // the supervisor reports the outage
+      }
+    }
   }
 
   /**
