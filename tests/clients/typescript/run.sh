@@ -29,7 +29,7 @@ run_suite() {
   cd "$project"
   cp "$here"/*.m[jt]s .
   echo '{"private": true}' >package.json
-  npm install --offline --no-audit --no-fund --silent "$1"/*.tgz
+  npm install --prefer-offline --no-audit --no-fund --silent "$1"/*.tgz
   if [[ -f $2.test.mts ]]; then
     "$1/node_modules/.bin/tsc" --strict --skipLibCheck --target es2022 --lib es2022 --module node16 \
       --typeRoots "$1/node_modules/@types" --types node "$2.test.mts"

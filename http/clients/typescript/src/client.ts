@@ -63,7 +63,7 @@ export class Client {
     do {
       const page = await this.connection.send('GET', '/tasks', { query });
       yield* fromApi<api.TaskInfo[]>(page.body);
-      query.cursor = page.response.headers['overwatch-next-cursor'];
+      query.cursor = page.header('overwatch-next-cursor');
     } while (query.cursor);
   }
 

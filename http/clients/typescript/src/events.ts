@@ -1,5 +1,6 @@
 // Reads the server-sent event stream, and resumes it at any node from the last cursor.
 
+import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { UnavailableError } from './errors';
 import { fromApi, withQuery } from './fields';
@@ -71,7 +72,7 @@ async function* messages(
   path: string,
   signal: AbortSignal,
 ): AsyncGenerator<{ id?: string; data?: string }> {
-  const { response } = await transport.request('GET', path, { stream: true, signal });
+  const { body: response } = await transport.request<Readable>('GET', path, { stream: true, signal });
   const chunks: AsyncIterator<string> = response[Symbol.asyncIterator]();
   try {
     yield {};

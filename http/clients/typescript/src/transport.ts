@@ -1,11 +1,9 @@
 // Requests to a cluster: addresses, credentials, connection reuse, retries and failover.
 
 import { readFileSync } from 'node:fs';
-import * as http from 'node:http';
-import * as https from 'node:https';
+import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { TLSSocket } from 'node:tls';
-import { urlToHttpOptions } from 'node:url';
+import { type Dispatcher, Pool } from 'undici';
 import { errorFromProblem, messageOf, OutcomeUnknownError, type Problem, UnavailableError } from './errors';
 import { milliseconds } from './fields';
 import { decode } from './json';
@@ -14,7 +12,9 @@ import type { ClientOptions } from './types';
 const API = '/api/overwatch';
 const LOCAL_URL = 'http://127.0.0.1:8765';
 const IDLE_MS = 2000; // a node closes idle connections after 5 s or more
+const CONNECT_MS = 5000;
 const MAX_PAUSE_MS = 1000;
+const CERTIFICATE_ERROR = /CERT|ISSUER|SIGNATURE/; // in an error's code
 
 // For error responses without the API's error object, such as those of a proxy.
 const CODE_BY_STATUS: Record<number, string> = {
@@ -72,20 +72,20 @@ export interface RequestOptions {
   /** How long the node may hold the request on purpose. It is added to the timeout. */
   waitMs?: number;
   signal?: AbortSignal;
-  /** Expects server-sent events, and returns without reading them. */
+  /** Expects server-sent events. The reply's body is then a `Readable` of text. */
   stream?: boolean;
 }
 
 export interface Reply<T> {
   body: T;
-  response: http.IncomingMessage;
+  /** `name` is in lower case. */
+  header(name: string): string | undefined;
 }
 
 interface Address {
   url: string;
   prefix: string;
-  send: typeof http.request;
-  options: http.RequestOptions;
+  pool: Pool;
 }
 
 /** Why one try failed. */
@@ -99,17 +99,17 @@ interface Failure {
 export class Transport {
   readonly timeoutMs: number;
   readonly #addresses: Address[];
-  readonly #headers: http.OutgoingHttpHeaders;
+  readonly #headers: string[];
   #current = 0;
 
   constructor({ urls, key, ca, timeoutMs }: Settings) {
     this.timeoutMs = timeoutMs;
-    this.#headers = { 'content-type': 'application/json', ...(key && { authorization: `Bearer ${key}` }) };
+    this.#headers = ['content-type', 'application/json', ...(key ? ['authorization', `Bearer ${key}`] : [])];
     this.#addresses = urls.map((url) => {
-      const { protocol, hostname, port, path } = urlToHttpOptions(new URL(url + API));
-      const { Agent, request } = protocol === 'https:' ? https : http;
-      const agent = new Agent({ keepAlive: true, timeout: IDLE_MS, ca });
-      return { url, prefix: path ?? API, send: request, options: { hostname, port, agent } };
+      const { origin, pathname } = new URL(url + API);
+      const connect = { ca, timeout: Math.ceil(Math.min(CONNECT_MS, timeoutMs)) };
+      const pool = new Pool(origin, { connect, keepAliveTimeout: IDLE_MS, headersTimeout: 0, bodyTimeout: 0 });
+      return { url, prefix: pathname, pool };
     });
   }
 
@@ -152,51 +152,71 @@ export class Transport {
   #exchange<T>(address: Address, method: string, path: string, options: RequestOptions, limitMs: number) {
     const { body, signal, stream } = options;
     return new Promise<Reply<T> | Failure>((resolve, reject) => {
-      const headers = { ...this.#headers, 'content-length': Buffer.byteLength(body ?? '') };
-      const request = address.send({ ...address.options, method, path: address.prefix + path, headers, signal });
-      let connected = false;
-      const expire = () => request.destroy(new Error(`no response in ${Math.round(limitMs)} ms`));
-      const timer = setTimeout(expire, limitMs);
-      const fail = (cause: unknown) => {
-        clearTimeout(timer);
-        const untrusted = Boolean((request.socket as TLSSocket | null)?.authorizationError);
-        const message = messageOf(cause) + (untrusted ? ' (set caFile or OVERWATCH_CA_FILE to trust its CA)' : '');
-        resolve({ error: new (connected ? OutcomeUnknownError : UnavailableError)(message), untrusted });
+      let abort: ((error?: Error) => void) | undefined; // set once the request may have been sent
+      let ended = false;
+      let status = 0;
+      let headers: Buffer[] = [];
+      let events: Readable | undefined;
+      const chunks: Buffer[] = [];
+      const header = (name: string) => {
+        const index = headers.findIndex((field, i) => i % 2 === 0 && field.toString().toLowerCase() === name);
+        return index < 0 ? undefined : headers[index + 1]?.toString();
       };
-      request.on('error', fail).on('socket', (socket) => {
-        connected = request.reusedSocket;
-        if (connected) return;
-        socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () => {
-          connected = true;
-        });
-      });
-      request.on('response', (response) => {
-        response.setEncoding('utf8').on('error', fail);
-        if (stream && response.headers['content-type']?.startsWith('text/event-stream')) {
-          clearTimeout(timer);
-          resolve({ body: undefined as T, response });
-          return;
-        }
-        let text = '';
-        response.on('data', (chunk: string) => {
-          text += chunk;
-        });
-        response.on('end', () => {
-          clearTimeout(timer);
-          const status = response.statusCode ?? 0;
-          const decoded = status === 204 ? null : tryDecode(text);
-          if (status < 300) {
-            if (decoded === undefined || stream) fail(`not a response of Overwatch: ${text.slice(0, 80)}`);
-            else resolve({ body: decoded as T, response });
+      const end = () => {
+        ended = true;
+        clearTimeout(timer);
+        signal?.removeEventListener('abort', onAbort);
+      };
+      const fail = (cause: Error) => {
+        if (ended) return;
+        end();
+        const untrusted = CERTIFICATE_ERROR.test(String((cause as NodeJS.ErrnoException).code));
+        const message = messageOf(cause) + (untrusted ? ' (set caFile or OVERWATCH_CA_FILE to trust its CA)' : '');
+        resolve({ error: new (abort ? OutcomeUnknownError : UnavailableError)(message), untrusted });
+        abort?.(cause);
+        events?.destroy();
+      };
+      const onAbort = () => fail(new Error('aborted'));
+      const timer = setTimeout(() => fail(new Error(`no response in ${Math.round(limitMs)} ms`)), limitMs);
+      signal?.addEventListener('abort', onAbort);
+      const request = { method: method as Dispatcher.HttpMethod, path: address.prefix + path, headers: this.#headers, body };
+      // `dispatch` takes less than half the CPU time of `node:http`.
+      address.pool.dispatch(request, {
+        onError: fail,
+        onConnect(abortRequest) {
+          abort = abortRequest;
+          if (ended) abort();
+        },
+        onHeaders(statusCode, fields, resume) {
+          status = statusCode;
+          headers = fields;
+          if (stream && header('content-type')?.startsWith('text/event-stream')) {
+            clearTimeout(timer);
+            events = new Readable({ encoding: 'utf8', read: resume }).on('close', onAbort);
+            resolve({ body: events as T, header });
+          }
+          return true;
+        },
+        onData: (chunk) => (events ? events.push(chunk) : chunks.push(chunk) > 0),
+        onComplete() {
+          if (events) {
+            end();
+            events.push(null);
             return;
           }
+          const text = Buffer.concat(chunks).toString();
+          const decoded = status === 204 ? null : tryDecode(text);
+          if (status < 300 && (decoded === undefined || stream)) {
+            return fail(new Error(`not a response of Overwatch: ${text.slice(0, 80)}`));
+          }
+          end();
+          if (status < 300) return resolve({ body: decoded as T, header });
           const error = errorFromProblem(problemOf(status, text, decoded));
-          const retryAfterMs = status === 429 ? Number(response.headers['retry-after']) * 1000 || 0 : 0;
+          const retryAfterMs = status === 429 ? Number(header('retry-after')) * 1000 || 0 : 0;
           if (error instanceof UnavailableError) resolve({ error, retryAfterMs });
           else reject(error);
-        });
+        },
       });
-      request.end(body);
     });
   }
 }
