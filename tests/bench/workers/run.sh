@@ -1,0 +1,35 @@
+#!/usr/bin/env bash
+# Measures workers of the client libraries beside BullMQ, bee-queue and Celery. See README.md.
+#
+#   run.sh OVERWATCH [--quick] [--rounds N] [--only SYSTEM,...] [--json]
+set -euo pipefail
+
+here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
+readonly here
+readonly root=$here/../../..
+readonly project=$root/.build/bench-workers
+
+# shellcheck source=tests/support/npm.sh
+source "$root/tests/support/npm.sh"
+
+if [[ ! -x ${1:-} ]]; then
+  sed -n '2,4s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
+  exit 2
+fi
+export PYTHON=${PYTHON:-/usr/bin/python3} PYTHONPATH=$root/http/clients/python:$here PYTHONDONTWRITEBYTECODE=1
+if ! command -v redis-server >/dev/null || ! "$PYTHON" -c 'import celery, redis' 2>/dev/null; then
+  echo 'run.sh: the peers are missing. Run: apt-get install redis-server python3-celery python3-redis' >&2
+  exit 1
+fi
+need_node 18.17.0
+
+(install_packages "$here" "$project") >&2
+"$root/tests/clients/typescript/run.sh" pack "$project/library" >"$project/pack.log" 2>&1 || {
+  cat "$project/pack.log" >&2
+  exit 1
+}
+mkdir -p "$project/node_modules/@overwatch"
+ln -sfn ../../library "$project/node_modules/@overwatch/client"
+cp "$here"/*.mjs "$project"
+unset OVERWATCH_URL OVERWATCH_KEY OVERWATCH_CA_FILE
+exec node "$project/compare.mjs" "$@"
