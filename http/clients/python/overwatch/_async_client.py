@@ -15,7 +15,7 @@ from contextlib import suppress
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
 from urllib.parse import quote, urlencode
 
-from ._bridge import Call, call_async, io_loop
+from ._bridge import AsyncSignal, Call, Signal, call_async, io_loop
 from ._context import current_context
 from ._errors import (
     ApiError,
@@ -190,6 +190,7 @@ class AsyncClient:
     ) -> None:
         self._settings = Settings.resolve(url, key, ca_file, timeout)
         self._call: Call = call_async
+        self._new_signal: Callable[[], Signal] = AsyncSignal
         self._submit_hooks: Sequence[Callable[[dict[str, Any]], object]] = ()
         self._connections = _Connections(self._settings)
 
@@ -459,15 +460,24 @@ class AsyncClient:
 
     async def _submit(self, specs: Sequence[TaskSpec]) -> list[str | OverwatchError]:
         tasks = [Submission(self._fields(spec)) for spec in specs]
-        results = await self._call(self._io.submitter.submit(tasks))
+        results = await self._store(tasks) if tasks else []
         unknown = [i for i, result in enumerate(results) if _is_unknown_type(result) and specs[i]._declares_type]
         if unknown:
             with suppress(OverwatchError):  # the second submit reports the failure for each task
                 await self._declare(specs[i] for i in unknown)
-            repeated = await self._call(self._io.submitter.submit([tasks[i] for i in unknown]))
+            repeated = await self._store([tasks[i] for i in unknown])
             for i, result in zip(unknown, repeated, strict=True):
                 results[i] = result
         return results
+
+    async def _store(self, tasks: Sequence[Submission]) -> list[str | OverwatchError]:
+        done = self._new_signal()
+        ticket = self._io.submitter.submit(tasks, done.set)
+        try:
+            await done.wait()
+        finally:
+            ticket.cancelled = True
+        return ticket.results
 
     async def _send_specs(self, method: str, path: str, body: object, specs: Iterable[TaskSpec]) -> dict[str, Any]:
         try:

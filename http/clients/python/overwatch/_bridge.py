@@ -1,7 +1,7 @@
 """Lets one implementation serve both blocking and asyncio callers.
 
 All client sockets live on one event loop in a background thread. Client logic is written as coroutines that await
-nothing but a `Call`. With `call_async` they are ordinary coroutines on the caller's loop. With `call_blocking` they
+nothing but a `Call` or a `Signal`. With `call_async` they are ordinary coroutines on the caller's loop. With `call_blocking` they
 never suspend, so `run_inline` completes them in the caller's thread.
 """
 
@@ -12,6 +12,7 @@ import os
 import selectors
 import threading
 from collections.abc import Coroutine
+from contextlib import suppress
 from typing import Any, Protocol, TypeVar, cast
 
 T = TypeVar("T")
@@ -46,6 +47,40 @@ async def call_blocking(coroutine: Coroutine[Any, Any, T]) -> T:
         return future.result()
     finally:
         future.cancel()  # after KeyboardInterrupt
+
+
+class Signal(Protocol):
+    """Wakes one caller once, at a fraction of the cost of a `Call`."""
+
+    def set(self) -> None:
+        """Thread-safe."""
+
+    async def wait(self) -> None: ...
+
+
+class AsyncSignal:
+    def __init__(self) -> None:
+        self._loop = asyncio.get_running_loop()
+        self._event = asyncio.Event()
+
+    def set(self) -> None:
+        with suppress(RuntimeError):  # the caller's loop is closed
+            self._loop.call_soon_threadsafe(self._event.set)
+
+    async def wait(self) -> None:
+        await self._event.wait()
+
+
+class BlockingSignal:
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._lock.acquire()
+
+    def set(self) -> None:
+        self._lock.release()
+
+    async def wait(self) -> None:
+        self._lock.acquire()
 
 
 def run_inline(coroutine: Coroutine[Any, Any, T]) -> T:

@@ -11,7 +11,7 @@ from collections.abc import AsyncGenerator, Callable, Coroutine, Generator, Iter
 from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, TypeVar
 
 from ._async_client import AsyncClient, AsyncTaskHandle, Subscription
-from ._bridge import call_blocking, run_inline
+from ._bridge import BlockingSignal, call_blocking, run_inline
 from ._records import Event, LogEntry, TaskInfo, Workflow
 from ._spec import TaskOptions, TaskSpec
 
@@ -105,6 +105,7 @@ class Client:
     ) -> None:
         self._core = AsyncClient(url, key=key, ca_file=ca_file, timeout=timeout)
         self._core._call = call_blocking
+        self._core._new_signal = BlockingSignal
 
     def submit(
         self, task_type: str, payload: Mapping[str, Any] | None = None, **options: Unpack[TaskOptions]

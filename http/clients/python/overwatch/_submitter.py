@@ -6,12 +6,12 @@ import asyncio
 import os
 import random
 import time
-import uuid
 from collections import deque
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ._bridge import io_loop
 from ._errors import ApiError, OutcomeUnknownError, OverwatchError, UnavailableError, error_from_problem
 from ._text import encode
 from ._transport import Transport
@@ -34,47 +34,66 @@ class Submission:
         self.maybe_stored = False
 
 
+class Ticket:
+    """One call of `Submitter.submit`. `on_done` is called on the I/O loop when every task has its result."""
+
+    def __init__(self, count: int, on_done: Callable[[], object]) -> None:
+        self.results: list[str | OverwatchError] = [""] * count  # the id of each stored task, or the error for it
+        self.cancelled = False  # its tasks that are not sent yet are dropped
+        self._missing = count
+        self._on_done = on_done
+
+    def settle(self, index: int, result: str | OverwatchError) -> None:
+        self.results[index] = result
+        self._missing -= 1
+        if not self._missing:
+            self._on_done()
+
+
 @dataclass
 class _Pending:
     task: Submission
     deadline: float
-    result: asyncio.Future[str | OverwatchError]
+    ticket: Ticket
+    index: int
 
 
 def task_id(counter: int, partition: int, random_bytes: bytes) -> str:
     """Returns a UUIDv7 in Overwatch's layout. `counter` is Unix milliseconds followed by a 12-bit sequence number."""
     high = (counter >> 12) << 16 | 0x7000 | counter & 0xFFF
     low = 1 << 63 | partition << 46 | int.from_bytes(random_bytes[:6], "big") >> 2
-    return str(uuid.UUID(int=high << 64 | low))
+    digits = f"{high:016x}{low:016x}"
+    return f"{digits[:8]}-{digits[8:12]}-{digits[12:16]}-{digits[16:20]}-{digits[20:]}"
 
 
 class Submitter:
-    """Keeps one batch in flight; the submits that arrive meanwhile form the next. Belongs to one event loop."""
+    """Keeps one batch in flight; the submits that arrive meanwhile form the next. It runs on the I/O loop."""
 
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
         self._queue: deque[_Pending] = deque()
         self._sender: asyncio.Task[None] | None = None
+        self._awake = False  # the sender will look at the queue again
         self._partitions = 0  # not known yet
         self._counter = 0
 
-    def new_id(self, partition: int = 0) -> str:
+    def new_id(self, partition: int = 0, random_bytes: bytes = b"") -> str:
         self._counter = max(self._counter + 1, time.time_ns() // 1_000_000 << 12)
-        return task_id(self._counter, partition, os.urandom(6))
+        return task_id(self._counter, partition, random_bytes or os.urandom(6))
 
-    async def submit(self, tasks: Sequence[Submission]) -> list[str | OverwatchError]:
-        """Returns the id of each stored task, or the error for it."""
-        loop = asyncio.get_running_loop()
+    def submit(self, tasks: Sequence[Submission], on_done: Callable[[], object]) -> Ticket:
+        """Queues one or more tasks. Thread-safe. While a batch is in flight, it does not wake the I/O loop."""
+        ticket = Ticket(len(tasks), on_done)
         deadline = time.monotonic() + self._transport.settings.timeout
-        entries = [_Pending(task, deadline, loop.create_future()) for task in tasks]
-        self._queue += entries
-        if self._sender is None or self._sender.done():
-            self._sender = loop.create_task(self._send_all())
-        try:
-            return [await entry.result for entry in entries]
-        finally:
-            for entry in entries:
-                entry.result.cancel()  # a cancelled call's tasks are not sent
+        self._queue.extend([_Pending(task, deadline, ticket, index) for index, task in enumerate(tasks)])
+        if not self._awake:
+            io_loop().call_soon_threadsafe(self._start_sender)
+        return ticket
+
+    def _start_sender(self) -> None:
+        if self._queue and (self._sender is None or self._sender.done()):
+            self._awake = True
+            self._sender = asyncio.create_task(self._send_all())
 
     async def _send_all(self) -> None:
         while batch := self._next_batch():
@@ -99,11 +118,13 @@ class Submitter:
                     again.append(entry)
                 elif isinstance(result, OverwatchError):
                     self._fail(entry, result)
-                elif not entry.result.done():
-                    entry.result.set_result(result)
+                else:
+                    entry.ticket.settle(entry.index, result)
             if again:
                 self._queue.extendleft(reversed(again))
                 await asyncio.sleep(_RETRY_SECONDS)
+        self._awake = False
+        asyncio.get_running_loop().call_soon(self._start_sender)  # for a submit that saw `_awake` just before
 
     def _next_batch(self) -> list[_Pending]:
         batch: list[_Pending] = []
@@ -112,7 +133,7 @@ class Submitter:
             size += len(self._queue[0].task.body) + 48  # with its id
             if batch and size > _BATCH_BYTES:
                 break
-            if not (entry := self._queue.popleft()).result.done():
+            if not (entry := self._queue.popleft()).ticket.cancelled:
                 batch.append(entry)
         return batch
 
@@ -122,9 +143,11 @@ class Submitter:
                 self._partitions = len((await self._transport.request("GET", "/cluster")).body["partitions"])
             except ApiError:
                 pass  # partition 0 takes any task, and the submit reports an access error
-        for task in tasks:
+        noise = os.urandom(6 * len(tasks))
+        for index, task in enumerate(tasks):
             if task.id is None:
-                task.id = self.new_id(random.randrange(self._partitions or 1) if task.any_partition else 0)
+                partition = random.randrange(self._partitions or 1) if task.any_partition else 0
+                task.id = self.new_id(partition, noise[6 * index : 6 * index + 6])
                 task.body = b'{"id":"%s",%s' % (task.id.encode(), task.body[1:])
         response = await self._transport.request("POST", "/tasks/batch", b"[%s]" % b",".join(x.body for x in tasks))
         replies = zip(tasks, response.body["tasks"], strict=True)
@@ -135,5 +158,4 @@ class Submitter:
         if isinstance(error, OutcomeUnknownError) or (entry.task.maybe_stored and isinstance(error, UnavailableError)):
             error = OutcomeUnknownError(f"task {entry.task.id} may have been stored: {error}", error.code)
             error.task_id = entry.task.id
-        if not entry.result.done():
-            entry.result.set_result(error)
+        entry.ticket.settle(entry.index, error)
