@@ -120,6 +120,16 @@ class TaskTest(NodeTestCase):
             [task["id"] for task in self.client.list_tasks(context={"batch": "big"}, limit=2)], results
         )
 
+    def test_a_child_task_continues_the_trace_of_its_parent_unless_it_has_its_own(self):
+        trace = {"traceparent": f"00-{'1' * 32}-{'2' * 16}-01", "tracestate": "vendor=1"}
+        own = {"traceparent": f"00-{'3' * 32}-{'4' * 16}-01"}
+
+        @self.app.task(context={**trace, "user": "ann"})
+        def parent(ctx):
+            return [self.client.submit("idle", context=x).info()["context"] for x in (None, own)]
+
+        self.assertEqual(overwatch.testing.run_task(self.app, parent.spec()), [trace, own])
+
     def test_a_lost_response_does_not_store_the_task_twice(self):
         proxy = self.enter(Proxy(self.node.url, once("POST", "/tasks/batch", "drop")))
         handle = overwatch.Client(proxy.url, timeout=WAIT).submit("idle", tags=["lost"])

@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { after, before, describe, test } from 'node:test';
 import { inspect } from 'node:util';
 import * as overwatch from '@overwatch/client';
-import { LocalNode } from '@overwatch/client/testing';
+import { LocalNode, runTask } from '@overwatch/client/testing';
 import { collect, first, proxy, serve, until } from './support.mjs';
 
 const { App, Client, ConflictError, InvalidRequestError, OutcomeUnknownError, UnavailableError } = overwatch;
@@ -128,6 +128,15 @@ describe('client', { concurrency: 4 }, () => {
     const overridden = await task.submit({}, { retry: { maxAttempts: 2 }, priority: undefined });
     const { retry, priority } = await overridden.info();
     assert.deepEqual([retry.maxAttempts, retry.base, priority], [2, 9, 'low']);
+  });
+
+  test('a child task continues the trace of its parent unless it has its own', async () => {
+    const trace = { traceparent: `00-${'1'.repeat(32)}-${'2'.repeat(16)}-01`, tracestate: 'vendor=1' };
+    const own = { traceparent: `00-${'3'.repeat(32)}-${'4'.repeat(16)}-01` };
+    const child = async (context) => (await (await client.submit('idle', {}, { context })).info()).context;
+    const app = new App();
+    const parent = app.task('parent', { context: { ...trace, user: 'ann' } }, () => Promise.all([child(), child(own)]));
+    assert.deepEqual(await runTask(app, parent.spec()), [trace, own]);
   });
 
   test('waiting for a result ends on a timeout, an abort and a cancel', async () => {

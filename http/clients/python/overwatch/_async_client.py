@@ -450,6 +450,9 @@ class AsyncClient:
         for hook in self._submit_hooks:
             fields.setdefault("context", {})
             hook(fields)
+        if parent and "traceparent" in parent.context and "traceparent" not in fields.get("context", {}):
+            trace = {name: parent.context[name] for name in ("traceparent", "tracestate") if name in parent.context}
+            fields["context"] = {**fields.get("context", {}), **trace}
         return fields
 
     async def _submit_one(self, spec: TaskSpec) -> AsyncTaskHandle[Any]:

@@ -243,7 +243,10 @@ export class Client {
     for (const hook of submitHooks) hook(own);
     const fields = taskFields(own);
     const parent = currentContext();
-    if (parent) fields.origin = { kind: 'task', id: parent.id };
+    if (!parent) return fields;
+    fields.origin = { kind: 'task', id: parent.id };
+    const { traceparent, tracestate } = parent.context;
+    if (traceparent && !own.context?.traceparent) fields.context = { ...own.context, traceparent, tracestate };
     return fields;
   }
 
