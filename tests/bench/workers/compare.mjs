@@ -72,7 +72,7 @@ async function measure(name) {
   try {
     server = await SYSTEMS[name].start(directory);
     const before = cpuMicroseconds(server.pid);
-    const load = [...args, name, server.url, options.quick ? '0.05' : '1'];
+    const load = [...args, name, server.url, options.quick ? '0.025' : '1'];
     const { rows, tasks, cpuSeconds } = JSON.parse((await promisify(execFile)(program, load)).stdout);
     const serverCpu = (cpuMicroseconds(server.pid) - before) / tasks;
     return { ...rows, [SERVER_CPU]: serverCpu, 'producer and worker CPU (us/task)': (cpuSeconds * 1e6) / tasks };

@@ -6,7 +6,7 @@ const [name, url, scale] = process.argv.slice(2);
 const PAYLOAD = { text: 'x'.repeat(290) };
 const IN_FLIGHT = 16;
 const BULK = 500;
-const WARM_UP = 0.125; // the share of a row's tasks that is not timed
+const WARM_UP = 0.5; // the share of a row's tasks that is not timed: a new worker's code is not compiled yet
 
 const times = (count, action) => Array.from({ length: count }, action);
 
@@ -135,14 +135,14 @@ async function medianStartLatency(count) {
 
 const cpuBefore = process.cpuUsage();
 const rows = {};
-const singles = scaled(16_000, IN_FLIGHT);
-await submitSingly(scaled(16_000 * WARM_UP, IN_FLIGHT));
-rows['submit, 16 in flight (tasks/s)'] = await submitSingly(singles);
+const [singles, bulk, serial] = [scaled(32_000, IN_FLIGHT), scaled(60_000), scaled(4000)];
+await submitSingly(scaled(32_000 * WARM_UP, IN_FLIGHT));
+rows['submit, 16 in flight (tasks/s)'] = await submitSingly(scaled(32_000 * (1 - WARM_UP), IN_FLIGHT));
 rows['drain, 16 slots (tasks/s)'] = await drain(submitted, 16);
-rows['bulk submit, 500 at once (tasks/s)'] = await submitInBulk(scaled(30_000));
-rows['drain, 200 slots (tasks/s)'] = await drain(scaled(30_000), 200);
-await submitInBulk(scaled(2000));
-rows['drain, 1 slot (tasks/s)'] = await drain(scaled(2000), 1);
+rows['bulk submit, 500 at once (tasks/s)'] = await submitInBulk(bulk);
+rows['drain, 200 slots (tasks/s)'] = await drain(bulk, 200);
+await submitInBulk(serial);
+rows['drain, 1 slot (tasks/s)'] = await drain(serial, 1);
 rows['end to end, 200 slots (tasks/s)'] = await drain(singles, 200, submitSingly);
 rows['submit to start, median (us)'] = await medianStartLatency(scaled(150));
 const { user, system: kernel } = process.cpuUsage(cpuBefore);

@@ -14,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 TEXT = "x" * 290
 THREADS = 16
 SLOTS = 200
-WARM_UP = 0.125  # the share of the tasks that runs first and is not timed
+WARM_UP = 0.125  # tasks that run first and are not timed, per timed task
 
 if __name__ == "__main__":
     os.environ["BENCH_SYSTEM"], os.environ["BENCH_URL"] = sys.argv[1:3]
