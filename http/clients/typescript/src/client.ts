@@ -46,7 +46,7 @@ export class Client {
     payload?: object,
     options?: api.TaskOptions,
   ): Promise<TaskHandle<Result>> {
-    const spec = { ...options, taskType, payload };
+    const spec = Object.assign({}, options, { taskType, payload }); // several times faster than a spread
     const fields = this.#fields(spec);
     return this.handle(await this.connection.withTypes([spec], () => this.connection.submitter.submit(fields)));
   }

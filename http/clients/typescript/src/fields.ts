@@ -65,7 +65,8 @@ export function fromApi<T>(fields: unknown): T {
 }
 
 /** `retry` and `context` are merged member by member; any other option replaces its default. */
-export function mergeOptions(defaults: TaskOptions, options: TaskOptions = {}): TaskOptions {
+export function mergeOptions(defaults: TaskOptions, options?: TaskOptions): TaskOptions {
+  if (!options) return defaults;
   const given = Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined));
   const merged: TaskOptions = { ...defaults, ...given };
   if (defaults.retry && options.retry) merged.retry = { ...defaults.retry, ...options.retry };
@@ -75,13 +76,16 @@ export function mergeOptions(defaults: TaskOptions, options: TaskOptions = {}): 
 }
 
 /** Returns the body of `POST /tasks`. */
-export function taskFields({ maxAttempts, prefixKeys = true, ...spec }: TaskSpec): Fields {
-  spec.id ??= undefined; // a null would override the id that the submitter adds
-  spec.name ??= spec.taskType;
-  if (maxAttempts !== undefined) spec.retry = { ...spec.retry, maxAttempts };
-  if (prefixKeys && spec.uniqueKey) spec.uniqueKey = `${spec.taskType}:${spec.uniqueKey}`;
-  if (prefixKeys && spec.cache?.key) spec.cache = { ...spec.cache, key: `${spec.taskType}:${spec.cache.key}` };
-  return toApi(spec);
+export function taskFields({ taskType, payload, name, maxAttempts, prefixKeys = true, ...options }: TaskSpec): Fields {
+  if (options.id === null) options.id = undefined; // it would override the id that the submitter adds
+  if (maxAttempts !== undefined) options.retry = { ...options.retry, maxAttempts };
+  if (prefixKeys && options.uniqueKey) options.uniqueKey = `${taskType}:${options.uniqueKey}`;
+  if (prefixKeys && options.cache?.key) options.cache = { ...options.cache, key: `${taskType}:${options.cache.key}` };
+  const fields = toApi(options);
+  fields.name = name ?? taskType;
+  fields.task_type = taskType;
+  fields.payload = payload;
+  return fields;
 }
 
 /** Appends API fields to a path as its query. */
