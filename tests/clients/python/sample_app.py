@@ -63,12 +63,3 @@ def isolated(ctx, action, directory=None):
         time.sleep(600)
     ctx.log("in a child")
     return os.getpid()
-
-
-@app.task(process=True, slots=1)
-def hold_name(ctx, directory):
-    """Ignores every request to stop. A later attempt returns whether the first is still alive."""
-    if ctx.attempt == 1:
-        publish(f"{directory}/holder", os.getpid())
-        ctypes.PyDLL(None).sleep(600)
-    return os.path.exists(f"/proc/{Path(directory, 'holder').read_text()}")

@@ -3,6 +3,7 @@
 import contextlib
 import http.client
 import http.server
+import json
 import os
 import signal
 import socket
@@ -78,14 +79,14 @@ class TestCase(unittest.TestCase):
         return f"http://127.0.0.1:{reserved.getsockname()[1]}"
 
     def start_worker(self, app, **options):
-        """A long exclusive lease keeps a stall of the test machine from stopping attempts."""
-        return self.enter(overwatch.Worker(app, **{"exclusive_lease": WAIT, "drain_timeout": 0, **options}))
+        """A long lease keeps a stall of the test machine from losing attempts."""
+        return self.enter(overwatch.Worker(app, **{"lease": WAIT, "drain_timeout": 0, **options}))
 
     def spawn_worker(self, url, *arguments, app="sample_app:app", cwd=HERE):
         """Runs the command-line worker. Its output is printed when it is cleaned up; see `unittest --buffer`."""
         log = self.directory() / "worker.log"
         with log.open("wb") as output:
-            command = [sys.executable, "-m", "overwatch", "worker", app, f"--exclusive-lease={WAIT}", *arguments]
+            command = [sys.executable, "-m", "overwatch", "worker", app, f"--lease={WAIT}", *arguments]
             process = subprocess.Popen(command, env=environment(OVERWATCH_URL=url), cwd=cwd, stderr=output)
         process.output = log.read_text
         self.addCleanup(lambda: (process.kill(), process.wait(), print(log.read_text())))
@@ -111,7 +112,8 @@ class NodeTestCase(TestCase):
 class Proxy(http.server.ThreadingHTTPServer):
     """Forwards requests to a node and records them. `fault(method, path, body)` selects what happens to each:
 
-    None forwards it, "drop" forwards it and loses the response, and a number responds with that status instead.
+    None forwards it, and "drop" forwards it and loses the response. A number responds with that status instead, and a
+    dictionary with that body.
     """
 
     request_queue_size = 128
@@ -146,6 +148,9 @@ class _ProxyHandler(http.server.BaseHTTPRequestHandler):
         if isinstance(fault, int):
             self.send_error(fault)
             return
+        if isinstance(fault, dict):
+            self.respond(422 if "error" in fault else 200, "application/json", json.dumps(fault).encode())
+            return
         with contextlib.closing(http.client.HTTPConnection(self.server.target, timeout=WAIT)) as node:
             node.request(self.command, self.path, body or None, dict(self.headers))
             response = node.getresponse()
@@ -153,8 +158,11 @@ class _ProxyHandler(http.server.BaseHTTPRequestHandler):
         if fault == "drop":
             self.close_connection = True
             return
-        self.send_response(response.status)
-        self.send_header("Content-Type", response.headers["Content-Type"])
+        self.respond(response.status, response.headers["Content-Type"], content)
+
+    def respond(self, status, content_type, content):
+        self.send_response(status)
+        self.send_header("Content-Type", content_type)
         self.send_header("Transfer-Encoding", "chunked")
         self.end_headers()
         for chunk in (content[:7], content[7:], b""):

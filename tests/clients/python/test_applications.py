@@ -86,7 +86,7 @@ class ApplicationTest(NodeTestCase):
         async def main():
             ended = asyncio.Queue()
             subscription = await client.subscribe(ended.put, "task_completed", "task_failed")
-            worker = overwatch.Worker(self.app, exclusive_lease=WAIT)
+            worker = overwatch.Worker(self.app, lease=WAIT)
             serving = asyncio.create_task(worker.serve())
 
             task = await my_task.options(context={"user_id": "user123"}).submit_async()

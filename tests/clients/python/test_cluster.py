@@ -17,8 +17,7 @@ class FailoverTest(TestCase):
         self.nodes = {}
         for name, address in peers.items():
             arguments = [f"--name={name}", f"--caf={address}", f"--cluster-nodes={members}"]
-            # The default of 5 s leaves too little margin over the worker's 3 s on a loaded machine.
-            self.nodes[name] = LocalNode(*arguments, "--cluster-adopt-timeout=8s", data_dir=self.data / name)
+            self.nodes[name] = LocalNode(*arguments, data_dir=self.data / name)
         with ThreadPoolExecutor() as pool:
             self.addCleanup(self.stop_nodes)
             list(pool.map(LocalNode.start, self.nodes.values()))
@@ -39,19 +38,22 @@ class FailoverTest(TestCase):
         return {worker["node"] for worker in self.client.request("GET", "/workers")["workers"]}
 
     def test_everything_continues_when_a_node_dies_and_another_is_drained(self):
-        self.spawn_worker(self.url, "--exclusive-lease=3", "--task-type=add", "--task-type=hold_name")
+        self.spawn_worker(self.url, "--task-type=add", "--task-type=wait_for_file")
         eventually(lambda: self.worker_nodes() == {"a"})
         events = self.client.events("task_created")
         directory = self.directory()
-        exclusive = self.client.submit("hold_name", {"directory": str(directory)}, resources={"exclusive": ["ledger"]})
-        eventually((directory / "holder").exists)
+        payload = {"directory": str(directory)}
+        exclusive = self.client.submit("wait_for_file", payload, resources={"exclusive": ["ledger"]})
+        eventually((directory / "started").exists)
 
         kill_node(self.data / "a")
         sums = [self.client.submit("add", {"a": i, "b": 1}) for i in range(10)]
         self.assertEqual([x.result(WAIT) for x in sums], list(range(1, 11)))
-        self.assertIs(exclusive.result(WAIT), False, "the first holder ended before the second started")
+        (directory / "go").touch()
+        self.assertEqual(exclusive.result(WAIT), 1, "its first attempt went on")
 
-        created = (x["task"]["id"] for x in events if x["task"] and x["task"]["task_type"] in ("add", "hold_name"))
+        types = ("add", "wait_for_file")
+        created = (x["task"]["id"] for x in events if x["task"] and x["task"]["task_type"] in types)
         self.assertEqual([next(created) for _ in range(11)], [x.id for x in [exclusive, *sums]])
 
         [home] = eventually(lambda: len(nodes := self.worker_nodes()) == 1 and nodes)

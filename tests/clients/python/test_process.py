@@ -9,7 +9,7 @@ from support import HERE, WAIT, NodeTestCase, child_of, environment, eventually,
 
 
 class ProcessTestCase(NodeTestCase):
-    node_arguments = ("--tasks-task-types=add,wait_for_file,hold_interpreter_lock,isolated,hold_name",)
+    node_arguments = ("--tasks-task-types=add,wait_for_file,hold_interpreter_lock,isolated",)
 
     def start(self, task_type, **payload):
         """Returns the handle, the task's directory and the content of the file that it writes first."""
@@ -30,6 +30,20 @@ class CommandTest(ProcessTestCase):
         (directory / "go").touch()
         self.assertEqual((worker.wait(WAIT), running.info()["result"]), (0, 1))
         self.assertEqual(waiting.info()["attempt"], 0)
+
+    def test_deployments_hand_attempts_back_at_once(self):
+        """A second signal ends the drain, and so does the kill at the end of a grace period."""
+        for ending in (signal.SIGINT, signal.SIGKILL):
+            worker = self.spawn_worker(self.node.url, f"--drain-timeout={WAIT}", "--task-type=wait_for_file")
+            handle, directory, _ = self.start("wait_for_file")
+            worker.terminate()
+            eventually(lambda worker=worker: "draining" in worker.output())
+            worker.send_signal(ending)
+            eventually(lambda handle=handle: handle.info()["status"] == "queued")
+            if ending == signal.SIGINT:
+                self.assertEqual((worker.wait(WAIT), (directory / "stopped").read_text()), (0, "shutdown"))
+            self.assertNotIn("lost", str(handle.info()["attempts"]))
+            handle.cancel()
 
     def test_the_worker_exits_with_an_error_if_its_supervisor_dies(self):
         worker = self.spawn_worker(self.node.url, "--task-type=add")
@@ -75,20 +89,16 @@ class ChildProcessTest(ProcessTestCase):
 
 
 class LeaseTest(ProcessTestCase):
-    node_arguments = (*ProcessTestCase.node_arguments, "--workers-lease=5s")
-
-    def test_a_held_interpreter_lock_keeps_its_lease_and_a_stopped_attempt_is_rerun(self):
+    def test_a_held_interpreter_lock_keeps_its_lease_and_a_crash_loses_it(self):
         """The two share one test because each has to outlast the lease."""
-        self.spawn_worker(self.node.url, "--task-type=hold_interpreter_lock")
+        self.spawn_worker(self.node.url, "--lease=5", "--task-type=hold_interpreter_lock")
         holding = self.client.submit("hold_interpreter_lock", {"seconds": 6})
 
-        worker = self.spawn_worker(self.node.url, f"--drain-timeout={WAIT}", "--task-type=wait_for_file")
-        stopped, directory, _ = self.start("wait_for_file")
-        worker.terminate()
-        eventually(lambda: "draining" in worker.output())
-        worker.send_signal(signal.SIGINT)
-        self.assertEqual((worker.wait(WAIT), (directory / "stopped").read_text()), (0, "shutdown"))
+        worker = self.spawn_worker(self.node.url, "--lease=5", "--task-type=wait_for_file")
+        crashed, _, _ = self.start("wait_for_file")
+        worker.kill()
         self.spawn_worker(self.node.url, "--task-type=wait_for_file")
 
-        self.assertEqual(stopped.result(WAIT), 2, "it is rerun although max_attempts is 1")
+        self.assertEqual(crashed.result(WAIT), 2, "it is rerun although max_attempts is 1")
+        self.assertIn("lost", str(crashed.info()["attempts"]), "a task that crashes its workers must end as poison")
         self.assertEqual(holding.result(WAIT), 1)

@@ -4,7 +4,7 @@ import asyncio
 import time
 from unittest import mock
 
-from support import WAIT, NodeTestCase, Proxy
+from support import WAIT, NodeTestCase, Proxy, overwatch
 
 from overwatch import _protocol  # isort: skip
 from overwatch._transport import Settings  # isort: skip
@@ -19,52 +19,79 @@ async def until(condition):
 
 
 class SessionTest(NodeTestCase):
-    node_arguments = ("--workers-lease=100s",)
-
     def setUp(self):
+        super().setUp()
         self.clock = self.enter(mock.patch.object(_protocol, "time"))
         self.clock.monotonic.return_value = time.monotonic()
         self.proxy = self.enter(Proxy(self.node.url))
+        self.attempts = {}
         self.stopped = []
+        self.registrations = []
 
-    async def claim(self, task_type, **tasks):
-        """Returns a session that holds one attempt for each name and options in `tasks`."""
-        registrar = _protocol.Registrar(Settings.resolve(self.proxy.url, None, None, WAIT), "test", {task_type: 9}, [])
-        session = await registrar.register(3, lambda x: self.stopped.append((x.fields["name"], x.stop_reason)))
-        for name, options in tasks.items():
-            self.client.submit(task_type, name=name, **options)
-        while len(session.attempts) < len(tasks):
-            await session.claim(task_type, 9)
+    def on_registered(self, worker_id):
+        self.registrations.append(worker_id)
+
+    def on_attempts(self, attempts):
+        self.attempts.update((x.fields["name"], x) for x in attempts)
+
+    def on_stop(self, attempt):
+        self.stopped.append((attempt.fields["name"], attempt.stop_reason))
+
+    async def open_session(self, task_type):
+        identity = {"name": "test", "types": {task_type: 9}, "lease": 100}
+        settings = Settings.resolve(self.proxy.url, None, None, WAIT)
+        session = _protocol.Session(settings, identity, self, asyncio.create_task)
+        self.running = asyncio.create_task(session.run())
+        await until(lambda: self.registrations)
         return session
 
-    def test_exclusive_attempts_stop_first_when_heartbeats_fail(self):
+    def test_only_exclusive_attempts_stop_when_heartbeats_fail(self):
         async def run():
             exclusive = {
                 "name": {"resources": {"exclusive": ["ledger"]}},
                 "concurrency": {"concurrency": {"key": "db"}},
                 "snapshot": {"snapshot": {"keys": ["app/"]}},
             }
-            session = await self.claim("leases", plain={}, **exclusive)
-            running = asyncio.create_task(session.run())
-            await until(lambda: all(x.exclusive is not None for x in session.attempts.values()))
-            running.cancel()
-            for seconds, expected in ((2.9, []), (0.2, [*exclusive]), (80, [*exclusive]), (10, [*exclusive, "plain"])):
+            session = await self.open_session("leases")
+            for name, options in {"plain": {}, **exclusive}.items():
+                self.client.submit("leases", name=name, **options)
+            await until(lambda: len(self.attempts) == 4)
+            for seconds, expected in ((79, []), (2, [*exclusive]), (1000, [*exclusive])):
                 self.clock.monotonic.return_value += seconds
                 session.check_leases()
                 self.assertCountEqual(self.stopped, [(name, "stale") for name in expected])
 
         asyncio.run(run())
 
-    def test_a_heartbeat_that_is_refused_for_one_attempt_stops_only_that_one(self):
+    def test_an_exclusive_attempt_from_a_late_response_is_handed_back(self):
         async def run():
-            session = await self.claim("refusals", good={}, bad={}, other={})
-            attempts = {x.fields["name"]: x for x in session.attempts.values()}
-            bad = attempts["bad"].fields["id"].encode()
-            self.proxy.fault = lambda method, path, body: 404 if bad in body else None
-            attempts["good"].log({"message": "delivered"})
-            running = asyncio.create_task(session.run())
-            await until(lambda: self.stopped and not attempts["good"].lines)
-            running.cancel()
-            self.assertEqual(self.stopped, [("bad", "stale")])
+            await self.open_session("late")
+            await until(lambda: ("POST", "/workers/sync") in self.proxy.requests)
+            self.clock.monotonic.return_value += 81
+            self.client.submit("late", resources={"exclusive": ["late"]})
+            await until(lambda: self.attempts)
+            self.assertEqual(self.attempts["late"].fields["attempt"], 2)
 
         asyncio.run(run())
+
+    def test_an_attempt_outlives_its_registration(self):
+        async def run():
+            session = await self.open_session("kept")
+            handle = self.client.submit("kept")
+            await until(lambda: self.attempts)
+            self.client.request("DELETE", f"/workers/{self.registrations[0]}")
+            await until(lambda: len(self.registrations) == 2)
+            session.finish(self.attempts["kept"], True, b'"result":"first"')
+            await until(lambda: not session.attempts)
+            self.assertEqual((handle.result(WAIT), handle.info()["attempt"], self.stopped), ("first", 1, []))
+
+        asyncio.run(run())
+
+    def test_a_node_of_an_earlier_release_is_named_as_the_problem(self):
+        self.app.task("old")(lambda ctx: None)
+        unknown_field = {"field": "/lease", "message": "unknown field; the nearest that are allowed: name"}
+        for response in ({"id": "a:1", "lease": 15}, {"error": {"code": "invalid", "errors": [unknown_field]}}):
+            self.proxy.fault = lambda *_, response=response: response
+            self.app.configure(self.proxy.url)
+            with self.assertRaisesRegex(overwatch.ApiError, "too old.*upgrade"):
+                overwatch.Worker(self.app).run()

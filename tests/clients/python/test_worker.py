@@ -52,13 +52,44 @@ class HandlerTest(NodeTestCase):
             fatal.result(WAIT)
         self.assertEqual(fatal.info()["attempt"], 1)
 
+    def test_a_handler_chooses_the_delay_before_its_next_attempt(self):
+        @self.app.task(max_attempts=2, retry={"base": 3600})
+        def limited(ctx):
+            if ctx.attempt == 1:
+                raise overwatch.RetryAfterError("HTTP 429", 0.01)
+            return "sooner than the backoff"
+
+        self.start_worker(self.app)
+        self.assertEqual(limited.submit().result(WAIT), "sooner than the backoff")
+        with self.assertRaisesRegex(ValueError, "delay"):
+            overwatch.RetryAfterError("HTTP 429", -1)
+
+    def test_a_worker_has_its_own_labels_and_memory(self):
+        @self.app.task(placement={"labels": {"gpu": "large"}}, resources={"memory_mb": 900_000})
+        def train(ctx):
+            return "trained"
+
+        self.start_worker(self.app, labels={"gpu": "large"}, memory_mb=1_000_000)
+        self.assertEqual(train.submit().result(WAIT), "trained")
+
+    def test_a_busy_worker_needs_one_request_per_task(self):
+        proxy = self.enter(Proxy(self.node.url))
+        step = self.app.task("step", slots=1)(lambda ctx: None)
+        handles = self.app.client.submit_many(step.spec() for _ in range(20))
+        self.app.configure(proxy.url, timeout=WAIT)
+        self.start_worker(self.app)
+        for handle in handles:
+            handle.result(WAIT)
+        requests = [json.loads(body) for body in proxy.bodies if b'"finish"' in body]
+        self.assertEqual([x.get("claim") for x in requests], [{"step": 1}] * 20)
+
     def test_bad_handlers_and_results_fail_only_their_own_task(self):
         cases = {
             "SystemExit: 2": lambda: sys.exit(2),
             "not JSON": lambda: {1, 2},
             "not valid Unicode": lambda: "caf\udce9",
             "the limit is 1048576": lambda: "x" * 2**20,
-            "the node refused the result": lambda: functools.reduce(lambda x, _: [x], range(200), []),
+            "too many levels of nesting": lambda: functools.reduce(lambda x, _: [x], range(200), []),
         }
 
         @self.app.task(slots=1)
@@ -76,6 +107,16 @@ class HandlerTest(NodeTestCase):
                 with self.assertRaisesRegex(overwatch.TaskFailedError, case):
                     handle.result(WAIT)
             self.assertEqual(good.result(WAIT), "fine")
+
+    def test_a_result_that_a_proxy_refuses_fails_only_its_own_task(self):
+        proxy = self.enter(Proxy(self.node.url, lambda method, path, body: 413 if len(body) > 50_000 else None))
+        self.app.configure(proxy.url, timeout=WAIT)
+        sized = self.app.task("sized")(lambda ctx, size: "x" * size)
+        small, large = self.app.client.submit_many([sized.spec(1), sized.spec(60_000)])
+        self.start_worker(self.app)
+        self.assertEqual(small.result(WAIT), "x")
+        with self.assertRaisesRegex(overwatch.TaskFailedError, "refused the result.*413"):
+            large.result(WAIT)
 
     def test_logging_and_odd_text_reach_the_task_log(self):
         logger = logging.getLogger("test.odd")
@@ -112,7 +153,8 @@ class HandlerTest(NodeTestCase):
         self.start_worker(self.app)
         handle = noisy.submit()
         handle.result(WAIT)
-        reports = [x for body in proxy.bodies if b'"log"' in body for x in json.loads(body)["attempts"]]
+        requests = [json.loads(body) for body in proxy.bodies if b'"log"' in body]
+        reports = [x for request in requests for x in request.get("heartbeat") or request["finish"]]
         sent = [line["message"] for report in reports for line in report.get("log", [])]
         self.assertEqual(sent, [str(i) for i in range(1250)])
         self.assertEqual(messages(handle), sent)
@@ -176,11 +218,9 @@ class HandlerTest(NodeTestCase):
         seen, runs = set(), []
 
         def drop_first(method, path, body):
-            route = path.rpartition("/")[2]
-            if route in ("finish", "heartbeat") and route not in seen:
-                seen.add(route)
-                return "drop"
-            return None
+            parts = {"finish", "heartbeat"}.intersection(json.loads(body) if path == "/workers/sync" else ()) - seen
+            seen.update(parts)
+            return "drop" if parts else None
 
         self.app.configure(self.enter(Proxy(self.node.url, drop_first)).url, timeout=WAIT)
 
@@ -189,7 +229,7 @@ class HandlerTest(NodeTestCase):
             eventually(lambda: "heartbeat" in seen)
             runs.append(ctx.attempt)
 
-        with overwatch.Worker(self.app, exclusive_lease=WAIT):
+        with overwatch.Worker(self.app, lease=WAIT):
             counted.submit().result(WAIT)
         self.assertEqual((runs, seen), ([1], {"finish", "heartbeat"}))
 
@@ -203,7 +243,7 @@ class HandlerTest(NodeTestCase):
                 await release.wait()
                 return "drained"
 
-            serving = asyncio.create_task(overwatch.Worker(self.app, drain_timeout=WAIT, exclusive_lease=WAIT).serve())
+            serving = asyncio.create_task(overwatch.Worker(self.app, drain_timeout=WAIT, lease=WAIT).serve())
             handle = await embedded.submit_async()
             await started.wait()
             serving.cancel()

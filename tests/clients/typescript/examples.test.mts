@@ -98,7 +98,7 @@ describe('with a node', { timeout: 200_000 }, () => {
   before(async () => {
     node = await LocalNode.start({ args: ['--workers-lease', '60s'] });
     app.configure({ url: node.url });
-    worker = new Worker(app, { exclusiveLease: '60s' });
+    worker = new Worker(app);
     await worker.start();
   });
   after(async () => {

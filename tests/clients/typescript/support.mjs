@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 /** Leases that no load on the machine can exhaust. */
 export const PATIENT_NODE = ['--workers-lease', '60s', '--max-tasks', '100'];
-export const PATIENT_WORKER = { exclusiveLease: '60s' };
+export const PATIENT_WORKER = { lease: '60s' };
 
 /** Returns the first truthy value of `condition`. */
 export async function until(condition) {
@@ -52,17 +52,15 @@ export async function serve(t, listener) {
 
 /**
  * Forwards to a node. `served` lists the requests to which the node responded. If `lose` returns true for one of them,
- * its connection is closed instead. Those for which `refuse` returns true get a 404. While `frozen` is set,
- * requests get no response.
+ * its connection is closed instead. While `frozen` is set, requests get no response.
  */
 export async function proxy(t, target) {
-  const state = { served: [], lose: () => false, refuse: () => false, frozen: false };
+  const state = { served: [], lose: () => false, frozen: false };
   const server = await serve(t, async (incoming, outgoing) => {
     const body = Buffer.concat(await collect(incoming).catch(() => []));
     if (state.frozen) return;
     const { method, url, headers } = incoming;
     const request = { method, url, body: body.toString() };
-    if (state.refuse(request)) return outgoing.writeHead(404).end('{"error":{"code":"not_found","message":"refused"}}');
     const forwarded = http.request(target + url, { method, headers, agent: false }, (response) => {
       state.served.push(request);
       response.on('error', () => outgoing.destroy());
@@ -75,11 +73,11 @@ export async function proxy(t, target) {
   return Object.assign(state, server);
 }
 
-/** For `proxy.lose`: the first response to a URL that contains `part`. */
+/** For `proxy.lose`: the first response to a request whose URL or body contains `part`. */
 export function first(part) {
   let seen = false;
-  return ({ url }) => {
-    if (seen || !url.includes(part)) return false;
+  return ({ url, body }) => {
+    if (seen || !(url + body).includes(part)) return false;
     seen = true;
     return true;
   };

@@ -3,13 +3,14 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
-import { AccessDeniedError, App, Client, NonRetryableError, Worker } from '@overwatch/client';
+import { AccessDeniedError, App, Client, NonRetryableError, RetryAfterError, Worker } from '@overwatch/client';
 import { LocalNode, runTask } from '@overwatch/client/testing';
 import { app as isolatedApp } from './app.mjs';
 import { aborted, collect, defer, first, PATIENT_NODE, PATIENT_WORKER, proxy, serve, until } from './support.mjs';
 
 const ONCE = { maxAttempts: 1 };
 const logText = async (handle) => (await collect(handle.logs())).map((line) => line.message).join('\n');
+const syncs = ({ served }) => served.filter(({ url }) => url.endsWith('/sync')).map(({ body }) => JSON.parse(body));
 const progressOf = (handle) => until(async () => (await handle.info()).progress?.message);
 
 /** A zombie counts as ended: in a container, nothing may reap an orphan. */
@@ -44,14 +45,14 @@ describe('worker', { concurrency: 6 }, () => {
   }
 
   function spawnWorker(t, taskType, url = node.url) {
-    const args = ['app.mjs', '--task-type', taskType, '--exclusive-lease', '60s', '--drain-timeout', '5m'];
+    const args = ['app.mjs', '--task-type', taskType, '--lease', '60s', '--drain-timeout', '5m'];
     const env = { ...process.env, OVERWATCH_URL: url };
     const child = spawn('node_modules/.bin/overwatch-worker', args, { env, stdio: ['ignore', 'ignore', 'inherit'] });
     defer(t, () => child.kill('SIGKILL'));
     return child;
   }
 
-  test('an attempt that outlives its exclusive lease stops, and an ordinary one continues', async (t) => {
+  test('an attempt that is exclusive stops before its lease ends, and an ordinary one continues', async (t) => {
     const front = await proxy(t, node.url);
     const app = createApp({ url: front.url });
     const signals = {};
@@ -61,16 +62,17 @@ describe('worker', { concurrency: 6 }, () => {
     });
     const plain = await hold.submit({}, { name: 'plain' });
     await hold.submit({}, { name: 'exclusive', resources: { exclusive: ['ledger'] } });
-    await start(t, app, { exclusiveLease: '4s' });
-    await until(() => signals.exclusive && front.served.some(({ url }) => url.endsWith(plain.id)));
+    await start(t, app, { lease: '5s' });
+    await until(() => signals.exclusive && signals.plain);
     front.frozen = true;
     await aborted(signals.exclusive);
     assert.equal(signals.exclusive.reason.reason, 'stale');
     assert.equal(signals.plain.aborted, false);
+    const { plain: first } = signals;
     front.frozen = false;
     front.disconnect();
     await plain.cancel();
-    await aborted(signals.plain);
+    await aborted(first);
   });
 
   test('a child process is reused, killed if it hangs, and replaced if it dies', async (t) => {
@@ -121,7 +123,7 @@ describe('worker', { concurrency: 6 }, () => {
     assert.equal((await later.info()).status, 'queued');
   });
 
-  test('an attempt that outlasts the drain is aborted, keeps its log, and is not failed', async (t) => {
+  test('an attempt that outlasts the drain is aborted, keeps its log, and is handed back', async (t) => {
     const app = createApp();
     let signal;
     const slow = app.task('slow', ONCE, async (ctx) => {
@@ -135,7 +137,7 @@ describe('worker', { concurrency: 6 }, () => {
     await until(() => signal);
     await worker.stop();
     assert.equal(signal.reason.reason, 'shutdown');
-    assert.equal((await handle.info()).status, 'running'); // until its lease expires
+    assert.equal((await handle.info()).status, 'queued');
     await until(async () => (await logText(handle)).includes('cleaned up'));
   });
 
@@ -155,7 +157,7 @@ describe('worker', { concurrency: 6 }, () => {
 
   test('slots limit concurrency, and each task runs once although a response is lost', async (t) => {
     const front = await proxy(t, node.url);
-    front.lose = first('/finish');
+    front.lose = first('"finish"');
     const app = createApp({ url: front.url });
     let running = 0;
     let peak = 0;
@@ -167,7 +169,7 @@ describe('worker', { concurrency: 6 }, () => {
       running--;
       return n * 2;
     });
-    await start(t, app);
+    await start(t, app, { lease: '6s' }); // attempts that the lost response carried start again after the lease
     const numbers = Array.from({ length: 40 }, (_, n) => n);
     const results = await Promise.all(numbers.map(async (n) => (await double.submit({ n })).result()));
     assert.deepEqual([results, peak, runs], [numbers.map((n) => n * 2), 4, 40]);
@@ -204,7 +206,7 @@ describe('worker', { concurrency: 6 }, () => {
     for (const handle of handles) assert.equal((await handle.info()).attempt, 1);
   });
 
-  test('every log line is sent, at most 100 at a time, and odd text is repaired', async (t) => {
+  test('every log line is sent, at most 1,000 at a time, and odd text is repaired', async (t) => {
     const front = await proxy(t, node.url);
     const app = createApp({ url: front.url });
     const lines = Array.from({ length: 1234 }, (_, n) => `line ${n}`);
@@ -220,9 +222,9 @@ describe('worker', { concurrency: 6 }, () => {
     const handle = await noisy.submit();
     await assert.rejects(handle.result(), /Error: caf\ufffd €/);
     await worker.stop(); // the result can be read before the proxy has recorded the last request
-    const requests = front.served.filter(({ url }) => /heartbeat|finish/.test(url));
-    const reports = requests.flatMap(({ body }) => JSON.parse(body).attempts.map(({ log = [] }) => log));
-    assert.ok(reports.every((log) => log.length <= 100));
+    const requests = syncs(front);
+    const reports = requests.flatMap(({ heartbeat, finish }) => (heartbeat ?? finish ?? []).map(({ log = [] }) => log));
+    assert.ok(reports.every((log) => log.length <= 1000));
     assert.deepEqual(reports.flat().slice(0, lines.length).map((entry) => entry.message), lines);
     const stored = await collect(handle.logs());
     const { level, data } = stored.find((line) => line.message === long);
@@ -293,22 +295,59 @@ describe('worker', { concurrency: 6 }, () => {
     assert.deepEqual(await runTask(app, { taskType: 'rule.digests', id: runs[0].id }), [generated[0].id]);
   });
 
-  test('a heartbeat that is refused for one attempt does not harm the others', async (t) => {
+  test('an attempt outlives its registration', async (t) => {
     const front = await proxy(t, node.url);
     const app = createApp({ url: front.url });
-    const contexts = {};
-    const pair = app.task('pair', (ctx) => {
-      contexts[ctx.name] = ctx;
-      return aborted(ctx.signal);
+    let runs = 0;
+    const registrations = () => new Set(syncs(front).map(({ worker }) => worker));
+    const kept = app.task('kept', async (ctx) => {
+      runs++;
+      await client.request('DELETE', `/workers/${await until(() => [...registrations()][0])}`);
+      await until(() => registrations().size === 2);
+      return ctx.signal.aborted;
     });
-    const [deleted, healthy] = await Promise.all(['deleted', 'healthy'].map((name) => pair.submit({}, { name })));
     await start(t, app);
-    await until(() => contexts.deleted && contexts.healthy);
-    front.refuse = ({ url, body }) => url.endsWith('/heartbeat') && body.includes(deleted.id);
-    await aborted(contexts.deleted.signal);
-    contexts.healthy.progress(10, 'alive');
-    assert.equal(await progressOf(healthy), 'alive');
-    assert.equal(contexts.healthy.signal.aborted, false);
+    assert.deepEqual([await (await kept.submit()).result(), runs], [false, 1]);
+  });
+
+  test('a busy worker needs one request per task', async (t) => {
+    const front = await proxy(t, node.url);
+    const app = createApp({ url: front.url });
+    const step = app.task('step', { slots: 1 }, () => {});
+    const handles = await Promise.all(Array.from({ length: 20 }, () => step.submit()));
+    const worker = await start(t, app);
+    await Promise.all(handles.map((handle) => handle.result()));
+    await worker.stop();
+    const claims = syncs(front).flatMap(({ finish, claim }) => (finish ? [claim] : []));
+    assert.deepEqual(claims, Array(20).fill({ step: 1 }));
+  });
+
+  test('a handler chooses the delay before its next attempt', async (t) => {
+    const app = createApp();
+    const limited = app.task('limited', { maxAttempts: 2, retry: { base: '1h' } }, (ctx) => {
+      if (ctx.attempt === 1) throw new RetryAfterError('HTTP 429', '10ms');
+      return ctx.attempt;
+    });
+    await start(t, app);
+    assert.equal(await (await limited.submit()).result({ timeout: '90s' }), 2);
+  });
+
+  test('a worker has its own labels and memory', async (t) => {
+    const app = createApp();
+    const labels = { gpu_size: 'large' };
+    const train = app.task('train', { placement: { labels }, resources: { memoryMb: 900_000 } }, () => 'trained');
+    await start(t, app, { labels, memoryMb: 1_000_000 });
+    assert.equal(await (await train.submit()).result({ timeout: '90s' }), 'trained');
+  });
+
+  test('a node of an earlier release is named as the problem', async (t) => {
+    const errors = [{ field: '/lease', message: 'unknown field; the nearest that are allowed: name' }];
+    for (const body of [{ id: 'a:1', lease: 15 }, { error: { code: 'invalid', errors } }]) {
+      const old = await serve(t, (_, response) => response.writeHead(body.error ? 422 : 200).end(JSON.stringify(body)));
+      const app = createApp({ url: old.url });
+      app.task('old', () => {});
+      await assert.rejects(start(t, app), { code: 'unsupported', message: /too old.*upgrade/ });
+    }
   });
 
   test('a key with the worker role suffices, and one without it is refused', async (t) => {

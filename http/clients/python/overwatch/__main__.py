@@ -12,6 +12,13 @@ from ._executor import LOG_FORMAT
 from ._worker import Worker
 
 
+def label(text: str) -> tuple[str, str]:
+    name, separator, value = text.partition("=")
+    if not (name and separator):
+        raise argparse.ArgumentTypeError(f"expected NAME=VALUE, not {text!r}")
+    return name, value
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m overwatch")
     worker = parser.add_subparsers(dest="command", required=True).add_parser(
@@ -28,10 +35,14 @@ def main() -> int:
     add("--subsystem", action="append", dest="subsystems", metavar="NAME", help="run only this subsystem; repeatable")
     add("--name", help="name in the list of workers (default: HOST-PID)")
     add("--drain-timeout", type=float, metavar="SECONDS", help="time for running attempts at shutdown (default: 20)")
-    add("--exclusive-lease", type=float, metavar="SECONDS", help="stop unconfirmed exclusive work after (default: 3)")
+    add("--lease", type=float, metavar="SECONDS", help="time without a heartbeat until attempts run elsewhere")
+    add("--label", action="append", type=label, dest="labels", metavar="NAME=VALUE", help="for placement; repeatable")
+    add("--memory-mb", type=int, metavar="N", help="this machine's memory; task resources then count against it")
     add("--log-level", type=str.upper, choices=["DEBUG", "INFO", "WARNING", "ERROR"], help="default: INFO")
     options = vars(parser.parse_args())
     del options["command"]
+    if "labels" in options:
+        options["labels"] = dict(options["labels"])
     log_level = options.pop("log_level", None)
 
     package = options["app"].partition(":")[0].partition(".")[0]

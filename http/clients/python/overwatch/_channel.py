@@ -1,7 +1,7 @@
 """Starts the worker's processes and frames the messages between them: one JSON array per line on a socket pair.
 
-To an executor:   ["run", key, attempt], ["stop", key, reason], ["interrupt", key]
-From an executor: ["log", key, line], ["progress", key, fields], ["done", key, completed, outcome as a JSON string]
+To an executor:   ["run", attempts], ["stop", key, reason], ["interrupt", key]
+From an executor: ["log", key, line], ["progress", key, fields], ["done", key, completed, outcome's JSON members]
 To the main process only:   ["attached", worker id], ["notice", level, message], ["fatal", problem]
 From the main process only: ["drain"]
 The first line to a new process is its configuration, so the access key is never a command-line argument.
@@ -20,9 +20,11 @@ from typing import Any
 
 _BOOTSTRAP = "import sys; sys.path[:] = sys.argv[2:]; from overwatch.{} import main; main(int(sys.argv[1]))"
 
+_encoder = json.JSONEncoder(separators=(",", ":"))
+
 
 def frame(*message: object) -> bytes:
-    return json.dumps(message, separators=(",", ":")).encode() + b"\n"
+    return _encoder.encode(message).encode() + b"\n"
 
 
 def spawn(module: str) -> tuple[subprocess.Popen[bytes], socket.socket]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from datetime import timedelta
 from typing import Any
 
 
@@ -75,6 +76,16 @@ class TaskCancelledError(TaskFailedError):
 
 class NonRetryableError(OverwatchError):
     """Raise this in a handler to fail the task even if it has attempts left."""
+
+
+class RetryAfterError(OverwatchError):
+    """Raise this in a handler to fail the attempt and choose the `delay` before the next: seconds, up to 30 days."""
+
+    def __init__(self, message: str, delay: float | timedelta = 0) -> None:
+        super().__init__(message)
+        self.delay = round(delay.total_seconds() if isinstance(delay, timedelta) else delay, 3)
+        if not 0 <= self.delay <= timedelta(days=30).total_seconds():
+            raise ValueError(f"delay must be from 0 seconds to 30 days, not {delay!r}")
 
 
 _BY_CODE: dict[str, type[ApiError]] = {

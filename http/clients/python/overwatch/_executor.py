@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import contextvars
 import ctypes
+import functools
 import inspect
 import json
 import logging
@@ -16,14 +17,16 @@ import socket
 import threading
 import time
 import traceback
+from collections import deque
 from collections.abc import Awaitable, Callable, Iterator
 from typing import Any
 
 from . import _channel
 from ._app import App, import_app
+from ._attempt import failure, key_of
 from ._bridge import run_inline
 from ._context import Context, current_context
-from ._errors import NonRetryableError, OverwatchError
+from ._errors import NonRetryableError, OverwatchError, RetryAfterError
 from ._records import Level
 from ._text import encode, shorten
 
@@ -67,8 +70,8 @@ async def execute(app: App, ctx: Context, on_loop: bool) -> bytes:
             if ctx.stop_reason != "stale":  # otherwise the next attempt may already be running
                 try:
                     await call(handler.rollback, ctx, error)
-                except Exception as failure:
-                    raise NonRetryableError(f"{_describe(error)}; rollback failed: {_describe(failure)}") from failure
+                except Exception as cause:
+                    raise NonRetryableError(f"{_describe(error)}; rollback failed: {_describe(cause)}") from cause
             raise
     return b"null"  # a middleware suppressed the exception
 
@@ -156,17 +159,33 @@ class Executor:
         self._loop = asyncio.get_running_loop()
         self._pid = os.getpid()
         self._sending = threading.RLock()
+        self._outcomes: deque[bytes] = deque()
+        self._writing_outcomes = threading.Lock()
         self._runs: dict[str, _Run] = {}
         self._waiting: queue.SimpleQueue[_Run | None] = queue.SimpleQueue()
-        self._idle_threads = threading.Semaphore(0)
+        self._idle_threads: deque[None] = deque()  # a counter that needs no lock
 
     def send(self, *message: object) -> None:
         """Thread-safe. Blocks while the supervisor is behind."""
+        self._write(_channel.frame(*message))
+
+    def _write(self, data: bytes) -> None:
         if os.getpid() != self._pid:
             return  # a process that a handler forked must not write to its parent's channel
-        data = _channel.frame(*message)
         with self._sending, contextlib.suppress(OSError):  # `read` notices that the supervisor is gone
             self._channel.sendall(data)
+
+    def _send_outcome(self, *message: object) -> None:
+        """A thread that is already writing outcomes takes this one along, so that threads do not queue for the lock."""
+        self._outcomes.append(_channel.frame(*message))
+        while self._outcomes and self._writing_outcomes.acquire(blocking=False):
+            try:
+                self._write(b"".join([self._outcomes.popleft() for _ in range(len(self._outcomes))]))
+            finally:
+                self._writing_outcomes.release()
+
+    def _send_report(self, key: str, kind: str, fields: dict[str, Any]) -> None:
+        self.send(kind, key, fields)
 
     def read(self, lines: Iterator[bytes]) -> None:
         """Handles messages until the supervisor exits. Needs its own thread, so that a blocked loop delays nothing."""
@@ -183,8 +202,8 @@ class Executor:
 
     def _handle(self, message: list[Any]) -> None:
         match message:
-            case ["run", key, attempt]:
-                self._start(_Run(key, Context(attempt, lambda kind, fields: self.send(kind, key, fields))))
+            case ["run", attempts]:
+                self._start(attempts)
             case ["stop", key, reason]:
                 if run := self._runs.get(key):
                     self._stop(run, reason)
@@ -194,21 +213,29 @@ class Executor:
             case _:
                 self._on_message(message)
 
-    def _start(self, run: _Run) -> None:
-        self._runs[run.key] = run
+    def _start(self, attempts: list[dict[str, Any]]) -> None:
+        on_loop: list[_Run] = []
 
-        def start_task() -> None:
-            run.task = self._loop.create_task(self._run_on_loop(run))
+        def start_tasks() -> None:
+            for run in on_loop:
+                run.task = self._loop.create_task(self._run_on_loop(run))
 
-        try:
-            if self._app._types[run.ctx.task_type].on_loop:
-                self._loop.call_soon_threadsafe(start_task)
-                return
-            if not self._idle_threads.acquire(blocking=False):
-                threading.Thread(target=self._serve_thread, name="overwatch-handler", daemon=True).start()
-            self._waiting.put(run)
-        except (RuntimeError, KeyError) as error:  # out of threads, or a child process lacks the task type
-            self._report(run, error)
+        for attempt in attempts:
+            key = key_of(attempt)
+            run = self._runs[key] = _Run(key, Context(attempt, functools.partial(self._send_report, key)))
+            try:
+                if self._app._types[run.ctx.task_type].on_loop:
+                    on_loop.append(run)
+                    continue
+                if self._idle_threads:
+                    self._idle_threads.pop()
+                else:
+                    threading.Thread(target=self._serve_thread, name="overwatch-handler", daemon=True).start()
+                self._waiting.put(run)
+            except (RuntimeError, KeyError) as error:  # out of threads, or a child process lacks the task type
+                self._report(run, error)
+        if on_loop:
+            self._loop.call_soon_threadsafe(start_tasks)
 
     def _stop(self, run: _Run, reason: str) -> None:
         def cancel_task() -> None:
@@ -239,7 +266,7 @@ class Executor:
     def _serve_thread(self) -> None:
         while run := self._waiting.get():
             outcome = contextvars.Context().run(self._run_in_thread, run)
-            self._idle_threads.release()
+            self._idle_threads.append(None)
             self._report(run, outcome)
             del run, outcome  # an idle thread must not keep a payload alive
         self._waiting.put(None)
@@ -261,20 +288,22 @@ class Executor:
 
     def _report(self, run: _Run, outcome: bytes | BaseException) -> None:
         ctx = run.ctx
-        fields: dict[str, Any] = {"execution_time": round(time.monotonic() - run.started_at, 6)}
+        seconds = time.monotonic() - run.started_at
         if isinstance(outcome, bytes):
-            encoded = b'{"status":"completed","result":%s,%s' % (outcome, encode(fields)[1:])
+            encoded = b'"result":%s,"execution_time":%.6f' % (outcome, seconds)
         else:
             message = shorten(_describe(outcome))
             if ctx.stop_reason and isinstance(outcome, asyncio.CancelledError):
                 message = f"stopped: {ctx.stop_reason}"
+                _logger.info("attempt %d of task %s (%s) was %s", ctx.attempt, ctx.name, ctx.id, message)
             else:
                 ctx.log("".join(traceback.format_exception(outcome)).rstrip(), level="error")
-            _logger.warning("attempt %d of task %s (%s) failed: %s", ctx.attempt, ctx.name, ctx.id, message)
-            fields.update(status="failed", message=message, retryable=not isinstance(outcome, NonRetryableError))
-            encoded = encode(fields)
+                _logger.warning("attempt %d of task %s (%s) failed: %s", ctx.attempt, ctx.name, ctx.id, message)
+            delay = {"retry_after": outcome.delay} if isinstance(outcome, RetryAfterError) else {}
+            retryable = not isinstance(outcome, NonRetryableError)
+            encoded = failure(message, retryable=retryable, execution_time=round(seconds, 6), **delay)
         del self._runs[run.key]
-        self.send("done", run.key, isinstance(outcome, bytes), encoded.decode())
+        self._send_outcome("done", run.key, isinstance(outcome, bytes), encoded.decode())
 
 
 def _set_async_exception(thread: int, exception: type[BaseException] | None) -> None:

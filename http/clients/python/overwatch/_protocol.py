@@ -3,354 +3,401 @@
 from __future__ import annotations
 
 import asyncio
-import dataclasses
 import logging
 import time
-from collections import deque
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Coroutine, Iterable, Mapping, Sequence
 from contextlib import suppress
-from itertools import islice
-from typing import Any
+from dataclasses import dataclass
+from typing import Any, Protocol
 from urllib.parse import quote
 
-from ._errors import (
-    AccessDeniedError,
-    ApiError,
-    InvalidRequestError,
-    NotFoundError,
-    OverwatchError,
-    UnavailableError,
-)
-from ._text import encode, shorten
+from ._attempt import Attempt, failure, key_of
+from ._errors import ApiError, InvalidRequestError, NotFoundError, OutcomeUnknownError, OverwatchError, UnavailableError
+from ._text import encode
 from ._transport import Settings, Transport
 
 _CLAIM_LIMIT = 1000
 _CLAIM_WAIT_SECONDS = 5.0
-_REQUEST_SECONDS = 6.0
-_FINISH_SECONDS = 30.0
+_CLAIMS_PER_TYPE = 2  # in flight: the node serves one while handlers run the attempts of the other
+_LINGER_SECONDS = 0.002  # how long a request waits for the outcomes of attempts that are still running
+_HEARTBEAT_SECONDS = 1.0
+_HEARTBEAT_ATTEMPTS = 2000
+_REGISTER_SECONDS = 6.0
+_LEAVE_SECONDS = 3.0
 _RETRY_SECONDS = 0.25
-# A node that is cut off asks for exclusive attempts to stop only 1 s before the cluster reassigns them.
-_EXCLUSIVE_HEARTBEAT_SECONDS = 0.25
-_LEASE_MARGIN = 0.9  # the share of its lease after which the worker gives an attempt up
-_LINES_PER_REPORT = 100
-_REQUEST_BYTES = 500_000  # a request is closed after this; with one more report it fits nginx's default limit
-_LOG_BUFFER_BYTES = 16 << 20
+_LEASE_MARGIN = 0.8  # the share of its lease after which an unconfirmed exclusive attempt is stopped
+_REQUEST_BYTES = 400_000  # a request is closed after this, to fit the default limit of nginx
+_TOO_OLD = "the node is too old for this library: it has no POST /workers/sync; upgrade Overwatch"
 
 _logger = logging.getLogger("overwatch.worker")
 
 
-class Attempt:
-    """A claimed attempt, with everything about it that has not been reported yet."""
+class Listener(Protocol):
+    def on_registered(self, worker_id: str) -> None: ...
 
-    def __init__(self, session: Session, fields: Mapping[str, Any], claimed_at: float) -> None:
-        self.session = session
-        self.fields = fields
-        self.key = _key(fields)
-        self.name = encode({"id": fields["id"], "token": fields["token"]})
-        self.renewed_at = claimed_at  # when the request that last extended its lease was sent
-        self.exclusive: bool | None = None  # must not run twice at once; None: unknown
-        self.stop_reason: str | None = None
-        self.progress: Mapping[str, Any] = {}
-        self.outcome: bytes | None = None  # a JSON object with `status`, and `result` or `message`
-        self.lines: deque[bytes] = deque()
-        self.lines_in_flight = 0
-        self._line_bytes = 0
-        self._dropped_lines = 0
+    def on_attempts(self, attempts: list[Attempt]) -> None:
+        """Each of them must reach `Session.finish` or `abandon`, and `free_slot`."""
 
-    def log(self, line: Mapping[str, Any]) -> None:
-        if self._line_bytes > _LOG_BUFFER_BYTES:
-            self._dropped_lines += 1
-            return
-        self.lines.append(encode(line))
-        self._line_bytes += len(self.lines[-1])
-        if len(self.lines) == _LINES_PER_REPORT:
-            self.session.heartbeat_due.set()
+    def on_stop(self, attempt: Attempt) -> None:
+        """A running attempt must stop. It is called again if the attempt then becomes stale."""
 
-    def report(self, fields: bytes) -> bytes:
-        """Returns the JSON object `fields` with the attempt's name and its oldest log lines."""
-        lines = list(islice(self.lines, _LINES_PER_REPORT))
-        self.lines_in_flight = len(lines)
-        return b'%s,"log":[%s]%s' % (self.name[:-1], b",".join(lines), b"}" if fields == b"{}" else b"," + fields[1:])
 
-    def forget_sent_lines(self) -> None:
-        for _ in range(self.lines_in_flight):
-            self._line_bytes -= len(self.lines.popleft())
-        self.lines_in_flight = 0
-        if self._dropped_lines and self._line_bytes <= _LOG_BUFFER_BYTES:
-            count, self._dropped_lines = self._dropped_lines, 0
-            self.log({"level": "warning", "message": f"{count} log lines were dropped: the worker's buffer was full"})
+@dataclass
+class _Lane:
+    """The capacity for one task type."""
+
+    free: int  # slots that neither run an attempt nor are part of a claim
+    claims: int = 0
 
 
 class Session:
-    """One registration at one node. It keeps its attempts alive and delivers their outcomes.
+    """A worker's dealings with the cluster. Its attempts outlive registrations and nodes.
 
-    `retired` is set when new attempts should be claimed through a new session. `on_stop` is called when a running
-    attempt must stop, and again if it then becomes stale.
+    `identity` is the body of `POST /workers`. `start` runs a coroutine in the background.
     """
 
     def __init__(
         self,
-        transport: Transport,
-        registration: Mapping[str, Any],
-        exclusive_lease: float,
-        on_stop: Callable[[Attempt], None],
+        settings: Settings,
+        identity: Mapping[str, Any],
+        listener: Listener,
+        start: Callable[[Coroutine[Any, Any, Any]], asyncio.Task[Any]],
     ) -> None:
-        self.id: str = registration["id"]
         self.attempts: dict[str, Attempt] = {}
-        self.retired = asyncio.Event()
-        self.heartbeat_due = asyncio.Event()
-        self._transport = transport
-        self._path = f"/workers/{quote(self.id, ':')}"
-        self._lease = float(registration["lease"])
-        self._exclusive_lease = exclusive_lease
-        self._on_stop = on_stop
-        self._confirmed_at = time.monotonic()  # when the last successful heartbeat was sent
-        self._finish_due = asyncio.Event()
-        self._finishing: set[Attempt] = set()
-        self._classify_due = asyncio.Event()
+        self.lease = 0.0
+        self._transport = Transport(settings)
+        self._identity = encode(identity)
+        self._listener = listener
+        self._start = start
+        self._lanes = {task_type: _Lane(slots) for task_type, slots in identity["types"].items()}
+        self._unsent: dict[Attempt, None] = {}  # attempts whose outcome is in no request, in order
+        self._claims: set[asyncio.Task[None]] = set()
+        self._id = ""
+        self._registered = False
+        self._leaving = False
+        self._running = 0
+        self._sending_outcomes = False  # in a request without a claim
+        self._sending_logs = False
+        self._flush_due: asyncio.Handle | None = None
+        self._last_warning = ""
 
     async def run(self) -> None:
-        """Runs until it is cancelled."""
-        await asyncio.gather(self._send_heartbeats(), self._send_outcomes(), self._classify())
+        """Runs until it is cancelled. It waits for an unreachable cluster, but raises `ApiError` if it is refused."""
+        await self._register()
+        while self._id:
+            await asyncio.sleep(min(self.lease / 10, _HEARTBEAT_SECONDS))
+            # It does not wait for earlier heartbeats, so that one frozen node behind a proxy cannot use up a lease.
+            attempts = list(self.attempts.values())
+            for first in range(0, len(attempts), _HEARTBEAT_ATTEMPTS):
+                self._start(self._heartbeat(attempts[first : first + _HEARTBEAT_ATTEMPTS]))
 
-    def retire(self, reason: object) -> None:
-        if not self.retired.is_set():
-            _logger.warning("registering again: %s", reason)
-            self.retired.set()
+    def stop_claiming(self) -> None:
+        if not self._leaving:
+            self._leaving = True
+            self._start(self._leave())
 
-    async def claim(self, task_type: str, limit: int) -> list[Attempt]:
-        """Waits a few seconds for attempts."""
-        wait = round(min(_CLAIM_WAIT_SECONDS, self._lease / 3), 3)
-        body = encode({"task_type": task_type, "limit": min(limit, _CLAIM_LIMIT), "wait": wait})
-        path, timeout, sent_at = f"{self._path}/claim", self._lease / 2, time.monotonic()
-        try:
-            response = await self._transport.request("POST", path, body, retry=False, timeout=timeout, wait=wait)
-        except OverwatchError as error:
-            if isinstance(error, UnavailableError) and error.code == "overloaded":
-                await asyncio.sleep(1)
-            else:
-                self.retire(error)  # leaving also drops a claim that still waits at the node
-            return []
-        attempts = [Attempt(self, fields, sent_at) for fields in response.body["attempts"]]
-        self.attempts.update((attempt.key, attempt) for attempt in attempts)
-        self._apply_stops(response.body["stop"])
-        if attempts and time.monotonic() - sent_at > self._lease / 2:  # the lease counts from the request
-            self.heartbeat_due.set()
-        return attempts
+    @property
+    def idle(self) -> bool:
+        """Whether no claim is open and every outcome is confirmed."""
+        return not (self._registered or self._claims or self.attempts)
 
-    def finish(self, attempt: Attempt, outcome: bytes) -> None:
-        """Queues the outcome. It is sent until it is durable or rejected, or the attempt's lease expires."""
-        attempt.outcome = outcome
-        self._finish_due.set()
-        if len(attempt.lines) > _LINES_PER_REPORT:
-            self.heartbeat_due.set()
+    def log(self, attempt: Attempt, line: Mapping[str, Any]) -> None:
+        attempt.log(line)
+        if attempt.has_backlog:
+            self._send_logs_soon()
+
+    def stop(self, attempt: Attempt, reason: str) -> None:
+        if attempt.outcome or attempt.stop_reason == "stale" or (attempt.stop_reason and reason != "stale"):
+            return
+        # The first reason counts: a deployment or an outage must not use up the task's attempts, but a timeout does.
+        attempt.hand_back |= attempt.stop_reason is None and reason in ("stale", "shutdown")
+        attempt.stop_reason = reason
+        self._listener.on_stop(attempt)
+
+    def finish(self, attempt: Attempt, completed: bool, outcome: bytes) -> None:
+        """Queues the outcome, as JSON members. It is sent until it is durable or refused."""
+        attempt.outcome = b'"status":"released"' if attempt.hand_back and not completed else outcome
+        self._unsent[attempt] = None
+        self._flush_soon()
 
     def abandon(self, attempt: Attempt) -> None:
-        """Gives the attempt up without an outcome. After its lease it counts as lost, not as failed, and is rerun."""
+        """Gives the attempt up without an outcome. After its lease it counts as lost and runs again."""
         self.attempts.pop(attempt.key, None)
 
-    async def leave(self) -> None:
-        """Ends the waiting claims. Running attempts may still finish."""
-        with suppress(OverwatchError):  # otherwise the lease ends the session
-            await self._transport.request("DELETE", self._path, timeout=_REQUEST_SECONDS / 2)
+    def free_slot(self, task_type: str) -> None:
+        self._running -= 1
+        self._lanes[task_type].free += 1
+        self._flush_soon()
 
     def check_leases(self) -> None:
-        """Stops attempts before the cluster may give them to another worker."""
-        now = time.monotonic()
-        # When a node dies, the cluster reassigns its attempts sooner than a worker's lease expires.
-        unconfirmed = now - self._confirmed_at > self._exclusive_lease
-        for attempt in list(self.attempts.values()):
-            expired = now - attempt.renewed_at > self._lease * _LEASE_MARGIN
-            if attempt.outcome is None:
-                if expired or (unconfirmed and attempt.exclusive is not False):
-                    self._stop(attempt, "stale")
-            elif now - attempt.renewed_at > self._lease and attempt not in self._finishing:
-                _logger.warning("the outcome of task %s was not confirmed; it may run again", attempt.fields["id"])
-                self.abandon(attempt)
+        """Attempts that are not exclusive run on: their outcome counts unless another worker has got the task."""
+        for attempt in [x for x in self.attempts.values() if self._may_be_reassigned(x)]:
+            self.stop(attempt, "stale")
 
-    def _stop(self, attempt: Attempt, reason: str) -> None:
-        becomes_stale = reason == "stale" and attempt.stop_reason != "stale"
-        if attempt.outcome is None and (attempt.stop_reason is None or becomes_stale):
-            attempt.stop_reason = reason
-            self._on_stop(attempt)
+    def _may_be_reassigned(self, attempt: Attempt) -> bool:
+        return attempt.exclusive and time.monotonic() - attempt.renewed_at > self.lease * _LEASE_MARGIN
+
+    def _warn(self, message: str) -> None:
+        if message != self._last_warning:
+            _logger.warning("%s", message)
+        self._last_warning = message
+
+    async def _sync(self, members: bytes, wait: float = 0) -> Any:
+        """One try. After a failure the transport uses the next address."""
+        body = b'{"worker":%s%s}' % (encode(self._id), members)
+        request = self._transport.request("POST", "/workers/sync", body, retry=False, timeout=self.lease / 3, wait=wait)
+        reply = (await request).body
+        self._last_warning = ""
+        return reply
 
     def _apply_stops(self, stops: Sequence[Mapping[str, Any]]) -> None:
         for stop in stops:
-            if attempt := self.attempts.get(_key(stop)):
-                self._stop(attempt, stop["reason"])
+            if attempt := self.attempts.get(key_of(stop)):
+                self.stop(attempt, stop["reason"])
 
-    async def _post(self, route: str, reports: Sequence[bytes], timeout: float) -> Any:
-        body = b'{"attempts":[%s]}' % b",".join(reports)
-        return (await self._transport.request("POST", f"{self._path}/{route}", body, timeout=timeout)).body
+    # Registration
+
+    async def _register(self) -> None:
+        if previous := self._id:
+            self._start(self._unregister(previous))
+            await asyncio.sleep(_RETRY_SECONDS)
+        while not self._leaving:
+            try:
+                registration = await self._request_registration()
+            except OverwatchError as error:
+                if isinstance(error, ApiError):
+                    if not previous:
+                        raise
+                    self._transport.try_next_address()
+                self._warn(f"could not register; retrying: {error}")
+                await asyncio.sleep(2 * _RETRY_SECONDS)
+                continue
+            self._id, self.lease, self._registered = registration["id"], float(registration["lease"]), True
+            if self._leaving:
+                await self._leave()
+            else:
+                self._listener.on_registered(self._id)
+                self._flush_soon()
+            return
+
+    async def _request_registration(self) -> Any:
+        try:
+            response = await self._transport.request("POST", "/workers", self._identity, timeout=_REGISTER_SECONDS)
+        except ApiError as error:
+            if any(x["message"].startswith("unknown field") for x in error.errors):
+                raise ApiError(_TOO_OLD, "unsupported") from error
+            raise
+        if not response.body.get("sync"):
+            await self._unregister(response.body["id"])
+            raise ApiError(_TOO_OLD, "unsupported")
+        return response.body
+
+    async def _unregister(self, worker_id: str) -> bool:
+        """Returns whether the node confirmed it. Otherwise the lease ends the registration."""
+        try:
+            await self._transport.request("DELETE", f"/workers/{quote(worker_id, ':')}", timeout=_LEAVE_SECONDS)
+        except OverwatchError:
+            return False
+        return True
+
+    async def _leave(self) -> None:
+        """Ends the waiting claims. Their responses may still bring attempts."""
+        if not (self._registered and await self._unregister(self._id)):
+            for claim in self._claims:
+                claim.cancel()
+        self._registered = False
+
+    # Outcomes and claims
+
+    def _flush_soon(self) -> None:
+        if not self._running and isinstance(self._flush_due, asyncio.TimerHandle):
+            self._flush_due.cancel()
+        elif self._flush_due:
+            return
+        loop = asyncio.get_running_loop()
+        if self._running:
+            self._flush_due = loop.call_later(_LINGER_SECONDS, self._flush)
+        else:
+            self._flush_due = loop.call_soon(self._flush)
+
+    def _flush(self) -> None:
+        self._flush_due = None
+        finished: dict[Attempt, bytes] = {}
+        size = 0
+        for attempt in self._unsent:
+            if size > _REQUEST_BYTES:
+                break
+            if not (attempt.sending or attempt.has_backlog):
+                finished[attempt], _ = attempt.report(attempt.outcome)
+                size += len(finished[attempt])
+        # Outcomes take the claims for their own types along. Idle types wait in a request of their own.
+        claim = self._reserve({attempt.fields["task_type"] for attempt in finished})
+        if claim or (finished and not self._sending_outcomes):
+            self._start_exchange(finished, claim)
+            if size > _REQUEST_BYTES:
+                self._flush_soon()
+        if others := self._reserve(self._lanes):
+            self._start_exchange({}, others)
+
+    def _reserve(self, task_types: Iterable[str]) -> dict[str, int]:
+        """Moves the free slots of these task types into a claim."""
+        claim = {}
+        for task_type in task_types if self._registered and not self._leaving else ():
+            lane = self._lanes[task_type]
+            if lane.free > 0 and lane.claims < _CLAIMS_PER_TYPE:
+                claim[task_type] = min(lane.free, _CLAIM_LIMIT)
+                lane.free -= claim[task_type]
+                lane.claims += 1
+        return claim
+
+    def _start_exchange(self, finished: Mapping[Attempt, bytes], claim: Mapping[str, int]) -> None:
+        def on_done(task: asyncio.Task[None]) -> None:
+            if unconfirmed := [attempt for attempt in finished if attempt.key in self.attempts]:
+                asyncio.get_running_loop().call_later(_RETRY_SECONDS, self._send_again, unconfirmed)
+            for task_type, count in claim.items():
+                self._lanes[task_type].free += count
+                self._lanes[task_type].claims -= 1
+            self._claims.discard(task)
+            if not claim:
+                self._sending_outcomes = False
+            self._flush_soon()
+
+        for attempt in finished:
+            del self._unsent[attempt]
+            attempt.sending = True
+        task = self._start(self._exchange(finished, claim))
+        task.add_done_callback(on_done)
+        if claim:
+            self._claims.add(task)
+        else:
+            self._sending_outcomes = True
+
+    def _send_again(self, attempts: Sequence[Attempt]) -> None:
+        for attempt in attempts:
+            attempt.sending = False
+            self._unsent[attempt] = None
+        self._flush_soon()
+
+    async def _exchange(self, finished: Mapping[Attempt, bytes], claim: Mapping[str, int]) -> None:
+        worker_id = self._id
+        try:
+            await self._finish_and_claim(list(finished.items()), claim)
+        except OverwatchError as error:
+            if not claim or (isinstance(error, UnavailableError) and not isinstance(error, OutcomeUnknownError)):
+                self._warn(f"a request for outcomes or claims failed; retrying: {error}")
+            elif self._registered and worker_id == self._id and not self._leaving:
+                # Also after a lost response: attempts that it carried occupy the slots of the old registration.
+                self._warn(f"registering again: {error}")
+                self._registered = False
+                self._start(self._register())
+            await asyncio.sleep(_RETRY_SECONDS)
+
+    async def _finish_and_claim(self, finished: Sequence[tuple[Attempt, bytes]], claim: Mapping[str, int]) -> None:
+        wait = min(_CLAIM_WAIT_SECONDS, self.lease / 3) if claim else 0
+        outcomes = b',"finish":[%s]' % b",".join([report for _, report in finished]) if finished else b""
+        claims = b',"claim":%s,"wait":%.3f' % (encode(claim), wait) if claim else b""
+        sent_at = time.monotonic()
+        try:
+            reply = await self._sync(outcomes + claims, wait)
+        except InvalidRequestError as error:
+            # A proxy, or a node with a low http.max-body-mb, refuses a whole request for its size.
+            if not finished:
+                raise
+            if len(finished) == 1:
+                self._refuse_outcome(finished[0][0], str(error))
+            else:
+                await self._finish_and_claim(finished[: len(finished) // 2], {})
+                await self._finish_and_claim(finished[len(finished) // 2 :], {})
+            return
+        for receipt in reply["finished"]:
+            if attempt := self.attempts.get(key_of(receipt)):
+                self._apply_receipt(attempt, receipt["error"])
+        self._accept(reply["attempts"], sent_at)
+        self._apply_stops(reply["stop"])
+
+    def _apply_receipt(self, attempt: Attempt, error: Mapping[str, str] | None) -> None:
+        if error is None or error["code"] in ("conflict", "forbidden", "not_found"):
+            self.abandon(attempt)
+            if error and attempt.stop_reason is None:
+                self._warn(error["message"])
+        elif error["code"] == "invalid":
+            self._refuse_outcome(attempt, error["message"])
+
+    def _refuse_outcome(self, attempt: Attempt, why: str) -> None:
+        if attempt.refused:
+            self._warn(f"the outcome of task {attempt.fields['id']} was refused, so it may run again: {why}")
+            self.abandon(attempt)
+        attempt.refused = True
+        attempt.outcome = failure(f"the node refused the result: {why}", retryable=False)
+
+    def _accept(self, claimed: Sequence[Mapping[str, Any]], sent_at: float) -> None:
+        """The lease counts from the request, because the response may have been delayed."""
+        started = []
+        for fields in claimed:
+            attempt = Attempt(fields, sent_at)
+            self.attempts[attempt.key] = attempt
+            attempt.hand_back = self._leaving or self._may_be_reassigned(attempt)
+            if attempt.hand_back:
+                self.finish(attempt, False, b"")
+            else:
+                self._lanes[fields["task_type"]].free -= 1
+                started.append(attempt)
+        self._running += len(started)
+        if started:
+            self._listener.on_attempts(started)
 
     # Heartbeats
 
-    async def _send_heartbeats(self) -> None:
-        while True:
-            interval = min(self._lease / 4, self._exclusive_lease / 4, 1.0)
-            if any(attempt.exclusive is not False for attempt in self.attempts.values()):
-                interval = min(interval, _EXCLUSIVE_HEARTBEAT_SECONDS)
-            timer = asyncio.get_running_loop().call_later(interval, self.heartbeat_due.set)
-            await self.heartbeat_due.wait()
-            timer.cancel()
-            self.heartbeat_due.clear()
-            try:
-                await self._heartbeat(list(self.attempts.values()))
-            except NotFoundError as error:
-                self.retire(error)
-                for attempt in list(self.attempts.values()):
-                    self._stop(attempt, "stale")
-            except OverwatchError as error:
-                self.retire(error)
-            else:
-                if any(len(attempt.lines) > _LINES_PER_REPORT for attempt in self.attempts.values()):
-                    self.heartbeat_due.set()
-            self._finish_due.set()
+    def _send_logs_soon(self) -> None:
+        """Sends the log lines that do not fit in one report, without waiting for the next heartbeat."""
 
-    async def _heartbeat(self, attempts: Sequence[Attempt]) -> None:
-        reports, with_lines, size = [], [], 0
-        progress = {attempt: attempt.progress for attempt in attempts}
-        for attempt in sorted(attempts, key=lambda x: len(x.lines)):  # a noisy attempt must not starve the others
-            if attempt in self._finishing or size > _REQUEST_BYTES:
-                reports.append(attempt.name)
-                del progress[attempt]
+        async def send() -> None:
+            while behind := [x for x in self.attempts.values() if x.has_backlog and not x.sending]:
+                if not await self._heartbeat(behind):
+                    break
+            self._sending_logs = False
+
+        if not self._sending_logs:
+            self._sending_logs = True
+            self._start(send())
+
+    async def _heartbeat(self, attempts: list[Attempt]) -> bool:
+        """Returns whether a node received it."""
+        attempts.sort(key=lambda x: len(x.lines))  # a noisy attempt must not starve the others
+        reports, size = [], 0
+        sent: list[tuple[Attempt, bytes, int]] = []  # with the progress and the number of log lines
+        for attempt in attempts:
+            if attempt.sending or size > _REQUEST_BYTES or not (attempt.lines or attempt.progress):
+                reports.append(b"{%s}" % attempt.name)
                 continue
-            reports.append(attempt.report(encode(attempt.progress)))
-            size += len(reports[-1])
-            if attempt.lines_in_flight:
-                with_lines.append(attempt)
+            report, count = attempt.report(attempt.progress)
+            reports.append(report)
+            sent.append((attempt, attempt.progress, count))
+            attempt.sending = count > 0
+            size += len(report)
         sent_at = time.monotonic()
         try:
-            reply = await self._post("heartbeat", reports, _REQUEST_SECONDS)
+            reply = await self._sync(b',"heartbeat":[%s]' % b",".join(reports))
         except OverwatchError as error:
-            for attempt in with_lines:
-                attempt.lines_in_flight = 0
-            if not attempts or not isinstance(error, ApiError):
-                raise
-            await self._isolate_refusal(attempts, error)
-            return
-        self._lease, self._confirmed_at = float(reply["lease"]), sent_at
-        for attempt in with_lines:
-            attempt.forget_sent_lines()
-        for attempt in attempts:
-            attempt.renewed_at = sent_at
-            if attempt.progress is progress.get(attempt):
-                attempt.progress = {}
-        self._classify_due.set()
-        self._apply_stops(reply["stop"])
-
-    async def _isolate_refusal(self, attempts: Sequence[Attempt], error: ApiError) -> None:
-        """A node refuses a whole heartbeat for one attempt, for example one whose task was deleted."""
-        await self._heartbeat([])  # raises if the session itself is refused
-        if len(attempts) > 1:
-            await self._heartbeat(attempts[: len(attempts) // 2])
-            await self._heartbeat(attempts[len(attempts) // 2 :])
-        else:
-            _logger.warning("the heartbeat for task %s was refused: %s", attempts[0].fields["id"], error)
-            self._stop(attempts[0], "stale")
-
-    async def _classify(self) -> None:
-        """Finds out after each heartbeat which running attempts are exclusive; a claim does not include that."""
-        while True:
-            await self._classify_due.wait()
-            self._classify_due.clear()
-            for attempt in list(self.attempts.values()):
-                if attempt.exclusive is not None or attempt.outcome or attempt.stop_reason:
-                    continue
-                try:
-                    task = (await self._transport.request("GET", f"/tasks/{attempt.fields['id']}")).body
-                    attempt.exclusive = _is_exclusive(task)
-                except AccessDeniedError:
-                    return  # the worker role cannot read tasks, so all attempts are treated as exclusive
-                except OverwatchError:
-                    pass  # tried again after the next heartbeat
-
-    # Outcomes
-
-    async def _send_outcomes(self) -> None:
-        while True:
-            await self._finish_due.wait()
-            self._finish_due.clear()
-            batch, size = [], 0
-            for attempt in self.attempts.values():
-                if attempt.outcome and not attempt.lines_in_flight and len(attempt.lines) <= _LINES_PER_REPORT:
-                    batch.append(attempt)
-                    size += len(attempt.outcome) + sum(map(len, attempt.lines))
-                    if size > _REQUEST_BYTES:
-                        self._finish_due.set()
-                        break
-            if not batch:
-                continue
-            self._finishing.update(batch)
-            try:
-                await self._finish(batch)
-            except OverwatchError as error:
-                _logger.warning("could not report outcomes; retrying: %s", error)
-            self._finishing.clear()
-            for attempt in batch:
-                attempt.lines_in_flight = 0
-            if any(attempt.key in self.attempts for attempt in batch):
-                await asyncio.sleep(_RETRY_SECONDS)
-                self._finish_due.set()
-
-    async def _finish(self, attempts: Sequence[Attempt]) -> None:
-        reports = [attempt.report(attempt.outcome or b"{}") for attempt in attempts]
-        try:
-            reply = await self._post("finish", reports, min(_FINISH_SECONDS, self._lease))
-        except ApiError as error:
-            if len(attempts) > 1:
-                await self._finish(attempts[: len(attempts) // 2])
-                await self._finish(attempts[len(attempts) // 2 :])
-            elif isinstance(error, InvalidRequestError):
-                message = shorten(f"the node refused the result: {error}")
-                attempts[0].forget_sent_lines()
-                attempts[0].outcome = encode({"status": "failed", "retryable": False, "message": message})
-            elif isinstance(error, NotFoundError):
-                self.abandon(attempts[0])
-            else:
-                raise
-            return
-        for attempt, receipt in zip(attempts, reply["attempts"], strict=True):
-            attempt.forget_sent_lines()
-            if receipt["durable"] or receipt["error"]["code"] == "conflict":
-                self.abandon(attempt)
-                if not receipt["durable"] and attempt.stop_reason is None:
-                    _logger.warning("%s", receipt["error"]["message"])
-
-
-class Registrar:
-    """Opens sessions, at a node that can start attempts if there is one."""
-
-    def __init__(self, settings: Settings, name: str, slots: Mapping[str, int], subsystems: Sequence[str]) -> None:
-        self._settings = settings
-        self._urls = deque(settings.urls)  # the first is that of the newest session
-        self._probes = {url: Transport(dataclasses.replace(settings, urls=[url])) for url in settings.urls}
-        self._body = encode({"name": name, "types": slots, "subsystems": subsystems})
-
-    async def register(self, exclusive_lease: float, on_stop: Callable[[Attempt], None]) -> Session:
-        await self.find_better_node()
-        transport = Transport(dataclasses.replace(self._settings, urls=list(self._urls)))
-        response = await transport.request("POST", "/workers", self._body, timeout=_REQUEST_SECONDS)
-        return Session(transport, response.body, exclusive_lease, on_stop)
-
-    async def find_better_node(self) -> bool:
-        """If the current node is down, cut off or drained and another is not, selects that one and returns True."""
-        for index, url in enumerate(list(self._urls) if len(self._urls) > 1 else []):
-            if await self._starts_attempts(self._probes[url]):
-                self._urls.rotate(-index)
-                return index > 0
-        return False
-
-    @staticmethod
-    async def _starts_attempts(node: Transport) -> bool:
-        try:
-            await node.request("GET", "/health/ready", retry=False, timeout=_REQUEST_SECONDS / 2)
-            cluster = (await node.request("GET", "/cluster", retry=False, timeout=_REQUEST_SECONDS / 2)).body
-        except AccessDeniedError:
-            return True  # the worker role cannot read /cluster
-        except OverwatchError:
+            self._warn(f"a heartbeat failed: {error}")
             return False
-        return not any(x["draining"] for x in cluster["nodes"] if x["name"] == cluster["node"])
+        finally:
+            for attempt, _, count in sent:
+                attempt.sending &= not count
+            if self._unsent:
+                self._flush_soon()
+        self._apply_stops(reply["stop"])
+        rejected = {x["field"].split("/")[2] for x in reply["rejected"]}
+        for index, attempt in enumerate(attempts):
+            if str(index) not in rejected:
+                attempt.renewed_at = max(attempt.renewed_at, sent_at)
+        for attempt, progress, count in sent:
+            attempt.forget_lines(count)
+            if attempt.progress is progress:
+                attempt.progress = b""
+            if attempt.has_backlog:
+                self._send_logs_soon()
+        return True
 
 
 async def declare_task_type(transport: Transport, task_type: str) -> None:
@@ -359,13 +406,3 @@ async def declare_task_type(transport: Transport, task_type: str) -> None:
     worker = (await transport.request("POST", "/workers", body)).body["id"]
     with suppress(NotFoundError):
         await transport.request("DELETE", f"/workers/{quote(worker, ':')}")
-
-
-def _key(attempt: Mapping[str, Any]) -> str:
-    return f"{attempt['id']}/{attempt['token']}"
-
-
-def _is_exclusive(task: Mapping[str, Any]) -> bool:
-    snapshot = task["snapshot"] or {}
-    names = (task["resources"] or {}).get("exclusive")
-    return bool(names or (task["concurrency"] or {}).get("key") or snapshot.get("files") or snapshot.get("keys"))

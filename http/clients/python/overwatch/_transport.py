@@ -6,6 +6,7 @@ import asyncio
 import json
 import os
 import random
+import re
 import ssl
 import time
 from collections.abc import Mapping, Sequence
@@ -232,7 +233,8 @@ def _error_from_response(status: int, content: bytes) -> OverwatchError:
     try:
         problem = dict(json.loads(content)["error"])
     except (ValueError, KeyError, TypeError):
-        problem = {"message": f"HTTP {status}: {content[:200].decode(errors='replace').strip()}"}
+        words = re.sub(r"(?s)<head>.*</head>|<[^>]*>", " ", content[:1000].decode(errors="replace")).split()
+        problem = {"message": f"HTTP {status}: {' '.join(words)[:200]}"}
     if status in (408, 429) or "code" not in problem:
         problem["code"] = _CODE_BY_STATUS.get(status, "")
     return error_from_problem(problem)

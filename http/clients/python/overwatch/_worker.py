@@ -9,7 +9,7 @@ import os
 import signal
 import socket
 import threading
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from concurrent.futures import Future
 from contextlib import suppress
 from typing import Any
@@ -18,7 +18,7 @@ from . import _channel
 from ._app import App, check_slots, import_app
 from ._errors import NotFoundError, OverwatchError, UnavailableError, error_from_problem
 from ._executor import Executor, capture_logging
-from ._spec import TaskSpec
+from ._spec import TaskSpec, api_fields
 
 _STOP_POLL_SECONDS = 0.05
 
@@ -31,8 +31,9 @@ class Worker:
     `app` is an `App` or an import string such as `"shop:app"`; handlers with `process=True` need the string.
     `slots` (1 to 10,000) is the number of concurrent attempts of each task type that does not set its own.
     `task_types` and `subsystems` restrict what the worker takes. After `stop()`, running attempts have
-    `drain_timeout` seconds to finish. Exclusive attempts are stopped after `exclusive_lease` seconds without a
-    confirmed heartbeat; keep it about 2 s below the cluster's `cluster.adopt-timeout`.
+    `drain_timeout` seconds to finish. After `lease` seconds without a heartbeat (1 to 3,600; default: the cluster's
+    `workers.lease`), the cluster runs the worker's attempts elsewhere. `labels` replace those of the node for the
+    `placement` of tasks. With `memory_mb`, the `resources` of tasks count against this worker and not its node.
     """
 
     def __init__(
@@ -44,13 +45,15 @@ class Worker:
         subsystems: Sequence[str] = (),
         name: str | None = None,
         drain_timeout: float = 20.0,
-        exclusive_lease: float = 3.0,
+        lease: float | None = None,
+        labels: Mapping[str, str] | None = None,
+        memory_mb: int | None = None,
     ) -> None:
         check_slots(slots)
         if not drain_timeout >= 0:
             raise ValueError(f"drain_timeout must be 0 or more seconds, not {drain_timeout!r}")
-        if not exclusive_lease >= 0.5:
-            raise ValueError(f"exclusive_lease must be at least 0.5 seconds, not {exclusive_lease!r}")
+        if lease is not None and not 1 <= lease <= 3600:
+            raise ValueError(f"lease must be from 1 to 3600 seconds, not {lease!r}")
         if isinstance(task_types, str) or isinstance(subsystems, str):
             raise TypeError("task_types and subsystems are lists of strings, not a string")
         self._app = import_app(app) if isinstance(app, str) else app
@@ -60,17 +63,24 @@ class Worker:
         self._types = {x: known[x] for x in (known if task_types is None else task_types)}
         if not self._types:
             raise ValueError("the worker has no task types; import the modules that use @app.task first")
-        if not isinstance(app, str) and (isolated := [x for x, how in self._types.items() if how.process]):
+        isolated = [x for x, how in self._types.items() if how.process]
+        if isolated and not isinstance(app, str):
             raise ValueError(f"{_names(isolated)} has process=True, so pass an import string: Worker('shop:app')")
         self._client = self._app.async_client
+        identity = {
+            "name": name or f"{socket.gethostname()}-{os.getpid()}",
+            "types": {x: how.slots or slots for x, how in self._types.items()},
+            "subsystems": list(subsystems),
+            "lease": lease,
+            "labels": labels,
+            "resources": None if memory_mb is None else {"memory_mb": memory_mb},
+        }
         self._config: dict[str, Any] = {
             "settings": dataclasses.asdict(self._client._settings),
             "target": app if isinstance(app, str) else None,
-            "name": name or f"{socket.gethostname()}-{os.getpid()}",
-            "types": {x: {"slots": how.slots or slots, "process": how.process} for x, how in self._types.items()},
-            "subsystems": list(subsystems),
+            "identity": api_fields(identity),
+            "process_types": isolated,
             "drain_timeout": drain_timeout,
-            "exclusive_lease": exclusive_lease,
         }
         self.id: str | None = None
         """The id of the worker's newest registration, as `overwatch workers` lists it."""
@@ -108,7 +118,7 @@ class Worker:
     def stop(self) -> None:
         """Stops claiming and starts the drain; a second call ends the drain. Safe in any thread or signal handler.
 
-        Attempts that are still running after the drain are stopped, and are rerun when their lease has expired.
+        Attempts that are still running after the drain are stopped and handed back, which is not a failure.
         """
         self._stop_requests += 1
 

@@ -15,7 +15,9 @@ drain. Unless the app sets its own, OVERWATCH_URL, OVERWATCH_KEY and OVERWATCH_C
   --subsystem NAME            run only this subsystem; repeatable
   --name NAME                 name in the list of workers (default: HOST-PID)
   --drain-timeout DURATION    time for running attempts at shutdown (default: 20s)
-  --exclusive-lease DURATION  stop exclusive attempts after this long without a heartbeat (default: 3s)`;
+  --lease DURATION            time without a heartbeat until attempts run elsewhere (default: workers.lease)
+  --label NAME=VALUE          label for the placement of tasks; repeatable (default: those of the node)
+  --memory-mb N               memory of this machine; task resources then count against this worker`;
 
 function exit(code: number, error: unknown): never {
   console.error(`overwatch-worker: ${messageOf(error)}`);
@@ -30,6 +32,12 @@ function orUsageError<T>(action: () => T): T {
   }
 }
 
+function parseLabel(text: string): [string, string] {
+  const [, name, value = ''] = /^([^=]+)=(.*)$/.exec(text) ?? [];
+  if (!name) throw new TypeError(`--label is '${text}'; expected NAME=VALUE`);
+  return [name, value];
+}
+
 async function main(): Promise<void> {
   const one = { type: 'string' } as const;
   const many = { type: 'string', multiple: true } as const;
@@ -39,7 +47,9 @@ async function main(): Promise<void> {
     subsystem: many,
     name: one,
     'drain-timeout': one,
-    'exclusive-lease': one,
+    lease: one,
+    label: many,
+    'memory-mb': one,
     help: { type: 'boolean', short: 'h' },
   } as const;
   const { values, positionals } = orUsageError(() => parseArgs({ options, allowPositionals: true }));
@@ -57,7 +67,9 @@ async function main(): Promise<void> {
         subsystems: values.subsystem,
         name: values.name,
         drainTimeout: values['drain-timeout'] as Duration | undefined,
-        exclusiveLease: values['exclusive-lease'] as Duration | undefined,
+        lease: values.lease as Duration | undefined,
+        labels: values.label && Object.fromEntries(values.label.map(parseLabel)),
+        memoryMb: values['memory-mb'] === undefined ? undefined : Number(values['memory-mb']),
       }),
   );
   await worker.run().catch((error) => exit(1, error));

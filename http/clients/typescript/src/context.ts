@@ -1,5 +1,6 @@
 import { OverwatchError } from './errors';
-import type { LogLevel, Priority, TaskStatus } from './types';
+import { milliseconds } from './fields';
+import type { Duration, LogLevel, Priority, TaskStatus } from './types';
 
 /** `stale` means that the worker no longer holds the attempt, so another worker may run the task. */
 export type StopReason = 'cancelled' | 'timeout' | 'deadline' | 'shutdown' | 'stale';
@@ -8,6 +9,16 @@ export type StopReason = 'cancelled' | 'timeout' | 'deadline' | 'shutdown' | 'st
 export class AttemptStoppedError extends OverwatchError {
   constructor(readonly reason: StopReason) {
     super(`the attempt was stopped: ${reason}`);
+  }
+}
+
+/** Throw this in a handler to fail the attempt and choose the delay before the next, up to 24 days. */
+export class RetryAfterError extends OverwatchError {
+  readonly delayMs: number;
+
+  constructor(message: string, delay: Duration, options?: { cause?: unknown }) {
+    super(message, options);
+    this.delayMs = Math.round(milliseconds('delay', delay));
   }
 }
 

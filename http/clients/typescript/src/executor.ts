@@ -4,9 +4,9 @@ import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
 import { App } from './app';
-import { AttemptStoppedError, type StopReason } from './context';
+import type { Assignment, Outcome } from './attempt';
+import { AttemptStoppedError, RetryAfterError, type StopReason } from './context';
 import { NonRetryableError } from './errors';
-import type { Assignment, Outcome } from './protocol';
 import { describe, Run } from './run';
 
 export type Command = { kind: 'run'; assignments: Assignment[] } | { kind: 'stop'; key: string; reason: StopReason };
@@ -54,7 +54,8 @@ export class Executor {
         outcome = { message: `stopped: ${cause.reason}`, retryable: true };
       } else {
         run.ctx.log(inspect(error, { depth: 4 }), { level: 'error' });
-        outcome = { message: describe(error), retryable: !(error instanceof NonRetryableError) };
+        const retryAfterMs = error instanceof RetryAfterError ? error.delayMs : undefined;
+        outcome = { message: describe(error), retryable: !(error instanceof NonRetryableError), retryAfterMs };
       }
     }
     outcome.seconds = (performance.now() - startedAt) / 1000;

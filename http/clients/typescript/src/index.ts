@@ -11,7 +11,7 @@ export {
   type TaskHandler,
 } from './app';
 export { Client, type Subscription, type Workflow } from './client';
-export { AttemptStoppedError, type Context, type Parent, type StopReason } from './context';
+export { AttemptStoppedError, type Context, type Parent, RetryAfterError, type StopReason } from './context';
 export {
   AccessDeniedError,
   ApiError,

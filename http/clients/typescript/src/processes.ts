@@ -2,9 +2,9 @@
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
+import type { Assignment } from './attempt';
 import type { StopReason } from './context';
 import type { Command, Report } from './executor';
-import type { Assignment } from './protocol';
 
 /** A child sends `ready` once it has imported the app, and `crashed` before it exits on an uncaught error. */
 export type FromChild = Report | { kind: 'ready' } | { kind: 'crashed'; message: string; entries: string[] };

@@ -1,471 +1,403 @@
 // The worker protocol: registration, claims, heartbeats, outcomes and leases. No other module knows its routes.
 
 import { setMaxListeners } from 'node:events';
-import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
-import type { Context, StopReason } from './context';
-import {
-  AccessDeniedError,
-  ApiError,
-  InvalidRequestError,
-  messageOf,
-  NotFoundError,
-  type Problem,
-  UnavailableError,
-} from './errors';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Attempt, type Claimed, keyOf, type Named, type Outcome } from './attempt';
+import type { StopReason } from './context';
+import { ApiError, InvalidRequestError, messageOf, OutcomeUnknownError, type Problem, UnavailableError } from './errors';
 import { encode } from './json';
-import { Wakeup } from './sync';
-import { logEntries, shorten } from './text';
-import { type Settings, Transport } from './transport';
+import { type RequestOptions, type Settings, Transport } from './transport';
 
 const CLAIM_LIMIT = 1000;
 const CLAIM_WAIT_MS = 5000;
-const REQUEST_MS = 6000;
-const PROBE_MS = 3000;
+const CLAIMS_PER_TYPE = 2; // in flight: the node serves one while handlers run the attempts of the other
+const LINGER_MS = 1; // how long a request waits for the outcomes of attempts that are still running
+const HEARTBEAT_MS = 1000;
+const HEARTBEAT_ATTEMPTS = 2000;
+const REGISTER_MS = 6000;
+const LEAVE_MS = 3000;
 const RETRY_MS = 250;
-const LEASE_MARGIN = 0.9; // the share of its lease after which the worker gives an attempt up
-const ENTRIES_PER_REPORT = 100; // nodes of earlier releases refuse more
-const REQUEST_BYTES = 400_000; // a request or a report is closed after this, to fit the default limit of nginx
-const LOG_BUFFER_BYTES = 16 << 20;
+const LEASE_MARGIN = 0.8; // the share of its lease after which an unconfirmed exclusive attempt is stopped
+const REQUEST_BYTES = 400_000; // a request is closed after this, to fit the default limit of nginx
+const TOO_OLD = 'the node is too old for this library: it has no POST /workers/sync; upgrade Overwatch';
 
-/** What a handler is told about its attempt. `key` identifies the attempt within the worker. */
-export type Assignment = Omit<Context, 'signal' | 'progress' | 'log'> & { key: string };
-
-/** `result` is JSON text. */
-export type Outcome = ({ result: string } | { message: string; retryable: boolean }) & { seconds?: number };
-
-export interface SessionListener {
-  /** A running attempt must stop. It is called again if the attempt then becomes stale. */
-  onStop(attempt: Attempt, reason: StopReason): void;
-  onWarning(message: string): void;
-}
-
-type Named = { id: string; token: string };
-type Stops = { stop: (Named & { reason: StopReason })[] };
-type Claimed = Omit<Assignment, 'key' | 'taskType' | 'timeoutMs'> & { task_type: string; limit: number };
-
-const keyOf = ({ id, token }: Named) => `${id}/${token}`;
-const workerPath = (id: string) => `/workers/${encodeURIComponent(id)}`;
-const halves = <T>(items: T[]) => [items.slice(0, items.length >> 1), items.slice(items.length >> 1)];
-
-/** A claimed attempt, with everything about it that has not been reported yet. */
-export class Attempt {
-  readonly assignment: Assignment;
-  /** The JSON members that identify it. */
-  readonly name: string;
-  /** Whether it must never run twice at once. Unknown counts as true. */
-  exclusive: boolean | undefined;
-  stopReason: StopReason | undefined;
-  /** The worker itself stopped it, so it must count as lost and not as failed. */
-  givenUp = false;
-  ended = false;
-  /** JSON members, with a leading comma. */
-  outcome = '';
-  progress = '';
-  /** A request with its log entries or its outcome is in flight. */
-  sending = false;
-  readonly entries: string[] = [];
-  #entryBytes = 0;
-  #droppedEntries = 0;
-
-  /** `renewedAt` is when the request that last extended its lease was sent. */
-  constructor(
-    readonly session: Session,
-    claimed: Claimed,
-    public renewedAt: number,
-  ) {
-    const { id, token, attempt, name, subsystem, priority, tags, payload, context, parents } = claimed;
-    const own = { key: keyOf(claimed), taskType: claimed.task_type, timeoutMs: claimed.limit * 1000 };
-    this.assignment = { id, token, attempt, name, subsystem, priority, tags, payload, context, parents, ...own };
-    this.name = `"id":${encode(id)},"token":${encode(token)}`;
-  }
-
-  append(entry: string): void {
-    if (this.#entryBytes > LOG_BUFFER_BYTES) {
-      this.#droppedEntries++;
-      return;
-    }
-    this.entries.push(entry);
-    this.#entryBytes += Buffer.byteLength(entry);
-  }
-
-  /** Whether the log needs more than one report. */
-  get hasBacklog(): boolean {
-    return this.entries.length > ENTRIES_PER_REPORT || this.#entryBytes > REQUEST_BYTES;
-  }
-
-  /** Returns a JSON object with `members` and the oldest log entries, and the number of these. */
-  report(members: string): { json: string; count: number } {
-    let count = 0;
-    for (let bytes = 0; count < Math.min(this.entries.length, ENTRIES_PER_REPORT) && bytes <= REQUEST_BYTES; count++) {
-      bytes += Buffer.byteLength(this.entries[count] ?? '');
-    }
-    return { json: `{${this.name}${members}${count ? `,"log":[${this.entries.slice(0, count)}]` : ''}}`, count };
-  }
-
-  forgetEntries(count: number): void {
-    for (const entry of this.entries.splice(0, count)) this.#entryBytes -= Buffer.byteLength(entry);
-    if (!this.#droppedEntries || this.#entryBytes > LOG_BUFFER_BYTES) return;
-    const notice = `${this.#droppedEntries} log lines were dropped: the worker's buffer of 16 MiB was full`;
-    this.#droppedEntries = 0;
-    for (const entry of logEntries(notice, 'warning')) this.append(entry);
-  }
-}
-
-function outcomeMembers(outcome: Outcome): string {
-  const time = outcome.seconds === undefined ? '' : `,"execution_time":${outcome.seconds.toFixed(6)}`;
-  if ('result' in outcome) return `,"status":"completed","result":${outcome.result}${time}`;
-  return `,"status":"failed","message":${encode(shorten(outcome.message))},"retryable":${outcome.retryable}${time}`;
-}
-
-/** One registration at one node. It keeps its attempts alive and delivers their outcomes, also after it retires. */
-export class Session {
-  /** Resolves when the session claims no more. */
-  readonly retired: Promise<void>;
-  /** Resolves when it has retired and has nothing left to report. */
-  readonly closed: Promise<void>;
-  readonly #path: string;
-  readonly #attempts = new Map<string, Attempt>();
-  readonly #heartbeatDue = new Wakeup();
-  readonly #finishDue = new Wakeup();
-  readonly #changed = new Wakeup();
-  readonly #abortClaims = new AbortController();
-  readonly #leaseMs: number;
-  #confirmedAt = performance.now(); // when the last successful heartbeat was sent
-  #state: 'active' | 'retired' | 'closed' = 'active';
-  #resolveRetired = () => {};
-  #claims = 0;
-  #classifying = false;
-
-  constructor(
-    private readonly transport: Transport,
-    registration: { id: string; lease: number },
-    private readonly exclusiveLeaseMs: number,
-    private readonly listener: SessionListener,
-  ) {
-    this.#path = workerPath(registration.id);
-    this.#leaseMs = registration.lease * 1000;
-    setMaxListeners(0, this.#abortClaims.signal);
-    this.retired = new Promise((resolve) => {
-      this.#resolveRetired = resolve;
-    });
-    this.closed = this.#run();
-  }
-
-  get active(): boolean {
-    return this.#state === 'active';
-  }
-
-  /** Stops claiming. `problem` is reported as the reason. */
-  retire(problem?: unknown): void {
-    if (!this.active) return;
-    if (problem) this.listener.onWarning(`registering again: ${messageOf(problem)}`);
-    this.#state = 'retired';
-    this.#resolveRetired();
-  }
-
-  /** Waits a few seconds for attempts. A failure retires the session. */
-  async claim(taskType: string, limit: number): Promise<Attempt[]> {
-    const waitMs = Math.round(Math.min(CLAIM_WAIT_MS, this.#leaseMs / 3));
-    const body = encode({ task_type: taskType, limit: Math.min(limit, CLAIM_LIMIT), wait: waitMs / 1000 });
-    const options = { body, waitMs, retry: false, timeoutMs: this.#leaseMs / 2, signal: this.#abortClaims.signal };
-    const sentAt = performance.now();
-    this.#claims++;
-    try {
-      const reply = await this.transport.request<{ attempts: Claimed[] }>('POST', `${this.#path}/claim`, options);
-      const attempts = reply.body.attempts.map((claimed) => new Attempt(this, claimed, sentAt));
-      for (const attempt of attempts) this.#attempts.set(attempt.assignment.key, attempt);
-      if (performance.now() - sentAt > this.#leaseMs / 2) this.#heartbeatDue.notify();
-      return attempts;
-    } catch (error) {
-      if (error instanceof UnavailableError && error.code === 'overloaded') await sleep(1000);
-      else this.retire(error);
-      return [];
-    } finally {
-      this.#claims--;
-      this.#changed.notify();
-    }
-  }
-
-  log(attempt: Attempt, entries: string[]): void {
-    for (const entry of entries) attempt.append(entry);
-    if (attempt.hasBacklog) this.#heartbeatDue.notify();
-  }
-
-  progress(attempt: Attempt, percent: number, message: string): void {
-    attempt.progress = `,"progress":${percent},"message":${encode(message)}`;
-  }
-
-  /** Stops a running attempt without an outcome. It counts as lost when its lease ends, and then runs again. */
-  giveUp(attempt: Attempt, reason: StopReason): void {
-    if (attempt.ended) return;
-    attempt.givenUp ||= attempt.stopReason === undefined;
-    this.#stop(attempt, reason);
-  }
-
-  /** Queues the outcome. It is sent until it is durable or refused, or the attempt's lease expires. */
-  finish(attempt: Attempt, outcome: Outcome): void {
-    attempt.ended = true;
-    if ('result' in outcome) attempt.givenUp = false;
-    if (!attempt.givenUp) attempt.outcome = outcomeMembers(outcome);
-    if (attempt.givenUp || attempt.hasBacklog) this.#heartbeatDue.notify();
-    this.#finishDue.notify();
-  }
-
-  async #run(): Promise<void> {
-    const leaseCheck = setInterval(() => this.#checkLeases(), 100);
-    void this.#sendHeartbeats();
-    void this.#sendOutcomes();
-    await this.retired;
-    // Leaving ends the waiting claims. Their responses may still bring attempts.
-    const leave = this.transport.request('DELETE', this.#path, { timeoutMs: PROBE_MS });
-    await leave.catch(() => this.#abortClaims.abort());
-    while (this.#claims || this.#attempts.size) await this.#changed.wait();
-    clearInterval(leaseCheck);
-    this.#state = 'closed';
-    this.#heartbeatDue.notify();
-    this.#finishDue.notify();
-  }
-
-  #forget(attempt: Attempt): void {
-    this.#attempts.delete(attempt.assignment.key);
-    this.#changed.notify();
-  }
-
-  #stop(attempt: Attempt, reason: StopReason): void {
-    if (attempt.ended || attempt.stopReason === 'stale' || (attempt.stopReason && reason !== 'stale')) return;
-    attempt.stopReason = reason;
-    this.listener.onStop(attempt, reason);
-  }
-
-  /** Stops attempts before the cluster may give them to another worker. */
-  #checkLeases(): void {
-    const now = performance.now();
-    // When a node dies, the cluster reassigns its attempts sooner than a worker's lease expires.
-    const unconfirmed = now - this.#confirmedAt > this.exclusiveLeaseMs;
-    for (const attempt of this.#attempts.values()) {
-      const age = now - attempt.renewedAt;
-      if (age > this.#leaseMs * LEASE_MARGIN || (unconfirmed && attempt.exclusive !== false)) {
-        this.giveUp(attempt, 'stale');
-      }
-      if (!attempt.ended || attempt.sending) continue;
-      if (age > this.#leaseMs) this.#abandon(attempt, 'its lease expired');
-      else if (attempt.givenUp && !attempt.entries.length) this.#forget(attempt);
-    }
-  }
-
-  #abandon(attempt: Attempt, why: string): void {
-    const unsent = `${attempt.outcome ? 'the outcome and ' : ''}${attempt.entries.length} log lines`;
-    this.listener.onWarning(`${unsent} of task ${attempt.assignment.id} were not confirmed (${why}); it may run again`);
-    this.#forget(attempt);
-  }
-
-  async #post<T>(route: string, reports: string[], timeoutMs: number): Promise<T> {
-    const body = `{"attempts":[${reports}]}`;
-    return (await this.transport.request<T>('POST', `${this.#path}/${route}`, { body, timeoutMs })).body;
-  }
-
-  async #sendHeartbeats(): Promise<void> {
-    const intervalMs = Math.min(this.#leaseMs / 4, this.exclusiveLeaseMs / 4, 1000);
-    let sentAt = performance.now();
-    for (;;) {
-      await this.#heartbeatDue.wait(Math.max(sentAt + intervalMs - performance.now(), 0));
-      if (this.#state === 'closed') return;
-      sentAt = performance.now();
-      try {
-        await this.#heartbeat([...this.#attempts.values()]);
-        const behind = (attempt: Attempt) => attempt.hasBacklog && !attempt.sending;
-        if ([...this.#attempts.values()].some(behind)) this.#heartbeatDue.notify();
-        void this.#classify();
-      } catch (error) {
-        this.retire(error);
-        if (error instanceof NotFoundError) {
-          for (const attempt of this.#attempts.values()) this.giveUp(attempt, 'stale');
-        }
-        await sleep(RETRY_MS);
-      }
-      this.#finishDue.notify();
-    }
-  }
-
-  async #heartbeat(attempts: Attempt[]): Promise<void> {
-    const sent: { attempt: Attempt; progress: string; count: number }[] = [];
-    let bytes = 0;
-    // Quiet attempts go first, so that a noisy one cannot starve them.
-    const reports = attempts
-      .sort((a, b) => a.entries.length - b.entries.length)
-      .map((attempt) => {
-        if (attempt.sending || bytes > REQUEST_BYTES) return `{${attempt.name}}`;
-        const { json, count } = attempt.report(attempt.progress);
-        sent.push({ attempt, progress: attempt.progress, count });
-        attempt.sending = count > 0;
-        if (count || attempt.progress) bytes += Buffer.byteLength(json);
-        return json;
-      });
-    const sentAt = performance.now();
-    let reply: Stops;
-    try {
-      reply = await this.#post<Stops>('heartbeat', reports, REQUEST_MS).finally(() => {
-        for (const { attempt, count } of sent) if (count) attempt.sending = false;
-      });
-    } catch (error) {
-      if (!attempts.length || !(error instanceof ApiError)) throw error;
-      return this.#isolateRefusal(attempts, error);
-    }
-    this.#confirmedAt = sentAt;
-    for (const attempt of attempts) attempt.renewedAt = sentAt;
-    for (const { attempt, progress, count } of sent) {
-      attempt.forgetEntries(count);
-      if (attempt.progress === progress) attempt.progress = '';
-    }
-    for (const stop of reply.stop) {
-      const attempt = this.#attempts.get(keyOf(stop));
-      if (attempt) this.#stop(attempt, stop.reason);
-    }
-  }
-
-  /** A node refuses a whole heartbeat for one attempt, for example one whose task was deleted. */
-  async #isolateRefusal(attempts: Attempt[], error: ApiError): Promise<void> {
-    await this.#heartbeat([]); // throws if the session itself is refused
-    const [only] = attempts;
-    if (attempts.length > 1) {
-      for (const half of halves(attempts)) await this.#heartbeat(half);
-    } else if (only && this.#attempts.has(only.assignment.key)) {
-      this.giveUp(only, 'stale');
-      this.#abandon(only, error.message);
-    }
-  }
-
-  /** Finds out which running attempts are exclusive; a claim does not include that. */
-  async #classify(): Promise<void> {
-    if (this.#classifying) return;
-    this.#classifying = true;
-    for (const attempt of [...this.#attempts.values()]) {
-      if (attempt.exclusive !== undefined || attempt.ended || attempt.stopReason) continue;
-      try {
-        const path = `/tasks/${attempt.assignment.id}`;
-        attempt.exclusive = isExclusive((await this.transport.request<Limits>('GET', path, { retry: false })).body);
-      } catch (error) {
-        if (error instanceof AccessDeniedError) return; // the worker role cannot read tasks, so none is ever classified
-        if (error instanceof UnavailableError) break;
-      }
-    }
-    this.#classifying = false;
-  }
-
-  async #sendOutcomes(): Promise<void> {
-    while (this.#state !== 'closed') {
-      await this.#finishDue.wait();
-      await nextTurn(); // collects the outcomes that arrive together
-      const batch: Attempt[] = [];
-      let bytes = 0;
-      for (const attempt of this.#attempts.values()) {
-        if (!attempt.outcome || attempt.sending || attempt.hasBacklog) continue;
-        batch.push(attempt);
-        bytes += Buffer.byteLength(attempt.report(attempt.outcome).json);
-        if (bytes > REQUEST_BYTES) {
-          this.#finishDue.notify();
-          break;
-        }
-      }
-      if (!batch.length) continue;
-      for (const attempt of batch) attempt.sending = true;
-      await this.#finish(batch).catch((error) => this.retire(error));
-      for (const attempt of batch) attempt.sending = false;
-      if (batch.some((attempt) => this.#attempts.has(attempt.assignment.key))) {
-        await sleep(RETRY_MS);
-        this.#finishDue.notify();
-      }
-    }
-  }
-
-  async #finish(attempts: Attempt[]): Promise<void> {
-    type Receipts = { attempts: (Named & { durable: boolean; error: Problem | null })[] };
-    const reports = attempts.map((attempt) => attempt.report(attempt.outcome).json);
-    let reply: Receipts;
-    try {
-      reply = await this.#post<Receipts>('finish', reports, Math.min(this.#leaseMs, 30_000));
-    } catch (error) {
-      const [only] = attempts;
-      if (!only || !(error instanceof ApiError)) throw error;
-      if (attempts.length > 1) for (const half of halves(attempts)) await this.#finish(half);
-      else if (error instanceof InvalidRequestError) this.#refuseResult(only, error.message);
-      else this.#abandon(only, error.message);
-      return;
-    }
-    for (const receipt of reply.attempts) {
-      const attempt = this.#attempts.get(keyOf(receipt));
-      if (!attempt) continue;
-      attempt.forgetEntries(attempt.entries.length);
-      if (receipt.durable || receipt.error?.code === 'conflict') this.#forget(attempt);
-      if (receipt.error?.code === 'conflict' && !attempt.stopReason) this.listener.onWarning(receipt.error.message);
-    }
-  }
-
-  #refuseResult(attempt: Attempt, why: string): void {
-    if (attempt.outcome.startsWith(',"status":"failed"')) this.#abandon(attempt, why);
-    else attempt.outcome = outcomeMembers({ message: `the node refused the result: ${why}`, retryable: false });
-  }
-}
-
-interface Limits {
-  resources: { exclusive: string[] } | null;
-  concurrency: { key: string } | null;
-  snapshot: { keys: string[]; files: string[] } | null;
-}
-
-function isExclusive({ resources, concurrency, snapshot }: Limits): boolean {
-  return Boolean(resources?.exclusive.length || concurrency?.key || snapshot?.keys.length || snapshot?.files.length);
-}
-
+/** The body of `POST /workers`. */
 export interface Identity {
   name: string;
   /** Slots by task type. */
   types: Record<string, number>;
   subsystems: readonly string[];
+  /** Seconds. */
+  lease: number | undefined;
+  labels: Record<string, string> | undefined;
+  resources: { memory_mb: number } | undefined;
 }
 
-/** Opens sessions, at a node that can start attempts if there is one. */
-export class Registrar {
-  /** The first is the node of the newest session. */
-  readonly #nodes: { url: string; probe: Transport }[];
+export interface SessionListener {
+  onRegistered(): void;
+  /** Each of them must reach `Session.finish`. */
+  onAttempts(attempts: Attempt[]): void;
+  /** A running attempt must stop. It is called again if the attempt then becomes stale. */
+  onStop(attempt: Attempt, reason: StopReason): void;
+  onWarning(message: string): void;
+}
+
+interface SyncReply {
+  finished: (Named & { durable: boolean; error: Problem | null })[];
+  attempts: Claimed[];
+  stop: (Named & { reason: StopReason })[];
+  rejected: { field: string; error: Problem }[];
+}
+
+/** The capacity for one task type. */
+interface Lane {
+  /** Slots that neither run an attempt nor are part of a claim. */
+  free: number;
+  claims: number;
+}
+
+const halves = <T>(items: T[]) => [items.slice(0, items.length >> 1), items.slice(items.length >> 1)];
+
+/** A worker's dealings with the cluster. Its attempts outlive registrations and nodes. */
+export class Session {
+  readonly #transport: Transport;
+  readonly #lanes = new Map<string, Lane>();
+  readonly #attempts = new Map<string, Attempt>();
+  /** Attempts whose outcome is in no request. */
+  readonly #unsent = new Set<Attempt>();
+  readonly #abortClaims = new AbortController();
+  #id = '';
+  #leaseMs = 0;
+  #registered = false;
+  #leaving = false;
+  #running = 0;
+  #claims = 0;
+  #sendingOutcomes = false; // in a request without a claim
+  #sendingLogs = false;
+  #linger: NodeJS.Timeout | undefined;
+  #immediate: NodeJS.Immediate | undefined;
+  #lastWarning = '';
 
   constructor(
-    private readonly settings: Settings,
+    settings: Settings,
     private readonly identity: Identity,
+    private readonly listener: SessionListener,
   ) {
-    this.#nodes = settings.urls.map((url) => ({ url, probe: new Transport({ ...settings, urls: [url] }) }));
+    this.#transport = new Transport(settings);
+    for (const [taskType, free] of Object.entries(identity.types)) this.#lanes.set(taskType, { free, claims: 0 });
+    setMaxListeners(0, this.#abortClaims.signal);
   }
 
-  async register(exclusiveLeaseMs: number, listener: SessionListener): Promise<Session> {
-    await this.findBetterNode();
-    const transport = new Transport({ ...this.settings, urls: this.#nodes.map((node) => node.url) });
-    const options = { body: encode(this.identity), timeoutMs: REQUEST_MS };
-    const reply = await transport.request<{ id: string; lease: number }>('POST', '/workers', options);
-    return new Session(transport, reply.body, exclusiveLeaseMs, listener);
+  /** Waits for an unreachable cluster, but rejects if the cluster refuses the worker. */
+  async start(): Promise<void> {
+    await this.#register();
+    if (!this.#id) return;
+    setInterval(() => this.#checkLeases(), 100);
+    this.#sendHeartbeats();
   }
 
-  /** If the current node is down, cut off or drained and another is not, selects that one and returns true. */
-  async findBetterNode(): Promise<boolean> {
-    if (this.#nodes.length === 1) return false;
-    for (const node of [...this.#nodes]) {
-      if (!(await startsAttempts(node.probe))) continue;
-      const index = this.#nodes.indexOf(node);
-      this.#nodes.push(...this.#nodes.splice(0, index));
-      return index > 0;
+  /** Stops claiming, and resolves when every attempt has ended and its outcome is durable. */
+  async leave(): Promise<void> {
+    this.#leaving = true;
+    // This ends the waiting claims. Their responses may still bring attempts.
+    if (this.#id && !(await this.#unregister(this.#id))) this.#abortClaims.abort();
+    while (this.#claims || this.#attempts.size) await sleep(5);
+  }
+
+  log(attempt: Attempt, entries: string[]): void {
+    for (const entry of entries) attempt.append(entry);
+    if (attempt.hasBacklog) void this.#sendLogs();
+  }
+
+  stop(attempt: Attempt, reason: StopReason): void {
+    if (attempt.ended || attempt.stopReason === 'stale' || (attempt.stopReason && reason !== 'stale')) return;
+    // The first reason counts: a deployment or an outage must not use up the task's attempts, but a timeout does.
+    attempt.handBack ||= !attempt.stopReason && (reason === 'stale' || reason === 'shutdown');
+    attempt.stopReason = reason;
+    this.listener.onStop(attempt, reason);
+  }
+
+  /** Frees the slot and queues the outcome. `hung` means that the handler still runs. */
+  finish(attempt: Attempt, outcome: Outcome, hung = false): void {
+    attempt.end(outcome);
+    this.#running--;
+    this.#lane(attempt.assignment.taskType).free++;
+    // Handing it back would give its exclusive name away at once. This way the lease has to end first.
+    if (hung && attempt.handBack && attempt.exclusive) this.#forget(attempt);
+    else this.#unsent.add(attempt);
+    this.#flushSoon();
+  }
+
+  #lane(taskType: string): Lane {
+    return this.#lanes.get(taskType) as Lane;
+  }
+
+  #forget(attempt: Attempt): void {
+    this.#attempts.delete(attempt.assignment.key);
+  }
+
+  #warn(message: string): void {
+    if (message !== this.#lastWarning) this.listener.onWarning(message);
+    this.#lastWarning = message;
+  }
+
+  async #register(): Promise<void> {
+    const previous = this.#id;
+    this.#registered = false;
+    if (previous) void this.#unregister(previous);
+    for (let pauseMs = previous ? RETRY_MS : 0; ; pauseMs = RETRY_MS * 2) {
+      await sleep(pauseMs);
+      if (this.#leaving) return;
+      try {
+        const { id, lease } = await this.#requestRegistration();
+        this.#id = id;
+        this.#leaseMs = lease * 1000;
+        break;
+      } catch (error) {
+        if (error instanceof ApiError && !previous) throw error;
+        this.#warn(`cannot register; retrying: ${messageOf(error)}`);
+        if (error instanceof ApiError) this.#transport.tryNextAddress();
+      }
     }
-    return false;
+    if (this.#leaving) return void this.#unregister(this.#id);
+    this.#registered = true;
+    this.listener.onRegistered();
+    this.#flushSoon();
   }
-}
 
-async function startsAttempts(node: Transport): Promise<boolean> {
-  type Cluster = { node: string; nodes: { name: string; draining: boolean }[] };
-  const options = { retry: false, timeoutMs: PROBE_MS };
-  try {
-    await node.request('GET', '/health/ready', options);
-    const cluster = (await node.request<Cluster>('GET', '/cluster', options)).body;
-    return !cluster.nodes.some(({ name, draining }) => draining && name === cluster.node);
-  } catch (error) {
-    return error instanceof AccessDeniedError; // the worker role cannot read /cluster
+  async #requestRegistration(): Promise<{ id: string; lease: number }> {
+    const options = { body: encode(this.identity), timeoutMs: REGISTER_MS };
+    const { body } = await this.#transport
+      .request<{ id: string; lease: number; sync?: boolean }>('POST', '/workers', options)
+      .catch((error) => {
+        const unknownField = error instanceof ApiError && error.errors.some((x) => x.message.startsWith('unknown field'));
+        throw unknownField ? new ApiError(TOO_OLD, 'unsupported') : error;
+      });
+    if (body.sync) return body;
+    await this.#unregister(body.id);
+    throw new ApiError(TOO_OLD, 'unsupported');
+  }
+
+  /** Returns whether the node confirmed it. Otherwise the lease ends the registration. */
+  #unregister(id: string): Promise<boolean> {
+    return this.#transport.request('DELETE', `/workers/${encodeURIComponent(id)}`, { timeoutMs: LEAVE_MS }).then(
+      () => true,
+      () => false,
+    );
+  }
+
+  /** One try. After a failure the transport uses the next address. */
+  async #sync(members: string, options?: RequestOptions): Promise<SyncReply> {
+    const body = `{"worker":${encode(this.#id)}${members}}`;
+    const request = { body, retry: false, timeoutMs: this.#leaseMs / 3, ...options };
+    const reply = (await this.#transport.request<SyncReply>('POST', '/workers/sync', request)).body;
+    this.#lastWarning = '';
+    return reply;
+  }
+
+  #applyStops({ stop }: SyncReply): void {
+    for (const named of stop) {
+      const attempt = this.#attempts.get(keyOf(named));
+      if (attempt) this.stop(attempt, named.reason);
+    }
+  }
+
+  // Outcomes and claims
+
+  #flushSoon(): void {
+    if (this.#running) this.#linger ??= setTimeout(() => this.#flush(), LINGER_MS);
+    else this.#immediate ??= setImmediate(() => this.#flush());
+  }
+
+  #flush(): void {
+    clearTimeout(this.#linger);
+    clearImmediate(this.#immediate);
+    this.#linger = this.#immediate = undefined;
+    const finished: Attempt[] = [];
+    let bytes = 0;
+    for (const attempt of this.#unsent) {
+      if (bytes > REQUEST_BYTES) break;
+      if (attempt.sending || attempt.hasBacklog) continue;
+      finished.push(attempt);
+      bytes += attempt.reportBytes;
+    }
+    // Outcomes take the claims for their own types along. Idle types wait in a request of their own.
+    const claim = this.#reserve(new Set(finished.map((attempt) => attempt.assignment.taskType)));
+    if (claim.size || (finished.length && !this.#sendingOutcomes)) {
+      void this.#exchange(finished, claim);
+      if (bytes > REQUEST_BYTES) this.#flushSoon();
+    }
+    const others = this.#reserve(this.#lanes.keys());
+    if (others.size) void this.#exchange([], others);
+  }
+
+  /** Moves the free slots of these task types into a claim. */
+  #reserve(taskTypes: Iterable<string>): Map<string, number> {
+    const claim = new Map<string, number>();
+    for (const taskType of this.#registered && !this.#leaving ? taskTypes : []) {
+      const lane = this.#lane(taskType);
+      const count = Math.min(lane.free, CLAIM_LIMIT);
+      if (count <= 0 || lane.claims >= CLAIMS_PER_TYPE) continue;
+      claim.set(taskType, count);
+      lane.free -= count;
+      lane.claims++;
+    }
+    return claim;
+  }
+
+  async #exchange(finished: Attempt[], claim: Map<string, number>): Promise<void> {
+    const id = this.#id;
+    for (const attempt of finished) {
+      this.#unsent.delete(attempt);
+      attempt.sending = true;
+    }
+    if (claim.size) this.#claims++;
+    else this.#sendingOutcomes = true;
+    try {
+      await this.#finishAndClaim(finished, claim);
+    } catch (error) {
+      if (!claim.size || (error instanceof UnavailableError && !(error instanceof OutcomeUnknownError))) {
+        this.#warn(`a request for outcomes or claims failed; retrying: ${messageOf(error)}`);
+      } else if (this.#registered && id === this.#id && !this.#leaving) {
+        // Also after a lost response: attempts that it carried occupy the slots of the old registration.
+        this.#warn(`registering again: ${messageOf(error)}`);
+        void this.#register();
+      }
+      await sleep(RETRY_MS);
+    }
+    const unconfirmed = finished.filter((attempt) => this.#attempts.has(attempt.assignment.key));
+    if (unconfirmed.length) setTimeout(() => this.#sendAgain(unconfirmed), RETRY_MS);
+    for (const [taskType, count] of claim) {
+      this.#lane(taskType).free += count;
+      this.#lane(taskType).claims--;
+    }
+    if (claim.size) this.#claims--;
+    else this.#sendingOutcomes = false;
+    this.#flushSoon();
+  }
+
+  #sendAgain(attempts: Attempt[]): void {
+    for (const attempt of attempts) {
+      attempt.sending = false;
+      this.#unsent.add(attempt);
+    }
+    this.#flushSoon();
+  }
+
+  async #finishAndClaim(finished: Attempt[], claim = new Map<string, number>()): Promise<void> {
+    const waitMs = Math.round(Math.min(CLAIM_WAIT_MS, this.#leaseMs / 3));
+    const outcomes = finished.length ? `,"finish":[${finished.map((attempt) => attempt.report(attempt.outcome).json)}]` : '';
+    const claims = claim.size ? `,"claim":${encode(Object.fromEntries(claim))},"wait":${waitMs / 1000}` : '';
+    const sentAt = performance.now();
+    let reply: SyncReply;
+    try {
+      reply = await this.#sync(outcomes + claims, claim.size ? { waitMs, signal: this.#abortClaims.signal } : {});
+    } catch (error) {
+      // A proxy, or a node with a low http.max-body-mb, refuses a whole request for its size.
+      const [only] = finished;
+      if (!only || !(error instanceof InvalidRequestError)) throw error;
+      if (finished.length > 1) for (const half of halves(finished)) await this.#finishAndClaim(half);
+      else this.#refuseOutcome(only, error.message);
+      return;
+    }
+    for (const receipt of reply.finished) {
+      const attempt = this.#attempts.get(keyOf(receipt));
+      const { code = '', message = '' } = receipt.error ?? {};
+      if (!attempt) continue;
+      if (code === 'invalid') this.#refuseOutcome(attempt, message);
+      else if (receipt.durable || ['conflict', 'forbidden', 'not_found'].includes(code)) {
+        this.#forget(attempt);
+        if (message && !attempt.stopReason) this.#warn(message);
+      }
+    }
+    this.#accept(reply.attempts, sentAt);
+    this.#applyStops(reply);
+  }
+
+  #refuseOutcome(attempt: Attempt, why: string): void {
+    if (attempt.refused) {
+      this.#warn(`the outcome of task ${attempt.assignment.id} was refused, so it may run again: ${why}`);
+      this.#forget(attempt);
+    } else {
+      attempt.refused = true;
+      attempt.end({ message: `the node refused the result: ${why}`, retryable: false });
+    }
+  }
+
+  /** The lease counts from the request, because the response may have been delayed. */
+  #accept(claimed: Claimed[], sentAt: number): void {
+    const started: Attempt[] = [];
+    for (const fields of claimed) {
+      const attempt = new Attempt(fields, sentAt);
+      this.#attempts.set(attempt.assignment.key, attempt);
+      this.#lane(fields.task_type).free--;
+      this.#running++;
+      attempt.handBack = this.#leaving || this.#mayBeReassigned(attempt);
+      if (attempt.handBack) this.finish(attempt, { message: 'not started', retryable: true });
+      else started.push(attempt);
+    }
+    if (started.length) this.listener.onAttempts(started);
+  }
+
+  // Leases
+
+  #mayBeReassigned(attempt: Attempt): boolean {
+    return attempt.exclusive && performance.now() - attempt.renewedAt > this.#leaseMs * LEASE_MARGIN;
+  }
+
+  /** Attempts that are not exclusive run on: their outcome counts unless another worker has got the task. */
+  #checkLeases(): void {
+    for (const attempt of this.#attempts.values()) if (this.#mayBeReassigned(attempt)) this.stop(attempt, 'stale');
+  }
+
+  /** It does not wait for earlier heartbeats, so that one frozen node behind a proxy cannot use up a lease. */
+  #sendHeartbeats(): void {
+    const attempts = [...this.#attempts.values()];
+    while (attempts.length) void this.#heartbeat(attempts.splice(0, HEARTBEAT_ATTEMPTS));
+    setTimeout(() => this.#sendHeartbeats(), Math.min(this.#leaseMs / 10, HEARTBEAT_MS));
+  }
+
+  /** Sends the log lines that do not fit in one report, without waiting for the next heartbeat. */
+  async #sendLogs(): Promise<void> {
+    if (this.#sendingLogs) return;
+    this.#sendingLogs = true;
+    for (;;) {
+      const behind = [...this.#attempts.values()].filter((attempt) => attempt.hasBacklog && !attempt.sending);
+      if (!behind.length || !(await this.#heartbeat(behind))) break;
+    }
+    this.#sendingLogs = false;
+  }
+
+  /** Returns whether the node accepted all of it. */
+  async #heartbeat(attempts: Attempt[]): Promise<boolean> {
+    let bytes = 0;
+    // Quiet attempts go first, so that a noisy one cannot starve them.
+    const reports = attempts
+      .sort((a, b) => a.entries.length - b.entries.length)
+      .map((attempt) => {
+        if (attempt.sending || bytes > REQUEST_BYTES) return { attempt, json: `{${attempt.name}}`, count: 0 };
+        const { progress } = attempt;
+        const { json, count } = attempt.report(progress);
+        attempt.sending = count > 0;
+        if (count || progress) bytes += Buffer.byteLength(json);
+        return { attempt, json, count, progress };
+      });
+    const sentAt = performance.now();
+    const reply = await this.#sync(`,"heartbeat":[${reports.map(({ json }) => json)}]`).catch((error) => {
+      this.#warn(`a heartbeat failed: ${messageOf(error)}`);
+    });
+    const rejected = new Set(reply?.rejected.map(({ field }) => Number(field.split('/')[2])));
+    if (reply) this.#applyStops(reply);
+    for (const [index, { attempt, count, progress }] of reports.entries()) {
+      if (count) attempt.sending = false;
+      if (!reply) continue;
+      if (!rejected.has(index)) attempt.renewedAt = Math.max(attempt.renewedAt, sentAt);
+      attempt.forgetEntries(count);
+      if (attempt.progress === progress) attempt.progress = '';
+    }
+    if (this.#unsent.size) this.#flushSoon();
+    if (reply && attempts.some((attempt) => attempt.hasBacklog)) void this.#sendLogs();
+    return Boolean(reply);
   }
 }
 
@@ -473,5 +405,6 @@ async function startsAttempts(node: Transport): Promise<boolean> {
 export async function declareTaskType(transport: Transport, taskType: string): Promise<void> {
   const body = encode({ name: 'task type declaration', types: { [taskType]: 1 } });
   const { id } = (await transport.request<{ id: string }>('POST', '/workers', { body })).body;
-  await transport.request('DELETE', workerPath(id), { retry: false }).catch(() => {}); // otherwise its lease ends it
+  const path = `/workers/${encodeURIComponent(id)}`;
+  await transport.request('DELETE', path, { retry: false }).catch(() => {}); // otherwise its lease ends it
 }

@@ -3,11 +3,11 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { format, inspect } from 'node:util';
 import type { App, Rollback } from './app';
-import { AttemptStoppedError, type Context, type StopReason } from './context';
+import type { Assignment } from './attempt';
+import { AttemptStoppedError, type Context, RetryAfterError, type StopReason } from './context';
 import { NonRetryableError } from './errors';
 import type { Report } from './executor';
 import { encode } from './json';
-import type { Assignment } from './protocol';
 import { logEntries, shorten } from './text';
 
 const CONSOLE_LEVELS = { debug: 'debug', log: 'info', info: 'info', warn: 'warning', error: 'error' } as const;
@@ -34,6 +34,52 @@ function captureConsole(): void {
   }
 }
 
+class RunContext implements Context {
+  readonly id;
+  readonly attempt;
+  readonly token;
+  readonly taskType;
+  readonly name;
+  readonly subsystem;
+  readonly priority;
+  readonly tags;
+  readonly payload;
+  readonly context;
+  readonly parents;
+  readonly timeoutMs;
+  readonly progress: Context['progress'];
+  readonly log: Context['log'];
+  readonly #run: Run;
+
+  constructor(run: Run, assignment: Assignment, report: (report: Report) => void) {
+    const { key } = assignment;
+    this.#run = run;
+    this.id = assignment.id;
+    this.attempt = assignment.attempt;
+    this.token = assignment.token;
+    this.taskType = assignment.taskType;
+    this.name = assignment.name;
+    this.subsystem = assignment.subsystem;
+    this.priority = assignment.priority;
+    this.tags = assignment.tags;
+    this.payload = assignment.payload;
+    this.context = assignment.context;
+    this.parents = assignment.parents;
+    this.timeoutMs = assignment.timeoutMs;
+    this.progress = (percent, message = '') => {
+      const clamped = Math.min(Math.max(percent, 0), 100) || 0;
+      report({ kind: 'progress', key, percent: clamped, message: shorten(String(message)) });
+    };
+    this.log = (message, { level = 'info', data } = {}) => {
+      report({ kind: 'log', key, entries: logEntries(message, level, data) });
+    };
+  }
+
+  get signal(): AbortSignal {
+    return this.#run.signal;
+  }
+}
+
 export class Run {
   readonly ctx: Context;
   ended = false;
@@ -43,28 +89,17 @@ export class Run {
 
   /** `poll` delivers a stop that waits for the event loop. */
   constructor(
-    { key, ...fields }: Assignment,
+    assignment: Assignment,
     report: (report: Report) => void,
     private readonly poll: () => void = () => {},
   ) {
-    const signal = () => {
-      poll();
-      this.#controller ??= new AbortController();
-      return this.#controller.signal;
-    };
-    this.ctx = {
-      ...fields,
-      get signal() {
-        return signal();
-      },
-      progress(percent, message = '') {
-        const clamped = Math.min(Math.max(percent, 0), 100) || 0;
-        report({ kind: 'progress', key, percent: clamped, message: shorten(String(message)) });
-      },
-      log(message, { level = 'info', data } = {}) {
-        report({ kind: 'log', key, entries: logEntries(message, level, data) });
-      },
-    };
+    this.ctx = new RunContext(this, assignment, report);
+  }
+
+  get signal(): AbortSignal {
+    this.poll();
+    this.#controller ??= new AbortController();
+    return this.#controller.signal;
   }
 
   get stopped(): boolean {
@@ -83,9 +118,7 @@ export class Run {
     return storage.run(this, async () => {
       try {
         this.#throwIfStopped();
-        const result = await this.#call(app, 0);
-        this.#throwIfStopped(); // the result may be partial
-        return encodeResult(result);
+        return encodeResult(await this.#call(app, 0));
       } catch (error) {
         await this.#undo(error);
         throw error;
@@ -109,7 +142,9 @@ export class Run {
     for (const handler of registration.handlers) {
       if (handler.canHandle && !(await handler.canHandle(ctx, ctx.payload))) continue;
       this.#rollback = handler.rollback?.bind(handler) ?? registration.rollback;
-      return await handler.execute(ctx, ctx.payload);
+      const result = await handler.execute(ctx, ctx.payload);
+      this.#throwIfStopped(); // the result may be partial
+      return result;
     }
     throw new Error(`no handler of the task type '${ctx.taskType}' can handle this task`);
   }
@@ -135,6 +170,6 @@ function encodeResult(result: unknown): string {
 }
 
 export function describe(error: unknown): string {
-  if (error instanceof NonRetryableError) return error.message;
+  if (error instanceof NonRetryableError || error instanceof RetryAfterError) return error.message;
   return error instanceof Error ? `${error.name}: ${error.message}` : inspect(error);
 }

@@ -1,21 +1,18 @@
 // The worker's background thread. It talks to the cluster and owns the child processes, so that heartbeats, leases and
 // kills do not depend on the event loop that runs handlers.
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type MessagePort, workerData } from 'node:worker_threads';
+import type { Attempt, Outcome } from './attempt';
 import type { StopReason } from './context';
-import { ApiError, messageOf, type Problem } from './errors';
+import type { ApiError, Problem } from './errors';
 import type { Command, Report } from './executor';
 import { ProcessPool } from './processes';
-import { type Attempt, type Identity, Registrar, type Session } from './protocol';
-import { Wakeup } from './sync';
+import { type Identity, Session, type SessionListener } from './protocol';
 import type { Settings } from './transport';
 
 const KILL_MS = 3000; // from a stop until a child process is killed
 const DETACH_MS = 9000; // from a stop until a handler loses its slot; a node waits 10 s
-const FLUSH_MS = 5000; // for the last outcomes at shutdown
-const NODE_CHECK_MS = 5000;
-const REGISTER_PAUSE_MS = 500;
+const FLUSH_MS = 10_000; // for the last outcomes at shutdown
 
 export interface SupervisorConfig {
   port: MessagePort;
@@ -25,7 +22,6 @@ export interface SupervisorConfig {
   module: string;
   execArgv: string[];
   drainTimeoutMs: number;
-  exclusiveLeaseMs: number;
 }
 
 export type ToSupervisor = Report | { kind: 'drain'; now: boolean };
@@ -36,117 +32,47 @@ export type FromSupervisor =
   | { kind: 'warning'; message: string }
   | { kind: 'refused'; problem: Problem };
 
-interface Lane {
-  free: number;
-  wakeup: Wakeup;
-}
-
-class Supervisor {
-  readonly #lanes = new Map<string, Lane>();
-  readonly #running = new Map<string, { attempt: Attempt; lane: Lane; timer?: NodeJS.Timeout }>();
-  readonly #sessions = new Set<Session>();
-  readonly #registrar: Registrar;
+class Supervisor implements SessionListener {
+  readonly #running = new Map<string, { attempt: Attempt; timer?: NodeJS.Timeout }>();
+  readonly #session: Session;
   readonly #processes: ProcessPool;
-  #session: Session | undefined;
   #draining = false;
-  #drainExpired = false;
 
   constructor(private readonly config: SupervisorConfig) {
-    this.#registrar = new Registrar(config.settings, config.identity);
+    this.#session = new Session(config.settings, config.identity, this);
     this.#processes = new ProcessPool(config.module, config.execArgv, (report) => this.#receive(report));
     config.port.on('message', (message: ToSupervisor) => {
       if (message.kind === 'drain') this.#drain(message.now);
       else this.#receive(message);
     });
-    for (const [taskType, slots] of Object.entries(config.identity.types)) {
-      const lane = { free: slots, wakeup: new Wakeup() };
-      this.#lanes.set(taskType, lane);
-      void this.#claim(taskType, lane);
-    }
   }
 
-  #post(message: FromSupervisor): void {
-    this.config.port.postMessage(message);
+  start(): void {
+    this.#session.start().catch(({ code, message, errors }: ApiError) => {
+      this.#post({ kind: 'refused', problem: { code, message, errors } });
+      this.#exit();
+    });
   }
 
-  #warn(message: string): void {
+  onRegistered(): void {
+    this.#post({ kind: 'registered' });
+  }
+
+  onWarning(message: string): void {
     this.#post({ kind: 'warning', message });
   }
 
-  /** Keeps one session active. Only a refusal of the first registration ends the worker. */
-  async register(): Promise<void> {
-    const listener = { onStop: this.#stop.bind(this), onWarning: this.#warn.bind(this) };
-    let reported = '';
-    for (; !this.#draining; await sleep(REGISTER_PAUSE_MS)) {
-      try {
-        await this.#serve(await this.#registrar.register(this.config.exclusiveLeaseMs, listener));
-        reported = '';
-      } catch (error) {
-        if (error instanceof ApiError && !this.#session) {
-          this.#post({ kind: 'refused', problem: { code: error.code, message: error.message, errors: error.errors } });
-          return this.#exit();
-        }
-        if (reported !== messageOf(error)) this.#warn(`cannot register; retrying: ${messageOf(error)}`);
-        reported = messageOf(error);
-      }
+  onAttempts(attempts: Attempt[]): void {
+    const assignments = [];
+    for (const attempt of attempts) {
+      this.#running.set(attempt.assignment.key, { attempt });
+      if (this.config.processTypes.includes(attempt.assignment.taskType)) this.#processes.run(attempt.assignment);
+      else assignments.push(attempt.assignment);
     }
+    if (assignments.length) this.#post({ kind: 'run', assignments });
   }
 
-  async #serve(session: Session): Promise<void> {
-    this.#session = session;
-    this.#sessions.add(session);
-    void session.closed.then(() => {
-      this.#sessions.delete(session);
-      this.#exitIfDrained();
-    });
-    if (this.#draining) return session.retire();
-    this.#post({ kind: 'registered' });
-    for (const lane of this.#lanes.values()) lane.wakeup.notify();
-    const nodeCheck = setInterval(async () => {
-      if (await this.#registrar.findBetterNode()) session.retire('its node is unreachable or drained');
-    }, NODE_CHECK_MS);
-    await session.retired;
-    clearInterval(nodeCheck);
-  }
-
-  async #claim(taskType: string, lane: Lane): Promise<void> {
-    while (!this.#draining) {
-      if (!lane.free || !this.#session?.active) {
-        await lane.wakeup.wait();
-        await new Promise(setImmediate); // collects the slots that become free together
-        continue;
-      }
-      const attempts = await this.#session.claim(taskType, lane.free);
-      if (!attempts.length) continue;
-      lane.free -= attempts.length;
-      for (const attempt of attempts) this.#running.set(attempt.assignment.key, { attempt, lane });
-      const assignments = attempts.map((attempt) => attempt.assignment);
-      if (!this.config.processTypes.includes(taskType)) this.#post({ kind: 'run', assignments });
-      else for (const assignment of assignments) this.#processes.run(assignment);
-      if (this.#drainExpired) for (const attempt of attempts) attempt.session.giveUp(attempt, 'shutdown');
-    }
-  }
-
-  #receive(report: Report): void {
-    const running = this.#running.get(report.key);
-    if (!running) {
-      if (report.kind === 'log') this.#warn(`attempt ${report.key} logged after it ended: ${report.entries}`);
-      return;
-    }
-    const { attempt, lane, timer } = running;
-    if (report.kind === 'log') attempt.session.log(attempt, report.entries);
-    else if (report.kind === 'progress') attempt.session.progress(attempt, report.percent, report.message);
-    else {
-      clearTimeout(timer);
-      this.#running.delete(report.key);
-      attempt.session.finish(attempt, report.outcome);
-      lane.free++;
-      lane.wakeup.notify();
-      this.#exitIfDrained();
-    }
-  }
-
-  #stop({ assignment: { key, id, taskType } }: Attempt, reason: StopReason): void {
+  onStop({ assignment: { key, id, taskType } }: Attempt, reason: StopReason): void {
     const running = this.#running.get(key);
     if (!running) return;
     if (this.config.processTypes.includes(taskType)) {
@@ -157,31 +83,43 @@ class Supervisor {
     }
     this.#post({ kind: 'stop', key, reason });
     const detach = () => {
-      this.#warn(`the handler of task ${id} ignores ctx.signal and still runs; process: true would kill it`);
-      this.#receive({ kind: 'end', key, outcome: { message: reason, retryable: true } });
+      this.onWarning(`the handler of task ${id} ignores ctx.signal and still runs; process: true would kill it`);
+      this.#end(key, { message: `stopped: ${reason}; the handler may still be running`, retryable: true }, true);
     };
     running.timer ??= setTimeout(detach, this.#draining ? KILL_MS : DETACH_MS);
   }
 
-  #drain(now: boolean): void {
-    this.#draining = true;
-    this.#session?.retire();
-    setTimeout(
-      () => {
-        this.#drainExpired = true;
-        for (const { attempt } of this.#running.values()) attempt.session.giveUp(attempt, 'shutdown');
-        setTimeout(() => {
-          this.#warn('stopped before the cluster confirmed every outcome; these tasks may run again');
-          this.#exit();
-        }, KILL_MS + FLUSH_MS);
-      },
-      now ? 0 : this.config.drainTimeoutMs,
-    );
-    this.#exitIfDrained();
+  #post(message: FromSupervisor): void {
+    this.config.port.postMessage(message);
   }
 
-  #exitIfDrained(): void {
-    if (this.#draining && !this.#sessions.size && !this.#running.size) this.#exit();
+  #receive(report: Report): void {
+    if (report.kind === 'end') return this.#end(report.key, report.outcome);
+    const attempt = this.#running.get(report.key)?.attempt;
+    if (report.kind === 'progress') attempt?.setProgress(report.percent, report.message);
+    else if (attempt) this.#session.log(attempt, report.entries);
+    else this.onWarning(`attempt ${report.key} logged after it ended: ${report.entries}`);
+  }
+
+  #end(key: string, outcome: Outcome, hung = false): void {
+    const running = this.#running.get(key);
+    if (!running) return;
+    clearTimeout(running.timer);
+    this.#running.delete(key);
+    this.#session.finish(running.attempt, outcome, hung);
+  }
+
+  #drain(now: boolean): void {
+    if (!this.#draining) void this.#session.leave().then(() => this.#exit());
+    this.#draining = true;
+    const expire = () => {
+      for (const { attempt } of this.#running.values()) this.#session.stop(attempt, 'shutdown');
+      setTimeout(() => {
+        this.onWarning('stopped before the cluster confirmed every outcome; these tasks may run again');
+        this.#exit();
+      }, KILL_MS + FLUSH_MS);
+    };
+    setTimeout(expire, now ? 0 : this.config.drainTimeoutMs);
   }
 
   #exit(): void {
@@ -189,4 +127,4 @@ class Supervisor {
   }
 }
 
-void new Supervisor(workerData).register();
+new Supervisor(workerData).start();

@@ -1,27 +1,5 @@
 // Coordination between asynchronous functions of one thread.
 
-/** Wakes one loop. A `notify` while the loop is busy ends its next `wait` at once. */
-export class Wakeup {
-  #pending = false;
-  #resolve: (() => void) | undefined;
-
-  notify(): void {
-    this.#pending = true;
-    this.#resolve?.();
-  }
-
-  async wait(timeoutMs?: number): Promise<void> {
-    if (!this.#pending) {
-      const timer = timeoutMs === undefined ? undefined : setTimeout(() => this.notify(), timeoutMs);
-      await new Promise<void>((resolve) => {
-        this.#resolve = resolve;
-      });
-      clearTimeout(timer);
-    }
-    this.#pending = false;
-  }
-}
-
 /** Limits how many calls run at once. The others start in order. */
 export class Semaphore {
   readonly #waiting = new Set<() => void>();

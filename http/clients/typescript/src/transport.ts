@@ -231,7 +231,8 @@ function tryDecode(text: string): unknown {
 
 function problemOf(status: number, text: string, decoded: unknown): Problem {
   const problem = (decoded as { error?: Partial<Problem> } | null | undefined)?.error;
-  const message = problem?.message ?? `HTTP ${status}: ${text.slice(0, 200).trim()}`;
+  const plain = text.slice(0, 1000).replace(/(<head>.*<\/head>|<[^>]*>|\s)+/gs, ' ');
+  const message = problem?.message ?? `HTTP ${status}: ${plain.trim().slice(0, 200)}`;
   // A 408 has the code `timed_out`, but the node has not read the request.
   const code = (status === 408 || status === 429 ? undefined : problem?.code) ?? CODE_BY_STATUS[status] ?? '';
   return { code, message, errors: problem?.errors };

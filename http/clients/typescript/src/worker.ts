@@ -23,10 +23,14 @@ export interface WorkerOptions {
   /** How long running attempts may continue after `stop()`. Default: 20 s. */
   drainTimeout?: Duration;
   /**
-   * Exclusive attempts are stopped after this long without a confirmed heartbeat. Keep it about 2 s below the
-   * cluster's `cluster.adopt-timeout`. Default: 3 s; minimum: 500 ms.
+   * How long the cluster waits for a heartbeat before it runs this worker's attempts elsewhere, from 1 s to 1 h.
+   * Default: the cluster's `workers.lease`.
    */
-  exclusiveLease?: Duration;
+  lease?: Duration;
+  /** What the `placement.labels` of tasks are matched against. Default: the labels of the node. */
+  labels?: Record<string, string>;
+  /** The memory of the worker's machine. With it, the `resources` of tasks count against this worker, not its node. */
+  memoryMb?: number;
   /** The path or URL of the module that exports the app as `app`. Task types with `process: true` need it. */
   module?: string | URL;
 }
@@ -46,7 +50,7 @@ export class Worker {
   #failure: unknown;
 
   constructor(app: App, options: WorkerOptions = {}) {
-    const { slots = 10, taskTypes = [...app.types.keys()], subsystems = [], module } = options;
+    const { slots = 10, taskTypes = [...app.types.keys()], subsystems = [], labels, memoryMb, module } = options;
     checkSlots(slots);
     if (!taskTypes.length) throw new TypeError('the worker has no task types; import the modules that define them');
     const unknown = taskTypes.filter((type) => !app.types.has(type));
@@ -55,22 +59,19 @@ export class Worker {
     if (processTypes.length && !module) {
       throw new TypeError(`${processTypes} has process: true; set the option module to the file that exports the app`);
     }
-    const exclusiveLeaseMs = milliseconds('exclusiveLease', options.exclusiveLease ?? '3s');
-    if (exclusiveLeaseMs < 500) {
-      throw new RangeError(`exclusiveLease is '${options.exclusiveLease}'; the minimum is '500ms'`);
-    }
+    const lease = options.lease === undefined ? undefined : Math.round(milliseconds('lease', options.lease)) / 1000;
+    const resources = memoryMb === undefined ? undefined : { memory_mb: memoryMb };
     const types = Object.fromEntries(taskTypes.map((type) => [type, app.types.get(type)?.slots ?? slots]));
     this.#app = app;
     this.#client = app.client;
     this.#onError = app.client.connection.onError;
     this.#config = {
       settings: app.client.connection.settings,
-      identity: { name: options.name ?? `${hostname()}-${process.pid}`, types, subsystems },
+      identity: { name: options.name ?? `${hostname()}-${process.pid}`, types, subsystems, lease, labels, resources },
       processTypes,
       module: module ? moduleUrl(module) : '',
       execArgv: childExecArgv(),
       drainTimeoutMs: milliseconds('drainTimeout', options.drainTimeout ?? '20s'),
-      exclusiveLeaseMs,
     };
   }
 
@@ -145,7 +146,7 @@ export class Worker {
 
   /**
    * Stops claiming, and resolves when the running attempts have ended and their outcomes are durable. Attempts that
-   * outlast `drainTimeout`, or all with `now`, are aborted and run again when their lease expires.
+   * outlast `drainTimeout`, or all with `now`, are aborted and handed back, which does not count as a failure.
    */
   stop({ now = false }: { now?: boolean } = {}): Promise<void> {
     this.#stopping = true;

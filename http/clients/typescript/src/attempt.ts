@@ -1,0 +1,120 @@
+// What a worker has to report about one attempt, as JSON text.
+
+import type { Context, StopReason } from './context';
+import { encode } from './json';
+import { logEntries, shorten } from './text';
+
+const ENTRIES_PER_REPORT = 1000;
+const LOG_BYTES_PER_REPORT = 400_000;
+const LOG_BUFFER_BYTES = 16 << 20;
+
+/** What a handler is told about its attempt. `key` identifies the attempt within the worker. */
+export type Assignment = Omit<Context, 'signal' | 'progress' | 'log'> & { key: string };
+
+/** `result` is JSON text. */
+export type Outcome = ({ result: string } | { message: string; retryable: boolean; retryAfterMs?: number }) & {
+  seconds?: number;
+};
+
+export type Named = { id: string; token: string };
+
+/** An attempt in the response to a claim. */
+export type Claimed = Omit<Assignment, 'key' | 'taskType' | 'timeoutMs'> & {
+  task_type: string;
+  limit: number;
+  exclusive: boolean;
+};
+
+export const keyOf = ({ id, token }: Named) => `${id}/${token}`;
+
+/** A claimed attempt, with everything about it that has not been reported yet. */
+export class Attempt {
+  readonly assignment: Assignment;
+  /** The JSON members that identify it. */
+  readonly name: string;
+  /** Whether it must never run twice at once. */
+  readonly exclusive: boolean;
+  stopReason: StopReason | undefined;
+  /** Unless it completes, its task is queued again without a failure. */
+  handBack = false;
+  /** JSON members, with a leading comma. */
+  outcome = '';
+  progress = '';
+  /** A request with its log entries or its outcome is in flight. */
+  sending = false;
+  /** The node has refused its first outcome. */
+  refused = false;
+  readonly entries: string[] = [];
+  #entryBytes = 0;
+  #droppedEntries = 0;
+
+  /** `renewedAt` is when the request that last extended its lease was sent. */
+  constructor(
+    claimed: Claimed,
+    public renewedAt: number,
+  ) {
+    const { id, token, attempt, name, subsystem, priority, tags, payload, context, parents } = claimed;
+    const [key, taskType, timeoutMs] = [keyOf(claimed), claimed.task_type, claimed.limit * 1000];
+    this.assignment = { key, id, token, attempt, taskType, name, subsystem, priority, tags, payload, context, parents, timeoutMs };
+    this.name = `"id":${encode(id)},"token":${encode(token)}`;
+    this.exclusive = claimed.exclusive;
+  }
+
+  get ended(): boolean {
+    return this.outcome !== '';
+  }
+
+  end(outcome: Outcome): void {
+    const time = outcome.seconds === undefined ? '' : `,"execution_time":${outcome.seconds.toFixed(6)}`;
+    if ('result' in outcome) {
+      this.outcome = `,"result":${outcome.result}${time}`;
+    } else if (this.handBack && !this.refused) {
+      this.outcome = ',"status":"released"';
+    } else {
+      const delay = outcome.retryAfterMs === undefined ? '' : `,"retry_after":${outcome.retryAfterMs / 1000}`;
+      const message = encode(shorten(outcome.message));
+      this.outcome = `,"status":"failed","message":${message},"retryable":${outcome.retryable}${delay}${time}`;
+    }
+  }
+
+  setProgress(percent: number, message: string): void {
+    this.progress = `,"progress":${percent},"message":${encode(message)}`;
+  }
+
+  append(entry: string): void {
+    if (this.#entryBytes > LOG_BUFFER_BYTES) {
+      this.#droppedEntries++;
+      return;
+    }
+    this.entries.push(entry);
+    this.#entryBytes += Buffer.byteLength(entry);
+  }
+
+  /** Whether the log needs more than one report. */
+  get hasBacklog(): boolean {
+    return this.entries.length > ENTRIES_PER_REPORT || this.#entryBytes > LOG_BYTES_PER_REPORT;
+  }
+
+  /** The size of a report with its outcome and its whole log. */
+  get reportBytes(): number {
+    return this.name.length + Buffer.byteLength(this.outcome) + this.#entryBytes;
+  }
+
+  /** Returns a JSON object with `members` and the oldest log entries, and the number of these. */
+  report(members: string): { json: string; count: number } {
+    const most = Math.min(this.entries.length, ENTRIES_PER_REPORT);
+    let count = 0;
+    for (let bytes = 0; count < most && bytes <= LOG_BYTES_PER_REPORT; count++) {
+      bytes += Buffer.byteLength(this.entries[count] ?? '');
+    }
+    return { json: `{${this.name}${members}${count ? `,"log":[${this.entries.slice(0, count)}]` : ''}}`, count };
+  }
+
+  forgetEntries(count: number): void {
+    for (const entry of this.entries.splice(0, count)) this.#entryBytes -= Buffer.byteLength(entry);
+    if (!this.#droppedEntries || this.#entryBytes > LOG_BUFFER_BYTES) return;
+    const notice = `${this.#droppedEntries} log lines were dropped: the worker's buffer of 16 MiB was full`;
+    this.#droppedEntries = 0;
+    for (const entry of logEntries(notice, 'warning')) this.append(entry);
+  }
+}
