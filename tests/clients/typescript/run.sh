@@ -28,6 +28,11 @@ run_suite() {
   trap 'rm -rf -- "$project"' EXIT
   cd "$project"
   cp "$here"/*.m[jt]s .
+  if [[ $2 == scenario ]]; then
+    NGINX_BINARY=$(PATH=$PATH:/usr/sbin command -v nginx) || skip "nginx is not installed"
+    export NGINX_BINARY PYTHONPATH=$package/../python
+    cp "$here"/../scenario/*.{mjs,py} .
+  fi
   echo '{"private": true}' >package.json
   npm install --prefer-offline --no-audit --no-fund --silent "$1"/*.tgz
   if [[ -f $2.test.mts ]]; then
