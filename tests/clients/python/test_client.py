@@ -120,6 +120,18 @@ class TaskTest(NodeTestCase):
             [task["id"] for task in self.client.list_tasks(context={"batch": "big"}, limit=2)], results
         )
 
+    def test_task_types_are_declared_paused_and_resumed(self):
+        self.client.declare_task_type("foreign")
+        own = self.app.task("own")(lambda ctx: None)
+        self.assertEqual([x.info()["status"] for x in (self.client.submit("foreign"), own.submit())], ["queued"] * 2)
+
+        self.client.pause_task_type("noop")
+        held = self.client.submit("noop")
+        types = self.client.request("GET", "/task-types")["task_types"]
+        self.assertEqual([x["task_type"] for x in types if x["paused"]], ["noop"])
+        self.client.resume_task_type("noop")
+        held.result(WAIT)
+
     def test_a_child_task_continues_the_trace_of_its_parent_unless_it_has_its_own(self):
         trace = {"traceparent": f"00-{'1' * 32}-{'2' * 16}-01", "tracestate": "vendor=1"}
         own = {"traceparent": f"00-{'3' * 32}-{'4' * 16}-01"}

@@ -130,6 +130,18 @@ describe('client', { concurrency: 4 }, () => {
     assert.deepEqual([retry.maxAttempts, retry.base, priority], [2, 9, 'low']);
   });
 
+  test('task types are declared, paused and resumed', async () => {
+    await client.declareTaskType('foreign');
+    assert.equal((await (await client.submit('foreign')).info()).status, 'queued');
+    const isPaused = async () =>
+      (await client.request('GET', '/task-types')).task_types.find((type) => type.task_type === 'foreign').paused;
+    await client.pauseTaskType('foreign');
+    assert.equal(await isPaused(), true);
+    await client.resumeTaskType('foreign');
+    assert.equal(await isPaused(), false);
+    await assert.rejects(client.pauseTaskType('misspelt'), { name: 'NotFoundError' });
+  });
+
   test('a child task continues the trace of its parent unless it has its own', async () => {
     const trace = { traceparent: `00-${'1'.repeat(32)}-${'2'.repeat(16)}-01`, tracestate: 'vendor=1' };
     const own = { traceparent: `00-${'3'.repeat(32)}-${'4'.repeat(16)}-01` };

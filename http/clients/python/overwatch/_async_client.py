@@ -27,7 +27,6 @@ from ._errors import (
     TaskFailedError,
 )
 from ._events import EventReader
-from ._protocol import declare_task_type
 from ._records import Event, KeyValue, LogEntry, TaskInfo, Workflow
 from ._spec import Duration, TaskOptions, TaskSpec, Time, api_fields, task_fields
 from ._submitter import Submission, Submitter
@@ -60,7 +59,7 @@ class _Connections:
         self.submitter = Submitter(self.transport)
         self._requests = asyncio.Semaphore(_MAX_REQUESTS)
         self._waits = asyncio.Semaphore(_MAX_WAITS)
-        self._declaring: dict[str, asyncio.Task[None]] = {}
+        self._declaring: dict[str, asyncio.Task[Response]] = {}
 
     async def request(self, method: str, path: str, body: bytes, idempotent: bool) -> Response:
         async with self._requests:
@@ -69,7 +68,8 @@ class _Connections:
     async def declare(self, task_type: str) -> None:
         """Concurrent calls for one task type share a request."""
         if task_type not in self._declaring:
-            self._declaring[task_type] = asyncio.create_task(declare_task_type(self.transport, task_type))
+            request = self.transport.request("PUT", _path("task-types", task_type))
+            self._declaring[task_type] = asyncio.create_task(request)
             self._declaring[task_type].add_done_callback(lambda _: self._declaring.pop(task_type))
         await asyncio.shield(self._declaring[task_type])
 
@@ -223,6 +223,20 @@ class AsyncClient:
             query["cursor"] = page.headers.get("overwatch-next-cursor")
             if not query["cursor"]:
                 return
+
+    # Task types
+
+    async def declare_task_type(self, task_type: str) -> None:
+        """Lets the cluster accept tasks of a type before its first worker starts. A `Task` does this by itself."""
+        await self._call(self._io.declare(task_type))
+
+    async def pause_task_type(self, task_type: str) -> None:
+        """Starts no more attempts of this type. Running ones continue, and submits are accepted."""
+        await self._send("POST", _path("task-types", task_type) + "/pause")
+
+    async def resume_task_type(self, task_type: str) -> None:
+        """Ends a pause."""
+        await self._send("POST", _path("task-types", task_type) + "/resume")
 
     # Workflows and schedules
 
@@ -493,7 +507,7 @@ class AsyncClient:
 
     async def _declare(self, specs: Iterable[TaskSpec]) -> None:
         for task_type in {spec.task_type for spec in specs}:
-            await self._call(self._io.declare(task_type))
+            await self.declare_task_type(task_type)
 
     async def _open_events(self, kinds: Sequence[str], task_id: str | None, after: str | None) -> EventReader:
         query = api_fields({"kinds": ",".join(kinds) or None, "task": task_id})

@@ -144,6 +144,9 @@ class Client:
         return run_inline(self._core._subscribe(lambda x: asyncio.to_thread(callback, x), kinds, task_id, after))
 
     list_tasks = _iterating(AsyncClient.list_tasks)
+    declare_task_type = _blocking(AsyncClient.declare_task_type)
+    pause_task_type = _blocking(AsyncClient.pause_task_type)
+    resume_task_type = _blocking(AsyncClient.resume_task_type)
     get_workflow = _blocking(AsyncClient.get_workflow)
     cancel_workflow = _blocking(AsyncClient.cancel_workflow)
     set_schedule = _blocking(AsyncClient.set_schedule)

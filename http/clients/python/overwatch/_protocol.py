@@ -6,13 +6,12 @@ import asyncio
 import logging
 import time
 from collections.abc import Callable, Coroutine, Iterable, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any, Protocol
 from urllib.parse import quote
 
 from ._attempt import Attempt, failure, key_of
-from ._errors import ApiError, InvalidRequestError, NotFoundError, OutcomeUnknownError, OverwatchError, UnavailableError
+from ._errors import ApiError, InvalidRequestError, OutcomeUnknownError, OverwatchError, UnavailableError
 from ._text import encode
 from ._transport import Settings, Transport
 
@@ -398,11 +397,3 @@ class Session:
             if attempt.has_backlog:
                 self._send_logs_soon()
         return True
-
-
-async def declare_task_type(transport: Transport, task_type: str) -> None:
-    """Makes a task type known before its first worker starts. A registration does that permanently."""
-    body = encode({"name": "task type declaration", "types": {task_type: 1}})
-    worker = (await transport.request("POST", "/workers", body)).body["id"]
-    with suppress(NotFoundError):
-        await transport.request("DELETE", f"/workers/{quote(worker, ':')}")

@@ -72,6 +72,20 @@ export class Client {
     return this.connection.call('GET', '/stats');
   }
 
+  /** Lets the cluster accept tasks of a type before its first worker starts. An `App` does this for its own types. */
+  async declareTaskType(taskType: string): Promise<void> {
+    await this.connection.declare(taskType);
+  }
+
+  /** Starts no more attempts of this type. Running ones continue, and submits are accepted. */
+  async pauseTaskType(taskType: string): Promise<void> {
+    await this.connection.send('POST', `${pathOf('task-types', taskType)}/pause`);
+  }
+
+  async resumeTaskType(taskType: string): Promise<void> {
+    await this.connection.send('POST', `${pathOf('task-types', taskType)}/resume`);
+  }
+
   /** Submits all tasks or none. Their `dependsOn` options list keys of `tasks`. An `id` makes a repeat harmless. */
   async submitWorkflow<Specs extends Record<string, api.TaskSpec>>(
     name: string,

@@ -1,9 +1,8 @@
 // The state that a client and its task handles share.
 
 import { ApiError, NotFoundError } from './errors';
-import { type Fields, fromApi, toApi, withQuery } from './fields';
+import { type Fields, fromApi, pathOf, toApi, withQuery } from './fields';
 import { encode } from './json';
-import { declareTaskType } from './protocol';
 import { Submitter } from './submitter';
 import { Semaphore } from './sync';
 import { type Reply, resolveSettings, type Settings, Transport } from './transport';
@@ -29,7 +28,7 @@ export class Connection {
   submitHooks: readonly ((spec: TaskSpec) => void)[] = [];
   readonly #settings: Settings;
   readonly #requests = new Semaphore(MAX_REQUESTS);
-  readonly #declaring = new Map<string, Promise<void>>();
+  readonly #declaring = new Map<string, Promise<unknown>>();
 
   constructor(options: ClientOptions) {
     this.#settings = resolveSettings(options);
@@ -71,15 +70,16 @@ export class Connection {
     } catch (error) {
       const types = new Set(specs.map((spec) => spec.taskType).filter((type) => this.ownTypes.has(type)));
       if (!(error instanceof ApiError && error.code === 'unknown_type' && types.size)) throw error;
-      for (const type of types) await this.#declare(type);
+      for (const type of types) await this.declare(type);
       return action();
     }
   }
 
-  #declare(taskType: string): Promise<void> {
+  /** Concurrent calls for one task type share a request. */
+  declare(taskType: string): Promise<unknown> {
     const declaring =
       this.#declaring.get(taskType) ??
-      declareTaskType(this.transport, taskType).finally(() => this.#declaring.delete(taskType));
+      this.send('PUT', pathOf('task-types', taskType)).finally(() => this.#declaring.delete(taskType));
     this.#declaring.set(taskType, declaring);
     return declaring;
   }

@@ -400,11 +400,3 @@ export class Session {
     return Boolean(reply);
   }
 }
-
-/** Makes a task type known before its first worker starts. A registration does that permanently. */
-export async function declareTaskType(transport: Transport, taskType: string): Promise<void> {
-  const body = encode({ name: 'task type declaration', types: { [taskType]: 1 } });
-  const { id } = (await transport.request<{ id: string }>('POST', '/workers', { body })).body;
-  const path = `/workers/${encodeURIComponent(id)}`;
-  await transport.request('DELETE', path, { retry: false }).catch(() => {}); // otherwise its lease ends it
-}
