@@ -10,7 +10,12 @@ import { LocalNode } from '@overwatch/client/testing';
 
 const { values: options, positionals } = parseArgs({
   allowPositionals: true,
-  options: { quick: { type: 'boolean' }, json: { type: 'boolean' }, rounds: { type: 'string' }, only: { type: 'string' } },
+  options: {
+    quick: { type: 'boolean' },
+    json: { type: 'boolean' },
+    rounds: { type: 'string' },
+    only: { type: 'string' },
+  },
 });
 
 const END_TO_END = 'end to end, 200 slots (tasks/s)';
@@ -18,7 +23,10 @@ const SERVER_CPU = 'server CPU (us/task)';
 const MAX_SERVER_CPU_US = 65;
 const CLOCK_TICK_US = 10_000; // the unit of /proc/PID/stat
 
-const startNode = (dataDir) => LocalNode.start({ binary: positionals[0], dataDir, args: ['--max-tasks', '1000'] });
+function startNode(dataDir) {
+  const args = ['--tasks-task-types', 'bench', '--max-tasks', '1000'];
+  return LocalNode.start({ binary: positionals[0], dataDir, args });
+}
 
 async function startRedis(directory) {
   const reserved = createServer().listen(0, '127.0.0.1');
