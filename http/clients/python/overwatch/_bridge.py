@@ -1,8 +1,8 @@
 """Lets one implementation serve both blocking and asyncio callers.
 
 All client sockets live on one event loop in a background thread. Client logic is written as coroutines that await
-nothing but a `Call` or a `Signal`. With `call_async` they are ordinary coroutines on the caller's loop. With `call_blocking` they
-never suspend, so `run_inline` completes them in the caller's thread.
+nothing but a `Call` or a `Signal`. With the async kind of these, they are ordinary coroutines on the caller's loop.
+With the blocking kind they never suspend, so `run_inline` completes them in the caller's thread.
 """
 
 from __future__ import annotations

@@ -126,7 +126,9 @@ export class App {
    * the schedule `rule.NAME` for it, so they need the operator role. The schedule stays until it is deleted.
    */
   rule(name: string, interval: Duration, generate: Rule): void {
-    if (milliseconds('interval', interval) < 1000) throw new RangeError(`interval is '${interval}'; the minimum is '1s'`);
+    if (milliseconds('interval', interval) < 1000) {
+      throw new RangeError(`interval is '${interval}'; the minimum is '1s'`);
+    }
     this.task(`rule.${name}`, { slots: 1 }, async (ctx) => {
       const specs: TaskSpec[] = [];
       for await (const spec of await generate()) specs.push(spec);

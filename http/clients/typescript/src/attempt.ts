@@ -54,8 +54,21 @@ export class Attempt {
     public renewedAt: number,
   ) {
     const { id, token, attempt, name, subsystem, priority, tags, payload, context, parents } = claimed;
-    const [key, taskType, timeoutMs] = [keyOf(claimed), claimed.task_type, claimed.limit * 1000];
-    this.assignment = { key, id, token, attempt, taskType, name, subsystem, priority, tags, payload, context, parents, timeoutMs };
+    this.assignment = {
+      key: keyOf(claimed),
+      taskType: claimed.task_type,
+      timeoutMs: claimed.limit * 1000,
+      id,
+      token,
+      attempt,
+      name,
+      subsystem,
+      priority,
+      tags,
+      payload,
+      context,
+      parents,
+    };
     this.name = `"id":${encode(id)},"token":${encode(token)}`;
     this.exclusive = claimed.exclusive;
   }

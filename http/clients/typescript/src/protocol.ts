@@ -170,8 +170,8 @@ export class Session {
     const { body } = await this.#transport
       .request<{ id: string; lease: number; sync?: boolean }>('POST', '/workers', options)
       .catch((error) => {
-        const unknownField = error instanceof ApiError && error.errors.some((x) => x.message.startsWith('unknown field'));
-        throw unknownField ? new ApiError(TOO_OLD, 'unsupported') : error;
+        const fields = error instanceof ApiError ? error.errors : [];
+        throw fields.some(({ message }) => message.startsWith('unknown field')) ? new ApiError(TOO_OLD, 'unsupported') : error;
       });
     if (body.sync) return body;
     await this.#unregister(body.id);
@@ -286,7 +286,8 @@ export class Session {
 
   async #finishAndClaim(finished: Attempt[], claim = new Map<string, number>()): Promise<void> {
     const waitMs = Math.round(Math.min(CLAIM_WAIT_MS, this.#leaseMs / 3));
-    const outcomes = finished.length ? `,"finish":[${finished.map((attempt) => attempt.report(attempt.outcome).json)}]` : '';
+    const reports = finished.map((attempt) => attempt.report(attempt.outcome).json);
+    const outcomes = reports.length ? `,"finish":[${reports}]` : '';
     const claims = claim.size ? `,"claim":${encode(Object.fromEntries(claim))},"wait":${waitMs / 1000}` : '';
     const sentAt = performance.now();
     let reply: SyncReply;
@@ -368,7 +369,7 @@ export class Session {
     this.#sendingLogs = false;
   }
 
-  /** Returns whether the node accepted all of it. */
+  /** Returns whether a node received it. */
   async #heartbeat(attempts: Attempt[]): Promise<boolean> {
     let bytes = 0;
     // Quiet attempts go first, so that a noisy one cannot starve them.

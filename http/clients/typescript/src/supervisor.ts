@@ -94,9 +94,9 @@ class Supervisor implements SessionListener {
   }
 
   #receive(report: Report): void {
-    if (report.kind === 'end') return this.#end(report.key, report.outcome);
     const attempt = this.#running.get(report.key)?.attempt;
-    if (report.kind === 'progress') attempt?.setProgress(report.percent, report.message);
+    if (report.kind === 'end') this.#end(report.key, report.outcome);
+    else if (report.kind === 'progress') attempt?.setProgress(report.percent, report.message);
     else if (attempt) this.#session.log(attempt, report.entries);
     else this.onWarning(`attempt ${report.key} logged after it ended: ${report.entries}`);
   }

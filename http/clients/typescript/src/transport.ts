@@ -179,9 +179,9 @@ export class Transport {
       const onAbort = () => fail(new Error('aborted'));
       const timer = setTimeout(() => fail(new Error(`no response in ${Math.round(limitMs)} ms`)), limitMs);
       signal?.addEventListener('abort', onAbort);
-      const request = { method: method as Dispatcher.HttpMethod, path: address.prefix + path, headers: this.#headers, body };
-      // `dispatch` takes less than half the CPU time of `node:http`.
-      address.pool.dispatch(request, {
+      const request = { method, path: address.prefix + path, headers: this.#headers, body };
+      // `dispatch` takes about half the CPU time of `node:http`.
+      address.pool.dispatch(request as Dispatcher.DispatchOptions, {
         onError: fail,
         onConnect(abortRequest) {
           abort = abortRequest;
