@@ -222,6 +222,9 @@ void root_state::start_singletons() {
   gate_manager_options gates;
   gates.sample = options_.sample;
   gates.metric = find_metric;
+  gates.node = options_.node;
+  if (!options_.address.empty())
+    gates.other_nodes = [board] { return board->loads(); };
   if (router_ && partitions_.size() > 1) {
     mirror_options mirroring;
     mirroring.partitions = static_cast<uint32_t>(partitions_.size());

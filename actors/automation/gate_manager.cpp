@@ -5,6 +5,7 @@
 #include "actors/automation/named_metrics.hpp"
 #include "actors/automation/open_hours.hpp"
 #include "actors/events/all_stats.hpp"
+#include "actors/state/gate_setting.hpp"
 #include "messages/codec.hpp"
 
 #include <caf/typed_response_promise.hpp>
@@ -19,6 +20,11 @@ constexpr auto itself = "gate_manager";
 
 bool is_of_tasks(const std::string& metric) {
   return metric == "queue_depth" || metric == "running_tasks" || metric == "failure_percent";
+}
+
+bool is_of_machines(const gate_definition& x) {
+  return x.kind == gate_kind::health && !is_of_tasks(x.closes_while.metric) &&
+         !is_resource_metric(x.closes_while.metric);
 }
 
 caf::error no_such_gate(const std::string& name) {
@@ -49,6 +55,29 @@ void gate_manager_state::set_up(pointer self, gate_manager_options options, sche
 // -- loading -------------------------------------------------------------------
 
 void gate_manager_state::load() {
+  if (!options_.other_nodes) {
+    load_gates();
+    return;
+  }
+  self_->request(scheduler_, options_.request_timeout, scheduler_status_request{})
+    .then(
+      [this](const scheduler_status& x) {
+        for (const auto& [key, value] : x.settings)
+          take_setting(key, value);
+        load_gates();
+      },
+      [this](const caf::error&) { wake_at(options_.clock() + options_.interval); });
+}
+
+void gate_manager_state::take_setting(const std::string& key, const std::string& value) {
+  auto name = gate_of_setting(key);
+  if (name && value.empty())
+    closed_on_.erase(*name);
+  else if (name)
+    closed_on_[*name] = decode_gate_nodes(value);
+}
+
+void gate_manager_state::load_gates() {
   load_documents(
     self_, replicas_[control_partition], options_.request_timeout, document_kind::gate,
     [this](const document& x) { take(x.name, x.value.get()); },
@@ -80,6 +109,8 @@ void gate_manager_state::take(const std::string& name, const std::string* value)
 }
 
 void gate_manager_state::applied(const applied_entry& entry) {
+  for (const auto& [key, value] : entry.settings)
+    take_setting(key, value);
   for (const auto& x : entry.documents)
     changes_.applied(x);
 }
@@ -160,13 +191,19 @@ void gate_manager_state::remove_now(const std::string& name, gate_promise promis
 
 // -- changes -------------------------------------------------------------------
 
-/// Without `record` the gate is removed.
+/// Without `record` the gate is removed. Without `closed_on` those nodes stay, if it is still about machines.
 void gate_manager_state::store(const std::string& name, std::optional<gate_record> record,
-                               std::function<void(const caf::error&)> done) {
+                               std::function<void(const caf::error&)> done,
+                               std::optional<std::set<std::string>> closed_on) {
+  if (closed_on_.count(name) > 0 && !(record && is_of_machines(record->definition)))
+    closed_on.emplace();
+  std::vector<command> commands;
+  if (closed_on)
+    commands.emplace_back(setting_command{gate_nodes_setting(name), encode_gate_nodes(*closed_on)});
   auto value = record ? std::optional{encode(*record)} : std::nullopt;
   size_t creates = gates_.count(name) == 0 ? 1 : 0;
   creating_ += creates;
-  changes_.propose(name, std::move(value), {},
+  changes_.propose(name, std::move(value), std::move(commands),
                    [this, name, record = std::move(record), creates, done](document_changes::results outcome) {
                      creating_ -= creates;
                      if (outcome && record)
@@ -198,6 +235,7 @@ void gate_manager_state::adopt(const std::string& name, gate_record record) {
     return;
   }
   x.condition = {!x.record.open, std::nullopt};
+  x.on_nodes.clear();
   x.zone.reset();
   x.next_edge.reset();
   if (x.record.definition.kind == gate_kind::health)
@@ -227,6 +265,9 @@ void gate_manager_state::tick(uint64_t generation) {
       x.next_edge.reset();
       if (x.condition.since)
         *x.condition.since += step->by();
+      for (auto& [node, state] : x.on_nodes)
+        if (state.since)
+          *state.since += step->by();
     }
   }
   judge_windows();
@@ -307,11 +348,18 @@ gate_manager_state::readings gate_manager_state::tasks_of(const stats_reply& sta
 
 void gate_manager_state::judge_health(const readings& values) {
   auto now = options_.clock();
+  auto loads = options_.other_nodes ? options_.other_nodes() : node_loads{};
   for (auto& [name, x] : gates_) {
     if (x.record.definition.kind != gate_kind::health || changes_.busy(name))
       continue;
     auto condition = x.record.definition.closes_while;
     condition.margin = margin_in_reach(condition);
+    if (is_of_machines(x.record.definition) && (!loads || !loads->empty() || closed_on_.count(name) > 0)) {
+      if (loads)
+        judge_on_nodes(x, condition, *loads, values);
+      continue;
+    }
+    x.on_nodes.clear();
     auto found = values.find(condition.metric);
     auto value = found == values.end() ? std::nullopt : std::optional{found->second};
     x.condition = step(condition, x.condition, value, now);
@@ -320,14 +368,49 @@ void gate_manager_state::judge_health(const readings& values) {
   }
 }
 
-void gate_manager_state::switch_to(const gate& x, bool open, std::string reason) {
+void gate_manager_state::judge_on_nodes(gate& x, const metric_condition& condition, const node_loads& loads,
+                                        const readings& own) {
+  auto stored = closed_on_.find(x.record.name);
+  const auto before = stored == closed_on_.end() ? std::set<std::string>{} : stored->second;
+  auto states = std::exchange(x.on_nodes, {});
+  std::set<std::string> closed_on;
+  std::string reason;
+  auto judge = [&](const std::string& node, const readings& values) {
+    auto was_closed = !x.record.open || before.count(node) > 0;
+    auto found = values.find(condition.metric);
+    auto value = found == values.end() ? std::nullopt : std::optional{found->second};
+    const auto& state = x.on_nodes[node] =
+      step(condition, states.try_emplace(node, condition_state{was_closed, std::nullopt}).first->second, value,
+           options_.clock());
+    if (state.holding)
+      closed_on.insert(node);
+    if (state.holding != was_closed)
+      reason += (reason.empty() ? "" : "; ") + std::string{state.holding ? "closed on " : "open on "} + node + ": " +
+                sentence_of(condition, state.holding, value);
+  };
+  judge(options_.node, own);
+  for (const auto& [node, load] : loads) // a node of the previous release goes by the leader's values
+    judge(node, !load ? readings{} : load->empty() ? own : *load);
+  auto open = closed_on.size() < x.on_nodes.size();
+  x.condition = {!open, std::nullopt};
+  if (loads.empty())
+    closed_on.clear();
+  if (open != x.record.open || closed_on != before)
+    switch_to(x, open, reason.empty() ? "the reachable nodes changed" : reason, std::move(closed_on));
+}
+
+void gate_manager_state::switch_to(const gate& x, bool open, std::string reason,
+                                   std::optional<std::set<std::string>> closed_on) {
   auto record = x.record;
   auto name = record.name;
   switch_gate(record, open, itself, std::move(reason), options_.clock());
-  store(name, std::move(record), [this](const caf::error& fault) {
-    if (fault)
-      wake_at(options_.clock() + options_.interval); // again
-  });
+  store(
+    name, std::move(record),
+    [this](const caf::error& fault) {
+      if (fault)
+        wake_at(options_.clock() + options_.interval); // again
+    },
+    std::move(closed_on));
 }
 
 // -- the timer -----------------------------------------------------------------

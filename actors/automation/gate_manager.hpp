@@ -3,6 +3,7 @@
 #include "actors/automation/document_changes.hpp"
 #include "actors/automation/failure_share.hpp"
 #include "actors/automation/gate_condition.hpp"
+#include "actors/automation/node_loads.hpp"
 #include "actors/automation/time_zone.hpp"
 #include "actors/interfaces/actors.hpp"
 #include "actors/state/wrong_clock.hpp"
@@ -16,6 +17,10 @@ struct gate_manager_options {
   /// called at most once per `interval`, and only while there is a gate that looks at one of them.
   std::function<std::map<std::string, double>()> sample;
 
+  /// The same of the other nodes; none while they are not known yet. Empty: there are no other nodes.
+  std::function<std::optional<node_loads>()> other_nodes;
+  std::string node; ///< where it runs
+
   /// The newest value of a resource's metric, `TYPE/ID/METRIC`; may be empty.
   std::function<std::optional<double>(const std::string&)> metric;
 
@@ -28,6 +33,9 @@ struct gate_manager_options {
 /// Owns the gates: loads them when it starts, takes the changes that people ask for, and judges those of kinds health
 /// (each `interval`, while there are any) and window (at their edges). A change counts once it is applied; changes of
 /// one gate are done one after the other. Its own changes that fail are tried again with the next look.
+///
+/// A gate on a machine metric is evaluated for each node. Schedulers keep its tasks off the nodes on which it is closed
+/// (`gate_setting.hpp`); the gate itself closes when that is all of them.
 class gate_manager_state {
 public:
   static inline const char* name = "gate_manager";
@@ -51,23 +59,29 @@ private:
   struct gate {
     gate_record record;
     condition_state condition;
+    std::map<std::string, condition_state> on_nodes; ///< in its place, for a machine metric in a cluster
     std::optional<time_zone> zone;
     std::optional<timestamp> next_edge; ///< of its windows; none: to be looked at
     bool in_window = false;             ///< until then
   };
 
   void load();
+  void load_gates();
   void when_loaded(std::function<void()> what);
   caf::result<gate_record> enqueue(const std::string& name, std::function<void(gate_promise)> change);
   void change_now(const set_gate_request& x, gate_promise promise);
   void remove_now(const std::string& name, gate_promise promise);
-  void store(const std::string& name, std::optional<gate_record> record, std::function<void(const caf::error&)> done);
+  void store(const std::string& name, std::optional<gate_record> record, std::function<void(const caf::error&)> done,
+             std::optional<std::set<std::string>> closed_on = std::nullopt);
   void answer(gate_promise promise, gate_record record);
   void take(const std::string& name, const std::string* value);
   void adopt(const std::string& name, gate_record record);
   void judge_health(const readings& values);
+  void judge_on_nodes(gate& x, const metric_condition& condition, const node_loads& loads, const readings& own);
+  void take_setting(const std::string& key, const std::string& value);
   void judge_windows();
-  void switch_to(const gate& x, bool open, std::string reason);
+  void switch_to(const gate& x, bool open, std::string reason,
+                 std::optional<std::set<std::string>> closed_on = std::nullopt);
   void look_at_health();
   readings tasks_of(const stats_reply& stats);
   void wake_at(timestamp time);
@@ -78,7 +92,8 @@ private:
   scheduler_actor scheduler_;
   std::vector<replica_actor> replicas_; // by partition
   std::map<std::string, gate> gates_;
-  size_t creating_ = 0; ///< gates that are not applied yet
+  std::map<std::string, std::set<std::string>> closed_on_; // nodes by gate, as the log has them
+  size_t creating_ = 0;                                    ///< gates that are not applied yet
   document_changes changes_;
   bool loaded_ = false;
   std::vector<std::function<void()>> until_loaded_;

@@ -43,4 +43,22 @@ std::set<std::string> metric_board::open_alerts() const {
   return open_alerts_;
 }
 
+void metric_board::set_nodes(const std::set<std::string>& names) {
+  std::lock_guard lock{mutex_};
+  auto before = std::exchange(loads_, {});
+  for (const auto& name : names)
+    loads_[name] = std::move(before[name]);
+  knows_nodes_ = true;
+}
+
+void metric_board::set_load(const std::string& node, node_load values) {
+  std::lock_guard lock{mutex_};
+  loads_[node] = std::move(values);
+}
+
+std::optional<node_loads> metric_board::loads() const {
+  std::lock_guard lock{mutex_};
+  return knows_nodes_ ? std::optional{loads_} : std::nullopt;
+}
+
 } // namespace overwatch

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/automation/node_loads.hpp"
 #include "messages/monitor.hpp"
 
 #include <map>
@@ -28,10 +29,19 @@ public:
   void set_open_alerts(std::set<std::string> names);
   std::set<std::string> open_alerts() const;
 
+  /// Sets the other reachable nodes, and forgets the load of all others.
+  void set_nodes(const std::set<std::string>& names);
+  void set_load(const std::string& node, node_load values);
+
+  /// None before the first `set_nodes`.
+  std::optional<node_loads> loads() const;
+
 private:
   mutable std::mutex mutex_;
   std::map<std::pair<std::string, std::string>, std::map<std::string, double, std::less<>>> values_; // by type and id
   std::set<std::string> open_alerts_;
+  node_loads loads_;
+  bool knows_nodes_ = false;
 };
 
 } // namespace overwatch

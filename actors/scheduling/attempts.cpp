@@ -192,6 +192,17 @@ std::vector<cancel_command> attempts::follow(const document_change& change) {
   return result;
 }
 
+std::vector<cancel_command> attempts::close_gate_on(const std::string& gate, const std::set<std::string>& nodes) const {
+  std::vector<cancel_command> result;
+  for (const auto& [id, running] : running_) {
+    const auto& required = running.spec->required_gates;
+    if (running.spec->cancel_on_gate_close && !running.finishing && nodes.count(running.state.node) > 0 &&
+        std::find(required.begin(), required.end(), gate) != required.end())
+      result.push_back({id, "its gate " + gate + " closed on node " + running.state.node});
+  }
+  return result;
+}
+
 bool attempts::finds_closed_gate(const task_spec& x) const {
   return std::any_of(x.required_gates.begin(), x.required_gates.end(),
                      [this](const auto& name) { return closed_gates_.count(name); });

@@ -84,6 +84,9 @@ public:
   /// A gate that closes stops the attempts that asked for that.
   std::vector<cancel_command> follow(const document_change& change);
 
+  /// Likewise for a gate that closes on some nodes.
+  std::vector<cancel_command> close_gate_on(const std::string& gate, const std::set<std::string>& nodes) const;
+
   /// Null: it does not run, or another attempt does.
   const attempt* find(const task_id& id) const;
   const attempt* find(const task_id& id, const fencing_token& fence) const;

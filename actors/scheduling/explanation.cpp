@@ -1,5 +1,6 @@
 #include "actors/scheduling/explanation.hpp"
 
+#include "actors/state/gate_setting.hpp"
 #include "actors/state/wait_reason.hpp"
 #include "messages/vehicle.hpp"
 
@@ -229,6 +230,14 @@ why_reply explain_queue(const task_record& record, const scheduler_view& by) {
   for (const auto* pool : pools)
     if (!pool->host->work.draining && fleet::may_run_on(key, *pool))
       usable.push_back(pool);
+  for (const auto* pool : pools)
+    for (const auto& gate : spec.required_gates)
+      if (const auto& host = *pool->host; usable.empty() &&
+                                          host.work.closed_gates.count(gate_nodes_setting(gate)) > 0 &&
+                                          allows(spec.placement, host.name, host.labels)) {
+        reply.data = {{"gate", gate}, {"node", host.name}};
+        return say(wait_kind::gate, "It waits for the gate " + gate + ", which is closed on node " + host.name + '.');
+      }
   if (usable.empty())
     return explain_placement(record, by);
   return explain_slots(record, by, usable);

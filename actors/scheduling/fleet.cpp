@@ -165,6 +165,13 @@ void fleet::end_drain(const std::string& name) {
   work.drain_until.reset();
 }
 
+void fleet::close_gate_on(const std::string& setting, const std::set<std::string>& names) {
+  for (auto& [name, node] : nodes_)
+    node.work.closed_gates.erase(setting);
+  for (const auto& name : names)
+    at(name).work.closed_gates.insert(setting);
+}
+
 bool fleet::must_drain() const {
   return std::any_of(nodes_.begin(), nodes_.end(),
                      [](const auto& x) { return x.second.work.drain_until && x.second.work.busy > 0; });
@@ -193,6 +200,9 @@ std::set<std::string> fleet::named_subsystems(const std::string& task_type) cons
 }
 
 bool fleet::may_run_on(const ready_key& task, const pool& x) {
+  for (const auto& gate : x.host->work.closed_gates)
+    if (task.where && task.where->labels.count(gate) > 0)
+      return false;
   const auto& labels = x.owner && !x.owner->labels.empty() ? x.owner->labels : x.host->labels;
   return (x.subsystems.empty() || x.subsystems.count(task.subsystem) > 0) &&
          (!task.where || allows(*task.where, x.host->name, labels));

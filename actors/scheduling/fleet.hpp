@@ -47,6 +47,7 @@ public:
       std::optional<task_id> reserved_for;
       bool draining = false; ///< nothing starts here
       std::optional<timestamp> drain_until;
+      std::set<std::string> closed_gates; ///< by `gate_nodes_setting`
     } work;
   };
 
@@ -136,6 +137,9 @@ public:
   void drain(const std::string& name, std::optional<timestamp> until);
   void end_drain(const std::string& name);
   bool must_drain() const; ///< something runs that goes back to the queue at a time
+
+  /// A gate is closed on exactly these nodes. `setting`: its `gate_nodes_setting`.
+  void close_gate_on(const std::string& setting, const std::set<std::string>& names);
 
   /// The clock was corrected: what was to happen in a while still does.
   void move_times(std::chrono::microseconds by);

@@ -1,5 +1,6 @@
 #include "actors/scheduling/ready_queue.hpp"
 
+#include "actors/state/gate_setting.hpp"
 #include "actors/state/partition_state.hpp"
 #include "messages/task_rank.hpp"
 
@@ -30,6 +31,16 @@ ready_subsystems subsystems_in(const Lanes& all, const std::string& lane) {
   return result;
 }
 
+// A gate can be closed on some nodes only, so each required gate restricts the placement, as a label without a value.
+std::shared_ptr<const task_placement> placement_with_gates(const task_spec& spec) {
+  if (spec.placement.empty() && spec.required_gates.empty())
+    return nullptr;
+  auto result = std::make_shared<task_placement>(spec.placement);
+  for (const auto& gate : spec.required_gates)
+    result->labels.try_emplace(gate_nodes_setting(gate));
+  return result;
+}
+
 } // namespace
 
 ready_key ready_key_of(const task_spec& spec, const task_state& state) {
@@ -38,13 +49,15 @@ ready_key ready_key_of(const task_spec& spec, const task_state& state) {
           spec.id,
           state.queued_at.value_or(spec.created_at),
           {x.cpu, x.io, x.memory_mb},
-          spec.placement.empty() ? nullptr : std::make_shared<const task_placement>(spec.placement),
+          placement_with_gates(spec),
           spec.subsystem,
           state.lost_in_a_row};
 }
 
 bool allows(const task_placement& x, const std::string& node, const std::map<std::string, std::string>& labels) {
   return (x.node.empty() || x.node == node) && std::all_of(x.labels.begin(), x.labels.end(), [&](const auto& label) {
+           if (label.second.empty() && label.first.rfind(gate_nodes_prefix, 0) == 0)
+             return true; // see `fleet::may_run_on`
            auto i = labels.find(label.first);
            return i != labels.end() && i->second == label.second;
          });
@@ -59,7 +72,7 @@ ready_key ready_queue::key_of(const task_spec& spec, const task_state& state) {
   if (placements_.size() >= many)
     for (auto i = placements_.begin(); i != placements_.end();)
       i = i->second.use_count() == 1 ? placements_.erase(i) : std::next(i);
-  auto& one = placements_[{spec.placement.node, spec.placement.labels}];
+  auto& one = placements_[{key.where->node, key.where->labels}];
   if (!one)
     one = key.where;
   key.where = one;

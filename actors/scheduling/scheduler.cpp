@@ -3,6 +3,7 @@
 #include "actors/events/task_log.hpp"
 #include "actors/scheduling/explanation.hpp"
 #include "actors/state/drain_setting.hpp"
+#include "actors/state/gate_setting.hpp"
 #include "actors/state/paused_types.hpp"
 #include "actors/state/wait_reason.hpp"
 #include "config/log.hpp"
@@ -303,6 +304,12 @@ void scheduler_state::use_setting(const std::string& key, const std::string& val
     format_ = format_of(settings_);
   } else if (auto task_type = paused_type(key)) {
     fleet_.set_paused(*task_type, !value.empty());
+  } else if (auto gate = gate_of_setting(key)) {
+    auto nodes = decode_gate_nodes(value);
+    fleet_.close_gate_on(key, nodes);
+    if (lead_)
+      for (auto& cancel : lead_->running.close_gate_on(*gate, nodes))
+        lead_->entries.add(std::move(cancel));
   } else if (auto node = drained_node(key)) {
     if (value.empty())
       fleet_.end_drain(*node);
