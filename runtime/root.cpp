@@ -170,6 +170,8 @@ void root_state::start_watcher() {
   x.node = options_.node;
   x.probes = options_.probes;
   x.services = options_.looking;
+  if (!options_.address.empty())
+    x.sample = options_.sample;
   links_.watcher = watch("watcher", self_->spawn(watcher, std::move(x), front(), history_));
 }
 

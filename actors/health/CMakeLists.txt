@@ -29,5 +29,8 @@ overwatch_library(actors_health
     watch_plan.cpp
     watcher.cpp
     expected_nodes.cpp
+    confirmation.cpp
+    ping_tokens.cpp
+    uptime_samples.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::actors_events
        overwatch::actors_automation overwatch::messages overwatch::config)

@@ -49,7 +49,9 @@ bool alert_book::load(std::string_view value) {
 void alert_book::index(const kept_alert& x) {
   const auto& memory = x.memory;
   auto is_owed = [](const alert_word& word) { return word.severity != health_status::healthy; };
-  if (x.is_open() || !memory.messages.empty() || std::any_of(memory.words.begin(), memory.words.end(), is_owed))
+  auto is_repairing = !memory.repairs.empty() && !memory.repairs.back().ended_at;
+  if (x.is_open() || is_repairing || !memory.messages.empty() ||
+      std::any_of(memory.words.begin(), memory.words.end(), is_owed))
     active_.insert(x.record.id);
   else
     active_.erase(x.record.id);
@@ -125,6 +127,7 @@ void alert_book::see(const resource_state& x, const resource_terms& terms, times
   auto is_lost = [](const metric_reading& reading) { return reading.status == health_status::no_data; };
   auto lost = x.status == health_status::no_data && std::all_of(x.readings.begin(), x.readings.end(), is_lost);
   auto wrong = !lost && (x.status == health_status::unhealthy || !x.problem.empty());
+  refused_.erase({x.resource_type, x.resource_id});
   std::set<std::string> with_alert;
   for (const auto& id : open_of(x.resource_type, x.resource_id))
     with_alert.insert(alerts_.at(id).record.metric);
@@ -142,10 +145,8 @@ void alert_book::see(const resource_state& x, const resource_terms& terms, times
       continue;
     auto reading = record.reading;
     reading.status = health_status::no_data;
-    if (lost || wrong)
-      judge({x, terms, std::move(reading), sentence_of(x)}, now);
-    else
-      end(edit(id), now, record.metric + " is not looked at any more");
+    auto sentence = lost || wrong ? sentence_of(x) : "the newest check has no value of " + record.metric;
+    judge({x, terms, std::move(reading), std::move(sentence)}, now);
   }
   metric_reading whole;
   whole.time = x.checked_at;
@@ -184,8 +185,13 @@ void alert_book::judge(const sight& x, timestamp now) {
 }
 
 void alert_book::raise(const sight& x, const kept_alert* before, timestamp now) {
-  if (open_ >= max_open_alerts)
+  auto is_limit_alert = is_alert_limit(x.resource.resource_type, x.resource.resource_id);
+  auto limit = options_.most_open + (x.reading.status == health_status::degraded ? 0 : options_.reserved);
+  if (open_ >= limit && !is_limit_alert) {
+    refused_.emplace(x.resource.resource_type, x.resource.resource_id);
+    open_at_refusal_ = open_;
     return;
+  }
   auto soon = before && before->record.resolved_at && now - *before->record.resolved_at < options_.again_within;
   auto id = soon ? before->record.id : ids_(now);
   auto& alert = alerts_[id];
@@ -233,7 +239,10 @@ void alert_book::follow(kept_alert& alert, const sight& x, timestamp now) {
   auto& record = alert.record;
   const auto& id = record.id;
   auto status = x.reading.status;
+  alert.node_changed = alert.node_changed || record.node != x.resource.node;
   record.node = x.resource.node;
+  if (record.monitor.empty() && !x.resource.monitor.empty())
+    edit(id).record.monitor = x.resource.monitor;
   if (status == health_status::no_data) {
     if (record.no_data)
       return;
@@ -293,7 +302,50 @@ void alert_book::end(kept_alert& alert, timestamp now, std::string text, std::st
   alert.tell(alert_step::resolved, now, std::move(text), std::move(by));
 }
 
+void alert_book::lose_data(const std::string& type, const std::string& id, const std::string& why, timestamp now) {
+  for (const auto& one : open_of(type, id)) {
+    auto& x = alerts_.at(one);
+    if (x.record.metric == report_age_metric)
+      continue;
+    x.seen = health_status::no_data;
+    if (x.record.no_data)
+      continue;
+    edit(one);
+    x.record.no_data = true;
+    x.record.changed_at = now;
+    x.tell(alert_step::lost_data, now, why);
+  }
+}
+
+std::set<std::pair<std::string, std::string>> alert_book::take_refused() {
+  if (open_ >= open_at_refusal_)
+    return {};
+  return std::exchange(refused_, {});
+}
+
+// A new leader has no refusals yet, so the alert ends only once there is room.
+void alert_book::report_limit(timestamp now) {
+  if (refused_.empty() && open_ > options_.most_open)
+    return;
+  resource_state x;
+  x.resource_type = alert_limit_type;
+  x.resource_id = alert_limit_id;
+  x.checked_at = now;
+  metric_reading count;
+  count.metric = "not_raised";
+  count.value = static_cast<double>(refused_.size());
+  count.limits.critical = 1;
+  count.status = refused_.empty() ? health_status::healthy : health_status::critical;
+  count.time = now;
+  if (!refused_.empty())
+    count.note = "the limit of " + std::to_string(options_.most_open) + " open alerts is reached; the alerts of " +
+                 title_of(refused_.begin()->first, refused_.begin()->second) +
+                 " and others are raised when open ones are resolved";
+  see(x, count, {title_of(x.resource_type, x.resource_id), milliseconds{1'000}, {}}, now);
+}
+
 void alert_book::forget(const std::string& type, const std::string& id, const std::string& why, timestamp now) {
+  refused_.erase({type, id});
   for (const auto& alert : open_of(type, id))
     if (alerts_.at(alert).record.metric != report_age_metric)
       end(edit(alert), now, why);
@@ -306,6 +358,7 @@ void alert_book::settle(const task_id& id, timestamp now) {
 }
 
 void alert_book::look(timestamp now) {
+  report_limit(now);
   auto ids = active_;
   for (const auto& id : ids) {
     auto& x = alerts_.at(id);

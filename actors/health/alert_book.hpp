@@ -14,6 +14,16 @@ namespace overwatch {
 /// Of a node: for how long it has not reported. The manager looks at it, no monitor does.
 inline constexpr std::string_view report_age_metric = "report_age";
 
+/// The resource whose alert reports that the limit keeps other alerts from being raised.
+inline constexpr std::string_view alert_limit_type = "alerts";
+inline constexpr std::string_view alert_limit_id = "limit";
+inline bool is_alert_limit(const std::string& type, const std::string& id) {
+  return type == alert_limit_type && id == alert_limit_id;
+}
+
+/// Beyond `max_open_alerts`, this many more alerts that are worse than `degraded` are raised.
+inline constexpr size_t reserved_open_alerts = 1'000;
+
 /// What the book has to know of a resource beside its state.
 struct resource_terms {
   std::string group;                                            ///< of messages about it
@@ -33,7 +43,9 @@ public:
     milliseconds again_within{300'000}; ///< what is bad again so soon is no new alert
     std::chrono::hours keep{24 * 30};   ///< alerts that are over
     size_t most_kept = 10'000;          ///< of them
-    std::set<std::string> receivers;    ///< what others were told counts no more
+    size_t most_open = max_open_alerts;
+    size_t reserved = reserved_open_alerts;
+    std::set<std::string> receivers; ///< what others were told counts no more
   };
   using id_maker = std::function<task_id(timestamp)>;
 
@@ -49,7 +61,10 @@ public:
   /// One metric that is no part of the resource's own state.
   void see(const resource_state& of, const metric_reading& x, const resource_terms& terms, timestamp now);
 
-  /// Nobody looks at the resource any more: its alerts are over.
+  /// The resource is not checked, and may still be bad: its alerts stay open, without data.
+  void lose_data(const std::string& type, const std::string& id, const std::string& why, timestamp now);
+
+  /// The resource is known to be gone, or a user removed its monitor: its alerts are over.
   void forget(const std::string& type, const std::string& id, const std::string& why, timestamp now);
 
   /// What time does: steady alerts, and old ones that go.
@@ -57,6 +72,9 @@ public:
 
   /// The clock was corrected: distances stay.
   void move_times(std::chrono::microseconds by);
+
+  /// The resources (type and id) whose alerts the limit refused, once there is room again. They must be seen again.
+  std::set<std::pair<std::string, std::string>> take_refused();
 
   // -- what people want
 
@@ -75,6 +93,8 @@ public:
 
   /// The newest alerts of the resource, one for each metric.
   std::vector<const kept_alert*> of_resource(const std::string& type, const std::string& id) const;
+
+  bool has_open(const std::string& type, const std::string& id) const { return !open_of(type, id).empty(); }
 
   /// A repair was judged: what it held open is over if all is well.
   void settle(const task_id& id, timestamp now);
@@ -111,6 +131,7 @@ private:
   void end(kept_alert& alert, timestamp now, std::string text, std::string by = {});
   void index(const kept_alert& x);
   void remove_old(timestamp now);
+  void report_limit(timestamp now);
 
   options options_;
   id_maker ids_;
@@ -119,6 +140,8 @@ private:
   std::set<task_id> active_;
   std::set<task_id> changed_; // also those that were removed
   size_t open_ = 0;
+  std::set<std::pair<std::string, std::string>> refused_; // by the limit
+  size_t open_at_refusal_ = 0;
   timestamp cleaned_at_;
 };
 

@@ -2,6 +2,7 @@
 
 #include "actors/health/alert_text.hpp"
 #include "actors/health/unknown_names.hpp"
+#include "actors/health/uptime_samples.hpp"
 
 #include <algorithm>
 
@@ -11,6 +12,8 @@ namespace {
 
 constexpr size_t most_documents = 500;            // of an entry
 constexpr std::chrono::seconds node_interval{10}; // between two reports
+constexpr size_t alerts_per_pause_ms = 5;         // see `begin_pass`
+constexpr milliseconds longest_pass_pause{900};
 
 alert_book::options alert_options(const std::vector<receiver_rule>& receivers) {
   alert_book::options x;
@@ -33,8 +36,9 @@ resource_state state_of(const alert_record& x) {
 
 health_book::health_book(options x)
   : options_{std::move(x)}, monitors_{options_.checks}, plan_{options_.node, monitors_, options_.started},
-    alerts_{alert_options(options_.receivers), options_.ids}, holds_{monitors_, silences_},
-    messages_{options_.receivers}, tasks_{options_.write, options_.ids}, repairs_{monitors_, holds_, options_.ids} {}
+    pushed_{options_.node, monitors_}, alerts_{alert_options(options_.receivers), options_.ids},
+    holds_{monitors_, silences_}, messages_{options_.receivers}, tasks_{options_.write, options_.ids},
+    repairs_{monitors_, silences_, holds_, options_.ids}, uptime_at_{options_.started} {}
 
 // -- loading ---------------------------------------------------------------------
 
@@ -45,8 +49,14 @@ bool health_book::load_alert(std::string_view value, timestamp now) {
   messages_.load(x);
   for (const auto& message : x.memory.messages)
     tasks_.load(message);
+  if (is_alert_limit(x.record.resource_type, x.record.resource_id))
+    return true;
   if (x.is_open() && x.record.metric != report_age_metric)
     resources_.expect(state_of(x.record), now);
+  const auto* monitor = monitors_.find(x.record.monitor);
+  if (x.is_open() && !x.record.metric.empty() && (monitor ? is_pushed(*monitor) : x.record.monitor.empty()) &&
+      x.record.reading.value)
+    pushed_.assume(state_of(x.record), now);
   return true;
 }
 
@@ -68,6 +78,7 @@ std::vector<task_id> health_book::unfinished_tasks() const {
 watch_orders health_book::hear(const watch_report& x, timestamp now) {
   auto orders = plan_.hear(x, now);
   see_node(x.node, now);
+  show_load(x);
   for (const auto& state : x.resources)
     take(state, now);
   for (const auto& key : x.gone) {
@@ -76,8 +87,9 @@ watch_orders health_book::hear(const watch_report& x, timestamp now) {
       continue;
     const auto& monitor = known->state.monitor;
     auto is_other_node = key.first == "node" && key.second != x.node;
-    if (is_other_node || (monitors_.find(monitor) && !plan_.looks(x.node, monitor)))
-      resources_.miss(key, now); // another node speaks of it from now on
+    if (is_other_node || !plan_.has_current_orders(x) || !plan_.looks(x.node, monitor) ||
+        has_blind_sibling(known->state))
+      resources_.miss(key, now); // no check found that it is gone
     else
       forget(key, title_of(key.first, key.second) + " is not there any more", now);
   }
@@ -87,27 +99,101 @@ watch_orders health_book::hear(const watch_report& x, timestamp now) {
   for (auto& monitor : orders.monitors) {
     auto everywhere = is_on_every_node(monitor.definition.kind);
     for (auto& state : resources_of(monitor))
-      if (is_pushed(monitor.definition) ||
-          (state.status != health_status::healthy && (!everywhere || state.node == x.node)))
+      if (state.status != health_status::healthy && (!everywhere || state.node == x.node))
         monitor.resources.push_back(std::move(state));
   }
   return orders;
 }
 
-void health_book::see(const std::vector<resource_state>& x, timestamp now) {
-  for (const auto& state : x)
-    take(state, now);
+void health_book::take(resource_state x, timestamp now) {
+  const auto* monitor = monitors_.find(x.monitor);
+  if (!x.monitor.empty() && (!monitor || monitor->paused || is_pushed(*monitor)))
+    return; // the node has older orders
+  if (auto pushed = pushed_.find({x.resource_type, x.resource_id})) {
+    if (!monitor)
+      return; // a former leader of the previous release still reports its pushes
+    for (auto& reading : pushed->readings)
+      if (std::none_of(x.readings.begin(), x.readings.end(), [&](auto& y) { return y.metric == reading.metric; })) {
+        x.status = worse(x.status, reading.status);
+        x.readings.push_back(std::move(reading));
+      }
+  }
+  evaluate(x, false, now);
 }
 
-void health_book::take(const resource_state& x, timestamp now) {
-  if (!x.monitor.empty() && !monitors_.find(x.monitor))
-    return; // the node has not heard yet that it was removed
-  if (!resources_.take(x))
+void health_book::evaluate(const resource_state& x, bool pushed, timestamp now) {
+  if (!resources_.take(x, pushed))
     return;
   if (options_.board)
     options_.board->set(x);
   alerts_.see(x, terms_of(x), now);
 }
+
+// -- what programs push ------------------------------------------------------------
+
+caf::expected<pushed_resources::push_result> health_book::push(const std::vector<pushed_metric>& metrics,
+                                                               timestamp now) {
+  advance_pushed(now);
+  auto result = pushed_.push(metrics, now);
+  if (!result)
+    return result;
+  for (const auto& x : result->resources)
+    if (x.status != health_status::no_data) // else it is a heartbeat that has only started
+      take_pushed(x, now);
+  return result;
+}
+
+bool health_book::is_checked(const resource_book::key& x) const {
+  const auto* known = resources_.find(x.first, x.second);
+  const auto* monitor = known ? monitors_.find(known->state.monitor) : nullptr;
+  return monitor && !is_pushed(*monitor) && name_of(monitor->kind) == x.first;
+}
+
+// Values that are pushed to a checked resource are further metrics of it. They never replace the check's result.
+void health_book::take_pushed(const resource_state& x, timestamp now) {
+  resource_book::key key{x.resource_type, x.resource_id};
+  updated_.insert(key);
+  if (const auto* monitor = monitors_.find(x.monitor); monitor && monitor->paused)
+    return;
+  if (!is_checked(key)) {
+    evaluate(x, true, now);
+    return;
+  }
+  for (const auto& reading : x.readings)
+    alerts_.see(x, reading, terms_of(x), now);
+}
+
+void health_book::advance_pushed(timestamp now) {
+  auto changes = pushed_.pass_time(now, [this](const auto& key) { return alerts_.has_open(key.first, key.second); });
+  for (const auto* removed : {&changes.orphaned, &changes.expired})
+    for (const auto& key : *removed) {
+      updated_.insert(key);
+      if (!is_checked(key))
+        forget(key, "its monitor was changed or removed", now); // expired ones have no open alert
+    }
+  for (const auto& x : changes.changed)
+    take_pushed(x, now);
+}
+
+pushed_update health_book::take_pushed_update() {
+  pushed_update result;
+  for (const auto& key : std::exchange(updated_, {})) {
+    if (auto state = pushed_.find(key))
+      result.changed.push_back(std::move(*state));
+    else
+      result.removed.push_back(key);
+  }
+  return result;
+}
+
+std::vector<pushed_metric> health_book::take_uptime(timestamp now) {
+  if (now < uptime_at_)
+    return {};
+  uptime_at_ = now + uptime_sample_interval;
+  return uptime_samples(monitors_, resources_, plan_, now);
+}
+
+// -- resources ---------------------------------------------------------------------
 
 resource_terms health_book::terms_of(const resource_state& x) const {
   resource_terms terms;
@@ -120,6 +206,28 @@ resource_terms health_book::terms_of(const resource_state& x) const {
     return known && known->had_value.count(metric) > 0;
   };
   return terms;
+}
+
+void health_book::show_load(const watch_report& x) const {
+  if (!options_.board || x.node == options_.node)
+    return;
+  node_load values;
+  for (const auto& state : x.resources)
+    if (state.monitor == node_load_monitor)
+      for (const auto& reading : state.readings)
+        if (reading.value)
+          values[reading.metric] = *reading.value;
+  options_.board->set_load(x.node, std::move(values));
+}
+
+void health_book::show_nodes() const {
+  if (!options_.board)
+    return;
+  std::set<std::string> others;
+  for (const auto& node : plan_.nodes())
+    if (node != options_.node && !plan_.is_away(node))
+      others.insert(node);
+  options_.board->set_nodes(others);
 }
 
 // That it is away is said once, also when another node says that it cannot be reached.
@@ -160,6 +268,49 @@ void health_book::forget(const resource_book::key& x, const std::string& why, ti
   alerts_.forget(x.first, x.second, why, now);
 }
 
+// While a check of the monitor fails altogether, nothing is known about the resources that it does not list.
+bool health_book::has_blind_sibling(const resource_state& x) const {
+  const auto* monitor = monitors_.find(x.monitor);
+  auto everywhere = monitor && is_on_every_node(monitor->kind);
+  auto siblings = resources_.of_monitor(x.monitor);
+  return std::any_of(siblings.begin(), siblings.end(), [&](const auto& key) {
+    const auto& other = *resources_.find(key.first, key.second);
+    return key.second != x.resource_id && !other.missed_since && other.state.status == health_status::no_data &&
+           !other.state.problem.empty() && (!everywhere || other.state.node == x.node);
+  });
+}
+
+// Of a resource that no node reports: did a user remove it, or did a complete check not find it?
+bool health_book::is_gone(const resource_state& x, timestamp now) const {
+  const auto* monitor = monitors_.find(x.monitor);
+  if (!monitor || name_of(monitor->kind) != x.resource_type)
+    return !x.monitor.empty();
+  auto nodes = plan_.nodes();
+  if (is_on_every_node(monitor->kind) && monitor->node.empty()) {
+    if (nodes.count(x.node) == 0)
+      return true; // the node was removed, or the store was restored into another cluster
+    nodes = {x.node};
+  }
+  auto has_checked = [&](const std::string& node) {
+    return plan_.looks(node, x.monitor) && plan_.reported_all_since(node, now - missed_for);
+  };
+  return std::any_of(nodes.begin(), nodes.end(), has_checked) && !has_blind_sibling(x);
+}
+
+void health_book::review_resources(timestamp now) {
+  auto waits = [this](const resource_state& x) { return plan_.is_away(x.node); };
+  for (const auto& key : resources_.lost(now, waits)) {
+    const auto& [type, id] = key;
+    if (!alerts_.has_open(type, id) || is_gone(resources_.find(type, id)->state, now))
+      forget(key, title_of(type, id) + " is not there any more", now);
+    else
+      alerts_.lose_data(type, id, title_of(type, id) + " is not being checked", now);
+  }
+  for (const auto& [type, id] : alerts_.take_refused())
+    if (const auto* known = resources_.find(type, id); known && !known->missed_since)
+      alerts_.see(known->state, terms_of(known->state), now);
+}
+
 void health_book::forget_node(const std::string& node, timestamp now) {
   plan_.forget(node);
   std::vector<resource_book::key> its;
@@ -177,11 +328,19 @@ void health_book::forget_node(const std::string& node, timestamp now) {
 // -- monitors --------------------------------------------------------------------
 
 void health_book::monitor_changed(const std::string& name, const std::optional<monitor_document>& x, timestamp now) {
+  const auto* before = monitors_.find(name);
+  auto was_pushed = before && is_pushed(*before);
   monitors_.set(name, x);
-  if (monitors_.find(name))
-    return;
-  for (const auto& key : resources_.of_monitor(name))
-    forget(key, "its monitor was removed", now);
+  const auto* monitor = monitors_.find(name);
+  if (!monitor || monitor->paused)
+    for (const auto& key : resources_.of_monitor(name)) {
+      if (monitor)
+        alerts_.lose_data(key.first, key.second, "its monitor is paused", now);
+      else
+        forget(key, "its monitor was removed", now);
+    }
+  if (was_pushed)
+    advance_pushed(now);
 }
 
 // Those of a kind that it had before are on their way out.
@@ -239,13 +398,28 @@ void health_book::task_ended(const task_id& id, bool completed, const std::strin
   }
 }
 
+// A pass visits every active alert. The pause after it grows with their number, so passes take a bounded share of the
+// time, and an alert that is raised between two of them costs only its own document.
+bool health_book::begin_pass(timestamp now) {
+  auto pause = milliseconds{static_cast<int64_t>(alerts_.active().size() / alerts_per_pause_ms)};
+  if (now >= passed_at_ && now - passed_at_ < std::min(pause, longest_pass_pause))
+    return false;
+  passed_at_ = now;
+  return true;
+}
+
 health_book::entry health_book::take_entry(timestamp now) {
+  advance_pushed(now);
+  if (!begin_pass(now)) {
+    entry result;
+    add_documents(result, {});
+    return result;
+  }
   for (const auto& node : plan_.look(now))
     if (!is_known_to_be_away(node))
       see_node(node, now);
-  auto waits = [this](const resource_state& x) { return plan_.is_away(x.node); };
-  for (const auto& key : resources_.lost(now, waits))
-    forget(key, title_of(key.first, key.second) + " is not looked at any more", now);
+  show_nodes();
+  review_resources(now);
   alerts_.look(now);
   holds_.look(alerts_, now);
   auto repaired = repairs_.take_due(alerts_, now);
@@ -261,13 +435,26 @@ health_book::entry health_book::take_entry(timestamp now) {
   show_open_alerts();
   entry result;
   result.rollbacks = std::move(repaired.rollbacks);
+  result.unwanted = std::move(repaired.unwanted);
   for (auto& task : tasks)
     result.commands.emplace_back(submit_command{std::move(task), true});
-  for (auto& x : alerts_.take_changed(most_documents, say_so)) {
-    result.alerts.insert(x.id);
-    result.commands.emplace_back(put_command{document_kind::alert, to_string(x.id), std::move(x.value), std::nullopt});
-  }
+  add_documents(result, say_so);
   return result;
+}
+
+// An alert is never stored before its pushed resource: the next leader would resolve it by the older value.
+void health_book::add_documents(entry& x, const std::set<task_id>& first) {
+  std::set<resource_book::key> with_alerts;
+  for (auto& changed : alerts_.take_changed(most_documents, first)) {
+    if (const auto* alert = alerts_.find(changed.id))
+      with_alerts.emplace(alert->record.resource_type, alert->record.resource_id);
+    x.alerts.insert(changed.id);
+    x.commands.emplace_back(
+      put_command{document_kind::alert, to_string(changed.id), std::move(changed.value), std::nullopt});
+  }
+  if (stores_pushed_)
+    for (auto& put : pushed_.take_changed(most_documents, with_alerts))
+      x.commands.emplace_back(std::move(put));
 }
 
 void health_book::show_open_alerts() const {
@@ -293,6 +480,8 @@ void health_book::refused(const submission& task, const failure& why, timestamp 
 void health_book::move_times(std::chrono::microseconds by) {
   plan_.move_times(by);
   resources_.move_times(by);
+  pushed_.move_times(by);
+  uptime_at_ += by;
   alerts_.move_times(by);
   holds_.move_times(by);
   messages_.move_times(by);

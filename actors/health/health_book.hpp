@@ -4,6 +4,8 @@
 #include "actors/health/message_plan.hpp"
 #include "actors/health/metric_board.hpp"
 #include "actors/health/notification_tasks.hpp"
+#include "actors/health/pushed_resources.hpp"
+#include "actors/health/pushed_update.hpp"
 #include "actors/health/repairs.hpp"
 #include "actors/health/resource_book.hpp"
 #include "actors/health/watch_plan.hpp"
@@ -30,6 +32,7 @@ public:
     std::vector<command> commands;
     std::set<task_id> alerts;       ///< whose documents it has
     std::vector<task_id> rollbacks; ///< of repairs that did not help; to be asked for
+    std::vector<task_id> unwanted;  ///< repairs that are to be cancelled unless they have started
   };
 
   explicit health_book(options x);
@@ -44,14 +47,26 @@ public:
   /// A stored alert. False: it cannot be read.
   bool load_alert(std::string_view value, timestamp now);
 
+  /// A stored pushed resource; load these before the alerts. False: it cannot be read.
+  bool load_pushed(std::string_view value, timestamp now) { return pushed_.load(value, now); }
+
+  /// From `pushed_format` on, entries have the documents of pushed resources.
+  void store_pushed() { stores_pushed_ = true; }
+
   /// Tasks of alerts whose end nobody has heard of.
   std::vector<task_id> unfinished_tasks() const;
 
   /// A node reported.
   watch_orders hear(const watch_report& x, timestamp now);
 
-  /// Values that programs brought. The node reports them, too.
-  void see(const std::vector<resource_state>& x, timestamp now);
+  /// Evaluates pushed values. After an error nothing has changed.
+  caf::expected<pushed_resources::push_result> push(const std::vector<pushed_metric>& metrics, timestamp now);
+
+  /// The pushed resources that changed since the last call.
+  pushed_update take_pushed_update();
+
+  /// The uptime samples, if they are due.
+  std::vector<pushed_metric> take_uptime(timestamp now);
 
   /// A monitor was stored or removed.
   void monitor_changed(const std::string& name, const std::optional<monitor_document>& x, timestamp now);
@@ -74,16 +89,36 @@ public:
   void refused(const submission& task, const failure& why, timestamp now);
 
   /// Does it have to be looked at soon?
-  bool is_busy() const { return !alerts_.active().empty() || alerts_.has_changed() || !again_.empty(); }
+  bool is_busy() const {
+    return !alerts_.active().empty() || alerts_.has_changed() || !again_.empty() ||
+           (stores_pushed_ && pushed_.has_changes());
+  }
+
+  /// True while changes that a push waits for are in no entry.
+  bool has_unwritten() const { return alerts_.has_changed() || (stores_pushed_ && pushed_.has_essential_changes()); }
+
+  /// When the next heartbeat or uptime sample is due.
+  timestamp next_deadline() const { return std::min(pushed_.next().value_or(uptime_at_), uptime_at_); }
 
   void move_times(std::chrono::microseconds by);
 
 private:
   resource_terms terms_of(const resource_state& x) const;
   std::vector<resource_state> resources_of(const monitor_record& x) const;
-  void take(const resource_state& x, timestamp now);
+  void take(resource_state x, timestamp now);
+  void take_pushed(const resource_state& x, timestamp now);
+  void evaluate(const resource_state& x, bool pushed, timestamp now);
+  void advance_pushed(timestamp now);
+  bool is_checked(const resource_book::key& x) const;
+  bool has_blind_sibling(const resource_state& x) const;
+  bool is_gone(const resource_state& x, timestamp now) const;
+  void review_resources(timestamp now);
+  bool begin_pass(timestamp now);
+  void add_documents(entry& x, const std::set<task_id>& first);
   void forget(const resource_book::key& x, const std::string& why, timestamp now);
   void show_open_alerts() const;
+  void show_load(const watch_report& x) const;
+  void show_nodes() const;
   bool is_known_to_be_away(const std::string& node) const;
   void see_node(const std::string& node, timestamp now);
 
@@ -92,12 +127,17 @@ private:
   silence_book silences_;
   watch_plan plan_;
   resource_book resources_;
+  pushed_resources pushed_;
   alert_book alerts_;
   message_holds holds_;
   message_plan messages_;
   notification_tasks tasks_;
   repairs repairs_;
-  std::vector<submission> again_; // that were refused
+  std::vector<submission> again_;        // that were refused
+  std::set<resource_book::key> updated_; // pushed resources, for `take_pushed_update`
+  bool stores_pushed_ = false;
+  timestamp passed_at_; // over all active alerts
+  timestamp uptime_at_;
 };
 
 } // namespace overwatch

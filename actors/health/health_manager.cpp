@@ -20,6 +20,7 @@ constexpr milliseconds busy_interval{1'000};
 constexpr milliseconds idle_interval{5'000};
 constexpr milliseconds write_again{1'000};
 constexpr milliseconds read_again{250};
+constexpr size_t ping_tokens_at_once = 100;
 
 struct known_nodes {
   std::vector<std::string> names;
@@ -102,6 +103,8 @@ void health_manager_state::load_kinds(std::vector<document_kind> kinds) {
   if (kinds.empty()) {
     loaded_ = true;
     ask_for_tasks();
+    for (auto& [request, promise] : std::exchange(early_pushes_, {}))
+      push_now(request, std::move(promise));
     wake_in(at_once);
     return;
   }
@@ -118,7 +121,11 @@ void health_manager_state::load_kinds(std::vector<document_kind> kinds) {
     });
 }
 
-void health_manager_state::load_later() { wake_in(read_again); }
+void health_manager_state::load_later() {
+  for (auto& [request, promise] : std::exchange(early_pushes_, {}))
+    promise.deliver(make_error(not_loaded()));
+  wake_in(read_again);
+}
 
 /// What the log has; null: nothing.
 void health_manager_state::take(document_kind kind, const std::string& name, const std::string* value) {
@@ -131,6 +138,8 @@ void health_manager_state::take(document_kind kind, const std::string& name, con
       book_->silences().remove(name);
     else if ((readable = decode(*value, what)))
       book_->silences().set(name, std::move(what));
+  } else if (name.rfind(pushed_document_prefix, 0) == 0) {
+    readable = value == nullptr || book_->load_pushed(*value, options_.clock());
   } else if (name == expected_nodes_document) {
     known_nodes nodes;
     readable = value == nullptr || decode(*value, nodes);
@@ -166,6 +175,9 @@ void health_manager_state::ask_for_tasks() {
 void health_manager_state::learn(const std::map<std::string, std::string>& settings) {
   auto types = declared_types(settings);
   declared_types_.insert(types.begin(), types.end());
+  format_ = std::max(format_, format_of(settings));
+  if (format_ >= pushed_format)
+    book_->store_pushed();
 }
 
 failure health_manager_state::check_task(const submission& x) const {
@@ -222,9 +234,42 @@ caf::result<monitors_reply> health_manager_state::monitors(const monitors_reques
   return monitors_reply{book_->list_monitors(x.name)};
 }
 
+// Nodes of the previous release would show a ping token to viewers, so there is none before `pushed_format`.
+caf::expected<monitor_document> health_manager_state::document_of(put_monitor_request x) {
+  auto token = ping_token_of(book_->monitors().find(x.name));
+  if (auto fault = strip_ping_token(x.definition, token))
+    return make_error(fault);
+  auto document = book_->monitors().check(x, options_.clock());
+  if (!document || format_ < pushed_format || !has_ping_url(x.name, x.definition))
+    return document;
+  return with_ping_token(std::move(*document), token.empty() ? options_.make_ping_token() : token);
+}
+
+// For heartbeats that were added before `pushed_format`.
+void health_manager_state::add_missing_ping_tokens() {
+  const auto& monitors = book_->monitors();
+  if (format_ < pushed_format || tokens_revision_ == monitors.revision() || monitor_changes_->under_way() > 0)
+    return;
+  for (const auto& [name, entry] : monitors.all()) {
+    const auto& definition = *entry.what.definition;
+    if (!has_ping_url(name, definition) || !ping_token_of(&definition).empty())
+      continue;
+    auto document = with_ping_token(entry.what, options_.make_ping_token());
+    monitor_changes_->propose(name, encode(document), {},
+                              [this, name = name, document](const document_changes::results& x) {
+                                if (x)
+                                  book_->monitor_changed(name, document, options_.clock());
+                              });
+    if (monitor_changes_->under_way() >= ping_tokens_at_once)
+      break;
+  }
+  if (monitor_changes_->under_way() == 0)
+    tokens_revision_ = monitors.revision();
+}
+
 caf::result<monitor_record> health_manager_state::put(const put_monitor_request& x) {
   return enqueue<monitor_record>(*monitor_changes_, x.name, [this, x](auto promise) {
-    auto document = book_->monitors().check(x, options_.clock());
+    auto document = document_of(x);
     if (!document) {
       promise.deliver(std::move(document.error()));
       return;
@@ -238,6 +283,7 @@ caf::result<monitor_record> health_manager_state::put(const put_monitor_request&
         }
         book_->monitor_changed(name, document, options_.clock());
         promise.deliver(book_->list_monitors(name).at(0));
+        look_soon();
       });
   });
 }
@@ -335,23 +381,43 @@ void health_manager_state::store_nodes() {
 // -- what nodes see ----------------------------------------------------------------
 
 caf::result<resources_state_reply> health_manager_state::push(push_metrics_request& x) {
-  if (!options_.watcher)
-    return make_error(ec::unavailable, "nothing is monitored on this node");
+  if (early_pushes_.size() >= max_early_pushes)
+    return make_error(not_loaded());
   auto promise = self_->make_response_promise<resources_state_reply>();
-  self_->request(options_.watcher, options_.request_timeout, std::move(x))
-    .then(
-      [this, promise](resources_state_reply& reply) mutable {
-        if (loaded_)
-          book_->see(reply.resources, options_.clock());
-        if (!loaded_ || !book_->alerts().has_changed()) {
-          promise.deliver(std::move(reply));
-          return;
-        }
-        pushes_.push_back({std::move(reply), promise});
-        look();
-      },
-      [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });
+  if (loaded_)
+    push_now(x, promise);
+  else
+    early_pushes_.emplace_back(std::move(x), promise);
   return promise;
+}
+
+void health_manager_state::push_now(const push_metrics_request& x, push_promise promise) {
+  auto result = book_->push(x.metrics, corrected_now());
+  if (!result) {
+    promise.deliver(std::move(result.error()));
+    return;
+  }
+  tell_watcher(std::move(result->samples));
+  resources_state_reply reply{std::move(result->resources)};
+  if (format_ >= pushed_format ? result->must_commit : book_->has_unwritten()) {
+    pushes_.push_back({std::move(reply), std::move(promise)});
+    look();
+    return;
+  }
+  promise.deliver(std::move(reply));
+  if (book_->is_busy())
+    wake_in(busy_interval);
+}
+
+void health_manager_state::tell_watcher(std::vector<pushed_metric> samples) {
+  auto update = book_->take_pushed_update();
+  if (!options_.watcher)
+    return;
+  if (!update.changed.empty() || !update.removed.empty())
+    self_->send(caf::actor_cast<pushed_listener>(options_.watcher), std::move(update));
+  if (!samples.empty())
+    self_->request(options_.watcher, options_.request_timeout, push_metrics_request{std::move(samples)})
+      .then([](const resources_state_reply&) {}, [](const caf::error&) {});
 }
 
 watch_orders health_manager_state::hear(const watch_report& x) {
@@ -412,20 +478,31 @@ void health_manager_state::tick(uint64_t generation) {
     write(); // once more
 }
 
-void health_manager_state::look() {
+/// The time, after the book has followed any step of the clock.
+timestamp health_manager_state::corrected_now() {
   auto now = options_.clock();
   if (auto step = watch_clock_.look(now, self_->clock().now()))
     book_->move_times(step->by());
+  return now;
+}
+
+void health_manager_state::look() {
+  auto now = corrected_now();
+  add_missing_ping_tokens();
   store_nodes();
   remove_old_silences(now);
   if (!entry_.commands.empty())
     return; // goes on when that is written
   entry_ = book_->take_entry(now);
-  if (!book_->alerts().has_changed()) // all that they brought is in it
+  tell_watcher(book_->take_uptime(now));
+  for (const auto& id : entry_.unwanted)
+    withdraw(id);
+  if (!book_->has_unwritten()) // all that they brought is in it
     stored_pushes_ = std::exchange(pushes_, {});
   if (entry_.commands.empty()) {
     answer_pushes();
-    wake_in(book_->is_busy() ? busy_interval : idle_interval);
+    auto until_due = std::chrono::ceil<milliseconds>(book_->next_deadline() - now);
+    wake_in(std::clamp(until_due, at_once, book_->is_busy() ? busy_interval : idle_interval));
     return;
   }
   for (const auto& id : entry_.alerts) {
@@ -452,6 +529,9 @@ void health_manager_state::written(const document_changes::results& x) {
     else
       promise.deliver(x.error());
   if (!x) {
+    for (auto* waiting : {&stored_pushes_, &pushes_})
+      for (auto& [reply, promise] : std::exchange(*waiting, {}))
+        promise.deliver(x.error());
     wake_in(write_again);
     return;
   }
@@ -461,7 +541,8 @@ void health_manager_state::written(const document_changes::results& x) {
     if (const auto* submit = std::get_if<submit_command>(&done.commands[i])) {
       if ((*x)[i].error)
         book_->refused(submit->task, (*x)[i].error, options_.clock());
-    } else if (const auto* put = std::get_if<put_command>(&done.commands[i]); put && put->value) {
+    } else if (const auto* put = std::get_if<put_command>(&done.commands[i]);
+               put && put->kind == document_kind::alert && put->value) {
       log_changes(news_of_alert(*put->value));
     }
   for (const auto& id : done.rollbacks)
@@ -473,6 +554,30 @@ void health_manager_state::written(const document_changes::results& x) {
                        {{"task", to_string(id)}, {"reason", describe(why).message}});
             });
   look();
+}
+
+// A repair that runs is left to finish.
+void health_manager_state::withdraw(const task_id& repair) {
+  if (!withdrawing_.insert(repair).second)
+    return;
+  self_->request(replica_, options_.request_timeout, get_request{repair})
+    .then(
+      [this, repair](const task_record& task) {
+        if (task.state.status == task_status::running || is_terminal(task.state.status)) {
+          withdrawing_.erase(repair);
+          return;
+        }
+        propose_together(
+          self_, scheduler_, options_.request_timeout,
+          {cancel_command{repair, "the resource recovered, is silenced or paused, or another node checks it"}},
+          [this, repair](const document_changes::results& x) {
+            withdrawing_.erase(repair);
+            if (x && !x->front().error)
+              repairs::withdrawn(book_->alerts(), repair, options_.clock());
+            look_soon();
+          });
+      },
+      [this, repair](const caf::error&) { withdrawing_.erase(repair); });
 }
 
 void health_manager_state::answer_pushes() {

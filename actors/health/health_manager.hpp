@@ -2,7 +2,9 @@
 
 #include "actors/automation/document_changes.hpp"
 #include "actors/health/health_book.hpp"
+#include "actors/health/ping_tokens.hpp"
 #include "actors/interfaces/actors.hpp"
+#include "actors/state/format.hpp"
 #include "actors/state/wrong_clock.hpp"
 
 #include <caf/typed_response_promise.hpp>
@@ -13,19 +15,21 @@ struct health_manager_options {
   std::string node;                     ///< where it runs
   std::vector<receiver_rule> receivers; ///< none: nobody is told
   notification_writer write;            ///< of their messages
-  watcher_actor watcher;                ///< of this node: what programs push goes there
+  watcher_actor watcher;                ///< of this node: records and exports pushed values; may be null
   std::function<timestamp()> clock = now;
   uint64_t seed = 1;                       ///< of the ids
   std::set<std::string> task_types;        ///< that are known beside those that settings declare
   std::vector<std::string> snapshot_roots; ///< under which the paths of a snapshot scope lie
   std::function<failure(const monitor_definition&)> check_monitor; ///< what cannot be looked at; may be empty
   std::shared_ptr<metric_board> board;                             ///< gets all values; may be null
-  milliseconds request_timeout{30'000};                            ///< of a change
+  std::function<std::string()> make_ping_token = random_ping_token;
+  milliseconds request_timeout{30'000}; ///< of a change
 };
 
-/// Owns monitors, alerts and silences. `health_book` decides; this actor brings in what nodes, people and the log say,
-/// and brings what was decided into the log: one entry at a time, again until it is there. An entry has the tasks that
-/// tell people and repair together with the alerts that say so, so a crash loses neither and doubles nothing.
+/// Owns monitors, pushed resources, alerts and silences. `health_book` decides; this actor brings in what nodes, people
+/// and the log say, and brings what was decided into the log: one entry at a time, again until it is there. An entry
+/// has the tasks that tell people and repair together with the alerts that say so, so a crash loses neither and doubles
+/// nothing.
 ///
 /// Talks to the scheduler (proposals) and the replica (documents, ended tasks) of the control partition.
 class health_manager_state {
@@ -51,6 +55,7 @@ public:
 
 private:
   using alert_promise = caf::typed_response_promise<alert_record>;
+  using push_promise = caf::typed_response_promise<resources_state_reply>;
   template <class Reply>
   using change_of = std::function<void(caf::typed_response_promise<Reply>)>;
 
@@ -66,8 +71,14 @@ private:
 
   template <class Reply>
   caf::result<Reply> enqueue(document_changes& changes, const std::string& name, change_of<Reply> change);
+  caf::expected<monitor_document> document_of(put_monitor_request x);
+  void add_missing_ping_tokens();
   void store_nodes();
   void remove_old_silences(timestamp now);
+  void push_now(const push_metrics_request& x, push_promise promise);
+  void tell_watcher(std::vector<pushed_metric> samples);
+  void withdraw(const task_id& repair);
+  timestamp corrected_now();
   void look_soon();
   void look();
   void write();
@@ -85,7 +96,11 @@ private:
   std::optional<document_changes> monitor_changes_;
   std::optional<document_changes> silence_changes_;
   std::set<std::string> stored_nodes_;
+  uint32_t format_ = first_format;
+  std::optional<uint64_t> tokens_revision_; ///< of the monitors, when all heartbeats had a ping token
+  std::set<task_id> withdrawing_;           ///< repairs
   bool loaded_ = false;
+  std::vector<std::pair<push_metrics_request, push_promise>> early_pushes_; ///< until then
 
   struct answer {
     alert_record record;
@@ -96,9 +111,9 @@ private:
   std::vector<answer> answers_;            ///< when it is there
   struct push_answer {
     resources_state_reply reply;
-    caf::typed_response_promise<resources_state_reply> promise;
+    push_promise promise;
   };
-  std::vector<push_answer> pushes_;        ///< that made or changed an alert, which is in no entry yet
+  std::vector<push_answer> pushes_;        ///< whose essential changes are in no entry yet
   std::vector<push_answer> stored_pushes_; ///< when the entry is there
   bool writing_ = false;                   ///< else it failed, and is tried again
   clock_watch watch_clock_;
@@ -111,5 +126,6 @@ health_manager_actor::behavior_type health_manager(health_manager_state::pointer
                                                    scheduler_actor scheduler, replica_actor replica);
 
 inline constexpr size_t max_waiting_health_changes = 100; ///< of one monitor or silence
+inline constexpr size_t max_early_pushes = 1'000;         ///< that wait while the documents are loaded
 
 } // namespace overwatch

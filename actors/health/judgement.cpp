@@ -9,11 +9,6 @@ namespace overwatch {
 
 namespace {
 
-bool same_limits(const metric_limits& a, const metric_limits& b) {
-  return a.side == b.side && a.warning == b.warning && a.critical == b.critical && a.clear == b.clear &&
-         a.lasting == b.lasting;
-}
-
 bool at_or_beyond(comparison side, double value, double limit) {
   return side == comparison::above ? value >= limit : value <= limit;
 }
@@ -67,6 +62,11 @@ health_status worse(health_status a, health_status b) { return rank_of(a) < rank
 
 // -- which limits --------------------------------------------------------------
 
+bool same_limits(const metric_limits& a, const metric_limits& b) {
+  return a.side == b.side && a.warning == b.warning && a.critical == b.critical && a.clear == b.clear &&
+         a.lasting == b.lasting;
+}
+
 limit_rules::limit_rules(std::vector<metric_rule> own, const std::vector<metric_rule>& of_kind, const std::string& zone)
   : rules_{std::move(own)} {
   rules_.insert(rules_.end(), of_kind.begin(), of_kind.end());
@@ -84,8 +84,8 @@ std::optional<metric_limits> limit_rules::find(const std::string& metric, timest
 
 // -- one metric ----------------------------------------------------------------
 
-health_status metric_judgement::judge(double value, const std::string& unit, const metric_limits& limits,
-                                      time_point at) {
+health_status metric_judgement::judge(double value, const std::string& unit, const metric_limits& limits, time_point at,
+                                      uint32_t checks) {
   auto anew = limits_ && !same_limits(*limits_, limits);
   if (anew) {
     beyond_warning_.reset();
@@ -98,6 +98,11 @@ health_status metric_judgement::judge(double value, const std::string& unit, con
   auto bad_as = beyond_critical_  ? health_status::critical
                 : beyond_warning_ ? health_status::degraded
                                   : health_status::healthy;
+  bad_checks_ = bad_as == health_status::healthy ? 0 : std::min(bad_checks_ + 1, checks);
+  if (!known_ && missed_ >= most_missed)
+    reached = bad_as; // its alert may be open, and only a good value may resolve that
+  else if (reached_ == health_status::healthy && bad_checks_ < checks)
+    reached = health_status::healthy;
   // With other limits, what it was before is kept only as far as the value is still that bad: it has lasted already.
   reached_ = worse(reached, anew ? milder(reached_, bad_as) : held_back(value, unit));
   known_ = true;
@@ -129,6 +134,17 @@ health_status metric_judgement::held_back(double value, const std::string& unit)
   if (reached_ == health_status::critical && holds(x.critical, x.warning ? std::nullopt : x.clear))
     return health_status::critical;
   return holds(x.warning, x.clear) ? health_status::degraded : health_status::healthy;
+}
+
+bool metric_judgement::is_equivalent(const metric_judgement& other) const {
+  return status() == other.status() && bad_checks_ == other.bad_checks_ && beyond_warning_ == other.beyond_warning_ &&
+         beyond_critical_ == other.beyond_critical_;
+}
+
+void metric_judgement::move_times(std::chrono::microseconds by) {
+  for (auto* since : {&beyond_warning_, &beyond_critical_})
+    if (*since)
+      **since += by;
 }
 
 health_status metric_judgement::miss() {

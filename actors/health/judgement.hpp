@@ -12,6 +12,8 @@ struct look_time {
   std::chrono::steady_clock::time_point steady;
 };
 
+bool same_limits(const metric_limits& a, const metric_limits& b);
+
 /// Which limits a metric has, and when.
 class limit_rules {
 public:
@@ -42,7 +44,9 @@ public:
   /// Goes on from what was known elsewhere.
   explicit metric_judgement(health_status before) { decide(before); }
 
-  health_status judge(double value, const std::string& unit, const metric_limits& limits, time_point at);
+  /// `checks`: how many consecutive bad values it takes to leave `healthy`.
+  health_status judge(double value, const std::string& unit, const metric_limits& limits, time_point at,
+                      uint32_t checks = 1);
 
   /// Nothing could be collected. The third time in a row, the very first look not counted, makes it `no_data`.
   health_status miss();
@@ -55,6 +59,20 @@ public:
   /// False: not looked at often enough to say anything.
   bool known() const { return known_ || missed_ >= most_missed; }
 
+  /// Consecutive bad values, up to the number that it takes.
+  uint32_t bad_checks() const { return bad_checks_; }
+
+  /// True if the next value would be evaluated alike by both.
+  bool is_equivalent(const metric_judgement& other) const;
+
+  void move_times(std::chrono::microseconds by);
+
+  /// Stored inside the documents of pushed resources, so these fields cannot change.
+  template <class Inspector>
+  friend typename Inspector::result_type inspect(Inspector& f, metric_judgement& x) {
+    return f(x.limits_, x.reached_, x.beyond_warning_, x.beyond_critical_, x.bad_checks_, x.missed_, x.known_);
+  }
+
 private:
   static constexpr int most_missed = 3;
 
@@ -65,6 +83,7 @@ private:
   health_status reached_ = health_status::healthy;
   std::optional<time_point> beyond_warning_; // since when
   std::optional<time_point> beyond_critical_;
+  uint32_t bad_checks_ = 0;
   int missed_ = -1;
   bool known_ = false;
 };

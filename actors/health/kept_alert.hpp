@@ -70,6 +70,7 @@ struct kept_alert {
   // Not stored.
   std::optional<health_status> seen; ///< at the newest look that its leader heard of
   timestamp seen_at;
+  bool node_changed = false; ///< since its newest repair was submitted
 
   uint32_t news = 0; ///< lines of its story that are not written yet
 

@@ -38,7 +38,8 @@ void message_holds::see_parents(const alert_book& alerts, timestamp now) {
   std::map<std::string, parent> bad;
   for (const auto& id : alerts.active()) {
     const auto& x = *alerts.find(id);
-    if (!keeps_others_down(x))
+    const auto* monitor = monitors_.find(x.record.monitor);
+    if (!keeps_others_down(x) || (monitor && monitor->paused))
       continue;
     const auto& record = x.record;
     parent itself{"alert " + to_string(id), std::nullopt};

@@ -55,6 +55,8 @@ judged_resource monitor_state::fresh(const std::string& id) const {
 
 look_time monitor_state::time() const { return {options_.clock(), self_->clock().now()}; }
 
+uint32_t monitor_state::checks() const { return terms_.once ? 1 : failures_needed(terms_.record.definition); }
+
 void monitor_state::look(const look_permit& x) {
   self_->send(x.looker, look_order{terms_.what, terms_.record.definition.timeout, look_listener{monitor_actor{self_}}});
 }
@@ -78,7 +80,7 @@ void monitor_state::take(look_result& x) {
       continue; // named twice
     auto known = resources_.find(finding.resource_id);
     auto resource = known != resources_.end() ? std::move(known->second) : fresh(finding.resource_id);
-    resource.take(finding, rules_, at);
+    resource.take(finding, rules_, at, checks());
     found.emplace(finding.resource_id, std::move(resource));
   }
   resources_ = std::move(found);
@@ -90,8 +92,9 @@ void monitor_state::miss(const look_missed& x) {
     const auto& id = default_id(terms_.record);
     resources_.emplace(id, fresh(id));
   }
+  auto at = time();
   for (auto& [id, resource] : resources_)
-    resource.miss(x.problem, x.hangs, time());
+    resource.miss(x.problem, x.hangs, at, confirmation_of(rules_, checks(), at.now));
   tell();
 }
 
@@ -103,6 +106,9 @@ void monitor_state::tell() {
       news.resources.push_back(x.state(terms_.once));
     else
       news.complete = false;
+  news.recheck = rechecks_early(terms_.record.definition) &&
+                 std::any_of(resources_.begin(), resources_.end(),
+                             [this](const auto& x) { return x.second.awaits_checks(checks()); });
   self_->send(listener_, std::move(news));
 }
 

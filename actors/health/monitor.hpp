@@ -31,6 +31,7 @@ struct monitor_news {
   std::string monitor;
   std::vector<resource_state> resources;
   bool complete = true; ///< false: some were not looked at often enough to say anything, and are left out
+  bool recheck = false; ///< a failure awaits its second check; see `rechecks_early`
 };
 
 using monitor_listener = caf::typed_actor<caf::reacts_to<monitor_news>>;
@@ -59,6 +60,7 @@ private:
   std::string node_mark() const;
   judged_resource fresh(const std::string& id) const;
   look_time time() const;
+  uint32_t checks() const;
   void tell();
 
   pointer self_ = nullptr;

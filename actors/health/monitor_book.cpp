@@ -1,5 +1,6 @@
 #include "actors/health/monitor_book.hpp"
 
+#include "actors/health/confirmation.hpp"
 #include "actors/health/field_checks.hpp"
 #include "actors/automation/time_zone.hpp"
 #include "config/text/address.hpp"
@@ -64,6 +65,8 @@ failure check_options(const monitor_definition& x) {
   for (const auto& [name, value] : x.options)
     if (name.size() > max_health_name_bytes || value.size() > max_target_bytes)
       return wrong_field("/options/" + name.substr(0, max_health_name_bytes), "is too long");
+  if (auto fault = check_failures_option(x))
+    return fault;
   return check_times(x);
 }
 

@@ -47,14 +47,6 @@ bool node_view::put_all(const std::string& monitor, std::vector<resource_state> 
   return news;
 }
 
-bool node_view::remove(const resource_state& x) {
-  auto i = resources_.find({{x.resource_type, x.resource_id}, x.monitor});
-  if (i == resources_.end())
-    return false;
-  forget(i);
-  return true;
-}
-
 void node_view::forget(std::map<place, resource_state>::iterator i) {
   auto where = i->first;
   resources_.erase(i);

@@ -18,7 +18,6 @@ public:
 
   /// One of them.
   bool put(resource_state x);
-  bool remove(const resource_state& x);
 
   /// The next report. At most one is on its way: `settled` says what became of it.
   watch_report report(uint64_t orders, bool all);

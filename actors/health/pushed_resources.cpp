@@ -1,8 +1,10 @@
 #include "actors/health/pushed_resources.hpp"
 
 #include "actors/health/field_checks.hpp"
-#include "actors/health/monitor_book.hpp"
+#include "config/text/number.hpp"
 #include "config/values.hpp"
+#include "messages/codec.hpp"
+#include "messages/heartbeat.hpp"
 
 #include <fnmatch.h>
 
@@ -16,67 +18,152 @@ namespace {
 const std::string custom_type{name_of(monitor_kind::custom)};
 const std::string heartbeat_type{name_of(monitor_kind::heartbeat)};
 
+constexpr milliseconds takeover_grace{5'000};          // for heartbeats that could not be delivered without a leader
+constexpr auto recheck_expiry = std::chrono::hours{1}; // of a resource that an open alert keeps
+constexpr size_t max_pushed_entry_bytes = 1 << 20;
+
 bool has_wildcards(const std::string& x) { return x.find_first_of("*?[") != std::string::npos; }
 
 bool must_report(const monitor_record& x) { return x.definition.kind == monitor_kind::heartbeat; }
 
+/// How far the stored time of the last heartbeat may lag.
+milliseconds heartbeat_slack(const monitor_record& x) {
+  return std::min<milliseconds>(x.definition.interval / 10, save_pushed_every);
+}
+
+/// Durations must survive a restart, so they are measured on the wall clock and corrected by `move_times`.
+look_time on_wall_clock(timestamp now) { return {now, std::chrono::steady_clock::time_point{now.time_since_epoch()}}; }
+
+std::string pushed_document_name(const pushed_resources::key& x) {
+  return std::string{pushed_document_prefix} + std::to_string(x.first.size()) + '/' + x.first + '/' + x.second;
+}
+
+/// Why the run failed; empty: it succeeded.
+std::string problem_of_ping(const pushed_metric& x) {
+  if (x.metric == ping_fail)
+    return "the run reported a failure";
+  if (x.metric == ping_exit && x.value && *x.value != 0)
+    return "the run exited with code " + short_number(*x.value);
+  return {};
+}
+
 } // namespace
+
+bool has_ping_url(const std::string& name, const monitor_definition& x) {
+  return x.kind == monitor_kind::heartbeat && !has_wildcards(x.target.empty() ? name : x.target);
+}
+
+// -- documents -----------------------------------------------------------------
+
+bool pushed_resources::load(std::string_view value, timestamp now) {
+  resource x;
+  if (!decode(value, x))
+    return false;
+  x.stored_heard = x.heard;
+  x.heard = std::min(x.heard, now); // the previous leader's clock may have been ahead
+  x.loaded_at = now;
+  key name{x.judged.identity().resource_type, x.judged.identity().resource_id};
+  resources_.try_emplace(std::move(name), std::move(x));
+  revision_.reset();
+  return true;
+}
+
+void pushed_resources::assume(const resource_state& of_alert, timestamp now) {
+  auto& x = open({of_alert.resource_type, of_alert.resource_id}, nullptr, now);
+  for (const auto& reading : of_alert.readings)
+    if (x.metrics.try_emplace(reading.metric, metric{reading.limits, reading.time}).second) {
+      x.judged.assume(reading);
+      if (of_alert.resource_type != heartbeat_type) // that one may have been missed
+        x.judged.answer({}, on_wall_clock(reading.time));
+      due_.emplace(of_alert.resource_type, of_alert.resource_id);
+    }
+  revision_.reset();
+}
+
+std::vector<put_command> pushed_resources::take_changed(size_t most, const std::set<key>& first) {
+  std::vector<put_command> result;
+  size_t bytes = 0;
+  writing_.clear();
+  auto write = [&](const key& name) {
+    auto is_essential = essential_.erase(name) > 0;
+    if (due_.erase(name) + unsaved_.erase(name) == 0 && !is_essential)
+      return;
+    if (is_essential)
+      writing_.insert(name);
+    std::optional<std::string> value;
+    if (auto i = resources_.find(name); i != resources_.end()) {
+      value = encode(i->second);
+      bytes += value->size();
+      i->second.stored_heard = i->second.heard;
+    }
+    result.push_back({document_kind::monitor, pushed_document_name(name), std::move(value), std::nullopt});
+  };
+  for (const auto& name : first)
+    write(name);
+  for (; most > 0 && bytes < max_pushed_entry_bytes && !(essential_.empty() && due_.empty()); --most)
+    write(key{essential_.empty() ? *due_.begin() : *essential_.begin()});
+  return result;
+}
+
+std::optional<resource_state> pushed_resources::find(const key& x) const {
+  auto i = resources_.find(x);
+  if (i == resources_.end() || !i->second.judged.known())
+    return std::nullopt;
+  return i->second.judged.state();
+}
 
 // -- monitors ------------------------------------------------------------------
 
-std::vector<resource_state> pushed_resources::set_monitors(std::map<std::string, monitor_record> monitors,
-                                                           const look_time& at) {
-  std::vector<resource_state> forgotten;
-  auto forget = [&](std::map<key, resource>::iterator i) {
-    forgotten.push_back(i->second.judged.state());
-    if (i->second.next)
-      times_.erase({*i->second.next, i->first});
-    return resources_.erase(i);
-  };
-  std::set<std::string> kept;
-  for (const auto& [name, own] : owners_)
-    if (auto i = monitors.find(name); i != monitors.end() && i->second.definition.kind == own.record.definition.kind &&
-                                      default_id(i->second) == default_id(own.record))
-      kept.insert(name);
+void pushed_resources::index_monitors() {
+  revision_ = monitors_.revision();
   owners_.clear();
   by_id_.clear();
   by_pattern_.clear();
-  for (auto i = resources_.begin(); i != resources_.end();)
-    i = i->second.monitor.empty() || kept.count(i->second.monitor) > 0 ? std::next(i) : forget(i);
-  for (auto& [name, record] : monitors)
-    add_owner(std::move(record), at);
-  for (auto i = resources_.begin(); i != resources_.end();) {
-    if (i->second.monitor.empty() && find_owner(i->first.first, i->first.second) != nullptr) {
-      i = forget(i);
-    } else {
-      schedule(i->first, i->second); // its interval may be another one
-      ++i;
-    }
+  for (const auto& [name, entry] : monitors_.all()) {
+    const auto& definition = *entry.what.definition;
+    if (!is_pushed(definition))
+      continue;
+    const auto& own = owners_[name] = {monitors_.record_of(name), {definition.limits, {}, definition.time_zone}};
+    if (auto id = default_id(own.record); has_wildcards(id))
+      by_pattern_.push_back(name);
+    else
+      by_id_[{std::string{name_of(definition.kind)}, id}] = name;
   }
-  return forgotten;
 }
 
-void pushed_resources::add_owner(monitor_record record, const look_time& at) {
-  auto name = record.name;
-  auto type = std::string{name_of(record.definition.kind)};
-  auto id = default_id(record);
-  auto known = std::exchange(record.resources, {});
-  limit_rules rules{record.definition.limits, {}, record.definition.time_zone};
-  const auto& own = owners_[name] = {std::move(record), std::move(rules)};
-  if (has_wildcards(id))
-    by_pattern_.push_back(name);
-  else
-    by_id_[{type, id}] = name;
-  for (auto& x : known)
-    if (key where{type, x.resource_id}; resources_.count(where) == 0) {
-      auto& resource = open(where, &own, at);
-      // It was heard elsewhere: its time does not begin anew.
-      resource.heard -= std::clamp<std::chrono::microseconds>(at.now - x.checked_at, std::chrono::microseconds{0},
-                                                              own.record.definition.interval);
-      resource.judged = judged_resource{std::move(x)};
+void pushed_resources::follow_monitors(timestamp now, changes& out) {
+  auto is_loading = !revision_;
+  index_monitors();
+  for (auto& [name, x] : resources_) {
+    const auto* own = find_owner(name.first, name.second);
+    const auto& before = x.judged.identity();
+    if (own != nullptr ? name_of(own->record.definition.kind) != name.first : !before.monitor.empty()) {
+      out.orphaned.push_back(name);
+      continue;
     }
-  if (must_report(own.record) && !has_wildcards(id) && resources_.count({type, id}) == 0)
-    open({type, id}, &own, at);
+    const monitor_record none;
+    const auto& record = own != nullptr ? own->record : none;
+    const auto& node = record.definition.node.empty() ? node_ : record.definition.node;
+    auto paused = record.definition.paused;
+    auto has_changed = before.monitor != record.name || x.paused != paused;
+    if (x.paused && !paused)
+      x.heard = now; // no heartbeat was due during the pause
+    if (has_changed)
+      essential_.insert(name);
+    auto is_news = is_loading || has_changed || before.node != node;
+    x.paused = paused;
+    x.judged.assign(record.name, node);
+    if (is_news && x.judged.known())
+      out.changed.push_back(x.judged.state());
+    schedule(name, x);
+  }
+  for (const auto& name : out.orphaned)
+    remove(name);
+  for (const auto& [name, monitor] : by_id_)
+    if (name.first == heartbeat_type && resources_.count(name) == 0) {
+      open(name, &owners_.at(monitor), now);
+      essential_.insert(name);
+    }
 }
 
 const pushed_resources::owner* pushed_resources::find_owner(const std::string& type, const std::string& id) const {
@@ -92,6 +179,11 @@ const pushed_resources::owner* pushed_resources::find_owner(const std::string& t
       return &x;
   }
   return nullptr;
+}
+
+const pushed_resources::owner* pushed_resources::owner_of(const resource& x) const {
+  auto i = owners_.find(x.judged.identity().monitor);
+  return i == owners_.end() ? nullptr : &i->second;
 }
 
 // -- pushes --------------------------------------------------------------------
@@ -145,102 +237,189 @@ caf::error pushed_resources::check(const std::vector<pushed_metric>& metrics) co
   return {};
 }
 
-pushed_resources::resource& pushed_resources::open(const key& name, const owner* whose, const look_time& at) {
+pushed_resources::resource& pushed_resources::open(const key& name, const owner* whose, timestamp now) {
   auto [i, is_new] = resources_.try_emplace(name);
+  auto& x = i->second;
   if (is_new) {
     resource_state identity;
     identity.resource_type = name.first;
     identity.resource_id = name.second;
     identity.node = node_;
-    if (whose != nullptr)
-      identity.monitor = i->second.monitor = whose->record.name;
-    i->second.judged = judged_resource{std::move(identity)};
-    i->second.heard = at.steady;
-    schedule(name, i->second);
+    if (whose != nullptr) {
+      const auto& definition = whose->record.definition;
+      identity.monitor = whose->record.name;
+      identity.node = definition.node.empty() ? node_ : definition.node;
+      x.paused = definition.paused;
+    }
+    x.judged = judged_resource{std::move(identity)};
+    x.heard = now;
+    schedule(name, x);
   }
-  return i->second;
+  return x;
 }
 
-caf::expected<std::vector<resource_state>> pushed_resources::push(const std::vector<pushed_metric>& metrics,
-                                                                  const look_time& at,
-                                                                  std::vector<series_sample>& history) {
+void pushed_resources::remove(const key& name) {
+  set_next(name, resources_.at(name), std::nullopt);
+  resources_.erase(name);
+  due_.insert(name);
+}
+
+caf::expected<pushed_resources::push_result> pushed_resources::push(const std::vector<pushed_metric>& metrics,
+                                                                    timestamp now) {
   if (auto fault = check(metrics))
     return fault;
+  push_result result;
   std::set<key> named;
   for (const auto& x : metrics) {
     auto name = key_of(x);
-    take(name, open(name, find_owner(x.resource_type, x.resource_id), at), x, at, history);
-    named.insert(name);
+    take(name, open(name, find_owner(x.resource_type, x.resource_id), now), x, now, result);
+    named.insert(std::move(name));
   }
-  std::vector<resource_state> result;
-  for (const auto& name : named)
-    result.push_back(resources_.at(name).judged.state());
+  for (const auto& name : named) {
+    result.resources.push_back(resources_.at(name).judged.state());
+    result.must_commit = result.must_commit || essential_.count(name) + writing_.count(name) > 0;
+  }
   return result;
 }
 
-void pushed_resources::take(const key& name, resource& x, const pushed_metric& pushed, const look_time& at,
-                            std::vector<series_sample>& history) {
-  x.heard = at.steady;
-  x.missed = false;
-  schedule(name, x);
-  x.judged.answer({}, at);
-  if (!pushed.value)
+void pushed_resources::take(const key& name, resource& x, const pushed_metric& pushed, timestamp now,
+                            push_result& out) {
+  (now - x.stored_heard > save_pushed_every ? due_ : unsaved_).insert(name);
+  const auto* own = owner_of(x);
+  auto is_heartbeat = own != nullptr && must_report(own->record);
+  if (is_heartbeat && pushed.metric == ping_start) {
+    x.started = now;
+    essential_.insert(name);
     return;
-  auto time = std::min(pushed.time.value_or(at.now), at.now);
-  history.push_back({name.first, name.second, pushed.metric, pushed.unit, time, *pushed.value});
-  auto& metric = x.metrics[pushed.metric];
-  if (pushed.limits)
-    metric.limits = pushed.limits;
-  if (pushed.time && time < metric.newest)
+  }
+  x.heard = now;
+  x.missed = false;
+  x.loaded_at.reset();
+  schedule(name, x);
+  if (is_heartbeat)
+    take_heartbeat(name, x, pushed, now, out);
+  else
+    x.judged.answer({}, on_wall_clock(now));
+  if (pushed.value && !(is_heartbeat && pushed.metric == ping_exit))
+    take_value(name, x, pushed, now, out);
+}
+
+void pushed_resources::take_heartbeat(const key& name, resource& x, const pushed_metric& pushed, timestamp now,
+                                      push_result& out) {
+  const auto& record = owner_of(x)->record;
+  auto has_changed = x.judged.answer(problem_of_ping(pushed), on_wall_clock(now), {failures_needed(record.definition)});
+  auto started = std::exchange(x.started, std::nullopt);
+  if (has_changed || started || now - x.stored_heard > heartbeat_slack(record))
+    essential_.insert(name);
+  if (!started)
+    return;
+  pushed_metric duration;
+  duration.metric = "duration_s";
+  duration.unit = "s";
+  duration.value = std::max(0.0, std::chrono::duration<double>(now - *started).count());
+  if (x.metrics.size() < max_metrics_of_resource || x.metrics.count(duration.metric) > 0)
+    take_value(name, x, std::move(duration), now, out);
+}
+
+void pushed_resources::take_value(const key& name, resource& x, pushed_metric pushed, timestamp now, push_result& out) {
+  auto time = std::min(pushed.time.value_or(now), now);
+  out.samples.push_back({name.first, name.second, pushed.metric, pushed.value, pushed.unit, std::nullopt, time});
+  auto& known = x.metrics[pushed.metric];
+  if (pushed.limits && !(known.limits && same_limits(*known.limits, *pushed.limits))) {
+    known.limits = pushed.limits;
+    essential_.insert(name);
+  }
+  if (pushed.time && time < known.newest)
     return; // comes late: it is history already
-  metric.newest = time;
+  known.newest = time;
+  const auto* own = owner_of(x);
   auto limits = pushed.limits;
-  if (auto own = owners_.find(x.monitor); !limits && own != owners_.end())
-    limits = own->second.rules.find(pushed.metric, at.now);
-  x.judged.read({pushed.metric, pushed.value, pushed.unit, {}},
-                limits ? *limits : metric.limits.value_or(metric_limits{}), {time, at.steady});
+  if (!limits && own != nullptr)
+    limits = own->rules.find(pushed.metric, now);
+  if (x.judged.read({std::move(pushed.metric), pushed.value, std::move(pushed.unit), {}},
+                    limits ? *limits : known.limits.value_or(metric_limits{}), {time, on_wall_clock(now).steady},
+                    own != nullptr ? failures_needed(own->record.definition) : 1))
+    essential_.insert(name);
 }
 
 // -- time ----------------------------------------------------------------------
 
-void pushed_resources::schedule(const key& name, resource& x) {
+void pushed_resources::set_next(const key& name, resource& x, std::optional<timestamp> next) {
   if (x.next)
     times_.erase({*x.next, name});
-  x.next.reset();
-  auto own = owners_.find(x.monitor);
-  auto reports = own != owners_.end() && must_report(own->second.record);
-  auto interval = reports ? own->second.record.definition.interval : milliseconds{0};
-  if (reports && !x.missed)
-    x.next = x.heard + interval;
-  else if (!reports || has_wildcards(default_id(own->second.record)))
-    x.next = x.heard + interval + forget_pushed_after;
+  x.next = next;
   if (x.next)
     times_.emplace(*x.next, name);
 }
 
-pushed_resources::lapse pushed_resources::pass_time(const look_time& at) {
-  lapse result;
-  while (!times_.empty() && times_.begin()->first <= at.steady) {
+void pushed_resources::schedule(const key& name, resource& x) {
+  const auto* own = owner_of(x);
+  if (own == nullptr || !must_report(own->record)) {
+    set_next(name, x, x.heard + forget_pushed_after);
+    return;
+  }
+  const auto& definition = own->record.definition;
+  auto deadline = x.heard + definition.interval * failures_needed(definition);
+  if (x.loaded_at)
+    deadline = std::max(deadline + heartbeat_slack(own->record), *x.loaded_at + takeover_grace);
+  if (!x.missed && !x.paused)
+    set_next(name, x, deadline);
+  else if (has_wildcards(default_id(own->record)))
+    set_next(name, x, deadline + forget_pushed_after);
+  else
+    set_next(name, x, std::nullopt);
+}
+
+pushed_resources::changes pushed_resources::pass_time(timestamp now,
+                                                      const std::function<bool(const key&)>& has_open_alert) {
+  changes result;
+  if (revision_ != monitors_.revision())
+    follow_monitors(now, result);
+  while (!times_.empty() && times_.begin()->first <= now) {
     auto name = times_.begin()->second;
     auto& x = resources_.at(name);
-    auto own = owners_.find(x.monitor);
-    if (own != owners_.end() && must_report(own->second.record) && !x.missed) {
+    const auto* own = owner_of(x);
+    if (own != nullptr && must_report(own->record) && !x.missed && !x.paused) {
       x.missed = true;
-      auto interval = std::chrono::duration_cast<std::chrono::seconds>(own->second.record.definition.interval);
-      x.judged.answer("it has to report every " + duration_text(interval) + ", and did not", at);
-      result.missed.push_back(x.judged.state());
+      auto interval = std::chrono::duration_cast<std::chrono::seconds>(own->record.definition.interval);
+      x.judged.answer("it has to report every " + duration_text(interval) + ", and did not", on_wall_clock(now));
+      result.changed.push_back(x.judged.state());
+      essential_.insert(name);
       schedule(name, x);
-      continue;
+      if (x.next) // its alert is not raised yet, so it must not expire in this pass
+        set_next(name, x, std::max(*x.next, now + recheck_expiry));
+    } else if (has_open_alert(name)) {
+      set_next(name, x, now + recheck_expiry);
+    } else {
+      remove(name);
+      result.expired.push_back(std::move(name));
     }
-    result.forgotten.push_back(x.judged.state());
-    times_.erase(times_.begin());
-    resources_.erase(name);
+  }
+  if (now >= save_at_) {
+    save_at_ = now + save_pushed_every;
+    due_.merge(std::exchange(unsaved_, {}));
   }
   return result;
 }
 
-std::optional<pushed_resources::time_point> pushed_resources::next() const {
+std::optional<timestamp> pushed_resources::next() const {
   return times_.empty() ? std::nullopt : std::optional{times_.begin()->first};
+}
+
+void pushed_resources::move_times(std::chrono::microseconds by) {
+  save_at_ += by;
+  for (auto& [name, x] : resources_) {
+    x.heard += by;
+    x.stored_heard += by;
+    for (auto* time : {&x.started, &x.loaded_at})
+      if (*time)
+        **time += by;
+    for (auto& [metric_name, known] : x.metrics)
+      known.newest += by;
+    x.judged.move_times(by);
+    schedule(name, x);
+    due_.insert(name);
+  }
 }
 
 } // namespace overwatch

@@ -22,12 +22,16 @@ submission repair_task(const submission& plan, const kept_alert& alert, const mo
   spec->context["alert"] = to_string(record.id);
   spec->context["resource"] = cut(title_of(record.resource_type, record.resource_id), task_limits::label_bytes);
   if (spec->placement.empty())
-    spec->placement.node = !monitor.node.empty()                   ? monitor.node
-                           : is_part_of_node(record.resource_type) ? record.node
-                                                                   : std::string{};
+    spec->placement.node = monitor.node.empty() ? record.node : monitor.node;
   if (!spec->snapshot.keys.empty() || !spec->snapshot.files.empty())
     spec->keep_snapshot = std::max(spec->keep_snapshot, monitor.repair.check_after + keep_to_undo);
   return {std::move(spec), plan.payload};
+}
+
+/// A warning means that the resource still works, and so does a certificate that expires soon.
+bool is_repairable_failure(const kept_alert& x) {
+  return (x.seen == health_status::unhealthy || x.seen == health_status::critical) &&
+         x.record.metric != "certificate_days" && x.record.metric != report_age_metric;
 }
 
 } // namespace
@@ -36,6 +40,9 @@ repairs::actions repairs::take_due(alert_book& alerts, timestamp now) const {
   actions result;
   for (const auto& id : std::set<task_id>{alerts.active()}) {
     const auto* x = alerts.find(id);
+    if (const auto& all = x->memory.repairs;
+        !all.empty() && !all.back().ended_at && (x->node_changed || !is_wanted(*x, now)))
+      result.unwanted.push_back(all.back().task);
     const auto* monitor = monitors_.find(x->record.monitor);
     if (!x->is_open() || !monitor || !monitor->repair.task.spec)
       continue;
@@ -54,6 +61,8 @@ void repairs::judge(alert_book& alerts, const task_id& id, const repair_plan& pl
     return;
   if (x.seen == health_status::no_data)
     return; // it may have helped
+  if (x.seen != health_status::healthy && silences_.covering(x.record, now))
+    return; // the resource may be down on purpose
   auto& alert = alerts.edit(id);
   alert.memory.repairs.back().judged = true;
   if (x.seen == health_status::healthy) {
@@ -68,10 +77,27 @@ void repairs::judge(alert_book& alerts, const task_id& id, const repair_plan& pl
     out.rollbacks.push_back(last.task);
 }
 
+bool repairs::is_wanted(const kept_alert& x, timestamp now) const {
+  const auto* monitor = monitors_.find(x.record.monitor);
+  if (!x.is_open() || !monitor || !monitor->repair.task.spec || monitor->paused || silences_.covering(x.record, now))
+    return false;
+  return !x.seen || is_repairable_failure(x); // a new leader leaves a repair alone until it has a report
+}
+
+void repairs::withdrawn(alert_book& alerts, const task_id& task, timestamp now) {
+  for (const auto& id : alerts.alerts_of_task(task)) {
+    auto& alert = alerts.edit(id);
+    auto& all = alert.memory.repairs;
+    all.erase(std::remove_if(all.begin(), all.end(), [&](const auto& x) { return x.task == task; }), all.end());
+    alert.tell(alert_step::not_repaired, now, "the repair was cancelled before it started", {}, task);
+    alerts.settle(id, now);
+  }
+}
+
 bool repairs::may_begin(const alert_book& alerts, const kept_alert& x, timestamp now) const {
   const auto& record = x.record;
-  auto is_bad = x.seen && *x.seen != health_status::healthy && *x.seen != health_status::no_data;
-  if (!is_bad || record.state != alert_state::open || x.memory.gave_up || holds_.depends_on_bad(x, now))
+  if (!x.seen || !is_wanted(x, now) || record.state != alert_state::open || x.memory.gave_up ||
+      holds_.depends_on_bad(x, now))
     return false;
   auto others = alerts.of_resource(record.resource_type, record.resource_id);
   return std::none_of(others.begin(), others.end(), [](const auto* other) {
@@ -102,6 +128,7 @@ void repairs::begin(alert_book& alerts, const task_id& id, const monitor_definit
   past.erase(std::remove_if(past.begin(), past.end(), [&](const auto& x) { return now - x.started_at >= an_hour; }),
              past.end());
   auto task = repair_task(monitor.repair.task, alert, monitor, ids_(now), now);
+  alert.node_changed = false;
   past.push_back({task.spec->id, now, std::nullopt, false, false});
   alert.tell(alert_step::repair, now, task.spec->name, {}, task.spec->id);
   out.tasks.push_back(std::move(task));

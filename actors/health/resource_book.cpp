@@ -2,21 +2,21 @@
 
 namespace overwatch {
 
-// A push that went to another node after a change of leader leaves the old one without data; of a monitor that moved,
-// the node that had it before may report once more.
-bool resource_book::take(const resource_state& x) {
+// Of a monitor that moved, the node that had it before may report once more.
+bool resource_book::take(const resource_state& x, bool pushed) {
   auto [i, is_new] = entries_.try_emplace({x.resource_type, x.resource_id});
   auto& known = i->second;
   if (is_new && entries_.size() > max_resources) {
     entries_.erase(i);
     return false;
   }
-  auto other = !is_new && !known.missed_since && known.state.node != x.node;
+  auto other = !is_new && !pushed && !known.missed_since && known.state.node != x.node;
   auto knows_less = x.status == health_status::no_data && known.state.status != health_status::no_data;
   if (other && (knows_less || x.checked_at < known.state.checked_at))
     return false;
   set_state({x.resource_type, x.resource_id}, known, x);
   known.missed_since.reset();
+  known.pushed = pushed;
   std::set<std::string> had_value;
   for (const auto& reading : x.readings)
     if (reading.value || known.had_value.count(reading.metric) > 0)
@@ -67,7 +67,7 @@ std::set<resource_book::key> resource_book::of_monitor(const std::string& name) 
 }
 
 void resource_book::miss(const key& x, timestamp now) {
-  if (auto i = entries_.find(x); i != entries_.end() && !i->second.missed_since)
+  if (auto i = entries_.find(x); i != entries_.end() && !i->second.missed_since && !i->second.pushed)
     i->second.missed_since = now;
 }
 
@@ -76,7 +76,7 @@ void resource_book::miss_others(const watch_report& x, timestamp now) {
   for (const auto& one : x.resources)
     said.emplace(one.resource_type, one.resource_id);
   for (auto& [key, known] : entries_)
-    if (known.state.node == x.node && said.count(key) == 0 && !known.missed_since)
+    if (known.state.node == x.node && said.count(key) == 0 && !known.missed_since && !known.pushed)
       known.missed_since = now;
 }
 

@@ -17,10 +17,11 @@ public:
     resource_state state;
     std::set<std::string> had_value; ///< metrics that were collected before
     std::optional<timestamp> missed_since;
+    bool pushed = false; ///< no node reports it, so it is never missed
   };
 
   /// Takes what a node says. False: another node says more of it, or there are too many.
-  bool take(const resource_state& x);
+  bool take(const resource_state& x, bool pushed = false);
 
   /// It is known from before, and has to be reported.
   void expect(const resource_state& x, timestamp now);
@@ -33,7 +34,7 @@ public:
   /// The node has said all that it looks at: what is not in it is missed.
   void miss_others(const watch_report& x, timestamp now);
 
-  /// What is missed for so long that it is gone. `waits`: the time does not count for it now.
+  /// What is missed for so long that it may be gone. `waits`: the time does not count for it now.
   std::vector<key> lost(timestamp now, const std::function<bool(const resource_state&)>& waits);
 
   const entry* find(const std::string& type, const std::string& id) const;
@@ -51,6 +52,6 @@ private:
 };
 
 inline constexpr size_t max_resources = 100'000;
-inline constexpr auto missed_for = std::chrono::seconds{60}; ///< then a resource is gone
+inline constexpr auto missed_for = std::chrono::seconds{60}; ///< then a resource may be gone
 
 } // namespace overwatch

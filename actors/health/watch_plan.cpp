@@ -48,6 +48,8 @@ watch_orders watch_plan::hear(const watch_report& x, timestamp now) {
   if (x.orders != 0 && !is_settled(now))
     return reply;
   renew_orders(x.node, node);
+  if (x.all && node.version == x.orders)
+    node.complete_at = now;
   reply.version = node.version;
   reply.changed = node.version != x.orders;
   if (reply.changed)
@@ -73,13 +75,13 @@ void watch_plan::renew_orders(const std::string& name, node& x) {
 
 bool watch_plan::looks(const std::string& node, const std::string& monitor) const {
   const auto* x = monitors_.find(monitor);
-  if (!x || x->paused)
+  if (!x || x->paused || is_pushed(*x))
     return false;
   if (!x->node.empty())
     return x->node == node;
   if (is_on_every_node(x->kind))
     return true;
-  return node == (is_pushed(*x) ? own_ : any_node_for(monitor));
+  return node == any_node_for(monitor);
 }
 
 std::string watch_plan::any_node_for(const std::string& monitor) const {
@@ -116,6 +118,16 @@ bool watch_plan::is_away(const std::string& node) const {
   return i != nodes_.end() && i->second.away;
 }
 
+bool watch_plan::has_current_orders(const watch_report& x) const {
+  auto i = nodes_.find(x.node);
+  return i != nodes_.end() && x.orders != 0 && i->second.version == x.orders;
+}
+
+bool watch_plan::reported_all_since(const std::string& node, timestamp time) const {
+  auto i = nodes_.find(node);
+  return i != nodes_.end() && i->second.complete_at && *i->second.complete_at > time;
+}
+
 std::set<std::string> watch_plan::nodes() const {
   std::set<std::string> result;
   for (const auto& [name, x] : nodes_)
@@ -126,8 +138,9 @@ std::set<std::string> watch_plan::nodes() const {
 void watch_plan::move_times(std::chrono::microseconds by) {
   started_ += by;
   for (auto& [name, x] : nodes_)
-    if (x.heard)
-      *x.heard += by;
+    for (auto* time : {&x.heard, &x.complete_at})
+      if (*time)
+        **time += by;
 }
 
 } // namespace overwatch

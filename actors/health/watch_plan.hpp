@@ -8,7 +8,7 @@ namespace overwatch {
 
 /// Which node looks at what: the one that the monitor names, each one, or any one of those that report. Which one that
 /// is follows from their names, so whoever leads next comes to the same, and little moves when a node comes or goes.
-/// What programs push is looked at where the health manager is: there it comes in.
+/// No node gets pushed monitors: the health manager evaluates those.
 ///
 /// A node that has not reported for `away_after` is away. Without actors, clock and I/O.
 class watch_plan {
@@ -32,12 +32,19 @@ public:
   /// Shall this node look at the monitor's resources?
   bool looks(const std::string& node, const std::string& monitor) const;
 
+  /// True if the sender of the report had this manager's current orders. Call `hear` first.
+  bool has_current_orders(const watch_report& x) const;
+
+  /// True if the node has reported all resources of its current orders after `time`.
+  bool reported_all_since(const std::string& node, timestamp time) const;
+
   std::set<std::string> nodes() const;
   void move_times(std::chrono::microseconds by);
 
 private:
   struct node {
     std::optional<timestamp> heard;
+    std::optional<timestamp> complete_at; ///< its last report of all resources
     bool away = false;
     uint64_t version = 0;                                 ///< of its orders
     std::vector<std::pair<std::string, uint64_t>> orders; ///< monitors with their revisions

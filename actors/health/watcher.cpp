@@ -17,6 +17,7 @@ namespace {
 // differences of two looks, so the second comes soon; what could be collected before, elsewhere, is waited for.
 constexpr auto second_look = milliseconds{1'000};
 constexpr auto further_looks = milliseconds{10'000};
+constexpr auto confirming_look = milliseconds{3'000}; ///< after a failure that may start a repair
 constexpr size_t max_waiting_samples = 100'000;
 constexpr size_t history_batch = 1'000; ///< samples that are written without `history_delay`
 constexpr auto history_timeout = std::chrono::minutes{60};
@@ -26,6 +27,17 @@ std::string thing_of(const monitor_definition& x) {
   auto result = std::string{name_of(x.kind)} + ' ' + x.target;
   for (const auto& [option, value] : x.options)
     result += '\n' + option + '=' + value;
+  return result;
+}
+
+resource_state load_as_resource(const node_load& values) {
+  resource_state result;
+  result.monitor = node_load_monitor;
+  for (const auto& [metric, value] : values) {
+    auto& reading = result.readings.emplace_back();
+    reading.metric = metric;
+    reading.value = value;
+  }
   return result;
 }
 
@@ -42,7 +54,6 @@ void watcher_state::set_up(pointer self, watcher_options options, gateway_actor 
   manager_ = std::move(manager);
   history_ = std::move(history);
   plan_.emplace(options_.node, options_.looking);
-  pushed_.emplace(options_.node);
   view_.emplace(options_.node);
   auto start = self_->clock().now();
   report_at_ = all_at_ = not_before_ = start;
@@ -74,9 +85,9 @@ void watcher_state::obey(watch_orders& x) {
   if (!x.changed)
     return;
   std::map<std::string, monitor_record> ordered;
-  std::map<std::string, monitor_record> of_pushes;
   for (auto& record : x.monitors)
-    (is_pushed(record.definition) ? of_pushes : ordered).insert_or_assign(record.name, std::move(record));
+    if (!is_pushed(record.definition)) // a manager of the previous release orders those too
+      ordered.insert_or_assign(record.name, std::move(record));
   for (auto i = monitors_.begin(); i != monitors_.end();) {
     if (ordered.count(i->first) > 0) {
       ++i;
@@ -93,8 +104,6 @@ void watcher_state::obey(watch_orders& x) {
     own.record = std::move(record);
     start(own);
   }
-  for (const auto& gone : pushed_->set_monitors(std::move(of_pushes), time()))
-    view_->remove(gone);
 }
 
 /// Or goes on with other terms.
@@ -207,6 +216,8 @@ void watcher_state::take(monitor_news& x) {
   auto& own = i->second;
   if (!x.complete && !own.complete)
     plan_->look_again(x.monitor, self_->clock().now() + (own.early_looks++ == 0 ? second_look : further_looks));
+  if (x.recheck)
+    plan_->look_again(x.monitor, self_->clock().now() + confirming_look);
   own.complete = own.complete || x.complete;
   keep(x.resources);
   if (view_->put_all(x.monitor, std::move(x.resources)))
@@ -252,18 +263,34 @@ void watcher_state::end_trial(const std::string& name, resources_state_reply rep
 
 // -- pushes --------------------------------------------------------------------
 
-caf::result<resources_state_reply> watcher_state::push(const push_metrics_request& x) {
-  auto changed = pushed_->push(x.metrics, time(), samples_);
-  if (!changed)
-    return std::move(changed.error());
-  auto news = false;
-  for (const auto& resource : *changed)
-    news = view_->put(resource) || news;
-  if (news)
-    report_soon();
+resources_state_reply watcher_state::record(push_metrics_request& x) {
+  for (auto& one : x.metrics)
+    if (one.value)
+      samples_.push_back({std::move(one.resource_type), std::move(one.resource_id), std::move(one.metric),
+                          std::move(one.unit), one.time.value_or(options_.clock()), *one.value});
   write_history_soon();
   wake();
-  return resources_state_reply{std::move(*changed)};
+  return {};
+}
+
+void watcher_state::show(pushed_update& x) {
+  auto [own, is_new] = pushed_.try_emplace(caf::actor_cast<caf::actor_addr>(self_->current_sender()));
+  if (is_new)
+    self_->monitor(self_->current_sender());
+  for (const auto& key : x.removed)
+    own->second.erase(key);
+  for (auto& state : x.changed) {
+    std::pair key{state.resource_type, state.resource_id};
+    own->second.insert_or_assign(std::move(key), std::move(state));
+  }
+}
+
+metrics_reply watcher_state::metrics() const {
+  auto resources = view_->resources();
+  for (const auto& [manager, pushed] : pushed_)
+    for (const auto& [key, state] : pushed)
+      resources.push_back(state);
+  return {families_of(resources)};
 }
 
 // -- reports -------------------------------------------------------------------
@@ -284,7 +311,10 @@ void watcher_state::report() {
   if (now >= all_at_)
     all_at_ = now + options_.report_interval;
   report_at_.reset();
-  self_->request(manager_, options_.report_timeout, view_->report(orders_, all))
+  auto news = view_->report(orders_, all);
+  if (options_.sample)
+    news.resources.push_back(load_as_resource(options_.sample()));
+  self_->request(manager_, options_.report_timeout, std::move(news))
     .then([this, all](watch_orders& answer) { reported(&answer, all); },
           [this, all](const caf::error&) { reported(nullptr, all); });
 }
@@ -384,14 +414,6 @@ void watcher_state::tick(uint64_t generation) {
   wakes_at_.reset();
   auto at = time();
   look();
-  auto lapse = pushed_->pass_time(at);
-  auto news = false;
-  for (auto& x : lapse.missed)
-    news = view_->put(std::move(x)) || news;
-  for (const auto& x : lapse.forgotten)
-    news = view_->remove(x) || news;
-  if (news)
-    report_soon();
   if (write_at_ && *write_at_ <= at.steady)
     write_history();
   if (report_at_ && *report_at_ <= at.steady) {
@@ -404,7 +426,7 @@ void watcher_state::tick(uint64_t generation) {
 
 void watcher_state::wake() {
   auto next = report_at_;
-  for (const auto& other : {plan_->next(), pushed_->next(), write_at_})
+  for (const auto& other : {plan_->next(), write_at_})
     if (other && (!next || *other < *next))
       next = other;
   if (!next || (wakes_at_ && *wakes_at_ <= *next))
@@ -420,15 +442,17 @@ void watcher_state::wake() {
 watcher_state::interface::behavior_type watcher(watcher_state::pointer self, watcher_options options,
                                                 gateway_actor manager, series_keeper_actor history) {
   self->set_exit_handler([=](const caf::exit_msg& x) { self->state.child_down(x); });
+  self->set_down_handler([=](const caf::down_msg& x) { self->state.manager_down(x); });
   self->state.set_up(self, std::move(options), std::move(manager), std::move(history));
   return {
     [=](const series_request& x) { return self->state.read<series_reply>(x); },
     [=](const series_parts_request& x) { return self->state.read<series_parts_reply>(x); },
     [=](const try_monitor_request& x) { return self->state.look_once(x); },
-    [=](const push_metrics_request& x) { return self->state.push(x); },
+    [=](push_metrics_request& x) { return self->state.record(x); },
     [=](const metrics_request&) { return self->state.metrics(); },
     [=](caf::tick_atom, uint64_t generation) { self->state.tick(generation); },
     [=](monitor_news& x) { self->state.take(x); },
+    [=](pushed_update& x) { self->state.show(x); },
     [=](const look_ended& x) { self->state.look_ended(x.thread); },
   };
 }

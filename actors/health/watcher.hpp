@@ -1,10 +1,11 @@
 #pragma once
 
+#include "actors/automation/node_loads.hpp"
 #include "actors/events/resource_metrics.hpp"
 #include "actors/health/look_plan.hpp"
 #include "actors/health/monitor.hpp"
 #include "actors/health/node_view.hpp"
-#include "actors/health/pushed_resources.hpp"
+#include "actors/health/pushed_update.hpp"
 #include "actors/health/series_keeper.hpp"
 #include "actors/interfaces/actors.hpp"
 
@@ -14,9 +15,10 @@ namespace overwatch {
 
 struct watcher_options {
   std::string node;
-  std::shared_ptr<const probe_registry> probes; ///< null: nothing can be looked at, only pushes are taken
+  std::shared_ptr<const probe_registry> probes; ///< null: nothing can be looked at
   probe_services services;                      ///< for them
   std::function<timestamp()> clock = now;
+  std::function<node_load()> sample; ///< for health gates, in every report; must not block; may be empty
   look_plan_options looking;
   milliseconds gather{200};             ///< a change waits so long for others before it is reported
   milliseconds report_interval{10'000}; ///< a sign of life, with everything
@@ -30,7 +32,7 @@ struct watcher_options {
   std::function<looker_actor(size_t number, const look_keeper& owner)> make_looker;
 };
 
-using watcher_interface = watcher_actor::extend<caf::reacts_to<monitor_news>,
+using watcher_interface = watcher_actor::extend<caf::reacts_to<monitor_news>, caf::reacts_to<pushed_update>,
                                                 // From the threads that look.
                                                 caf::reacts_to<look_ended>>;
 
@@ -51,8 +53,10 @@ public:
   template <class Reply, class Request>
   caf::result<Reply> read(const Request& x);
   caf::result<resources_state_reply> look_once(const try_monitor_request& x);
-  caf::result<resources_state_reply> push(const push_metrics_request& x);
-  metrics_reply metrics() const { return {families_of(view_->resources())}; }
+  resources_state_reply record(push_metrics_request& x);
+  void show(pushed_update& x);
+  void manager_down(const caf::down_msg& x) { pushed_.erase(x.source); }
+  metrics_reply metrics() const;
   void tick(uint64_t generation);
   void take(monitor_news& x);
   void look_ended(size_t thread);
@@ -64,7 +68,7 @@ private:
 
   struct watched {
     monitor_record record;
-    monitor_actor actor;    ///< none: it cannot be looked at here, or programs push its values
+    monitor_actor actor;    ///< none: it cannot be looked at here
     bool complete = false;  ///< all of its resources are known
     size_t early_looks = 0; ///< until then
   };
@@ -95,8 +99,8 @@ private:
   std::map<std::string, std::pair<watched, trial>> trials_;
   uint64_t next_trial_ = 0;
   std::optional<look_plan> plan_;
-  std::vector<looker_actor> threads_; // by number
-  std::optional<pushed_resources> pushed_;
+  std::vector<looker_actor> threads_;                                                               // by number
+  std::map<caf::actor_addr, std::map<std::pair<std::string, std::string>, resource_state>> pushed_; // by manager
   std::optional<node_view> view_;
 
   uint64_t orders_ = 0;                 ///< their version

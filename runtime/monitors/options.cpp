@@ -78,6 +78,8 @@ std::string fault_of(const option& x, const std::string& value) {
 
 caf::error check_options(const monitor_definition& x) {
   for (const auto& [name, value] : x.options) {
+    if (name == "failures") // every kind takes it; actors/health validates it
+      continue;
     const auto* known = find_option(x.kind, name);
     if (known == nullptr) {
       auto names = names_of_options(x.kind);

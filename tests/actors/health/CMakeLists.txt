@@ -13,6 +13,7 @@ overwatch_test(health_actors
     watch_plan_test.cpp
     ../../support/deterministic_node.cpp
     expected_nodes_test.cpp
+    alert_trust_test.cpp
   LINK overwatch::actors overwatch_test_support overwatch::replication)
 
 overwatch_test(watching

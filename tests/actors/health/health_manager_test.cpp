@@ -1,6 +1,9 @@
 #include "actors/health/health_manager.hpp"
 
+#include "actors/automation/gate_manager.hpp"
 #include "config/log.hpp"
+#include "messages/codec.hpp"
+#include "messages/heartbeat.hpp"
 #include "tests/support/deterministic_node.hpp"
 #include "tests/support/written_file.hpp"
 
@@ -218,41 +221,162 @@ TEST_F(HealthManagerTest, NodeThatWasThereBeforeTheCrashIsMissed) {
   EXPECT_TRUE(alerts().empty());
 }
 
-TEST_F(HealthManagerTest, PushedValuesGoToTheWatcher) {
-  watcher = caf::actor_cast<watcher_actor>(system_.spawn([](caf::event_based_actor*) -> caf::behavior {
-    return {[](const push_metrics_request& x) {
-      resource_state state;
-      state.resource_id = x.metrics.at(0).resource_id;
-      return resources_state_reply{{state}};
-    }};
+TEST_F(HealthManagerTest, PushedValuesAndUptimeGoToTheWatcher) {
+  std::set<std::string> recorded;
+  watcher = caf::actor_cast<watcher_actor>(system_.spawn([&recorded](caf::event_based_actor*) -> caf::behavior {
+    return {[&recorded](const push_metrics_request& x) {
+              for (const auto& sample : x.metrics)
+                recorded.insert(sample.resource_type + '/' + sample.resource_id + '/' + sample.metric);
+              return resources_state_reply{};
+            },
+            [](const pushed_update&) {}};
   }));
   spawned_.push_back(caf::actor_cast<caf::actor>(watcher));
   run();
-  push_metrics_request x;
-  x.metrics.resize(1);
-  x.metrics[0].resource_id = "oven";
+  put_monitor_request oven{"oven", {}, "ann"};
+  oven.definition.kind = monitor_kind::custom;
+  ask<monitor_record>(manager, oven);
+  push_metrics_request x{{{"custom", "oven", "heat", 200, {}, std::nullopt, std::nullopt}}};
   EXPECT_EQ(ask<resources_state_reply>(manager, x).resources.at(0).resource_id, "oven");
+  pass(11s);
+  EXPECT_EQ(recorded, (std::set<std::string>{"custom/oven/heat", "monitor/oven/uptime"}));
 }
 
-TEST_F(HealthManagerTest, AnAnswerToABadValueMeansThatItsAlertIsStored) {
-  watcher = caf::actor_cast<watcher_actor>(system_.spawn([this](caf::event_based_actor*) -> caf::behavior {
-    return {[this](const push_metrics_request&) {
-      resource_state state;
-      state.resource_type = "custom";
-      state.resource_id = "oven";
-      state.node = "here";
-      state.status = health_status::unhealthy;
-      state.checked_at = time();
-      return resources_state_reply{{state}};
-    }};
-  }));
-  spawned_.push_back(caf::actor_cast<caf::actor>(watcher));
+TEST_F(HealthManagerTest, AnAnswerToAPushMeansThatItsThresholdAndAlertAreStored) {
   run();
-  ask<resources_state_reply>(manager, push_metrics_request{});
+  push_metrics_request x{{{"custom", "oven", "heat", 200, {}, metric_limits{}, std::nullopt}}};
+  x.metrics[0].limits->critical = 300;
+  ask<resources_state_reply>(manager, x);
+  crash(memory_store::survival::none);
+  run();
+  x.metrics[0].limits.reset();
+  x.metrics[0].value = 400;
+  ask<resources_state_reply>(manager, x);
   crash(memory_store::survival::none);
   run();
   ASSERT_EQ(alerts().size(), 1u);
   EXPECT_EQ(alerts().at(0).resource_id, "oven");
+}
+
+TEST_F(HealthManagerTest, HeartbeatKeepsItsPingTokenAndItsDeadline) {
+  run();
+  put_monitor_request backup{"backup", {}, "ann"};
+  backup.definition.kind = monitor_kind::heartbeat;
+  backup.definition.interval = 20s;
+  auto token = ask<monitor_record>(manager, backup).definition.options.at(ping_token_option);
+  EXPECT_EQ(token.size(), 32u);
+  pass(15s);
+  crash(memory_store::survival::none);
+  run();
+  EXPECT_EQ(ask<monitor_record>(manager, backup).definition.options.at(ping_token_option), token);
+  pass(7s);
+  EXPECT_EQ(alerts().size(), 1u);
+  ask<monitor_record>(manager, remove_monitor_request{"backup", "ann"});
+  EXPECT_NE(ask<monitor_record>(manager, backup).definition.options.at(ping_token_option), token);
+  for (const auto& [option, value] :
+       {std::pair{ping_token_option, "guessable"}, {"failures", "0"}, {"failures", "2x"}}) {
+    failure fault;
+    backup.definition.options = {{option, value}};
+    ask<monitor_record>(manager, backup, &fault);
+    EXPECT_EQ(fault.field, std::string{"/options/"} + option);
+  }
+}
+
+TEST_F(HealthManagerTest, HeartbeatOfThePreviousReleaseGetsAPingToken) {
+  start();
+  pass(2s);
+  auto definition = std::make_shared<monitor_definition>();
+  definition->kind = monitor_kind::heartbeat;
+  put_command stored{document_kind::monitor, "backup", encode(monitor_document{definition, {}, time()}), std::nullopt};
+  ask<propose_reply>(links.scheduler, propose_request{{stored}, true});
+  run_manager();
+  auto monitor = ask<monitors_reply>(manager, monitors_request{"backup"}).monitors.at(0);
+  EXPECT_EQ(monitor.definition.options.count(ping_token_option), 1u);
+}
+
+TEST_F(HealthManagerTest, SilenceCancelsARepairThatHasNotStarted) {
+  run();
+  auto task = std::make_shared<task_spec>();
+  task->name = "restart";
+  task->task_type = "noop";
+  put_monitor_request backup{"backup", {}, "ann"};
+  backup.definition.kind = monitor_kind::heartbeat;
+  backup.definition.interval = 1s;
+  backup.definition.repair.task = {task, std::make_shared<const std::string>("{}")};
+  ask<monitor_record>(manager, backup);
+  pass(4s);
+  auto repair = alerts().at(0).story.at(1).task;
+  EXPECT_EQ(status_of(repair), task_status::queued);
+  put_silence_request quiet;
+  quiet.what.reason = "upgrade";
+  quiet.what.ends_at = time() + 1h;
+  ask<silence_record>(manager, quiet);
+  pass(2s);
+  EXPECT_EQ(status_of(repair), task_status::cancelled);
+  EXPECT_EQ(alerts().at(0).story.back().text, "the repair was cancelled before it started");
+}
+
+TEST_F(HealthManagerTest, LoadGateIsEvaluatedForTheNodeThatWouldRunTheTask) {
+  run();
+  double own_load = 10;
+  gate_manager_options options;
+  options.clock = [this] { return time(); };
+  options.node = "here";
+  options.sample = [&own_load] { return node_load{{"cpu_percent", own_load}}; };
+  options.other_nodes = [this] { return board->loads(); };
+  gate_manager_actor gates;
+  auto start_gates = [&] {
+    gates = system_.spawn(gate_manager, options, links.scheduler, std::vector{links.replica});
+    spawned_.push_back(caf::actor_cast<caf::actor>(gates));
+  };
+  auto set_loads = [&](double here, double there) {
+    own_load = here;
+    resource_state load;
+    load.monitor = node_load_monitor;
+    load.readings = {{"cpu_percent", there, "", health_status::healthy, {}, time(), ""}};
+    ask<watch_orders>(manager, watch_report{"there", 0, false, {load}, {}});
+    pass(2s);
+  };
+  auto submit_on = [&](const std::string& node) {
+    return submit("work",
+                  [&](task_spec& x) {
+                    x.required_gates = {"calm"};
+                    x.on_closed_gate = gate_policy::wait;
+                    x.cancel_on_gate_close = true;
+                    x.placement.node = node;
+                  })
+      .id;
+  };
+  auto is_open = [&] { return ask<gates_reply>(gates, gates_request{}).gates.at(0).open; };
+  start_gates();
+  auto here = offer("noop", 5);
+  caf::anon_send(links.scheduler, node_capacity{"there", 5, 4, 4'096, {}});
+  auto there = offer("noop", 5, "there");
+  gate_definition calm;
+  calm.kind = gate_kind::health;
+  calm.closes_while = {"cpu_percent", comparison::above, 90, 5, 0ms};
+  ask<gate_record>(gates, set_gate_request{"calm", calm, {}, {}, {}});
+  set_loads(10, 99);
+  auto pinned = submit_on("there");
+  submit_on("");
+  submit_on("");
+  EXPECT_EQ(take_assigned(here).size(), 2u);
+  EXPECT_EQ(ask<why_reply>(gateway_handle, why_request{pinned}).sentence,
+            "It waits for the gate calm, which is closed on node there.");
+  caf::anon_send_exit(gates, caf::exit_reason::kill);
+  start_gates();
+  set_loads(10, 88);
+  EXPECT_TRUE(take_assigned(there).empty()) << "within the margin, also for a new leader";
+  set_loads(99, 10);
+  EXPECT_TRUE(is_open());
+  EXPECT_EQ(take_assigned(there).size(), 1u);
+  EXPECT_EQ(take_stops(here).size(), 2u);
+  EXPECT_TRUE(take_stops(there).empty());
+  set_loads(99, 99);
+  EXPECT_FALSE(is_open());
+  ask<gate_record>(gates, remove_gate_request{"calm"});
+  submit_on("here");
+  EXPECT_EQ(take_assigned(here).size(), 1u);
 }
 
 } // namespace overwatch::test

@@ -20,7 +20,11 @@ protected:
   void take(const probe_finding& x) {
     time.now += 10s;
     time.steady += 10s;
-    resource.take(x, rules, time);
+    resource.take(x, rules, time, checks);
+  }
+
+  static probe_finding refused() {
+    return {"/srv", {{"up", 0, "bool", {}}, {"used_percent", std::nullopt, "%", {}}}, "connection refused"};
   }
 
   static probe_finding used(std::optional<double> percent) {
@@ -30,8 +34,46 @@ protected:
 
   limit_rules rules{{metric_rule{"used_percent", {comparison::above, 90, 95, std::nullopt, 0ms}, {}}}, {}, "UTC"};
   look_time time{timestamp{1'800'000'000s}, std::chrono::steady_clock::time_point{1h}};
+  uint32_t checks = 1;
   judged_resource resource;
 };
+
+TEST_F(JudgedResourceTest, OnlyConsecutiveFailuresCount) {
+  checks = 5;
+  for (const auto& bad : {refused(), used(99)}) {
+    for (int round = 0; round < 2; ++round) {
+      take(used(10));
+      for (int i = 0; i < 4; ++i) {
+        take(bad);
+        EXPECT_EQ(resource.state().status, health_status::healthy);
+        EXPECT_EQ(resource.state().problem, "");
+      }
+    }
+    take(bad);
+    EXPECT_EQ(resource.state().status, bad.problem.empty() ? health_status::critical : health_status::unhealthy);
+  }
+}
+
+TEST_F(JudgedResourceTest, FailedCheckHasToLastAsLongAsUp) {
+  rules = {{metric_rule{"up", {comparison::below, std::nullopt, 0.5, std::nullopt, 1min}, {}}}, {}, "UTC"};
+  for (int i = 0; i < 6; ++i) {
+    take(refused());
+    EXPECT_EQ(resource.state().status, health_status::healthy);
+  }
+  take(refused());
+  EXPECT_EQ(resource.state().problem, "connection refused");
+}
+
+TEST_F(JudgedResourceTest, KnownFailureNeedsNoNewConfirmation) {
+  checks = 3;
+  resource = judged_resource{{"", "filesystem", "/srv", "", health_status::unhealthy, {}, {}, "connection refused"}};
+  take(refused());
+  EXPECT_EQ(resource.state().status, health_status::unhealthy);
+  metric_reading lost{"used_percent", std::nullopt, "%", health_status::no_data, {}, {}, ""};
+  resource = judged_resource{{"", "filesystem", "/srv", "", health_status::no_data, {lost}, {}, ""}};
+  take(used(99));
+  EXPECT_EQ(resource.state().status, health_status::critical);
+}
 
 TEST_F(JudgedResourceTest, IsAsBadAsItsWorstReading) {
   auto x = used(92);

@@ -84,8 +84,8 @@ TEST_F(NodeViewTest, IsNotGoneWhileAnotherMonitorSeesIt) {
   report();
   view.put_all("disks", {});
   EXPECT_TRUE(report().gone.empty());
-  EXPECT_TRUE(view.remove(disk("sda", 10, health_status::healthy, "root")));
-  EXPECT_FALSE(view.remove(disk("sda", 10, health_status::healthy, "root")));
+  EXPECT_TRUE(view.put_all("root", {}));
+  EXPECT_FALSE(view.put_all("root", {}));
   EXPECT_EQ(report().gone.size(), 1u);
 }
 

@@ -31,6 +31,9 @@ protected:
     book = std::make_unique<health_book>(std::move(x));
     for (const auto& [name, document] : monitors)
       book->monitor_changed(name, document, now);
+    book->store_pushed();
+    for (const auto& [name, value] : pushed)
+      EXPECT_TRUE(book->load_pushed(value, now));
     for (const auto& node : nodes)
       book->plan().expect(node.first);
     for (const auto& [name, what] : silences)
@@ -120,10 +123,11 @@ protected:
 
   void apply(const command& x) {
     if (const auto* put = std::get_if<put_command>(&x)) {
+      auto& stored = put->kind == document_kind::alert ? documents : pushed;
       if (put->value)
-        documents[put->name] = *put->value;
+        stored[put->name] = *put->value;
       else
-        documents.erase(put->name);
+        stored.erase(put->name);
       return;
     }
     const auto& task = std::get<submit_command>(x).task;
@@ -176,6 +180,7 @@ protected:
   std::map<std::string, monitor_document> monitors;
   std::map<std::string, silence> silences;
   std::map<std::string, std::string> documents;
+  std::map<std::string, std::string> pushed;
   std::vector<submission> tasks;
   std::set<std::string> keys;
   std::vector<notification> written;

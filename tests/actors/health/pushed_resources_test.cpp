@@ -11,11 +11,11 @@ using namespace std::chrono_literals;
 class PushedResourcesTest : public ::testing::Test {
 protected:
   void advance(milliseconds duration) {
-    time.now += duration;
-    time.steady += duration;
-    auto lapse = pushed.pass_time(time);
-    missed = std::move(lapse.missed);
-    forgotten = std::move(lapse.forgotten);
+    now += duration;
+    auto changes = pushed->pass_time(now, [this](const auto&) { return has_open_alert; });
+    missed = std::move(changes.changed);
+    forgotten = std::move(changes.expired);
+    forgotten.insert(forgotten.end(), changes.orphaned.begin(), changes.orphaned.end());
   }
 
   static pushed_metric value(const std::string& id, double number, std::optional<metric_limits> limits = {}) {
@@ -34,35 +34,50 @@ protected:
   }
 
   resource_state push(const pushed_metric& x) {
-    auto result = pushed.push({x}, time, history);
+    auto result = pushed->push({x}, now);
     EXPECT_TRUE(result) << describe(result.error()).message;
-    return result ? result->at(0) : resource_state{};
+    if (!result)
+      return {};
+    history.insert(history.end(), result->samples.begin(), result->samples.end());
+    must_commit = result->must_commit;
+    return result->resources.at(0);
   }
 
   failure refusal(const std::vector<pushed_metric>& x) {
-    auto result = pushed.push(x, time, history);
+    auto result = pushed->push(x, now);
     return result ? failure{} : describe(result.error());
   }
 
   void watch(monitor_kind kind, const std::string& monitor, const std::string& target = {}, double warning = 10) {
-    monitor_record record;
-    record.name = monitor;
-    record.definition.kind = kind;
-    record.definition.target = target;
-    record.definition.interval = 5min;
-    record.definition.limits = {{"depth", above(warning), {}}};
-    monitors[monitor] = record;
-    forgotten = pushed.set_monitors(monitors, time);
+    auto definition = std::make_shared<monitor_definition>();
+    definition->kind = kind;
+    definition->target = target;
+    definition->interval = interval;
+    definition->options = options;
+    definition->limits = {{"depth", above(warning), {}}};
+    monitors.set(monitor, monitor_document{std::move(definition), {}, now});
+    advance(0ms);
+  }
+
+  /// Takes the changed documents, and confirms that they are committed.
+  std::vector<put_command> commit() {
+    auto documents = pushed->take_changed(100);
+    pushed->take_changed(100);
+    return documents;
   }
 
   static metric_limits above(double warning) { return {comparison::above, warning, std::nullopt, std::nullopt, 0ms}; }
 
-  look_time time{timestamp{1'800'000'000s}, std::chrono::steady_clock::time_point{1h}};
-  pushed_resources pushed{"here"};
-  std::map<std::string, monitor_record> monitors;
-  std::vector<series_sample> history;
+  timestamp now{1'800'000'000s};
+  milliseconds interval = 5min;
+  std::map<std::string, std::string> options;
+  monitor_book monitors;
+  std::optional<pushed_resources> pushed{std::in_place, "here", monitors};
+  bool has_open_alert = false;
+  bool must_commit = false;
+  std::vector<pushed_metric> history;
   std::vector<resource_state> missed;
-  std::vector<resource_state> forgotten;
+  std::vector<pushed_resources::key> forgotten;
 };
 
 TEST_F(PushedResourcesTest, NeedsNoMonitorAndRemembersItsLimits) {
@@ -109,20 +124,76 @@ TEST_F(PushedResourcesTest, WhoNeverReportedIsMissed) {
 
 TEST_F(PushedResourcesTest, TimeOfWhatMovesDoesNotBeginAnew) {
   watch(monitor_kind::heartbeat, "backup");
-  monitors["backup"].resources = {push(sign_of_life("backup"))};
+  push(sign_of_life("backup"));
+  auto stored = commit().at(0).value.value();
   advance(4min);
-  pushed = pushed_resources{"there"};
-  pushed.set_monitors(monitors, time);
-  advance(59s);
+  pushed.emplace("there", monitors);
+  ASSERT_TRUE(pushed->load(stored, now));
+  advance(0s);
+  EXPECT_EQ(missed.at(0).node, "there");
+  advance(89s);
+  EXPECT_TRUE(missed.empty()) << "the stored time may lag by 30 s";
+  advance(1s);
+  EXPECT_EQ(missed.size(), 1u);
+}
+
+TEST_F(PushedResourcesTest, OnlyEssentialChangesWaitForACommit) {
+  push(value("mail", 1, above(5)));
+  EXPECT_TRUE(must_commit);
+  pushed->take_changed(100);
+  push(value("mail", 2));
+  EXPECT_TRUE(must_commit) << "the threshold is not committed yet";
+  commit();
+  push(value("mail", 3, above(5)));
+  EXPECT_FALSE(must_commit);
+  push(value("mail", 7));
+  EXPECT_TRUE(must_commit);
+  watch(monitor_kind::heartbeat, "backup");
+  push(sign_of_life("backup"));
+  commit();
+  advance(29s);
+  push(sign_of_life("backup"));
+  EXPECT_FALSE(must_commit);
+  advance(2s);
+  push(sign_of_life("backup"));
+  EXPECT_TRUE(must_commit);
+}
+
+TEST_F(PushedResourcesTest, FailuresOptionCountsPushesAndIntervals) {
+  options = {{"failures", "2"}};
+  watch(monitor_kind::custom, "mail");
+  EXPECT_EQ(push(value("mail", 11)).status, health_status::healthy);
+  EXPECT_EQ(push(value("mail", 11)).status, health_status::degraded);
+  watch(monitor_kind::heartbeat, "backup");
+  advance(599s);
   EXPECT_TRUE(missed.empty());
   advance(1s);
   EXPECT_EQ(missed.size(), 1u);
 }
 
+TEST_F(PushedResourcesTest, ClockStepKeepsTheDeadline) {
+  watch(monitor_kind::heartbeat, "backup");
+  pushed->move_times(24h);
+  advance(24h + 299s);
+  EXPECT_TRUE(missed.empty());
+  advance(1s);
+  EXPECT_EQ(missed.size(), 1u);
+}
+
+TEST_F(PushedResourcesTest, IsKeptWhileItHasAnOpenAlert) {
+  push(value("mail", 7, above(5)));
+  has_open_alert = true;
+  advance(48h);
+  EXPECT_TRUE(forgotten.empty());
+  has_open_alert = false;
+  advance(1h);
+  EXPECT_EQ(forgotten.size(), 1u);
+  EXPECT_FALSE(commit().at(0).value) << "its document is removed";
+}
+
 TEST_F(PushedResourcesTest, WhatIsMissedIsNotForgottenAtOnce) {
+  interval = 48h;
   watch(monitor_kind::heartbeat, "backups", "backup-*");
-  monitors["backups"].definition.interval = 48h;
-  pushed.set_monitors(monitors, time);
   push(sign_of_life("backup-1"));
   advance(48h);
   EXPECT_EQ(missed.size(), 1u);
@@ -139,31 +210,33 @@ TEST_F(PushedResourcesTest, IsForgottenAfterADayWithoutAWord) {
   EXPECT_TRUE(forgotten.empty());
   advance(1h);
   ASSERT_EQ(forgotten.size(), 1u);
-  EXPECT_EQ(forgotten[0].resource_id, "mail");
-  EXPECT_FALSE(pushed.next());
+  EXPECT_EQ(forgotten[0].second, "mail");
+  EXPECT_FALSE(pushed->next());
 }
 
 TEST_F(PushedResourcesTest, GoesWithItsMonitor) {
   push(value("mail", 7));
   watch(monitor_kind::custom, "mail");
-  EXPECT_EQ(forgotten.size(), 1u) << "it has a monitor now";
+  EXPECT_TRUE(forgotten.empty());
+  EXPECT_EQ(missed.at(0).monitor, "mail");
   push(value("mail", 7));
   watch(monitor_kind::custom, "mail", {}, 5);
   EXPECT_TRUE(forgotten.empty()) << "only its limits changed";
   EXPECT_EQ(push(value("mail", 7)).status, health_status::degraded);
-  forgotten = pushed.set_monitors({}, time);
+  monitors.set("mail", std::nullopt);
+  advance(0s);
   EXPECT_EQ(forgotten.size(), 1u);
 }
 
 TEST_F(PushedResourcesTest, WhatComesLateIsHistoryOnly) {
   push(value("mail", 7, above(5)));
   auto late = value("mail", 1);
-  late.time = time.now - 1min;
+  late.time = now - 1min;
   EXPECT_EQ(push(late).readings.at(0).value, 7);
   EXPECT_EQ(history.back().time, late.time);
-  late.time = time.now + 1h;
+  late.time = now + 1h;
   push(late);
-  EXPECT_EQ(history.back().time, time.now) << "nothing is from the future";
+  EXPECT_EQ(history.back().time, now) << "nothing is from the future";
 }
 
 TEST_F(PushedResourcesTest, RefusedPushChangesNothing) {
@@ -177,8 +250,8 @@ TEST_F(PushedResourcesTest, RefusedPushChangesNothing) {
   for (size_t i = 0; i < many.size(); ++i)
     many[i].metric = std::to_string(i);
   EXPECT_EQ(refusal(many).field, "/metrics/100/metric");
-  EXPECT_TRUE(history.empty());
-  EXPECT_FALSE(pushed.next());
+  EXPECT_FALSE(pushed->has_changes());
+  EXPECT_FALSE(pushed->next());
   many.pop_back();
   EXPECT_FALSE(refusal(many));
   EXPECT_FALSE(refusal(many)) << "the same again";

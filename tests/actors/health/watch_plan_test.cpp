@@ -55,7 +55,7 @@ TEST_F(WatchPlanTest, ResourcesOfNodesAreLookedAtThereAndOthersOnce) {
   using nodes = std::set<std::string>;
   EXPECT_EQ(who_looks("disk"), (nodes{"n1", "n2", "n3"}));
   EXPECT_EQ(who_looks("far"), nodes{"n2"});
-  EXPECT_EQ(who_looks("beat"), nodes{"n1"}) << "values of programs come in there";
+  EXPECT_EQ(who_looks("beat"), nodes{}) << "the health manager evaluates pushes";
   EXPECT_EQ(who_looks("web").size(), 1u);
   EXPECT_EQ(who_looks("task_queue").size(), 1u);
 }

@@ -235,38 +235,48 @@ TEST_F(WatcherTest, TrialSaysWhatIsWrong) {
   EXPECT_EQ(reply.resources.at(0).problem, "no answer for 6 s");
 }
 
-TEST_F(WatcherTest, PushIsJudgedKeptAndReported) {
+TEST_F(WatcherTest, PushedValuesAreRecordedAndExportedWhileTheirManagerLives) {
   start();
-  pushed_metric x;
-  x.resource_id = "mail";
-  x.metric = "depth";
-  x.value = 12;
-  x.limits = metric_limits{comparison::above, 10, 20, std::nullopt, 0ms};
-  auto reply = ask<resources_state_reply>(push_metrics_request{{x}});
-  EXPECT_EQ(reply.resources.at(0).status, health_status::degraded);
-  advance(300ms);
-  EXPECT_EQ(known("mail")->status, health_status::degraded);
+  ask<resources_state_reply>(push_metrics_request{{{"custom", "mail", "depth", 12, {}, std::nullopt, time()}}});
   EXPECT_EQ(ask<series_reply>(series_request{"custom", "mail", "depth", {}, {}, {}}).points.size(), 1u);
-  advance(24h, 10s);
-  advance(1s);
-  EXPECT_FALSE(known("mail"));
+  auto sender = system_.spawn([this](caf::event_based_actor* self) -> caf::behavior {
+    self->send(handle, pushed_update{{{"", "custom", "mail", "here", health_status::degraded, {}, time(), ""}}, {}});
+    return {[](int) {}};
+  });
+  settle();
+  EXPECT_FALSE(ask<metrics_reply>(metrics_request{}).families.empty());
+  caf::anon_send_exit(sender, caf::exit_reason::kill);
+  settle();
+  EXPECT_TRUE(ask<metrics_reply>(metrics_request{}).families.empty());
 }
 
-TEST_F(WatcherTest, MissedHeartbeatIsReportedAtOnce) {
-  monitor_record backup;
-  backup.name = "backup";
-  backup.definition.kind = monitor_kind::heartbeat;
-  backup.definition.interval = 5min;
-  manager.monitors = {backup};
+TEST_F(WatcherTest, FailureThatMayStartARepairIsCheckedAgainSoon) {
+  auto repaired = filesystem("/srv");
+  repaired.definition.interval = 1h;
+  repaired.definition.repair.task.spec = std::make_shared<task_spec>();
+  manager.monitors = {repaired};
+  set("/srv", 99);
   start();
-  pushed_metric word;
-  word.resource_id = "backup";
+  advance(2s);
+  EXPECT_EQ(known("/srv")->status, health_status::healthy);
+  advance(3s);
+  EXPECT_EQ(known("/srv")->status, health_status::critical);
+  advance(20s);
+  EXPECT_EQ(things.by_target["/srv"].looks, 2u);
+}
+
+TEST_F(WatcherTest, HangsCountAsFailures) {
+  auto patient = filesystem("/mnt");
+  patient.definition.options = {{"failures", "5"}};
+  manager.monitors = {patient};
+  set("/mnt", 50);
+  start();
+  advance(20s);
+  things.by_target["/mnt"].hangs = true;
+  advance(30s);
+  EXPECT_EQ(known("/mnt")->status, health_status::healthy);
   advance(1min);
-  ask<resources_state_reply>(push_metrics_request{{word}});
-  advance(299s);
-  EXPECT_EQ(known("backup")->status, health_status::healthy);
-  advance(1500ms);
-  EXPECT_EQ(known("backup")->status, health_status::unhealthy);
+  EXPECT_EQ(known("/mnt")->status, health_status::unhealthy);
 }
 
 TEST_F(WatcherTest, HistoryGetsEachValueOnce) {

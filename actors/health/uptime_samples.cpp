@@ -1,0 +1,33 @@
+#include "actors/health/uptime_samples.hpp"
+
+#include "messages/uptime.hpp"
+
+namespace overwatch {
+
+namespace {
+
+bool counts_as_down(const resource_state& x) {
+  return x.status == health_status::critical || x.status == health_status::unhealthy || !x.problem.empty();
+}
+
+} // namespace
+
+std::vector<pushed_metric> uptime_samples(const monitor_book& monitors, const resource_book& resources,
+                                          const watch_plan& plan, timestamp now) {
+  std::map<std::string_view, bool> down;
+  for (const auto& [key, x] : resources.all()) {
+    const auto* monitor = monitors.find(x.state.monitor);
+    if (monitor == nullptr || monitor->paused || x.missed_since || (!x.pushed && plan.is_away(x.state.node)))
+      continue;
+    auto& is_down = down[x.state.monitor];
+    is_down = is_down || counts_as_down(x.state);
+  }
+  std::vector<pushed_metric> result;
+  result.reserve(down.size());
+  for (const auto& [name, is_down] : down)
+    result.push_back(
+      {uptime_resource_type, std::string{name}, uptime_metric, is_down ? 0.0 : 100.0, "%", std::nullopt, now});
+  return result;
+}
+
+} // namespace overwatch

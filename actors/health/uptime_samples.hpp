@@ -1,0 +1,15 @@
+#pragma once
+
+#include "actors/health/resource_book.hpp"
+#include "actors/health/watch_plan.hpp"
+
+namespace overwatch {
+
+inline constexpr auto uptime_sample_interval = std::chrono::seconds{10};
+
+/// One sample for each monitor: 0 % while any of its resources is unhealthy, critical or cannot be checked, otherwise
+/// 100 %. A monitor that is paused, or has no current state, has no sample.
+std::vector<pushed_metric> uptime_samples(const monitor_book& monitors, const resource_book& resources,
+                                          const watch_plan& plan, timestamp now);
+
+} // namespace overwatch
