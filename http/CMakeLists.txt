@@ -20,6 +20,7 @@ overwatch_library(http
     socketio/random_id.cpp socketio/routes.cpp socketio/session.cpp head_reader.cpp door_guard.cpp task_types.cpp trace_context.cpp
     definitions.cpp
     worker_reports.cpp
+    heartbeat_ping.cpp monitor_uptime.cpp
   LINK overwatch::config overwatch::messages overwatch::text dep::json dep::civetweb dep::zlib dep::zstd)
 target_link_libraries(overwatch_http PRIVATE dep::date dep::sodium)
 

@@ -1,11 +1,14 @@
 #include "config/text/address.hpp"
 #include "http/definitions.hpp"
+#include "http/heartbeat_ping.hpp"
 #include "http/json_text.hpp"
 #include "http/monitor_json.hpp"
 #include "http/monitor_limits.hpp"
+#include "http/monitor_uptime.hpp"
 #include "http/service.hpp"
 #include "http/task_json.hpp"
 #include "http/task_reader.hpp"
+#include "messages/heartbeat.hpp"
 
 #include <algorithm>
 
@@ -187,6 +190,7 @@ std::optional<response> read_monitor(service& s, const request& x, std::string n
                    : "there is no monitor \"" + name.substr(0, limits::name_bytes) + "\"; a new one needs its kind",
                  nullptr, {monitor_kind_names.begin(), monitor_kind_names.end()});
   }
+  out.definition.options.erase(ping_token_option); // the health manager keeps it
   read_object({value, root, errors}, monitor_rules, out);
   if (in_path && !out.name.empty() && out.name != name)
     errors.add(root.child("name"), "value_error", "the path names another monitor; leave it out");
@@ -210,7 +214,10 @@ void append_repair(std::string& out, const repair_plan& x) {
     .close();
 }
 
-void append_monitor(std::string& out, const monitor_record& x) {
+// `uptime` may be null.
+void append_monitor(std::string& out, monitor_record x, const caller& who, uptime_reader* uptime) {
+  const auto ping_path = ping_path_for(x, who);
+  x.definition.options.erase(ping_token_option);
   const auto& definition = x.definition;
   object_writer json{out};
   json.text("name", x.name)
@@ -228,6 +235,9 @@ void append_monitor(std::string& out, const monitor_record& x) {
     .text_or_null("by", x.by)
     .time("created_at", x.created_at == timestamp{} ? std::nullopt : std::optional{x.created_at})
     .text("status", name_of(worst_of(x.resources)));
+  json.text_or_null("ping_path", ping_path);
+  if (uptime != nullptr)
+    json.raw("uptime", uptime->read(x));
   append_resources(json.member("resources"), x.resources);
   json.close();
 }
@@ -244,11 +254,12 @@ response refused_definition(const caf::error& error) {
   return error_response(to_problem(x));
 }
 
-response monitor_response(const caf::expected<monitor_record>& monitor) {
+response monitor_response(const caf::expected<monitor_record>& monitor, const caller& who,
+                          uptime_reader* uptime = nullptr) {
   if (!monitor)
     return error_response(monitor.error());
   response out;
-  append_monitor(out.body, *monitor);
+  append_monitor(out.body, *monitor, who, uptime);
   return out;
 }
 
@@ -261,14 +272,21 @@ response resources_response(const resources_state_reply& reply) {
   return out;
 }
 
-response list_monitors(service& s, const request&) {
+response list_monitors(service& s, const request& x) {
+  error_list errors;
+  bool with_uptime = false;
+  x.parameters.read_boolean("uptime", with_uptime, errors);
+  if (!errors.empty())
+    return error_response(errors);
   auto reply = s.ask<monitors_reply>(monitors_request{});
   if (!reply)
     return error_response(reply.error());
   response out;
   object_writer json{out.body};
   auto& list = json.member("monitors");
-  append_array(list, reply->monitors, [&](const monitor_record& x) { append_monitor(list, x); });
+  uptime_reader uptime{s};
+  append_array(list, reply->monitors,
+               [&](const monitor_record& one) { append_monitor(list, one, x.who, with_uptime ? &uptime : nullptr); });
   json.close();
   return out;
 }
@@ -279,7 +297,8 @@ response get_monitor(service& s, const request& x) {
     return error_response(reply.error());
   if (reply->monitors.empty())
     return error_response(404, "not_found", "no monitor has the name \"" + x.values.front() + "\"");
-  return monitor_response(std::move(reply->monitors.front()));
+  uptime_reader uptime{s};
+  return monitor_response(std::move(reply->monitors.front()), x.who, &uptime);
 }
 
 response put_monitor(service& s, const request& x) {
@@ -288,12 +307,12 @@ response put_monitor(service& s, const request& x) {
     return std::move(*error);
   auto stored = put_definition(
     s, x, put_monitor_request{x.values.front(), std::move(body.definition), author(x.who, std::move(body.by))});
-  return stored ? monitor_response(stored) : refused_definition(stored.error());
+  return stored ? monitor_response(stored, x.who) : refused_definition(stored.error());
 }
 
 response remove_monitor(service& s, const request& x) {
   return monitor_response(
-    s.ask<monitor_record>(remove_monitor_request{x.values.front(), author(x.who, x.parameters.text("by"))}));
+    s.ask<monitor_record>(remove_monitor_request{x.values.front(), author(x.who, x.parameters.text("by"))}), x.who);
 }
 
 response try_monitor(service& s, const request& x) {
@@ -393,14 +412,21 @@ response push_values(service& s, const request& x) {
 } // namespace
 
 std::vector<route> monitor_routes() {
+  auto ping = [](std::string_view method, std::string_view pattern) { // the audit log must not hold tokens
+    return route{method, pattern, needs::nothing, "", ping_heartbeat, body_size::usual, last_segment::one, audited::no};
+  };
   return {
-    {"GET", "/api/overwatch/monitors", needs::viewer, "", list_monitors},
+    {"GET", "/api/overwatch/monitors", needs::viewer, "uptime", list_monitors},
     {"GET", "/api/overwatch/monitors/{name}", needs::viewer, "", get_monitor},
     {"PUT", "/api/overwatch/monitors/{name}", needs::operator_, "dry_run", definition_handler<put_monitor>},
     {"DELETE", "/api/overwatch/monitors/{name}", needs::operator_, "by", remove_monitor},
     {"POST", "/api/overwatch/monitors/test", needs::operator_, "", try_monitor},
     {"POST", "/api/overwatch/monitors/values", needs::operator_, "", push_values, body_size::usual, last_segment::one,
      audited::no},
+    ping("GET", "/api/overwatch/ping/{name}/{token}"),
+    ping("POST", "/api/overwatch/ping/{name}/{token}"),
+    ping("GET", "/api/overwatch/ping/{name}/{token}/{signal}"),
+    ping("POST", "/api/overwatch/ping/{name}/{token}/{signal}"),
   };
 }
 

@@ -40,18 +40,32 @@ table::cell state_of_monitor(const json::value& monitor) {
 }
 
 exit_code list_monitors(const command_context& context) {
-  const auto reply = context.client().request("GET", "/monitors");
+  auto reply = context.client().send("GET", "/monitors?uptime=true");
+  if (!reply.good()) // the previous release has no such parameter
+    reply = context.client().request("GET", "/monitors");
   return answer(context, reply, [&](const json::value& content) {
-    table result{{{"MONITOR"},
-                  {"STATUS", false, true},
-                  {"KIND", false, true, 2},
-                  {"TARGET", false, false, 1},
-                  {"RESOURCES", true, true, 3},
-                  {"NOTE"}}};
-    for (const auto& monitor : list_of(content, "monitors"))
-      result.add({text_of(monitor, "name"), state_of_monitor(monitor), text_of(monitor, "kind"),
-                  text_of(monitor, "target"), std::to_string(list_of(monitor, "resources").size()),
-                  note_of_monitor(monitor)});
+    const auto& monitors = list_of(content, "monitors");
+    const auto has_uptime = !monitors.empty() && find_field(monitors.front(), "uptime") != nullptr;
+    std::vector<table::column> columns{{"MONITOR"},
+                                       {"STATUS", false, true},
+                                       {"KIND", false, true, 2},
+                                       {"TARGET", false, false, 1},
+                                       {"RESOURCES", true, true, 3},
+                                       {"NOTE"}};
+    if (has_uptime)
+      columns.insert(columns.end() - 1, table::column{"UPTIME 1D 30D 1Y", false, true, 1});
+    table result{std::move(columns)};
+    for (const auto& monitor : monitors) {
+      std::vector<table::cell> cells{text_of(monitor, "name"),
+                                     state_of_monitor(monitor),
+                                     text_of(monitor, "kind"),
+                                     text_of(monitor, "target"),
+                                     std::to_string(list_of(monitor, "resources").size()),
+                                     note_of_monitor(monitor)};
+      if (has_uptime)
+        cells.insert(cells.end() - 1, table::cell{uptime_text(monitor)});
+      result.add(std::move(cells));
+    }
     if (result.empty())
       context.console.out << "no monitors\n";
     else
@@ -61,7 +75,8 @@ exit_code list_monitors(const command_context& context) {
 
 exit_code show_monitor(const command_context& context, const std::string& name) {
   const auto reply = context.client().request("GET", monitor_path(name));
-  return answer(context, reply, [&](const json::value& monitor) { print_monitor(context.console, monitor); });
+  return answer(context, reply,
+                [&](const json::value& monitor) { print_monitor(context.console, monitor, context.client().url()); });
 }
 
 exit_code put_monitor(const command_context& context, const std::string& name, const json::object& body) {

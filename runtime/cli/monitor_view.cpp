@@ -8,6 +8,7 @@
 
 #include <boost/json.hpp>
 #include <ostream>
+#include <sstream>
 
 namespace overwatch::cli {
 
@@ -147,7 +148,23 @@ void print_resources(const console& console, const boost::json::array& resources
     result.print(console);
 }
 
-void print_monitor(const console& console, const boost::json::value& monitor) {
+std::string uptime_text(const boost::json::value& monitor) {
+  const auto* uptime = find_field(monitor, "uptime");
+  if (uptime == nullptr || !uptime->is_object())
+    return {};
+  std::ostringstream text;
+  for (const auto* period : {"day", "month", "year"}) {
+    if (text.tellp() > 0)
+      text << ' ';
+    if (const auto percent = number_of(*uptime, period))
+      text << *percent << '%';
+    else
+      text << '-';
+  }
+  return text.str();
+}
+
+void print_monitor(const console& console, const boost::json::value& monitor, const std::string& node_url) {
   const auto& resources = list_of(monitor, "resources");
   fact_list facts;
   facts.add("monitor", text_of(monitor, "name"));
@@ -160,6 +177,10 @@ void print_monitor(const console& console, const boost::json::value& monitor) {
     facts.add("status", resources.empty() ? "nobody has looked yet" : status_text(monitor),
               colour_of_health(text_of(monitor, "status")));
   facts.add("looks every", format_duration(number_of(monitor, "interval").value_or(0)));
+  if (const auto uptime = uptime_text(monitor); !uptime.empty())
+    facts.add("uptime", uptime + " (day, month, year)");
+  if (const auto path = text_of(monitor, "ping_path"); !path.empty())
+    facts.add("ping URL", node_url + path);
   facts.add("options", options_text(monitor));
   facts.add("node", text_of(monitor, "node"));
   add_thresholds(facts, monitor);

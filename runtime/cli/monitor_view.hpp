@@ -19,6 +19,9 @@ std::string trouble_of(const boost::json::value& resource);
 /// All readings of some resources.
 void print_resources(const console& console, const boost::json::array& resources);
 
-void print_monitor(const console& console, const boost::json::value& monitor);
+void print_monitor(const console& console, const boost::json::value& monitor, const std::string& node_url);
+
+/// "99.95% 99.99% 100%": over a day, a month and a year. Empty if the monitor has no `uptime`.
+std::string uptime_text(const boost::json::value& monitor);
 
 } // namespace overwatch::cli

@@ -50,6 +50,17 @@ TEST(MonitorsTest, AreListedWithWhatIsWrong) {
                      "x        paused    system                               0\n");
 }
 
+TEST(MonitorsTest, ShowUptimeAndPingUrl) {
+  stub_node node;
+  const std::string backup = R"({"name":"backup","kind":"heartbeat","target":"","status":"healthy","resources":[],
+    "ping_path":"/api/overwatch/ping/backup/t","uptime":{"day":100,"month":99.951,"year":null}})";
+  node.on("GET /monitors?uptime=true", {200, R"({"monitors":[)" + backup + "]}"});
+  node.on("GET /monitors/backup", {200, backup});
+  EXPECT_THAT(run_command({"monitors", "--url", node.url()}).out, HasSubstr("100% 99.951% -"));
+  EXPECT_THAT(run_command({"monitors", "show", "backup", "--url", node.url()}).out,
+              HasSubstr(node.url() + "/api/overwatch/ping/backup/t\n"));
+}
+
 TEST(MonitorsTest, ShowSaysWhatIsBadAndWhatIsDone) {
   stub_node node;
   node.on("GET /monitors/web", {200, web});

@@ -1,5 +1,6 @@
 #include "http/door.hpp"
 #include "http/router.hpp"
+#include "messages/heartbeat.hpp"
 #include "tests/http/server_fixture.hpp"
 
 #include <filesystem>
@@ -157,6 +158,39 @@ TEST_F(DoorTest, StrangersAndRevokedKeysGetNothingButTheRefusal) {
     }
   }
   EXPECT_EQ(fetch(server->port(), "GET", "/no/such/path", {}, elsewhere).status, 401);
+}
+
+TEST_F(DoorTest, PingUrlNeedsNoKeyAndIsShownOnlyToThoseWhoMayPush) {
+  add_key("limited", access_role::operator_).limits.task_types = {"build"};
+  auto& nightly = node->monitors["night run"];
+  nightly.name = "night run";
+  nightly.definition.kind = monitor_kind::heartbeat;
+  nightly.definition.target = "backup";
+  nightly.definition.options = {{ping_token_option, "s3cret"}};
+  start();
+  for (const auto* path : {"/monitors", "/monitors/night%20run"}) {
+    for (const auto* key : {"viewer", "limited"}) {
+      auto reply = call("GET", path, {}, bearer(key));
+      EXPECT_THAT(reply.body, HasSubstr(R"("ping_path":null)"));
+      EXPECT_THAT(reply.body, testing::Not(HasSubstr("s3cret")));
+    }
+    EXPECT_THAT(call("GET", path, {}, bearer("operator")).body, HasSubstr("/api/overwatch/ping/night%20run/s3cret"));
+  }
+  const std::string url = "/ping/night%20run/s3cret";
+  for (const auto& wrong : {url + "x", url + "/256", url + "/-1", url + "/stop", std::string{"/ping/other/s3cret"}})
+    EXPECT_EQ(call("GET", wrong, {}, elsewhere).status, 404) << wrong;
+  EXPECT_EQ(call("GET", "/monitors", {}, elsewhere + bearer("s3cret")).status, 401);
+  EXPECT_EQ(call("GET", url, {}, elsewhere).status, 204);
+  for (const auto* signal : {"/start", "/fail", "/3"})
+    EXPECT_EQ(call("POST", url + signal, "output", elsewhere).status, 204);
+  EXPECT_THAT(call("GET", "/access/log", {}, bearer("admin")).body, testing::Not(HasSubstr("s3cret")));
+  const std::lock_guard lock{node->mutex};
+  std::vector<std::string> signals;
+  for (const auto& x : node->pushed)
+    signals.push_back(x.resource_type + '/' + x.resource_id + ' ' + x.metric);
+  EXPECT_THAT(signals, testing::ElementsAre("heartbeat/backup ", "heartbeat/backup ping:start",
+                                            "heartbeat/backup ping:fail", "heartbeat/backup ping:exit"));
+  EXPECT_EQ(node->pushed.back().value, 3);
 }
 
 TEST_F(DoorTest, PagesOfOtherSitesGetNothing) {

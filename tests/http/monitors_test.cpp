@@ -291,3 +291,12 @@ TEST_F(MonitorsTest, APushThatIsWrongBringsNothing) {
   many.back() = ']';
   EXPECT_THAT(call("POST", "/monitors/values", many).body, HasSubstr("1 to 1000 values"));
 }
+
+TEST_F(MonitorsTest, UptimeComesFromTheHistory) {
+  put(R"({"kind":"service"})");
+  const auto* uptime = R"("uptime":{"day":2.0,"month":2.0,"year":2.0})"; // the mean of the fake series
+  EXPECT_THAT(call("GET", "/monitors/web").body, HasSubstr(uptime));
+  EXPECT_THAT(call("GET", "/monitors?uptime=true").body, HasSubstr(uptime));
+  EXPECT_THAT(call("GET", "/monitors").body, testing::Not(HasSubstr("uptime")));
+  EXPECT_EQ(call("GET", "/monitors?uptime=perhaps").status, 422);
+}

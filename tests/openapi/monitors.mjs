@@ -37,6 +37,16 @@ export function monitorChecks({ api, call }) {
     await call("PUT", one, { values: ["root"], content: { repair: { task: { name: "n", task_type: "noop" } } } });
     await call("GET", one, { values: ["root"] });
     await call("GET", root + "/monitors");
+    await call("GET", root + "/monitors", { query: "uptime=true" });
+    const backup = await call("PUT", one, { values: ["backup"], content: { kind: "heartbeat", interval: "1h" } });
+    const token = backup.value.ping_path.split("/").pop();
+    for (const method of ["GET", "POST"])
+      for (const [path, rest] of [["", []], ["/{signal}", ["0"]]]) {
+        const ping = `${root}/ping/{name}/{token}${path}`;
+        await call(method, ping, { values: ["backup", token, ...rest], expect: 204 });
+        await call(method, ping, { values: ["backup", "wrong", ...rest], expect: 404 });
+      }
+    await call("DELETE", one, { values: ["backup"] });
     const wrong = [
       { ...whole, kind: "weather" },
       { ...whole, interval: 0.5 },
