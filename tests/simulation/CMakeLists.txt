@@ -22,6 +22,9 @@ overwatch_library(node_simulation LOOPS
     task_checker.cpp
     wire.cpp
     worker_cluster.cpp
+    health_checker.cpp
+    node_cluster_monitoring.cpp
+    simulated_monitoring.cpp
   LINK overwatch::simulation overwatch::test_support overwatch::actors)
 
 add_executable(simulation main.cpp)

@@ -29,6 +29,9 @@ enum class mutation {
   sleep_on,
   lease_asleep,
   believe_alone,
+  assume_healthy,
+  deliver_late,
+  repair_anywhere,
   trust_ids,
   ignore_worker_lease
 };

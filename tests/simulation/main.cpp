@@ -9,8 +9,8 @@
 #include <cstring>
 #include <map>
 
-/// Runs simulations of whole nodes, of the replicated log alone, or of attached workers: `simulation [--of
-/// nodes|log|workers] [--seeds N] [--from S]
+/// Runs simulations of whole nodes, or of the replicated log alone: `simulation [--of nodes|monitoring|log] [--seeds N]
+/// [--from S]
 /// [--with MISTAKE] [--verbose]`. A failing seed is printed and ends the program with 1; the same seed fails the same
 /// way again. A mistake is one of `mutation`: with it, seeds are to fail.
 int main(int argc, char** argv) {
@@ -32,6 +32,9 @@ int main(int argc, char** argv) {
                                                {"sleep_on", mutation::sleep_on},
                                                {"lease_asleep", mutation::lease_asleep},
                                                {"believe_alone", mutation::believe_alone},
+                                               {"assume_healthy", mutation::assume_healthy},
+                                               {"deliver_late", mutation::deliver_late},
+                                               {"repair_anywhere", mutation::repair_anywhere},
                                                {"trust_ids", mutation::trust_ids},
                                                {"ignore_worker_lease", mutation::ignore_worker_lease}};
   for (int i = 1; i < argc; ++i) {
@@ -49,17 +52,19 @@ int main(int argc, char** argv) {
       of.clear();
     }
   }
-  if (of != "nodes" && of != "log" && of != "workers") {
-    std::fprintf(stderr,
-                 "usage: simulation [--of nodes|log|workers] [--seeds N] [--from S] [--with MISTAKE] [--verbose]\n");
+  if (of != "nodes" && of != "monitoring" && of != "workers" && of != "log") {
+    std::fprintf(
+      stderr,
+      "usage: simulation [--of nodes|monitoring|workers|log] [--seeds N] [--from S] [--with MISTAKE] [--verbose]\n");
     return 2;
   }
   if (!verbose)
     overwatch::set_log_level(overwatch::severity::error);
+  auto kind = of == "monitoring" ? scenario::monitoring : scenario::tasks;
   auto run = [&](uint64_t seed) {
     if (of == "workers")
       return run_worker_cluster(seed, fault);
-    return of == "log" ? to_string(log_cluster{seed, fault}.run()) : to_string(node_cluster{seed, fault}.run());
+    return of == "log" ? to_string(log_cluster{seed, fault}.run()) : to_string(node_cluster{seed, fault, kind}.run());
   };
   auto report = [&](const std::string& line) {
     if (verbose)

@@ -28,12 +28,15 @@ std::string to_string(const cluster_report& x) {
          text(x.disk_faults, "disk faults") + text(x.slots, "slots of schedules") +
          text(x.closed_gates, "closed gates") + text(x.changes, "changes of members") +
          text(x.lost_disks, "lost disks") + text(x.sleeps, "sleeps") + text(x.answered, "answers") +
-         text(x.refused, "refusals") + text(x.current_reads, "current reads") + "history " + std::to_string(x.digest);
+         text(x.refused, "refusals") + text(x.current_reads, "current reads") + text(x.resolutions, "resolutions") +
+         text(x.repairs, "repairs") + "history " + std::to_string(x.digest);
 }
 
-node_cluster::node_cluster(uint64_t seed, mutation fault) : world_{seed}, clients_{world_} {
+node_cluster::node_cluster(uint64_t seed, mutation fault, scenario kind) : world_{seed}, clients_{world_} {
   auto& random = world_.random;
   world_.fault = fault;
+  if (kind == scenario::monitoring)
+    world_.health.emplace(world_.checker);
   world_.any_order = random.one_in(2);
   faulty_ = milliseconds{random.number(8'000, 25'000)};
   world_.net.faults.loss_one_in = random.one_in(3) ? 12 : 60;
@@ -474,6 +477,8 @@ cluster_report node_cluster::run() {
       throw broken_rule{"no cluster forms:" + describe()};
     advance();
   }
+  if (world_.health)
+    return run_monitoring();
   auto end = world_.time.now() + faulty_;
   while (world_.time.now() < end) {
     advance();

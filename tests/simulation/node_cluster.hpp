@@ -22,16 +22,20 @@ struct cluster_report {
   uint64_t slots = 0;   ///< of schedules, that were accounted for
   uint64_t changes = 0; ///< of members and leaders, asked for
   uint64_t lost_disks = 0;
-  uint64_t sleeps = 0; ///< of groups
+  uint64_t sleeps = 0;      ///< of groups
+  uint64_t resolutions = 0; ///< that were sent
+  uint64_t repairs = 0;
   uint64_t digest = 0; ///< of the history
 };
 
 std::string to_string(const cluster_report& x);
 
+enum class scenario : uint8_t { tasks, monitoring };
+
 /// A cluster of whole nodes with clients, in one thread. All that happens follows from the seed.
 class node_cluster {
 public:
-  explicit node_cluster(uint64_t seed, mutation fault = mutation::none);
+  explicit node_cluster(uint64_t seed, mutation fault = mutation::none, scenario kind = scenario::tasks);
 
   /// It forms, then everything goes wrong for a while, then all heals. Throws `broken_rule`.
   cluster_report run();
@@ -67,6 +71,14 @@ private:
   simulated_node* any_that_is_up();
   simulated_node* leader();
 
+  cluster_report run_monitoring();
+  template <class Reply, class Request>
+  void ask_until_done(const Request& what);
+  void set_up_monitors();
+  void change_monitored(bool lasting);
+  void disturb_monitoring();
+  void await_notifications();
+
   simulated_node& add_node(const std::string& name, std::vector<std::string> known);
   bool may_lose_a_disk() const;
   void lose_disk();
@@ -82,6 +94,7 @@ private:
   milliseconds gates_opened_{0};                          ///< the last time
   std::set<std::pair<std::string, partition_id>> asleep_; ///< leaders
   cluster_report report_;
+  std::shared_ptr<bool> orders_broken_ = std::make_shared<bool>(); ///< a bad value was acknowledged last
 };
 
 } // namespace overwatch::simulation

@@ -17,7 +17,8 @@ constexpr uint64_t batch = 8; ///< seeds of one process
 constexpr std::chrono::seconds usual_time{25};
 constexpr std::chrono::minutes time_for_mutation{4};
 constexpr uint64_t seeds_for_mutation = 1'000; ///< within which each mistake is found; most with the first
-constexpr uint64_t first_with_hasty = 495;     ///< a rare one: it is looked for near a seed that shows it
+constexpr uint64_t monitoring_seeds = 16;
+constexpr uint64_t first_with_hasty = 495; ///< a rare one: it is looked for near a seed that shows it
 
 // OVERWATCH_SIMULATION_SECONDS: another time for the seeds.
 std::chrono::seconds time_for_seeds() {
@@ -30,6 +31,21 @@ std::string run(uint64_t seed, mutation fault = mutation::none) { return to_stri
 std::string finds(mutation fault, uint64_t first = first_seed) {
   auto result = run_seeds(
     first, seeds_for_mutation, time_for_mutation, [&](uint64_t seed) { return run(seed, fault); }, {}, batch);
+  if (!result.failure)
+    return "";
+  std::cout << "found with seed " << result.failure->seed << "\n";
+  return result.failure->reason;
+}
+
+cluster_report run_monitoring(uint64_t seed, mutation fault = mutation::none) {
+  return node_cluster{seed, fault, scenario::monitoring}.run();
+}
+
+/// What the first failing seed reports.
+std::string finds_in_monitoring(mutation fault) {
+  auto result = run_seeds(
+    first_seed, seeds_for_mutation, time_for_mutation,
+    [&](uint64_t seed) { return to_string(run_monitoring(seed, fault)); }, {}, batch);
   if (!result.failure)
     return "";
   std::cout << "found with seed " << result.failure->seed << "\n";
@@ -129,6 +145,35 @@ TEST(WorkerSimulationTest, FindsASchedulerThatIgnoresTheWorkersLease) {
   EXPECT_TRUE(reason.find("held by more than one") != std::string::npos ||
               reason.find("a healthy worker") != std::string::npos)
     << reason;
+}
+
+TEST(MonitoringSimulationTest, AlertsAndRepairsKeepTheirInvariants) {
+  cluster_report sum;
+  auto first = first_seed_from_environment();
+  for (auto seed = first; seed < first + monitoring_seeds; ++seed) {
+    SCOPED_TRACE("simulation --of monitoring --seeds 1 --from " + std::to_string(seed));
+    cluster_report x;
+    ASSERT_NO_THROW(x = run_monitoring(seed));
+    sum.crashes += x.crashes;
+    sum.disk_faults += x.disk_faults;
+    sum.changes += x.changes;
+    sum.resolutions += x.resolutions;
+    sum.repairs += x.repairs;
+  }
+  for (auto count : {sum.crashes, sum.disk_faults, sum.changes, sum.resolutions, sum.repairs})
+    EXPECT_GT(count, 0u);
+}
+
+TEST(MonitoringSimulationTest, FindsAResolutionWithoutAGoodReading) {
+  EXPECT_NE(finds_in_monitoring(mutation::assume_healthy).find("without a good reading"), std::string::npos);
+}
+
+TEST(MonitoringSimulationTest, FindsANotificationThatACrashLoses) {
+  EXPECT_NE(finds_in_monitoring(mutation::deliver_late).find("did not reach"), std::string::npos);
+}
+
+TEST(MonitoringSimulationTest, FindsARepairOnTheWrongNode) {
+  EXPECT_NE(finds_in_monitoring(mutation::repair_anywhere).find("saw no confirmed failure"), std::string::npos);
 }
 
 } // namespace overwatch::simulation

@@ -19,6 +19,7 @@
 #include "tests/simulation/lonely_replica.hpp"
 #include "tests/simulation/played_connector.hpp"
 #include "tests/simulation/played_worker.hpp"
+#include "tests/simulation/simulated_monitoring.hpp"
 #include "tests/simulation/slot_mistakes.hpp"
 #include "tests/simulation/small_log.hpp"
 #include "tests/support/virtual_time.hpp"
@@ -207,6 +208,8 @@ void simulated_node::spawn_components(const node_identity& identity) {
   if (world_.fault == mutation::believe_alone)
     front_ = gateway_of(control_partition);
   spawn_pools();
+  if (world_.health)
+    spawn_monitoring();
   membership_options joining;
   joining.node = name_;
   joining.address = address_of(name_);
@@ -300,6 +303,24 @@ void simulated_node::spawn_pools() {
   x.seed = seed();
   parts_->links.sessions = host_->system().spawn(worker_sessions, std::move(x), front_, parts_->links.journal);
   host_->keep(pointer(parts_->links.sessions));
+}
+
+void simulated_node::spawn_monitoring() {
+  auto clock = [this] { return wall_clock(); };
+  for (auto task_type : {notification_type, std::string_view{repair_type}}) {
+    pool_options x;
+    x.task_type = task_type;
+    x.node = name_;
+    x.slots = slots_of_pool;
+    x.places = parts_->places;
+    x.clock = clock;
+    x.make_worker = [this](caf::actor_system&, uint64_t number, pool_actor owner) {
+      return spawn_alert_worker(world_, *host_, number, std::move(owner));
+    };
+    parts_->links.pools.push_back(host_->system().spawn(pool, std::move(x), parts_->links.journal));
+    host_->keep(pointer(parts_->links.pools.back()));
+  }
+  parts_->links.watcher = spawn_simulated_watcher(world_, *host_, front_, clock);
 }
 
 caf::behavior simulated_node::supervisor(caf::event_based_actor* self) {
@@ -471,7 +492,9 @@ void simulated_node::start_singletons() {
   health.clock = [this] { return wall_clock(); };
   health.seed = seed();
   health.task_types = task_types;
-  links.health = host_->system().spawn(health_manager, std::move(health), links.scheduler, links.replica);
+  health.watcher = links.watcher;
+  auto proposing = world_.health ? configure_health_manager(world_, *host_, links.scheduler, health) : links.scheduler;
+  links.health = host_->system().spawn(health_manager, std::move(health), proposing, links.replica);
   host_->keep(pointer(links.health));
 }
 

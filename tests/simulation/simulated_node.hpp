@@ -4,6 +4,7 @@
 #include "actors/log/replica.hpp"
 #include "tests/simulation/faulty_store.hpp"
 #include "tests/simulation/gate_checker.hpp"
+#include "tests/simulation/health_checker.hpp"
 #include "tests/simulation/host.hpp"
 #include "tests/simulation/slot_checker.hpp"
 
@@ -28,6 +29,7 @@ struct node_world {
   task_checker checker{slots_of_pool, slots_of_node};
   slot_checker schedules{checker};
   gate_checker gates{checker};
+  std::optional<health_checker> health; ///< none: nothing is monitored
   mutation fault = mutation::none;
   uint32_t partitions = 1;
   bool any_order = false;     ///< see `host::any_order`
@@ -86,6 +88,7 @@ private:
   void spawn_components(const node_identity& identity);
   void spawn_partition(partition_id number);
   void spawn_pools();
+  void spawn_monitoring();
   void tell_gateways();
   void take_identity(const identity_report& x);
   void take_leader(const leader_report& x);

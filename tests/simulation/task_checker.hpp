@@ -36,6 +36,11 @@ public:
   void ended(host_id where, const task_id& id, const fencing_token& fence, violation kind);
   void died(host_id where);
 
+  /// An attempt that completed as it began, and so held no slot.
+  void completed_at_once(const task_id& id, const fencing_token& fence) {
+    ended_[{id, fence.attempt}] = violation::none;
+  }
+
   // -- clients -------------------------------------------------------------------
 
   void acknowledged(const submit_receipt& x);
