@@ -286,7 +286,7 @@ using watcher_actor =
   caf::typed_actor<caf::replies_to<series_request>::with<series_reply>,
                    caf::replies_to<series_parts_request>::with<series_parts_reply>,
                    caf::replies_to<try_monitor_request>::with<resources_state_reply>,
-                   // From the health manager here: it is judged and kept as if it had been collected.
+                   // From the health manager here: values for the metric history. The reply has no resources.
                    caf::replies_to<push_metrics_request>::with<resources_state_reply>,
                    caf::replies_to<metrics_request>::with<metrics_reply>,
                    // Internal: report, and ask for orders.
