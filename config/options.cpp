@@ -151,6 +151,9 @@ std::vector<option> tasks_and_storage() {
      between(1, 65536), "", "", false, "likewise, by size", "as much memory"},
     {"tasks.retention", "", [](settings& s) -> value_ref { return &s.tasks.retention; }, between(0, 10 * year),
      "TASK_RETENTION_MS", "", true, "finished tasks are deleted after this time; 0: never", "disk space"},
+    {"tasks.failed-retention", "", [](settings& s) -> value_ref { return &s.tasks.failed_retention; },
+     between(0, 10 * year), "", "", false, "failed tasks are kept for this time if it is longer than tasks.retention",
+     "disk space"},
     {"tasks.cleanup-interval", "", [](settings& s) -> value_ref { return &s.tasks.cleanup_interval; }, between(1, day),
      "TASK_CLEANUP_INTERVAL_MS", "", false,
      "time between two looks for such tasks, which is longer while there are none", ""},
@@ -282,6 +285,8 @@ std::vector<option> notifications() {
      ""},
     {"notify.heartbeat-url-file", "", [](settings& s) -> value_ref { return &s.notify.heartbeat_url_file; }, any_text,
      "", "", false, "file with that URL, instead", ""},
+    {"notify.public-url", "", [](settings& s) -> value_ref { return &s.notify.public_url; }, any_text, "", "", false,
+     "address of the web UI for links in notifications; empty: this node's HTTP address", ""},
   };
 }
 

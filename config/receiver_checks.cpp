@@ -23,7 +23,8 @@ bool begins_with(string_view text, string_view front) { return text.substr(0, fr
 
 /// Whether an option means anything for a kind.
 bool is_used(string_view option, string_view kind) {
-  if (is_any(option, {"kind", "from", "after", "group-wait", "group-interval", "repeat"}))
+  if (is_any(option,
+             {"kind", "from", "after", "group-wait", "group-interval", "repeat", "monitors", "schedules", "tags"}))
     return true;
   if (option == "command")
     return kind == "command";
@@ -92,7 +93,7 @@ struct receiver_check {
       return refuse("url", mail ? "must begin with smtp:// or smtps://" : "must begin with https:// or http://");
     if (url_host(receiver.url).empty())
       return refuse("url", "names no host");
-    if (auto rest = receiver.url.substr(receiver.url.find("://") + 3);
+    if (auto rest = receiver.url.substr(0, receiver.url.find('?')).substr(receiver.url.find("://") + 3);
         receiver.kind == "ntfy" && rest.find('/') >= rest.size() - 1)
       return refuse("url", "names no topic: url = \"https://ntfy.sh/TOPIC\"");
     if (begins_with(receiver.url, "http://") && !is_local_url(receiver.url))
@@ -112,10 +113,18 @@ struct receiver_check {
       refuse("encryption", "must be required: else the password can be read on the way");
   }
 
+  void patterns(const char* option, const std::vector<std::string>& list) const {
+    if (std::find(list.begin(), list.end(), "") != list.end())
+      refuse(option, "has an empty entry: remove it, or write \"*\" to match every name");
+  }
+
   void run(const settings& values) const {
     if (receiver.kind.empty())
       return refuse("kind", "must say how it is told: kind = \"email\"");
     unused();
+    patterns("monitors", receiver.monitors);
+    patterns("schedules", receiver.schedules);
+    patterns("tags", receiver.tags);
     if (receiver.kind == "command") {
       if (values.commands.count(receiver.command) == 0)
         refuse("command", receiver.command.empty() ? "must name one of `commands`"
@@ -143,6 +152,9 @@ void check_receivers(const settings& values, std::vector<check_finding>& finding
   if (!notify.heartbeat_url.empty() && !begins_with(notify.heartbeat_url, "https://") &&
       !begins_with(notify.heartbeat_url, "http://"))
     findings.push_back({"notify.heartbeat-url", "must begin with https:// or http://"});
+  if (!notify.public_url.empty() && !begins_with(notify.public_url, "https://") &&
+      !begins_with(notify.public_url, "http://"))
+    findings.push_back({"notify.public-url", "must begin with https:// or http://"});
   if (!notify.heartbeat_url.empty() && !notify.heartbeat_url_file.empty())
     findings.push_back(
       {"notify.heartbeat-url", "is not used: notify.heartbeat-url-file is set, too; one of them is enough", false});

@@ -12,7 +12,13 @@ const std::vector<receiver_option>& receiver_options() {
      "how it is told. webhook: the body that Alertmanager sends (version 4); alertmanager: its API (version 2), which "
      "then groups and repeats by itself"},
     {"from", "", [](settings& r) -> value_ref { return &r.from; }, one_of({"degraded", "unhealthy", "critical"}),
-     "the least severity that it is told of"},
+     "minimum severity; critical includes unhealthy (a service that is down, a missed heartbeat, a failed run)"},
+    {"monitors", "", [](settings& r) -> value_ref { return &r.monitors; }, any_text,
+     "selects alerts by monitor name, with * and ?; without monitors, schedules and tags, all alerts are selected"},
+    {"schedules", "", [](settings& r) -> value_ref { return &r.schedules; }, any_text,
+     "selects alerts by schedule name, with * and ?"},
+    {"tags", "", [](settings& r) -> value_ref { return &r.tags; }, any_text,
+     "selects alerts by a tag of the monitor or of the schedule's task, with * and ?"},
     {"after", "", [](settings& r) -> value_ref { return &r.after; }, between(0, 30 * day),
      "only alerts that are open for so long while nobody takes care of them: for who is called next"},
     {"group-wait", "", [](settings& r) -> value_ref { return &r.group_wait; }, between(0, day),
@@ -23,7 +29,8 @@ const std::vector<receiver_option>& receiver_options() {
      "an alert that stays open is told again after it; 0: never"},
     {"url", "", [](settings& r) -> value_ref { return &r.url; }, secret_text,
      "where it is reached: https://..., for ntfy with the topic, for alertmanager without /api; of email the server, "
-     "smtp://host:587 or smtps://host:465. Never shown: whoever knows it may write there"},
+     "smtp://host:587 or smtps://host:465, optionally with /NAME for the EHLO greeting. Never shown: whoever knows it "
+     "may write there"},
     {"url-file", "", [](settings& r) -> value_ref { return &r.url_file; }, any_text,
      "file with the URL, instead; this and the files below are read for each message"},
     {"token", "", [](settings& r) -> value_ref { return &r.token; }, secret_text,

@@ -11,7 +11,7 @@ namespace overwatch {
 namespace {
 
 // What the node reads each time that it needs it, or can exchange while it runs.
-constexpr std::array<std::string_view, 18> taken{
+constexpr std::array<std::string_view, 19> taken{
   "backup",
   "commands",
   "log",
@@ -24,6 +24,7 @@ constexpr std::array<std::string_view, 18> taken{
   "node.labels",
   "rules.max-instructions",
   "rules.max-memory-mb",
+  "tasks.failed-retention",
   "tasks.generation-interval",
   "tasks.max-concurrent-tasks",
   "tasks.retention",

@@ -48,6 +48,9 @@ struct receiver_settings {
   std::vector<std::string> to;         ///< likewise
   std::string encryption = "required"; ///< likewise; or none
   std::string command;                 ///< of `commands`
+  std::vector<std::string> monitors;   ///< patterns that select alerts; with all three lists empty, it gets every alert
+  std::vector<std::string> schedules;
+  std::vector<std::string> tags;
 };
 
 /// A server of the Model Context Protocol whose tools run tasks. Either a program (`argv`) or an address (`url`).
@@ -159,6 +162,7 @@ struct settings {
     uint32_t max_in_flight_tasks = 100'000; ///< submits not yet durable; above it they get 429
     uint32_t max_in_flight_mb = 256;
     std::chrono::seconds retention{86'400};     ///< finished tasks are deleted after this time; 0: never
+    std::chrono::seconds failed_retention{0};   ///< failed tasks are kept at least this long
     std::chrono::seconds cleanup_interval{10};  ///< between two looks for such tasks
     std::vector<std::string> task_types;        ///< types that are known without a handler here
     std::map<std::string, uint32_t> most_slots; ///< to which a type may grow while the machine is well
@@ -232,6 +236,7 @@ struct settings {
   struct {
     std::string heartbeat_url; ///< asked every minute while the node is well; a secret
     std::string heartbeat_url_file;
+    std::string public_url; ///< base of the links in notifications; empty: the HTTP address
   } notify;
 
   struct {

@@ -1,3 +1,4 @@
+#include "config/text/run_note.hpp"
 #include "http/definitions.hpp"
 #include "http/door_limits.hpp"
 #include "http/json_text.hpp"
@@ -5,6 +6,8 @@
 #include "http/task_json.hpp"
 #include "http/task_reader.hpp"
 #include "http/time_text.hpp"
+
+#include <algorithm>
 
 /// Schedules: list, get, put, delete, pause, resume, run now, and the slots that come.
 namespace overwatch::http {
@@ -66,15 +69,26 @@ void check_schedule(const schedule_body& x, error_list& errors) {
     errors.add(root.child("ends_at"), "value_error", "the schedule ends before it starts; no slot would come");
 }
 
+std::optional<run_note> run_of_slot(const schedule_slot& x) {
+  return x.task.is_nil() ? std::nullopt : read_run_note(x.note);
+}
+
 void append_slot(std::string& out, const schedule_slot& x) {
+  auto run = run_of_slot(x).value_or(run_note{});
   object_writer json{out};
   json.time("time", x.time)
     .text("outcome", name_of(x.how))
     .boolean("by_hand", x.by_hand)
     .text_or_null("task", text_of(x.task))
     .integer("count", x.count)
-    .text_or_null("note", x.note)
-    .close();
+    .text_or_null("note", run.status.empty() ? x.note : std::string{})
+    .text_or_null("status", run.status)
+    .text_or_null("error", run.error);
+  if (run.seconds)
+    json.number("duration", *run.seconds);
+  else
+    json.null("duration");
+  json.close();
 }
 
 void append_times(std::string& out, const std::vector<timestamp>& times) {
@@ -101,6 +115,11 @@ void append_schedule(std::string& out, const schedule_record& x, bool whole) {
     .time("next", x.next);
   append_times(json.member("queued"), x.queued);
   json.text_or_null("last_task", text_of(x.last_task));
+  auto last_run = std::find_if(x.history.begin(), x.history.end(), [](const auto& y) { return run_of_slot(y); });
+  if (last_run == x.history.end())
+    json.null("last_run");
+  else
+    append_slot(json.member("last_run"), *last_run);
   if (whole) {
     auto& history = json.member("history");
     append_array(history, x.history, [&](const schedule_slot& slot) { append_slot(history, slot); });

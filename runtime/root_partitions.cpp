@@ -127,6 +127,7 @@ void root_state::start_replica(partition_id number) {
     below.on_leadership.emplace_back(router_);
   retention_options keeping;
   keeping.keep = options_.config.tasks.retention;
+  keeping.keep_failed = options_.config.tasks.failed_retention;
   keeping.interval = options_.config.tasks.cleanup_interval;
   keeping.idle_interval = std::max(keeping.idle_interval, keeping.interval);
   own.retention = watch("retention", self_->spawn(retention, std::move(keeping), own.scheduler));

@@ -40,7 +40,8 @@ void root_state::reconfigure(const new_configuration& x) {
                 has_default_slots(task_type, handler));
   for (const auto& one : partitions_) {
     if (one.retention)
-      self_->send(one.retention, caf::update_atom::value, static_cast<uint64_t>(x.config.tasks.retention.count()));
+      self_->send(one.retention, caf::update_atom::value, static_cast<uint64_t>(x.config.tasks.retention.count()),
+                  static_cast<uint64_t>(x.config.tasks.failed_retention.count()));
     if (one.scheduler_in_sight)
       self_->send(caf::actor_cast<scheduler_actor>(one.scheduler_in_sight), capacity());
   }

@@ -18,5 +18,6 @@ overwatch_library(actors_automation LOOPS
     schedule_slots.cpp
     slot_series.cpp
     time_zone.cpp
+    schedule_outcomes.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::actors_events
        overwatch::messages overwatch::config dep::date)

@@ -60,7 +60,7 @@ keeper_links generator_state::make_links() {
 }
 
 schedule_links generator_state::make_schedule_links() {
-  schedule_links x{make_links(), {}, {}, {}};
+  schedule_links x{make_links(), {}, {}, {}, {}};
   x.check_task = [this](const submission& task) { return check_task(task); };
   x.ask_unfinished = [this](const task_id& id, std::function<void(caf::expected<bool>)> done) {
     self_->request(replicas_[control_partition], load_timeout, get_request{id})
@@ -72,12 +72,39 @@ schedule_links generator_state::make_schedule_links() {
                 done(std::move(error));
             });
   };
+  x.read_run = [this](const task_id& id, const auto& done) { read_run(id, done); };
   x.wake = [this](std::optional<std::chrono::microseconds> delay) {
     slot_timer_ = ++last_timer_;
     if (delay)
       self_->delayed_send(self_, *delay, caf::tick_atom::value, slot_timer_);
   };
   return x;
+}
+
+// A failure is recorded even if its output cannot be read.
+void generator_state::read_run(const task_id& id,
+                               const std::function<void(caf::expected<std::optional<ended_run>>)>& done) {
+  const auto& replica = replicas_[control_partition];
+  self_->request(replica, load_timeout, get_request{id})
+    .then(
+      [this, replica, done](const task_record& task) {
+        auto with_output = [task, done](const output_page& page) {
+          done(std::optional{ended_run_of(task, page.entries)});
+        };
+        if (!is_terminal(task.state.status))
+          done(std::optional<ended_run>{});
+        else if (task.state.status != task_status::failed)
+          with_output({});
+        else
+          self_->request(replica, load_timeout, output_request{task.spec.id, 0, max_run_output_lines, false})
+            .then(with_output, [with_output](const caf::error&) { with_output({}); });
+      },
+      [id, done](caf::error& error) {
+        if (describe(error).code == ec::not_found)
+          done(std::optional{deleted_run(id)});
+        else
+          done(std::move(error));
+      });
 }
 
 rule_links generator_state::make_rule_links() {
@@ -173,10 +200,16 @@ void generator_state::go() {
 // -- what happens --------------------------------------------------------------
 
 void generator_state::applied(const applied_entry& entry) {
-  auto slots_are_due = false;
-  for (const auto& change : entry.changes)
+  auto schedules_are_due = false;
+  for (const auto& change : entry.changes) {
+    const auto& spec = *change.spec;
     if (change.kind == change_kind::ended || change.kind == change_kind::removed)
-      slots_are_due |= schedules_->task_ended(change.spec->id);
+      schedules_are_due |= schedules_->task_ended(spec.id);
+    if (change.kind == change_kind::ended && spec.origin.kind == origin_kind::schedule) {
+      schedules_->run_ended(spec.origin.id, spec.id);
+      schedules_are_due = true;
+    }
+  }
   if (entry.partition == control_partition) { // the others have copies of its settings
     auto declared = declared_types_;
     for (const auto& [key, value] : entry.settings) {
@@ -193,7 +226,7 @@ void generator_state::applied(const applied_entry& entry) {
     for (const auto& x : entry.documents)
       schedules_->applied(x);
   }
-  if (slots_are_due)
+  if (schedules_are_due)
     schedules_->look();
   rules_->applied(entry);
 }

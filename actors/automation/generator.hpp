@@ -36,8 +36,8 @@ struct generator_options {
 ///
 /// Hears what is applied of all partitions, from the replicas of its node; those that do not lead may be behind.
 ///
-/// Talks to the replicas (applied entries, stats; that of the control partition: documents), the scheduler of the
-/// control partition (proposals) and its rule_worker.
+/// Talks to the replicas (applied entries, stats; that of the control partition: documents, and the tasks of
+/// schedules), the scheduler of the control partition (proposals) and its rule_worker.
 class generator_state {
 public:
   static inline const char* name = "generator";
@@ -54,6 +54,7 @@ public:
 private:
   keeper_links make_links();
   schedule_links make_schedule_links();
+  void read_run(const task_id& id, const std::function<void(caf::expected<std::optional<ended_run>>)>& done);
   rule_links make_rule_links();
   void start_worker();
   void load();

@@ -22,6 +22,9 @@ struct schedule_book::entry {
   std::optional<timestamp> due;          ///< as in the index
   std::optional<timestamp> corrected_to; ///< the clock, while a change was under way
   bool jumped = false;                   ///< until slots are taken
+  std::vector<ended_run> ended;          ///< outcomes that are not stored yet
+  size_t recording = 0;                  ///< how many of them the change under way has
+  bool refusal_unstored = false;
 };
 
 namespace {
@@ -67,11 +70,16 @@ void schedule_book::unindex(entry& x) {
 void schedule_book::index(entry& x) {
   unindex(x);
   const auto& record = x.record;
-  if (!x.stored || x.under_way || !x.slots || record.definition.paused)
+  if (!x.stored || x.under_way)
     return;
-  x.due = record.next;
-  if (!record.queued.empty() && !x.last_task_unfinished) // not after it was handled, unless the clock went back
+  if (!x.ended.empty() || x.refusal_unstored)
+    x.due = timestamp{};
+  else if (!x.slots || record.definition.paused)
+    return;
+  else if (!record.queued.empty() && !x.last_task_unfinished) // not after it was handled, unless the clock went back
     x.due = std::min(record.queued.front(), record.handled.value_or(record.queued.front()));
+  else
+    x.due = record.next;
   if (x.due && x.not_before)
     x.due = std::max(*x.due, *x.not_before);
   if (x.due)
@@ -258,6 +266,11 @@ schedule_change schedule_book::take(entry& x, timestamp now) {
   schedule_change change{x.name, {}, x.record};
   auto& record = *change.record;
   const auto& definition = record.definition;
+  for (const auto& run : x.ended)
+    record_run(record, run);
+  x.recording = x.ended.size();
+  if (!x.slots || definition.paused)
+    return change;
   auto unfinished = x.last_task_unfinished;
   auto submit = [&](timestamp slot) {
     auto kept = x.kept_ids.find(slot);
@@ -321,12 +334,15 @@ void schedule_book::committed(const schedule_change& change, const std::vector<c
     entries_.erase(i);
     return;
   }
+  x.ended.erase(x.ended.begin(), x.ended.begin() + static_cast<std::ptrdiff_t>(std::exchange(x.recording, 0)));
+  x.refusal_unstored = false;
   auto record = *change.record;
   for (size_t n = 0; n < std::min(change.tasks.size(), results.size()); ++n) {
     const auto& id = change.tasks[n].spec->id;
     const auto& result = results[n];
     if (result.error) {
       note_refusal(record, id, result.error.message);
+      x.refusal_unstored = true;
       continue;
     }
     if (result.id != id || is_terminal(result.status))
@@ -359,6 +375,7 @@ void schedule_book::failed(const schedule_change& change, timestamp now) {
     return;
   }
   x.under_way = false;
+  x.recording = 0;
   if (x.corrected_to)
     adopt(x, std::move(x.record));
   x.kept_ids.clear();
@@ -381,6 +398,13 @@ bool schedule_book::task_ended(const task_id& id) {
   x.last_task_unfinished = false;
   index(x);
   return x.due && !x.record.queued.empty();
+}
+
+void schedule_book::run_ended(const std::string& name, ended_run run) {
+  if (auto i = entries_.find(name); i != entries_.end()) {
+    i->second->ended.push_back(std::move(run));
+    index(*i->second);
+  }
 }
 
 // -- reading -------------------------------------------------------------------

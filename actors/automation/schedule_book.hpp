@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/automation/schedule_outcomes.hpp"
 #include "actors/state/change.hpp"
 #include "messages/schedule.hpp"
 
@@ -77,7 +78,7 @@ public:
   bool busy(const std::string& name) const;
 
   /// `change` was applied; `results` are those of its tasks, in their order. A task that `apply` did not accept is
-  /// noted as `refused` (durable with the next change).
+  /// noted as `refused`, and a change that stores this is due at once.
   void committed(const schedule_change& change, const std::vector<command_result>& results);
 
   /// It was not applied, as far as one knows. Slots are tried again after `schedule_retry_delay`, with the same task
@@ -86,6 +87,9 @@ public:
 
   /// A task ended (or was removed). True when a slot that waited for it is due now.
   bool task_ended(const task_id& id);
+
+  /// A change that records the outcome is due at once, also for a paused schedule.
+  void run_ended(const std::string& name, ended_run run);
 
   // -- reading ---------------------------------------------------------------------------------------------------
 

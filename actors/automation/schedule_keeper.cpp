@@ -71,6 +71,8 @@ void schedule_keeper::read_on() {
 
 void schedule_keeper::load(schedule_record x, bool last_task_unfinished) {
   auto name = x.name;
+  for (const auto& id : unrecorded_runs(x)) // they may have ended while no generator ran
+    run_ended(name, id);
   if (auto fault = book_.load(std::move(x), last_task_unfinished))
     log_line(severity::error, "generator", "a stored schedule cannot be used any more",
              {{"schedule", name}, {"reason", fault.message}});
@@ -99,6 +101,7 @@ void schedule_keeper::look() {
   if (!loaded_)
     return;
   look_at_clock();
+  read_runs();
   if (changes_.under_way() < max_changes_under_way)
     for (auto& change : book_.take_due(links_.clock(), max_changes_under_way - changes_.under_way())) {
       auto tasks = change.tasks;
@@ -108,6 +111,26 @@ void schedule_keeper::look() {
       propose(std::move(change), [](const failure&) {}); // what failed is due again
     }
   sleep();
+}
+
+// As many at once as there may be changes, so that reading keeps up with the runs that those start.
+void schedule_keeper::read_runs() {
+  while (!unread_runs_.empty() && runs_being_read_ < max_changes_under_way) {
+    auto run = std::move(unread_runs_.front());
+    unread_runs_.pop_front();
+    ++runs_being_read_;
+    links_.read_run(run.second, [this, run](caf::expected<std::optional<ended_run>> x) {
+      --runs_being_read_;
+      if (!x) {
+        unread_runs_.push_back(run);
+        sleep();
+        return;
+      }
+      if (auto& ended = *x)
+        book_.run_ended(run.first, std::move(*ended));
+      look();
+    });
+  }
 }
 
 void schedule_keeper::look_at_clock() {
@@ -120,7 +143,7 @@ void schedule_keeper::look_at_clock() {
 // ends.
 void schedule_keeper::sleep() {
   auto due = book_.next_due();
-  if (!unread_.empty() && !reading_) {
+  if ((!unread_.empty() && !reading_) || (!unread_runs_.empty() && runs_being_read_ == 0)) {
     links_.wake(read_again);
   } else if (!due || changes_.under_way() >= max_changes_under_way) {
     links_.wake(std::nullopt);

@@ -12,6 +12,8 @@ struct schedule_links : keeper_links {
   std::function<failure(const submission&)> check_task; ///< what a task must not be now
   /// Is there such a task, and is it unfinished? An error: nobody knows now.
   std::function<void(const task_id&, std::function<void(caf::expected<bool>)>)> ask_unfinished;
+  /// Reads how a task ended; nothing while it is unfinished. An error: it cannot be read now.
+  std::function<void(const task_id&, std::function<void(caf::expected<std::optional<ended_run>>)>)> read_run;
   /// Call `look` after this time, and not when it was said before; none: never.
   std::function<void(std::optional<std::chrono::microseconds>)> wake;
 };
@@ -37,6 +39,8 @@ public:
   void applied(const document_change& x) { changes_.applied(x); }
   /// A task ended, or was removed. True: a slot waited for that.
   bool task_ended(const task_id& id) { return book_.task_ended(id); }
+  /// A task of this schedule ended. The next `look` reads its outcome, which then goes into the schedule's history.
+  void run_ended(const std::string& name, const task_id& id) { unread_runs_.emplace_back(name, id); }
 
   caf::expected<schedules_reply> list() const;
   caf::expected<schedule_record> find(const std::string& name) const;
@@ -54,6 +58,7 @@ private:
   void read_on();
   void take(const std::string& name, const std::string* value);
   void load(schedule_record x, bool last_task_unfinished);
+  void read_runs();
   void look_at_clock();
   void sleep();
   void propose(schedule_change change, std::function<void(const failure&)> done);
@@ -64,7 +69,9 @@ private:
   schedule_book book_;
   document_changes changes_;
   clock_watch watch_clock_;
-  std::deque<schedule_record> unread_; // whose last task was not asked for yet
+  std::deque<schedule_record> unread_;                      // whose last task was not asked for yet
+  std::deque<std::pair<std::string, task_id>> unread_runs_; // schedule and task
+  size_t runs_being_read_ = 0;
   bool reading_ = false;
   bool all_loaded_ = false; // or in `unread_`
   bool loaded_ = false;

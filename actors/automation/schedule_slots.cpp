@@ -1,5 +1,7 @@
 #include "actors/automation/schedule_slots.hpp"
 
+#include "actors/state/schedule_runs.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -18,7 +20,11 @@ void note_slot(schedule_record& record, schedule_slot slot) {
     return;
   }
   history.insert(history.begin(), std::move(slot));
-  history.resize(std::min(history.size(), max_schedule_history));
+  if (history.size() <= max_schedule_history)
+    return;
+  auto kept = kept_runs(record);
+  auto may_go = [&](const auto& x) { return std::find(kept.begin(), kept.end(), x.task) == kept.end(); };
+  history.erase(std::next(std::find_if(history.rbegin(), history.rend(), may_go)).base());
 }
 
 schedule_slot* slot_of(schedule_record& record, const task_id& id) {
@@ -39,11 +45,11 @@ void note_refusal(schedule_record& record, task_id id, const std::string& why) {
 void note_submitted(schedule_record& record, timestamp slot, const task_id& id) {
   auto waited = [&](const auto& x) { return x.time == slot && x.how == slot_outcome::waiting; };
   auto i = std::find_if(record.history.begin(), record.history.end(), waited);
-  if (i == record.history.end()) {
-    note_slot(record, {slot, slot_outcome::submitted, false, id, 1, {}});
-  } else {
+  if (i != record.history.end()) {
     i->how = slot_outcome::submitted;
     i->task = id;
+  } else if (slot_of(record, id) == nullptr) { // a retried change may find its run recorded
+    note_slot(record, {slot, slot_outcome::submitted, false, id, 1, {}});
   }
   record.last_task = id;
 }

@@ -17,7 +17,8 @@ std::string slot_key(const std::string& schedule, timestamp slot);
 submission task_of_slot(const schedule_record& record, timestamp slot, const task_id& id, timestamp now,
                         std::string unique_key);
 
-/// Adds to the history. What is left out again and again is one entry: it shall not drive the rest out.
+/// Adds to the history. What is left out again and again is one entry: it shall not drive the rest out. A full history
+/// loses its oldest entry that is not one of the `kept_runs`.
 void note_slot(schedule_record& record, schedule_slot slot);
 
 /// Also of a slot that waited.

@@ -32,5 +32,7 @@ overwatch_library(actors_health
     confirmation.cpp
     ping_tokens.cpp
     uptime_samples.cpp
+    alert_selection.cpp
+    schedule_alerts.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::actors_events
        overwatch::actors_automation overwatch::messages overwatch::config)

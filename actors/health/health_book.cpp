@@ -37,7 +37,8 @@ resource_state state_of(const alert_record& x) {
 health_book::health_book(options x)
   : options_{std::move(x)}, monitors_{options_.checks}, plan_{options_.node, monitors_, options_.started},
     pushed_{options_.node, monitors_}, alerts_{alert_options(options_.receivers), options_.ids},
-    holds_{monitors_, silences_}, messages_{options_.receivers}, tasks_{options_.write, options_.ids},
+    holds_{monitors_, silences_}, messages_{options_.receivers, monitors_, schedules_}, tasks_{options_.write,
+                                                                                               options_.ids},
     repairs_{monitors_, silences_, holds_, options_.ids}, uptime_at_{options_.started} {}
 
 // -- loading ---------------------------------------------------------------------
@@ -49,7 +50,7 @@ bool health_book::load_alert(std::string_view value, timestamp now) {
   messages_.load(x);
   for (const auto& message : x.memory.messages)
     tasks_.load(message);
-  if (is_alert_limit(x.record.resource_type, x.record.resource_id))
+  if (is_alert_limit(x.record.resource_type, x.record.resource_id) || is_schedule_alert(x.record))
     return true;
   if (x.is_open() && x.record.metric != report_age_metric)
     resources_.expect(state_of(x.record), now);
@@ -420,6 +421,7 @@ health_book::entry health_book::take_entry(timestamp now) {
       see_node(node, now);
   show_nodes();
   review_resources(now);
+  schedules_.look(alerts_, now);
   alerts_.look(now);
   holds_.look(alerts_, now);
   auto repaired = repairs_.take_due(alerts_, now);

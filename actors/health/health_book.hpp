@@ -43,6 +43,7 @@ public:
   silence_book& silences() { return silences_; }
   alert_book& alerts() { return alerts_; }
   watch_plan& plan() { return plan_; }
+  schedule_alerts& schedules() { return schedules_; }
 
   /// A stored alert. False: it cannot be read.
   bool load_alert(std::string_view value, timestamp now);
@@ -90,7 +91,7 @@ public:
 
   /// Does it have to be looked at soon?
   bool is_busy() const {
-    return !alerts_.active().empty() || alerts_.has_changed() || !again_.empty() ||
+    return !alerts_.active().empty() || alerts_.has_changed() || !again_.empty() || schedules_.has_changed() ||
            (stores_pushed_ && pushed_.has_changes());
   }
 
@@ -129,6 +130,7 @@ private:
   resource_book resources_;
   pushed_resources pushed_;
   alert_book alerts_;
+  schedule_alerts schedules_;
   message_holds holds_;
   message_plan messages_;
   notification_tasks tasks_;

@@ -93,7 +93,7 @@ void health_manager_state::load() {
           return;
         }
         learn(x.settings);
-        load_kinds({document_kind::alert, document_kind::silence, document_kind::monitor});
+        load_kinds({document_kind::schedule, document_kind::alert, document_kind::silence, document_kind::monitor});
       },
       [this](const caf::error&) { load_later(); });
 }
@@ -132,6 +132,8 @@ void health_manager_state::take(document_kind kind, const std::string& name, con
   auto readable = true;
   if (kind == document_kind::alert) {
     readable = value == nullptr || book_->load_alert(*value, options_.clock());
+  } else if (kind == document_kind::schedule) {
+    readable = book_->schedules().set(name, value);
   } else if (kind == document_kind::silence) {
     silence what;
     if (value == nullptr)
@@ -202,6 +204,11 @@ void health_manager_state::applied(const applied_entry& entry) {
   for (const auto& x : entry.documents) {
     monitor_changes_->applied(x);
     silence_changes_->applied(x);
+    if (x.kind == document_kind::schedule) {
+      take(x.kind, x.name, x.value.get());
+      if (loaded_)
+        look_soon();
+    }
     node_document node;
     if (loaded_ && x.kind == document_kind::node && x.value && decode(*x.value, node) && node.removed)
       book_->forget_node(x.name, entry.time);

@@ -52,15 +52,16 @@ struct alert_memory {
   std::vector<alert_notice> messages;
   uint64_t messages_made = 0; ///< a part of their unique keys
   flap_memory flaps;
-  std::vector<alert_repair> repairs; ///< of the last hour, oldest first
-  bool gave_up = false;              ///< no repair helped: a person is called
-  bool dismissed = false;            ///< a person said that it is over, and it was not healthy since
-  timestamp free_since;              ///< since when nothing holds its messages back; the epoch: nothing ever did
+  std::vector<alert_repair> repairs;   ///< of the last hour, oldest first
+  bool gave_up = false;                ///< no repair helped: a person is called
+  bool dismissed = false;              ///< a person said that it is over, and it was not healthy since
+  timestamp free_since;                ///< since when nothing holds its messages back; the epoch: nothing ever did
+  std::vector<std::string> merged_for; ///< receivers that track groups and got it in `group_of_many`
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, alert_memory& x) {
   return f(x.group, x.interval, x.words, x.messages, x.messages_made, x.flaps, x.repairs, x.gave_up, x.dismissed,
-           x.free_since);
+           x.free_since, x.merged_for);
 }
 
 struct kept_alert {

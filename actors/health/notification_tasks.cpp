@@ -10,7 +10,7 @@ namespace {
 
 constexpr milliseconds first_pause{5'000};
 constexpr milliseconds longest_pause{600'000};
-constexpr milliseconds attempt_limit{60'000};
+constexpr milliseconds attempt_limit{720'000}; // a delivery, and the wait that its receiver may ask for
 
 } // namespace
 

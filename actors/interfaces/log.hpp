@@ -145,7 +145,8 @@ struct finished_request {
   timestamp before;
   uint32_t limit = 0;
   timestamp from{};
-  std::string after{}; ///< `next` of the page before
+  std::string after{};                      ///< `next` of the page before
+  std::optional<timestamp> failed_before{}; ///< tasks that failed later are left out, but count towards `limit`
 };
 
 struct id_page {
@@ -291,7 +292,7 @@ using replica_actor = caf::typed_actor<
   caf::replies_to<ready_request>::with<ready_page>, caf::replies_to<timer_request>::with<timer_page>,
   caf::replies_to<parked_request>::with<parked_page>, caf::replies_to<running_request>::with<running_page>,
   caf::replies_to<finished_request>::with<id_page>, caf::replies_to<expired_request>::with<expired_page>,
-  caf::replies_to<list_request>::with<task_page>,
+  caf::replies_to<list_request>::with<task_page>, caf::replies_to<output_request>::with<output_page>,
   // Adds the live progress of running tasks to a page from the store.
   caf::replies_to<task_page>::with<task_page>,
   // Small values, from memory.

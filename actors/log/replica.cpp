@@ -369,6 +369,7 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
     },
     [=](const expired_request& x) { return read_page<expired_page>(self, x, no_more); },
     [=](const list_request& x) { return read_page<task_page>(self, x, no_more); },
+    [=](const output_request& x) { return read_page<output_page>(self, x, no_more); },
     [=](task_page& x) {
       self->state.machine->add_progress(x);
       return std::move(x);

@@ -233,8 +233,16 @@ id_page read_finished(const store_reader& db, const finished_request& x, partiti
   auto first = keys::finished_at(partition, x.from);
   auto last = keys::finished_at(partition, x.before);
   auto i = db.scan(key_space::state, x.after < last ? std::max(first, x.after) : first, last);
-  for (; i->valid() && page.ids.size() < x.limit; i->next())
-    page.ids.push_back(keys::id_of(i->key()));
+  auto keep_failed_from = x.failed_before ? keys::finished_at(partition, *x.failed_before) : last;
+  auto has_failed = [&](const task_id& id) {
+    task_state state;
+    if (auto record = db.get(key_space::state, keys::state(partition, id)))
+      decode_state(*record, state);
+    return state.status == task_status::failed;
+  };
+  for (uint32_t examined = 0; i->valid() && examined < x.limit; i->next(), ++examined)
+    if (auto id = keys::id_of(i->key()); i->key() < keep_failed_from || !has_failed(id))
+      page.ids.push_back(id);
   if (i->valid())
     page.next = i->key();
   return page;

@@ -1,5 +1,8 @@
 #include "actors/scheduling/retention.hpp"
 
+#include "actors/state/schedule_runs.hpp"
+#include "messages/codec.hpp"
+
 #include <caf/event_based_actor.hpp>
 
 #include <algorithm>
@@ -32,6 +35,11 @@ void retention_state::set_leader(const leader_report& x, replica_actor replica) 
     ++alarm_;
 }
 
+void retention_state::set_keep(std::chrono::seconds keep, std::chrono::seconds keep_failed) {
+  options_.keep = keep;
+  options_.keep_failed = keep_failed;
+}
+
 void retention_state::look_later() { self_->delayed_send(self_, wait_, caf::tick_atom::value, ++alarm_); }
 
 // Until one finds something, the looks become rare: a partition in which nothing happens is not read all the time.
@@ -59,9 +67,16 @@ void retention_state::remove_finished(const retention_terms& by) {
   auto keep = by.keep.value_or(options_.keep);
   if (keep.count() == 0)
     return;
-  for (const auto& [from, to] : older_than(keep, by.clock, options_.clock())) {
+  auto time = options_.clock();
+  auto old = older_than(keep, by.clock, time);
+  auto old_if_failed = older_than(std::max(keep, options_.keep_failed), by.clock, time);
+  for (size_t i = 0; i < old.size(); ++i) {
+    const auto& [from, to] = old[i];
+    finished_request wanted{to, removals_per_page, from, next_page_[from], from};
+    if (i < old_if_failed.size())
+      wanted.failed_before = old_if_failed[i].to;
     ++under_way_;
-    self_->request(replica_, look_timeout, finished_request{to, removals_per_page, from, next_page_[from]})
+    self_->request(replica_, look_timeout, std::move(wanted))
       .then(
         [this, from = from](const id_page& page) {
           --under_way_;
@@ -70,13 +85,35 @@ void retention_state::remove_finished(const retention_terms& by) {
             next_page_.erase(from);
           else
             wait_ = options_.interval;
-          std::vector<command> found;
-          for (const auto& id : page.ids)
-            found.emplace_back(remove_command{id});
-          propose(std::move(found));
+          remove_unless_kept({page.ids.begin(), page.ids.end()});
         },
         [this](const caf::error&) { --under_way_; });
   }
+}
+
+// Reads the schedules page by page. Their tasks are in the partition that has their documents.
+void retention_state::remove_unless_kept(std::set<task_id> ids, std::string after_schedule) {
+  if (ids.empty())
+    return;
+  ++under_way_;
+  self_->request(replica_, look_timeout, documents_request{document_kind::schedule, {}, std::move(after_schedule)})
+    .then(
+      [this, ids = std::move(ids)](const document_page& page) mutable {
+        --under_way_;
+        for (const auto& one : page.documents)
+          if (schedule_record schedule; decode(*one.value, schedule))
+            for (const auto& id : kept_runs(schedule))
+              ids.erase(id);
+        if (page.more && !page.documents.empty()) {
+          remove_unless_kept(std::move(ids), page.documents.back().name);
+          return;
+        }
+        std::vector<command> found;
+        for (const auto& id : ids)
+          found.emplace_back(remove_command{id});
+        propose(std::move(found));
+      },
+      [this](const caf::error&) { --under_way_; });
 }
 
 // A look at some of what has a time to end, from where the last one ended. It goes on at once while much is found.
@@ -117,7 +154,9 @@ retention_state::interface::behavior_type retention(retention_state::pointer sel
   return {
     [=](const leader_report& x) { self->state.set_leader(x, caf::actor_cast<replica_actor>(self->current_sender())); },
     [=](caf::tick_atom, uint64_t alarm) { self->state.look(alarm); },
-    [=](caf::update_atom, uint64_t keep) { self->state.set_keep(std::chrono::seconds{keep}); },
+    [=](caf::update_atom, uint64_t keep, uint64_t keep_failed) {
+      self->state.set_keep(std::chrono::seconds{keep}, std::chrono::seconds{keep_failed});
+    },
   };
 }
 

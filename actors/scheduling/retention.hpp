@@ -6,13 +6,16 @@ namespace overwatch {
 
 struct retention_options {
   std::chrono::seconds keep{86'400};      ///< finished tasks, when no setting says for how long; 0: forever
+  std::chrono::seconds keep_failed{0};    ///< failed tasks, if this is longer
   std::chrono::seconds interval{10};      ///< between two looks at what is old,
   std::chrono::seconds idle_interval{60}; ///< and when there was nothing: twice as long each time, up to this
   std::function<timestamp()> clock = now;
 };
 
-/// Removes what is old: finished tasks that no unfinished child or workflow needs, and values that were kept until a
-/// time. There is one for each partition; it looks while the partition leads here, and proposes what it finds by name,
+/// Removes what is old: finished tasks that no unfinished child or workflow needs and that are not among a schedule's
+/// newest runs, and values that were kept until a time.
+///
+/// There is one for each partition; it looks while the partition leads here, and proposes what it finds by name,
 /// so that every replica removes the same.
 ///
 /// Owns: when it looks next, and where in what it looks over bit by bit. Talks to the replica and the scheduler of its
@@ -22,8 +25,8 @@ public:
   static inline const char* name = "retention";
   /// Its messages, and what only its node says to it.
   using interface = retention_actor::extend<
-    // The configured time to keep finished tasks, in seconds, is another one now.
-    caf::reacts_to<caf::update_atom, uint64_t>>;
+    // New configured times to keep finished and failed tasks, in seconds.
+    caf::reacts_to<caf::update_atom, uint64_t, uint64_t>>;
   using pointer = interface::stateful_pointer<retention_state>;
 
   void set_up(pointer self, retention_options options, scheduler_actor scheduler);
@@ -31,11 +34,12 @@ public:
   // One method per message; see `retention_actor`.
   void set_leader(const leader_report& x, replica_actor replica);
   void look(uint64_t alarm);
-  void set_keep(std::chrono::seconds keep) { options_.keep = keep; }
+  void set_keep(std::chrono::seconds keep, std::chrono::seconds keep_failed);
 
 private:
   void look_later();
   void remove_finished(const retention_terms& by);
+  void remove_unless_kept(std::set<task_id> ids, std::string after_schedule = {});
   void forget_expired(const retention_terms& by);
   void propose(std::vector<command> x);
 

@@ -39,16 +39,45 @@ table::cell next_of(const json::value& schedule) {
   return next.empty() ? table::cell{"ended", colour::dim} : table::cell{next};
 }
 
+// How the run ended or, until then, what became of the slot.
+table::cell outcome_of_slot(const json::value& slot) {
+  const auto status = text_of(slot, "status");
+  const auto word = status.empty() ? text_of(slot, "outcome") : status;
+  return {word, word == "completed"                     ? colour::green
+                : word == "failed" || word == "refused" ? colour::red
+                : word == "submitted"                   ? colour::plain
+                                                        : colour::yellow};
+}
+
+std::string duration_of_slot(const json::value& slot) {
+  const auto seconds = number_of(slot, "duration");
+  return seconds ? format_duration(*seconds) : std::string{};
+}
+
+table::cell last_run_of(const json::value& schedule) {
+  const auto* run = find_field(schedule, "last_run");
+  if (run == nullptr || !run->is_object())
+    return "";
+  auto result = outcome_of_slot(*run);
+  if (const auto duration = duration_of_slot(*run); !duration.empty())
+    result.text += " in " + duration;
+  return result;
+}
+
 exit_code list_schedules(const command_context& context) {
   const auto reply = context.client().request("GET", "/schedules");
   return answer(context, reply, [&](const json::value& content) {
-    table result{
-      {{"SCHEDULE"}, {"WHEN"}, {"TIME ZONE", false, false, 1}, {"NEXT", false, true}, {"LAST TASK", false, true, 2}}};
+    table result{{{"SCHEDULE"},
+                  {"WHEN"},
+                  {"TIME ZONE", false, false, 1},
+                  {"NEXT", false, true},
+                  {"LAST TASK", false, true, 2},
+                  {"LAST RUN"}}};
     const auto& schedules = list_of(content, "schedules");
     const auto tasks = shown_ids(context.console, texts_of(schedules, "last_task"));
     for (size_t i = 0; i < schedules.size(); ++i)
       result.add({text_of(schedules[i], "name"), when_of(schedules[i]), text_of(schedules[i], "time_zone"),
-                  next_of(schedules[i]), tasks[i]});
+                  next_of(schedules[i]), tasks[i], last_run_of(schedules[i])});
     if (result.empty())
       context.console.out << "no schedules\n";
     else
@@ -56,24 +85,20 @@ exit_code list_schedules(const command_context& context) {
   });
 }
 
-colour colour_of_outcome(std::string_view outcome) {
-  return outcome == "submitted" ? colour::green : outcome == "refused" ? colour::red : colour::yellow;
-}
-
 void print_history(const console& console, const json::value& schedule) {
-  table result{{{"SLOT", false, true}, {"OUTCOME", false, true}, {"TASK", false, true}, {"NOTE"}}};
+  table result{
+    {{"SLOT", false, true}, {"OUTCOME", false, true}, {"DURATION", true, true}, {"TASK", false, true}, {"NOTE"}}};
   const auto& slots = list_of(schedule, "history");
   const auto tasks = shown_ids(console, texts_of(slots, "task"));
   for (size_t i = 0; i < slots.size(); ++i) {
     const auto& slot = slots[i];
-    const auto outcome = text_of(slot, "outcome");
     const auto count = count_of(slot, "count");
-    auto note = text_of(slot, "note");
+    auto note = text_of(slot, "note") + text_of(slot, "error");
     if (count > 1)
       note = std::to_string(count) + " slots" + (note.empty() ? "" : ", " + note);
     if (is_true(slot, "by_hand"))
       note = "by hand" + (note.empty() ? "" : ", " + note);
-    result.add({short_time(text_of(slot, "time")), {outcome, colour_of_outcome(outcome)}, tasks[i], note});
+    result.add({short_time(text_of(slot, "time")), outcome_of_slot(slot), duration_of_slot(slot), tasks[i], note});
   }
   if (result.empty())
     return;
@@ -235,7 +260,8 @@ void add_set_schedule_command(CLI::App* schedules, command_context& context) {
     ->type_name("FILE|-");
   set->add_option("--task-name", options->task_name, "Name of its tasks [the schedule's]")->type_name("TEXT");
   add_task_options(set, options->task);
-  set->footer("Examples:\n"
+  set->footer("A run that fails, is missed or overruns raises an alert; --tag no-alert turns that off.\n\n"
+              "Examples:\n"
               "  overwatch schedules set nightly --cron \"0 3 * * mon-fri\" --time-zone Europe/Berlin \\\n"
               "    --payload '{\"command\": \"hello\"}' --overlap queue\n"
               "  overwatch schedules set pulse --every 5m --type system_health\n"

@@ -30,7 +30,7 @@ boost::json::object look_at_tasks(const retention_sources& sources, const action
   if (overdue > 0)
     result.leave(std::to_string(overdue) + " finished tasks",
                  "past tasks.retention: the node removes them in the background, a page at a time, unless the setting "
-                 "was raised since it started");
+                 "was raised since it started, or they are a schedule's newest runs or within tasks.failed-retention");
   return {{"finished", finished},
           {"overdue", overdue},
           {"counted_all", finished < max_counted_tasks},

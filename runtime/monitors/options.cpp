@@ -78,7 +78,7 @@ std::string fault_of(const option& x, const std::string& value) {
 
 caf::error check_options(const monitor_definition& x) {
   for (const auto& [name, value] : x.options) {
-    if (name == "failures") // every kind takes it; actors/health validates it
+    if (name == "failures" || name == "tags") // every kind takes them; actors/health uses them
       continue;
     const auto* known = find_option(x.kind, name);
     if (known == nullptr) {

@@ -16,4 +16,5 @@ overwatch_library(notify
     sentences.cpp
     transfer.cpp
   LINK overwatch::system overwatch::handlers overwatch::user_task overwatch::actors_interfaces overwatch::actors_seams
+       overwatch::actors_health
        overwatch::config overwatch::messages overwatch::text dep::json CURL::libcurl)

@@ -1,7 +1,9 @@
 #include "runtime/notify/alert_message.hpp"
 
+#include "actors/health/schedule_alerts.hpp"
 #include "config/text/json.hpp"
 #include "runtime/handlers/json_text.hpp"
+#include "runtime/notify/sentences.hpp"
 
 #include <boost/json.hpp>
 
@@ -68,6 +70,10 @@ json::object object_of(const alert_record& x) {
                       {"acknowledged_by", x.acknowledged_by}};
   if (x.resolved_at)
     result["resolved_at"] = iso_time(*x.resolved_at);
+  if (auto run = run_of(x); !run.is_nil())
+    result["run"] = to_string(run);
+  if (is_schedule_alert(x) && !x.reading.note.empty())
+    result["output"] = printable_lines(x.reading.note);
   if (auto story = story_of(x); !story.empty())
     result["story"] = std::move(story);
   return result;
@@ -140,6 +146,9 @@ alert_record alert_of(const json::object& x) {
   result.changed_at = time_at(x, "changed_at").value_or(result.started_at);
   result.resolved_at = time_at(x, "resolved_at");
   result.acknowledged_by = text_at(x, "acknowledged_by");
+  result.reading.note = text_at(x, "output");
+  if (auto run = parse_task_id(text_at(x, "run")))
+    result.story.push_back({result.started_at, alert_step::raised, {}, {}, *run});
   for (const auto& entry : array_at(x, "story"))
     if (const auto* step = entry.if_object())
       result.story.push_back({time_at(*step, "time").value_or(timestamp{}),
@@ -166,13 +175,24 @@ std::string write_notification(const notification& x) {
   sort_for_people(alerts);
   json::array told;
   for (const auto& alert : alerts)
-    if (told.size() < max_told_alerts)
-      told.emplace_back(object_of(alert));
+    if (told.size() < max_told_alerts) {
+      auto object = object_of(alert);
+      if (auto earlier = x.earlier_severity.find(alert.id); earlier != x.earlier_severity.end())
+        object["earlier_severity"] = name_of(earlier->second);
+      told.emplace_back(std::move(object));
+    }
   json::object result{{"receiver", x.receiver}, {"group", x.group}, {"reason", x.reason}};
   if (told.size() < alerts.size())
     result["left_out"] = alerts.size() - told.size();
   result["alerts"] = std::move(told);
   return json_of(result);
+}
+
+std::string restrict_notification(std::string_view payload, const std::vector<std::string>& addresses) {
+  json::object content;
+  parse_payload(payload, content);
+  content["only_to"] = json::value_from(addresses);
+  return json_of(content);
 }
 
 std::string read_notification(std::string_view payload, alert_message& x) {
@@ -184,8 +204,15 @@ std::string read_notification(std::string_view payload, alert_message& x) {
   x.reason = text_at(content, "reason");
   x.left_out = static_cast<uint64_t>(std::max(0.0, number_at(content, "left_out").value_or(0)));
   for (const auto& alert : array_at(content, "alerts"))
-    if (const auto* object = alert.if_object(); object != nullptr && x.alerts.size() < max_told_alerts)
-      x.alerts.push_back(alert_of(*object));
+    if (const auto* object = alert.if_object(); object != nullptr && x.alerts.size() < max_told_alerts) {
+      const auto& added = x.alerts.emplace_back(alert_of(*object));
+      if (auto earlier = name_at(*object, "earlier_severity", health_status_names, added.severity);
+          earlier != added.severity)
+        x.earlier_severity[added.id] = earlier;
+    }
+  for (const auto& address : array_at(content, "only_to"))
+    if (const auto* text = address.if_string())
+      x.only_to.emplace_back(text->data(), text->size());
   if (x.receiver.empty())
     return "payload.receiver must name a receiver of the configuration";
   if (x.alerts.empty())

@@ -3,6 +3,7 @@
 #include "actors/seams/notification.hpp"
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +20,9 @@ struct alert_message {
   std::vector<alert_record> alerts; ///< at most `max_told_alerts`, the worst first; of their story only what texts need
   uint64_t left_out = 0;            ///< alerts beyond that
   bool trial = false;               ///< nothing is wrong
+  std::map<task_id, health_status> earlier_severity; ///< see `notification`
+  std::vector<std::string> only_to; ///< mail goes only to these of the receiver's addresses; empty: to all
+  std::string web_ui;               ///< base of links; empty: no links
 };
 
 inline constexpr size_t max_told_alerts = 100;
@@ -26,7 +30,10 @@ inline constexpr size_t max_told_alerts = 100;
 /// A `notification_writer`.
 std::string write_notification(const notification& x);
 
-/// Fills all but `id` and `time`. Empty, or a sentence that says what is wrong.
+/// The same valid payload, for only these mail addresses.
+std::string restrict_notification(std::string_view payload, const std::vector<std::string>& addresses);
+
+/// Fills all but `id`, `time` and `web_ui`. Empty, or a sentence that says what is wrong.
 std::string read_notification(std::string_view payload, alert_message& x);
 
 /// The worst and the newest first, those that are over last.

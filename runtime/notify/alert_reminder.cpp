@@ -1,5 +1,6 @@
 #include "runtime/notify/alert_reminder.hpp"
 
+#include "actors/health/alert_selection.hpp"
 #include "config/log.hpp"
 #include "runtime/notify/alertmanager_json.hpp"
 #include "runtime/notify/receivers.hpp"
@@ -29,13 +30,15 @@ bool has_alertmanager(const settings& config) {
                      [](const auto& one) { return one.second.kind == kind; });
 }
 
-bool needs_reminder(const alert_record& x, const receiver_settings& receiver, timestamp now) {
+bool needs_reminder(const alert_record& x, const receiver_rule& rule, timestamp now) {
   if (is_over(x) && x.resolved_at.value_or(x.changed_at) + alertmanager_echo < now)
     return false;
-  if (find_step(x, alert_step::told) == nullptr)
-    return false; // it is held back, or its first message is still on its way
-  auto rule = rule_of({}, receiver);
-  if (x.severity < rule.from)
+  auto was_sent = [&](const alert_entry& line) {
+    return line.step == alert_step::told && (selects_all(rule) || line.text == rule.name);
+  };
+  if (std::none_of(x.story.begin(), x.story.end(), was_sent))
+    return false; // it is held back or not selected, or its first message is still on its way
+  if (!is_severe_enough(x.severity, rule))
     return false;
   auto due = x.started_at + rule.after;
   const auto* taken = find_step(x, alert_step::acknowledged);
@@ -96,8 +99,9 @@ void alert_reminder_state::remind(const std::vector<alert_record>& alerts) {
   for (const auto& [name, receiver] : options_.receivers.receivers) {
     std::vector<alert_record> due;
     if (receiver.kind == kind)
-      std::copy_if(alerts.begin(), alerts.end(), std::back_inserter(due),
-                   [&, &to = receiver](const auto& x) { return needs_reminder(x, to, options_.clock()); });
+      std::copy_if(
+        alerts.begin(), alerts.end(), std::back_inserter(due),
+        [this, to = rule_of(name, receiver)](const auto& x) { return needs_reminder(x, to, options_.clock()); });
     if (due.empty())
       continue;
     auto run = [courier = courier_, due, to = name](const stop_signal& stop) {

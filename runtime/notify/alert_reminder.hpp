@@ -20,7 +20,7 @@ struct alert_reminder_options {
 };
 
 /// Whether a receiver was told of an alert and has to hear it again: while it is open, and for five minutes after.
-bool needs_reminder(const alert_record& x, const receiver_settings& receiver, timestamp now);
+bool needs_reminder(const alert_record& x, const receiver_rule& rule, timestamp now);
 
 /// Says all alerts again every minute to receivers of kind `alertmanager`, which takes what it does not hear of for
 /// over. It keeps nothing: the alerts are read each time, on the node that leads the control partition.

@@ -19,8 +19,8 @@ namespace json = boost::json;
 
 constexpr const char* no_time = "0001-01-01T00:00:00Z"; // Go's zero, which firing alerts have as their end
 
-label_map annotations_of(const alert_record& x) {
-  label_map result{{"summary", headline_of(x)}, {"description", details_of(x)}};
+label_map annotations_of(const alert_record& x, const std::string& api) {
+  label_map result{{"summary", headline_of(x)}, {"description", details_of(x, api)}};
   if (!x.node.empty())
     result["node"] = one_line(x.node);
   if (x.reading.value)
@@ -65,7 +65,7 @@ std::string quoted(std::string_view text) {
 
 json::object api_alert(const alert_record& x, health_status severity, timestamp end, const std::string& api) {
   json::object result{{"labels", object_of(labels_of(x, severity))},
-                      {"annotations", object_of(annotations_of(x))},
+                      {"annotations", object_of(annotations_of(x, api))},
                       {"startsAt", iso_time(x.started_at)},
                       {"endsAt", iso_time(std::max(end, x.started_at))}};
   if (auto page = page_of(x, api); !page.empty())
@@ -115,9 +115,9 @@ std::string webhook_body(const alert_message& x, const std::string& api) {
   json::array alerts;
   std::vector<label_map> labels;
   std::vector<label_map> annotations;
-  for (const auto& alert : x.alerts) {
+  auto add = [&](const alert_record& alert) {
     labels.push_back(labels_of(alert, alert.severity));
-    annotations.push_back(annotations_of(alert));
+    annotations.push_back(annotations_of(alert, api));
     alerts.push_back(json::object{
       {"status", is_over(alert) ? "resolved" : "firing"},
       {"labels", object_of(labels.back())},
@@ -126,7 +126,15 @@ std::string webhook_body(const alert_message& x, const std::string& api) {
       {"endsAt", is_over(alert) ? iso_time(alert.resolved_at.value_or(alert.changed_at)) : std::string{no_time}},
       {"generatorURL", page_of(alert, api)},
       {"fingerprint", fingerprint_of(labels.back())}});
-  }
+  };
+  for (const auto& alert : x.alerts)
+    add(alert);
+  for (auto alert : x.alerts) // its earlier severity has another fingerprint, which ends here
+    if (auto earlier = x.earlier_severity.find(alert.id); earlier != x.earlier_severity.end()) {
+      alert.severity = earlier->second;
+      alert.state = alert_state::resolved;
+      add(alert);
+    }
   auto firing = !std::all_of(x.alerts.begin(), x.alerts.end(), is_over);
   return json_of(json::object{{"receiver", x.receiver},
                               {"status", firing ? "firing" : "resolved"},

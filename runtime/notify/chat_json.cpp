@@ -64,6 +64,15 @@ std::string for_discord(std::string_view text, size_t limit) {
   });
 }
 
+/// The message's text within `limit` after `escape`. Whole alerts are left out, so that the line that counts them
+/// stays.
+std::string fitted_text(const alert_message& x, size_t limit, std::string (*escape)(std::string_view, size_t)) {
+  auto budget = limit;
+  while (budget > limit / 8 && escape(text_of(x, budget), SIZE_MAX).size() > limit)
+    budget -= budget / 8;
+  return escape(text_of(x, budget), limit);
+}
+
 json::object plain_text(std::string text) {
   return {{"type", "plain_text"}, {"text", std::move(text)}, {"emoji", false}};
 }
@@ -118,8 +127,7 @@ std::string slack_body(const alert_message& x) {
   auto title = title_of(x);
   json::array blocks;
   blocks.push_back(json::object{{"type", "header"}, {"text", plain_text(for_slack(title, slack_header))}});
-  blocks.push_back(
-    json::object{{"type", "section"}, {"text", plain_text(for_slack(text_of(x, slack_section), slack_section))}});
+  blocks.push_back(json::object{{"type", "section"}, {"text", plain_text(fitted_text(x, slack_section, for_slack))}});
   // The first is what a phone shows of it.
   return json_of(
     json::object{{"text", for_slack(title, slack_section)}, {"mrkdwn", false}, {"blocks", std::move(blocks)}});
@@ -130,7 +138,7 @@ std::string discord_body(const alert_message& x) {
   constexpr int orange = 0xF79009;
   constexpr int green = 0x12B76A;
   json::object embed{{"title", for_discord(title_of(x), discord_title)},
-                     {"description", for_discord(text_of(x, discord_description), discord_description)},
+                     {"description", fitted_text(x, discord_description, for_discord)},
                      {"color", is_all_over(x)    ? green
                                : has_critical(x) ? red
                                                  : orange}};

@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 
 namespace overwatch {
 
@@ -20,6 +21,28 @@ namespace {
 std::string host_name() {
   std::array<char, 256> name{};
   return ::gethostname(name.data(), name.size() - 1) == 0 && name.front() != '\0' ? name.data() : "localhost";
+}
+
+bool is_qualified_name(const std::string& name) {
+  auto dot = name.rfind('.');
+  return dot != std::string::npos && dot > 0 && std::isalpha(static_cast<unsigned char>(name[dot + 1])) != 0 &&
+         std::all_of(name.begin(), name.end(),
+                     [](unsigned char c) { return std::isalnum(c) != 0 || c == '.' || c == '-'; });
+}
+
+/// Many mail servers refuse a greeting without a fully qualified name.
+std::string greeting_name(const std::string& node, const std::string& sender) {
+  for (const auto& name : {node, host_name(), sender.substr(sender.find('@') + 1)})
+    if (is_qualified_name(name))
+      return name;
+  return host_name();
+}
+
+/// Without `wait=true`, Discord reports success for a message that it does not save.
+std::string discord_url(const std::string& url) {
+  if (url.find("?wait=") != std::string::npos || url.find("&wait=") != std::string::npos)
+    return url;
+  return url + (url.find('?') == std::string::npos ? "?" : "&") + "wait=true";
 }
 
 /// One message to one receiver, whose secrets are known.
@@ -42,20 +65,22 @@ struct errand {
     return result;
   }
 
-  /// The topic is the end of the address that people subscribe to; JSON goes to what stands before it.
+  /// The topic is the end of the address that people subscribe to; JSON goes to what stands before it, with the query.
   web_request ntfy() const {
-    auto topic = secrets.url.rfind(secrets.topic);
-    return request(secrets.url.substr(0, topic), ntfy_body(message, secrets.topic));
+    auto address = secrets.url.substr(0, secrets.url.find('?'));
+    return request(address.substr(0, address.rfind(secrets.topic)) + secrets.url.substr(address.size()),
+                   ntfy_body(message, secrets.topic));
   }
 
   web_request web() const {
     const auto& kind = receiver.kind;
     if (kind == "ntfy")
       return ntfy();
-    return request(secrets.url, kind == "slack"     ? slack_body(message)
-                                : kind == "discord" ? discord_body(message)
-                                : kind == "teams"   ? teams_body(message)
-                                                    : webhook_body(message, api));
+    if (kind == "discord")
+      return request(discord_url(secrets.url), discord_body(message));
+    return request(secrets.url, kind == "slack"   ? slack_body(message)
+                                : kind == "teams" ? teams_body(message)
+                                                  : webhook_body(message, api));
   }
 
   web_request alertmanager(const std::vector<alert_record>& alerts) const {
@@ -84,27 +109,37 @@ struct errand {
                                 ". Redirects are not followed: name the new address in the configuration",
                               false, answer);
     auto again = reply.status >= 500 || reply.status == too_many || reply.status == too_slow;
-    return delivery::failed("it answered " + status +
-                              (again ? ""
-                                     : ": the address or its secret is wrong, or it does "
-                                       "not understand the message"),
-                            again, answer);
+    auto result = delivery::failed("it answered " + status +
+                                     (again ? ""
+                                            : ": the address or its secret is wrong, or it does "
+                                              "not understand the message"),
+                                   again, answer);
+    result.retry_after = again ? reply.retry_after : milliseconds{0};
+    return result;
   }
 
-  delivery mail(const stop_check& stop) const {
+  delivery mail(const std::string& node, const stop_check& stop) const {
     mail_request x;
     x.server = server();
     x.encrypted = receiver.encryption != "none";
     x.sender = receiver.sender.empty() ? "overwatch@" + host_name() : receiver.sender;
-    x.recipients = receiver.to;
-    x.text = mail_text(message, x.sender, x.recipients);
+    x.greeting = greeting_name(node, x.sender);
+    const auto& only = message.only_to;
+    for (const auto& address : receiver.to)
+      if (only.empty() || std::find(only.begin(), only.end(), address) != only.end())
+        x.recipients.push_back(address);
+    if (x.recipients.empty())
+      return delivery::failed("none of the addresses in payload.only_to is configured for it", false);
+    x.text = mail_text(message, x.sender, receiver.to);
     auto reply = send_mail(x, stop);
     auto answer = secrets.hidden_in(one_line(reply.answer, max_answer_bytes));
     std::string refused;
     for (const auto& one : reply.refused)
       refused += (refused.empty() ? "" : "; ") + secrets.hidden_in(one_line(one));
     if (reply.taken)
-      return {true, false, answer, refused.empty() ? "" : "not for everybody: " + shortened(refused, max_answer_bytes)};
+      return {true,   false,
+              answer, refused.empty() ? "" : "not for everybody: " + shortened(refused, max_answer_bytes),
+              {},     reply.deferred};
     return delivery::failed(reply.problem + (refused.empty() ? "" : ": " + shortened(refused, max_answer_bytes)),
                             !reply.for_good, answer);
   }
@@ -123,12 +158,13 @@ std::string courier::why_unknown(const std::string& receiver) const {
          "). One is named in the node's configuration file: receivers { NAME { kind = \"email\" ... } }";
 }
 
-delivery courier::deliver(const alert_message& x, const stop_signal& stop) const {
+delivery courier::deliver(alert_message x, const stop_signal& stop) const {
+  x.web_ui = options_.api;
   if (auto unknown = why_unknown(x.receiver); !unknown.empty())
     return delivery::failed(unknown, true); // another node may know it, or this one after a restart
   const auto& receiver = options_.receivers.at(x.receiver);
   if (receiver.kind == "syslog")
-    return write_syslog(x);
+    return write_syslog(x, stop.asked);
   if (receiver.kind == "command") {
     auto command = options_.commands.find(receiver.command);
     if (command == options_.commands.end())
@@ -140,7 +176,7 @@ delivery courier::deliver(const alert_message& x, const stop_signal& stop) const
     return delivery::failed(secrets.problem, true);
   errand one{receiver, secrets, x, options_.api};
   if (receiver.kind == "email")
-    return one.mail(stop.asked);
+    return one.mail(options_.node, stop.asked);
   return one.send(receiver.kind == "alertmanager" ? one.alertmanager(x.alerts) : one.web(), stop.asked);
 }
 
@@ -160,7 +196,10 @@ courier_options make_courier_options(const settings& config) {
   courier_options x;
   x.receivers = config.receivers;
   x.commands = config.commands;
-  if (config.http.port != 0) // else it is only known once the node listens
+  x.node = config.node.name;
+  if (const auto& url = config.notify.public_url; !url.empty())
+    x.api = url.substr(0, url.find_last_not_of('/') + 1);
+  else if (config.http.port != 0) // else it is only known once the node listens
     x.api = shown_api_url(config, host_name());
   return x;
 }

@@ -13,9 +13,11 @@ namespace overwatch {
 /// What became of one try.
 struct delivery {
   bool taken = false;
-  bool again = false;  ///< of a failure: it may go away by itself
-  std::string answer;  ///< of the receiver, as it came but for secrets; at most `max_answer_bytes`
-  std::string problem; ///< a sentence; also when a part of it was refused
+  bool again = false;                  ///< of a failure: it may go away by itself
+  std::string answer;                  ///< of the receiver, as it came but for secrets; at most `max_answer_bytes`
+  std::string problem;                 ///< a sentence; also when a part of it was refused
+  milliseconds retry_after{0};         ///< the receiver asks for no request within this time
+  std::vector<std::string> deferred{}; ///< of a mail that was taken: addresses to try again
 
   static delivery failed(std::string problem, bool again, std::string answer = {}) {
     return {false, again, std::move(answer), std::move(problem)};
@@ -31,7 +33,8 @@ struct stop_signal {
 struct courier_options {
   std::map<std::string, receiver_settings> receivers;
   std::map<std::string, named_command> commands;
-  std::string api; ///< address of this node's API; may be empty
+  std::string api;  ///< address of this node's API and web UI; may be empty
+  std::string node; ///< the configured name; may be empty
 };
 
 /// Brings messages to the receivers that the configuration names. Keeps nothing between two of them; any thread.
@@ -40,7 +43,7 @@ public:
   explicit courier(courier_options options) : options_{std::move(options)} {}
 
   /// Tries once, and blocks for 20 s at most (a command: a minute).
-  delivery deliver(const alert_message& x, const stop_signal& stop) const;
+  delivery deliver(alert_message x, const stop_signal& stop) const;
 
   /// Empty, or a sentence that says where a receiver is named.
   std::string why_unknown(const std::string& receiver) const;

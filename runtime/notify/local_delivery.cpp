@@ -11,6 +11,7 @@
 
 #include <boost/json.hpp>
 
+#include <poll.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <syslog.h>
@@ -24,6 +25,8 @@ namespace overwatch {
 namespace {
 
 constexpr milliseconds command_limit{60'000};
+constexpr milliseconds syslog_limit{20'000};
+constexpr int stop_check_ms = 250;
 constexpr size_t longest_text = 64 * 1024;
 constexpr size_t syslog_bytes = 2'000; // many servers cut longer lines
 
@@ -96,21 +99,28 @@ std::string syslog_line(const alert_record& x) {
          "]: " + one_line(text, syslog_bytes);
 }
 
-delivery write_syslog(const alert_message& x) {
-  constexpr const char* place = "/dev/log"; // where the C library writes, too, but without a word when nobody reads
+// Not syslog(3), which drops a line without an error when no service reads it.
+delivery write_syslog(const alert_message& x, const stop_check& stop, const std::string& socket_path) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
-  std::strncpy(address.sun_path, place, sizeof(address.sun_path) - 1);
+  socket_path.copy(address.sun_path, sizeof(address.sun_path) - 1);
   owned_fd socket{::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
-  auto failed = [] {
+  auto failed = [&](int error) {
     return delivery::failed(
-      std::string{place} + " does not take it: " + std::strerror(errno) + "; is a syslog service running?", true);
+      socket_path + " does not take it: " + std::strerror(error) + "; is a syslog service running?", true);
   };
   if (::connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof(address)) != 0)
-    return failed();
-  for (const auto& alert : x.alerts)
-    if (auto line = syslog_line(alert); ::send(socket.get(), line.data(), line.size(), MSG_NOSIGNAL) < 0)
-      return failed();
+    return failed(errno);
+  auto until = std::chrono::steady_clock::now() + syslog_limit;
+  for (const auto& alert : x.alerts) {
+    auto line = syslog_line(alert);
+    while (::send(socket.get(), line.data(), line.size(), MSG_NOSIGNAL) < 0) {
+      if (auto error = errno; error != EAGAIN || std::chrono::steady_clock::now() > until || (stop && stop()))
+        return failed(error);
+      pollfd writable{socket.get(), POLLOUT, 0};
+      ::poll(&writable, 1, stop_check_ms);
+    }
+  }
   return {true, false, std::to_string(x.alerts.size()) + " lines written", {}};
 }
 

@@ -1,5 +1,6 @@
 #include "runtime/notify/notifier.hpp"
 
+#include "actors/health/alert_selection.hpp"
 #include "config/log.hpp"
 #include "runtime/notify/receivers.hpp"
 
@@ -69,8 +70,9 @@ caf::result<try_receiver_reply> notifier_state::try_receiver(const try_receiver_
     .then(
       [this, promise](const errand_reply& reply) mutable {
         --trials_under_way_;
-        const auto& [taken, again, answer, problem] = reply.result;
-        promise.deliver(try_receiver_reply{taken, problem + (problem.empty() || answer.empty() ? "" : ": ") + answer});
+        const auto& result = reply.result;
+        const auto* separator = result.problem.empty() || result.answer.empty() ? "" : ": ";
+        promise.deliver(try_receiver_reply{result.taken, result.problem + separator + result.answer});
       },
       [this, promise](caf::error& error) mutable {
         --trials_under_way_;
@@ -80,7 +82,7 @@ caf::result<try_receiver_reply> notifier_state::try_receiver(const try_receiver_
 }
 
 // The end of what a receiver was not told of is no news to it, nor is what comes again within the quiet time.
-bool notifier_state::is_news(const std::string& receiver, const alert_record& x) {
+bool notifier_state::is_news(const std::string& receiver, const alert_record& x, milliseconds quiet) {
   auto time = options_.clock();
   auto key = receiver + '\n' + key_of(x);
   auto found = told_.find(key);
@@ -90,7 +92,7 @@ bool notifier_state::is_news(const std::string& receiver, const alert_record& x)
     found->second.over = true;
     return true;
   }
-  if (found != told_.end() && time - found->second.fired_at < options_.quiet)
+  if (found != told_.end() && time - found->second.fired_at < quiet)
     return false;
   told_[key] = {time, false};
   return true;
@@ -98,7 +100,7 @@ bool notifier_state::is_news(const std::string& receiver, const alert_record& x)
 
 // Whose turn comes later hears it then: who sends an alert says it again while it is true.
 void notifier_state::tell(const urgent_alert& x) {
-  if (is_news({}, x.alert)) // to the log
+  if (is_news({}, x.alert, options_.quiet)) // to the log
     log_line(severity::warning, "notify", is_over(x.alert) ? "an urgent alert is over" : "an urgent alert",
              {{"resource", x.alert.resource_type + "/" + x.alert.resource_id},
               {"metric", x.alert.metric},
@@ -107,10 +109,15 @@ void notifier_state::tell(const urgent_alert& x) {
   message.time = options_.clock();
   message.group = options_.node;
   message.alerts = {x.alert};
+  auto as_selected = x.alert;
+  as_selected.monitor = name_of(monitor_kind::node); // like the node's other alerts
   for (const auto& [name, receiver] : options_.receivers.receivers) {
     auto rule = rule_of(name, receiver);
     auto is_due = is_over(x.alert) || x.alert.started_at + rule.after <= message.time;
-    if (x.alert.severity < rule.from || !is_due || !is_news(name, x.alert))
+    // Alertmanager resolves an alert that is not repeated.
+    auto quiet = receiver.kind == "alertmanager" ? milliseconds{0} : options_.quiet;
+    if (!is_severe_enough(x.alert.severity, rule) || !selects(rule, as_selected, {}) || !is_due ||
+        !is_news(name, x.alert, quiet))
       continue;
     message.receiver = name;
     message.id = to_string(ids_.next(message.time, control_partition));
@@ -138,7 +145,7 @@ void notifier_state::send(uint64_t number) {
   self_->request(alerts_.runner_for(self_), alerts_limit, errand_for(found->second.message))
     .then(
       [this, number](const errand_reply& reply) {
-        if (reply.result.taken)
+        if (reply.result.taken && reply.result.deferred.empty())
           waiting_.erase(number);
         else
           took_none(number, reply.result);
@@ -152,15 +159,17 @@ void notifier_state::took_none(uint64_t number, const delivery& result) {
   auto found = waiting_.find(number);
   if (found == waiting_.end())
     return;
+  auto again = result.again || !result.deferred.empty();
   log_line(severity::warning, "notify",
-           result.again ? "a receiver did not take an urgent alert; it is tried again"
-                        : "a receiver refused an urgent alert",
+           again ? "a receiver did not take an urgent alert; it is tried again" : "a receiver refused an urgent alert",
            {{"receiver", found->second.message.receiver}, {"reason", result.problem}});
-  if (!result.again) {
+  if (!again) {
     waiting_.erase(found);
     return;
   }
-  self_->delayed_send(self_, found->second.pause, caf::tick_atom::value, number);
+  if (!result.deferred.empty())
+    found->second.message.only_to = result.deferred;
+  self_->delayed_send(self_, std::max(found->second.pause, result.retry_after), caf::tick_atom::value, number);
   found->second.pause = std::min(found->second.pause * 2, options_.longest_pause);
 }
 

@@ -53,7 +53,7 @@ private:
     bool over = false;
   };
 
-  bool is_news(const std::string& receiver, const alert_record& x);
+  bool is_news(const std::string& receiver, const alert_record& x, milliseconds quiet);
   void forget_older(const alert_message& x);
   void took_none(uint64_t number, const delivery& result);
   errand_request errand_for(const alert_message& x) const;

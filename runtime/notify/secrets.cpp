@@ -33,7 +33,7 @@ receiver_secrets read_secrets(const receiver_settings& x) {
   receiver_secrets result;
   result.url = read_secret(x.url, x.url_file, result.problem);
   if (x.kind == "ntfy") {
-    auto end = result.url.find_last_not_of('/') + 1;
+    auto end = result.url.substr(0, result.url.find('?')).find_last_not_of('/') + 1;
     auto begin = result.url.rfind('/', end - 1) + 1;
     result.topic = result.url.substr(begin, end - begin);
     if (auto host = result.url.find("://"); result.problem.empty() && (host == std::string::npos || begin <= host + 3))

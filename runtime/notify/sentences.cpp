@@ -1,5 +1,6 @@
 #include "runtime/notify/sentences.hpp"
 
+#include "actors/health/schedule_alerts.hpp"
 #include "config/text/encoding.hpp"
 #include "config/text/number.hpp"
 #include "runtime/handlers/output_lines.hpp"
@@ -90,6 +91,40 @@ std::string repair_lines(const alert_record& x) {
   return result;
 }
 
+std::string link_line(const alert_record& x, const std::string& web_ui) {
+  if (web_ui.empty() || x.id.is_nil())
+    return {};
+  auto run = is_over(x) ? task_id{} : run_of(x);
+  return web_ui + (run.is_nil() ? "/#/health/alerts/" + to_string(x.id) : "/#/tasks/" + to_string(run)) + "\n";
+}
+
+// Indented, so that a program's output cannot pass for a line of the notification.
+std::string output_block(const alert_record& x) {
+  if (is_over(x) || !is_schedule_alert(x) || x.reading.note.empty())
+    return {};
+  std::string result{"End of the output:\n  "};
+  for (char c : printable_lines(x.reading.note))
+    result.append(1, c).append(c == '\n' ? "  " : "");
+  return result + "\n";
+}
+
+/// `service web, schedule backup, …`
+std::string resource_list(const alert_message& x) {
+  constexpr size_t most_named = 3;
+  std::vector<std::string> names;
+  std::string result;
+  for (const auto& alert : x.alerts) {
+    auto name = one_line(alert.resource_type + " " + alert.resource_id, 60);
+    if (std::find(names.begin(), names.end(), name) != names.end())
+      continue;
+    if (names.size() == most_named)
+      return result + ", " + std::string{ellipsis};
+    result += (names.empty() ? "" : ", ") + name;
+    names.push_back(std::move(name));
+  }
+  return result;
+}
+
 std::string count_line(const alert_message& x) {
   std::map<std::string_view, size_t> counts;
   for (const auto& alert : x.alerts)
@@ -112,11 +147,17 @@ std::string shortened(std::string_view text, size_t max_bytes) {
   return valid_utf8(text, max_bytes - std::min(max_bytes, ellipsis.size())) + std::string{ellipsis};
 }
 
-std::string one_line(std::string_view text, size_t max_bytes) {
+std::string printable_lines(std::string_view text) {
   auto result = valid_utf8(text, text.size());
   for (char& c : result)
-    if (static_cast<unsigned char>(c) < ' ' || c == '\x7F')
+    if ((static_cast<unsigned char>(c) < ' ' && c != '\n') || c == '\x7F')
       c = ' ';
+  return result;
+}
+
+std::string one_line(std::string_view text, size_t max_bytes) {
+  auto result = printable_lines(text);
+  std::replace(result.begin(), result.end(), '\n', ' ');
   return shortened(result, max_bytes);
 }
 
@@ -129,7 +170,7 @@ std::string headline_of(const alert_record& x) {
   return result;
 }
 
-std::string details_of(const alert_record& x) {
+std::string details_of(const alert_record& x, const std::string& web_ui) {
   std::string result;
   if (!x.message.empty())
     result += (is_over(x) ? "It was: " : "") + one_line(x.message) + "\n";
@@ -141,7 +182,7 @@ std::string details_of(const alert_record& x) {
   result += repair_lines(x);
   if (!x.id.is_nil())
     result += "More: overwatch alerts show " + to_string(x.id) + "\n";
-  return result;
+  return result + link_line(x, web_ui) + output_block(x);
 }
 
 std::string title_of(const alert_message& x) {
@@ -149,6 +190,8 @@ std::string title_of(const alert_message& x) {
     return "Trial: Overwatch reaches " + one_line(x.receiver, 100);
   if (x.alerts.size() == 1 && x.left_out == 0)
     return headline_of(x.alerts.front());
+  if (x.group == group_of_many)
+    return count_line(x) + ": " + resource_list(x);
   return (x.group.empty() ? "" : one_line(x.group, 150) + ": ") + count_line(x);
 }
 
@@ -160,7 +203,7 @@ std::string text_of(const alert_message& x, size_t max_bytes) {
     result += one_line(x.reason) + "\n\n";
   auto missing = x.left_out;
   for (const auto& alert : x.alerts) {
-    auto block = (alone ? "" : headline_of(alert) + "\n") + details_of(alert) + "\n";
+    auto block = (alone ? "" : headline_of(alert) + "\n") + details_of(alert, x.web_ui) + "\n";
     auto is_first = &alert == &x.alerts.front();
     if (is_first && result.size() + block.size() + room_for_count > max_bytes)
       block = shortened(block, max_bytes - std::min(max_bytes, result.size() + room_for_count)) + "\n";

@@ -123,6 +123,7 @@ struct mail_talk {
   std::string asked; // the recipient whose answer comes next
   std::string answer;
   std::vector<std::string> refused;
+  std::vector<std::string> deferred;
   bool over = false; // what comes now is a farewell
 };
 
@@ -152,6 +153,8 @@ int listen(CURL*, curl_infotype kind, char* data, size_t size, void* context) {
     if (line[3] != '-') { // the last line of an answer
       if (!talk.asked.empty() && line.front() != '2')
         talk.refused.push_back(talk.asked + ": " + talk.answer);
+      if (talk.asked.size() > 2 && line.front() == '4') // without the angle brackets
+        talk.deferred.push_back(talk.asked.substr(1, talk.asked.size() - 2));
       talk.asked.clear();
     }
   }
@@ -187,6 +190,8 @@ web_reply ask_web(const web_request& x, const stop_check& stop) {
   const char* target = nullptr;
   if (curl_easy_getinfo(handle, CURLINFO_REDIRECT_URL, &target) == CURLE_OK && target != nullptr)
     reply.moved = part_of(target, CURLUPART_HOST);
+  if (curl_off_t seconds = 0; curl_easy_getinfo(handle, CURLINFO_RETRY_AFTER, &seconds) == CURLE_OK)
+    reply.retry_after = std::chrono::seconds{std::clamp<curl_off_t>(seconds, 0, longest_retry_after.count())};
   return reply;
 }
 
@@ -198,7 +203,10 @@ mail_reply send_mail(const mail_request& x, const stop_check& stop) {
   for (const auto& address : x.recipients)
     recipients.push_back("<" + address + ">");
   auto list = list_of(recipients);
-  auto opened = open(x.server, "smtp,smtps", mail_limit, stop);
+  auto server = x.server;
+  if (part_of(server.url, CURLUPART_PATH) == "/") // libcurl sends the path with EHLO
+    server.url = server.url.substr(0, server.url.find_last_not_of('/') + 1) + '/' + x.greeting;
+  auto opened = open(server, "smtp,smtps", mail_limit, stop);
   if (!opened)
     return {false, false, {}, {}, "the library for mail cannot be set up"};
   auto* handle = opened.get();
@@ -217,11 +225,12 @@ mail_reply send_mail(const mail_request& x, const stop_check& stop) {
   reply.taken = code == CURLE_OK;
   reply.answer = talk.answer;
   reply.refused = std::move(talk.refused);
+  reply.deferred = std::move(talk.deferred);
   if (reply.taken)
     return reply;
   // The answers of servers begin with 4 when another try may help, with 5 when it will not.
   auto refused = talk.answer.size() > 3 && (talk.answer.front() == '4' || talk.answer.front() == '5');
-  reply.for_good = refused && talk.answer.front() == '5';
+  reply.for_good = refused && talk.answer.front() == '5' && reply.deferred.empty();
   reply.problem = refused && code != CURLE_LOGIN_DENIED ? part_of(x.server.url, CURLUPART_HOST) + " refused the mail"
                                                         : explain(code, x.server.url);
   return reply;

@@ -32,28 +32,32 @@ struct web_reply {
   std::string body;  ///< its beginning: more than is shown, so that no secret is cut in two before it is hidden
   std::string moved; ///< the host that a redirect names
   std::string problem;
+  milliseconds retry_after{0}; ///< the Retry-After header; 0: none
 };
 
 struct mail_request {
   server_access server;
   bool encrypted = true; ///< refuses to speak without TLS
+  std::string greeting;  ///< the name for EHLO, unless the URL has one as its path
   std::string sender;
   std::vector<std::string> recipients;
   std::string text; ///< headers and body, lines end in CRLF
 };
 
 struct mail_reply {
-  bool taken = false;               ///< for one recipient at least
-  bool for_good = false;            ///< of a refusal: the server says that another try is useless
-  std::string answer;               ///< the last line of the server
-  std::vector<std::string> refused; ///< `address: answer`
-  std::string problem;              ///< when it was not taken
+  bool taken = false;                  ///< for one recipient at least
+  bool for_good = false;               ///< of a refusal: the server says that another try is useless
+  std::string answer;                  ///< the last line of the server
+  std::vector<std::string> refused;    ///< `address: answer`
+  std::string problem;                 ///< when it was not taken
+  std::vector<std::string> deferred{}; ///< the refused addresses whose refusal is temporary (4xx)
 };
 
 inline constexpr size_t max_answer_bytes = 4'096;
 inline constexpr milliseconds connect_limit{5'000};
 inline constexpr milliseconds web_limit{15'000};
 inline constexpr milliseconds mail_limit{20'000};
+inline constexpr std::chrono::seconds longest_retry_after{600};
 
 web_reply ask_web(const web_request& x, const stop_check& stop);
 mail_reply send_mail(const mail_request& x, const stop_check& stop);

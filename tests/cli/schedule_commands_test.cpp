@@ -15,8 +15,10 @@ const std::string nightly =
   "time_zone":"Europe/Berlin","missed":"once","overlap":"skip","paused":false,"task":{"name":"n"},
   "created_at":"2026-11-22T05:06:16.000000Z","next":"2026-11-23T02:00:00.000000Z",
   "queued":["2026-11-23T02:00:00.000000Z"],
-  "last_task":"t1","history":[
+  "last_task":"t1","last_run":{"outcome":"submitted","status":"failed","duration":1.5},"history":[
   {"time":"2026-11-22T02:00:00.000000Z","outcome":"submitted","by_hand":true,"task":"t1","count":1,"note":null},
+  {"time":"2026-11-21T03:00:00.000000Z","outcome":"submitted","task":"t0","status":"failed","duration":1.5,
+   "error":"exit status 1"},
   {"time":"2026-11-21T02:00:00.000000Z","outcome":"missed","by_hand":false,"task":null,"count":3,
    "note":"no node ran"}]})";
 const std::string pulse = R"({"name":"pulse","cron":null,"interval":300,"time_zone":"UTC","paused":true,"next":null})";
@@ -39,8 +41,8 @@ TEST(SchedulesTest, AreListed) {
   stub_node node;
   node.on("GET /schedules", {200, R"({"schedules":[)" + nightly + "," + pulse + "]}"});
   EXPECT_EQ(run_command({"schedules", "--url", node.url()}).out,
-            "SCHEDULE  WHEN          TIME ZONE      NEXT                     LAST TASK\n"
-            "nightly   0 3 * * *     Europe/Berlin  2026-11-23 02:00:00 UTC  t1\n"
+            "SCHEDULE  WHEN          TIME ZONE      NEXT                     LAST TASK  LAST RUN\n"
+            "nightly   0 3 * * *     Europe/Berlin  2026-11-23 02:00:00 UTC  t1         failed in 1.50 s\n"
             "pulse     every 5m 00s  UTC            paused\n");
 }
 
@@ -50,9 +52,10 @@ TEST(SchedulesTest, ShowHasTheNewestSlots) {
   const auto run = run_command({"schedules", "show", "nightly", "--url", node.url()});
   EXPECT_THAT(run.out, HasSubstr("slots that wait  1\n"));
   EXPECT_THAT(run.out, HasSubstr("task             {\"name\":\"n\"}\n\n"
-                                 "SLOT                     OUTCOME    TASK  NOTE\n"
-                                 "2026-11-22 02:00:00 UTC  submitted  t1    by hand\n"
-                                 "2026-11-21 02:00:00 UTC  missed           3 slots, no node ran\n"));
+                                 "SLOT                     OUTCOME    DURATION  TASK  NOTE\n"
+                                 "2026-11-22 02:00:00 UTC  submitted            t1    by hand\n"
+                                 "2026-11-21 03:00:00 UTC  failed       1.50 s  t0    exit status 1\n"
+                                 "2026-11-21 02:00:00 UTC  missed                     3 slots, no node ran\n"));
 }
 
 TEST(SchedulesTest, SetSendsScheduleAndTask) {

@@ -99,3 +99,11 @@ TEST(ReceiversTest, SecretOfTheNodeIsNotShownAndNotTakenFromTheCommandLine) {
   EXPECT_THAT(given.problems[0].message,
               testing::AllOf(HasSubstr("--notify-heartbeat-url-file"), Not(HasSubstr(secret))));
 }
+
+TEST(ReceiversTest, SelectAlertsByNameOrTag) {
+  auto result = load(R"(receivers { log { kind = "syslog", monitors = ["web*"], schedules = ["a"], tags = ["db"] } })");
+  EXPECT_TRUE(result.problems.empty());
+  EXPECT_THAT(result.values.receivers.at("log").tags, ElementsAre("db"));
+  EXPECT_THAT(problems(R"(receivers { log { kind = "syslog", tags = [""] } })"), ElementsAre(HasSubstr("empty")));
+  EXPECT_THAT(problems(R"(notify { public-url = "example.org" })"), ElementsAre(HasSubstr("must begin with https://")));
+}

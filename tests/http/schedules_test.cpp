@@ -1,3 +1,4 @@
+#include "config/text/run_note.hpp"
 #include "tests/http/server_fixture.hpp"
 
 using namespace overwatch;
@@ -129,4 +130,22 @@ TEST_F(SchedulesTest, ListGetAndDelete) {
   auto gone = call("GET", "/schedules/b");
   EXPECT_EQ(gone.status, 404);
   EXPECT_EQ(error_code(gone), "not_found");
+}
+
+TEST_F(SchedulesTest, RunsShowTheirOutcomeAndDuration) {
+  ASSERT_EQ(call("PUT", "/schedules/s", R"({"interval":60,"task":{"name":"n"}})").status, 200);
+  EXPECT_TRUE(json_of(call("POST", "/schedules/s/run")).at("last_run").is_null());
+  {
+    std::lock_guard lock{node->mutex};
+    node->schedules.at("s").history.at(0).note = write_run_note({"failed", 1.5, "a: b after\nc", "out\nput"});
+  }
+  auto schedule = json_of(call("POST", "/schedules/s/run"));
+  EXPECT_TRUE(schedule.at("history").at(0).at("status").is_null());
+  const auto& run = schedule.at("history").at(1);
+  EXPECT_EQ(run.at("outcome"), "submitted");
+  EXPECT_EQ(run.at("status"), "failed");
+  EXPECT_EQ(run.at("duration"), 1.5);
+  EXPECT_EQ(run.at("error"), "a: b after c");
+  EXPECT_TRUE(run.at("note").is_null());
+  EXPECT_EQ(json_of(call("GET", "/schedules")).at("schedules").at(0).at("last_run"), run);
 }

@@ -21,6 +21,11 @@ TEST(MonitorOptionsTest, DefaultsAreRightThemselves) {
   }
 }
 
+TEST(MonitorOptionsTest, EveryKindTakesTags) {
+  for (size_t kind = 0; kind < monitor_kind_names.size(); ++kind)
+    EXPECT_FALSE(monitors::check_options(definition_of(static_cast<monitor_kind>(kind), "", {{"tags", "db,prod"}})));
+}
+
 TEST(MonitorOptionsTest, WhatIsWrongIsNamedWithTheWayOut) {
   EXPECT_THAT(refusal(definition_of(monitor_kind::service, "http://localhost/", {{"colour", "red"}})),
               AllOf(StartsWith("/options/colour: "), HasSubstr("service"), HasSubstr("status, text")));

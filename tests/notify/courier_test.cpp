@@ -1,13 +1,20 @@
 #include "config/certificate_authority.hpp"
 #include "runtime/notify/courier.hpp"
+#include "runtime/notify/local_delivery.hpp"
 #include "runtime/notify/receivers.hpp"
+#include "runtime/system/owned_fd.hpp"
 #include "tests/handlers/attempt.hpp"
 #include "tests/notify/outside.hpp"
 #include "tests/notify/samples.hpp"
 
 #include <gmock/gmock.h>
 
+#include <sys/socket.h>
+#include <sys/un.h>
+
+#include <array>
 #include <fstream>
+#include <future>
 
 using namespace overwatch;
 using testing::AllOf;
@@ -78,6 +85,22 @@ outcome run_task(const settings& config, const std::string& payload, task_id* id
 }
 
 std::string payload() { return write_notification({"ops", "db1", {full_disk()}, "raised"}); }
+
+/// Keeps the payloads that a handler submits.
+struct submitting_node : node_services {
+  caf::expected<submit_receipt> submit(const attempt_context&, task_spec, std::string payload) override {
+    payloads.push_back(std::move(payload));
+    return submit_receipt{};
+  }
+  caf::expected<key_record> get_key(const std::string&) override { return key_record{}; }
+  caf::expected<key_record> put_key(const std::string&, std::string, std::optional<uint64_t>) override {
+    return key_record{};
+  }
+  caf::expected<key_record> remove_key(const std::string&, std::optional<uint64_t>) override { return key_record{}; }
+  caf::expected<std::vector<uint64_t>> acknowledged() override { return std::vector<uint64_t>{}; }
+
+  std::vector<std::string> payloads;
+};
 
 } // namespace
 
@@ -307,4 +330,115 @@ TEST(NotificationHandlerTest, SecretInAFileIsReadForEachMessage) {
   std::ofstream{directory.path() + "/url"} << server.url() << "/" << secret << "\n";
   EXPECT_EQ(run_task(config, payload()).kind, violation::none);
   EXPECT_EQ(text_at(server.told(1).front(), "path"), "/" + secret);
+}
+
+TEST(CourierTest, QueriesOfChatAddressesAreKept) {
+  outside server{{"web"}};
+  deliver(receiver("ntfy", server.url() + "/sub/ops/?auth=a/ops"));
+  deliver(receiver("discord", server.url() + "/hook"));
+  deliver(receiver("discord", server.url() + "/hook?thread_id=7"));
+  auto told = server.told(3);
+  EXPECT_EQ(text_at(told.at(0), "path"), "/sub/?auth=a/ops");
+  EXPECT_EQ(json::parse(text_at(told.at(0), "body")).at("topic"), "ops");
+  EXPECT_EQ(text_at(told.at(1), "path"), "/hook?wait=true");
+  EXPECT_EQ(text_at(told.at(2), "path"), "/hook?thread_id=7&wait=true");
+}
+
+TEST(CourierTest, MailGreetsWithAFullyQualifiedName) {
+  outside server{{"mail"}};
+  settings config;
+  config.receivers["ops"] = mailbox(server);
+  auto send = [&] { EXPECT_EQ(run_task(config, payload()).kind, violation::none); };
+  send();
+  config.node.name = "db1.example.net";
+  send();
+  config.receivers["ops"].url += "/relay.example.com";
+  send();
+  auto told = server.told(3);
+  EXPECT_THAT(text_at(told.at(0), "greeting"), HasSubstr(".")) << "the host's name, or the sender's domain";
+  EXPECT_EQ(text_at(told.at(1), "greeting"), "db1.example.net");
+  EXPECT_EQ(text_at(told.at(2), "greeting"), "relay.example.com");
+}
+
+TEST(CourierTest, MailIsRetriedIfOneRefusalIsTemporary) {
+  outside server{{"mail", "--defer-once", "ann@example.org", "--refuse", "bob@example.org"}};
+  EXPECT_TRUE(deliver(mailbox(server)).again);
+}
+
+TEST(CourierTest, SyslogThatReadsSlowlyGetsEveryLine) {
+  support::scratch_directory directory;
+  auto path = directory.path() + "/log";
+  sockaddr_un address{AF_UNIX, {}};
+  path.copy(address.sun_path, sizeof(address.sun_path) - 1);
+  owned_fd service{::socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0)};
+  ASSERT_EQ(::bind(service.get(), reinterpret_cast<const sockaddr*>(&address), sizeof(address)), 0);
+  size_t lines = 0;
+  auto read_all = [&] { // called only while the socket is full
+    for (std::array<char, 16> line{}; ::recv(service.get(), line.data(), line.size(), 0) > 0;)
+      ++lines;
+    return false;
+  };
+  EXPECT_TRUE(write_syslog(message_of(std::vector(2'000, full_disk())), read_all, path).taken);
+  EXPECT_GT(lines, 0u);
+  read_all();
+  EXPECT_EQ(lines, 2'000u);
+}
+
+TEST(NotificationHandlerTest, DeferredAddressGetsTheMailFromATaskOfItsOwn) {
+  outside server{{"mail", "--defer-once", "bob@example.org"}};
+  settings config;
+  config.receivers["ops"] = mailbox(server);
+  handler_registry registry;
+  add_notification_handler(registry, config);
+  auto node = std::make_shared<submitting_node>();
+  attempt first{payload(), "tell", {}, node};
+  EXPECT_EQ(registry.entries().at("notification").run(*first.context).kind, violation::none);
+  EXPECT_EQ(run_task(config, node->payloads.at(0)).kind, violation::none);
+  auto told = server.told(2);
+  EXPECT_EQ(told.at(0).at("to"), json::array{"ann@example.org"});
+  EXPECT_EQ(told.at(1).at("to"), json::array{"bob@example.org"});
+  EXPECT_FALSE(run_task(config, restrict_notification(payload(), {"eve@example.org"})).retryable);
+  EXPECT_EQ(server.told().size(), 2u) << "only the configuration names addresses";
+}
+
+TEST(NotificationHandlerTest, WaitsAsLongAsRetryAfterAsks) {
+  outside server{{"web", "--answers", "429", "--retry-after", "86400"}};
+  settings config;
+  config.receivers["ops"] = receiver("slack", server.url());
+  handler_registry registry;
+  add_notification_handler(registry, config);
+  attempt limited{payload()};
+  auto end = std::async(std::launch::async, registry.entries().at("notification").run, std::cref(*limited.context));
+  EXPECT_TRUE(support::eventually([&] { return limited.report->take().message.find("600 s") != std::string::npos; }));
+  EXPECT_EQ(end.wait_for(milliseconds{50}), std::future_status::timeout);
+  limited.stop->request(cancellation::cause::shutdown);
+  EXPECT_TRUE(end.get().retryable);
+}
+
+TEST(NotificationHandlerTest, ReceiversThatHangCannotTakeAllSlots) {
+  settings config;
+  for (int i = 0; i < 12; ++i)
+    config.receivers[std::to_string(i)].kind = "syslog";
+  handler_registry registry;
+  add_notification_handler(registry, config);
+  EXPECT_GT(registry.entries().at("notification").options.slots, 12u);
+}
+
+TEST(NotificationHandlerTest, FailedRunIsSentWithItsOutputAndALink) {
+  outside server{{"web"}};
+  settings config;
+  config.receivers["ops"] = receiver("ntfy", server.url() + "/ops");
+  config.notify.public_url = "https://ops.example.org/";
+  alert_record alert;
+  alert.id = full_disk().id;
+  alert.resource_type = "schedule";
+  alert.resource_id = "backup";
+  alert.message = "a run failed: exit status 1";
+  alert.reading.note = "dumping\n\x1b no space left";
+  auto run = task_id_generator{1}.next(now(), 0);
+  alert.story = {{now(), alert_step::raised, {}, {}, run}};
+  run_task(config, write_notification({"ops", "schedule backup", {alert}, "new"}));
+  EXPECT_THAT(text_at(json::parse(text_at(server.told(1).front(), "body")).as_object(), "message"),
+              AllOf(HasSubstr("exit status 1\n"), HasSubstr("\nhttps://ops.example.org/#/tasks/" + to_string(run)),
+                    testing::EndsWith("End of the output:\n  dumping\n    no space left")));
 }

@@ -31,6 +31,8 @@ protected:
     receiver.from = from;
     receiver.after = after;
     receiver.url = url;
+    if (configure_)
+      configure_(receiver);
     options.first_pause = milliseconds{10};
     options.max_trials = 2;
     options.clock = [this] { return time_of(seconds_); };
@@ -53,6 +55,7 @@ protected:
   caf::actor_system system_{config_};
   caf::scoped_actor self_{system_};
   notifier_interface notifier_;
+  std::function<void(receiver_settings&)> configure_;
   std::atomic<int64_t> seconds_{night};
 };
 
@@ -97,6 +100,30 @@ TEST_F(NotifierTest, UrgentAlertIsToldOnceAnHourAndWhenItIsOver) {
   seconds_ += 1;
   say(full_disk());
   EXPECT_THAT(statuses(server.told(5)), testing::ElementsAre("firing", "firing", "resolved", "firing", "firing"));
+}
+
+TEST_F(NotifierTest, AlertmanagerGetsEveryRepetitionOfAnUrgentAlert) {
+  outside server{{"web"}};
+  configure_ = [](receiver_settings& x) { x.kind = "alertmanager"; };
+  start(server.url());
+  say(full_disk());
+  server.told(1);
+  seconds_ += 60;
+  say(full_disk());
+  EXPECT_EQ(server.told(2).size(), 2u);
+}
+
+TEST_F(NotifierTest, UrgentMailIsRetriedForADeferredAddressOnly) {
+  outside server{{"mail", "--defer-once", "bob@example.org"}};
+  configure_ = [](receiver_settings& x) {
+    x.kind = "email";
+    x.encryption = "none";
+    x.to = {"ann@example.org", "bob@example.org"};
+    x.monitors = {"node"};
+  };
+  start(server.url("smtp"));
+  say(full_disk());
+  EXPECT_EQ(server.told(2).at(1).at("to"), boost::json::array{"bob@example.org"});
 }
 
 TEST_F(NotifierTest, ReceiverIsToldOfWhatItWants) {
@@ -188,8 +215,7 @@ TEST(NodeAlarmsTest, MajorityIsMissedAfterAnElectionWouldHaveBeenOver) {
 }
 
 TEST(AlertReminderTest, RemindsOfWhatWasToldUntilFiveMinutesAfterItsEnd) {
-  receiver_settings receiver;
-  receiver.kind = "alertmanager";
+  receiver_rule receiver{"ops"};
   receiver.after = std::chrono::minutes{15};
   auto alert = full_disk();
   auto later = time_of(night + 3'600);
@@ -202,4 +228,14 @@ TEST(AlertReminderTest, RemindsOfWhatWasToldUntilFiveMinutesAfterItsEnd) {
   EXPECT_FALSE(needs_reminder(over, receiver, time_of(night + 4'000)));
   alert.story.push_back({time_of(night + 600), alert_step::acknowledged, "", {}, {}});
   EXPECT_FALSE(needs_reminder(alert, receiver, later)) << "somebody took care of it before its turn";
+}
+
+TEST(AlertReminderTest, ReceiverThatSelectsIsRemindedOnlyOfItsOwnAlerts) {
+  receiver_rule receiver{"dba"};
+  receiver.tags = {"db"};
+  auto alert = full_disk();
+  alert.story = {{time_of(night), alert_step::told, "ops", {}, {}}};
+  EXPECT_FALSE(needs_reminder(alert, receiver, time_of(night + 60)));
+  alert.story.push_back({time_of(night), alert_step::told, "dba", {}, {}});
+  EXPECT_TRUE(needs_reminder(alert, receiver, time_of(night + 60)));
 }

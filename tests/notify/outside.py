@@ -1,7 +1,9 @@
 """A receiver of messages on loopback, for tests: prints its port, then each thing that it was told as a line of JSON.
 
     outside.py web  [--answers 500,200] [--body TEXT] [--silent] [--moved URL] [--tls CERTIFICATE KEY]
+                    [--retry-after VALUE]
     outside.py mail [--refuse ADDRESS]... [--refuse-all CODE] [--user NAME:PASSWORD] [--tls CERTIFICATE KEY]
+                    [--defer-once ADDRESS]...
 """
 
 import argparse
@@ -43,6 +45,8 @@ class Web(http.server.BaseHTTPRequestHandler):
         self.send_response(status)
         if options.moved:
             self.send_header("Location", options.moved)
+        if options.retry_after:
+            self.send_header("Retry-After", options.retry_after)
         self.send_header("Content-Length", str(len(said)))
         self.end_headers()
         try:
@@ -75,6 +79,9 @@ class Mail(socketserver.StreamRequestHandler):
         options = self.server.options
         if options.refuse_all:
             self.reply(f"{options.refuse_all} nobody is here")
+        elif address in options.defer_once:
+            options.defer_once.remove(address)
+            self.reply("451 4.7.1 greylisted")
         elif address in options.refuse:
             self.reply("550 5.1.1 no such user")
         else:
@@ -111,6 +118,7 @@ class Mail(socketserver.StreamRequestHandler):
         while line := self.rfile.readline().decode().strip():
             verb = line.split()[0].upper()
             if verb == "EHLO":
+                self.greeting = line[5:]
                 self.extensions()
             elif verb == "STARTTLS":
                 self.start_tls()
@@ -118,6 +126,7 @@ class Mail(socketserver.StreamRequestHandler):
                 self.log_in(line.split()[2:])
             elif verb == "MAIL":
                 self.told = {"from": line[10:].strip("<>"), "to": [], "encrypted": self.encrypted}
+                self.told["greeting"] = self.greeting
                 self.reply("250 ok")
             elif verb == "RCPT":
                 self.recipient(line[8:].strip("<>"))
@@ -147,6 +156,8 @@ def main():
     parser.add_argument("--moved")
     parser.add_argument("--refuse", action="append", default=[])
     parser.add_argument("--refuse-all")
+    parser.add_argument("--defer-once", action="append", default=[])
+    parser.add_argument("--retry-after")
     parser.add_argument("--user")
     parser.add_argument("--tls", nargs=2)
     parser.add_argument("--port", type=int, default=0)

@@ -238,3 +238,32 @@ TEST(SecretsTest, AreHiddenInWhatServersRepeat) {
   EXPECT_EQ(x.hidden_in("no verysecretpart, no anothersecret, tok, pass"), "no ***, no ***, ***, ***");
   EXPECT_EQ(receiver_secrets{}.hidden_in("as it is"), "as it is");
 }
+
+TEST(SentencesTest, MergedNotificationNamesItsFirstResources) {
+  auto x = message_of(std::vector(5, full_disk()));
+  for (size_t i = 1; i < x.alerts.size(); ++i)
+    x.alerts[i].resource_id = "/" + std::to_string(i / 2);
+  x.group = group_of_many;
+  EXPECT_EQ(title_of(x), "5 critical: disk /srv, disk /0, disk /1, …");
+}
+
+TEST(AlertmanagerTest, WebhookResolvesTheFingerprintOfTheEarlierSeverity) {
+  auto alert = full_disk();
+  alert_message x;
+  ASSERT_EQ(
+    read_notification(write_notification({"ops", "db1", {alert}, "", {{alert.id, health_status::degraded}}}), x), "");
+  auto body = json::parse(webhook_body(x, ""));
+  EXPECT_EQ(text_at(body, "/status"), "firing");
+  EXPECT_EQ(text_at(body, "/alerts/0/status"), "firing");
+  EXPECT_EQ(text_at(body, "/alerts/1/status"), "resolved");
+  EXPECT_EQ(text_at(body, "/alerts/1/fingerprint"), fingerprint_of(labels_of(alert, health_status::degraded)));
+}
+
+TEST(ChatTest, EscapingDoesNotCutOffTheCountOfOmittedAlerts) {
+  auto alert = full_disk();
+  alert.message = std::string(100, '<');
+  auto x = message_of(std::vector(60, alert));
+  EXPECT_THAT(text_at(json::parse(discord_body(x)), "/embeds/0/description"),
+              testing::EndsWith("more\\: overwatch alerts"));
+  EXPECT_THAT(text_at(json::parse(slack_body(x)), "/blocks/1/text/text"), testing::EndsWith("more: overwatch alerts"));
+}

@@ -380,4 +380,25 @@ TEST_F(ScheduleBookTest, TaskWithACachedResultHasEndedAlready) {
   EXPECT_EQ(run(start + 20s), slots{20});
 }
 
+TEST_F(ScheduleBookTest, SkippedSlotsDoNotPushTheNewestRunsOutOfTheHistory) {
+  put("a", each(10s));
+  for (int i = 0; i < 40; ++i) {
+    run(now + 20s); // the second slot is skipped
+    book.task_ended(record().last_task);
+  }
+  EXPECT_EQ(record().history.size(), max_schedule_history);
+  EXPECT_EQ(unrecorded_runs(record()).size(), 30u);
+}
+
+TEST_F(ScheduleBookTest, OutcomeIsStoredAfterAFailedChangeAndWhilePaused) {
+  put("a", each(10s));
+  run(start + 10s);
+  commit(*book.pause("a"));
+  book.run_ended("a", {record().last_task, "completed"});
+  book.failed(book.take_due(now, 1).at(0), now);
+  EXPECT_EQ(run(start + 1min), slots{});
+  EXPECT_EQ(record().history.at(0).note, "completed");
+  EXPECT_FALSE(book.next_due());
+}
+
 } // namespace overwatch

@@ -27,6 +27,7 @@ protected:
     x.ask_unfinished = [this](const task_id& id, std::function<void(caf::expected<bool>)> done) {
       asked.emplace_back(id, std::move(done));
     };
+    x.read_run = [this](const task_id&, auto done) { run_reads.push_back(std::move(done)); };
     x.wake = [this](std::optional<std::chrono::microseconds> delay) {
       wakes_at = delay ? std::optional{now + *delay} : std::nullopt;
     };
@@ -76,6 +77,7 @@ protected:
   played_log log;
   std::set<std::string> known_types{"noop"};
   std::vector<std::pair<task_id, std::function<void(caf::expected<bool>)>>> asked;
+  std::vector<std::function<void(caf::expected<std::optional<ended_run>>)>> run_reads;
   std::optional<timestamp> wakes_at;
   codes answers;
   schedule_record answered;
@@ -208,6 +210,22 @@ TEST_F(ScheduleKeeperTest, LoadedScheduleWaitsForTheEndOfItsLastTask) {
   EXPECT_EQ(pass(10s), 2u);
   EXPECT_EQ(tasks_in(log.proposed[0]) + tasks_in(log.proposed[1]), 1u) << "a skips its slot";
   EXPECT_FALSE(keeper.task_ended({1, 1})) << "no slot waits for it";
+}
+
+TEST_F(ScheduleKeeperTest, OutcomeThatCannotBeReadIsReadAgain) {
+  keeper.begin();
+  put("a", each(1h));
+  apply();
+  pass(1h);
+  apply();
+  auto id = keeper.find("a")->last_task;
+  keeper.run_ended("a", id);
+  keeper.look();
+  std::exchange(run_reads, {}).at(0)(make_error(ec::unavailable, "the replica starts"));
+  EXPECT_EQ(pass(1s), 0u);
+  std::exchange(run_reads, {}).at(0)(std::optional{deleted_run(id)});
+  apply();
+  EXPECT_EQ(keeper.find("a")->history.at(0).note, "unknown");
 }
 
 } // namespace overwatch::test

@@ -14,6 +14,8 @@ overwatch_test(health_actors
     ../../support/deterministic_node.cpp
     expected_nodes_test.cpp
     alert_trust_test.cpp
+    message_plan_test.cpp
+    schedule_alerts_test.cpp
   LINK overwatch::actors overwatch_test_support overwatch::replication)
 
 overwatch_test(watching

@@ -138,7 +138,8 @@ TEST_F(AlertBookTest, SilenceIsFollowedByWhatDiffersOnly) {
   set("web", health_status::unhealthy);
   set("db", health_status::unhealthy);
   advance(1min);
-  EXPECT_EQ(reasons().size(), 2u);
+  ASSERT_EQ(told.at(0).alerts.size(), 2u);
+  EXPECT_EQ(reasons().size(), 1u);
   silence quiet;
   quiet.reason = "maintenance";
   quiet.ends_at = now + 6h + 2min;

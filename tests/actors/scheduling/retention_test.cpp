@@ -1,6 +1,7 @@
 #include "tests/actors/scheduling/control_node.hpp"
 
 #include "actors/state/keys.hpp"
+#include "actors/state/schedule_runs.hpp"
 
 #include <caf/event_based_actor.hpp>
 
@@ -18,6 +19,12 @@ public:
     for (auto i = db->scan(key_space::state, prefix, keys::after_prefix(prefix)); i->valid(); i->next())
       ++count;
     return count;
+  }
+
+  bool exists(const task_id& id) {
+    failure fault;
+    ask<task_record>(gateway_handle, get_request{id}, &fault);
+    return fault.code != ec::not_found;
   }
 
   void run_to_the_end(const pool_actor& pool) {
@@ -44,6 +51,45 @@ TEST_F(RetentionTest, FinishedTasksGoWhenTheirTimeIsOver) {
   failure fault;
   ask<task_record>(gateway_handle, get_request{id}, &fault);
   EXPECT_EQ(fault.code, ec::not_found);
+}
+
+TEST_F(RetentionTest, FailedTasksCanStayLonger) {
+  retaining.keep = 1h;
+  retaining.keep_failed = 3h;
+  start();
+  auto pool = offer("noop", 10);
+  auto failed = submit("bad").id;
+  finish(take_assigned(pool).at(0), violation::exception, "broken");
+  auto completed = submit("good").id;
+  run_to_the_end(pool);
+  advance(179min);
+  EXPECT_FALSE(exists(completed));
+  EXPECT_TRUE(exists(failed));
+  advance(2min);
+  EXPECT_FALSE(exists(failed));
+}
+
+TEST_F(RetentionTest, NewestRunsOfAScheduleStayAsLongAsItDoes) {
+  retaining.keep = 1h;
+  start();
+  auto pool = offer("noop", 100);
+  auto runs = submit_many(kept_schedule_runs + 1, [](task_spec&, size_t) {});
+  run_to_the_end(pool);
+  schedule_record schedule;
+  for (const auto& id : runs)
+    schedule.history.push_back({time(), slot_outcome::submitted, false, id, 1, {}});
+  propose_request others; // so that it is on the second page
+  for (uint32_t i = 0; i < documents_request{}.limit; ++i)
+    others.commands.emplace_back(
+      put_command{document_kind::schedule, std::to_string(i), encode(schedule_record{}), {}});
+  ask<propose_reply>(links.scheduler, others);
+  propose(put_command{document_kind::schedule, "nightly", encode(schedule), {}});
+  advance(2h);
+  EXPECT_FALSE(exists(runs.back()));
+  EXPECT_EQ(std::count_if(runs.begin(), runs.end(), [this](const auto& id) { return exists(id); }), 30);
+  propose(put_command{document_kind::schedule, "nightly", std::nullopt, {}});
+  advance(2min);
+  EXPECT_FALSE(exists(runs.front()));
 }
 
 TEST_F(RetentionTest, WhatIsKeptUntilATimeIsErasedAfterIt) {
@@ -84,6 +130,7 @@ protected:
                 asked_after = x.after;
                 return found;
               },
+              [](const documents_request&) { return document_page{}; },
               [](const expired_request&) { return expired_page{}; },
               [this](const propose_request& x) {
                 proposed += x.commands.size();

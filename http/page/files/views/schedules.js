@@ -8,7 +8,8 @@ import {Form} from './form.js';
 
 const path = (name) => `schedules/${encodeURIComponent(name)}`;
 const when = (x) => (x.cron ? `${x.cron} (${x.time_zone})` : `every ${length(x.interval)}`);
-const outcomes = {submitted: 'completed', missed: 'degraded', skipped: 'cancelled', waiting: 'queued', refused: 'failed'};
+const outcomes = {submitted: 'queued', missed: 'degraded', skipped: 'degraded', waiting: 'queued', refused: 'failed'};
+const Outcome = ({of: h}) => html`<${Status} value=${h.status || outcomes[h.outcome]} word=${h.status || h.outcome} />`;
 
 const State = ({of: x}) => (x.paused ? html`<${Status} value="cancelled" word="paused" />`
   : x.next ? html`<${Status} value="healthy" word="on" />` : html`<${Status} value="completed" word="has ended" />`);
@@ -71,9 +72,10 @@ function Schedule({name}) {
     ${x.queued.length > 0 && html`<p>${x.queued.length} earlier times wait for the task before them.</p>`}
     <h2>History</h2><${Table} label="History of the schedule" none="It has not run yet." rows=${x.history.map((h) => ({...h, id: h.time + h.outcome}))} columns=${[
       {name: 'When', of: (h) => html`<${Time} value=${h.time} />`},
-      {name: 'What', of: (h) => html`<span><${Status} value=${outcomes[h.outcome]} word=${h.outcome} />${h.count > 1 && ` ${h.count} times`}${h.by_hand && ', by hand'}</span>`},
+      {name: 'What', of: (h) => html`<span><${Outcome} of=${h} />${h.count > 1 && ` ${h.count} times`}${h.by_hand && ', by hand'}</span>`},
+      {name: 'Duration', of: (h) => length(h.duration)},
       {name: 'Task', of: (h) => (h.task ? html`<a href=${link(['tasks', h.task])}>Task of this time</a>` : '–')},
-      {name: 'Note', of: (h) => h.note || ''}]} />
+      {name: 'Note', of: (h) => h.note || h.error || ''}]} />
     <p><a href=${link(['tasks'], {origin: 'schedule', origin_id: name})}>All its tasks</a></p>
     <h2>What it submits</h2><${Json} value=${x.task} name=${name} />`}</${Loaded}>`;
 }
@@ -88,6 +90,7 @@ function List() {
       open=${(x) => link(['plans', 'schedules', x.name])} columns=${[
         {name: 'Schedule', of: (x) => x.name}, {name: 'State', of: (x) => html`<${State} of=${x} />`}, {name: 'When', of: when},
         {name: 'Next', of: (x) => html`<${Time} value=${x.next} />`},
+        {name: 'Last run', of: (x) => (x.last_run ? html`<${Outcome} of=${x.last_run} />` : '–')},
         {name: 'Newest task', of: (x) => (x.last_task ? html`<a href=${link(['tasks', x.last_task])}>Look at it</a>` : '–')},
         ...(may ? [{name: 'Do', of: (x) => html`<${Buttons} schedule=${x} done=${all.reload} />`}] : [])]} /></${Loaded}>`;
 }

@@ -1,0 +1,37 @@
+#pragma once
+
+#include "messages/schedule.hpp"
+
+#include <string>
+#include <vector>
+
+/// Records how runs ended in the history of their schedule, as a `run_note`.
+namespace overwatch {
+
+struct ended_run {
+  task_id id;
+  std::string note;
+  bool by_hand = false;
+  timestamp slot{};
+  timestamp created_at{}; ///< of the task; the epoch if it was deleted
+};
+
+inline constexpr size_t max_run_error_bytes = 400;
+inline constexpr uint32_t max_run_output_lines = 20;
+inline constexpr size_t max_run_output_bytes = 1'500;
+
+/// `task` has ended. `output`: its last log entries, oldest first.
+ended_run ended_run_of(const task_record& task, const std::vector<log_entry>& output);
+
+/// A run whose task was deleted before its outcome was recorded.
+ended_run deleted_run(const task_id& id);
+
+/// The tasks in the history that have no outcome yet, oldest first.
+std::vector<task_id> unrecorded_runs(const schedule_record& record);
+
+/// Does nothing if the run has its outcome already, or belongs to a removed schedule of the same name. Only the newest
+/// failure keeps its output. A run moves to the front if it has left the history, or fails after a later run has ended,
+/// so that the first outcome in the history is the one that decides about the schedule's alert.
+void record_run(schedule_record& record, const ended_run& run);
+
+} // namespace overwatch
