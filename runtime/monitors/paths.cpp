@@ -3,7 +3,11 @@
 #include "config/glob.hpp"
 #include "messages/monitor.hpp"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <algorithm>
+#include <cerrno>
 
 namespace overwatch::monitors {
 
@@ -20,6 +24,10 @@ std::vector<std::string> paths_of(const std::string& target) {
   result.erase(std::unique(result.begin(), result.end()), result.end());
   result.resize(std::min(result.size(), max_resources_of_monitor + 1));
   return result;
+}
+
+int access_error(const std::string& path, int mode) {
+  return ::faccessat(AT_FDCWD, path.c_str(), mode, AT_EACCESS) == 0 ? 0 : errno;
 }
 
 } // namespace overwatch::monitors

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 
 namespace overwatch::monitors {
 
@@ -24,7 +25,7 @@ constexpr size_t max_counted_files = 1'000'000;
 std::optional<size_t> open_files_of(pid_t pid) {
   std::unique_ptr<DIR, int (*)(DIR*)> folder{::opendir(("/proc/" + std::to_string(pid) + "/fd").c_str()), ::closedir};
   if (!folder)
-    return std::nullopt;
+    return errno == ENOENT ? std::optional<size_t>{0} : std::nullopt; // it has just exited
   size_t result = 0;
   while (const auto* entry = ::readdir(folder.get()))
     if (entry->d_name[0] != '.' && ++result >= max_counted_files)
@@ -32,13 +33,44 @@ std::optional<size_t> open_files_of(pid_t pid) {
   return result;
 }
 
+/// The proportional set size (PSS) of `processes`. Only a process's owner may read it, and reading it takes time in
+/// proportion to the memory. For other processes, and after `until`, the shared pages of the largest stand for all.
+probe_finding::value memory_of_processes(const std::set<pid_t>& processes,
+                                         std::chrono::steady_clock::time_point until) {
+  uint64_t total_kb = 0;
+  uint64_t largest_shared_kb = 0;
+  auto estimated = false;
+  for (auto pid : processes) {
+    auto read = [pid](const char* file) { return procfs::read_file("/proc/" + std::to_string(pid) + file); };
+    auto rollup = std::chrono::steady_clock::now() < until ? read("/smaps_rollup") : std::nullopt;
+    if (auto pss = procfs::parse_keyed(rollup.value_or(""), "Pss:")) {
+      total_kb += *pss;
+      continue;
+    }
+    auto status = read("/status").value_or("");
+    auto kb = [&status](const char* key) { return procfs::parse_keyed(status, key).value_or(0); };
+    estimated = estimated || kb("VmRSS:") > 0;
+    total_kb += kb("RssAnon:");
+    largest_shared_kb = std::max(largest_shared_kb, kb("RssFile:") + kb("RssShmem:"));
+  }
+  return measured(monitor_kind::process, "memory_mb", static_cast<double>(total_kb + largest_shared_kb) / 1024,
+                  estimated ? "estimated from resident sizes" : "");
+}
+
+bool has_threshold_for(const monitor_definition& x, std::string_view metric) {
+  return std::any_of(x.limits.begin(), x.limits.end(), [metric](const auto& rule) {
+    return rule.metric == metric && (rule.limits.warning || rule.limits.critical);
+  });
+}
+
 class process_probe : public probe {
 public:
   process_probe(const monitor_definition& x, std::shared_ptr<process_table> table, process_choice choose)
-    : target_{x.target}, least_{static_cast<size_t>(number_option(x, "least"))}, table_{std::move(table)},
-      choose_{std::move(choose)} {}
+    : target_{x.target}, least_{static_cast<size_t>(number_option(x, "least"))},
+      needs_open_files_{has_threshold_for(x, "open_files")}, table_{std::move(table)}, choose_{std::move(choose)} {}
 
   std::vector<probe_finding> look(milliseconds limit) override {
+    auto until = std::chrono::steady_clock::now() + limit / 2;
     auto list = table_->read();
     if (before_ && list->time - before_->time < least_cpu_span)
       list = table_->read(milliseconds{0});
@@ -55,10 +87,10 @@ public:
     probe_finding result;
     result.resource_id = target_;
     result.problem = chosen.problem;
-    result.unreachable = chosen.unreachable;
+    result.unreachable = chosen.unreachable || (chosen.expects_none && least_ > 0);
     if (!result.unreachable) {
-      measure(result, chosen, *list);
-      if (least_ == 0)
+      measure(result, chosen, *list, until);
+      if (least_ == 0 && !chosen.failed)
         result.problem.clear();
       else if (result.problem.empty() && chosen.all.size() < least_)
         result.problem = std::to_string(chosen.all.size()) + " processes run of " + target_ +
@@ -85,7 +117,8 @@ private:
     return known == list.processes.end() ? 0 : known->second.start_ticks;
   }
 
-  void measure(probe_finding& result, const chosen_processes& chosen, const process_list& list) const {
+  void measure(probe_finding& result, const chosen_processes& chosen, const process_list& list,
+               std::chrono::steady_clock::time_point until) const {
     auto add = [&result](std::string_view name, double value) {
       result.values.push_back(measured(monitor_kind::process, name, value));
     };
@@ -98,13 +131,10 @@ private:
     add("running", static_cast<double>(now.size()));
     auto seconds = before_ ? std::chrono::duration<double>(list.time - before_->time).count() : 0;
     double cpu = 0;
-    double bytes = 0;
-    for (const auto& load : loads_of(before_ ? before_->processes : now, now, seconds, ticks, page)) {
+    for (const auto& load : loads_of(before_ ? before_->processes : now, now, seconds, ticks, page))
       cpu += load.cpu_percent;
-      bytes += static_cast<double>(load.resident_bytes);
-    }
     add("cpu_percent", cpu);
-    add("memory_mb", bytes / (1024 * 1024));
+    result.values.push_back(memory_of_processes(chosen.all, until));
     size_t files = 0;
     auto known = true;
     for (const auto& entry : now)
@@ -114,6 +144,9 @@ private:
         known = false;
     if (known)
       add("open_files", static_cast<double>(files));
+    else if (needs_open_files_)
+      result.values.push_back(
+        measured(monitor_kind::process, "open_files", std::nullopt, "the node's user may not inspect these processes"));
     uint64_t youngest = 0;
     for (auto pid : chosen.first)
       youngest = std::max(youngest, started(list, pid));
@@ -125,6 +158,7 @@ private:
 
   const std::string target_;
   const size_t least_;
+  const bool needs_open_files_;
   const std::shared_ptr<process_table> table_;
   process_choice choose_;
   process_list_ptr before_;

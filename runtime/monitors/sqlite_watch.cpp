@@ -1,6 +1,7 @@
 #include "runtime/monitors/sqlite_watch.hpp"
 
 #include "runtime/monitors/metrics.hpp"
+#include "runtime/monitors/paths.hpp"
 #include "runtime/system/low_priority.hpp"
 #include "runtime/system/procfs.hpp"
 
@@ -112,6 +113,11 @@ bool sqlite_watch::look(probe_finding& result, time_point until, bool is_first) 
   auto add = [&result](std::string_view name, std::optional<double> value, std::string note = {}) {
     result.values.push_back(measured(monitor_kind::database, name, value, std::move(note)));
   };
+  if (access_error(path_, R_OK) == EACCES) {
+    result.unreachable = true;
+    result.problem = "the node's user may not read " + path_;
+    return false;
+  }
   struct stat found {};
   auto error = ::stat(path_.c_str(), &found) == 0 ? 0 : errno;
   if (error != 0 || !S_ISREG(found.st_mode)) {

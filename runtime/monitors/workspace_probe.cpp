@@ -9,7 +9,9 @@
 #include "runtime/monitors/tree_size.hpp"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
+#include <cerrno>
 #include <map>
 #include <optional>
 
@@ -70,6 +72,12 @@ private:
     auto add = [&](std::string_view name, std::optional<double> value, const std::string& note = {}) {
       result.values.push_back(measured(kind_, name, value, note));
     };
+    auto is_forbidden = access_error(path, R_OK | X_OK) == EACCES;
+    if (struct stat found{}; is_forbidden && (::stat(path.c_str(), &found) != 0 || S_ISDIR(found.st_mode))) {
+      result.unreachable = true;
+      result.problem = "the node's user may not read " + path;
+      return result;
+    }
     const auto* there = kind_ == monitor_kind::agent ? "agent_active" : "workspace_exists";
     if (!is_directory(path)) {
       size = {};

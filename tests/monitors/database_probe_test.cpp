@@ -9,6 +9,7 @@
 #include <sqlite3.h>
 #include <unistd.h>
 
+#include <csignal>
 #include <filesystem>
 #include <fstream>
 
@@ -143,31 +144,110 @@ TEST_F(DatabaseProbeTest, ChecksCanBeTurnedOff) {
   EXPECT_FALSE(has(only(make(definition)->look(usual_limit)), "intact"));
 }
 
-TEST_F(DatabaseProbeTest, PostgresIsAsked) {
-  auto programs = support::run_program({"sh", "-c", "ls -d /usr/lib/postgresql/*/bin | tail -1"}).output;
-  programs = programs.substr(0, programs.find('\n'));
-  if (::access((programs + "/initdb").c_str(), X_OK) != 0 || ::getuid() != 0)
-    GTEST_SKIP() << "needs PostgreSQL, and root to run it as another user";
+/// A primary server, whose superuser `postgres` has the password `hidden`.
+class PostgresProbeTest : public testing::Test {
+protected:
+  void SetUp() override {
+    programs = support::run_program({"sh", "-c", "ls -d /usr/lib/postgresql/*/bin | tail -1"}).output;
+    programs = programs.substr(0, programs.find('\n'));
+    if (::access((programs + "/initdb").c_str(), X_OK) != 0 || ::getuid() != 0)
+      GTEST_SKIP() << "needs PostgreSQL, and root to run it as another user";
+    run("umask 077; mkdir " + data + "; cd " + data + "; printf hidden > password; " + programs +
+        "/initdb --no-sync --auth=scram-sha-256 --pwfile=password primary");
+    server = start("primary", port);
+  }
+
+  void TearDown() override {
+    if (server && server->pid() > 0)
+      server->stop();
+    std::error_code still_written; // by the children of a server that was killed
+    fs::remove_all(data, still_written);
+  }
+
+  static std::vector<std::string> as_postgres(const std::string& command) {
+    return {"setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", "--pdeathsig=KILL", "sh", "-ec",
+            command};
+  }
+
+  static void run(const std::string& command) {
+    auto end = support::run_program(as_postgres(command));
+    ASSERT_EQ(end.exit_status, 0) << end.output;
+  }
+
+  static std::string url(const support::reserved_port& at, const std::string& role = "postgres") {
+    return "postgresql://" + role + ":hidden@127.0.0.1:" + at.text() + "/postgres";
+  }
+
+  std::string psql(const std::string& statement) const {
+    return "exec " + programs + "/psql -X " + url(port) + " -c \"" + statement + "\"";
+  }
+
+  /// Checks until `metric` is reported, with a note that contains `note` or, if that is empty, with a value.
+  static probe_finding check_until(const std::string& target, const std::string& metric, const std::string& note = {}) {
+    probe_finding found;
+    EXPECT_TRUE(support::eventually([&] {
+      found = only(make(definition_of(monitor_kind::database, target))->look(usual_limit));
+      return found.problem.empty() && has(found, metric) &&
+             (note.empty() ? reading(found, metric).number.has_value()
+                           : reading(found, metric).note.find(note) != std::string::npos);
+    }))
+      << metric << " " << note << ": " << found.problem;
+    return found;
+  }
+
+  std::unique_ptr<support::background_program> start(const std::string& name, const support::reserved_port& at) const {
+    auto result = std::make_unique<support::background_program>(
+      as_postgres("exec " + programs + "/postgres -D " + data + "/" + name + " -p " + at.text() +
+                  " -c listen_addresses=127.0.0.1 -c unix_socket_directories= -c max_connections=20 -c fsync=off"),
+      here.path() + "/" + name + ".log");
+    check_until(url(at), "connections");
+    return result;
+  }
+
+  support::scratch_directory here;
   support::reserved_port port;
-  auto as_postgres = [](const std::string& command) {
-    return std::vector<std::string>{"setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", "sh", "-c",
-                                    command};
-  };
-  auto data = fs::temp_directory_path().string() + "/overwatch-test-postgres-" + std::to_string(::getpid());
-  auto made =
-    support::run_program(as_postgres("umask 077; printf hidden > " + data + ".pw; " + programs +
-                                     "/initdb --no-sync --auth=scram-sha-256 --pwfile=" + data + ".pw " + data));
-  ASSERT_EQ(made.exit_status, 0) << made.output;
-  auto server = std::make_unique<support::background_program>(
-    as_postgres("exec " + programs + "/postgres -D " + data + " -p " + port.text() +
-                " -c listen_addresses=127.0.0.1 -c unix_socket_directories= -c max_connections=20 -c fsync=off"),
-    here.path() + "/postgres.log");
+  std::string programs;
+  std::string data = fs::temp_directory_path().string() + "/overwatch-test-postgres-" + std::to_string(::getpid());
+  std::unique_ptr<support::background_program> server;
+};
+
+TEST_F(PostgresProbeTest, APlainRoleCountsAllConnectionsAndNamesWhatItCannotSee) {
+  run(psql("CREATE ROLE plain LOGIN PASSWORD 'hidden'"));
+  support::background_program session{as_postgres(psql("SELECT pg_sleep(600)")), here.path() + "/session.log"};
+  probe_finding found;
+  EXPECT_TRUE(support::eventually([&] {
+    found = check_until(url(port, "plain"), "oldest_transaction_s", "grant it pg_monitor");
+    return number(found, "connections") == 2;
+  }));
+  EXPECT_FALSE(reading(found, "oldest_transaction_s").number);
+  run(psql("GRANT pg_monitor TO plain"));
+  check_until(url(port, "plain"), "oldest_transaction_s");
+  ::kill(server->pid(), SIGINT); // a fast shutdown, which ends the session
+  server->wait(std::chrono::minutes{1});
+}
+
+TEST_F(PostgresProbeTest, ReplicationLagIsUnknownWithoutAConnection) {
+  const std::string lag = "replication_lag_s";
+  run(psql("CREATE ROLE plain LOGIN PASSWORD 'hidden'"));
+  run(programs + "/pg_basebackup -R -N -c fast -C -S copy -d " + url(port) + " -D " + data + "/standby");
+  EXPECT_FALSE(reading(check_until(url(port), lag, "replication slot copy"), lag).number);
+  support::reserved_port standby_port;
+  auto standby = start("standby", standby_port);
+  check_until(url(port), lag);
+  EXPECT_FALSE(reading(check_until(url(port, "plain"), lag, "grant it pg_monitor"), lag).number);
+  EXPECT_TRUE(support::eventually([&] { return number(check_until(url(standby_port, "plain"), lag), lag) == 0; }));
+  server->stop();
+  EXPECT_NE(reading(check_until(url(standby_port), lag, "not streaming"), lag).number, 0);
+  standby->stop();
+}
+
+TEST_F(PostgresProbeTest, PostgresIsAsked) {
   auto address = "127.0.0.1:" + port.text() + "/postgres";
   auto probe = make(definition_of(monitor_kind::database, "postgresql://postgres:hidden@" + address));
   probe_finding found;
   EXPECT_TRUE(support::eventually([&] {
     found = only(probe->look(usual_limit));
-    return found.problem.empty();
+    return found.problem.empty() && number(found, "connections") == 1; // an earlier session may still be ending
   }))
     << found.problem << server->output();
   EXPECT_EQ(found.resource_id, "postgresql://" + address);
@@ -181,8 +261,8 @@ TEST_F(DatabaseProbeTest, PostgresIsAsked) {
   EXPECT_THAT(wrong.problem, HasSubstr("password authentication failed"));
   EXPECT_THAT(wrong.problem, testing::Not(HasSubstr("secret")));
   EXPECT_FALSE(wrong.unreachable) << "the database does not work for those who use it";
+  auto as_nobody = definition_of(monitor_kind::database, url(port), {{"system-user", "no-such-user"}});
+  EXPECT_TRUE(only(make(as_nobody)->look(std::chrono::minutes{1})).unreachable) << "psql cannot run";
   server->kill();
   EXPECT_THAT(only(probe->look(usual_limit)).problem, HasSubstr("refused"));
-  fs::remove_all(data);
-  fs::remove(data + ".pw");
 }

@@ -1,5 +1,6 @@
 #include "runtime/monitors/process_choice.hpp"
 #include "tests/monitors/looking.hpp"
+#include "tests/monitors/unprivileged.hpp"
 #include "tests/support/process/background_program.hpp"
 #include "tests/support/process/eventually.hpp"
 #include "tests/support/process/program_run.hpp"
@@ -121,6 +122,48 @@ TEST_F(ProcessProbeTest, PidFileMeansAProcessAndWhatItStarted) {
     [&] { return only(probe->look(usual_limit)).problem.find("does not run") != std::string::npos; }));
 }
 
+TEST_F(ProcessProbeTest, APidFileThatIsOlderThanItsProcessIsStale) {
+  auto file = here.path() + "/pid";
+  auto other = run({program("other"), "1000"});
+  std::ofstream{file} << other->pid();
+  auto probe = make(definition_of(monitor_kind::process, file, {{"by", "pid-file"}}));
+  EXPECT_EQ(look_for(*probe, 1).problem, "");
+  std::filesystem::last_write_time(file, std::filesystem::last_write_time(file) - std::chrono::hours{1});
+  auto found = only(probe->look(usual_limit));
+  EXPECT_THAT(found.problem, HasSubstr("is stale"));
+  EXPECT_FALSE(found.unreachable);
+  EXPECT_EQ(number(found, "running"), 0);
+}
+
+TEST_F(ProcessProbeTest, SharedMemoryCountsOnce) {
+  auto file = here.path() + "/pid";
+  auto family =
+    run({"python3", "-c",
+         "import mmap, os, sys\n"
+         "memory = mmap.mmap(-1, 64 << 20, flags=mmap.MAP_SHARED | mmap.MAP_POPULATE)\n"
+         "ready, alive = os.pipe(), os.pipe()\n"
+         "for _ in range(4):\n"
+         "  if os.fork() == 0:\n"
+         "    os.close(alive[1]); memory[::4096]; os.write(ready[1], b'x'); os.read(alive[0], 1); os._exit(0)\n"
+         "  os.read(ready[0], 1)\n"
+         "with open(sys.argv[1], 'w') as file: file.write(str(os.getpid()))\n"
+         "os.wait()",
+         file});
+  auto definition = definition_of(monitor_kind::process, file, {{"by", "pid-file"}});
+  look_for(*make(definition), 5);
+  definition.limits.emplace_back().metric = "open_files";
+  definition.limits.back().limits.warning = 1000;
+  auto expect_once = [&] {
+    auto found = only(make(definition)->look(std::chrono::minutes{1}));
+    EXPECT_THAT(number(found, "memory_mb"), testing::AllOf(testing::Gt(60), testing::Lt(3 * 64)));
+    EXPECT_TRUE(has(found, "open_files")) << "it has a threshold, so it has a value or a reason";
+    return reading(found, "memory_mb").note;
+  };
+  EXPECT_EQ(expect_once(), "");
+  if (::getuid() == 0) // then the processes have capabilities that the thread lacks, which hides their memory maps
+    run_unprivileged([&] { EXPECT_THAT(expect_once(), HasSubstr("estimated")); });
+}
+
 TEST_F(ProcessProbeTest, CommandLinesFitPatterns) {
   auto one = run({program("worker"), "1000", "1001"});
   auto two = run({program("worker"), "2000"});
@@ -159,6 +202,23 @@ TEST(ProcessChoiceTest, ReadsWhatSystemdSaysOfAUnit) {
   EXPECT_EQ(unit.state, "active");
   EXPECT_TRUE(unit.loaded);
   EXPECT_FALSE(monitors::parse_unit("MainPID=0\nControlGroup=\nLoadState=not-found\n").loaded);
+}
+
+TEST(ProcessChoiceTest, AUnitWithoutProcessesIsDownOnlyIfItShouldHaveSome) {
+  auto explain = [](const std::string& properties, bool had_processes = false) {
+    return monitors::unit_without_processes("db.service", monitors::parse_unit(properties), had_processes);
+  };
+  auto umbrella = explain("ActiveState=active\nType=oneshot\nConsistsOf=db@main.service\n");
+  EXPECT_TRUE(umbrella.expects_none);
+  EXPECT_THAT(umbrella.problem, HasSubstr("monitor its parts (db@main.service)"));
+  for (const auto& dead : {explain("ActiveState=active\nType=forking\n"), explain("ActiveState=active\n", true)}) {
+    EXPECT_FALSE(dead.expects_none);
+    EXPECT_THAT(dead.problem, HasSubstr("its processes have exited"));
+  }
+  auto failed = explain("ActiveState=failed\nType=oneshot\nResult=exit-code\n");
+  EXPECT_TRUE(failed.failed);
+  EXPECT_EQ(failed.problem, "unit db.service is failed (exit-code)");
+  EXPECT_FALSE(explain("ActiveState=inactive\n").failed);
 }
 
 TEST(ProcessChoiceTest, ChildrenAreNotCountedAsFirst) {
