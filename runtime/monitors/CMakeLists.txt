@@ -25,5 +25,6 @@ overwatch_library(monitors
     tree_size.cpp
     vehicle_probe.cpp
     workspace_probe.cpp
+    host_mounts.cpp
   LINK overwatch::obd2 overwatch::system overwatch::user_task overwatch::actors_seams overwatch::config overwatch::text
        dep::json dep::sqlite CURL::libcurl OpenSSL::Crypto)

@@ -1,4 +1,5 @@
 #include "config/glob.hpp"
+#include "runtime/monitors/host_mounts.hpp"
 #include "runtime/monitors/kinds.hpp"
 #include "runtime/monitors/metrics.hpp"
 #include "runtime/monitors/options.hpp"
@@ -66,6 +67,11 @@ public:
     leave_out([this](const auto& x) { return is_excepted(x); });
     if (mounts.empty() && names_one())
       return {unusable(target_, "no disk is mounted at " + target_ + "; directories have the kind filesystem")};
+    auto host = read_host_mounts();
+    for (auto& mount : mounts)
+      if (const auto* outside = mount_containing(host, mount.point);
+          outside != nullptr && outside->device == mount.device)
+        mount.read_only = outside->read_only;
     for (const auto& mount : mounts)
       calls_.begin(mount.point, [point = mount.point] {
         auto usage = read_usage(point);
@@ -149,8 +155,9 @@ private:
     add("free_mb", static_cast<double>(answer->usage.free_bytes) / bytes_per_mb);
     if (answer->usage.inodes > 0)
       add("inodes_percent", answer->usage.inodes_percent);
-    add("read_only", mount.read_only || has_word(mount.options, "ro") ? 1 : 0);
-    if (became_read_only(mount))
+    auto has_failed = became_read_only(mount) || ext4_stopped_writing(mount.device);
+    add("read_only", has_failed || mount.read_only || has_word(mount.options, "ro") ? 1 : 0);
+    if (has_failed)
       result.problem =
         mount.point + " can only be read by now: the kernel does that after errors of a disk (see dmesg)";
     auto device = device_name(mount);

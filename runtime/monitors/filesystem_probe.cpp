@@ -1,4 +1,5 @@
 #include "config/glob.hpp"
+#include "runtime/monitors/host_mounts.hpp"
 #include "runtime/monitors/kinds.hpp"
 #include "runtime/monitors/metrics.hpp"
 #include "runtime/monitors/options.hpp"
@@ -6,10 +7,13 @@
 #include "runtime/monitors/slow_calls.hpp"
 #include "runtime/system/machine.hpp"
 
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 
 namespace overwatch::monitors {
 
@@ -24,8 +28,9 @@ public:
   std::vector<probe_finding> look(milliseconds limit) override {
     auto until = std::chrono::steady_clock::now() + limit * 9 / 10;
     auto paths = paths_of(target_);
+    auto host = std::make_shared<const std::vector<procfs::mount>>(read_host_mounts());
     for (const auto& path : paths)
-      calls_.begin(path, [path] { return see(path); });
+      calls_.begin(path, [path, host] { return see(path, *host); });
     std::vector<probe_finding> result;
     for (const auto& path : paths)
       result.push_back(judge(path, calls_.wait(path, until)));
@@ -40,13 +45,20 @@ private:
     filesystem_usage usage;
   };
 
-  static sight see(const std::string& path) {
+  static sight see(const std::string& path, const std::vector<procfs::mount>& host) {
     sight result;
-    if (::access(path.c_str(), F_OK) != 0) {
-      result.missing = errno;
+    result.missing = access_error(path, F_OK);
+    if (result.missing != 0)
       return result;
-    }
-    result.not_writable = ::access(path.c_str(), W_OK) == 0 ? 0 : errno;
+    result.not_writable = access_error(path, W_OK);
+    // The kernel checks permissions before the mount's flag, so EROFS from a sandbox means that they allow writing.
+    if (std::error_code gone; !host.empty() && (result.not_writable == 0 || result.not_writable == EROFS))
+      if (const auto* mount = mount_containing(host, std::filesystem::canonical(path, gone).string()))
+        result.not_writable = mount->read_only || became_read_only(*mount) ? EROFS : 0;
+    if (struct stat found{};
+        ::stat(path.c_str(), &found) == 0 &&
+        ext4_stopped_writing(std::to_string(major(found.st_dev)) + ":" + std::to_string(minor(found.st_dev))))
+      result.not_writable = EROFS;
     if (auto usage = read_usage(path))
       result.usage = *usage;
     else
@@ -60,6 +72,11 @@ private:
     auto add = [&result](std::string_view name, std::optional<double> value, const std::string& note = {}) {
       result.values.push_back(measured(monitor_kind::filesystem, name, value, note));
     };
+    if (seen && seen->missing == EACCES) {
+      result.unreachable = true;
+      result.problem = "the node's user may not search the directories above " + path;
+      return result;
+    }
     if (seen) {
       add("exists", seen->missing == 0 ? 1 : 0);
       add("writable", seen->missing == 0 && seen->not_writable == 0 ? 1 : 0);
@@ -71,7 +88,9 @@ private:
     else if (seen->unreadable != 0)
       result.problem = path + " cannot be read: " + std::strerror(seen->unreadable);
     else if (must_be_writable_ && seen->not_writable != 0)
-      result.problem = path + " cannot be written: " + std::strerror(seen->not_writable);
+      result.problem =
+        path + " cannot be written: " + std::strerror(seen->not_writable) +
+        (seen->not_writable == EACCES ? "; set writable=no if the node's user need not write there" : "");
     if (!seen || seen->missing != 0 || seen->unreadable != 0) {
       add("used_percent", std::nullopt, result.problem);
       add("inodes_percent", std::nullopt, result.problem);

@@ -1,10 +1,13 @@
+#include "runtime/monitors/host_mounts.hpp"
 #include "tests/monitors/looking.hpp"
 #include "tests/monitors/private_mounts.hpp"
 #include "tests/support/process/eventually.hpp"
 #include "tests/support/process/program_run.hpp"
 #include "tests/support/process/scratch_directory.hpp"
 
+#include <ctime>
 #include <filesystem>
+#include <fstream>
 #include <iterator>
 #include <sstream>
 
@@ -112,4 +115,24 @@ TEST(DiskProbeTest, OnlyTheMountThatHangsIsUnhealthy) {
   hung = find_resource(found, here.path());
   ASSERT_NE(hung, nullptr);
   EXPECT_THAT(hung->problem, testing::HasSubstr("cannot be read"));
+}
+
+TEST(DiskProbeTest, Ext4StopsWritingAfterAnErrorWithoutARemount) {
+  support::scratch_directory root;
+  for (const auto* folder : {"/sys/dev/block", "/sys/fs/ext4/sda1", "/proc/fs/ext4/sda1"})
+    std::filesystem::create_directories(root.path() + folder);
+  std::filesystem::create_symlink("../../devices/sda/sda1", root.path() + "/sys/dev/block/8:1");
+  std::ofstream{root.path() + "/proc/uptime"} << "86400.00 1.00\n";
+  auto stopped = [&](const std::string& options, std::time_t last_error) {
+    std::ofstream{root.path() + "/proc/fs/ext4/sda1/options"} << "rw\n" << options << '\n';
+    std::ofstream{root.path() + "/sys/fs/ext4/sda1/last_error_time"} << last_error << '\n';
+    return monitors::ext4_stopped_writing("8:1", root.path());
+  };
+  const auto time = std::time(nullptr);
+  EXPECT_FALSE(stopped("errors=remount-ro", 0));
+  EXPECT_FALSE(stopped("errors=remount-ro", time - 2 * 86400)) << "before the boot";
+  EXPECT_FALSE(stopped("errors=continue", time));
+  EXPECT_TRUE(stopped("errors=continue\nemergency_ro", 0));
+  EXPECT_TRUE(stopped("errors=remount-ro", time));
+  EXPECT_FALSE(monitors::ext4_stopped_writing("0:25", root.path())) << "not a block device";
 }

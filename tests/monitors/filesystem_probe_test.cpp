@@ -4,6 +4,7 @@
 
 #include <sys/statvfs.h>
 
+#include <cstdlib>
 #include <filesystem>
 
 using namespace overwatch;
@@ -53,4 +54,22 @@ TEST(FilesystemProbeTest, WhatFitsAPatternComesAndGoes) {
   EXPECT_EQ(probe->look(usual_limit).size(), 2u);
   std::filesystem::remove(here.path() + "/tape");
   EXPECT_EQ(only(probe->look(usual_limit)).resource_id, here.path() + "/disk1");
+}
+
+TEST(FilesystemProbeTest, AServiceSeesThroughTheReadOnlyMountsOfItsSandbox) {
+  support::scratch_directory here;
+  const auto* path = here.path().c_str();
+  if (!keep_mounts_private() || ::mount(path, path, nullptr, MS_BIND, nullptr) != 0)
+    GTEST_SKIP() << "needs the right to mount";
+  EXPECT_EQ(::mount(nullptr, path, nullptr, MS_REMOUNT | MS_BIND | MS_RDONLY, nullptr), 0);
+  auto value = [&](monitor_kind kind, const std::string& metric) {
+    return number(only(make(definition_of(kind, here.path()))->look(usual_limit)), metric);
+  };
+  EXPECT_EQ(value(monitor_kind::filesystem, "writable"), 0);
+  EXPECT_EQ(value(monitor_kind::disk, "read_only"), 1);
+  ::setenv("SYSTEMD_EXEC_PID", std::to_string(::getpid()).c_str(), 1);
+  EXPECT_EQ(value(monitor_kind::filesystem, "writable"), 1);
+  EXPECT_EQ(value(monitor_kind::disk, "read_only"), 0);
+  ::unsetenv("SYSTEMD_EXEC_PID");
+  ::umount2(path, MNT_DETACH);
 }
