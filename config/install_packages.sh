@@ -40,9 +40,9 @@ readonly test_packages=("${trial_packages[@]}" libclang-rt-dev libgtest-dev libg
 # A missing one makes its test skip, so failing to install it is only a warning. `prometheus` brings promtool,
 # `prometheus-alertmanager` takes alerts, `libfaketime` sets the clock of one process, `iproute2` and `nftables` make
 # and cut the links of test hosts, `chromium` shows the page, `debootstrap` makes a system to install into, `lintian` judges
-# packages.
+# packages, `monitoring-plugins-basic` has Nagios plugins.
 readonly optional_test_packages=(prometheus prometheus-alertmanager libfaketime iproute2 nftables chromium
-  "${package_packages[@]}" debootstrap lintian)
+  "${package_packages[@]}" debootstrap lintian monitoring-plugins-basic)
 readonly tidy_packages=(clang-format clang-tidy-22 shellcheck mypy) # 22 is among the security updates
 
 usage() {

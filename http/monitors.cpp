@@ -181,9 +181,10 @@ std::optional<response> read_monitor(service& s, const request& x, std::string n
   error_list errors;
   const place root;
   if (object != nullptr && !object->contains("kind")) {
-    if (*stored)
+    if (*stored) {
       out.definition = **stored;
-    else
+      out.definition.options = shown_options(**stored);
+    } else
       errors.add(root.child("kind"), "missing",
                  name.empty()
                    ? "a monitor needs its kind"
@@ -195,6 +196,7 @@ std::optional<response> read_monitor(service& s, const request& x, std::string n
   if (in_path && !out.name.empty() && out.name != name)
     errors.add(root.child("name"), "value_error", "the path names another monitor; leave it out");
   take_sides_of_kind(s.options, out, errors);
+  restore_hidden_options(*stored, out.definition, errors);
   if (!errors.empty())
     return error_response(errors);
   if (auto& target = out.definition.target; *stored && target == with_hidden_secrets((*stored)->target))
@@ -224,7 +226,7 @@ void append_monitor(std::string& out, monitor_record x, const caller& who, uptim
     .text("kind", name_of(definition.kind))
     .text("description", definition.description)
     .text("target", with_hidden_secrets(definition.target))
-    .map("options", definition.options)
+    .map("options", shown_options(definition))
     .text_or_null("node", definition.node)
     .seconds("interval", definition.interval)
     .seconds("timeout", definition.timeout);

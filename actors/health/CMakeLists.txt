@@ -34,5 +34,6 @@ overwatch_library(actors_health
     uptime_samples.cpp
     alert_selection.cpp
     schedule_alerts.cpp
+    resource_suffix.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::actors_events
        overwatch::actors_automation overwatch::messages overwatch::config)

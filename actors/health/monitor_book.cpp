@@ -3,7 +3,9 @@
 #include "actors/health/confirmation.hpp"
 #include "actors/health/field_checks.hpp"
 #include "actors/automation/time_zone.hpp"
+#include "actors/health/resource_suffix.hpp"
 #include "config/text/address.hpp"
+#include "config/text/monitor_options.hpp"
 
 #include <algorithm>
 #include <set>
@@ -83,7 +85,7 @@ std::string default_id(const monitor_record& x) {
   const auto& target = x.definition.target;
   if (target.empty())
     return x.name;
-  return is_pushed(x.definition) ? target : without_secrets(target);
+  return is_pushed(x.definition) ? target : without_secrets(target) + resource_suffix(x.definition.options);
 }
 
 resource_state unseen_resource(const monitor_record& x, const std::string& node) {
@@ -152,7 +154,8 @@ caf::expected<monitor_document> monitor_book::check(const put_monitor_request& x
                       "/name");
   auto created =
     known != monitors_.end() && known->second.what.created_at != timestamp{} ? known->second.what.created_at : now;
-  return monitor_document{std::make_shared<const monitor_definition>(definition), x.by, created};
+  auto stored = with_resource_suffix(*this, x.name, definition);
+  return monitor_document{std::make_shared<const monitor_definition>(std::move(stored)), x.by, created};
 }
 
 // Another monitor of the same resources, unless programs push them.

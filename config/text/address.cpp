@@ -29,14 +29,6 @@ std::optional<span> credentials_of(std::string_view address) {
   return at == std::string_view::npos ? std::nullopt : std::optional{span{begin, begin + at}};
 }
 
-bool is_secret(std::string_view name) {
-  static constexpr std::array<std::string_view, 8> signs{"pass", "pwd",  "secret", "token",
-                                                         "key",  "auth", "sig",    "credential"};
-  std::string lower{name};
-  std::transform(lower.begin(), lower.end(), lower.begin(), [](unsigned char c) { return std::tolower(c); });
-  return std::any_of(signs.begin(), signs.end(), [&lower](auto x) { return lower.find(x) != std::string::npos; });
-}
-
 int digit_of(char c) {
   auto lower = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
   return lower >= '0' && lower <= '9' ? lower - '0' : lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
@@ -58,12 +50,20 @@ void hide_secret_values(std::string& address) {
   for (auto at = address.find('?'); at != std::string::npos; at = address.find('&', at + 1)) {
     auto end = std::min(address.find_first_of("&#", at + 1), address.size());
     auto equals = address.find('=', at);
-    if (equals < end && is_secret(std::string_view{address}.substr(at + 1, equals - at - 1)))
+    if (equals < end && names_a_secret(std::string_view{address}.substr(at + 1, equals - at - 1)))
       address.replace(equals + 1, end - equals - 1, "***");
   }
 }
 
 } // namespace
+
+bool names_a_secret(std::string_view text) {
+  static constexpr std::array<std::string_view, 8> signs{"pass", "pwd",  "secret", "token",
+                                                         "key",  "auth", "sig",    "credential"};
+  std::string lower{text};
+  std::transform(lower.begin(), lower.end(), lower.begin(), [](unsigned char c) { return std::tolower(c); });
+  return std::any_of(signs.begin(), signs.end(), [&lower](auto x) { return lower.find(x) != std::string::npos; });
+}
 
 std::string without_secrets(std::string_view address) {
   std::string result{address};

@@ -5,6 +5,9 @@
 
 namespace overwatch {
 
+/// True if `text` contains a word such as `password`, `token` or `key`, in any case.
+bool names_a_secret(std::string_view text);
+
 /// An address (`https://user:password@host/path?token=...`) as it may be shown: without who asks, and with `***` for
 /// values whose names say that they are secret. What is no address stays as it is.
 std::string without_secrets(std::string_view address);

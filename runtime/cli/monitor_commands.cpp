@@ -130,15 +130,17 @@ void add_define_command(CLI::App* monitors, command_context& context, bool is_ne
   else
     command->add_flag("--no-repair", options->monitor.no_repair, "Nothing is done by itself any more");
   command->add_option("--by", options->who.by, "Who [your login name]")->type_name("WHO");
-  command->footer(is_new
-                    ? "Examples:\n"
-                      "  overwatch monitors add web --kind service --target http://127.0.0.1:8080/ --every 30s \\\n"
-                      "    --warning latency_ms=500 --critical latency_ms=2000 --repair restart-web\n"
-                      "  overwatch monitors add agents --kind agent --target \"/tmp/agent_*\"\n"
-                      "  overwatch monitors add nightly --kind heartbeat --target backup --every 25h"
-                    : "Examples:\n"
-                      "  overwatch monitors set web --repair restart-web --repairs-per-hour 3\n"
-                      "  overwatch monitors set web --warning latency_ms=2000 --hours \"mon-fri 22:00-06:00\"");
+  command->footer(
+    is_new ? "Examples:\n"
+             "  overwatch monitors add web --kind service --target http://127.0.0.1:8080/ --every 30s \\\n"
+             "    --warning latency_ms=500 --critical latency_ms=2000 --repair restart-web\n"
+             "  overwatch monitors add api --kind service --target https://example.org/health --option json.status=ok\n"
+             "  overwatch monitors add router --kind service --target ping:192.168.1.1\n"
+             "  overwatch monitors add agents --kind agent --target \"/tmp/agent_*\"\n"
+             "  overwatch monitors add nightly --kind heartbeat --target backup --every 25h"
+           : "Examples:\n"
+             "  overwatch monitors set web --repair restart-web --repairs-per-hour 3\n"
+             "  overwatch monitors set web --warning latency_ms=2000 --hours \"mon-fri 22:00-06:00\"");
   runs(command, context, [&context, options] {
     auto body = body_of(options->monitor, context.console.in);
     if (body.empty())

@@ -75,6 +75,8 @@ void add_monitor_options(CLI::App* command, monitor_options& place, bool kind_ne
   command->add_option("--every", place.every, "Between two looks, 1s to 1d [10s]")->type_name("DURATION");
   command->add_option("--timeout", place.timeout, "Limit of one look [5s]")->type_name("DURATION");
   add_list_option(command, "--option", place.options, "An option of its kind; may be repeated", "KEY=VALUE");
+  add_list_option(command, "--tag", place.tags, "A tag by which receivers select alerts; may be repeated", "TAG");
+  command->add_option("--failures", place.failures, "Consecutive failed checks before an alert [1]")->type_name("N");
   add_threshold_options(command, place.thresholds);
   add_list_option(command, "--hours", place.thresholds.hours, "The thresholds named here count in these times only",
                   "[DAYS] FROM-TO");
@@ -137,6 +139,13 @@ boost::json::object body_of(const monitor_options& options, std::istream& standa
       throw usage_failure("--option: '" + printable(text) + "' is not KEY=VALUE");
     of_kind[pair->first] = pair->second;
   }
+  std::string tags;
+  for (const auto& tag : options.tags)
+    tags += (tags.empty() ? "" : ",") + tag;
+  if (!options.tags.empty())
+    of_kind["tags"] = tags;
+  if (options.failures)
+    of_kind["failures"] = std::to_string(*options.failures);
   if (!of_kind.empty())
     body["options"] = std::move(of_kind);
   auto thresholds = thresholds_of(options.thresholds);

@@ -21,7 +21,8 @@ struct threshold_options {
 
 struct monitor_options {
   std::string kind, target, every, timeout, node, time_zone, description;
-  std::vector<std::string> options;
+  std::vector<std::string> options, tags;
+  std::optional<uint32_t> failures;
   threshold_options thresholds;
   std::vector<std::string> usual; ///< metrics that get the thresholds of their kind again
   std::vector<std::string> depends_on;

@@ -26,5 +26,9 @@ overwatch_library(monitors
     vehicle_probe.cpp
     workspace_probe.cpp
     host_mounts.cpp
+    http_response.cpp
+    nagios_output.cpp
+    ping.cpp
+    service_options.cpp
   LINK overwatch::obd2 overwatch::system overwatch::user_task overwatch::actors_seams overwatch::config overwatch::text
-       dep::json dep::sqlite CURL::libcurl OpenSSL::Crypto)
+       dep::json dep::sqlite CURL::libcurl OpenSSL::SSL)

@@ -1,5 +1,6 @@
 #include "runtime/monitors/command_values.hpp"
 #include "runtime/monitors/kinds.hpp"
+#include "runtime/monitors/nagios_output.hpp"
 #include "runtime/monitors/options.hpp"
 #include "runtime/system/system_program.hpp"
 #include "runtime/user_task/command_options.hpp"
@@ -12,13 +13,18 @@ namespace {
 class command_probe : public probe {
 public:
   command_probe(const monitor_definition& x, named_command command)
-    : name_{text_option(x, "command")}, resource_id_{x.target.empty() ? name_ : x.target}, command_{
-                                                                                             std::move(command)} {}
+    : name_{text_option(x, "command")}, resource_id_{x.target.empty() ? name_ : x.target},
+      is_nagios_plugin_{text_option(x, "format") == "nagios"}, command_{std::move(command)} {}
 
   std::vector<probe_finding> look(milliseconds limit) override {
     auto options = options_of(command_);
     options.environment["OVERWATCH_MONITOR_TARGET"] = resource_id_;
     auto answer = run_program(-1, options, limit);
+    if (is_nagios_plugin_ && answer.problem.empty()) {
+      auto found = read_nagios_output(answer);
+      found.resource_id = resource_id_;
+      return {std::move(found)};
+    }
     std::vector<probe_finding> result;
     probe_finding failed;
     failed.resource_id = resource_id_;
@@ -44,6 +50,7 @@ public:
 private:
   const std::string name_;
   const std::string resource_id_;
+  const bool is_nagios_plugin_;
   const named_command command_;
 };
 
@@ -66,6 +73,8 @@ std::unique_ptr<probe> make_pushed_probe() { return std::make_unique<pushed_prob
 
 made_probe make_custom_probe(const monitor_definition& x, const std::map<std::string, named_command>& commands) {
   auto name = text_option(x, "command");
+  if (name.empty() && text_option(x, "format") == "nagios")
+    return wrong_option(x, "command", "the named command that runs the Nagios plugin (" + names_of(commands) + ")");
   if (name.empty())
     return make_pushed_probe();
   auto command = commands.find(name);

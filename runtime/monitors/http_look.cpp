@@ -1,117 +1,238 @@
 #include "runtime/monitors/http_look.hpp"
 
-#include "config/openssl_ptr.hpp"
+#include "config/text/monitor_options.hpp"
+#include "runtime/handlers/output_lines.hpp"
 
 #include <curl/curl.h>
-#include <openssl/pem.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
 
 #include <algorithm>
 #include <array>
 #include <charconv>
-#include <cstring>
+#include <chrono>
 #include <memory>
 #include <sstream>
-#include <string_view>
 
 namespace overwatch::monitors {
 
 namespace {
 
-using curl_handle = std::unique_ptr<CURL, void (*)(CURL*)>;
-
 constexpr long first_status = 100;
 constexpr long last_status = 599;
 
-curl_handle new_handle() {
-  static const auto initialised = curl_global_init(CURL_GLOBAL_DEFAULT);
-  return {initialised == CURLE_OK ? curl_easy_init() : nullptr, curl_easy_cleanup};
-}
+class parsed_url {
+public:
+  explicit parsed_url(const std::string& text) { set(CURLUPART_URL, text, CURLU_ALLOW_SPACE); }
 
-struct body {
-  std::string text;
-  bool enough = false;
+  /// A relative URL is resolved against the current one.
+  bool set(CURLUPart part, const std::string& text, unsigned flags = 0) {
+    return curl_url_set(url_.get(), part, text.c_str(), flags) == CURLUE_OK;
+  }
+
+  std::string get(CURLUPart part, unsigned flags = 0) const {
+    char* text = nullptr;
+    std::string result = curl_url_get(url_.get(), part, &text, flags) == CURLUE_OK ? text : "";
+    curl_free(text);
+    return result;
+  }
+
+  std::string port() const { return get(CURLUPART_PORT, CURLU_DEFAULT_PORT); }
+  std::string origin() const { return get(CURLUPART_SCHEME) + "://" + get(CURLUPART_HOST) + ":" + port(); }
+
+  /// True for the same origin, and for its upgrade to HTTPS.
+  bool trusts(const parsed_url& other) const {
+    auto host = get(CURLUPART_HOST);
+    return origin() == other.origin() ||
+           (origin() == "http://" + host + ":80" && other.origin() == "https://" + host + ":443");
+  }
+
+  bool is_loopback() const {
+    auto host = get(CURLUPART_HOST);
+    return host == "localhost" || host == "[::1]" || host.rfind("127.", 0) == 0;
+  }
+
+private:
+  std::unique_ptr<CURLU, void (*)(CURLU*)> url_{curl_url(), curl_url_cleanup};
 };
 
-size_t take(char* data, size_t size, size_t count, void* context) {
-  auto& into = *static_cast<body*>(context);
-  into.text.append(data, std::min(size * count, max_http_body - into.text.size()));
-  into.enough = into.text.size() >= max_http_body;
-  return into.enough ? 0 : size * count; // 0 ends the transfer
+struct curl_lines {
+  void add(const std::string& line) {
+    if (auto* head = curl_slist_append(list.get(), line.c_str()); !list)
+      list.reset(head);
+  }
+
+  std::unique_ptr<curl_slist, void (*)(curl_slist*)> list{nullptr, curl_slist_free_all};
+};
+
+std::string common_name_of(const X509* certificate) {
+  std::array<char, 128> name{};
+  X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), NID_commonName, name.data(), int{name.size()});
+  return valid_utf8(name.data(), name.size());
 }
 
-std::optional<double> days_of(const char* pem) {
-  bio_ptr in{BIO_new_mem_buf(pem, -1)};
-  certificate_ptr certificate{in ? PEM_read_bio_X509(in.get(), nullptr, nullptr, nullptr) : nullptr};
-  int days = 0;
-  int seconds = 0;
-  if (!certificate || ASN1_TIME_diff(&days, &seconds, nullptr, X509_get0_notAfter(certificate.get())) != 1)
-    return std::nullopt;
-  return days + seconds / 86'400.0;
+/// The transfers of one check. They share one time limit and their cookies, and add their results to one `http_look`.
+class check_session {
+public:
+  check_session(tls_trust trust, milliseconds limit)
+    : trust_{std::move(trust)}, limit_{limit}, deadline_{std::chrono::steady_clock::now() + limit} {
+    static const auto initialised = curl_global_init(CURL_GLOBAL_DEFAULT);
+    handle_.reset(initialised == CURLE_OK ? curl_easy_init() : nullptr); // without it every transfer fails
+    set(CURLOPT_PROTOCOLS_STR, "http,https");
+    set(CURLOPT_NOSIGNAL, 1L);
+    set(CURLOPT_USERAGENT, "overwatch/" OVERWATCH_VERSION);
+    set(CURLOPT_ERRORBUFFER, error_.data());
+    set(CURLOPT_COOKIEFILE, "");
+    set(CURLOPT_ACCEPT_ENCODING, "");
+    set(CURLOPT_WRITEFUNCTION, take_body);
+    set(CURLOPT_WRITEDATA, &result);
+    set(CURLOPT_SSL_VERIFYPEER, trust_.verify ? 1L : 0L);
+    set(CURLOPT_SSL_VERIFYHOST, trust_.verify ? 2L : 0L);
+    set(CURLOPT_SSL_CTX_FUNCTION, prepare_tls);
+    set(CURLOPT_SSL_CTX_DATA, this);
+    if (!trust_.ca_file.empty())
+      set(CURLOPT_CAINFO, trust_.ca_file.c_str());
+  }
+
+  check_session(const check_session&) = delete;
+  check_session& operator=(const check_session&) = delete;
+
+  template <class Value>
+  void set(CURLoption option, Value value) {
+    curl_easy_setopt(handle_.get(), option, value);
+  }
+
+  /// Returns false, with `result.problem`, if the transfer fails. `timer` says up to which step latency is measured.
+  bool transfer(const std::string& url, CURLINFO timer) {
+    auto left = std::chrono::ceil<milliseconds>(deadline_ - std::chrono::steady_clock::now());
+    set(CURLOPT_URL, url.c_str());
+    set(CURLOPT_TIMEOUT_MS, std::max(1L, static_cast<long>(left.count())));
+    set(CURLOPT_CONNECTTIMEOUT_MS, std::max(1L, static_cast<long>(left.count())));
+    result.body.clear();
+    result.truncated = false;
+    if (auto code = curl_easy_perform(handle_.get()); code != CURLE_OK && !result.truncated) {
+      result.latency_ms.reset();
+      result.status.reset();
+      result.unreachable = !handle_ || code == CURLE_SSL_CACERT_BADFILE;
+      result.problem = code == CURLE_OPERATION_TIMEDOUT ? "no answer within " + std::to_string(limit_.count()) + " ms"
+                       : error_.front() != '\0'         ? error_.data()
+                                                        : curl_easy_strerror(code);
+      return false;
+    }
+    curl_off_t us = 0;
+    curl_easy_getinfo(handle_.get(), timer, &us);
+    result.latency_ms = result.latency_ms.value_or(0) + static_cast<double>(us) / 1000;
+    return true;
+  }
+
+  /// Sends `x` without following a redirect.
+  bool request(const http_question& x) {
+    curl_lines lines;
+    if (x.sends_via)
+      lines.add("Via: 1.1 overwatch");
+    set(CURLOPT_COOKIE, nullptr);
+    for (const auto& [name, value] : x.headers)
+      if (is_header_named(name, "Cookie"))
+        set(CURLOPT_COOKIE, value.c_str()); // joined with the cookies of redirects
+      else
+        lines.add(value.empty() ? name + ";" : name + ": " + value);
+    set(CURLOPT_HTTPHEADER, lines.list.get());
+    auto has_body = x.method != "GET" && x.method != "HEAD";
+    set(CURLOPT_HTTPGET, 1L);
+    set(CURLOPT_CUSTOMREQUEST, has_body ? x.method.c_str() : nullptr);
+    if (has_body) {
+      set(CURLOPT_POSTFIELDSIZE, static_cast<long>(x.body.size()));
+      set(CURLOPT_POSTFIELDS, x.body.data());
+    } else if (x.method == "HEAD") {
+      set(CURLOPT_NOBODY, 1L);
+    }
+    set(CURLOPT_PROXY, parsed_url{x.address}.is_loopback() ? "" : nullptr); // null: the environment's
+    if (!transfer(x.address, CURLINFO_TOTAL_TIME_T))
+      return false;
+    curl_easy_getinfo(handle_.get(), CURLINFO_RESPONSE_CODE, &result.status.emplace());
+    result.headers.clear();
+    for (curl_header* field = nullptr;
+         (field = curl_easy_nextheader(handle_.get(), CURLH_HEADER, -1, field)) != nullptr;)
+      result.headers.emplace_back(field->name, field->value);
+    return true;
+  }
+
+  http_look result;
+
+private:
+  static size_t take_body(char* data, size_t size, size_t count, void* context) {
+    auto& into = *static_cast<http_look*>(context);
+    auto capacity = max_http_body - into.body.size();
+    into.body.append(data, std::min(size * count, capacity));
+    into.truncated = size * count > capacity;
+    return into.truncated ? 0 : size * count; // 0 ends the transfer
+  }
+
+  static CURLcode prepare_tls(CURL*, void* tls, void* session) {
+    auto* context = static_cast<SSL_CTX*>(tls);
+    SSL_CTX_set_cert_verify_callback(context, verify_chain, session);
+    // Without verification libcurl loads no CAs, but they decide which of the server's certificates form the chain.
+    if (const auto& trust = static_cast<check_session*>(session)->trust_; !trust.verify) {
+      if (trust.ca_file.empty())
+        SSL_CTX_load_verify_dir(context, X509_get_default_cert_dir());
+      else
+        SSL_CTX_load_verify_file(context, trust.ca_file.c_str());
+      ERR_clear_error();
+    }
+    return CURLE_OK;
+  }
+
+  // Verifies as OpenSSL does by default. The chain that it builds, even when it fails, has only the certificates that a
+  // client depends on; the server may send others.
+  static int verify_chain(X509_STORE_CTX* store, void* session) {
+    auto verified = X509_verify_cert(store);
+    auto& first = static_cast<check_session*>(session)->result.certificate;
+    auto* chain = X509_STORE_CTX_get0_chain(store);
+    for (int i = 0; i < sk_X509_num(chain); ++i) {
+      const auto* certificate = sk_X509_value(chain, i);
+      int days = 0;
+      int seconds = 0;
+      if (ASN1_TIME_diff(&days, &seconds, nullptr, X509_get0_notAfter(certificate)) != 1)
+        continue;
+      if (auto left = days + seconds / 86'400.0; !first || left < first->days)
+        first = certificate_expiry{left, common_name_of(certificate)};
+    }
+    return verified > 0 ? 1 : 0;
+  }
+
+  const tls_trust trust_;
+  const milliseconds limit_;
+  const std::chrono::steady_clock::time_point deadline_;
+  std::array<char, CURL_ERROR_SIZE> error_{};
+  std::unique_ptr<CURL, void (*)(CURL*)> handle_{nullptr, curl_easy_cleanup};
+};
+
+// Empty if the response is not a redirect.
+std::string redirect_location(const http_look& response) {
+  if (*response.status / 100 == 3)
+    for (const auto& [name, value] : response.headers)
+      if (is_header_named(name, "Location"))
+        return value;
+  return {};
 }
 
-std::optional<double> certificate_days(CURL* handle) {
-  curl_certinfo* chain = nullptr;
-  std::optional<double> result;
-  if (curl_easy_getinfo(handle, CURLINFO_CERTINFO, &chain) != CURLE_OK || chain == nullptr)
-    return result;
-  constexpr std::string_view key = "Cert:";
-  for (int i = 0; i < chain->num_of_certs; ++i)
-    for (const auto* field = chain->certinfo[i]; field != nullptr; field = field->next)
-      if (std::strncmp(field->data, key.data(), key.size()) == 0)
-        if (auto days = days_of(field->data + key.size()); days && (!result || *days < *result))
-          result = days;
-  return result;
-}
-
-// A proxy of the environment is not for this machine.
-bool is_here(const std::string& address) {
-  std::unique_ptr<CURLU, void (*)(CURLU*)> parsed{curl_url(), curl_url_cleanup};
-  char* host = nullptr;
-  if (!parsed || curl_url_set(parsed.get(), CURLUPART_URL, address.c_str(), 0) != CURLUE_OK ||
-      curl_url_get(parsed.get(), CURLUPART_HOST, &host, 0) != CURLUE_OK)
-    return false;
-  std::string name{host};
-  curl_free(host);
-  return name == "localhost" || name == "[::1]" || name.rfind("127.", 0) == 0;
-}
-
-void prepare(CURL* handle, const std::string& address, milliseconds limit, char* complaint) {
-  curl_easy_setopt(handle, CURLOPT_URL, address.c_str());
-  curl_easy_setopt(handle, CURLOPT_PROTOCOLS_STR, "http,https");
-  curl_easy_setopt(handle, CURLOPT_REDIR_PROTOCOLS_STR, "http,https");
-  curl_easy_setopt(handle, CURLOPT_NOSIGNAL, 1L);
-  curl_easy_setopt(handle, CURLOPT_TIMEOUT_MS, std::max(1L, static_cast<long>(limit.count())));
-  curl_easy_setopt(handle, CURLOPT_CONNECTTIMEOUT_MS, std::max(1L, static_cast<long>(limit.count())));
-  curl_easy_setopt(handle, CURLOPT_USERAGENT, "overwatch/" OVERWATCH_VERSION);
-  curl_easy_setopt(handle, CURLOPT_ERRORBUFFER, complaint);
-  curl_easy_setopt(handle, CURLOPT_CERTINFO, 1L);
-  if (is_here(address))
-    curl_easy_setopt(handle, CURLOPT_PROXY, "");
-}
-
-// A handshake without judgement: how long a certificate is valid (or was) that is refused.
-std::optional<double> days_of_refused(const std::string& address, milliseconds limit) {
-  auto handle = new_handle();
-  std::array<char, CURL_ERROR_SIZE> complaint{};
-  if (!handle)
-    return std::nullopt;
-  prepare(handle.get(), address, limit, complaint.data());
-  curl_easy_setopt(handle.get(), CURLOPT_CONNECT_ONLY, 1L);
-  curl_easy_setopt(handle.get(), CURLOPT_SSL_VERIFYPEER, 0L);
-  curl_easy_setopt(handle.get(), CURLOPT_SSL_VERIFYHOST, 0L);
-  return curl_easy_perform(handle.get()) == CURLE_OK ? certificate_days(handle.get()) : std::nullopt;
-}
-
-std::string sentence_for(CURLcode code, const char* complaint, milliseconds limit) {
-  if (code == CURLE_OPERATION_TIMEDOUT)
-    return "no answer within " + std::to_string(limit.count()) + " ms";
-  return *complaint != '\0' ? complaint : curl_easy_strerror(code);
-}
-
-double elapsed_ms(CURL* handle, CURLINFO what) {
-  curl_off_t us = 0;
-  curl_easy_getinfo(handle, what, &us);
-  return static_cast<double>(us) / 1000;
+// Makes `next` the request that follows a redirect to `url`, by the rules of the Fetch standard.
+void follow_redirect(const http_question& first, long status, parsed_url& url, http_question& next) {
+  const parsed_url start{first.address};
+  auto trusted = start.trusts(url);
+  if (trusted && url.get(CURLUPART_USER).empty())
+    for (auto part : {CURLUPART_USER, CURLUPART_PASSWORD})
+      if (auto text = start.get(part); !text.empty())
+        url.set(part, text);
+  next.address = url.get(CURLUPART_URL);
+  if (status == 303 ? next.method != "HEAD" : next.method == "POST" && (status == 301 || status == 302))
+    next.method = "GET";
+  next.headers.clear();
+  for (const auto& [name, value] : first.headers) {
+    auto may_send = trusted || (is_public_header(name) && !is_header_named(name, "Host"));
+    if (may_send && (next.method == first.method || !is_header_named(name, "Content-Type")))
+      next.headers.emplace_back(name, value);
+  }
 }
 
 } // namespace
@@ -136,63 +257,50 @@ std::optional<status_ranges> parse_statuses(const std::string& text) {
   return result.empty() ? std::nullopt : std::optional{std::move(result)};
 }
 
+// libcurl can follow redirects, but it would send secret headers such as X-Api-Key to every host.
 http_look look_at_http(const http_question& x, milliseconds limit) {
-  http_look result;
-  auto handle = new_handle();
-  if (!handle) {
-    result.problem = "the HTTP library cannot be set up";
-    return result;
+  check_session session{x.trust, limit};
+  auto& result = session.result;
+  auto next = x;
+  parsed_url url{x.address};
+  for (long redirects = 0; result.problem.empty(); ++redirects) {
+    if (!session.request(next)) {
+      result.problem += redirects > 0 ? " (after a redirect to " + url.origin() + ")" : "";
+      break;
+    }
+    auto location = redirect_location(result);
+    if (location.empty() || x.redirects == 0)
+      break;
+    if (redirects == x.redirects)
+      result.problem = "more than " + std::to_string(x.redirects) + " redirects";
+    else if (!url.set(CURLUPART_URL, location, CURLU_URLENCODE | CURLU_ALLOW_SPACE))
+      result.problem = "a redirect has an invalid Location header";
+    else
+      follow_redirect(x, *result.status, url, next);
   }
-  auto* curl = handle.get();
-  std::array<char, CURL_ERROR_SIZE> complaint{};
-  body answer;
-  prepare(curl, x.address, limit, complaint.data());
-  curl_easy_setopt(curl, CURLOPT_NOBODY, x.only_head ? 1L : 0L);
-  curl_easy_setopt(curl, CURLOPT_FOLLOWLOCATION, x.redirects > 0 ? 1L : 0L);
-  curl_easy_setopt(curl, CURLOPT_MAXREDIRS, x.redirects);
-  curl_easy_setopt(curl, CURLOPT_ACCEPT_ENCODING, "");
-  curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take);
-  curl_easy_setopt(curl, CURLOPT_WRITEDATA, &answer);
-  curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, x.verify ? 1L : 0L);
-  curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, x.verify ? 2L : 0L);
-  if (!x.ca_file.empty())
-    curl_easy_setopt(curl, CURLOPT_CAINFO, x.ca_file.c_str());
-  auto code = curl_easy_perform(curl);
-  if (code != CURLE_OK && !answer.enough) {
-    result.problem = sentence_for(code, complaint.data(), limit);
-    if (code == CURLE_PEER_FAILED_VERIFICATION)
-      result.certificate_days = days_of_refused(x.address, limit / 2);
-    return result;
-  }
-  long status = 0;
-  curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
-  result.status = status;
-  result.latency_ms = elapsed_ms(curl, CURLINFO_TOTAL_TIME_T);
-  result.certificate_days = certificate_days(curl);
-  auto is_right = [status](const auto& range) { return range.first <= status && status <= range.second; };
-  if (std::none_of(x.right.begin(), x.right.end(), is_right))
-    result.problem = "the answer has status " + std::to_string(status);
-  else if (!x.text.empty() && answer.text.find(x.text) == std::string::npos)
-    result.problem = "the answer does not contain \"" + x.text + "\"";
-  return result;
+  return std::move(result);
 }
 
 http_look look_at_port(const std::string& address, milliseconds limit) {
-  http_look result;
-  auto handle = new_handle();
-  if (!handle) {
-    result.problem = "the HTTP library cannot be set up";
-    return result;
-  }
-  std::array<char, CURL_ERROR_SIZE> complaint{};
-  prepare(handle.get(), "http://" + address, limit, complaint.data());
-  curl_easy_setopt(handle.get(), CURLOPT_CONNECT_ONLY, 1L);
-  curl_easy_setopt(handle.get(), CURLOPT_PROXY, "");
-  if (auto code = curl_easy_perform(handle.get()); code != CURLE_OK)
-    result.problem = sentence_for(code, complaint.data(), limit);
-  else
-    result.latency_ms = elapsed_ms(handle.get(), CURLINFO_CONNECT_TIME_T);
-  return result;
+  check_session session{{}, limit};
+  session.set(CURLOPT_CONNECT_ONLY, 1L);
+  session.set(CURLOPT_PROXY, "");
+  session.transfer("http://" + address, CURLINFO_CONNECT_TIME_T);
+  return std::move(session.result);
+}
+
+http_look look_at_tls_port(const std::string& address, const std::string& server_name, const tls_trust& trust,
+                           milliseconds limit) {
+  curl_lines destination;
+  destination.add("::" + address); // for every host and port
+  check_session session{trust, limit};
+  session.set(CURLOPT_CONNECT_ONLY, 1L);
+  session.set(CURLOPT_PROXY, "");
+  session.set(CURLOPT_SSL_ENABLE_ALPN, 0L); // servers of other protocols refuse a client that offers only HTTP
+  session.set(CURLOPT_CONNECT_TO, destination.list.get());
+  auto authority = server_name.empty() ? address : server_name + address.substr(address.rfind(':'));
+  session.transfer("https://" + authority, CURLINFO_APPCONNECT_TIME_T);
+  return std::move(session.result);
 }
 
 } // namespace overwatch::monitors

@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+/// Network requests of `service` monitors. Each call blocks for at most `limit`, uses its own connections and is
+/// thread-safe.
 namespace overwatch::monitors {
 
 /// Ranges of status codes, both ends included.
@@ -15,30 +17,54 @@ using status_ranges = std::vector<std::pair<long, long>>;
 /// Reads `200-299,401`; nothing for what is none.
 std::optional<status_ranges> parse_statuses(const std::string& text);
 
+/// Names and values.
+using header_fields = std::vector<std::pair<std::string, std::string>>;
+
+struct tls_trust {
+  bool verify = true;
+  std::string ca_file; ///< empty: the system's CAs
+};
+
 struct http_question {
   std::string address;
-  status_ranges right;
-  std::string text; ///< that the answer has to contain; empty: none
-  bool only_head = false;
+  std::string method = "GET";
+  header_fields headers; ///< without control characters
+  std::string body;
   long redirects = 5;
-  bool verify = true;
-  std::string ca_file;
+  tls_trust trust;
+  bool sends_via = false; ///< adds a `Via` header, so that a node does not treat the request as a local client's
+};
+
+struct certificate_expiry {
+  double days = 0;     ///< negative: it has expired
+  std::string subject; ///< its common name
 };
 
 struct http_look {
-  std::string problem; ///< empty: all is as it should be
+  std::string problem;      ///< why there is no response; empty: there is one
+  bool unreachable = false; ///< the problem is on this node, so nothing is known about the service
   std::optional<double> latency_ms;
+  std::optional<certificate_expiry> certificate; ///< the first to expire, of the chains of all connections
+
+  // The last response:
   std::optional<long> status;
-  std::optional<double> certificate_days; ///< of the one in the chain that ends first; below 0: it has ended
+  header_fields headers;
+  std::string body;
+  bool truncated = false; ///< the body is longer than `max_http_body`
 };
 
-/// Of an answer this much is read.
+/// Bytes of a response body that are read.
 inline constexpr size_t max_http_body = 1024 * 1024;
 
-/// Asks once, over a connection of its own.
+/// Sends a request and follows its redirects as a browser does, with the cookies that they set. Credentials and secret
+/// headers go only to the origin of `x.address`.
 http_look look_at_http(const http_question& x, milliseconds limit);
 
 /// Opens a connection to `host:port` and closes it.
 http_look look_at_port(const std::string& address, milliseconds limit);
+
+/// Completes a TLS handshake with `host:port`. A `server_name` replaces the host for SNI and verification.
+http_look look_at_tls_port(const std::string& address, const std::string& server_name, const tls_trust& trust,
+                           milliseconds limit);
 
 } // namespace overwatch::monitors

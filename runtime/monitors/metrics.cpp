@@ -5,12 +5,16 @@
 
 namespace overwatch::monitors {
 
-probe_finding::value measured(monitor_kind kind, std::string_view name, std::optional<double> number,
-                              std::string note) {
+const metric* find_metric(monitor_kind kind, std::string_view name) {
   const auto* known = std::find_if(std::begin(all_metrics), std::end(all_metrics),
                                    [&](const metric& x) { return x.kind == kind && x.name == name; });
-  return {std::string{name}, number, std::string{known == std::end(all_metrics) ? std::string_view{} : known->unit},
-          std::move(note)};
+  return known == std::end(all_metrics) ? nullptr : known;
+}
+
+probe_finding::value measured(monitor_kind kind, std::string_view name, std::optional<double> number,
+                              std::string note) {
+  const auto* known = find_metric(kind, name);
+  return {std::string{name}, number, std::string{known == nullptr ? std::string_view{} : known->unit}, std::move(note)};
 }
 
 std::vector<metric_rule> default_limits(monitor_kind kind) {

@@ -45,7 +45,7 @@ inline constexpr metric all_metrics[]{
 
   {monitor_kind::process, "running", "", "processes"},
   {monitor_kind::process, "cpu_percent", "%", "CPU of all of them, of one core"},
-  {monitor_kind::process, "memory_mb", "MB", "resident memory of all of them", above, 500},
+  {monitor_kind::process, "memory_mb", "MB", "memory of all of them; shared pages count once (PSS)", above, 500},
   {monitor_kind::process, "open_files", "", "descriptors of all of them"},
   {monitor_kind::process, "age_s", "s", "since the youngest was started, their children left out"},
   {monitor_kind::process, "restarts", "", "those that another took the place of since the last look"},
@@ -74,8 +74,9 @@ inline constexpr metric all_metrics[]{
   {monitor_kind::service, "up", "bool", "1: it answers as it should"},
   {monitor_kind::service, "latency_ms", "ms", "until the answer was complete"},
   {monitor_kind::service, "status_code", "", "of the answer, after all redirects"},
-  {monitor_kind::service, "certificate_days", "days", "until a certificate of the chain ends", below, 21, 7},
+  {monitor_kind::service, "certificate_days", "days", "until the first certificate of a chain expires", below, 21, 7},
   {monitor_kind::service, "addresses", "", "that DNS knows for the name"},
+  {monitor_kind::service, "packet_loss_percent", "%", "ping: echo requests without a reply"},
 
   {monitor_kind::node, "up", "bool", "1: it works, or can be reached"},
   {monitor_kind::node, "lag_entries", "",
@@ -96,7 +97,12 @@ inline constexpr metric all_metrics[]{
   {monitor_kind::vehicle, "engine_rpm", "rpm", "speed of the engine"},
   {monitor_kind::vehicle, "vehicle_speed", "km/h", "speed of the vehicle"},
   {monitor_kind::vehicle, "stored_codes", "", "codes that the vehicle has stored; each is a resource of its own, too"},
+
+  {monitor_kind::custom, "plugin_status", "", "exit code of a Nagios plugin: 0 OK, 1 warning, 2 critical", above, 1, 2},
 };
+
+/// Null if the kind has no such metric.
+const metric* find_metric(monitor_kind kind, std::string_view name);
 
 /// A value with its unit. None: `note` says why there is none.
 probe_finding::value measured(monitor_kind kind, std::string_view name, std::optional<double> number,

@@ -2,6 +2,7 @@
 
 #include "config/duration_text.hpp"
 #include "config/text/address.hpp"
+#include "config/text/monitor_options.hpp"
 #include "messages/error_code.hpp"
 
 #include <algorithm>
@@ -14,17 +15,14 @@ namespace overwatch::monitors {
 
 namespace {
 
-const option* find_option(monitor_kind kind, std::string_view name) {
-  const auto* found = std::find_if(std::begin(all_options), std::end(all_options),
-                                   [&](const option& x) { return x.kind == kind && x.name == name; });
-  return found == std::end(all_options) ? nullptr : found;
-}
+// The health manager uses these; every kind accepts them.
+bool is_option_of_every_kind(const std::string& name) { return name == "tags" || name == resource_suffix_option; }
 
 std::string names_of_options(monitor_kind kind) {
   std::string result;
   for (const auto& x : all_options)
     if (x.kind == kind)
-      result += (result.empty() ? "" : ", ") + std::string{x.name};
+      result += (result.empty() ? "" : ", ") + std::string{x.name} + (x.name.back() == '.' ? "NAME" : "");
   return result;
 }
 
@@ -76,9 +74,20 @@ std::string fault_of(const option& x, const std::string& value) {
 
 } // namespace
 
+const option* find_option(monitor_kind kind, std::string_view name) {
+  if (auto dot = name.find('.'); dot != std::string_view::npos) {
+    if (dot + 1 == name.size())
+      return nullptr;
+    name = name.substr(0, dot + 1);
+  }
+  const auto* found = std::find_if(std::begin(all_options), std::end(all_options),
+                                   [&](const option& x) { return x.kind == kind && x.name == name; });
+  return found == std::end(all_options) ? nullptr : found;
+}
+
 caf::error check_options(const monitor_definition& x) {
   for (const auto& [name, value] : x.options) {
-    if (name == "failures" || name == "tags") // every kind takes them; actors/health uses them
+    if (is_option_of_every_kind(name))
       continue;
     const auto* known = find_option(x.kind, name);
     if (known == nullptr) {
@@ -111,6 +120,14 @@ bool flag_option(const monitor_definition& x, std::string_view name) {
 
 milliseconds duration_option(const monitor_definition& x, std::string_view name) {
   return parse_duration(text_option(x, name)).value_or(milliseconds{0});
+}
+
+std::map<std::string, std::string> option_family(const monitor_definition& x, std::string_view prefix) {
+  std::map<std::string, std::string> result;
+  for (const auto& [name, value] : x.options)
+    if (name.rfind(prefix, 0) == 0)
+      result.emplace(name.substr(prefix.size()), value);
+  return result;
 }
 
 caf::error wrong_option(const monitor_definition& x, std::string_view name, const std::string& way_out) {

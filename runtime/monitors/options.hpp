@@ -4,6 +4,7 @@
 
 #include <caf/expected.hpp>
 
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -14,7 +15,7 @@ enum class option_type : uint8_t { text, whole_number, yes_or_no, duration, choi
 
 struct option {
   monitor_kind kind;
-  std::string_view name;
+  std::string_view name; ///< with a dot at its end: the prefix of a family of options
   option_type type;
   std::string_view fallback; ///< what holds when it is not set; empty: none
   std::string_view allowed;  ///< a choice: the words, with blanks between; a number: `least most`
@@ -54,13 +55,26 @@ inline constexpr option all_options[]{
   {monitor_kind::service, "status", option_type::text, "200-399", "",
    "HTTP: status codes that are right, with commas between: 200-299,401"},
   {monitor_kind::service, "text", option_type::text, "", "", "HTTP: what the first MiB of the answer has to contain"},
-  {monitor_kind::service, "method", option_type::choice, "GET", "GET HEAD", "HTTP"},
+  {monitor_kind::service, "method", option_type::choice, "GET", "GET HEAD POST PUT PATCH DELETE OPTIONS",
+   "HTTP: the request method; with a body the default is POST"},
+  {monitor_kind::service, "header.", option_type::text, "", "", "HTTP: a request header"},
+  {monitor_kind::service, "body", option_type::text, "", "", "HTTP: the request body"},
+  {monitor_kind::service, "absent-text", option_type::text, "", "", "HTTP: text that the response must not contain"},
+  {monitor_kind::service, "response-header.", option_type::text, "", "",
+   "HTTP: a header that the response must have, and text that its value must contain"},
+  {monitor_kind::service, "json.", option_type::text, "", "",
+   "HTTP: the path of a JSON field, and the value that it must have; empty: anything but null"},
+  {monitor_kind::service, "metric.", option_type::text, "", "",
+   "HTTP: a metric, and the path of the JSON field that has its value"},
   {monitor_kind::service, "redirects", option_type::whole_number, "5", "0 20", "HTTP: as many are followed"},
   {monitor_kind::service, "verify", option_type::yes_or_no, "yes", "",
-   "HTTPS: no: any certificate will do; its days are counted all the same"},
+   "HTTPS, TLS: no: any certificate will do; its days are counted all the same"},
   {monitor_kind::service, "ca-file", option_type::text, "", "",
-   "HTTPS: certificates that are trusted instead of the system's, a PEM file"},
+   "HTTPS, TLS: certificates that are trusted instead of the system's, a PEM file"},
   {monitor_kind::service, "address", option_type::text, "", "", "DNS: an address that the name must have"},
+  {monitor_kind::service, "server-name", option_type::text, "", "",
+   "TLS: the name to request and verify; empty: the target's host"},
+  {monitor_kind::service, "count", option_type::whole_number, "3", "1 20", "ping: echo requests per check"},
 
   {monitor_kind::vehicle, "values", option_type::text, "", "",
    "what is read, as `live_data` of a report calls it, with commas between; empty: the usual ones"},
@@ -71,7 +85,12 @@ inline constexpr option all_options[]{
 
   {monitor_kind::custom, "command", option_type::text, "", "",
    "a command of the node's configuration, whose last line has the values as JSON; none: they are pushed"},
+  {monitor_kind::custom, "format", option_type::choice, "json", "json nagios",
+   "how the command reports: a last line of JSON, or as a Nagios plugin"},
 };
+
+/// The row for an option or its family; null if the kind has none.
+const option* find_option(monitor_kind kind, std::string_view name);
 
 /// Fails with the option that the kind does not have, or whose value is wrong.
 caf::error check_options(const monitor_definition& x);
@@ -81,6 +100,9 @@ std::string text_option(const monitor_definition& x, std::string_view name);
 int64_t number_option(const monitor_definition& x, std::string_view name);
 bool flag_option(const monitor_definition& x, std::string_view name);
 milliseconds duration_option(const monitor_definition& x, std::string_view name);
+
+/// The options whose names begin with `prefix`, by the rest of their names.
+std::map<std::string, std::string> option_family(const monitor_definition& x, std::string_view prefix);
 
 /// An error about an option.
 caf::error wrong_option(const monitor_definition& x, std::string_view name, const std::string& way_out);

@@ -1,5 +1,6 @@
 #include "runtime/monitors/probes.hpp"
 
+#include "config/text/monitor_options.hpp"
 #include "runtime/monitors/kinds.hpp"
 #include "runtime/monitors/metrics.hpp"
 #include "runtime/monitors/options.hpp"
@@ -15,6 +16,24 @@ using monitors::made_probe;
 
 using maker = std::function<made_probe(const monitor_definition&, const probe_services&)>;
 
+/// Appends a suffix to the resource ids of another probe.
+class suffixed_probe : public probe {
+public:
+  suffixed_probe(std::unique_ptr<probe> inner, std::string suffix)
+    : inner_{std::move(inner)}, suffix_{std::move(suffix)} {}
+
+  std::vector<probe_finding> look(milliseconds limit) override {
+    auto result = inner_->look(limit);
+    for (auto& finding : result)
+      finding.resource_id += suffix_;
+    return result;
+  }
+
+private:
+  const std::unique_ptr<probe> inner_;
+  const std::string suffix_;
+};
+
 } // namespace
 
 probe_registry make_probes(const probe_options& options) {
@@ -23,7 +42,10 @@ probe_registry make_probes(const probe_options& options) {
     auto checked = [make = std::move(make)](const monitor_definition& x, const probe_services& services) -> made_probe {
       if (auto error = monitors::check_options(x))
         return error;
-      return make(x, services);
+      auto made = make(x, services);
+      if (auto suffix = resource_suffix(x.options); made && !suffix.empty())
+        *made = std::make_unique<suffixed_probe>(std::move(*made), std::move(suffix));
+      return made;
     };
     result[kind] = {std::move(checked), monitors::default_limits(kind)};
   };

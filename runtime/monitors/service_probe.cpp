@@ -1,43 +1,48 @@
 #include "config/text/address.hpp"
-#include "messages/error_code.hpp"
 #include "runtime/monitors/dns_look.hpp"
-#include "runtime/monitors/http_look.hpp"
 #include "runtime/monitors/kinds.hpp"
 #include "runtime/monitors/metrics.hpp"
-#include "runtime/monitors/options.hpp"
+#include "runtime/monitors/ping.hpp"
+#include "runtime/monitors/service_options.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 namespace overwatch::monitors {
 
 namespace {
 
-constexpr std::string_view tcp_scheme = "tcp://";
-constexpr std::string_view dns_scheme = "dns:";
-
-bool has_scheme(const std::string& address, std::string_view scheme) { return address.rfind(scheme, 0) == 0; }
-
-/// Where something answers: HTTP, a TCP port, or a name in DNS.
+/// Checks an HTTP URL, a TCP or TLS port, a name in DNS, or a host's echo replies.
 class service_probe : public probe {
 public:
-  service_probe(const monitor_definition& x, http_question http)
-    : target_{x.target}, shown_{without_secrets(x.target)}, http_{std::move(http)}, expected_{plain_address(
-                                                                                      text_option(x, "address"))} {}
+  service_probe(const monitor_definition& x, service_check check)
+    : shown_{without_secrets(x.target)}, check_{std::move(check)} {}
 
   std::vector<probe_finding> look(milliseconds limit) override {
     probe_finding result;
     result.resource_id = shown_;
     limit = limit * 9 / 10;
-    if (has_scheme(target_, dns_scheme))
+    switch (check_.protocol) {
+    case service_protocol::http:
+      take(result, look_at_http(check_.request, limit));
+      break;
+    case service_protocol::tcp:
+      take(result, look_at_port(check_.endpoint, limit));
+      break;
+    case service_protocol::tls:
+      take(result, look_at_tls_port(check_.endpoint, check_.server_name, check_.request.trust, limit));
+      break;
+    case service_protocol::dns:
       resolve(result, limit);
-    else if (has_scheme(target_, tcp_scheme))
-      take(result, look_at_port(target_.substr(tcp_scheme.size()), limit));
-    else
-      take(result, look_at_http(http_, limit));
+      break;
+    case service_protocol::ping:
+      ping_host(result, limit);
+      break;
+    }
     if (!result.problem.empty())
       result.problem = shown_ + ": " + result.problem;
-    result.values.insert(result.values.begin(), measured(monitor_kind::service, "up", result.problem.empty() ? 1 : 0));
+    if (!result.unreachable)
+      result.values.insert(result.values.begin(),
+                           measured(monitor_kind::service, "up", result.problem.empty() ? 1 : 0));
     return {std::move(result)};
   }
 
@@ -49,94 +54,66 @@ private:
 
   void take(probe_finding& result, const http_look& seen) const {
     result.problem = seen.problem;
+    result.unreachable = seen.unreachable;
     if (seen.latency_ms)
       add(result, "latency_ms", *seen.latency_ms);
     if (seen.status)
       add(result, "status_code", static_cast<double>(*seen.status));
-    if (seen.certificate_days)
-      add(result, "certificate_days", *seen.certificate_days);
-    else if (has_scheme(target_, "https://"))
-      add(result, "certificate_days", std::nullopt, seen.problem.empty() ? "the last answer had none" : seen.problem);
+    if (seen.certificate)
+      add(result, "certificate_days", seen.certificate->days, seen.certificate->subject);
+    else if (check_.protocol == service_protocol::tls || shown_.rfind("https://", 0) == 0)
+      add(result, "certificate_days", std::nullopt, seen.problem.empty() ? "the server sent none" : seen.problem);
+    if (seen.status && seen.problem.empty())
+      evaluate_response(check_.expected, seen, result);
   }
 
   void resolve(probe_finding& result, milliseconds limit) {
-    auto answer = dns_.ask(target_.substr(dns_scheme.size()), limit);
+    auto answer = dns_.ask(check_.endpoint, limit);
     result.problem = answer.problem;
     add(result, "addresses", static_cast<double>(answer.addresses.size()));
     if (!result.problem.empty())
       return;
     add(result, "latency_ms", answer.latency_ms);
-    if (expected_.empty() ||
-        std::find(answer.addresses.begin(), answer.addresses.end(), expected_) != answer.addresses.end())
+    if (check_.address.empty() ||
+        std::find(answer.addresses.begin(), answer.addresses.end(), check_.address) != answer.addresses.end())
       return;
-    result.problem = "it has not the address " + expected_ + ", but";
+    result.problem = "it has not the address " + check_.address + ", but";
     for (const auto& address : answer.addresses)
       result.problem += " " + address;
   }
 
-  const std::string target_;
+  // Prefers IPv4, because many hosts with an IPv6 address cannot be reached over IPv6 from here.
+  void ping_host(probe_finding& result, milliseconds limit) {
+    auto began = std::chrono::steady_clock::now();
+    auto host = dns_.ask(check_.endpoint, limit / 2);
+    if (host.addresses.empty()) {
+      result.problem = "cannot resolve the name: " + host.problem;
+      return;
+    }
+    std::stable_partition(host.addresses.begin(), host.addresses.end(),
+                          [](const auto& x) { return x.find(':') == std::string::npos; });
+    auto left = limit - std::chrono::duration_cast<milliseconds>(std::chrono::steady_clock::now() - began);
+    auto replies = ping(host.addresses.front(), check_.ping_count, std::max(left, limit / 2));
+    result.problem = replies.problem;
+    result.unreachable = replies.unreachable;
+    if (replies.latency_ms)
+      add(result, "latency_ms", *replies.latency_ms);
+    if (!replies.unreachable)
+      add(result, "packet_loss_percent", replies.loss_percent);
+  }
+
   const std::string shown_;
-  const http_question http_;
-  const std::string expected_; // address in DNS; empty: any
+  const service_check check_;
   dns_look dns_;
 };
-
-// `host:port`, with an IPv6 address in brackets.
-bool is_host_and_port(const std::string& text) {
-  auto colon = text.rfind(':');
-  unsigned port = 0;
-  if (colon == 0 || colon == std::string::npos || text.find_first_of("/@ ") != std::string::npos ||
-      (text.find(':') != colon && (text.front() != '[' || text[colon - 1] != ']')))
-    return false;
-  const auto* end = text.data() + text.size();
-  auto read = std::from_chars(text.data() + colon + 1, end, port);
-  return read.ec == std::errc{} && read.ptr == end && port > 0 && port < 65'536;
-}
-
-// Options that mean nothing for this target were set by mistake.
-caf::error find_stray_option(const monitor_definition& x) {
-  auto is_dns = has_scheme(x.target, dns_scheme);
-  auto is_http = has_scheme(x.target, "http");
-  for (const auto& [name, value] : x.options)
-    if (name == "address" ? !is_dns : !is_http)
-      return make_error(ec::invalid,
-                        "option " + name + " is for " + (name == "address" ? "dns:NAME" : "http:// and https://") +
-                          ", not for " + without_secrets(x.target),
-                        "/options/" + name);
-  return {};
-}
 
 } // namespace
 
 made_probe make_service_probe(const monitor_definition& x) {
-  auto is_http = has_scheme(x.target, "http://") || has_scheme(x.target, "https://");
-  auto is_right = has_scheme(x.target, dns_scheme) && x.target.size() > dns_scheme.size();
-  if (is_http) {
-    auto host = x.target.substr(x.target.find("://") + 3);
-    is_right = !host.empty() && host.find_first_of("/?# ") != 0;
-  } else if (has_scheme(x.target, tcp_scheme)) {
-    is_right = is_host_and_port(x.target.substr(tcp_scheme.size()));
-  }
-  if (!is_right)
-    return wrong_target(x, "https://host/path, http://host:port/path, tcp://host:port or dns:NAME");
-  if (auto stray = find_stray_option(x))
-    return stray;
-  http_question http;
-  http.address = x.target;
-  if (auto statuses = parse_statuses(text_option(x, "status")))
-    http.right = std::move(*statuses);
-  else
-    return wrong_option(x, "status", "status codes from 100 to 599, such as 200-299,401");
-  http.text = text_option(x, "text");
-  http.only_head = text_option(x, "method") == "HEAD";
-  if (http.only_head && !http.text.empty())
-    return wrong_option(x, "text", "left out: an answer to HEAD has none");
-  http.redirects = static_cast<long>(number_option(x, "redirects"));
-  http.verify = flag_option(x, "verify");
-  http.ca_file = text_option(x, "ca-file");
-  if (auto address = text_option(x, "address"); !address.empty() && plain_address(address).empty())
-    return wrong_option(x, "address", "an IP address");
-  return std::unique_ptr<probe>{std::make_unique<service_probe>(x, std::move(http))};
+  auto check = read_service_check(x);
+  if (!check)
+    return std::move(check.error());
+  return std::unique_ptr<probe>{std::make_unique<service_probe>(x, std::move(*check))};
 }
 
 } // namespace overwatch::monitors

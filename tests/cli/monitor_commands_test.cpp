@@ -72,6 +72,13 @@ TEST(MonitorsTest, ShowSaysWhatIsBadAndWhatIsDone) {
   EXPECT_THAT(run.out, HasSubstr("bad \\x1b[2J"));
 }
 
+TEST(MonitorsTest, TagsFailuresAndHeadersBecomeOptions) {
+  const auto body = put_of_web({"monitors", "set", "web", "--tag", "db", "--tag", "prod", "--failures", "3", "--option",
+                                "header.Accept=a/b, c/d;q=1", "--option", R"(body=["a","b"])"});
+  EXPECT_EQ(body.at("options"), boost::json::parse(R"({"tags":"db,prod","failures":"3",
+    "header.Accept":"a/b, c/d;q=1","body":"[\"a\",\"b\"]"})"));
+}
+
 TEST(MonitorsTest, AddSaysEverything) {
   EXPECT_EQ(
     put_of_web({"monitors",

@@ -97,6 +97,29 @@ TEST_F(MonitorsTest, APutSaysEverything) {
             R"({"name":"restart-web","payload":{"command":"restart-web"}})");
 }
 
+TEST_F(MonitorsTest, SecretOptionsAreHiddenAndKept) {
+  put(R"({"kind":"service","target":"http://127.0.0.1:1/a","options":{"header.X-Tenant":"hidden",
+    "header.accept":"text/csv","body":"password=hidden","database":"postgresql://ann:hidden@db/shop"}})");
+  const auto secrets = stored("web").options;
+  EXPECT_THAT(call("GET", "/monitors").body, testing::Not(HasSubstr("hidden")));
+  const auto shown = boost::json::serialize(json_of(call("GET", "/monitors/web")).at("options"));
+  EXPECT_EQ(shown, R"({"body":"***","database":"postgresql://***@db/shop","header.X-Tenant":"***",)"
+                   R"("header.accept":"text/csv"})");
+  const auto as_shown = R"({"kind":"service","target":"http://127.0.0.1:1/b","options":)" + shown + "}";
+  for (const auto& body : {as_shown, std::string{R"({"paused":true})"}}) {
+    put(body);
+    EXPECT_EQ(stored("web").options, secrets);
+  }
+  EXPECT_THAT(call("PUT", "/monitors/copy", as_shown).body, HasSubstr("this monitor has none"));
+  for (const auto& reply : {call("PUT", "/monitors/web", R"({"target":"http://127.0.0.1:2/"})"),
+                            call("POST", "/monitors/test", R"({"name":"web","target":"http://127.0.0.1:2/"})")}) {
+    EXPECT_EQ(reply.status, 422);
+    EXPECT_THAT(reply.body, HasSubstr("not sent to another server"));
+  }
+  put(R"({"target":"http://127.0.0.1:2/","options":{"header.X-Tenant":"other","body":null}})");
+  EXPECT_EQ(stored("web").options.at("header.X-Tenant"), "other");
+}
+
 TEST_F(MonitorsTest, WithoutKindOnlyWhatIsNamedChanges) {
   put(R"({"kind":"service","target":"http://127.0.0.1:1","interval":60,"options":{"status":200,"text":"ok"},
     "thresholds":{"latency_ms":{"warning":500,"critical":1000},"certificate_days":{"warning":7}}})");

@@ -16,4 +16,5 @@ overwatch_test(monitors
     vehicle_probe_test.cpp
     workspace_probe_test.cpp
     ${PROJECT_SOURCE_DIR}/tests/config/made_certificates.cpp
+    service_checks_test.cpp
   LINK overwatch::monitors overwatch_process_support)

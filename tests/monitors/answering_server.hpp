@@ -8,6 +8,7 @@
 
 #include <atomic>
 #include <functional>
+#include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
@@ -51,7 +52,21 @@ public:
   std::string port() const { return std::to_string(port_); }
   std::string address(const std::string& path = "/") const { return "http://127.0.0.1:" + port() + path; }
 
+  /// Every request so far, with its headers and body.
+  std::vector<std::string> requests() const {
+    std::lock_guard lock{mutex_};
+    return requests_;
+  }
+
 private:
+  static bool is_complete(const std::string& request) {
+    const std::string length = "Content-Length: ";
+    auto end = request.find("\r\n\r\n");
+    auto at = request.find(length);
+    return end != std::string::npos &&
+           (at > end || request.size() >= end + 4 + std::stoul(request.substr(at + length.size())));
+  }
+
   void serve() {
     constexpr int look_ms = 10;
     while (!stop_) {
@@ -61,9 +76,13 @@ private:
       auto fd = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC);
       std::string request;
       char chunk[4096];
-      for (ssize_t n = 1; n > 0 && request.find("\r\n\r\n") == std::string::npos;) {
+      for (ssize_t n = 1; n > 0 && !is_complete(request);) {
         n = ::recv(fd, chunk, sizeof(chunk), 0);
         request.append(chunk, static_cast<size_t>(std::max<ssize_t>(n, 0)));
+      }
+      {
+        std::lock_guard lock{mutex_};
+        requests_.push_back(request);
       }
       auto text = answer_(request.substr(0, request.find('\r')));
       if (text.empty()) {
@@ -85,6 +104,8 @@ private:
   bool works_ = false;
   unsigned port_ = 0;
   std::vector<int> silent_;
+  mutable std::mutex mutex_;
+  std::vector<std::string> requests_;
   std::atomic<bool> stop_{false};
   std::thread thread_;
 };

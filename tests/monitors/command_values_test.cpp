@@ -2,6 +2,8 @@
 
 #include "tests/monitors/looking.hpp"
 
+#include <unistd.h>
+
 using namespace overwatch;
 using namespace overwatch::test;
 using monitors::read_command_values;
@@ -82,4 +84,49 @@ TEST(CommandValuesTest, FailureIsUnhealthyAndSilenceNoData) {
   auto silent = run("exec sleep 1000", {}, milliseconds{200});
   EXPECT_TRUE(silent.unreachable);
   EXPECT_THAT(silent.problem, HasSubstr("no answer"));
+}
+
+TEST(NagiosPluginTest, RealPluginsReportTheirStatusAndPerformanceData) {
+  if (::access("/usr/lib/nagios/plugins/check_dummy", X_OK) != 0)
+    GTEST_SKIP() << "needs monitoring-plugins-basic";
+  auto plugin = [](const std::string& command) {
+    return run("exec /usr/lib/nagios/plugins/" + command, {{"format", "nagios"}}, std::chrono::minutes{1});
+  };
+  for (auto status : {0, 1, 2}) {
+    auto found = plugin("check_dummy " + std::to_string(status) + " spool");
+    EXPECT_EQ(found.problem, "") << "the metric's thresholds raise the alert";
+    EXPECT_EQ(number(found, "plugin_status"), status);
+    EXPECT_THAT(reading(found, "plugin_status").note, testing::EndsWith(": spool"));
+  }
+  auto unknown = plugin("check_dummy 3 lost");
+  EXPECT_TRUE(unknown.unreachable);
+  EXPECT_THAT(unknown.problem, HasSubstr("status 3: UNKNOWN: lost"));
+  EXPECT_THAT(plugin("check_missing").problem, HasSubstr("not found"));
+  auto disk = plugin("check_disk -w 1 -c 1 -p /");
+  EXPECT_GT(number(disk, "/"), 0);
+  EXPECT_THAT(reading(disk, "/").unit, testing::EndsWith("B"));
+  EXPECT_TRUE(has(plugin("check_load -w 1 -c 2"), "load15"));
+}
+
+TEST(NagiosPluginTest, PerformanceDataIsReadFromEveryLine) {
+  auto found = run("cat <<'END'\n"
+                   "WARNING: slow  | time=0,5s;1;2 'it''s a=b'=-3 broken x=y lost=U;1 time=9 plugin_status=0\r\n"
+                   "text=1\n"
+                   "more text | used=12.5%;;;0;100\n"
+                   "sent=7c 'open=1\n"
+                   "END\nexit 1",
+                   {{"format", "nagios"}});
+  EXPECT_EQ(found.resource_id, "check");
+  EXPECT_EQ(found.values.size(), 6u);
+  EXPECT_EQ(number(found, "plugin_status"), 1);
+  EXPECT_EQ(reading(found, "plugin_status").note, "WARNING: slow");
+  EXPECT_EQ(number(found, "time"), 0.5);
+  EXPECT_EQ(reading(found, "time").unit, "s");
+  EXPECT_EQ(number(found, "it's a=b"), -3);
+  EXPECT_FALSE(reading(found, "lost").number);
+  EXPECT_EQ(number(found, "used"), 12.5);
+  EXPECT_EQ(number(found, "sent"), 7);
+  EXPECT_EQ(run("echo 'OK|'; echo '|'; seq -f 'm%g=1' 500", {{"format", "nagios"}}).values.size(),
+            max_metrics_of_resource);
+  EXPECT_THAT(refusal(definition_of(monitor_kind::custom, "a", {{"format", "nagios"}})), HasSubstr("/options/command"));
 }

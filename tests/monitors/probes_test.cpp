@@ -2,7 +2,10 @@
 
 #include "runtime/monitors/metrics.hpp"
 #include "tests/monitors/looking.hpp"
+#include "tests/monitors/unprivileged.hpp"
+#include "tests/support/process/scratch_directory.hpp"
 
+#include <filesystem>
 #include <set>
 
 using namespace overwatch;
@@ -58,4 +61,28 @@ TEST(ProbesTest, NodesNameWhatAllOfThemHave) {
   EXPECT_EQ(only(make(definition_of(monitor_kind::system, ""), {}, options)->look(usual_limit)).resource_id, "n1");
   for (const auto& x : make(definition_of(monitor_kind::disk, ""), {}, options)->look(usual_limit))
     EXPECT_EQ(x.resource_id.rfind("n1:/", 0), 0u) << x.resource_id;
+}
+
+TEST(ProbesTest, TheResourceSuffixFollowsEachId) {
+  auto definition = definition_of(monitor_kind::filesystem, "/", {{"resource-suffix", "second"}});
+  EXPECT_EQ(only(make(definition)->look(usual_limit)).resource_id, "/ (second)");
+}
+
+TEST(ProbesTest, APathThatTheNodeMayNotReadHasNoData) {
+  support::scratch_directory here;
+  auto closed = here.path() + "/closed";
+  std::filesystem::create_directories(closed + "/inside");
+  std::filesystem::permissions(closed, std::filesystem::perms::none);
+  run_unprivileged([&] {
+    for (const auto& definition :
+         {definition_of(monitor_kind::filesystem, closed + "/inside"), definition_of(monitor_kind::agent, closed),
+          definition_of(monitor_kind::workspace, closed + "/inside"),
+          definition_of(monitor_kind::database, closed + "/a.db"),
+          definition_of(monitor_kind::process, closed + "/a.pid", {{"by", "pid-file"}})}) {
+      auto found = only(make(definition)->look(usual_limit));
+      EXPECT_TRUE(found.unreachable) << name_of(definition.kind);
+      EXPECT_THAT(found.problem, testing::HasSubstr("the node's user may not"));
+    }
+  });
+  std::filesystem::permissions(closed, std::filesystem::perms::owner_all);
 }

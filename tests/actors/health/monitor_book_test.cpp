@@ -95,6 +95,44 @@ TEST_F(MonitorBookTest, ResourceHasOneMonitor) {
   EXPECT_EQ(put("other", service()), "/target");
 }
 
+TEST_F(MonitorBookTest, TargetsThatDifferOnlyInASecretHaveDistinctStableIds) {
+  auto id_after_put = [this](const std::string& name, const std::string& target) {
+    auto x = service();
+    x.target = target;
+    EXPECT_EQ(put(name, x), "");
+    return default_id(book.record_of(name));
+  };
+  EXPECT_EQ(id_after_put("hats", "http://web/?keyword=hats"), "http://web/?keyword=***");
+  EXPECT_EQ(id_after_put("shoes", "http://ann:pw@web/?keyword=shoes"), "http://web/?keyword=*** (shoes)");
+  EXPECT_EQ(id_after_put("hats", "http://web/?keyword=caps"), "http://web/?keyword=***");
+  book.set("hats", std::nullopt);
+  EXPECT_EQ(id_after_put("shoes", "http://web/?keyword=boots"), "http://web/?keyword=*** (shoes)");
+  EXPECT_EQ(id_after_put("shoes", "http://web/shoes"), "http://web/shoes");
+}
+
+TEST_F(MonitorBookTest, OverlappingMonitorsHaveDistinctIds) {
+  auto gets_suffix = [this](const std::string& name, monitor_kind kind, const std::string& target,
+                            const std::map<std::string, std::string>& options = {}) {
+    monitor_definition x;
+    x.kind = kind;
+    x.target = target;
+    x.options = options;
+    EXPECT_EQ(put(name, x), "");
+    return book.find(name)->options.count("resource-suffix") > 0;
+  };
+  EXPECT_FALSE(gets_suffix("disk", monitor_kind::disk, "", {{"except", "/a, /mnt/*"}}));
+  EXPECT_TRUE(gets_suffix("data", monitor_kind::disk, "/srv/data"));
+  EXPECT_FALSE(gets_suffix("tape", monitor_kind::disk, "/mnt/tape"));
+  EXPECT_FALSE(gets_suffix("one", monitor_kind::agent, "one"));
+  EXPECT_FALSE(gets_suffix("two", monitor_kind::agent, "two", {{"resource-suffix", "mine"}}));
+  EXPECT_TRUE(gets_suffix("agents", monitor_kind::agent, "/tmp/agent_*"));
+  EXPECT_FALSE(gets_suffix("db", monitor_kind::database, "postgresql://ann@db/shop"));
+  EXPECT_TRUE(gets_suffix("db-bob", monitor_kind::database, "postgresql://bob@db/shop"));
+  EXPECT_FALSE(gets_suffix("load", monitor_kind::custom, "", {{"command", "load"}}));
+  EXPECT_TRUE(gets_suffix("load-2", monitor_kind::custom, "", {{"command", "load"}}));
+  EXPECT_FALSE(gets_suffix("pushed", monitor_kind::custom, "load"));
+}
+
 TEST_F(MonitorBookTest, AMonitorOfAllVehiclesLeavesNoneForOthers) {
   monitor_definition x;
   x.kind = monitor_kind::vehicle;

@@ -10,12 +10,12 @@ import {amount, Value, word, worstFirst} from './values.js';
 // What `target` means, and options that people need most.
 const kinds = {
   system: [''], disk: [''], node: [''], task_queue: [''],
-  service: ['http://..., https://..., tcp://HOST:PORT or dns:NAME', 'status=200-299,401  text=WORDS  method=HEAD'],
+  service: ['http://..., https://..., tcp://HOST:PORT, tls://HOST:PORT, ping:HOST or dns:NAME', 'status=200-299,401  text=WORDS  json.status=ok'],
   process: ['Its name, or what the option "by" says', 'by=command-line  least=2'],
   filesystem: ['A path, or a pattern', 'writable=no'],
   database: ['An SQLite file, or postgresql://...'],
   heartbeat: ['A name; something has to report within the interval'],
-  custom: ['A name; programs push its values, or a command prints them', 'command=NAME'],
+  custom: ['A name; programs push its values, or a command prints them', 'command=NAME  format=nagios'],
   vehicle: ['Its name; empty: all of them', 'values=engine_rpm,oil_temp  may-be-away=yes'],
   agent: ['A name, a path or a pattern', 'git=needed'], workspace: ['A name, a path or a pattern', 'git=needed'],
 };
