@@ -219,7 +219,7 @@ TEST_F(ManualTest, TheConfigurationsOfTheManualAreGood) {
         ADD_FAILURE() << problem.to_string() << '\n' << text;
     ++count;
   }
-  EXPECT_EQ(count, 15u);
+  EXPECT_EQ(count, 16u);
 }
 
 } // namespace overwatch::cli

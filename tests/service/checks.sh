@@ -67,6 +67,7 @@ END
 
 # drop_in LINE...: more rights, as configuration.md says
 drop_in() {
+  systemctl reset-failed overwatch # the checks restart it more often than its start limit allows
   mkdir -p /etc/systemd/system/overwatch.service.d
   printf '%s\n' '[Service]' "$@" > /etc/systemd/system/overwatch.service.d/override.conf
   systemctl daemon-reload
@@ -120,6 +121,8 @@ first_boot() {
   [ "$(systemctl show -p MainPID --value overwatch)" = "$pid" ] || end "the watchdog ended a node that lives"
   kill -STOP "$pid"
   until_so "a node that hangs is started again" new_process "$pid"
+  monitors
+  repairs
   rights
   touch "$state/booted"
   systemctl reboot --force
@@ -143,27 +146,105 @@ upgrade() {
   until_so "what ran runs again" holds_again
 }
 
+# reports TEXT ARGUMENT...: the JSON result of one check contains the text
+reports() {
+  local text=$1 result
+  shift
+  result=$(overwatch --json monitors test --timeout 1m "$@") || true # the exit code is 1 unless it is healthy
+  echo "$result"
+  [[ $result == *"$text"* ]]
+}
+
+healthy() { overwatch monitors test --timeout 1m "$@"; }
+
+# Under the unit as it is shipped, monitors see the machine and not the sandbox.
+monitors() {
+  mkdir -p /tmp/agent_one /home/shared
+  chown overwatch /home/shared
+  check "a monitor sees the real /tmp" healthy --kind agent --target one
+  check "and home directories" healthy --kind filesystem --target /home/shared
+  check "the root disk is writable" reports '"read_only","value":0' --kind disk --target /
+  check "ping works" healthy --kind service --target ping:127.0.0.1
+  check "for the node's group only" grep -Px "$(id -g overwatch)\t$(id -g overwatch)" /proc/sys/net/ipv4/ping_group_range
+
+  mount /dev/vdb /boot
+  chown overwatch /boot
+  drop_in
+  check "a disk that only the sandbox protects is writable" reports '"read_only","value":0' --kind disk --target /boot
+  check "as a path too" healthy --kind filesystem --target /boot
+  umount /boot
+  drop_in
+  mount /dev/vdb /mnt
+  check "a disk that is mounted later appears" healthy --kind filesystem --target /mnt
+  mount -o remount,ro /mnt
+  check "a read-only disk is reported" reports '"read_only","value":1' --kind disk --target /mnt
+  check "without a disk error" healthy --kind disk --target /mnt
+  check "its paths cannot be written" reports 'Read-only file system' --kind filesystem --target /mnt
+  mount -o remount,rw,errors=remount-ro /mnt
+  echo 1 > /sys/fs/ext4/vdb/trigger_fs_error
+  check "a disk that the kernel made read-only is unhealthy" reports 'errors of a disk' --kind disk --target /mnt
+  check "and so are its paths" reports 'Read-only file system' --kind filesystem --target /mnt
+  umount /mnt
+
+  check "another user's service has a memory estimate" reports estimated --kind process --option by=unit --target nginx.service
+  check "a slice has the processes of its units" healthy --kind process --option by=unit --target system.slice
+  check "a unit without processes has no data" reports '"status":"no_data"' --kind process --option by=unit \
+    --target systemd-sysctl.service
+  check "or is healthy with least=0" healthy --kind process --option by=unit --option least=0 --target systemd-sysctl.service
+}
+
+repaired() { overwatch alerts history | grep http://127.0.0.1/ | grep -q resolved; }
+
+# "Restarting services" in configuration.md.
+repairs() {
+  configure 'restart-nginx { argv = ["/bin/systemctl", "restart", "nginx"] }
+  stop-nginx { argv = ["/bin/systemctl", "stop", "nginx"] }
+  restart-other { argv = ["/bin/systemctl", "restart", "systemd-sysctl"] }' ''
+  systemctl reload overwatch
+  refuse "no unit may be restarted at first" run_command restart-nginx
+  echo nginx.service >> /etc/overwatch/restartable-units
+  check "a listed unit may" run_command restart-nginx
+  refuse "it may not be stopped" run_command stop-nginx
+  refuse "and no other unit restarted" run_command restart-other
+  overwatch monitors add web --kind service --target http://127.0.0.1/ --repair restart-nginx --every 1s --check-after 2s
+  systemctl kill --signal KILL nginx
+  until_so "a repair resolves the alert for a dead nginx" repaired
+  check "nginx serves again" curl -sf http://127.0.0.1/
+  overwatch monitors remove web
+}
+
 # Each row of the table in configuration.md that needs no hardware.
 rights() {
-  mkdir -p /srv/reports /srv/backups /home/someone
-  chown overwatch /srv/reports /srv/backups
+  mkdir -p /srv/reports /etc/reports /srv/backups /home/someone
+  chown overwatch /srv/reports /etc/reports /srv/backups
   echo private > /home/someone/file
   chmod -R go= /home/someone
   configure 'write { argv = ["/usr/bin/touch", "/srv/reports/one"] }
+  write-etc { argv = ["/usr/bin/touch", "/etc/reports/one"] }
   read { argv = ["/bin/cat", "/home/someone/file"] }' ''
   drop_in 'WatchdogSec=60s'
-  refuse "a command writes nowhere else" run_command write
-  refuse "and reads no homes" run_command read
-  drop_in 'ReadWritePaths=/srv/reports'
-  check "with ReadWritePaths it writes there" run_command write
-  drop_in 'CapabilityBoundingSet=CAP_DAC_READ_SEARCH' 'AmbientCapabilities=CAP_DAC_READ_SEARCH' 'ProtectHome=read-only' \
-    'ReadWritePaths=/srv/backups'
+  check "a command writes where permissions allow it" run_command write
+  refuse "but not in /etc" run_command write-etc
+  refuse "and reads no private files" run_command read
+  check "a monitor of a private directory has no data" reports 'may not read' --kind agent --target /home/someone
+  drop_in 'ReadWritePaths=/etc/reports' 'ProtectSystem=strict' 'ProtectHome=read-only' 'ReadWritePaths=/tmp'
+  check "with ReadWritePaths it writes there" run_command write-etc
+  refuse "with ProtectSystem=strict it writes nowhere else" run_command write
+  check "and monitors still see a writable disk" reports '"read_only","value":0' --kind disk --target /
+  drop_in 'CapabilityBoundingSet=CAP_DAC_READ_SEARCH' 'AmbientCapabilities=CAP_DAC_READ_SEARCH'
   configure '' 'backup { sources = ["/home/someone"], destination = "/srv/backups" }'
   systemctl reload overwatch
   check "a backup reads what only its owner may" overwatch create-task backup --type data_backup --wait 5m
+  check "and so does a monitor" healthy --kind agent --target /home/someone
   configure 'as-nobody { argv = ["/usr/bin/id", "-un"], user = "nobody" }' ''
   drop_in 'User=root' 'CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_KILL CAP_CHOWN CAP_DAC_OVERRIDE'
   check "a command runs as another user" run_command as-nobody
+  # What `overwatch import --service-as-root` sets up for cron jobs.
+  configure 'as-root { argv = ["/usr/bin/touch", "/etc/written-by-root"], user = "root" }' ''
+  drop_in 'User=root' 'Group=root' 'UMask=0022' 'PrivateDevices=no' 'ProtectClock=no' 'ExecStart=' \
+    "ExecStart=+$(sed -n 's/^ExecStart=//p' /etc/systemd/system/overwatch.service)"
+  check "outside the sandbox a command has root's rights" run_command as-root
+  check "and ping still works" healthy --kind service --target ping:127.0.0.1
   openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=localhost -addext subjectAltName=DNS:localhost \
     -keyout "$HOME"/node.key -out "$HOME"/node.crt 2> /dev/null
   configure '' 'http { certificate = "/run/credentials/overwatch.service/node.crt"

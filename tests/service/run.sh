@@ -35,13 +35,14 @@ if [ ! -s vmlinux ]; then
   start=$(LC_ALL=C grep -m 1 -obUaP '\xFD7zXZ\x00' "$packed" | LC_ALL=C awk -F: 'NR == 1 {print $1}')
   xz -dc --single-stream < <(tail -c "+$((start + 1))" "$packed") > vmlinux
 fi
-if [ ! -e base/complete ]; then
+packages=systemd-sysv,dbus,curl,openssl,nginx-light,polkitd,libpam-systemd
+if ! grep -qsx "$packages" base/complete; then
   # From where this machine has its packages, too. The words in it are apt's own.
   # shellcheck disable=SC2016
   mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' | grep -v security | head -n 1)
   rm -rf base
-  debootstrap --variant=minbase --include=systemd-sysv,dbus,curl,openssl bookworm base "$mirror"
-  touch base/complete
+  debootstrap --variant=minbase --include="$packages" bookworm base "$mirror"
+  echo "$packages" > base/complete
 fi
 
 # A system with the node in it, as configuration.md says.
@@ -57,6 +58,7 @@ done
 chroot root ldconfig
 install -D -m 644 "$tree/config/overwatch.service" root/etc/systemd/system/overwatch.service
 install -D -m 644 "$tree/config/overwatch.sysusers" root/usr/lib/sysusers.d/overwatch.conf
+install -D -m 644 "$tree/config/overwatch.rules" root/usr/share/polkit-1/rules.d/overwatch.rules
 install -D -m 644 /dev/null root/etc/overwatch/overwatch.conf
 install -D "$here/checks.sh" root/opt/checks.sh
 [ "$older" = "$program" ] || touch root/opt/upgrades
@@ -74,6 +76,8 @@ mkdir -p root/etc/systemd/system/default.target.wants
 ln -sf ../checks.service root/etc/systemd/system/default.target.wants/checks.service
 rm -f disk
 mke2fs -q -t ext4 -d root disk 3G
+rm -f second-disk
+mke2fs -q -t ext4 second-disk 16M
 rm -rf root
 
 # The kernel finds its disk with these; their order is found by trying.
@@ -103,6 +107,7 @@ for boot in 1 2 3; do
   timeout "${SERVICE_TEST_SECONDS:-3600}" qemu-system-x86_64 -M pc -cpu max -icount shift=3,sleep=off -m 1500 -nodefaults \
     -no-user-config -nographic -serial stdio -no-reboot -kernel vmlinux -initrd initramfs \
     -drive id=disk,file=disk,format=raw,if=none -device virtio-blk-pci,drive=disk \
+    -drive id=second,file=second-disk,format=raw,if=none -device virtio-blk-pci,drive=second \
     -append "console=ttyS0 quiet panic=-1 tsc=reliable mitigations=off systemd.show_status=no systemd.getty_auto=no" \
     < /dev/null | tee -a log
   ! grep -q '^the checks ended' log || break
