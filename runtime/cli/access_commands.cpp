@@ -118,25 +118,27 @@ exit_code create_key(const command_context& context, const key_options& options)
 
 void add_create_key_command(CLI::App* access, command_context& context) {
   auto options = std::make_shared<key_options>();
-  auto* create = access->add_subcommand("create", "Make a key, and show it once; the first one closes an open cluster");
-  create->add_option("NAME", options->name, "Who or what will use it; histories show it")->required();
+  auto* create =
+    access->add_subcommand("create", "Create an access key and print it once; the first key enables authentication");
+  create->add_option("NAME", options->name, "Name of the user or program, as shown in histories")->required();
   create
-    ->add_option("--role", options->role,
-                 "viewer reads; worker claims and finishes tasks; operator steers tasks, gates and the like; admin may "
-                 "do everything")
+    ->add_option(
+      "--role", options->role,
+      "viewer: read only; worker: claim and finish tasks; operator: manage tasks, gates and similar; admin: everything")
     ->required()
     ->check(CLI::IsMember(texts_of(access_role_names)));
-  create->add_option("--expires", options->expires, "Counts so long, or until then [for ever]")
+  create->add_option("--expires", options->expires, "Expire after this duration or at this time [never]")
     ->type_name("DURATION|TIME");
-  add_list_option(create, "--task-type", options->task_types, "Only for tasks of this type; may be repeated", "TYPE");
-  create->add_option("--subsystem", options->subsystem, "Only for tasks of this subsystem")->type_name("NAME");
-  create->add_option("--fairness-key", options->fairness_key, "Tasks that are submitted with it take turns under this")
+  add_list_option(create, "--task-type", options->task_types, "Restrict the key to this task type; repeatable", "TYPE");
+  create->add_option("--subsystem", options->subsystem, "Restrict the key to tasks of this subsystem")
+    ->type_name("NAME");
+  create->add_option("--fairness-key", options->fairness_key, "Fairness key for the tasks submitted with this key")
     ->type_name("TEXT");
-  create->add_option("--rate", options->rate, "Requests in a minute [as the node says]")
+  create->add_option("--rate", options->rate, "Maximum requests per minute [http.rate-limit of the node]")
     ->type_name("N")
     ->check(CLI::Range(1U, most_requests_per_minute));
-  create->add_flag("--keep", options->keep, "Do not show it: make it the key of this user's commands");
-  create->add_option("--by", options->by, "Who makes it [your login name]")->type_name("WHO");
+  create->add_flag("--keep", options->keep, "Save it as your default key instead of printing it");
+  create->add_option("--by", options->by, "Name to record in the history [your login name]")->type_name("WHO");
   create->footer("Examples:\n"
                  "  overwatch access create ann --role admin --keep\n"
                  "  overwatch access create ci --role operator --task-type build --expires 90d > ci.key");
@@ -153,9 +155,9 @@ exit_code revoke_key(const command_context& context, const std::string& name, co
 void add_revoke_command(CLI::App* access, command_context& context) {
   auto name = std::make_shared<std::string>();
   auto by = std::make_shared<std::string>();
-  auto* revoke = access->add_subcommand("revoke", "Let a key count no more");
-  revoke->add_option("NAME", *name, "The key")->required();
-  revoke->add_option("--by", *by, "Who [your login name]")->type_name("WHO");
+  auto* revoke = access->add_subcommand("revoke", "Revoke an access key");
+  revoke->add_option("NAME", *name, "Key name")->required();
+  revoke->add_option("--by", *by, "Name to record in the history [your login name]")->type_name("WHO");
   revoke->footer("Example:\n  overwatch access revoke ci");
   runs(revoke, context, [&context, name, by] { return revoke_key(context, *name, *by); });
 }
@@ -184,8 +186,9 @@ exit_code show_log(const command_context& context, uint32_t limit) {
 void add_log_command(CLI::App* access, command_context& context) {
   constexpr uint32_t most_entries = 10'000; // the node's own limit
   auto limit = std::make_shared<uint32_t>(100);
-  auto* log = access->add_subcommand("log", "Who changed what at this node, and who was refused; newest first");
-  log->add_option("--limit", *limit, "At most so many")
+  auto* log =
+    access->add_subcommand("log", "Show this node's audit log of changes and rejected requests, newest first");
+  log->add_option("--limit", *limit, "Maximum number of entries")
     ->type_name("N")
     ->check(CLI::Range(uint32_t{1}, most_entries))
     ->capture_default_str();
@@ -198,7 +201,7 @@ void add_mode_command(CLI::App* access, command_context& context, const char* na
                       access_mode mode) {
   auto by = std::make_shared<std::string>();
   auto* command = access->add_subcommand(name, meaning);
-  command->add_option("--by", *by, "Who [your login name]")->type_name("WHO");
+  command->add_option("--by", *by, "Name to record in the history [your login name]")->type_name("WHO");
   command->footer(std::string{"Example:\n  overwatch access "} + name);
   runs(command, context, [&context, by, mode] {
     auto body = body_of(account{{}, *by});
@@ -212,18 +215,20 @@ void add_mode_command(CLI::App* access, command_context& context, const char* na
 
 void add_access_commands(CLI::App& app, command_context& context) {
   const auto list = [&context] { return list_access(context); };
-  auto* access = add_group(app, context, "access", "Who may do what: access keys; alone: lists them", list);
+  auto* access = add_group(app, context, "access", "Manage access keys and authentication (default: list)", list);
   access->footer("Examples:\n"
                  "  overwatch access\n"
                  "  overwatch access create ci --role operator --expires 90d");
   add_create_key_command(access, context);
-  auto* all = access->add_subcommand("list", "All keys, and whether the cluster is open");
+  auto* all = access->add_subcommand("list", "List access keys and show whether authentication is enabled");
   all->footer("Example:\n  overwatch access list");
   runs(all, context, list);
   add_revoke_command(access, context);
   add_log_command(access, context);
-  add_mode_command(access, context, "open", "Let everybody in who reaches a node", access_mode::open);
-  add_mode_command(access, context, "close", "Ask everybody from other machines for a key", access_mode::closed);
+  add_mode_command(access, context, "open", "Disable authentication: allow every client that can reach a node",
+                   access_mode::open);
+  add_mode_command(access, context, "close", "Enable authentication: require an access key from remote clients",
+                   access_mode::closed);
 }
 
 } // namespace overwatch::cli

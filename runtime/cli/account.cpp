@@ -24,10 +24,10 @@ std::string login_name() {
 } // namespace
 
 void add_account_options(CLI::App* command, account& place, bool reason_needed) {
-  command->add_option("--reason", place.reason, "Why; goes into the history")
+  command->add_option("--reason", place.reason, "Reason to record in the history")
     ->type_name("TEXT")
     ->required(reason_needed);
-  command->add_option("--by", place.by, "Who [your login name]")->type_name("WHO");
+  command->add_option("--by", place.by, "Name to record in the history [your login name]")->type_name("WHO");
 }
 
 std::string query_of(const account& who) { return "?by=" + percent_encode(who.by.empty() ? login_name() : who.by); }

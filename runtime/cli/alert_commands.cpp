@@ -88,10 +88,10 @@ exit_code change_alerts(const command_context& context, const std::vector<std::s
 }
 
 void add_filter_options(CLI::App* command, alert_filter& place) {
-  command->add_option("--monitor", place.monitor, "Only of this monitor; * stands for anything")->type_name("NAME");
-  command->add_option("--type", place.type, "Only of resources of this type")->type_name("TYPE");
-  command->add_option("--resource", place.resource, "Only of this resource")->type_name("ID");
-  command->add_option("--limit", place.limit, "So many at most")
+  command->add_option("--monitor", place.monitor, "Filter by monitor; * is a wildcard")->type_name("NAME");
+  command->add_option("--type", place.type, "Filter by resource type")->type_name("TYPE");
+  command->add_option("--resource", place.resource, "Filter by resource")->type_name("ID");
+  command->add_option("--limit", place.limit, "Maximum number of alerts")
     ->check(CLI::Range(1U, most_alerts))
     ->capture_default_str();
 }
@@ -104,9 +104,9 @@ void add_change_command(CLI::App* alerts, command_context& context, const char* 
   };
   auto options = std::make_shared<change_options>();
   auto* command = alerts->add_subcommand(name, meaning);
-  command->add_option("ID", options->ids, "The alerts")->required();
+  command->add_option("ID", options->ids, "Alert ids")->required();
   add_account_options(command, options->who, false);
-  command->footer(std::string{"Example:\n  overwatch alerts "} + name + " 019ab3d2 --reason \"I look at it\"");
+  command->footer(std::string{"Example:\n  overwatch alerts "} + name + " 019ab3d2 --reason \"investigating\"");
   runs(command, context,
        [&context, options, action] { return change_alerts(context, options->ids, action, options->who); });
 }
@@ -115,29 +115,30 @@ void add_change_command(CLI::App* alerts, command_context& context, const char* 
 
 void add_alert_commands(CLI::App& app, command_context& context) {
   constexpr const char* none_open = "no alert is open";
-  auto* alerts = add_group(app, context, "alerts", "What is wrong now; alone: lists it",
+  auto* alerts = add_group(app, context, "alerts", "Manage alerts (default: list)",
                            [&context] { return list_alerts(context, alert_query(alert_filter{}), none_open); });
   alerts->footer("Examples:\n"
                  "  overwatch alerts\n"
                  "  overwatch alerts show 019ab3d2\n"
-                 "  overwatch alerts ack 019ab3d2 --reason \"I look at it\"");
+                 "  overwatch alerts ack 019ab3d2 --reason \"investigating\"");
   auto open = std::make_shared<alert_filter>();
-  auto* list = alerts->add_subcommand("list", "All alerts that are not resolved, newest first");
+  auto* list = alerts->add_subcommand("list", "List unresolved alerts, newest first");
   add_filter_options(list, *open);
   list->footer("Example:\n  overwatch alerts list --monitor \"web*\"");
   runs(list, context, [&context, open] { return list_alerts(context, alert_query(*open), none_open); });
 
   auto id = std::make_shared<std::string>();
-  auto* show = alerts->add_subcommand("show", "The story of an alert: what was wrong, and what was done about it");
-  show->add_option("ID", *id, "The alert")->required();
+  auto* show = alerts->add_subcommand("show", "Show an alert and its timeline");
+  show->add_option("ID", *id, "Alert id")->required();
   show->footer("Example:\n  overwatch alerts show 019ab3d2");
   runs(show, context, [&context, id] { return show_alert(context, *id); });
 
-  add_change_command(alerts, context, "ack", "You take care of it: nobody else is told any more", "ack");
-  add_change_command(alerts, context, "resolve", "It is over, whatever the monitor says", "resolve");
+  add_change_command(alerts, context, "ack", "Acknowledge alerts and stop further notifications", "ack");
+  add_change_command(alerts, context, "resolve", "Resolve alerts manually, regardless of the monitor's state",
+                     "resolve");
 
   auto past = std::make_shared<alert_filter>();
-  auto* history = alerts->add_subcommand("history", "Alerts that are over, too; newest first");
+  auto* history = alerts->add_subcommand("history", "List alerts including resolved ones, newest first");
   add_filter_options(history, *past);
   history->footer("Example:\n  overwatch alerts history --monitor web --limit 20");
   runs(history, context, [&context, past] {

@@ -104,14 +104,14 @@ struct backup_group {
 
   CLI::App* add(const char* name, const char* meaning, const std::shared_ptr<backup_options>& options) const {
     auto* command = group->add_subcommand(name, meaning);
-    command
-      ->add_option("--destination", options->destination, "The repository; default: backup.destination of the node")
+    command->add_option("--destination", options->destination, "Backup repository [backup.destination of the node]")
       ->type_name("DIR");
-    command->add_option("--key-file", options->key_file, "Its key, when it is encrypted")->type_name("FILE");
-    command->add_flag("--node", options->node, "The node's own store instead of files; in a directory of its own");
-    command->add_option("--on", options->on, "In a cluster: the node that does it, with its files and its store")
+    command->add_option("--key-file", options->key_file, "Key file of an encrypted repository")->type_name("FILE");
+    command->add_flag("--node", options->node,
+                      "Use the node's store instead of files; its backups need a separate directory");
+    command->add_option("--on", options->on, "Cluster node that runs the task, using its own files and store")
       ->type_name("NODE");
-    command->add_flag("--detach", options->detach, "Return when the task is stored");
+    command->add_flag("--detach", options->detach, "Return as soon as the task is submitted");
     runs(command, context, [&context = context, name, options] { return run_backup(context, name, *options); });
     return command;
   }
@@ -121,82 +121,89 @@ constexpr uint32_t most_kept = 100'000; // the node's own limit
 
 void add_keep_options(CLI::App* command, backup_options& options) {
   const auto count = CLI::Range(0U, most_kept).description("");
-  command->add_option("--keep-last", options.keep_last, "Keep so many of the newest backups")
+  command->add_option("--keep-last", options.keep_last, "Keep this many of the newest backups")
     ->type_name("N")
     ->check(count);
-  command->add_option("--keep-daily", options.keep_daily, "and the newest of so many days")
+  command->add_option("--keep-daily", options.keep_daily, "Also keep the newest backup of each of this many days")
     ->type_name("N")
     ->check(count);
-  command->add_option("--keep-weekly", options.keep_weekly, "and weeks")->type_name("N")->check(count);
-  command->add_option("--keep-monthly", options.keep_monthly, "and months")->type_name("N")->check(count);
+  command->add_option("--keep-weekly", options.keep_weekly, "Also keep the newest backup of each of this many weeks")
+    ->type_name("N")
+    ->check(count);
+  command->add_option("--keep-monthly", options.keep_monthly, "Also keep the newest backup of each of this many months")
+    ->type_name("N")
+    ->check(count);
 }
 
 void add_create(const backup_group& to) {
   auto options = std::make_shared<backup_options>();
-  auto* command = to.add("create", "Back up; only what changed is stored", options);
-  add_list_option(command, "--source", options->sources, "Directory, file or glob; default: backup.sources of the node",
-                  "PATH");
-  add_list_option(command, "--exclude", options->excludes, "Leave out: a name (\"*.o\", \"cache/\") or a whole path",
+  auto* command = to.add("create", "Create an incremental backup", options);
+  add_list_option(command, "--source", options->sources,
+                  "Directory, file or glob to back up [backup.sources of the node]", "PATH");
+  add_list_option(command, "--exclude", options->excludes, "Exclude a name (\"*.o\", \"cache/\") or a full path",
                   "PATTERN");
-  add_list_option(command, "--postgresql", options->postgresql, "Also dump this database", "DATABASE");
-  command->add_option("--level", options->level, "Of compression (zstd)")->check(CLI::Range(1, 19));
-  command->add_flag("--one-file-system", options->one_file_system, "Enter no other file systems");
-  command->add_flag("--no-sqlite", options->no_sqlite, "Take SQLite databases as plain files");
-  command->add_flag("--no-space-check", options->no_space_check, "Begin although it may not fit");
+  add_list_option(command, "--postgresql", options->postgresql, "Also dump this PostgreSQL database", "DATABASE");
+  command->add_option("--level", options->level, "zstd compression level")->check(CLI::Range(1, 19));
+  command->add_flag("--one-file-system", options->one_file_system, "Do not cross file system boundaries");
+  command->add_flag("--no-sqlite", options->no_sqlite, "Copy SQLite databases as plain files");
+  command->add_flag("--no-space-check", options->no_space_check, "Start even if the destination may run out of space");
   add_keep_options(command, *options);
   command->footer("Examples:\n"
                   "  overwatch backup create --source /etc --source '/srv/*/data' --destination /mnt/backup \\\n"
                   "    --keep-daily 7 --keep-weekly 4\n"
-                  "  overwatch backup create            # what the configuration of the node names");
+                  "  overwatch backup create            # use the node's configuration");
 }
 
 void add_list_command(const backup_group& to) {
   auto options = std::make_shared<backup_options>();
-  auto* command = to.add("list", "The backups, or what is in one", options);
-  command->add_option("BACKUP", options->backup, "Id, or latest: list its files");
-  add_list_option(command, "--path", options->paths, "Only this path or pattern", "PATTERN");
-  command->add_option("--limit", options->limit, "So many lines at most")->check(CLI::Range(1, 1000));
+  auto* command = to.add("list", "List backups, or the files in one backup", options);
+  command->add_option("BACKUP", options->backup, "Backup id, or latest, whose files to list");
+  add_list_option(command, "--path", options->paths, "Filter by path or pattern", "PATTERN");
+  command->add_option("--limit", options->limit, "Maximum number of lines")->check(CLI::Range(1, 1000));
   command->footer("Examples:\n  overwatch backup list --destination /mnt/backup\n"
                   "  overwatch backup list latest --path /etc/ssh");
 }
 
 void add_verify(const backup_group& to) {
   auto options = std::make_shared<backup_options>();
-  auto* command = to.add("verify", "Read everything back; the exit code is 1 when something is damaged", options);
+  auto* command = to.add("verify", "Read and verify the whole repository; exit code 1 if it is damaged", options);
   command->add_flag("--mend", options->mend,
-                    "Save what is whole of damaged packs, so that the next backup fills the gaps");
+                    "Salvage the intact chunks of damaged packs; the next backup fills the gaps");
   command->footer("Example:\n  overwatch backup verify --destination /mnt/backup");
 }
 
 void add_restore(const backup_group& to) {
   auto options = std::make_shared<backup_options>();
-  auto* command = to.add("restore", "Restore everything or a part", options);
-  command->add_option("BACKUP", options->backup, "Id; default: the latest");
-  command->add_option("--target", options->target, "Directory: /etc/hosts comes to TARGET/etc/hosts")
+  auto* command = to.add("restore", "Restore all or part of a backup", options);
+  command->add_option("BACKUP", options->backup, "Backup id [latest]");
+  command->add_option("--target", options->target, "Target directory: /etc/hosts is restored to TARGET/etc/hosts")
     ->type_name("DIR")
     ->required();
-  add_list_option(command, "--path", options->paths,
-                  "Only this, with all below: a path as it was backed up, or a pattern", "PATH");
-  command->add_flag("--overwrite", options->overwrite, "Replace files that stand there; otherwise they are kept");
-  command->add_flag("--dry-run", options->dry_run, "Only say what would be made, replaced and removed");
-  command->footer("Examples:\n  overwatch backup restore --target /tmp/look --path /etc/ssh\n"
+  add_list_option(command, "--path", options->paths, "Restore only this original path or pattern, recursively", "PATH");
+  command->add_flag("--overwrite", options->overwrite, "Replace existing files instead of keeping them");
+  command->add_flag("--dry-run", options->dry_run, "Only report what would be created, replaced and removed");
+  command->footer("Examples:\n"
+                  "  overwatch backup restore --target /tmp/restored --path /etc/ssh\n"
                   "  overwatch backup restore 20261122T093015.250Z-1f3a --target / --overwrite --dry-run");
 }
 
 void add_prune(const backup_group& to) {
   auto options = std::make_shared<backup_options>();
-  auto* command = to.add("prune", "Remove backups by rules, and what no backup needs", options);
+  auto* command = to.add("prune", "Remove backups by retention rules, and delete unreferenced data", options);
   add_keep_options(command, *options);
-  add_list_option(command, "--remove", options->remove, "This backup in any case", "BACKUP");
-  command->add_flag("--dry-run", options->dry_run, "Only say what would be done");
-  command->footer("The rules hold for each host and list of sources by itself. Without one no backup is removed.\n"
-                  "Example:\n  overwatch backup prune --keep-last 3 --keep-monthly 12 --dry-run");
+  add_list_option(command, "--remove", options->remove, "Remove this backup regardless of the retention rules",
+                  "BACKUP");
+  command->add_flag("--dry-run", options->dry_run, "Only report what would be removed");
+  command->footer(
+    "Retention rules apply separately to each host and list of sources. Without a rule, all backups are kept.\n"
+    "Example:\n"
+    "  overwatch backup prune --keep-last 3 --keep-monthly 12 --dry-run");
 }
 
 } // namespace
 
 void add_backup_commands(CLI::App& app, command_context& context) {
-  auto* group = add_group(app, context, "backup", "Back up files and databases; alone: lists the backups",
+  auto* group = add_group(app, context, "backup", "Back up and restore files and databases (default: list)",
                           [&context] { return run_backup(context, "list", {}); });
   const backup_group to{group, context};
   add_create(to);

@@ -7,6 +7,7 @@
 
 #include <cstdlib>
 #include <ostream>
+#include <set>
 
 namespace overwatch {
 
@@ -16,17 +17,16 @@ using namespace cli;
 
 constexpr double longest_timeout_s = 86'400;
 
-constexpr const char* description = "Overwatch: durable tasks, scheduled by priority and really executed.\n"
-                                    "`overwatch start` runs a node; the other commands speak to a running one.";
+constexpr const char* description = "Overwatch: a distributed task runtime and monitor.\n"
+                                    "`overwatch start` runs a node. Most other commands use a running node's API.";
 
 constexpr const char* footer = R"(Exit codes:
-  0  good
-  1  the command did its work and the answer is bad: a task failed, a check did not hold, a node is not healthy; or this
-     machine is in its way: a node did not start, a file cannot be written
-  2  the command line or the configuration is wrong
-  3  no node answers
-  4  the node refused the request (not found, not allowed in this state, wrong content)
-  5  the node could not do it (no space, overloaded, stopping), or not in time
+  0  success
+  1  a task or check failed, the node is unhealthy, or a local operation failed (starting a node, writing a file)
+  2  invalid arguments or configuration
+  3  no node is reachable
+  4  the node rejected the request (not found, not allowed in this state, invalid content)
+  5  the node failed (out of disk space, overloaded, shutting down) or timed out
 
 First steps:
   overwatch start --daemon
@@ -34,29 +34,29 @@ First steps:
   overwatch list-tasks
   overwatch watch
   overwatch stop
-`overwatch COMMAND --help` has examples for each command.)";
+`overwatch COMMAND --help` shows the options and examples of a command.)";
 
 void add_global_options(CLI::App& app, command_context& context) {
   auto& options = context.options;
   app
     .add_option("--url", options.url,
-                "The node; else OVERWATCH_API, which named commands have, else what the service here listens on")
+                "Node URL; falls back to OVERWATCH_API (set for named commands), then the local service's address")
     ->type_name("URL")
     ->envname("OVERWATCH_URL")
     ->capture_default_str();
   app
     .add_option("--key-file", options.key_file,
-                "Has the access key; else OVERWATCH_KEY, else overwatch/key in XDG_CONFIG_HOME or ~/.config")
+                "Access key file; falls back to OVERWATCH_KEY, then overwatch/key in XDG_CONFIG_HOME or ~/.config")
     ->type_name("FILE");
-  app.add_option("--ca-file", options.ca_file, "Certificate (PEM) of the authority that the node's own is from")
+  app.add_option("--ca-file", options.ca_file, "CA certificate (PEM) for verifying the node's HTTPS certificate")
     ->type_name("FILE")
     ->envname("OVERWATCH_CA_FILE");
-  app.add_option("--timeout", options.timeout_seconds, "Limit of each request, beside what it waits for on purpose")
+  app.add_option("--timeout", options.timeout_seconds, "Timeout per request, in addition to any requested wait")
     ->type_name("SECONDS")
     ->check(CLI::Range(0.001, longest_timeout_s))
     ->capture_default_str();
-  app.add_flag("--json", options.json, "Print what the API answered instead of tables");
-  app.add_flag("--no-color", options.no_colour, "No colours; the variable NO_COLOR does the same");
+  app.add_flag("--json", options.json, "Print the API response instead of tables");
+  app.add_flag("--no-color", options.no_colour, "Disable colours, like NO_COLOR");
 }
 
 // A named command gets the address of the node that runs it; everybody else means the service of this machine.
@@ -73,7 +73,7 @@ void find_url(global_options& options) {
 }
 
 void add_version_command(CLI::App& app, command_context& context) {
-  auto* command = app.add_subcommand("version", "The version of this program");
+  auto* command = app.add_subcommand("version", "Print the version");
   runs(command, context, [&context] {
     if (context.options.json)
       context.print_raw("{\"version\":\"" OVERWATCH_VERSION "\"}");
@@ -123,6 +123,26 @@ void add_commands(CLI::App& app, command_context& context) {
   add_version_command(app, context);
 }
 
+// The heading under which the help and the man page list a command.
+const char* help_topic(const std::string& command) {
+  static const std::vector<std::pair<const char*, std::set<std::string>>> topics{
+    {"Node",
+     {"start", "stop", "status", "stats", "pause", "resume", "generate", "metrics", "watch", "events", "test", "doctor",
+      "config"}},
+    {"Tasks",
+     {"create-task", "list-tasks", "show", "logs", "why", "cancel", "retry", "delete", "patch", "approve", "rollback",
+      "snapshot"}},
+    {"Automation", {"workflow", "gates", "keys", "schedules", "rules", "mcp"}},
+    {"Administration",
+     {"access", "cluster", "backup", "maintenance", "restore", "import", "export", "apply", "security"}},
+    {"Monitoring", {"monitors", "alerts", "silence", "notify", "vehicles", "health-monitor"}},
+    {"Workers and capacity", {"pools", "workers", "resources", "set-slots"}}};
+  for (const auto& [topic, commands] : topics)
+    if (commands.count(command) > 0)
+      return topic;
+  return "Other";
+}
+
 // What CLI11 says, and the command that was most likely meant.
 std::string explain(const CLI::App* app, const CLI::Error& error) {
   std::string result = "overwatch: " + printable(error.what()) + "\n";
@@ -153,10 +173,12 @@ int run_cli(int argc, const char* const* argv, const cli_hooks& hooks, cli::cons
   app.require_subcommand(0, 1);
   app.fallthrough(); // global options are taken after the command, too
   app.get_formatter()->column_width(34);
-  app.set_help_flag("-h,--help", "Help for this command");
-  app.set_version_flag("--version", "overwatch " OVERWATCH_VERSION, "The version");
+  app.set_help_flag("-h,--help", "Show help for this command");
+  app.set_version_flag("--version", "overwatch " OVERWATCH_VERSION, "Print the version");
   add_global_options(app, context);
   add_commands(app, context);
+  for (auto* command : app.get_subcommands([](CLI::App*) { return true; }))
+    command->group(help_topic(command->get_name()));
   app.footer(footer);
   app.failure_message(explain);
   try {

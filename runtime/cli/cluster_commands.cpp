@@ -162,7 +162,7 @@ exit_code issue(const command_context& context, const certificate_options& optio
 
 void add_days(CLI::App* command, certificate_options& options, int days) {
   options.days = days;
-  command->add_option("--days", options.days, "How long it is valid")
+  command->add_option("--days", options.days, "Validity period in days")
     ->type_name("DAYS")
     ->check(CLI::Range(1, longest_days))
     ->capture_default_str();
@@ -171,24 +171,23 @@ void add_days(CLI::App* command, certificate_options& options, int days) {
 void add_certificate_commands(CLI::App* group, command_context& context) {
   auto authority = std::make_shared<certificate_options>();
   authority->name = "Overwatch cluster";
-  auto* init = group->add_subcommand("init-ca", "Make the authority that nodes of a cluster have certificates from");
-  init->add_option("DIR", authority->directory, "Directory for its certificate and its key")
+  auto* init = group->add_subcommand("init-ca", "Create the cluster's certificate authority (CA)");
+  init->add_option("DIR", authority->directory, "Directory for the CA certificate and private key")
     ->required()
     ->type_name("DIR");
-  init->add_option("--name", authority->name, "Its name in certificates")->capture_default_str();
+  init->add_option("--name", authority->name, "Name of the CA in certificates")->capture_default_str();
   add_days(init, *authority, 3'650);
   init->footer("Example:\n  overwatch cluster init-ca ca && overwatch cluster issue ca a --host 10.0.0.1");
   runs(init, context, [&context, authority] { return make_ca(context, *authority); });
 
   auto node = std::make_shared<certificate_options>();
-  auto* one = group->add_subcommand("issue", "Make the certificate of a node, or of a program that attaches");
-  one->add_option("DIR", node->directory, "Directory of the authority; the certificate is put there, too")
+  auto* one = group->add_subcommand("issue", "Issue a certificate for a node or a CAF client");
+  one->add_option("DIR", node->directory, "CA directory; the new certificate is also written there")
     ->required()
     ->type_name("DIR");
-  one->add_option("NODE", node->name, "Name of the node")->required()->type_name("NODE");
-  one->add_option("--host", node->hosts, "IP address or name under which it is reached; may be given several times")
-    ->type_name("ADDRESS");
-  one->add_flag("--replace", node->replace, "Replace the one that is there, to renew it");
+  one->add_option("NODE", node->name, "Node name")->required()->type_name("NODE");
+  one->add_option("--host", node->hosts, "IP address or host name of the node; repeatable")->type_name("ADDRESS");
+  one->add_flag("--replace", node->replace, "Replace an existing certificate to renew it");
   add_days(one, *node, 825);
   one->footer("Example:\n  overwatch cluster issue ca b --host 10.0.0.2 --host b.example.org");
   runs(one, context, [&context, node] { return issue(context, *node); });
@@ -197,7 +196,7 @@ void add_certificate_commands(CLI::App* group, command_context& context) {
 } // namespace
 
 void add_cluster_commands(CLI::App& app, command_context& context) {
-  auto* group = app.add_subcommand("cluster", "The nodes of a cluster: state, members, certificates");
+  auto* group = app.add_subcommand("cluster", "Manage cluster membership, leadership and certificates");
   group->require_subcommand(1);
   add_cluster_node_commands(group, context);
   add_certificate_commands(group, context);

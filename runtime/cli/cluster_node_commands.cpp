@@ -133,43 +133,47 @@ exit_code transfer(const command_context& context, const node_options& x) {
 
 CLI::App* add_node_command(CLI::App* group, const std::string& name, const std::string& description, node_options& x) {
   auto* command = group->add_subcommand(name, description);
-  command->add_option("NODE", x.node, "Its name")->required()->type_name("NODE");
+  command->add_option("NODE", x.node, "Node name")->required()->type_name("NODE");
   return command;
 }
 
 } // namespace
 
 void add_cluster_node_commands(CLI::App* group, command_context& context) {
-  auto* status = group->add_subcommand("status", "The nodes as the asked one sees them, and who leads");
+  auto* status = group->add_subcommand("status", "Show the nodes and leaders, as seen by the queried node");
   status->footer("Example:\n  overwatch cluster status");
   runs(status, context, [&context] { return show(context); });
 
   auto x = std::make_shared<node_options>();
-  auto* add = add_node_command(group, "add", "Let a node join, or one that was removed come back", *x);
-  add->add_option("ADDRESS", x->address, "host:port of its caf.address and caf.port")->required()->type_name("ADDRESS");
-  add->footer("Start it with cluster.nodes naming itself and at least one node that is in the cluster.\n"
-              "Example:\n  overwatch cluster add d 10.0.0.4:4242");
+  auto* add = add_node_command(group, "add", "Add a node, or readmit a removed one", *x);
+  add->add_option("ADDRESS", x->address, "The node's caf.address and caf.port, as host:port")
+    ->required()
+    ->type_name("ADDRESS");
+  add->footer("Start the new node with cluster.nodes listing itself and at least one current member.\n"
+              "Example:\n"
+              "  overwatch cluster add d 10.0.0.4:4242");
   runs(add, context, [&context, x] {
     return change(context, "PUT", node_path(x->node), json_of(json::object{{"address", x->address}}));
   });
-  auto* remove =
-    add_node_command(group, "remove", "Take a node out for good: it is refused until it is added again", *x);
+  auto* remove = add_node_command(group, "remove", "Remove a node; it is rejected until it is added again", *x);
   remove->footer("Example:\n  overwatch cluster remove c");
   runs(remove, context, [&context, x] { return change(context, "DELETE", node_path(x->node), ""); });
-  auto* drain = add_node_command(group, "drain", "Move the work of a node to others", *x);
-  drain->add_option("--limit", x->limit, "After this time what still runs there goes back to the queue; default: never")
+  auto* drain = add_node_command(group, "drain", "Move a node's work to other nodes", *x);
+  drain->add_option("--limit", x->limit, "Requeue tasks that are still running after this time [no limit]")
     ->type_name("DURATION");
   drain->footer("Example:\n  overwatch cluster drain c --limit 10m");
   runs(drain, context, [&context, x] {
     const auto body = x->limit.empty() ? std::string{} : json_of(json::object{{"limit", x->limit}});
     return change(context, "POST", node_path(x->node) + "/drain", body);
   });
-  auto* resume = add_node_command(group, "resume", "Let a drained node take work again", *x);
+  auto* resume = add_node_command(group, "resume", "Let a drained node start tasks again", *x);
   resume->footer("Example:\n  overwatch cluster resume c");
   runs(resume, context, [&context, x] { return change(context, "POST", node_path(x->node) + "/resume", ""); });
-  auto* hand = group->add_subcommand("transfer", "Hand the leadership of a partition to another node");
-  hand->add_option("NODE", x->node, "Its name; without one any node that has caught up")->type_name("NODE");
-  hand->add_option("--partition", x->partition, "Which one")->capture_default_str()->check(CLI::Range(0U, 65'535U));
+  auto* hand = group->add_subcommand("transfer", "Transfer the leadership of a partition to another node");
+  hand->add_option("NODE", x->node, "New leader [any node that has caught up]")->type_name("NODE");
+  hand->add_option("--partition", x->partition, "Partition number")
+    ->capture_default_str()
+    ->check(CLI::Range(0U, 65'535U));
   hand->footer("Example:\n  overwatch cluster transfer b");
   runs(hand, context, [&context, x] { return transfer(context, *x); });
 }

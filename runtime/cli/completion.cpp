@@ -258,8 +258,8 @@ std::string fish_completion(const CLI::App& app) {
 
 void add_completion_command(CLI::App& app, command_context& context) {
   auto shell = std::make_shared<std::string>();
-  auto* command = app.add_subcommand("completion", "A completion script for your shell");
-  command->add_option("SHELL", *shell, "Which shell")->required()->check(CLI::IsMember({"bash", "zsh", "fish"}));
+  auto* command = app.add_subcommand("completion", "Print a shell completion script");
+  command->add_option("SHELL", *shell, "Target shell")->required()->check(CLI::IsMember({"bash", "zsh", "fish"}));
   command->footer("Examples:\n"
                   "  . <(overwatch completion bash)\n"
                   "  overwatch completion zsh > \"${fpath[1]}/_overwatch\"\n"

@@ -90,24 +90,24 @@ exit_code show_settings(const command_context& context, const setting_options& g
 } // namespace
 
 void add_config_commands(CLI::App& app, command_context& context) {
-  auto* config = app.add_subcommand("config", "Check, show and reload settings of a node");
+  auto* config = app.add_subcommand("config", "Validate, show and reload a node's configuration");
   config->require_subcommand(1);
   config->footer("Example:\n  overwatch config check node.conf && overwatch start --config-file node.conf");
 
   auto file = std::make_shared<std::string>();
-  auto* check = config->add_subcommand("check", "Is this file good? The exit code is 2 when it is not");
-  check->add_option("FILE", *file, "A config file")->required()->type_name("FILE");
+  auto* check = config->add_subcommand("check", "Validate a configuration file; exit code 2 if it is invalid");
+  check->add_option("FILE", *file, "Configuration file")->required()->type_name("FILE");
   check->footer("Example:\n  overwatch config check node.conf");
   runs(check, context, [&context, file] { return check_file(context, *file); });
 
-  auto* show = config->add_subcommand("show", "What `start` would use, and where each setting comes from");
+  auto* show = config->add_subcommand("show", "Show the settings that `start` would use, with the source of each");
   auto given = add_setting_options(show);
   show->footer("Example:\n  OVERWATCH_LOG_LEVEL=debug overwatch config show --config-file node.conf");
   runs(show, context, [&context, given] { return show_settings(context, *given); });
 
   add_reload_command(config, context);
 
-  auto* reference = config->add_subcommand("reference", "All options as Markdown tables");
+  auto* reference = config->add_subcommand("reference", "Print all options as Markdown tables");
   reference->footer("Example:\n  overwatch config reference > options.md");
   runs(reference, context, [&context] {
     context.console.out << options_reference();

@@ -153,14 +153,15 @@ exit_code patch_task(const command_context& context, const patch_options& option
 
 void add_patch_command(CLI::App& app, command_context& context) {
   auto options = std::make_shared<patch_options>();
-  auto* command = app.add_subcommand("patch", "Change priority, times or tags of an unfinished task");
-  command->add_option("TASK", options->id, "The task")->required()->type_name("ID");
-  command->add_option("--priority", options->priority, "Or 0 to 4")->type_name(completable_priorities());
-  command->add_option("--at", options->at, "Not before this time; now: at once")->type_name("TIME|+DURATION|now");
-  command->add_option("--deadline", options->deadline, "Fails when it has not ended by then")
+  auto* command = app.add_subcommand("patch", "Change the priority, times or tags of an unfinished task");
+  command->add_option("TASK", options->id, "Task id")->required()->type_name("ID");
+  command->add_option("--priority", options->priority, "New priority, by name or as 0 to 4")
+    ->type_name(completable_priorities());
+  command->add_option("--at", options->at, "Earliest start time; now: immediately")->type_name("TIME|+DURATION|now");
+  command->add_option("--deadline", options->deadline, "Fail the task if it has not finished by this time")
     ->type_name("TIME|+DURATION|none");
-  auto* tags = add_list_option(command, "--tag", options->tags, "Replaces all its tags; may be repeated");
-  command->add_flag("--no-tags", options->no_tags, "Removes all its tags")->excludes(tags);
+  auto* tags = add_list_option(command, "--tag", options->tags, "Replace all tags; repeatable");
+  command->add_flag("--no-tags", options->no_tags, "Remove all tags")->excludes(tags);
   command->footer("Example:\n  overwatch patch 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64 --priority high --at now");
   runs(command, context, [&context, options] { return patch_task(context, *options); });
 }
@@ -172,24 +173,25 @@ void add_control_commands(CLI::App& app, command_context& context) {
 
   auto approval = std::make_shared<approve_options>();
   auto* approve = app.add_subcommand("approve", "Open an approval gate for one task");
-  approve->add_option("TASK", approval->id, "The task")->required()->type_name("ID");
-  approve->add_option("--gate", approval->gate, "Which gate; needed when the task requires several approval gates")
+  approve->add_option("TASK", approval->id, "Task id")->required()->type_name("ID");
+  approve->add_option("--gate", approval->gate, "Gate name; required if the task has several approval gates")
     ->type_name("NAME");
   add_account_options(approve, approval->who, true);
   approve->footer("Example:\n  overwatch approve 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64 --reason \"change 4711\"");
   runs(approve, context, [&context, approval] { return approve_task(context, *approval); });
 
   auto undo = std::make_shared<rollback_options>();
-  auto* rollback = app.add_subcommand("rollback", "Put back what a completed task changed, while its snapshot is kept");
-  rollback->add_option("TASK", undo->id, "The task")->required()->type_name("ID");
+  auto* rollback = app.add_subcommand("rollback", "Undo a completed task while its snapshot is kept");
+  rollback->add_option("TASK", undo->id, "Task id")->required()->type_name("ID");
   add_account_options(rollback, undo->who, false);
-  rollback->footer("Returns once all is put back; the exit code is 1 when something could not be.\n"
-                   "Example:\n  overwatch rollback 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64 --reason \"wrong release\"");
+  rollback->footer("Waits for the rollback to finish. The exit code is 1 if anything could not be restored.\n"
+                   "Example:\n"
+                   "  overwatch rollback 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64 --reason \"wrong release\"");
   runs(rollback, context, [&context, undo] { return roll_back_task(context, *undo); });
 
   auto id = std::make_shared<std::string>();
-  auto* snapshot = app.add_subcommand("snapshot", "What was captured before a task's newest attempt");
-  snapshot->add_option("TASK", *id, "The task")->required()->type_name("ID");
+  auto* snapshot = app.add_subcommand("snapshot", "Show the snapshot captured before a task's latest attempt");
+  snapshot->add_option("TASK", *id, "Task id")->required()->type_name("ID");
   snapshot->footer("Example:\n  overwatch snapshot 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64");
   runs(snapshot, context, [&context, id] { return show_snapshot(context, *id); });
 }

@@ -70,18 +70,18 @@ exit_code create_task(const command_context& context, create_options options, bo
 
 void add_create_command(CLI::App& app, command_context& context) {
   auto options = std::make_shared<create_options>();
-  auto* command = app.add_subcommand("create-task", "Submit a task; it is on disk when this returns");
-  command->add_option("NAME,--name", options->task.name, "What people call it")->required();
+  auto* command = app.add_subcommand("create-task", "Submit a task; returns once it is durable");
+  command->add_option("NAME,--name", options->task.name, "Task name")->required();
   add_single_task_options(command, options->task);
   add_task_options(command, options->task);
-  auto* wait = command
-                 ->add_option("--wait", options->wait,
-                              "Wait for its end, at most this long when given; the exit "
-                              "code is 1 when it did not complete")
-                 ->type_name("[DURATION]")
-                 ->expected(0, 1);
-  command->add_flag("--follow", options->follow, "Print its log and progress as they come, then the result");
-  command->footer("In a named command (OVERWATCH_TASK_ID is set) the new task names that task as its origin.\n"
+  auto* wait =
+    command
+      ->add_option("--wait", options->wait,
+                   "Wait for the task to finish, optionally with a time limit; exit code 1 unless it completes")
+      ->type_name("[DURATION]")
+      ->expected(0, 1);
+  command->add_flag("--follow", options->follow, "Stream the task's log and progress, then print its result");
+  command->footer("Inside a named command (OVERWATCH_TASK_ID is set), the running task becomes the new task's origin.\n"
                   "Examples:\n"
                   "  overwatch create-task \"Check this machine\" --type system_health --priority high --wait\n"
                   "  overwatch create-task greet --payload '{\"command\": \"hello\"}' --at +5m --max-attempts 3 \\\n"
@@ -90,7 +90,7 @@ void add_create_command(CLI::App& app, command_context& context) {
                   "  overwatch create-task release --gate deploy --on-closed-gate wait --snapshot-key app/ \\\n"
                   "    --keep-snapshot 1d --payload '{\"command\": \"hello\"}'\n"
                   "  echo '{\"command\": \"hello\"}' | overwatch create-task order --payload - --unique-key order-17\n"
-                  "`hello` is a command that the node's configuration names.");
+                  "`hello` is a named command in the node's configuration.");
   runs(command, context, [&context, options, wait] { return create_task(context, *options, wait->count() > 0); });
 }
 

@@ -149,14 +149,15 @@ private:
 
 void add_events_command(CLI::App& app, command_context& context) {
   auto options = std::make_shared<event_options>();
-  auto* command = app.add_subcommand("events", "Print events as they happen, until Ctrl-C");
-  command->add_option("--from", options->from, "Begin after the event with this cursor (first column) instead of now");
-  command->add_option("--task", options->task, "Only of this task")->type_name("ID");
-  add_list_option(command, "--kind", options->kinds, "Only of these kinds: task_created, task_failed, ...")
-    ->delimiter(',');
-  command->add_option("--count", options->count, "End after so many; 0: never")->capture_default_str();
-  command->footer("With --json one object per line. A stream that breaks is taken up where it ended.\n"
-                  "Examples:\n  overwatch events --kind task_failed\n  overwatch events --from 0.4711.0 --json");
+  auto* command = app.add_subcommand("events", "Stream events until Ctrl-C");
+  command->add_option("--from", options->from, "Start after the event with this cursor (first column) [now]");
+  command->add_option("--task", options->task, "Filter by task id")->type_name("ID");
+  add_list_option(command, "--kind", options->kinds, "Filter by kind: task_created, task_failed, ...")->delimiter(',');
+  command->add_option("--count", options->count, "Exit after this many events; 0: never")->capture_default_str();
+  command->footer("--json prints one object per line. An interrupted stream resumes from its last event.\n"
+                  "Examples:\n"
+                  "  overwatch events --kind task_failed\n"
+                  "  overwatch events --from 0.4711.0 --json");
   runs(command, context, [&context, options] { return event_printer{context, *options}.run(); });
 }
 

@@ -162,15 +162,15 @@ json::object definition_of(const gate_options& options) {
 
 void add_set_gate_command(CLI::App* gates, command_context& context) {
   auto options = std::make_shared<gate_options>();
-  auto* set = gates->add_subcommand("set", "Declare a gate, or say anew what it is");
-  set->add_option("NAME", options->name, "The gate")->required();
-  set->add_option("--kind", options->kind, "What opens and closes it")
+  auto* set = gates->add_subcommand("set", "Create or redefine a gate");
+  set->add_option("NAME", options->name, "Gate name")->required();
+  set->add_option("--kind", options->kind, "What opens and closes the gate")
     ->required()
     ->check(CLI::IsMember(texts_of(gate_kind_names)));
-  set->add_option("--description", options->description, "More about it")->type_name("TEXT");
+  set->add_option("--description", options->description, "Free-text description")->type_name("TEXT");
   set
     ->add_option("--metric", options->metric,
-                 "Of kind health: closed while this is beyond a threshold; or TYPE/ID/METRIC of a monitored resource")
+                 "Health gates: the metric to compare with the threshold, or TYPE/ID/METRIC of a monitored resource")
     ->check(
       [](const std::string& name) -> std::string {
         if (std::count(name.begin(), name.end(), '/') >= 2)
@@ -178,27 +178,26 @@ void add_set_gate_command(CLI::App* gates, command_context& context) {
         return CLI::IsMember(texts_of(health_metric_names))(name);
       },
       CLI::IsMember(texts_of(health_metric_names)).get_description());
-  auto* above = set->add_option("--above", options->above, "The threshold: closed at or above it")->type_name("N");
-  set->add_option("--below", options->below, "The threshold: closed at or below it")->type_name("N")->excludes(above);
+  auto* above = set->add_option("--above", options->above, "Close at or above this threshold")->type_name("N");
+  set->add_option("--below", options->below, "Close at or below this threshold")->type_name("N")->excludes(above);
   set
-    ->add_option(
-      "--margin", options->margin,
-      "Opens again once the metric is back by more than this; where it cannot be, by half the way to 0 (or 100 %) [2]")
+    ->add_option("--margin", options->margin,
+                 "Reopen once the metric recovers by more than this; if that is impossible, halfway to 0 (or 100%) [2]")
     ->type_name("N");
-  set->add_option("--for", options->lasting, "Closes when the metric was beyond it for so long [0s]")
+  set->add_option("--for", options->lasting, "Close only after the threshold has been crossed for this long [0s]")
     ->type_name("DURATION");
-  add_list_option(set, "--window", options->windows, "Of kind window: open in these times; may be repeated",
+  add_list_option(set, "--window", options->windows, "Window gates: when the gate is open; repeatable",
                   "[DAYS] FROM-TO");
-  set->add_option("--time-zone", options->time_zone, "Of the windows [UTC]")->type_name("ZONE");
-  auto* open = set->add_flag("--open", options->open, "Of kind manual: open it");
-  set->add_flag("--closed", options->closed, "Of kind manual: close it")->excludes(open);
+  set->add_option("--time-zone", options->time_zone, "Time zone of the windows [UTC]")->type_name("ZONE");
+  auto* open = set->add_flag("--open", options->open, "Manual gates: open the gate");
+  set->add_flag("--closed", options->closed, "Manual gates: close the gate")->excludes(open);
   add_account_options(set, options->who, false);
   set->footer(
     "Examples:\n"
-    "  overwatch gates set deploy --kind manual --closed --reason \"not before the review\"\n"
+    "  overwatch gates set deploy --kind manual --closed --reason \"awaiting review\"\n"
     "  overwatch gates set calm --kind health --metric cpu_percent --above 90 --margin 5 --for 30s\n"
-    "  overwatch gates set night --kind window --window \"mon-fri 22:00-06:00\" --window \"sat,sun 00:00-00:00\" "
-    "\\\n    --time-zone Europe/Berlin\n"
+    "  overwatch gates set night --kind window --window \"mon-fri 22:00-06:00\" --window \"sat,sun 00:00-00:00\" \\\n"
+    "    --time-zone Europe/Berlin\n"
     "  overwatch gates set four-eyes --kind approval");
   runs(set, context, [&context, options] { return put_gate(context, options->name, definition_of(*options)); });
 }
@@ -211,7 +210,7 @@ void add_switch_command(CLI::App* gates, command_context& context, const char* n
   };
   auto options = std::make_shared<switch_options>();
   auto* command = gates->add_subcommand(name, meaning);
-  command->add_option("NAME", options->name, "The gate; one that is not declared becomes a manual one")->required();
+  command->add_option("NAME", options->name, "Gate name; an undeclared gate is created as a manual gate")->required();
   add_account_options(command, options->who, true);
   command->footer(std::string{"Example:\n  overwatch gates "} + name + " deploy --reason \"release 7\"");
   runs(command, context, [&context, options, open] {
@@ -225,7 +224,7 @@ void add_one_gate_command(CLI::App* gates, command_context& context, const char*
                           exit_code (*run)(const command_context&, const std::string&)) {
   auto gate = std::make_shared<std::string>();
   auto* command = gates->add_subcommand(name, meaning);
-  command->add_option("NAME", *gate, "The gate")->required();
+  command->add_option("NAME", *gate, "Gate name")->required();
   command->footer(std::string{"Example:\n  overwatch gates "} + name + " deploy");
   runs(command, context, [&context, gate, run] { return run(context, *gate); });
 }
@@ -234,20 +233,22 @@ void add_one_gate_command(CLI::App* gates, command_context& context, const char*
 
 void add_gate_commands(CLI::App& app, command_context& context) {
   const auto list = [&context] { return list_gates(context); };
-  auto* gates = add_group(app, context, "gates", "Switches that tasks wait for; alone: lists them", list);
+  auto* gates =
+    add_group(app, context, "gates", "Manage gates, the switches that hold back tasks (default: list)", list);
   gates->footer("Examples:\n"
                 "  overwatch gates\n"
                 "  overwatch gates close deploy --reason \"release 7 is bad\"\n"
                 "  overwatch create-task release --gate deploy --on-closed-gate wait");
-  auto* all = gates->add_subcommand("list", "All declared gates");
+  auto* all = gates->add_subcommand("list", "List declared gates");
   all->footer("Example:\n  overwatch gates list");
   runs(all, context, list);
-  add_one_gate_command(gates, context, "show", "Everything about a gate", show_gate);
-  add_one_gate_command(gates, context, "history", "Who switched it, when and why; newest first", show_history);
-  add_switch_command(gates, context, "open", "Let tasks pass", true);
-  add_switch_command(gates, context, "close", "Let no task pass", false);
+  add_one_gate_command(gates, context, "show", "Show a gate's details", show_gate);
+  add_one_gate_command(gates, context, "history", "Show who opened or closed a gate, when and why, newest first",
+                       show_history);
+  add_switch_command(gates, context, "open", "Open a gate so that its tasks can start", true);
+  add_switch_command(gates, context, "close", "Close a gate so that its tasks cannot start", false);
   add_set_gate_command(gates, context);
-  add_one_gate_command(gates, context, "delete", "Forget a gate: it counts as open", remove_gate);
+  add_one_gate_command(gates, context, "delete", "Delete a gate; an undeclared gate is treated as open", remove_gate);
 }
 
 } // namespace overwatch::cli

@@ -145,10 +145,10 @@ exit_code show_graph(const command_context& context, const graph_options& option
 
 void add_monitor_graph(CLI::App& monitors, command_context& context) {
   auto options = std::make_shared<graph_options>();
-  auto* command = monitors.add_subcommand("graph", "How a metric went, as a picture");
-  command->add_option("RESOURCE", options->resource, "TYPE/ID, its id alone, or the name of its monitor")->required();
-  command->add_option("METRIC", options->metric, "Such as cpu_percent")->required();
-  command->add_option("--since", options->since, "How far it goes back, up to 2 years")
+  auto* command = monitors.add_subcommand("graph", "Plot the history of a metric");
+  command->add_option("RESOURCE", options->resource, "TYPE/ID, resource id or monitor name")->required();
+  command->add_option("METRIC", options->metric, "Metric name, such as cpu_percent")->required();
+  command->add_option("--since", options->since, "Time range to plot, up to 2 years")
     ->type_name("DURATION")
     ->capture_default_str();
   command->footer("Examples:\n"

@@ -25,20 +25,20 @@ exit_code run_monitor(const command_context& context, health_monitor_call call) 
 }
 
 void add_start(CLI::App* group, command_context& context, const std::shared_ptr<health_monitor_call>& call) {
-  auto* start = group->add_subcommand("start", "Look after this machine until Ctrl-C or SIGTERM");
+  auto* start = group->add_subcommand("start", "Monitor this machine until Ctrl-C or SIGTERM");
   auto interval = std::make_shared<int>(30);
   auto cooldown = std::make_shared<int>(300);
-  start->add_option("--interval", *interval, "Seconds between two rounds")
+  start->add_option("--interval", *interval, "Check interval in seconds")
     ->check(CLI::Range(1, longest_seconds))
     ->capture_default_str();
-  start->add_option("--alert-cooldown", *cooldown, "Seconds until an alert that goes on is written again")
+  start->add_option("--alert-cooldown", *cooldown, "Seconds before an ongoing alert is recorded again")
     ->check(CLI::Range(0, longest_seconds))
     ->capture_default_str();
-  start->add_option("--log-level", call->log_level, "What is logged, on standard error")
+  start->add_option("--log-level", call->log_level, "Minimum severity logged to standard error")
     ->check(CLI::IsMember({"DEBUG", "INFO", "WARNING", "ERROR", "CRITICAL"}))
     ->capture_default_str();
-  start->add_option("--agents", call->agents, "Agents to look at in this run")->type_name("ID...")->expected(1, -1);
-  start->add_option("--workspaces", call->workspaces, "Workspaces to look at in this run")
+  start->add_option("--agents", call->agents, "Agents to monitor in this run")->type_name("ID...")->expected(1, -1);
+  start->add_option("--workspaces", call->workspaces, "Workspaces to monitor in this run")
     ->type_name("ID...")
     ->expected(1, -1);
   start->footer("Example:\n  overwatch health-monitor start --agents agent1 agent2 --interval 60");
@@ -63,8 +63,8 @@ void add_plain(CLI::App* group, command_context& context, const std::shared_ptr<
 void add_change(CLI::App* group, command_context& context, const std::shared_ptr<health_monitor_call>& call,
                 const char* name, const char* meaning, action what) {
   auto* command = group->add_subcommand(name, meaning);
-  command->add_option("TYPE", call->type, "What it is")->required()->check(CLI::IsMember({"agent", "workspace"}));
-  command->add_option("ID", call->id, "Its name")->required();
+  command->add_option("TYPE", call->type, "Resource type")->required()->check(CLI::IsMember({"agent", "workspace"}));
+  command->add_option("ID", call->id, "Resource name")->required();
   command->footer(std::string{"Example:\n  overwatch health-monitor "} + name + " agent test_agent");
   runs(command, context, [&context, call, what] {
     call->what = what;
@@ -76,26 +76,23 @@ void add_change(CLI::App* group, command_context& context, const std::shared_ptr
 
 void add_health_monitor_command(CLI::App& app, command_context& context) {
   auto call = std::make_shared<health_monitor_call>();
-  auto* group =
-    app.add_subcommand("health-monitor", "Look after this machine without a node: the HealthMonitor daemon");
+  auto* group = app.add_subcommand("health-monitor", "Monitor this machine without a node (HealthMonitor daemon)");
   group->require_subcommand(0, 1);
-  group->add_option("--db-path", call->database, "Its SQLite file; stands before the command")
+  group->add_option("--db-path", call->database, "SQLite database file; must precede the subcommand")
     ->type_name("FILE")
     ->capture_default_str();
-  group->footer(
-    "Scripts and readers of HealthMonitor's file go on with it. A node has monitors of its own that do more:\n"
-    "see `overwatch monitors --help`.\n"
-    "Examples:\n"
-    "  overwatch health-monitor start --agents agent1 agent2\n"
-    "  overwatch health-monitor --db-path my.db status\n"
-    "  overwatch health-monitor add agent test_agent");
+  group->footer("Compatible with HealthMonitor's scripts and database readers. A node's monitors have more features:\n"
+                "see `overwatch monitors --help`.\n"
+                "Examples:\n"
+                "  overwatch health-monitor start --agents agent1 agent2\n"
+                "  overwatch health-monitor --db-path my.db status\n"
+                "  overwatch health-monitor add agent test_agent");
   add_start(group, context, call);
-  add_plain(group, context, call, "status", "What was seen in the last five minutes, and the open alerts",
+  add_plain(group, context, call, "status", "Show the last five minutes of metrics and the open alerts",
             action::status);
-  add_plain(group, context, call, "list", "The agents and workspaces that are looked at", action::list);
-  add_change(group, context, call, "add", "Look at an agent or workspace from now on, also after a restart",
-             action::add);
-  add_change(group, context, call, "remove", "Look at it no more", action::remove);
+  add_plain(group, context, call, "list", "List monitored agents and workspaces", action::list);
+  add_change(group, context, call, "add", "Add an agent or workspace; persists across restarts", action::add);
+  add_change(group, context, call, "remove", "Stop monitoring an agent or workspace", action::remove);
   // Named alone it shows its help and fails, as it did.
   group->callback([&context, group] {
     if (group->get_subcommands().empty())

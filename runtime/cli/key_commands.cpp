@@ -116,32 +116,32 @@ exit_code list_keys(const command_context& context, const key_list_options& opti
 void add_version_option(CLI::App* command, std::optional<uint64_t>& place) {
   command
     ->add_option("--version", place,
-                 "Only when the key has this version; 0: only when it is not there. The exit code "
-                 "is 4 when it has another")
+                 "Require this current version (compare-and-set); 0: the key must not exist. Exit code 4 on a mismatch")
     ->type_name("N");
 }
 
 void add_keys_list_command(CLI::App* keys, command_context& context) {
   auto options = std::make_shared<key_list_options>();
-  auto* list = keys->add_subcommand("list", "Keys by name");
-  list->add_option("--prefix", options->prefix, "Only those that begin so");
-  list->add_option("--after", options->after, "Go on where the last list ended")->type_name("KEY");
-  list->add_option("--limit", options->limit, "At most so many")
+  auto* list = keys->add_subcommand("list", "List keys in name order");
+  list->add_option("--prefix", options->prefix, "Filter by prefix");
+  list->add_option("--after", options->after, "Continue after this key, the last of the previous page")
+    ->type_name("KEY");
+  list->add_option("--limit", options->limit, "Maximum number of keys")
     ->check(CLI::Range(1U, most_keys_per_request))
     ->capture_default_str();
-  list->add_flag("--no-values", options->without_values, "Only names and versions");
+  list->add_flag("--no-values", options->without_values, "Print only names and versions");
   list->footer("Example:\n  overwatch keys list --prefix app/");
   runs(list, context, [&context, options] { return list_keys(context, *options); });
 }
 
 void add_put_command(CLI::App* keys, command_context& context) {
   auto options = std::make_shared<put_options>();
-  auto* put = keys->add_subcommand("put", "Store a value; it is on disk when this returns");
-  put->add_option("KEY", options->key, "Its name")->required();
-  auto* value = put->add_option("VALUE", options->value, "The value; - reads standard input")->type_name("TEXT|-");
-  put->add_option("--file", options->file, "The value is what this file has")->type_name("FILE");
+  auto* put = keys->add_subcommand("put", "Store a value; returns once it is durable");
+  put->add_option("KEY", options->key, "Key name")->required();
+  auto* value = put->add_option("VALUE", options->value, "Value to store; - reads standard input")->type_name("TEXT|-");
+  put->add_option("--file", options->file, "Read the value from this file")->type_name("FILE");
   add_version_option(put, options->version);
-  put->footer("A value that begins with a dash stands after --.\n"
+  put->footer("Put -- before a value that starts with a dash.\n"
               "Examples:\n"
               "  overwatch keys put app/mode blue\n"
               "  overwatch keys put app/mode green --version 17\n"
@@ -152,7 +152,7 @@ void add_put_command(CLI::App* keys, command_context& context) {
 } // namespace
 
 void add_key_commands(CLI::App& app, command_context& context) {
-  auto* keys = add_group(app, context, "keys", "The key-value space of the node; alone: lists the first keys",
+  auto* keys = add_group(app, context, "keys", "Manage the key-value store (default: list)",
                          [&context] { return list_keys(context, {}); });
   keys->footer("Examples:\n"
                "  overwatch keys put app/mode blue\n"
@@ -161,16 +161,18 @@ void add_key_commands(CLI::App& app, command_context& context) {
   add_keys_list_command(keys, context);
 
   auto key = std::make_shared<std::string>();
-  auto* get = keys->add_subcommand("get", "Write a value to standard output, as it is");
-  get->add_option("KEY", *key, "Its name")->required();
-  get->footer("With --json its version, too.\nExample:\n  overwatch keys get app/mode");
+  auto* get = keys->add_subcommand("get", "Write a value to standard output unchanged");
+  get->add_option("KEY", *key, "Key name")->required();
+  get->footer("--json also prints the version.\n"
+              "Example:\n"
+              "  overwatch keys get app/mode");
   runs(get, context, [&context, key] { return get_key(context, *key); });
 
   add_put_command(keys, context);
 
   auto options = std::make_shared<delete_options>();
-  auto* remove = keys->add_subcommand("delete", "Remove a key");
-  remove->add_option("KEY", options->key, "Its name")->required();
+  auto* remove = keys->add_subcommand("delete", "Delete a key");
+  remove->add_option("KEY", options->key, "Key name")->required();
   add_version_option(remove, options->version);
   remove->footer("Example:\n  overwatch keys delete app/mode");
   runs(remove, context, [&context, options] { return delete_key(context, *options); });

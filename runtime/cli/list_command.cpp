@@ -89,34 +89,36 @@ exit_code list_tasks(const command_context& context, list_options options) {
 
 void add_list_command(CLI::App& app, command_context& context) {
   auto options = std::make_shared<list_options>();
-  auto* command = app.add_subcommand("list-tasks", "Tasks, newest first");
+  auto* command = app.add_subcommand("list-tasks", "List tasks, newest first");
   const auto list = [&](const char* flag, std::vector<std::string>& place, const char* meaning) {
     return add_list_option(command, flag, place, meaning)->delimiter(',');
   };
-  command->add_option("--limit", options->limit, "At most so many")
+  command->add_option("--limit", options->limit, "Maximum number of tasks")
     ->check(CLI::Range(1U, most_per_request))
     ->capture_default_str();
-  list("--status", options->statuses, "In one of these states")->check(CLI::IsMember(texts_of(task_status_names)));
-  list("--type", options->types, "Of one of these types");
-  list("--priority", options->priorities, "With one of these priorities")
-    ->check(CLI::IsMember(texts_of(priority_names)));
-  list("--tag", options->tags, "With any of these tags");
-  list("--assigned-to", options->assigned_to, "Assigned to one of these");
-  list("--subsystem", options->subsystems, "Of one of these subsystems");
-  add_list_option(command, "--context", options->context,
-                  "With this value in its context; all that are given must match", "KEY=VALUE");
-  command->add_option("--origin", options->origin, "Made by this")->check(CLI::IsMember(texts_of(origin_kind_names)));
-  command->add_option("--origin-id", options->origin_id, "Made by the rule, schedule, alert or task with this id");
-  command->add_option("--workflow", options->workflow, "Of the workflow with this id")->type_name("ID");
-  command->add_option("--from", options->from, "Created at this time or later; -1h counts back from now")
+  list("--status", options->statuses, "Filter by status")->check(CLI::IsMember(texts_of(task_status_names)));
+  list("--type", options->types, "Filter by task type");
+  list("--priority", options->priorities, "Filter by priority")->check(CLI::IsMember(texts_of(priority_names)));
+  list("--tag", options->tags, "Filter by tag");
+  list("--assigned-to", options->assigned_to, "Filter by assignee");
+  list("--subsystem", options->subsystems, "Filter by subsystem");
+  add_list_option(command, "--context", options->context, "Filter by context entry; all given entries must match",
+                  "KEY=VALUE");
+  command->add_option("--origin", options->origin, "Filter by what created the task")
+    ->check(CLI::IsMember(texts_of(origin_kind_names)));
+  command->add_option("--origin-id", options->origin_id,
+                      "Filter by the id of the rule, schedule, alert or task that created it");
+  command->add_option("--workflow", options->workflow, "Filter by workflow id")->type_name("ID");
+  command->add_option("--from", options->from, "Created at or after this time; -1h means one hour ago")
     ->type_name("TIME|-DURATION");
   command->add_option("--to", options->to, "Created before this time")->type_name("TIME|-DURATION");
-  command->add_option("--text", options->text, "With this in the name, in any case");
-  command->add_option("--cursor", options->cursor, "Go on where the last list ended");
-  command->footer("Values of one filter by comma or by repeating it: any may match. Different filters must all match.\n"
-                  "Examples:\n"
-                  "  overwatch list-tasks --status failed,cancelled --from=-1h\n"
-                  "  overwatch list-tasks --tag nightly --context user_id=17 --json | jq -r '.[].id'");
+  command->add_option("--text", options->text, "Filter by text in the name, ignoring case");
+  command->add_option("--cursor", options->cursor, "Continue from the cursor of the previous page");
+  command->footer(
+    "Repeat a filter or separate its values with commas to match any of them. Different filters must all match.\n"
+    "Examples:\n"
+    "  overwatch list-tasks --status failed,cancelled --from=-1h\n"
+    "  overwatch list-tasks --tag nightly --context user_id=17 --json | jq -r '.[].id'");
   runs(command, context, [&context, options] { return list_tasks(context, *options); });
 }
 

@@ -40,17 +40,17 @@ exit_code run_maintenance(const command_context& context, const run_options& opt
 
 void add_maintenance_commands(CLI::App& app, command_context& context) {
   auto* group =
-    app.add_subcommand("maintenance", "Clean up, rotate logs, compact the store, look at disks and updates");
+    app.add_subcommand("maintenance", "Clean up files, rotate logs, compact the store, check disks and updates");
   group->require_subcommand(1);
   auto options = std::make_shared<run_options>();
-  auto* command = group->add_subcommand("run", "Submit a maintenance task and follow it to its end");
-  command->add_flag("--dry-run", options->dry_run, "Change nothing, say what would be done");
+  auto* command = group->add_subcommand("run", "Submit a maintenance task and follow it until it finishes");
+  command->add_flag("--dry-run", options->dry_run, "Only report what would be done");
   add_list_option(command, "--action", options->actions,
-                  "Only this; may be given several times. One of " + maintenance_action_list(), "ACTION")
+                  "Run only this action; repeatable. One of " + maintenance_action_list(), "ACTION")
     ->check(CLI::IsMember(std::vector<std::string>(maintenance_actions.begin(), maintenance_actions.end())));
-  command->add_flag("--detach", options->detach, "Return when the task is stored");
+  command->add_flag("--detach", options->detach, "Return as soon as the task is submitted");
   command->footer(
-    "What is cleaned up and rotated stands in the node's configuration: maintenance.cleanup, .rotate, .roots.\n"
+    "The node's maintenance.cleanup, maintenance.rotate and maintenance.roots settings select the files.\n"
     "Examples:\n"
     "  overwatch maintenance run --dry-run\n"
     "  overwatch maintenance run --action cleanup --action rotate_logs");

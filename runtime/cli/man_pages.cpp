@@ -92,18 +92,33 @@ man_page page_of(const CLI::App& command) {
     result.text += ".SH OPTIONS\n" + options;
   if (const auto below = with_all_below(command, path); !below.empty())
     result.text += ".SH COMMANDS\n" + below;
-  result.text += see_also("\\fBoverwatch\\fR(1) has the options that all commands take, and the exit codes.");
+  result.text += see_also("\\fBoverwatch\\fR(1) lists the global options and exit codes.");
+  return result;
+}
+
+// Topics appear in the order of their first command, as in the help.
+std::string commands_by_topic(const CLI::App& app) {
+  std::vector<std::string> topics;
+  for (const auto* command : commands_in(app))
+    if (std::find(topics.begin(), topics.end(), command->get_group()) == topics.end())
+      topics.push_back(command->get_group());
+  std::string result;
+  for (const auto& topic : topics) {
+    result += ".SS " + man_text(topic) + "\n";
+    for (const auto* command : commands_in(app))
+      if (command->get_group() == topic)
+        result += ".TP\n\\fBoverwatch\\-" + man_text(command->get_name()) + "\\fR(1)\n" +
+                  man_paragraphs(command->get_description());
+  }
   return result;
 }
 
 man_page page_of_program(const CLI::App& app) {
   man_page result{program, 1, {}};
-  result.text = title(result, "durable tasks, scheduled by priority and really executed") + ".SH SYNOPSIS\n" +
-                usage_of(app, program) + ".SH DESCRIPTION\n" + man_paragraphs(app.get_description()) + ".SH OPTIONS\n" +
-                entries(app, ".SS ") + ".SH COMMANDS\n";
-  for (const auto* command : commands_in(app))
-    result.text += ".TP\n\\fBoverwatch\\-" + man_text(command->get_name()) + "\\fR(1)\n" +
-                   man_paragraphs(command->get_description());
+  result.text = title(result, "distributed task runtime and monitor") + ".SH SYNOPSIS\n" + usage_of(app, program) +
+                ".SH DESCRIPTION\n" + man_paragraphs(app.get_description()) + ".SH OPTIONS\n" + entries(app, ".SS ") +
+                ".SH COMMANDS\n";
+  result.text += commands_by_topic(app);
   result.text +=
     ".SH EXIT CODES AND FIRST STEPS\n" + man_paragraphs(app.get_footer()) + see_also("\\fBoverwatch.conf\\fR(5)");
   return result;
@@ -127,14 +142,15 @@ std::string named_entries(const char* heading, const std::vector<named_option<Na
 man_page page_of_configuration() {
   man_page result{configuration_file, 5, {}};
   result.text =
-    title(result, "what an Overwatch node is told") + ".SH DESCRIPTION\n" +
-    man_paragraphs(
-      "`overwatch start --config-file FILE` reads it; stronger are the environment, and then the command line. "
-      "A service reads /etc/overwatch/overwatch.conf. `overwatch config check FILE` says what is wrong with one, "
-      "`overwatch config show` what a node would use.\n"
-      "  http {\n    port = 8765\n  }\n"
-      "Comments begin with ; or #, text stands in double quotes, lists in brackets; durations are such as 30s, "
-      "5m or 1h30m.") +
+    title(result, "configuration file of an Overwatch node") + ".SH DESCRIPTION\n" +
+    man_paragraphs("`overwatch start --config-file FILE` reads this file. Environment variables override it, and flags "
+                   "override both. The service reads /etc/overwatch/overwatch.conf. `overwatch config check FILE` "
+                   "validates a file, and `overwatch config show` prints the effective settings.\n"
+                   "  http {\n"
+                   "    port = 8765\n"
+                   "  }\n"
+                   "Comments start with ; or #. Strings go in double quotes and lists in brackets. Durations are "
+                   "written as 30s, 5m or 1h30m.") +
     ".SH OPTIONS\n";
   std::string section;
   for (const auto& one : options()) {
@@ -179,8 +195,8 @@ std::vector<man_page> man_pages(const CLI::App& app) {
 
 void add_man_pages_command(CLI::App& app, command_context& context) {
   auto directory = std::make_shared<std::string>();
-  auto* command = app.add_subcommand("man-pages", "Write the manual pages, as packages have them");
-  command->add_option("DIR", *directory, "Where man1 and man5 are, or shall be")->required();
+  auto* command = app.add_subcommand("man-pages", "Write the man pages to a directory");
+  command->add_option("DIR", *directory, "Parent directory of man1 and man5; created if missing")->required();
   command->footer("Example:\n  overwatch man-pages ~/.local/share/man && man overwatch gates");
   runs(command, context, [&app, &context, directory] { return write_pages(context, app, *directory); });
 }

@@ -186,10 +186,10 @@ private:
 } // namespace
 
 void add_mcp_command(CLI::App& app, command_context& context) {
-  auto* command = app.add_subcommand("mcp", "Serve tasks, gates and approvals to an agent (Model Context Protocol)");
+  auto* command = app.add_subcommand("mcp", "Serve tasks, gates and approvals to AI agents (Model Context Protocol)");
   command->footer(
-    "Agents start it: they write messages to its standard input and read its standard output. What they may\n"
-    "do is what the access key may. Example of an agent's configuration:\n"
+    "An MCP client starts this command and talks to it over standard input and output. The client has the\n"
+    "permissions of the access key. Example client configuration:\n"
     "  {\"mcpServers\": {\"overwatch\": {\"command\": \"overwatch\", \"args\": [\"mcp\"]}}}");
   runs(command, context, [&context] { return agent_relay{context}.run(); });
 }

@@ -181,28 +181,29 @@ exit_code show_metrics(const command_context& context) {
 
 void add_node_commands(CLI::App& app, command_context& context) {
   auto ready = std::make_shared<bool>(false);
-  auto* status = app.add_subcommand("status", "How the node is; the exit code is 1 when it is unhealthy");
-  status->add_flag("--ready", *ready, "Only whether it serves; the exit code is 5 when it does not yet. Needs no key");
+  auto* status = app.add_subcommand("status", "Show the node's health; exit code 1 if it is unhealthy");
+  status->add_flag("--ready", *ready,
+                   "Check readiness only; exit code 5 if the node is not ready. Needs no access key");
   status->footer("Examples:\n  overwatch status\n  overwatch status --ready && overwatch list-tasks\n"
                  "  overwatch status --json | jq .scheduler_stats");
   runs(status, context, [&context, ready] { return *ready ? show_readiness(context) : show_status(context); });
 
-  auto* stats = app.add_subcommand("stats", "Counters of tasks, and the newest tasks");
+  auto* stats = app.add_subcommand("stats", "Show task counters and the newest tasks");
   stats->footer("Example:\n  overwatch stats --json | jq .total_failed");
   runs(stats, context, [&context] { return show_stats(context); });
 
   auto now_too = std::make_shared<bool>(false);
-  auto* pause = app.add_subcommand("pause", "Start no more tasks; running ones end by themselves");
+  auto* pause = app.add_subcommand("pause", "Stop starting tasks; running tasks continue");
   auto task_type = std::make_shared<std::string>();
-  auto* now_flag = pause->add_flag("--now", *now_too, "Cancel the running ones too");
+  auto* now_flag = pause->add_flag("--now", *now_too, "Also cancel running tasks");
   auto* paused =
     pause->add_option("--type", *task_type, "Pause only this task type")->type_name("TYPE")->excludes(now_flag);
-  pause->footer("The node remembers it over restarts; `overwatch resume` goes on.\nExample:\n  overwatch pause --now");
+  pause->footer("The pause persists across restarts until `overwatch resume`.\nExample:\n  overwatch pause --now");
   runs(pause, context, [&context, now_too, task_type, paused] {
     return paused->count() > 0 ? switch_task_type(context, *task_type, true) : pause_dispatch(context, *now_too);
   });
 
-  auto* resume = app.add_subcommand("resume", "Start tasks again after a pause");
+  auto* resume = app.add_subcommand("resume", "Resume starting tasks after a pause");
   auto* resumed = resume->add_option("--type", *task_type, "Resume only this task type")->type_name("TYPE");
   resume->footer("Example:\n  overwatch resume");
   runs(resume, context, [&context, task_type, resumed] {
@@ -213,7 +214,7 @@ void add_node_commands(CLI::App& app, command_context& context) {
   generate->footer("Example:\n  overwatch generate");
   runs(generate, context, [&context] { return generate_tasks(context); });
 
-  auto* metrics = app.add_subcommand("metrics", "The node's metrics in Prometheus text form");
+  auto* metrics = app.add_subcommand("metrics", "Print the node's metrics in Prometheus text format");
   metrics->footer("Example:\n  overwatch metrics | promtool check metrics");
   runs(metrics, context, [&context] { return show_metrics(context); });
 }

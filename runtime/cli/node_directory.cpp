@@ -31,9 +31,12 @@ std::string find_data_dir(const command_context& context, const node_choice& cho
 } // namespace
 
 void add_node_choice(CLI::App* command, node_choice& place) {
-  command->add_option("--data-dir", place.data_dir, "Of the node; else --url says which, else the usual settings")
+  command
+    ->add_option("--data-dir", place.data_dir,
+                 "Data directory of the node; falls back to the node at --url, then the default settings")
     ->type_name("DIR");
-  command->add_option("--config-file", place.config_file, "Read the data directory from here")->type_name("FILE");
+  command->add_option("--config-file", place.config_file, "Read the data directory from this configuration file")
+    ->type_name("FILE");
 }
 
 chosen_node find_node(const command_context& context, const node_choice& choice) {

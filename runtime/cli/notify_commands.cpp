@@ -47,18 +47,21 @@ exit_code test_receiver(const command_context& context, const std::string& name)
 
 void add_notify_commands(CLI::App& app, command_context& context) {
   const auto list = [&context] { return list_receivers(context); };
-  auto* notify = add_group(app, context, "notify", "Who is told of alerts; alone: lists them", list);
-  notify->footer("Receivers are named in the node's configuration file, under `receivers`.\n"
-                 "Examples:\n  overwatch notify\n  overwatch notify test ops");
-  auto* all = notify->add_subcommand("list", "All receivers of the node, and how they are told");
+  auto* notify = add_group(app, context, "notify", "List and test notification receivers (default: list)", list);
+  notify->footer("Receivers are defined in the `receivers` section of the node's configuration file.\n"
+                 "Examples:\n"
+                 "  overwatch notify\n"
+                 "  overwatch notify test ops");
+  auto* all = notify->add_subcommand("list", "List the node's receivers and their kinds");
   all->footer("Example:\n  overwatch notify list");
   runs(all, context, list);
 
   auto name = std::make_shared<std::string>();
-  auto* test = notify->add_subcommand("test", "Send a message of trial, and show what the receiver answered");
-  test->add_option("NAME", *name, "The receiver")->required();
-  test->footer("The message goes the way of all others. The exit code is 1 when it was not taken.\n"
-               "Example:\n  overwatch notify test ops");
+  auto* test = notify->add_subcommand("test", "Send a test notification and show the receiver's response");
+  test->add_option("NAME", *name, "Receiver name")->required();
+  test->footer("The test is delivered like any other notification. The exit code is 1 if it was not accepted.\n"
+               "Example:\n"
+               "  overwatch notify test ops");
   runs(test, context, [&context, name] { return test_receiver(context, *name); });
 }
 

@@ -131,17 +131,19 @@ exit_code set_slots(const command_context& context, const std::string& type, uin
 } // namespace
 
 void add_pool_commands(CLI::App& app, command_context& context) {
-  auto* pools = app.add_subcommand("pools", "Which task types this node serves, with how many slots");
+  auto* pools = app.add_subcommand("pools", "List the task types that this node serves, with their slots");
   pools->footer("Example:\n  overwatch pools");
   runs(pools, context, [&context] { return show_pools(context); });
 
-  auto* workers = app.add_subcommand("workers", "What runs tasks, and which task each has");
+  auto* workers = app.add_subcommand("workers", "List workers and their current tasks");
   workers->footer("Example:\n  overwatch workers");
   runs(workers, context, [&context] { return show_workers(context); });
 
-  auto* resources = app.add_subcommand("resources", "What the nodes have for tasks, and what running ones hold of it");
-  resources->footer("RESERVED FOR names a task that waited too long: nothing else takes resources before it.\n"
-                    "Example:\n  overwatch resources");
+  auto* resources =
+    app.add_subcommand("resources", "Show each node's resource capacity and how much running tasks hold");
+  resources->footer("RESERVED FOR names a task that has waited too long: no other task gets resources before it.\n"
+                    "Example:\n"
+                    "  overwatch resources");
   runs(resources, context, [&context] { return show_resources(context); });
 
   struct slot_options {
@@ -149,9 +151,9 @@ void add_pool_commands(CLI::App& app, command_context& context) {
     uint32_t slots = 0;
   };
   auto options = std::make_shared<slot_options>();
-  auto* set = app.add_subcommand("set-slots", "How many tasks of a type may run at once; the node remembers it");
-  set->add_option("TYPE", options->type, "The task type")->required();
-  set->add_option("N", options->slots, "Slots")->required()->check(CLI::Range(1U, most_slots));
+  auto* set = app.add_subcommand("set-slots", "Set how many tasks of a type may run at once; persists across restarts");
+  set->add_option("TYPE", options->type, "Task type")->required();
+  set->add_option("N", options->slots, "Number of slots")->required()->check(CLI::Range(1U, most_slots));
   set->footer("Example:\n  overwatch set-slots user_task 4");
   runs(set, context, [&context, options] { return set_slots(context, options->type, options->slots); });
 }

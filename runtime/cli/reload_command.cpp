@@ -96,11 +96,12 @@ exit_code reload(const command_context& context, const node_choice& choice) {
 
 void add_reload_command(CLI::App* group, command_context& context) {
   auto choice = std::make_shared<node_choice>();
-  auto* command = group->add_subcommand("reload", "Have the node on this machine read its settings again");
+  auto* command = group->add_subcommand("reload", "Reload the local node's configuration");
   add_node_choice(command, *choice);
-  command->footer("It takes what can change while it runs, and says what needs a restart. A file with errors changes "
-                  "nothing, and the exit code is 2.\n"
-                  "Example:\n  overwatch config reload --data-dir ./node1");
+  command->footer("Applies the options that can change at run time and reports those that need a restart.\n"
+                  "A file with errors changes nothing, and the exit code is 2.\n"
+                  "Example:\n"
+                  "  overwatch config reload --data-dir ./node1");
   runs(command, context, [&context, choice] { return reload(context, *choice); });
 }
 

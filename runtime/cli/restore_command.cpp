@@ -100,22 +100,22 @@ exit_code restore_node(const command_context& context, const restore_options& op
 
 void add_restore_command(CLI::App& app, command_context& context) {
   auto options = std::make_shared<restore_options>();
-  auto* command =
-    app.add_subcommand("restore", "Make a node's data directory from a backup of its store; needs no node");
-  command->add_option("--from", options->from, "Directory of the backups (`overwatch backup create --node`)")
+  auto* command = app.add_subcommand("restore", "Create a data directory from a store backup; needs no running node");
+  command->add_option("--from", options->from, "Directory of backups made by `overwatch backup create --node`")
     ->type_name("DIR")
     ->required();
-  command->add_option("--backup", options->backup, "Which one; default: the newest")->type_name("ID");
-  command->add_option("--data-dir", options->data_dir, "Where; missing or empty")->type_name("DIR");
+  command->add_option("--backup", options->backup, "Backup to restore [the newest]")->type_name("ID");
+  command->add_option("--data-dir", options->data_dir, "Target directory; must be empty or not exist")
+    ->type_name("DIR");
   command->add_flag("--new-cluster", options->new_cluster,
-                    "The backup is of a node with others, and shall begin a cluster of its own");
-  command->add_flag("--list", options->list, "Only say which backups there are");
+                    "Bootstrap a new cluster from the backup of a cluster member");
+  command->add_flag("--list", options->list, "Only list the available backups");
   command->footer(
-    "Nothing is restored over an existing directory. Files of `overwatch backup` without --node are restored with\n"
+    "Existing data is never overwritten. To restore a file backup (made without --node), use\n"
     "`overwatch backup restore`.\n"
-    "One node of a cluster is not restored: it starts on an empty directory, and the others fill it. --new-cluster "
-    "makes a\n"
-    "new cluster of a backup, with everything that was in the old one, which it never meets.\n"
+    "To replace one node of a cluster, do not restore it: start it with an empty directory, and it copies the\n"
+    "data from its peers. --new-cluster creates a separate cluster with all the data of the old one.\n"
+    "The two never connect.\n"
     "Examples:\n"
     "  overwatch restore --from /mnt/backup-node --list\n"
     "  overwatch restore --from /mnt/backup-node --data-dir /var/lib/overwatch\n"

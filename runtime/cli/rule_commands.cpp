@@ -199,45 +199,44 @@ exit_code test_rule(const command_context& context, const rule_options& options)
 }
 
 void add_definition_options(CLI::App* command, rule_options& options) {
-  command->add_option("--file", options.file, "The rule as JSON, as PUT /rules takes it; the options below change it")
+  command
+    ->add_option("--file", options.file, "The rule as JSON, in the format of PUT /rules; other options override it")
     ->type_name("FILE|-");
-  command->add_option("--description", options.description, "More about it")->type_name("TEXT");
-  command->add_option("--condition", options.condition, "Lua: an expression, or a chunk that returns true or false")
+  command->add_option("--description", options.description, "Free-text description")->type_name("TEXT");
+  command->add_option("--condition", options.condition, "Lua expression, or script that returns true or false")
     ->type_name("TEXT|@FILE|-");
-  auto* make = command->add_option("--make", options.make, "Lua: a chunk that returns a task or a list of tasks")
+  auto* make = command->add_option("--make", options.make, "Lua script that returns a task or a list of tasks")
                  ->type_name("TEXT|@FILE|-");
-  command->add_option("--task", options.task_file, "Instead of --make: the task as JSON")
+  command->add_option("--task", options.task_file, "The task as JSON, instead of --make")
     ->type_name("FILE|-")
     ->excludes(make);
-  command->add_option("--for", options.holds_for, "How long the condition must hold [0s]")->type_name("DURATION");
-  command->add_option("--cooldown", options.cooldown, "Not again within this time [0s]")->type_name("DURATION");
-  add_list_option(command, "--on", options.on, "Also judged when such an event comes; may be repeated")
+  command->add_option("--for", options.holds_for, "How long the condition must be true [0s]")->type_name("DURATION");
+  command->add_option("--cooldown", options.cooldown, "Minimum time between firings [0s]")->type_name("DURATION");
+  add_list_option(command, "--on", options.on, "Also evaluate the rule on this kind of event; repeatable")
     ->check(CLI::IsMember(texts_of(event_kind_names)))
     ->delimiter(',');
 }
 
 void add_set_rule_command(CLI::App* rules, command_context& context) {
   auto options = std::make_shared<rule_options>();
-  auto* set = rules->add_subcommand("set", "Create or replace a rule; without --make and --task only change it");
-  set->add_option("NAME", options->name, "The rule")->required();
+  auto* set = rules->add_subcommand("set", "Create or replace a rule; without --make or --task, update it");
+  set->add_option("NAME", options->name, "Rule name")->required();
   add_definition_options(set, *options);
-  set->add_flag("--disabled", options->disabled, "Begins with `rules enable` only");
+  set->add_flag("--disabled", options->disabled, "Keep the rule disabled until `rules enable`");
   set->footer("Examples:\n"
-              "  echo '{\"name\": \"look\", \"task_type\": \"system_health\"}' |\n"
+              "  echo '{\"name\": \"check\", \"task_type\": \"system_health\"}' |\n"
               "    overwatch rules set failures --condition \"stats.failed_last_minute > 10\" --task - --cooldown 10m\n"
               "  overwatch rules set failures --condition 'stats.failed_last_minute > 0' --on task_failed \\\n"
-              "    --make 'return {name = \"look\", task_type = \"system_health\"}'\n"
+              "    --make 'return {name = \"check\", task_type = \"system_health\"}'\n"
               "  overwatch rules set failures --cooldown 1h");
   runs(set, context, [&context, options] { return set_rule(context, *options); });
 }
 
 void add_test_command(CLI::App* rules, command_context& context) {
   auto options = std::make_shared<rule_options>();
-  auto* test =
-    rules->add_subcommand("test", "What a rule would do now, and why; creates nothing. The exit code is 1 when "
-                                  "a chunk fails");
+  auto* test = rules->add_subcommand("test", "Evaluate a rule without creating tasks; exit code 1 if a script fails");
   test->add_option("NAME", options->name,
-                   "A stored rule; options try it with changes. Without: what the options define");
+                   "Stored rule to test, with any options as overrides; if omitted, the options define the rule");
   add_definition_options(test, *options);
   test->footer("Examples:\n"
                "  overwatch rules test failures\n"
@@ -249,7 +248,7 @@ void add_one_rule_command(CLI::App* rules, command_context& context, const char*
                           exit_code (*run)(const command_context&, const std::string&)) {
   auto rule = std::make_shared<std::string>();
   auto* command = rules->add_subcommand(name, meaning);
-  command->add_option("NAME", *rule, "The rule")->required();
+  command->add_option("NAME", *rule, "Rule name")->required();
   command->footer(std::string{"Example:\n  overwatch rules "} + name + " failures");
   runs(command, context, [&context, rule, run] { return run(context, *rule); });
 }
@@ -258,19 +257,20 @@ void add_one_rule_command(CLI::App* rules, command_context& context, const char*
 
 void add_rule_commands(CLI::App& app, command_context& context) {
   const auto list = [&context] { return list_rules(context); };
-  auto* rules = add_group(app, context, "rules", "Conditions that create tasks; alone: lists the rules", list);
+  auto* rules =
+    add_group(app, context, "rules", "Manage rules, the conditions that create tasks (default: list)", list);
   rules->footer("Examples:\n"
                 "  overwatch rules\n"
                 "  overwatch rules test failures\n"
                 "  overwatch rules disable failures");
-  auto* all = rules->add_subcommand("list", "All rules");
+  auto* all = rules->add_subcommand("list", "List rules");
   all->footer("Example:\n  overwatch rules list");
   runs(all, context, list);
-  add_one_rule_command(rules, context, "show", "Everything about a rule, with its chunks", show_rule);
+  add_one_rule_command(rules, context, "show", "Show a rule's details and scripts", show_rule);
   add_set_rule_command(rules, context);
-  add_one_rule_command(rules, context, "delete", "Remove a rule; its tasks stay", remove_rule);
-  add_one_rule_command(rules, context, "enable", "Judge it again", enable_rule);
-  add_one_rule_command(rules, context, "disable", "Judge it no more", disable_rule);
+  add_one_rule_command(rules, context, "delete", "Delete a rule; its tasks are kept", remove_rule);
+  add_one_rule_command(rules, context, "enable", "Enable a rule", enable_rule);
+  add_one_rule_command(rules, context, "disable", "Disable a rule", disable_rule);
   add_test_command(rules, context);
 }
 

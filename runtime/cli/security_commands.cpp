@@ -196,22 +196,22 @@ exit_code list_suppressions(const command_context& context) {
 
 void add_scan_command(CLI::App* security, command_context& context) {
   auto options = std::make_shared<scan_options>();
-  auto* scan = security->add_subcommand("scan", "Look for weaknesses now, and follow the scan to its end");
-  add_list_option(scan, "--check", options->checks,
-                  "Only this: accounts, sshd, sudo, kernel, sockets, startup, node, packages, files, baseline, lynis",
-                  "NAME");
-  add_list_option(scan, "--path", options->paths, "Walk this tree instead of all local file systems", "PATH");
-  add_list_option(scan, "--exclude", options->excludes,
-                  "Leave out a path, or what fits a pattern such as */node_modules", "PATH");
+  auto* scan = security->add_subcommand("scan", "Run a security scan and follow it until it finishes");
+  add_list_option(
+    scan, "--check", options->checks,
+    "Run only this check: accounts, sshd, sudo, kernel, sockets, startup, node, packages, files, baseline, lynis",
+    "NAME");
+  add_list_option(scan, "--path", options->paths, "Scan this directory tree instead of all local file systems", "PATH");
+  add_list_option(scan, "--exclude", options->excludes, "Exclude a path, or a pattern such as */node_modules", "PATH");
   add_list_option(scan, "--baseline", options->baselines,
-                  "Compare the content of this tree instead of those configured", "PATH");
-  scan->add_option("--root", options->root, "Another tree instead of this machine, such as a chroot or a mounted image")
+                  "Compare this tree with its baseline instead of the configured trees", "PATH");
+  scan->add_option("--root", options->root, "Scan another root directory, such as a chroot or a mounted image")
     ->type_name("DIRECTORY");
-  scan->add_flag("--cross-file-systems", options->cross, "Also walk local file systems that are mounted in a path");
-  scan->add_option("--fail-on", options->fail_on, "The exit code is 1 when something at least so severe was found")
+  scan->add_flag("--cross-file-systems", options->cross, "Also scan local file systems mounted below a path");
+  scan->add_option("--fail-on", options->fail_on, "Exit with code 1 if a finding has at least this severity")
     ->check(CLI::IsMember({"high", "medium", "low", "info", "never"}))
     ->capture_default_str();
-  scan->add_flag("--detach", options->detach, "Return when the task is stored");
+  scan->add_flag("--detach", options->detach, "Return as soon as the task is submitted");
   scan->footer("Examples:\n"
                "  overwatch security scan\n"
                "  overwatch security scan --check files --path /srv --exclude '*/node_modules'\n"
@@ -220,36 +220,36 @@ void add_scan_command(CLI::App* security, command_context& context) {
 }
 
 void add_baseline_command(CLI::App* security, command_context& context) {
-  auto* baseline = security->add_subcommand("baseline", "What trees should contain");
+  auto* baseline = security->add_subcommand("baseline", "Manage file integrity baselines");
   baseline->require_subcommand(1);
   auto options = std::make_shared<scan_options>();
   options->checks = {"baseline"};
   options->update_baseline = true;
-  auto* update = baseline->add_subcommand("update", "Accept what trees contain now");
-  update->add_option("PATH", options->baselines, "The trees; none: those of the configuration (security.baseline)");
-  update->add_flag("--detach", options->detach, "Return when the task is stored");
+  auto* update = baseline->add_subcommand("update", "Record the current contents of directory trees as their baseline");
+  update->add_option("PATH", options->baselines, "Directory trees [security.baseline of the node]");
+  update->add_flag("--detach", options->detach, "Return as soon as the task is submitted");
   update->footer("Example:\n  overwatch security baseline update /etc /usr/bin");
   runs(update, context, [&context, options] { return run_scan(context, *options); });
 }
 
 void add_suppression_commands(CLI::App* security, command_context& context) {
   auto options = std::make_shared<suppression_options>();
-  auto* add = security->add_subcommand("suppress", "Let a finding not count, for some time");
-  add->add_option("FINDING", options->id, "Its id, or a pattern with * and ?")->required()->type_name("ID");
-  add->add_option("--for", options->until, "Then it counts again; none: never")->type_name("DURATION");
+  auto* add = security->add_subcommand("suppress", "Suppress a finding, temporarily or permanently");
+  add->add_option("FINDING", options->id, "Finding id, or a pattern with * and ?")->required()->type_name("ID");
+  add->add_option("--for", options->until, "Duration of the suppression [permanent]")->type_name("DURATION");
   add_account_options(add, options->who, true);
   add->footer("Examples:\n"
-              "  overwatch security suppress 'listening:tcp 0.0.0.0:22' --reason \"the way in\"\n"
+              "  overwatch security suppress 'listening:tcp 0.0.0.0:22' --reason \"SSH access\"\n"
               "  overwatch security suppress 'vulnerable-package:*' --for 7d --reason \"update on Monday\"");
   runs(add, context, [&context, options] { return suppress(context, *options); });
 
   auto id = std::make_shared<std::string>();
-  auto* remove = security->add_subcommand("unsuppress", "Let a finding count again");
-  remove->add_option("FINDING", *id, "As it was suppressed")->required()->type_name("ID");
+  auto* remove = security->add_subcommand("unsuppress", "Remove a suppression");
+  remove->add_option("FINDING", *id, "The id or pattern that was suppressed")->required()->type_name("ID");
   remove->footer("Example:\n  overwatch security unsuppress 'vulnerable-package:*'");
   runs(remove, context, [&context, id] { return unsuppress(context, *id); });
 
-  auto* list = security->add_subcommand("suppressions", "What is suppressed, until when, by whom and why");
+  auto* list = security->add_subcommand("suppressions", "List suppressions with their expiry, author and reason");
   list->footer("Example:\n  overwatch security suppressions");
   runs(list, context, [&context] { return list_suppressions(context); });
 }
@@ -257,8 +257,9 @@ void add_suppression_commands(CLI::App* security, command_context& context) {
 } // namespace
 
 void add_security_commands(CLI::App& app, command_context& context) {
-  auto* security = add_group(app, context, "security", "Weaknesses of this machine; alone: shows the newest scan",
-                             [&context] { return show_last(context); });
+  auto* security =
+    add_group(app, context, "security", "Scan the node's machine for security problems (default: show the latest scan)",
+              [&context] { return show_last(context); });
   security->footer("Examples:\n"
                    "  overwatch security scan\n"
                    "  overwatch security\n"

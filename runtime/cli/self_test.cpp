@@ -195,11 +195,11 @@ private:
 
 void add_self_test_command(CLI::App& app, command_context& context) {
   auto limit = std::make_shared<std::string>("30s");
-  auto* command =
-    app.add_subcommand("test", "Check a running node with real tasks; the exit code is 1 when a check fails");
-  command->add_option("--limit", *limit, "For each task to end")->type_name("DURATION")->capture_default_str();
-  command->footer("The tasks it makes have the tag self-test and are deleted at the end.\n"
-                  "Example:\n  overwatch test --url http://127.0.0.1:9000");
+  auto* command = app.add_subcommand("test", "Self-test a running node with real tasks; exit code 1 if a check fails");
+  command->add_option("--limit", *limit, "Time limit for each task")->type_name("DURATION")->capture_default_str();
+  command->footer("The test's tasks are tagged self-test and deleted afterwards.\n"
+                  "Example:\n"
+                  "  overwatch test --url http://127.0.0.1:9000");
   runs(command, context, [&context, limit] {
     const auto duration = parse_duration(*limit);
     if (!duration)

@@ -42,12 +42,14 @@ std::shared_ptr<setting_options> add_setting_options(CLI::App* command) {
       ->take_all()
       ->allow_extra_args(false); // else CLI11 takes lists in brackets apart
   };
-  command->add_option("--config-file", result->config_file, "Read this file; environment and flags win over it")
+  command
+    ->add_option("--config-file", result->config_file,
+                 "Configuration file; environment variables and flags override it")
     ->type_name("FILE");
-  add("--env-file", "env-file", "Read variables from this .env file; variables that are already set win")
+  add("--env-file", "env-file", "Read variables from this .env file; variables that are already set take precedence")
     ->type_name("FILE");
-  add("--http", "http", "Where the API listens: http.address and http.port in one")->type_name("ADDRESS:PORT");
-  add("--caf", "caf", "Where programs attach over CAF: caf.address and caf.port in one")->type_name("ADDRESS:PORT");
+  add("--http", "http", "Listen address of the API; sets http.address and http.port")->type_name("ADDRESS:PORT");
+  add("--caf", "caf", "Listen address for CAF connections; sets caf.address and caf.port")->type_name("ADDRESS:PORT");
   for (const auto& option : options()) {
     const auto section = std::string{option.name.substr(0, option.name.find('.'))};
     auto* flag =

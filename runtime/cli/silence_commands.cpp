@@ -116,19 +116,20 @@ exit_code remove_silence(const command_context& context, const std::string& name
 
 void add_add_command(CLI::App* silences, command_context& context) {
   auto options = std::make_shared<silence_options>();
-  auto* add = silences->add_subcommand("add", "Hold back messages about alerts; monitors go on looking");
-  add->add_option("MONITOR", options->monitor, "Whose alerts; * stands for anything")->type_name("PATTERN");
-  add->add_option("--type", options->type, "Only of resources of this type")->type_name("PATTERN");
-  add->add_option("--resource", options->resource, "Only of these resources")->type_name("PATTERN");
-  add->add_option("--metric", options->metric, "Only of this metric")->type_name("PATTERN");
-  add->add_option("--node", options->node, "Only of what this node sees")->type_name("PATTERN");
-  auto* lasting = add->add_option("--for", options->lasting, "So long")->type_name("DURATION");
-  add->add_option("--until", options->until, "Until then")->type_name("TIME|+DURATION")->excludes(lasting);
-  add->add_option("--starts", options->starts, "Not before [now]")->type_name("TIME|+DURATION");
-  add_list_option(add, "--hours", options->hours, "Only in these times, again and again; may be repeated",
-                  "[DAYS] FROM-TO");
-  add->add_option("--time-zone", options->time_zone, "Of --hours [UTC]")->type_name("ZONE");
-  add->add_option("--name", options->name, "Replaces the silence of this name [a new one]")->type_name("NAME");
+  auto* add = silences->add_subcommand("add", "Suppress alert notifications; monitors keep running");
+  add->add_option("MONITOR", options->monitor, "Monitor whose alerts to silence; * is a wildcard")
+    ->type_name("PATTERN");
+  add->add_option("--type", options->type, "Match only this resource type")->type_name("PATTERN");
+  add->add_option("--resource", options->resource, "Match only these resources")->type_name("PATTERN");
+  add->add_option("--metric", options->metric, "Match only this metric")->type_name("PATTERN");
+  add->add_option("--node", options->node, "Match only alerts from this node")->type_name("PATTERN");
+  auto* lasting = add->add_option("--for", options->lasting, "Duration of the silence")->type_name("DURATION");
+  add->add_option("--until", options->until, "End time")->type_name("TIME|+DURATION")->excludes(lasting);
+  add->add_option("--starts", options->starts, "Start time [now]")->type_name("TIME|+DURATION");
+  add_list_option(add, "--hours", options->hours, "Apply only in this recurring window; repeatable", "[DAYS] FROM-TO");
+  add->add_option("--time-zone", options->time_zone, "Time zone of --hours [UTC]")->type_name("ZONE");
+  add->add_option("--name", options->name, "Silence name; replaces an existing silence of that name [generated]")
+    ->type_name("NAME");
   add_account_options(add, options->who, true);
   add->footer("Examples:\n"
               "  overwatch silence add web --for 2h --reason \"upgrade\"\n"
@@ -141,17 +142,18 @@ void add_add_command(CLI::App* silences, command_context& context) {
 
 void add_silence_commands(CLI::App& app, command_context& context) {
   const auto list = [&context] { return list_silences(context); };
-  auto* silences = add_group(app, context, "silence", "Alerts of which nobody is told; alone: lists them", list);
+  auto* silences =
+    add_group(app, context, "silence", "Manage silences, which suppress notifications (default: list)", list);
   silences->footer("Examples:\n"
                    "  overwatch silence\n"
                    "  overwatch silence add web --for 2h --reason \"upgrade\"");
   add_add_command(silences, context);
-  auto* all = silences->add_subcommand("list", "All silences");
+  auto* all = silences->add_subcommand("list", "List silences");
   all->footer("Example:\n  overwatch silence list");
   runs(all, context, list);
   auto name = std::make_shared<std::string>();
-  auto* remove = silences->add_subcommand("remove", "End a silence");
-  remove->add_option("NAME", *name, "The silence")->required();
+  auto* remove = silences->add_subcommand("remove", "Remove a silence");
+  remove->add_option("NAME", *name, "Silence name")->required();
   remove->footer("Example:\n  overwatch silence remove nightly");
   runs(remove, context, [&context, name] { return remove_silence(context, *name); });
 }

@@ -188,17 +188,17 @@ exit_code start_node(const command_context& context, const setting_options& give
 } // namespace
 
 void add_start_command(CLI::App& app, command_context& context) {
-  auto* command = app.add_subcommand("start", "Run a node, in the foreground until Ctrl-C");
+  auto* command = app.add_subcommand("start", "Run a node, by default in the foreground until Ctrl-C");
   auto given = add_setting_options(command);
   auto daemon = std::make_shared<bool>(false);
-  command->add_flag(
-    "--daemon", *daemon,
-    "Run in the background; returns when the node is ready, or says what keeps it from that. It logs to "
-    "log.file, by default <data-dir>/node.log");
-  command->add_flag("--enable-monitoring", "Monitors run on every node: `overwatch monitors` lists them");
-  command->footer("Settings come from the defaults, then the file, the environment, the command line: later ones win.\n"
-                  "A list: repeat its flag, or --backup-roots /a,/b, or --backup-roots '[\"/a\", \"/b\"]'.\n"
-                  "`overwatch config show` takes the same flags and says what would be used.\n"
+  command->add_flag("--daemon", *daemon,
+                    "Run in the background; returns when the node is ready, or reports why it is not. Logs go to "
+                    "log.file, by default <data-dir>/node.log");
+  command->add_flag("--enable-monitoring",
+                    "Accepted for compatibility: monitors always run, and `overwatch monitors` lists them");
+  command->footer("Precedence, lowest first: defaults, configuration file, env file, environment variables, flags.\n"
+                  "For a list, repeat the flag, or write --backup-roots /a,/b or --backup-roots '[\"/a\", \"/b\"]'.\n"
+                  "`overwatch config show` takes the same flags and prints the effective settings.\n"
                   "Examples:\n"
                   "  overwatch start\n"
                   "  overwatch start --daemon --data-dir ./node1 --http 127.0.0.1:9000\n"

@@ -49,15 +49,15 @@ exit_code stop_node(const command_context& context, const stop_options& options)
 
 void add_stop_command(CLI::App& app, command_context& context) {
   auto options = std::make_shared<stop_options>();
-  auto* command = app.add_subcommand("stop", "Stop the node on this machine; running tasks may end first");
+  auto* command = app.add_subcommand("stop", "Shut down the local node gracefully");
   add_node_choice(command, options->which);
-  command->add_option("--limit", options->limit, "Wait so long until it is gone")
+  command->add_option("--limit", options->limit, "Maximum time to wait for the node to exit")
     ->type_name("DURATION")
     ->capture_default_str();
-  command->footer(
-    "Tasks that have not ended within the node's drain timeout are queued again and run after the next start.\n"
-    "To keep the node and only start no more tasks: `overwatch pause`.\n"
-    "Example:\n  overwatch stop --data-dir ./node1");
+  command->footer("Tasks that do not finish within node.drain-timeout are requeued and run after the next start.\n"
+                  "To stop starting tasks but keep the node running, use `overwatch pause`.\n"
+                  "Example:\n"
+                  "  overwatch stop --data-dir ./node1");
   runs(command, context, [&context, options] { return stop_node(context, *options); });
 }
 

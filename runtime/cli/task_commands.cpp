@@ -105,7 +105,7 @@ CLI::App* add_one_task_command(CLI::App& app, command_context& context, const ch
                                exit_code (*run)(const command_context&, const std::string&)) {
   auto id = std::make_shared<std::string>();
   auto* command = app.add_subcommand(name, meaning);
-  command->add_option("ID", *id, "The task")->required();
+  command->add_option("ID", *id, "Task id")->required();
   runs(command, context, [&context, id, run] { return run(context, *id); });
   return command;
 }
@@ -116,9 +116,9 @@ void add_cancel_command(CLI::App& app, command_context& context) {
     std::string reason;
   };
   auto options = std::make_shared<cancel_options>();
-  auto* command = app.add_subcommand("cancel", "End unfinished tasks; running handlers are told to stop");
-  command->add_option("ID", options->ids, "The tasks")->required();
-  command->add_option("--reason", options->reason, "Kept with the task");
+  auto* command = app.add_subcommand("cancel", "Cancel unfinished tasks and stop their running handlers");
+  command->add_option("ID", options->ids, "Task ids")->required();
+  command->add_option("--reason", options->reason, "Reason to store with the task");
   command->footer("Example:\n  overwatch cancel $(overwatch list-tasks --status queued --json | jq -r '.[].id') "
                   "--reason \"wrong input\"");
   runs(command, context, [&context, options] { return cancel_tasks(context, options->ids, options->reason); });
@@ -127,17 +127,17 @@ void add_cancel_command(CLI::App& app, command_context& context) {
 } // namespace
 
 void add_task_commands(CLI::App& app, command_context& context) {
-  add_one_task_command(app, context, "show", "Everything about a task", show_task)
+  add_one_task_command(app, context, "show", "Show a task's details", show_task)
     ->footer("Example:\n  overwatch show 019ab3d2");
   add_log_command(app, context);
-  add_one_task_command(app, context, "why", "Why a task is not running: what it waits for", show_why)
+  add_one_task_command(app, context, "why", "Explain why a task is not running", show_why)
     ->footer("Example:\n  overwatch why 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64");
   add_cancel_command(app, context);
-  add_one_task_command(app, context, "retry", "Submit a finished task again, as a new one", retry_task)
+  add_one_task_command(app, context, "retry", "Resubmit a finished task as a new task", retry_task)
     ->footer("Example:\n  overwatch retry 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64");
   auto ids = std::make_shared<std::vector<std::string>>();
-  auto* remove = app.add_subcommand("delete", "Remove finished tasks with their logs");
-  remove->add_option("ID", *ids, "The tasks")->required();
+  auto* remove = app.add_subcommand("delete", "Delete finished tasks and their logs");
+  remove->add_option("ID", *ids, "Task ids")->required();
   remove->footer("Example:\n  overwatch delete 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64");
   runs(remove, context, [&context, ids] { return delete_tasks(context, *ids); });
 }

@@ -128,10 +128,10 @@ void log_printer::end_line() {
 void add_log_command(CLI::App& app, command_context& context) {
   auto options = std::make_shared<log_options>();
   auto* command = app.add_subcommand("logs", "Print a task's log");
-  command->add_option("ID", options->id, "The task")->required();
-  auto* follow = command->add_flag("-f,--follow", options->follow,
-                                   "Print lines and progress as they come until the task ends; the exit "
-                                   "code is 1 when it did not complete");
+  command->add_option("ID", options->id, "Task id")->required();
+  auto* follow =
+    command->add_flag("-f,--follow", options->follow,
+                      "Stream lines and progress until the task finishes; exit code 1 unless it completes");
   auto* tail = command->add_option("-n,--tail", options->tail, "Print only this many of the newest lines")
                  ->check(CLI::Range(uint32_t{1}, output_request::max_limit))
                  ->excludes(follow);

@@ -16,25 +16,29 @@ namespace {
 namespace json = boost::json;
 
 void add_label_options(CLI::App* command, task_options& options) {
-  command->add_option("--type", options.type, "Which handler runs it; `overwatch pools` lists them [user_task]");
-  command->add_option("--priority", options.priority, "Or 0 to 4; critical ones run before all others [normal]")
+  command->add_option("--type", options.type,
+                      "Task type, which selects the handler; `overwatch pools` lists them [user_task]");
+  command
+    ->add_option("--priority", options.priority,
+                 "Priority, by name or as 0 to 4; critical tasks run before all others [normal]")
     ->type_name(completable_priorities());
   command
-    ->add_option("--payload", options.payload, "A JSON object for the handler; @FILE reads a file, - standard input")
+    ->add_option("--payload", options.payload,
+                 "JSON object for the handler; @FILE reads a file, - reads standard input")
     ->type_name("JSON|@FILE|-");
-  command->add_option("--subsystem", options.subsystem, "Label for routing and filters [core]");
-  add_list_option(command, "--tag", options.tags, "Label for filters; may be repeated", "TEXT");
+  command->add_option("--subsystem", options.subsystem, "Label for routing and filtering [core]");
+  add_list_option(command, "--tag", options.tags, "Label for filtering; repeatable", "TEXT");
   add_list_option(command, "--context", options.context,
-                  "user_id, trace ids, ...: goes into every log line; may be repeated", "KEY=VALUE");
-  command->add_option("--assigned-to", options.assigned_to, "For whom it is");
+                  "Entry added to every log line, such as user_id or a trace id; repeatable", "KEY=VALUE");
+  command->add_option("--assigned-to", options.assigned_to, "Assignee");
 }
 
 void add_attempt_options(CLI::App* command, task_options& options) {
   command
     ->add_option("--timeout", options.timeout,
-                 "Limit of each attempt [30m]. Stands for the global --timeout after this command's name")
+                 "Timeout per attempt [30m]; to set the global --timeout, put it before the command")
     ->type_name("DURATION");
-  command->add_option("--max-attempts", options.max_attempts, "Tries a failing task this often")
+  command->add_option("--max-attempts", options.max_attempts, "Maximum number of attempts for a failing task")
     ->check(CLI::Range(1U, task_limits::max_attempts))
     ->capture_default_str();
   command->add_option("--backoff", options.backoff, "Delay between attempts: fixed:1s, exponential:1s:10m [fixed:1s]")
@@ -42,48 +46,50 @@ void add_attempt_options(CLI::App* command, task_options& options) {
 }
 
 void add_gate_options(CLI::App* command, task_options& options) {
-  add_list_option(command, "--gate", options.gates, "Must be open when it starts; may be repeated", "NAME");
-  command->add_option("--on-closed-gate", options.on_closed_gate, "What it does at a closed gate [fail]")
+  add_list_option(command, "--gate", options.gates, "Gate that must be open for the task to start; repeatable", "NAME");
+  command->add_option("--on-closed-gate", options.on_closed_gate, "What to do if a gate is closed [fail]")
     ->check(CLI::IsMember(texts_of(gate_policy_names)));
   command->add_flag("--cancel-on-gate-close", options.cancel_on_gate_close,
-                    "Stop it when one of its gates closes while it runs");
+                    "Cancel the task if one of its gates closes while it runs");
 }
 
 void add_limit_options(CLI::App* command, task_options& options) {
-  command->add_option("--cpu", options.cpu, "Share of the node's cores that it takes")->check(CLI::Range(0.0, 1.0));
-  command->add_option("--memory-mb", options.memory_mb, "Memory that it takes")
+  command->add_option("--cpu", options.cpu, "Share of the node's cores to reserve")->check(CLI::Range(0.0, 1.0));
+  command->add_option("--memory-mb", options.memory_mb, "Memory to reserve, in MiB")
     ->type_name("MIB")
     ->check(CLI::Range(0U, std::numeric_limits<uint32_t>::max()).description(""));
-  command->add_option("--io", options.io, "Share of the node's input and output")->check(CLI::Range(0.0, 1.0));
-  add_list_option(command, "--exclusive", options.exclusive, "A thing that one task holds at a time; may be repeated",
+  command->add_option("--io", options.io, "Share of the node's I/O capacity to reserve")->check(CLI::Range(0.0, 1.0));
+  add_list_option(command, "--exclusive", options.exclusive, "Name of a lock that one task holds at a time; repeatable",
                   "NAME");
-  command->add_option("--concurrency-key", options.concurrency_key, "Few tasks with this key run at once")
+  command->add_option("--concurrency-key", options.concurrency_key, "Limit how many tasks with this key run at once")
     ->type_name("KEY");
-  command->add_option("--concurrency-limit", options.concurrency_limit, "So many of them [1]")
+  command
+    ->add_option("--concurrency-limit", options.concurrency_limit,
+                 "Maximum number of running tasks with the concurrency key [1]")
     ->type_name("N")
     ->check(CLI::Range(1U, std::numeric_limits<uint32_t>::max()).description(""));
-  command
-    ->add_option("--rate", options.rate, "At most so many starts of tasks with this key in that time, e.g. mail=10/1m")
+  command->add_option("--rate", options.rate, "Rate limit on starts of tasks with this key, such as mail=10/1m")
     ->type_name("KEY=LIMIT/DURATION");
-  command->add_option("--fairness-key", options.fairness_key, "Tasks of one priority get turns by it, e.g. user:17")
+  command
+    ->add_option("--fairness-key", options.fairness_key,
+                 "Share slots fairly between keys within a priority, such as user:17")
     ->type_name("KEY");
-  command->add_option("--node", options.node, "Run on this node only")->type_name("NAME");
-  add_list_option(command, "--label", options.labels, "Run only where the node has this label; may be repeated",
-                  "NAME=VALUE");
+  command->add_option("--node", options.node, "Run only on this node")->type_name("NAME");
+  add_list_option(command, "--label", options.labels, "Run only on nodes with this label; repeatable", "NAME=VALUE");
   command
     ->add_option("--cache", options.cache,
-                 "Complete at once with the result of an earlier task that had this key, if it is younger")
+                 "Complete immediately with the result of an earlier task with this key, if within the given age")
     ->type_name("KEY=DURATION");
 }
 
 void add_snapshot_options(CLI::App* command, task_options& options) {
   add_list_option(command, "--snapshot-key", options.snapshot_keys,
-                  "Put the keys that begin so back when it fails; may be repeated", "PREFIX");
+                  "Restore the KV keys with this prefix if the task fails; repeatable", "PREFIX");
   add_list_option(command, "--snapshot-file", options.snapshot_files,
-                  "Put this file or directory of the node back when it fails; may be repeated", "FILE");
+                  "Restore this file or directory on the node if the task fails; repeatable", "FILE");
   command
     ->add_option("--keep-snapshot", options.keep_snapshot,
-                 "So long after it has completed `overwatch rollback` can undo it")
+                 "Keep the snapshot this long after completion, for `overwatch rollback`")
     ->type_name("DURATION");
 }
 
@@ -213,25 +219,27 @@ void add_task_options(CLI::App* command, task_options& options) {
     command->option_defaults()->group(title);
     add(command, options);
   };
-  add_group("What it is", add_label_options);
+  add_group("Task", add_label_options);
   add_group("Attempts", add_attempt_options);
   add_group("Gates", add_gate_options);
-  add_group("What it takes, and how often", add_limit_options);
+  add_group("Resources and limits", add_limit_options);
   add_group("Rollback", add_snapshot_options);
   command->option_defaults()->group("Options");
 }
 
 void add_single_task_options(CLI::App* command, task_options& options) {
-  command->add_option("--description", options.description, "More about it")->type_name("TEXT");
-  command->add_option("--at", options.at, "Not before this time, such as \"2026-12-20 10:00\"; +5m counts from now")
+  command->add_option("--description", options.description, "Free-text description")->type_name("TEXT");
+  command->add_option("--at", options.at, "Earliest start time, such as \"2026-12-20 10:00\", or +5m from now")
     ->type_name("TIME|+DURATION");
-  command->add_option("--deadline", options.deadline, "Fails when it has not ended by then")
+  command->add_option("--deadline", options.deadline, "Fail the task if it has not finished by this time")
     ->type_name("TIME|+DURATION");
-  add_list_option(command, "--depends-on", options.depends_on, "Task that must end before; may be repeated", "ID");
-  command->add_option("--on-dependency-failure", options.on_dependency_failure, "What it does when one fails [fail]")
+  add_list_option(command, "--depends-on", options.depends_on, "Task that must finish first; repeatable", "ID");
+  command
+    ->add_option("--on-dependency-failure", options.on_dependency_failure, "What to do if a dependency fails [fail]")
     ->check(CLI::IsMember(texts_of(dependency_policy_names)));
-  command->add_option("--unique-key", options.unique_key, "While a task holds this key, creating returns that task");
-  command->add_option("--unique-for", options.unique_for, "How long the key is held")->type_name("DURATION");
+  command->add_option("--unique-key", options.unique_key,
+                      "Deduplication key: while a task holds it, return that task instead of creating one");
+  command->add_option("--unique-for", options.unique_for, "How long the unique key is held")->type_name("DURATION");
 }
 
 json::object task_of(const task_options& options, std::istream& standard_input) {

@@ -77,13 +77,15 @@ exit_code watch(command_context& context, const watch_options& options) {
 
 void add_watch_command(CLI::App& app, command_context& context) {
   auto options = std::make_shared<watch_options>();
-  auto* command = app.add_subcommand("watch", "A live view: counters, rates, running tasks, what ended; until Ctrl-C");
-  command->add_option("--interval", options->interval, "Time between two looks")
+  auto* command = app.add_subcommand("watch", "Show live counters, rates, and running and finished tasks until Ctrl-C");
+  command->add_option("--interval", options->interval, "Refresh interval")
     ->type_name("DURATION")
     ->capture_default_str();
-  command->add_option("--count", options->count, "End after so many looks; 0: never")->capture_default_str();
-  command->footer("Where standard output is no terminal: a line per look.\n"
-                  "Examples:\n  overwatch watch\n  overwatch watch --interval 10s >> counters.txt");
+  command->add_option("--count", options->count, "Exit after this many refreshes; 0: never")->capture_default_str();
+  command->footer("If standard output is not a terminal, prints one line per refresh.\n"
+                  "Examples:\n"
+                  "  overwatch watch\n"
+                  "  overwatch watch --interval 10s >> counters.txt");
   runs(command, context, [&context, options] { return watch(context, *options); });
 }
 

@@ -125,19 +125,21 @@ exit_code list_workflows(const command_context& context, const workflow_list_opt
 
 void add_submit_command(CLI::App* workflows, command_context& context) {
   auto options = std::make_shared<submit_options>();
-  auto* submit = workflows->add_subcommand("submit", "Submit a whole graph of tasks; it is on disk when this returns");
-  submit->add_option("FILE", options->file, "The workflow as JSON, as POST /workflows takes it; - for standard input")
+  auto* submit = workflows->add_subcommand("submit", "Submit a workflow; returns once it is durable");
+  submit
+    ->add_option("FILE", options->file,
+                 "The workflow as JSON, in the format of POST /workflows; - reads standard input")
     ->required()
     ->type_name("FILE|-");
   auto* wait =
     submit
       ->add_option("--wait", options->wait,
-                   "Print what becomes of its tasks until it has finished, at most this long when given; the "
-                   "exit code is 1 when it did not complete")
+                   "Follow its tasks until it finishes, optionally with a time limit; exit code 1 unless it completes")
       ->type_name("[DURATION]")
       ->expected(0, 1);
   submit->footer(
-    "Tasks name each other in depends_on. With \"compensate\": true a failure rolls the completed ones back.\n"
+    "Tasks refer to each other by name in depends_on. With \"compensate\": true, a failure rolls back the\n"
+    "completed tasks.\n"
     "Example:\n"
     "  echo '{\"name\": \"release\", \"compensate\": true, \"tasks\": [\n"
     "    {\"name\": \"build\", \"payload\": {\"command\": \"hello\"}},\n"
@@ -148,11 +150,11 @@ void add_submit_command(CLI::App* workflows, command_context& context) {
 
 void add_workflows_list_command(CLI::App* workflows, command_context& context) {
   auto options = std::make_shared<workflow_list_options>();
-  auto* list = workflows->add_subcommand("list", "Workflows, newest first");
-  list->add_option("--limit", options->limit, "At most so many")
+  auto* list = workflows->add_subcommand("list", "List workflows, newest first");
+  list->add_option("--limit", options->limit, "Maximum number of workflows")
     ->check(CLI::Range(1U, most_workflows_per_request))
     ->capture_default_str();
-  list->add_option("--cursor", options->cursor, "Go on where the last list ended");
+  list->add_option("--cursor", options->cursor, "Continue from the cursor of the previous page");
   list->footer("Example:\n  overwatch workflow list --limit 5");
   runs(list, context, [&context, options] { return list_workflows(context, *options); });
 }
@@ -162,9 +164,9 @@ void add_cancel_command(CLI::App* workflows, command_context& context) {
     std::string id, reason;
   };
   auto options = std::make_shared<cancel_options>();
-  auto* cancel = workflows->add_subcommand("cancel", "End all its unfinished tasks");
-  cancel->add_option("ID", options->id, "The workflow")->required();
-  cancel->add_option("--reason", options->reason, "Kept with the workflow");
+  auto* cancel = workflows->add_subcommand("cancel", "Cancel a workflow's unfinished tasks");
+  cancel->add_option("ID", options->id, "Workflow id")->required();
+  cancel->add_option("--reason", options->reason, "Reason to store with the workflow");
   cancel->footer(
     "Example:\n  overwatch workflow cancel 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64 --reason \"wrong branch\"");
   runs(cancel, context, [&context, options] { return cancel_workflow(context, options->id, options->reason); });
@@ -173,7 +175,7 @@ void add_cancel_command(CLI::App* workflows, command_context& context) {
 } // namespace
 
 void add_workflow_commands(CLI::App& app, command_context& context) {
-  auto* workflows = add_group(app, context, "workflow", "Graphs of tasks as one thing; alone: lists the newest",
+  auto* workflows = add_group(app, context, "workflow", "Manage workflows (default: list)",
                               [&context] { return list_workflows(context, {}); });
   workflows->footer("Examples:\n"
                     "  echo '{\"name\": \"w\", \"tasks\": [{\"name\": \"a\", \"task_type\": \"noop\"}]}' | overwatch "
@@ -183,10 +185,11 @@ void add_workflow_commands(CLI::App& app, command_context& context) {
   add_workflows_list_command(workflows, context);
 
   auto id = std::make_shared<std::string>();
-  auto* show = workflows->add_subcommand("show", "Its graph, with the status of each task");
-  show->add_option("ID", *id, "The workflow")->required();
-  show->footer("A task stands below the last one that it waits for; AFTER has all of them.\n"
-               "Example:\n  overwatch workflow show 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64");
+  auto* show = workflows->add_subcommand("show", "Show a workflow's graph and the status of each task");
+  show->add_option("ID", *id, "Workflow id")->required();
+  show->footer("Each task is shown below its last dependency. The AFTER column lists all of its dependencies.\n"
+               "Example:\n"
+               "  overwatch workflow show 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64");
   runs(show, context, [&context, id] { return show_workflow(context, *id); });
 
   add_cancel_command(workflows, context);

@@ -50,6 +50,10 @@ TEST_F(ManPagesTest, EachCommandHasOneAndTheProgramNamesAll) {
   EXPECT_THAT(page("man1/overwatch.1"), HasSubstr("\\-\\-key\\-file"));
 }
 
+TEST_F(ManPagesTest, CommandsAreListedByTopic) {
+  EXPECT_THAT(page("man1/overwatch.1"), HasSubstr(".SS Tasks\n.TP\n\\fBoverwatch\\-create\\-task\\fR(1)"));
+}
+
 TEST_F(ManPagesTest, AGroupHasAllItsCommandsWithOptionsAndExamples) {
   const auto text = page("man1/overwatch-gates.1");
   EXPECT_THAT(text, HasSubstr(".SS set\n"));

@@ -37,6 +37,14 @@ TEST(UsageTest, NoCommandPrintsTheWholeHelp) {
   EXPECT_THAT(run.out, HasSubstr("Exit codes:"));
 }
 
+TEST(UsageTest, HelpGroupsCommandsByTopic) {
+  const auto help = run_command({"--help"}).out;
+  EXPECT_THAT(help, HasSubstr("\nNode:\n  start "));
+  EXPECT_THAT(help, HasSubstr("\nTasks:\n  create-task "));
+  EXPECT_THAT(help, HasSubstr("\nMonitoring:\n  monitors "));
+  EXPECT_THAT(help, HasSubstr("\nOther:\n  completion ")) << "a new command needs a topic in help_topic";
+}
+
 TEST(UsageTest, EachCommandHasHelpWithAnExample) {
   for (const auto& command : all_commands) {
     const auto run = run_command({command, "--help"});

@@ -148,17 +148,16 @@ exit_code run_doctor(const command_context& context, const setting_options& give
 namespace overwatch::cli {
 
 void add_doctor_command(CLI::App& app, command_context& context) {
-  auto* command =
-    app.add_subcommand("doctor", "Look for what is wrong with a node and its machine, and say the way out");
+  auto* command = app.add_subcommand("doctor", "Diagnose a node and its machine, and suggest fixes");
   auto given = add_setting_options(command);
   auto strict = std::make_shared<bool>(false);
-  command->add_flag("--strict", *strict, "Warnings count as problems: the exit code is 1");
+  command->add_flag("--strict", *strict, "Treat warnings as problems (exit code 1)");
   command->footer(
-    R"(It changes nothing and ends within half a minute, whether the node runs, does not start or is not there.
-Without flags it looks at the node that runs here, or else at the installed service. It takes the flags of `start`:
-with them it says what keeps such a node from starting.
-Exit codes: 0 no problem; 2 the configuration is wrong; 3 no node answers; 4 it refuses to; 5 it answers with an
-error, or not in time; 1 any other problem.
+    R"(Changes nothing and finishes within 30 s, whether or not a node is running.
+By default it examines the local node, or else the installed service. Given the flags of `start`, it explains why
+such a node would not start.
+Exit codes: 0 no problems; 2 invalid configuration; 3 no node is reachable; 4 the node rejected the request;
+5 the node failed or timed out; 1 any other problem.
 Examples:
   overwatch doctor
   overwatch doctor --url http://10.0.0.2:8765

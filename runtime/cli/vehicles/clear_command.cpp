@@ -127,16 +127,18 @@ private:
 
 void add_clear_command(CLI::App* group, command_context& context) {
   auto options = std::make_shared<clear_options>();
-  auto* command = group->add_subcommand("clear", "Clear the codes of a vehicle, after a report and an approval");
-  command->add_option("NAME", options->name, "A vehicle of the node's configuration [its only one]");
-  command->add_flag("--approve", options->approved,
-                    "Approve it at once; else a terminal asks, and a script leaves it to others");
+  auto* command =
+    group->add_subcommand("clear", "Clear a vehicle's trouble codes (DTCs) after a report and an approval");
+  command->add_option("NAME", options->name, "Vehicle name in the node's configuration [the only vehicle]");
+  command->add_flag(
+    "--approve", options->approved,
+    "Approve immediately; otherwise prompt on a terminal, or leave the approval to someone else in a script");
   add_account_options(command, options->who, false);
-  command->footer("A report is stored first. The engine has to be off and the ignition on; nothing is cleared twice.\n"
-                  "It needs a node, which keeps the report.\n"
+  command->footer("Needs a node, which stores a report first. The engine must be off and the ignition on.\n"
+                  "The clear request is never repeated.\n"
                   "Examples:\n"
                   "  overwatch vehicles clear van\n"
-                  "  overwatch vehicles clear van --approve --reason \"coil of cylinder 1 exchanged\"");
+                  "  overwatch vehicles clear van --approve --reason \"replaced ignition coil 1\"");
   runs(command, context, [&context, options] { return clearing{context, *options}.run(); });
 }
 

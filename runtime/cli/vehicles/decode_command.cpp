@@ -21,18 +21,18 @@ void open_entries(std::ifstream& in, const std::string& file) {
 } // namespace
 
 void add_decode_command(CLI::App* group, command_context& context) {
-  auto* command = group->add_subcommand("decode", "What bytes of a vehicle mean; needs neither a node nor an adapter");
+  auto* command = group->add_subcommand("decode", "Decode raw OBD2 responses; needs no node or adapter");
   auto file = std::make_shared<std::string>("-");
-  command->add_option("FILE", *file, "Has one entry per line; without it, or with -: standard input")->type_name("");
+  command->add_option("FILE", *file, "File with one entry per line; omitted or -: standard input")->type_name("");
   command->footer(
-    "An entry is JSON: a question with its answer, or a code as the vehicle sends it. Each gives one line:\n"
+    "Each entry is a JSON object with a request and its response, or a raw trouble code. It prints one line:\n"
     "  {\"cmd\": \"010C\", \"hex\": \"41 0C 1A F8\"}   {\"value\":1726,\"unit\":\"rpm\",\"name\":\"engine_rpm\"}\n"
     "  {\"dtc\": \"0301\"}                          {\"code\":\"P0301\",\"description\":\"...\"}\n"
-    "Null stands for what nobody knows. A line that cannot be read gives an error with its number, the rest goes\n"
-    "on, and the command ends with 1.\n"
+    "Unknown values are null. An invalid line prints an error with its line number; decoding continues, and\n"
+    "the exit code is 1.\n"
     "Examples:\n"
     "  echo '{\"cmd\": \"010C\", \"hex\": \"410C1AF8\"}' | overwatch vehicles decode\n"
-    "  overwatch vehicles decode answers.jsonl");
+    "  overwatch vehicles decode responses.jsonl");
   runs(command, context, [&context, file] {
     std::ifstream opened;
     if (*file != "-")

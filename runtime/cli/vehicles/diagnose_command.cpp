@@ -46,9 +46,9 @@ exit_code diagnose_on_node(const command_context& context, const std::string& ch
 
 void add_diagnose_command(CLI::App* group, command_context& context) {
   auto choice = std::make_shared<vehicle_choice>();
-  auto* command = group->add_subcommand("diagnose", "Read all that a vehicle says: codes, readiness, values");
+  auto* command = group->add_subcommand("diagnose", "Read a vehicle's trouble codes, readiness monitors and values");
   add_vehicle_choice(command, *choice);
-  command->footer("With --json the report alone. The exit code is 1 when the vehicle did not answer.\n"
+  command->footer("--json prints only the report. The exit code is 1 if the vehicle does not respond.\n"
                   "Examples:\n"
                   "  overwatch vehicles diagnose van\n"
                   "  overwatch vehicles diagnose --adapter tcp:127.0.0.1:35000 --json");

@@ -152,21 +152,22 @@ private:
 
 void add_live_command(CLI::App* group, command_context& context) {
   auto options = std::make_shared<live_options>();
-  auto* command = group->add_subcommand("live", "Show chosen values again and again, until Ctrl-C");
+  auto* command = group->add_subcommand("live", "Show live values until Ctrl-C");
   add_vehicle_choice(command, options->which);
-  add_list_option(
-    command, "--values", options->values,
-    "Which: engine_rpm,coolant_temp, as `vehicles values` lists them, or ids such as 010C [the usual ones]", "NAMES")
+  add_list_option(command, "--values", options->values,
+                  "Names from `vehicles values`, such as engine_rpm,coolant_temp, or ids such as 010C [common values]",
+                  "NAMES")
     ->delimiter(',');
-  command->add_option("--every", options->every, "From one reading to the next; 0s: as fast as the vehicle answers")
+  command->add_option("--every", options->every, "Interval between readings; 0s: as fast as the vehicle responds")
     ->type_name("DURATION")
     ->capture_default_str();
-  command->add_option("--for", options->lasting, "End after this time")->type_name("DURATION");
-  command->add_flag("--csv", options->csv, "A line of names, then one for each reading, with times in UTC");
-  command->footer("A table on a terminal, a line for each reading elsewhere; with --json an object per line.\n"
-                  "Examples:\n"
-                  "  overwatch vehicles live van --values engine_rpm,coolant_temp --every 500ms\n"
-                  "  overwatch vehicles live --adapter tcp:127.0.0.1:35000 --for 1m --csv > drive.csv");
+  command->add_option("--for", options->lasting, "Exit after this time")->type_name("DURATION");
+  command->add_flag("--csv", options->csv, "Print CSV: a header, then one row per reading, with times in UTC");
+  command->footer(
+    "Prints a table on a terminal, and otherwise one line per reading. --json prints one object per line.\n"
+    "Examples:\n"
+    "  overwatch vehicles live van --values engine_rpm,coolant_temp --every 500ms\n"
+    "  overwatch vehicles live --adapter tcp:127.0.0.1:35000 --for 1m --csv > drive.csv");
   runs(command, context, [&context, options] {
     return options->which.adapter.empty() ? live_tasks{context, *options}.run() : watch_at_hand(context, *options);
   });

@@ -69,16 +69,15 @@ exit_code play_vehicle(const command_context& context, const play_options& optio
 
 void add_play_command(CLI::App* group, command_context& context) {
   auto options = std::make_shared<play_options>();
-  auto* command =
-    group->add_subcommand("play", "Play a recorded vehicle behind an ELM327 adapter, to try things without a car");
-  command->add_option("FILE", options->file, "The recording; - is standard input")->required();
-  command->add_option("--listen", options->listen, "Where it is reached; port 0 takes a free one")
+  auto* command = group->add_subcommand("play", "Simulate a vehicle and its ELM327 adapter from a recording");
+  command->add_option("FILE", options->file, "Recording file; - reads standard input")->required();
+  command->add_option("--listen", options->listen, "Address to listen on; port 0 selects a free port")
     ->type_name("ADDRESS:PORT")
     ->capture_default_str();
-  command->add_flag("--serial", options->serial, "A pseudo terminal instead, as of an adapter with a cable")
+  command->add_flag("--serial", options->serial, "Use a pseudo-terminal instead, like a serial adapter")
     ->excludes("--listen");
-  command->add_flag("--show", options->show, "Print each line that the adapter is told");
-  command->footer("Recordings, and how one is written: examples/vehicles.\n"
+  command->add_flag("--show", options->show, "Print each command that the adapter receives");
+  command->footer("See examples/vehicles for recordings and their format.\n"
                   "Example:\n"
                   "  overwatch vehicles play examples/vehicles/van.vehicle");
   runs(command, context, [&context, options] { return play_vehicle(context, *options); });

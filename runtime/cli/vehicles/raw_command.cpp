@@ -63,13 +63,12 @@ exit_code ask_on_node(const command_context& context, const raw_options& options
 
 void add_raw_command(CLI::App* group, command_context& context) {
   auto options = std::make_shared<raw_options>();
-  auto* command = group->add_subcommand("raw", "Say lines to an adapter, and print what comes back");
-  command
-    ->add_option("WORDS", options->words, "The vehicle (not with --adapter), and the lines: AT commands and questions")
+  auto* command = group->add_subcommand("raw", "Send raw commands to an adapter and print the responses");
+  command->add_option("WORDS", options->words, "Vehicle name (omit with --adapter), then AT commands and OBD2 requests")
     ->type_name("[NAME] LINE...")
     ->required();
   add_adapter_option(command, options->adapter);
-  command->footer("Only what reads is sent: nothing that changes the vehicle or stays in the adapter.\n"
+  command->footer("Only read-only commands are sent: nothing that changes the vehicle or persists in the adapter.\n"
                   "Examples:\n"
                   "  overwatch vehicles raw van ATRV 010C\n"
                   "  overwatch vehicles raw --adapter serial:/dev/ttyUSB0 ATI 0902");

@@ -83,14 +83,13 @@ exit_code record_vehicle(const command_context& context, const record_options& o
 
 void add_record_command(CLI::App* group, command_context& context) {
   auto options = std::make_shared<record_options>();
-  auto* command = group->add_subcommand("record", "Read a real vehicle, and write what it says to a file for `play`");
-  command->add_option("FILE", options->file, "Is made")->required();
+  auto* command = group->add_subcommand("record", "Record a real vehicle's responses to a file for `play`");
+  command->add_option("FILE", options->file, "Output file")->required();
   add_adapter_option(command, options->adapter);
   command->get_option("--adapter")->required();
-  command->add_option("--for", options->live, "Also live values, for so long")->type_name("DURATION");
-  command->add_flag(
-    "--with-vin", options->with_vin,
-    "With the whole VIN and serial numbers; else zeros stand for what tells it from others of its kind");
+  command->add_option("--for", options->live, "Also record live values for this long")->type_name("DURATION");
+  command->add_flag("--with-vin", options->with_vin,
+                    "Keep the full VIN and serial numbers; by default, the identifying parts are replaced by zeros");
   command->footer("Example:\n"
                   "  overwatch vehicles record --adapter /dev/ttyUSB0 --for 1m my-car.vehicle");
   runs(command, context, [&context, options] { return record_vehicle(context, *options); });

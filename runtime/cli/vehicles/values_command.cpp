@@ -58,11 +58,10 @@ exit_code list_values(const command_context& context, const std::vector<std::str
 } // namespace
 
 void add_values_command(CLI::App* group, command_context& context) {
-  auto* command =
-    group->add_subcommand("values", "The names of all that vehicles measure, as `live` and monitors take them");
+  auto* command = group->add_subcommand("values", "List the value names that `live` and monitors accept");
   auto words = std::make_shared<std::vector<std::string>>();
-  command->add_option("WORD", *words, "Only those that have these words in their name or meaning")->type_name("");
-  command->footer("No vehicle has all of them: `diagnose` shows what yours has.\n"
+  command->add_option("WORD", *words, "Filter by words in the name or description")->type_name("");
+  command->footer("No vehicle supports every value. `diagnose` shows which ones yours does.\n"
                   "Examples:\n"
                   "  overwatch vehicles values\n"
                   "  overwatch vehicles values coolant");

@@ -13,14 +13,14 @@ namespace overwatch::cli {
 void add_adapter_option(CLI::App* command, std::string& place) {
   command
     ->add_option("--adapter", place,
-                 "Speak to the vehicle from here, without a node: tcp:HOST:PORT, serial:/dev/ttyUSB0, "
+                 "Connect to this adapter directly, without a node: tcp:HOST:PORT, serial:/dev/ttyUSB0, "
                  "bluetooth:AA:BB:CC:DD:EE:FF, can:can0. Append ?protocol=N (1 to 9) to use only that OBD2 protocol")
     ->type_name("ADDRESS")
     ->check([](const std::string& address) { return printable(vehicles::fault_of_adapter(address)); });
 }
 
 void add_vehicle_choice(CLI::App* command, vehicle_choice& place) {
-  auto* name = command->add_option("NAME", place.name, "A vehicle of the node's configuration [its only one]");
+  auto* name = command->add_option("NAME", place.name, "Vehicle name in the node's configuration [the only vehicle]");
   add_adapter_option(command, place.adapter);
   command->get_option("--adapter")->excludes(name);
 }

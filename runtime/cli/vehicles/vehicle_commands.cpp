@@ -66,15 +66,14 @@ exit_code list_vehicles(const command_context& context) {
 } // namespace
 
 void add_vehicle_commands(CLI::App& app, command_context& context) {
-  auto* group =
-    add_group(app, context, "vehicles", "Diagnose cars by their OBD2 socket; alone: lists those of the node",
-              [&context] { return list_vehicles(context); });
-  group->footer(
-    "`diagnose`, `live` and `raw` need no node with --adapter; `values`, `decode`, `record` and `play` never do.\n"
-    "Examples:\n"
-    "  overwatch vehicles diagnose van\n"
-    "  overwatch vehicles diagnose --adapter tcp:192.168.0.10:35000");
-  auto* list = group->add_subcommand("list", "The vehicles of the node, and what was read last");
+  auto* group = add_group(app, context, "vehicles", "Diagnose vehicles over OBD2 (default: list)",
+                          [&context] { return list_vehicles(context); });
+  group->footer("`diagnose`, `live` and `raw` need no node with --adapter. `values`, `decode`, `record` and `play` "
+                "never need one.\n"
+                "Examples:\n"
+                "  overwatch vehicles diagnose van\n"
+                "  overwatch vehicles diagnose --adapter tcp:192.168.0.10:35000");
+  auto* list = group->add_subcommand("list", "List the node's vehicles and their latest readings");
   list->footer("Example:\n  overwatch vehicles list");
   runs(list, context, [&context] { return list_vehicles(context); });
   add_diagnose_command(group, context);
