@@ -7,21 +7,19 @@ const std::vector<cleanup_option>& cleanup_options() {
   constexpr int64_t ten_years = 10 * 365 * 86'400LL;
   static const std::vector<cleanup_option> table{
     {"path", "", [](cleanup_rule& r) -> value_ref { return &r.path; }, any_text,
-     "absolute directory under one of maintenance.roots; it stays itself"},
+     "absolute path of a directory under maintenance.roots; the directory itself is never removed"},
     {"glob", "", [](cleanup_rule& r) -> value_ref { return &r.glob; }, any_text,
-     "with * ? [a-z] {a,b}. Without a slash: of a file's name at any depth; with one: of its path below path, where "
-     "**/ "
-     "stands for any directories"},
+     "pattern with * ? [a-z] {a,b}. Without a slash it matches file names at any depth; with one it matches relative "
+     "paths, and **/ matches any directories"},
     {"older-than", "", [](cleanup_rule& r) -> value_ref { return &r.older_than; }, between(0, ten_years),
-     "only files that came or changed before this time, whatever time a copy or an archive brought along; 0: any "
-     "(likewise below)"},
+     "minimum file age, measured from the later of mtime and ctime; 0: any age"},
     {"larger-than-mb", "MiB", [](cleanup_rule& r) -> value_ref { return &r.larger_than_mb; }, between(0, 1'073'741'824),
-     "only files above this size"},
+     "delete only files larger than this; 0: any size"},
     {"keep-newest", "files", [](cleanup_rule& r) -> value_ref { return &r.keep_newest; }, between(0, 100'000),
-     "so many that match glob stay, whatever their age and size: those that came last, and those with the newest "
-     "content"},
+     "always keep this many files that match glob: the most recently arrived, and those with the newest content; 0: "
+     "none"},
     {"directories", "", [](cleanup_rule& r) -> value_ref { return &r.directories; }, one_of({"keep", "remove-empty"}),
-     "whether empty directories that are as old go, too"},
+     "whether to also remove empty directories that meet older-than"},
   };
   return table;
 }
@@ -29,17 +27,18 @@ const std::vector<cleanup_option>& cleanup_options() {
 const std::vector<rotation_option>& rotation_options() {
   static const std::vector<rotation_option> table{
     {"path", "", [](rotation_rule& r) -> value_ref { return &r.path; }, any_text,
-     "absolute directory under one of maintenance.roots"},
+     "absolute path of a directory under maintenance.roots"},
     {"glob", "", [](rotation_rule& r) -> value_ref { return &r.glob; }, any_text,
-     "of names in the directory itself, with * ? [a-z] {a,b}"},
+     "pattern with * ? [a-z] {a,b} for file names directly in the directory"},
     {"max-mb", "MiB", [](rotation_rule& r) -> value_ref { return &r.max_mb; }, between(0, 1'048'576),
-     "a file with this much content is rotated, without holes; 0: every one that is not empty"},
+     "size at which a file is rotated, not counting sparse holes; 0: every non-empty file"},
     {"max-files", "files", [](rotation_rule& r) -> value_ref { return &r.max_files; }, between(1, 1000),
-     "rotated files that are kept of each; files of other programs are neither counted nor touched"},
+     "number of rotated files to keep per log; files rotated by other programs are neither counted nor changed"},
     {"compress", "", [](rotation_rule& r) -> value_ref { return &r.compress; }, one_of({"zstd", "gzip", "none"}),
-     "how rotated files are packed; with rename the newest one is not, as its writer may not be done with it"},
+     "compression of rotated files; with rename, the newest stays uncompressed because it may still be written"},
     {"method", "", [](rotation_rule& r) -> value_ref { return &r.method; }, one_of({"rename", "copytruncate"}),
-     "copytruncate: for a writer that never opens its file again; lines written between copy and cut are lost"},
+     "use copytruncate if the writer never reopens its file; lines written between the copy and the truncation are "
+     "lost"},
   };
   return table;
 }

@@ -7,26 +7,25 @@ const std::vector<mcp_option>& mcp_options() {
   using server = mcp_server_settings;
   static const std::vector<mcp_option> table{
     {"argv", "", [](server& s) -> value_ref { return &s.argv; }, secret_text,
-     "program and arguments of a server that speaks on its standard input and output; it is started with the node, and "
-     "again when it ends"},
+     "program and arguments of a stdio server; it starts with the node and is restarted if it exits"},
     {"environment", "", [](server& s) -> value_ref { return &s.environment; }, secret_text,
-     "of argv: variables it gets beside PATH, HOME and LANG; nothing of the node's own environment"},
+     "with argv: variables to set in addition to PATH, HOME and LANG; the node's environment is not inherited"},
     {"directory", "", [](server& s) -> value_ref { return &s.directory; }, any_text,
-     "of argv: working directory; empty: a new temporary one, removed afterwards"},
+     "with argv: working directory; empty: a temporary directory that is removed afterwards"},
     {"user", "", [](server& s) -> value_ref { return &s.user; }, any_text,
-     "of argv: run as this user; the node must be root then; empty: the node's own"},
+     "with argv: user to run as, which requires the node to run as root; empty: the node's user"},
     {"url", "", [](server& s) -> value_ref { return &s.url; }, secret_text,
-     "where a server is reached that speaks HTTP, instead of argv: https://host/mcp. Never shown: it may have a key"},
+     "URL of an HTTP server, instead of argv: https://host/mcp. Never displayed, because it may contain a secret"},
     {"token", "", [](server& s) -> value_ref { return &s.token; }, secret_text,
-     "of url: sent as Authorization: Bearer; never shown"},
+     "with url: token sent as Authorization: Bearer; never displayed"},
     {"token-file", "", [](server& s) -> value_ref { return &s.token_file; }, any_text,
-     "of url: file with the token, instead; read for each connection"},
+     "with url: file that contains the token, instead of token; read for each connection"},
     {"ca-file", "", [](server& s) -> value_ref { return &s.ca_file; }, any_text,
-     "of url: certificates (PEM) of who vouches for the server; empty: those that this machine trusts"},
+     "with url: CA certificates (PEM) for verifying the server; empty: the system trust store"},
     {"tools", "", [](server& s) -> value_ref { return &s.tools; }, any_text,
-     "tools that run tasks, as tool = task type; empty: all of them, 64 at most, as mcp.SERVER.TOOL"},
+     "tools to run as tasks, as tool = task type; empty: all tools, up to 64, as mcp.SERVER.TOOL"},
     {"slots", "calls", [](server& s) -> value_ref { return &s.slots; }, between(1, 256),
-     "calls of one tool at once; more tasks wait"},
+     "maximum concurrent calls per tool; further tasks wait"},
   };
   return table;
 }

@@ -43,14 +43,15 @@ std::string help_text(const option& which) {
 
 std::string options_reference() {
   std::string result =
-    "Every option has a variable `OVERWATCH_<SECTION>_<OPTION>` (`http.port`: `OVERWATCH_HTTP_PORT`); an empty "
-    "one counts as not set. Options marked \"live\" change with `PUT /config` under the names below "
-    "(`{\"tasks.retention\": \"12h\"}`); these and those marked \"reload\" change in the file with "
-    "`overwatch config reload`, the others with a restart.\n\n"
-    "A list is the same in every form: `--backup-roots /a --backup-roots /b`, `/a,/b` in a flag or a variable, and "
-    "`[\"/a\", \"/b\"]` there or in the file. A comma within a path or in the brackets of a pattern separates nothing. "
-    "Maps likewise: `--node-labels disk=ssd,rack=7`, or `{ disk = \"ssd\", rack = \"7\" }`. Durations are `30s`, `5m`, "
-    "`1h30m`, `2d`, or a number of seconds.\n";
+    "Every option has an environment variable `OVERWATCH_<SECTION>_<OPTION>` (`http.port`: `OVERWATCH_HTTP_PORT`); an "
+    "empty variable is ignored. Options marked \"live\" can be changed with `PUT /config` (`{\"tasks.retention\": "
+    "\"12h\"}`). For those marked \"live\" or \"reload\", `overwatch config reload` applies changes to the file. All "
+    "others need a restart.\n"
+    "\n"
+    "To give a list, repeat the flag (`--backup-roots /a --backup-roots /b`), write `/a,/b` in a flag or variable, or "
+    "write `[\"/a\", \"/b\"]` there or in the file. A comma inside a path or a pattern's brackets is not a separator. "
+    "Maps work the same way: `--node-labels disk=ssd,rack=7` or `{ disk = \"ssd\", rack = \"7\" }`. Durations are "
+    "`30s`, `5m`, `1h30m`, `2d` or a number of seconds.\n";
   std::string section;
   for (auto& one : options()) {
     if (section_of(one.name) != section) {
