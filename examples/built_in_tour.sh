@@ -39,22 +39,22 @@ show_backup() {
   printf 'changed\n' >>"$data_dir/node.site/index.html"
   run backup create || unexpected+=("the second backup failed")
   run backup list || unexpected+=("the backups cannot be listed")
-  run backup verify || unexpected+=("the backups are not whole")
+  run backup verify || unexpected+=("the backups failed verification")
   run backup restore --target "$scratch/restored" || unexpected+=("the backup cannot be restored")
   if diff -r -- "$data_dir/node.site" "$scratch/restored$data_dir/node.site" &&
     diff -r -- "$root/messages" "$scratch/restored$root/messages"; then
-    printf '\nWhat was restored is what was backed up.\n'
+    printf '\nThe restored files match the originals.\n'
   else
-    unexpected+=("what was restored is not what was backed up")
+    unexpected+=("the restored files differ from the originals")
   fi
 }
 
 show_maintenance() {
   run maintenance run --dry-run --action cleanup || unexpected+=("the dry run of maintenance failed")
-  [[ -e $scratch/cache/upload.part ]] || unexpected+=("a dry run has removed a file")
+  [[ -e $scratch/cache/upload.part ]] || unexpected+=("the dry run removed a file")
   run maintenance run || unexpected+=("maintenance failed")
   [[ ! -e $scratch/cache/upload.part ]] || unexpected+=("an old file was not cleaned up")
-  [[ -e $scratch/cache/photo.jpg ]] || unexpected+=("a file was removed that no rule names")
+  [[ -e $scratch/cache/photo.jpg ]] || unexpected+=("cleanup removed a file that no rule matches")
 }
 
 # A directory with two mistakes, which the scan must find.
@@ -62,5 +62,5 @@ show_security() {
   local findings
   run security scan --check files --path "$scratch/secrets" --fail-on never || unexpected+=("the security scan failed")
   findings=$("$overwatch" --url "$url" --json security) || findings=
-  [[ $findings == *server.pem* && $findings == *open.txt* ]] || unexpected+=("the scan has not found what was planted")
+  [[ $findings == *server.pem* && $findings == *open.txt* ]] || unexpected+=("the scan missed the planted problems")
 }

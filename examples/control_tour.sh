@@ -24,10 +24,10 @@ show_rollback() {
   local before
   before=$(site)
   printf '\nBefore:\n%s\n' "$before"
-  follow "command that damages" failed "damage the site" --payload '{"command": "damage"}' \
+  follow "failed and rolled back" failed "damage the site" --payload '{"command": "damage"}' \
     --snapshot-file "$data_dir/node.site"
   printf '\nAfter it failed:\n%s\n' "$(site)"
-  [[ $(site) == "$before" ]] || unexpected+=("the damaged files were not put back")
+  [[ $(site) == "$before" ]] || unexpected+=("the damaged files were not restored")
 }
 
 # A change that succeeded, and is undone all the same.
@@ -44,7 +44,7 @@ show_gate() {
   run gates close release --reason "freeze" || unexpected+=("the gate cannot be closed")
   submit "release" --type noop --gate release --on-closed-gate wait
   local waiting=$task
-  run why "$waiting" || unexpected+=("why does not explain task $waiting")
+  run why "$waiting" || unexpected+=("overwatch why failed for task $waiting")
   run gates open release --reason "the freeze is over" || unexpected+=("the gate cannot be opened")
   judge "waited for a gate" "$waiting" completed
 }
@@ -61,8 +61,8 @@ WORKFLOW
 
 show_schedule() {
   run schedules set nightly --cron "30 2 * * mon-fri" --time-zone Europe/Berlin --type system_health ||
-    unexpected+=("the schedule was refused")
-  run schedules next nightly || unexpected+=("the schedule has no next times")
+    unexpected+=("the schedule was rejected")
+  run schedules next nightly || unexpected+=("the schedule has no upcoming runs")
   run rules || unexpected+=("the rules cannot be listed")
 }
 
@@ -74,7 +74,7 @@ run_batch() {
     curl --silent --show-error --fail-with-body --data-binary @- -H 'Content-Type: application/x-ndjson' \
       "$api/tasks/batch" >"$data_dir/node.out" ||
     {
-      unexpected+=("the batch was refused: $(head -c 500 "$data_dir/node.out")")
+      unexpected+=("the batch was rejected: $(head -c 500 "$data_dir/node.out")")
       return 0
     }
   while
@@ -88,7 +88,7 @@ run_batch() {
     grep -o '"task_type": *"noop"' | wc -l || true)
   rm -f -- "$data_dir/node.out"
   # EPOCHREALTIME has six digits behind its point (or comma): without it, microseconds.
-  printf '%d of %d tasks were stored on disk, run and completed in %d ms, submitting included\n' \
+  printf '%d of %d tasks were submitted, stored durably and completed in %d ms\n' \
     "$completed" "$batch_size" $(((${end//[.,]/} - ${begin//[.,]/}) / 1000))
   summary+=("$(printf '%-28s %-10s %8s   %s' "$batch_size tasks in one request" "$completed done" "-" "tag $tag")")
   ((completed == batch_size)) || unexpected+=("$completed of $batch_size tasks of the batch completed")

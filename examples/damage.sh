@@ -15,5 +15,5 @@ mkdir -p -- junk
 printf 'left behind\n' >junk/file
 chmod 777 .
 echo "now the directory holds: $(find . -type f | sort | tr '\n' ' ')"
-echo "and here it fails" >&2
+echo "failing on purpose" >&2
 exit 1

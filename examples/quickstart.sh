@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
-# The tour: builds Overwatch, starts a node, gives it work of every kind, and shows what happens.
+# Builds Overwatch, starts a node and runs a tour of its features.
 #
 #   examples/quickstart.sh [--once] [--port N] [--data-dir DIR]
 #
-#   --once           stop the node at the end; exit 0 when all tasks ended as they should, 1 otherwise
-#   --port N         where the node listens on 127.0.0.1 (default 8765)
-#   --data-dir DIR   where the node keeps its data (default: a new directory; one in use goes on where it was)
-#   --help           this text
+#   --once           stop the node at the end; exit 0 if every task finished as expected, otherwise 1
+#   --port N         port to listen on at 127.0.0.1 (default: 8765)
+#   --data-dir DIR   the node's data directory (default: a new one; an existing one keeps its data)
+#   --help           show this help
 #
-# Installs the Debian packages that are missing (as root, or with sudo) and asks nothing. Without --once the node
+# Installs missing Debian packages (as root, or with sudo) without prompting. Without --once, the node
 # stays in the foreground until Ctrl-C.
 set -euo pipefail
 
@@ -95,7 +95,7 @@ snapshots {
 }
 commands {
   hello {
-    description = "greets"
+    description = "prints a greeting"
     argv = ["/bin/echo", "hello from overwatch"]
   }
   inventory {
@@ -147,12 +147,12 @@ start_node() {
   node_pid=$!
   local deadline=$((SECONDS + start_limit))
   until curl --silent --fail --max-time 2 --output /dev/null "$api/health/ready"; do
-    kill -0 "$node_pid" 2>/dev/null || fail "the node did not start. The end of its log:
+    kill -0 "$node_pid" 2>/dev/null || fail "the node did not start. Last lines of its log:
 $(tail -n 15 "$data_dir/node.log" 2>/dev/null)"
     ((SECONDS < deadline)) || fail "the node is not ready after $start_limit s; its log is $data_dir/node.log"
     sleep 0.1
   done
-  printf 'It listens on %s; its data and its log are in %s\n' "$url" "$data_dir"
+  printf 'The node is listening on %s. Its data and log are in %s\n' "$url" "$data_dir"
 }
 
 # -- tasks -------------------------------------------------------------------
@@ -173,10 +173,10 @@ run() {
 submit() {
   local output
   task=
-  output=$(run create-task "$@") || fail "the node refused a task:
+  output=$(run create-task "$@") || fail "the node rejected a task:
 $output"
   printf '%s\n' "$output"
-  [[ $output =~ task[[:space:]]([0-9a-f-]{36}) ]] || fail "no task id in this answer"
+  [[ $output =~ task[[:space:]]([0-9a-f-]{36}) ]] || fail "no task id in the output"
   task=${BASH_REMATCH[1]}
 }
 
@@ -219,7 +219,7 @@ follow() {
   local name=$1 expected=$2 output=$data_dir/node.out
   shift 2
   run create-task "$@" --follow | tee "$output" || true # the exit code says how it ended; judge asks the node
-  [[ $(<"$output") =~ task[[:space:]]([0-9a-f-]{36}) ]] || fail "no task id in this answer"
+  [[ $(<"$output") =~ task[[:space:]]([0-9a-f-]{36}) ]] || fail "no task id in the output"
   judge "$name" "${BASH_REMATCH[1]}" "$expected"
   rm -f -- "$output"
 }
@@ -251,67 +251,67 @@ show_python() {
 }
 
 tour() {
-  title "1. A thousand at once"
+  title "1. Submit 1,000 tasks in one request"
   run_batch
 
-  title "2. A check of this machine, urgent"
-  follow "check of this machine" completed "check this machine" --type system_health --priority high
+  title "2. Run a high-priority health check"
+  follow "health check" completed "check this machine" --type system_health --priority high
 
-  title "3. A measured profile of this machine"
-  follow "profile of this machine" completed "measure this machine" --type performance_check
+  title "3. Measure this machine's performance"
+  follow "performance check" completed "measure this machine" --type performance_check
 
-  title "4. A program of yours: a command that the node's configuration names"
+  title "4. Run your own program as a named command"
   follow "named command" completed "count the sources" --payload '{"command": "inventory"}'
 
-  title "5. One that fails, and is tried again after a growing delay"
+  title "5. Retry a failing task with exponential backoff"
   follow "command that fails twice" completed "third time lucky" --payload '{"command": "third_time_lucky"}' \
     --max-attempts 5 --backoff exponential:500ms:5s
 
-  title "6. One that is due in three seconds; ask why it does not run yet"
+  title "6. Delay a task by three seconds and ask why it is waiting"
   submit "check later" --type system_health --at +3s
   local later=$task
-  run why "$later" || unexpected+=("why does not explain task $later")
+  run why "$later" || unexpected+=("overwatch why failed for task $later")
   judge "scheduled check" "$later" completed
   run logs "$later" || unexpected+=("the log of task $later cannot be read")
 
-  title "7. One that is stopped while it runs"
+  title "7. Cancel a running task"
   submit "count for ten minutes" --payload '{"command": "count_slowly"}'
   local slow=$task
   wait_until_running "$slow"
   run cancel "$slow" || unexpected+=("task $slow cannot be cancelled")
   judge "cancelled command" "$slow" cancelled
 
-  title "8. One that damages files and fails: what it changed is put back"
+  title "8. Roll back the file changes of a failed task"
   show_rollback
 
-  title "9. One that succeeds, and is undone on request"
+  title "9. Undo a completed task"
   show_undo
 
-  title "10. One that waits until a gate is opened"
+  title "10. Hold a task until a gate opens"
   show_gate
 
-  title "11. A workflow: a graph of tasks as one thing"
+  title "11. Run a workflow of dependent tasks"
   show_workflow
 
-  title "12. Tasks that come by themselves: a schedule, and the rules that ship"
+  title "12. Create a schedule and list the built-in rules"
   show_schedule
 
-  title "13. A backup of real directories: made twice, verified, restored, compared"
+  title "13. Back up directories twice, then verify, restore and compare"
   show_backup
 
-  title "14. Maintenance: what would be done, then done"
+  title "14. Run maintenance, starting with a dry run"
   show_maintenance
 
-  title "15. A security scan of a directory with two mistakes"
+  title "15. Scan a directory that has two security problems"
   show_security
 
-  title "16. A service that dies: noticed, started again, checked, and the story of it"
+  title "16. Detect a dead service, repair it and show the alert's timeline"
   show_repair
 
-  title "17. A car with a fault: read, looked after, and its code cleared"
+  title "17. Diagnose and monitor a simulated car, then clear its trouble code"
   show_vehicle
 
-  title "18. Your own handlers: a Python worker and a program that submits to it"
+  title "18. Run your own handlers with a Python worker and client"
   show_python
 }
 
@@ -321,18 +321,18 @@ print_summary() {
   printf -v directory '%q' "$data_dir"
   shown=$program
   [[ $port == 8765 ]] || shown+=" --url $url"
-  title "What happened"
+  title "Summary"
   printf '%-28s %-10s %8s   %s\n' "task" "status" "seconds" "id"
   for line in "${summary[@]}"; do
     printf '%s\n' "$line"
   done
   if ((${#unexpected[@]} > 0)); then
-    title "Not as expected"
+    title "Unexpected results"
     printf -- '- %s\n' "${unexpected[@]}"
   fi
   [[ $once == no ]] || return 0
-  title "Go on"
-  printf 'In a browser %s shows all of this. The data and the log of the node are in %s.\n\n' "$url" "$data_dir"
+  title "Next steps"
+  printf 'The web UI is at %s. The data directory, with the node log, is %s.\n\n' "$url" "$data_dir"
   printf '  %s\n' \
     "$shown list-tasks" \
     "$shown watch" \
@@ -340,7 +340,7 @@ print_summary() {
     "curl $api/status" \
     "curl -X POST $api/tasks/health-check" \
     "curl -N $api/events"
-  printf '\nCtrl-C stops the node. What it stored is there when it starts again:\n\n  %s\n' \
+  printf '\nCtrl-C stops the node. To start it again with the same data:\n\n  %s\n' \
     "$program start --config-file $directory/node.conf --data-dir $directory --http 127.0.0.1:$port"
 }
 
@@ -385,7 +385,7 @@ fi
 readonly url=http://127.0.0.1:$port
 readonly api=$url/api/overwatch
 
-port_is_taken && fail "port $port is taken: another program listens on 127.0.0.1:$port. Take another one: --port 18765"
+port_is_taken && fail "another program is listening on 127.0.0.1:$port. Choose a different port, such as --port 18765"
 
 trap stop_node EXIT
 trap 'exit 130' INT TERM HUP
@@ -398,13 +398,13 @@ print_summary
 if [[ $once == yes ]]; then
   stop_node
   if ((${#unexpected[@]} > 0)); then
-    printf '\nThe data and the log of the node are kept in %s\n' "$data_dir"
+    printf '\nThe data and the node log are kept in %s\n' "$data_dir"
     exit 1
   fi
   if [[ $new_data_dir == yes ]]; then
     rm -rf -- "$data_dir" "$scratch"
   fi
-  printf '\nAll tasks ended as they should.\n'
+  printf '\nAll tasks finished as expected.\n'
   exit 0
 fi
 
@@ -414,7 +414,7 @@ status=0
 wait "$node_pid" || status=$? # also returns when a signal came
 if [[ $stopping == no ]]; then
   node_pid=
-  ((status == 0)) || fail "the node ended by itself with exit code $status; its log is $data_dir/node.log"
+  ((status == 0)) || fail "the node exited unexpectedly with code $status; its log is $data_dir/node.log"
   printf '\nThe node was stopped.\n'
   exit 0
 fi

@@ -30,8 +30,8 @@ show_repair() {
   run create-task "open the shop" --payload '{"command": "start_shop"}' --follow ||
     unexpected+=("the shop was not started")
   run monitors add shop --kind process --target "$data_dir/node.shop.pid" --option by=pid-file --every 1s \
-    --repair start_shop --check-after 1s || unexpected+=("the monitor was refused")
-  await_answer monitors/shop '"status":"healthy","resources":[{' || unexpected+=("the shop is not seen")
+    --repair start_shop --check-after 1s || unexpected+=("the monitor was rejected")
+  await_answer monitors/shop '"status":"healthy","resources":[{' || unexpected+=("the monitor does not report the shop as healthy")
 
   victim=$(<"$data_dir/node.shop.pid")
   printf '\n$ kill -KILL %d\n' "$victim"
@@ -42,7 +42,7 @@ show_repair() {
     return 0
   fi
   id=$(curl --silent --max-time 5 "$api/alerts?state=resolved&monitor=shop&limit=1" | field id)
-  run alerts show "$id" || unexpected+=("the story of alert $id cannot be told")
-  kill -0 "$(<"$data_dir/node.shop.pid")" 2>/dev/null || unexpected+=("the shop does not run")
+  run alerts show "$id" || unexpected+=("alert $id cannot be shown")
+  kill -0 "$(<"$data_dir/node.shop.pid")" 2>/dev/null || unexpected+=("the shop is not running")
   summary+=("$(printf '%-28s %-10s %8d   %s' "killed service" "repaired" $((SECONDS - begin)) "$id")")
 }

@@ -4,7 +4,7 @@
 set -euo pipefail
 
 if ((OVERWATCH_ATTEMPT < 3)); then
-  printf 'attempt %d: what I need is not there yet\n' "$OVERWATCH_ATTEMPT" >&2
+  printf 'attempt %d: a dependency is not available yet\n' "$OVERWATCH_ATTEMPT" >&2
   exit 1
 fi
 printf '{"attempts_needed": %d}\n' "$OVERWATCH_ATTEMPT"

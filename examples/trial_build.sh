@@ -13,9 +13,9 @@ build_trial() {
   local jobs
   jobs=$("$root/config/build_jobs.sh")
   if [[ -x $overwatch ]]; then
-    printf 'Compiling what has changed.\n'
+    printf 'Compiling changed files.\n'
   else
-    printf 'Compiling a node for trials with %d processes: about %d minutes the first time, seconds later.\n' \
+    printf 'Compiling an unoptimized build with %d jobs: about %d minutes the first time, seconds afterwards.\n' \
       "$jobs" $(((compile_minutes + jobs - 1) / jobs))
   fi
   export CCACHE_BASEDIR=$root CCACHE_NOHASHDIR=true # other copies of the tree use the same entries

@@ -16,7 +16,7 @@ start_van() {
   van_pid=$!
   until [[ $(<"$data_dir/node.van") =~ tcp:127\.0\.0\.1:[0-9]+ ]]; do
     if ! kill -0 "$van_pid" 2>/dev/null || ((SECONDS >= deadline)); then
-      fail "the van cannot be played"
+      fail "the simulated van did not start"
     fi
     sleep 0.1
   done
@@ -33,7 +33,7 @@ stop_van() {
 vehicle_config() {
   cat <<CONF
 vehicles {
-  van { adapter = $(quoted "$van_adapter"), description = "played, not real" }
+  van { adapter = $(quoted "$van_adapter"), description = "simulated" }
 }
 CONF
 }
@@ -42,16 +42,16 @@ show_vehicle() {
   local begin=$SECONDS report
   run vehicles diagnose van || unexpected+=("the van cannot be read")
   report=$("$overwatch" --url "$url" --json vehicles diagnose van) || report=
-  [[ $report == *P0301* ]] || unexpected+=("the code of the van was not read")
+  [[ $report == *P0301* ]] || unexpected+=("the van's trouble code was not read")
   run vehicles live van --values coolant_temp,battery_voltage --every 500ms --for 2s ||
     unexpected+=("the values of the van cannot be read")
 
   # Each stored code is an alert, which ends when the code is cleared.
-  run monitors add van --kind vehicle --target van --every 2s || unexpected+=("the monitor of the van was refused")
-  await_answer 'alerts?state=open&monitor=van' P0301 || unexpected+=("the code of the van raised no alert")
+  run monitors add van --kind vehicle --target van --every 2s || unexpected+=("the van's monitor was rejected")
+  await_answer 'alerts?state=open&monitor=van' P0301 || unexpected+=("the van's trouble code raised no alert")
   run alerts || true
-  run vehicles clear van --approve --reason "new ignition coil" || unexpected+=("the codes of the van were not cleared")
-  await_answer 'alerts?state=resolved&monitor=van' P0301 || unexpected+=("the alert did not end with its code")
+  run vehicles clear van --approve --reason "new ignition coil" || unexpected+=("the van's trouble codes were not cleared")
+  await_answer 'alerts?state=resolved&monitor=van' P0301 || unexpected+=("clearing the trouble code did not resolve the alert")
   run monitors remove van || unexpected+=("the monitor of the van cannot be removed")
   summary+=("$(printf '%-28s %-10s %8d   %s' "car with a fault" "cleared" $((SECONDS - begin)) "$van_adapter")")
 }
