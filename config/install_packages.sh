@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
-# Installs the Debian 12 packages that Overwatch needs and this machine lacks. Asks nothing.
+# Installs the missing Debian 12 packages that Overwatch needs, without prompting.
 #
-#   config/install_packages.sh          what a build and a node need
-#   config/install_packages.sh trial    the same, and the faster compiler of a trial build
-#   config/install_packages.sh release  the same as the first, and the source of RocksDB: for what users run
-#   config/install_packages.sh package  the same as the first, and what makes Debian packages
-#   config/install_packages.sh tests    the same, and what the tests need
-#   config/install_packages.sh tidy     the same as tests, and the linters
+#   config/install_packages.sh          build and runtime dependencies
+#   config/install_packages.sh trial    those, plus the quickstart's faster compiler and Python
+#   config/install_packages.sh release  those, plus the RocksDB source for a release build
+#   config/install_packages.sh package  those, plus the Debian packaging tools
+#   config/install_packages.sh tests    those, plus the test dependencies
+#   config/install_packages.sh tidy     like tests, plus the linters
 #
-# Exit codes: 0 everything is there; 1 something is missing and could not be installed; 2 wrong usage.
+# Exit codes: 0 everything is installed; 1 a package could not be installed; 2 invalid arguments.
 set -euo pipefail
 
 # Seconds to wait for another program that holds apt's lock.
@@ -77,7 +77,7 @@ find_root() {
   elif [[ -t 0 ]]; then
     as_root=(sudo) # sudo itself may ask for the password, once
   else
-    fail "these packages are missing and sudo wants a password: $*. Run: sudo apt-get install $*"
+    fail "these packages are missing and sudo requires a password: $*. Run: sudo apt-get install $*"
   fi
 }
 
@@ -167,7 +167,7 @@ add_backports() {
   local source extension=sources
   source=$(backports) || return 1
   [[ $source != deb\ * ]] || extension=list
-  printf 'install_packages: adding backports, where %s %s is\n' "$raft_package" "$raft_version" >&2
+  printf 'install_packages: adding the backports repository for %s %s\n' "$raft_package" "$raft_version" >&2
   printf '%s\n' "$source" |
     "${as_root[@]}" tee "/etc/apt/sources.list.d/overwatch-backports.$extension" >/dev/null
 }
@@ -212,8 +212,8 @@ has_source() {
   find_root "the source of $1"
   fetch_source "$1" "$2" || true # what counts is what is there afterwards
   [[ -e $2/$3 ]] && return 0
-  printf 'install_packages: could not fetch the source package %s of Debian 12; apt-get says why, above. %s\n' "$1" \
-    "By hand: unpack what apt-get source $1 gives as $2" >&2
+  printf 'install_packages: could not fetch the source package %s of Debian 12; see the apt-get output above. %s\n' "$1" \
+    "To do it manually, run apt-get source $1 and move the unpacked directory to $2" >&2
   return 1
 }
 
@@ -256,7 +256,7 @@ main() {
     install "${missing[@]}" || true # what counts is what is there afterwards
     mapfile -t missing < <(missing_of "${missing[@]}")
     ((${#missing[@]} == 0)) ||
-      fail "could not install: ${missing[*]}. They are packages of Debian 12 (bookworm, main); apt-get says why, above."
+      fail "could not install: ${missing[*]}. They are in Debian 12 (bookworm, main); see the apt-get output above."
   fi
 
   if ! raft_is_installed; then
@@ -269,7 +269,7 @@ main() {
 
   has_source civetweb "$civetweb_directory" src/civetweb.c || exit 1
   if [[ ${1:-} == release ]]; then
-    has_source rocksdb "$rocksdb_directory" include/rocksdb/db.h || printf 'install_packages: the node will be slower\n' >&2
+    has_source rocksdb "$rocksdb_directory" include/rocksdb/db.h || printf 'install_packages: without the RocksDB source, the node will be slower\n' >&2
   fi
 
   ((${#optional[@]} > 0)) || return 0

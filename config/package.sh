@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
-# Makes Debian packages: `overwatch` (the node as a service, and the command line), `liboverwatch-dev` (for C++ programs
-# that attach), and the debug symbols of the former apart. Prints their paths.
+# Builds the Debian packages `overwatch` (the service and command line), its debug symbols, and `liboverwatch-dev`
+# (for C++ clients and workers). Prints their paths.
 #
 #   config/package.sh [--build DIR] [--output DIR] [--version VERSION]
 #
-#   --build DIR         package what was built there (default: builds what users run, in .build/package)
-#   --output DIR        where the packages go (default: .build/packages)
-#   --version VERSION   of the packages (default: that of the tree, with the time of its newest commit or change)
-#   --help              this text
+#   --build DIR         package an existing build (default: make a release build in .build/package)
+#   --output DIR        output directory (default: .build/packages)
+#   --version VERSION   package version (default: the project version plus the time of the last commit or change)
+#   --help              show this help
 #
-# Installs the Debian packages that are missing (as root, or with sudo) and asks nothing.
+# Installs missing Debian packages (as root, or with sudo) without prompting.
 set -euo pipefail
 
 root=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.." && pwd)
@@ -42,7 +42,7 @@ find_time() {
 find_version() {
   local project
   project=$(sed -n 's/^project(overwatch VERSION \([0-9.]*\).*/\1/p' "$root/CMakeLists.txt")
-  [[ -n $project ]] || fail "CMakeLists.txt names no version"
+  [[ -n $project ]] || fail "no version found in CMakeLists.txt"
   printf '%s+%s' "$project" "$(date --utc --date="@$SOURCE_DATE_EPOCH" +%Y%m%d%H%M%S)"
 }
 
@@ -55,7 +55,7 @@ compile() {
   export DEB_BUILD_MAINT_OPTIONS="hardening=+bindnow reproducible=-fixfilepath,-fixdebugpath"
   flags="-g1 $(dpkg-buildflags --get CXXFLAGS | sed 's/-g //') $(dpkg-buildflags --get CPPFLAGS)"
   linker_flags=$(dpkg-buildflags --get LDFLAGS)
-  printf 'package: compiling with %d processes in %s\n' "$jobs" "$build" >&2
+  printf 'package: compiling with %d jobs in %s\n' "$jobs" "$build" >&2
   export CCACHE_BASEDIR=$root CCACHE_NOHASHDIR=true # other copies of the tree use the same entries
   cmake -S "$root" --preset release -B "$build" -DCMAKE_INSTALL_PREFIX=/usr "-DCMAKE_C_FLAGS=$flags" \
     "-DCMAKE_CXX_FLAGS=$flags" "-DCMAKE_EXE_LINKER_FLAGS=$linker_flags" -DCMAKE_EXE_LINKER_FLAGS_RELEASE= >/dev/null
@@ -77,7 +77,7 @@ overwatch ($version) bookworm; urgency=medium
 CHANGES
   if ! (cd "$stage/tree" && OVERWATCH_BUILD=$build dpkg-buildpackage --build=binary --no-sign) >"$stage/log" 2>&1; then
     tail -n 30 "$stage/log" >&2
-    fail "the packages could not be made; what is above says why"
+    fail "could not build the packages; see the output above"
   fi
 }
 
@@ -122,7 +122,7 @@ if [[ -z $build ]]; then
   compile
 else
   build=$(cd -- "$build" && pwd) || exit 1
-  [[ -x $build/runtime/overwatch ]] || fail "$build has no program runtime/overwatch: was it built?"
+  [[ -x $build/runtime/overwatch ]] || fail "$build does not contain runtime/overwatch; build it first"
 fi
 mkdir -p -- "$output"
 output=$(cd -- "$output" && pwd)
