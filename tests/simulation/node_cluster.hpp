@@ -77,7 +77,8 @@ private:
   void set_up_monitors();
   void change_monitored(bool lasting);
   void disturb_monitoring();
-  void await_notifications();
+  void block_all_slots();
+  void await_notifications(const std::vector<std::pair<std::string, std::string>>& expected); ///< receiver and id
 
   simulated_node& add_node(const std::string& name, std::vector<std::string> known);
   bool may_lose_a_disk() const;

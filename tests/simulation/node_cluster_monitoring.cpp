@@ -118,12 +118,21 @@ void node_cluster::disturb_monitoring() {
   }
 }
 
-void node_cluster::await_notifications() {
-  const std::vector<std::pair<std::string, std::string>> expected{{"mail", monitored::site},
-                                                                  {"mail", monitored::app},
-                                                                  {"mail", monitored::orders},
-                                                                  {"mail", monitored::backup},
-                                                                  {"pager", monitored::orders}};
+// For longer than a notification may take.
+void node_cluster::block_all_slots() {
+  submit_request blockers;
+  for (size_t i = 0; i < nodes_.size() * 2 * slots_of_pool; ++i) {
+    auto spec = std::make_shared<task_spec>();
+    spec->name = "blocker";
+    spec->task_type = i % 2 == 0 ? "work" : "drill";
+    blockers.tasks.push_back({std::move(spec), std::make_shared<const std::string>("{}")});
+  }
+  ask_until_done<submit_reply>(blockers);
+  for (auto end = world_.time.now() + 15 * one_second; world_.time.now() < end;)
+    advance();
+}
+
+void node_cluster::await_notifications(const std::vector<std::pair<std::string, std::string>>& expected) {
   auto is_missing = [this](const auto& x) { return !world_.health->knows_of_failure(x.first, x.second); };
   for (auto end = world_.time.now() + until_notified;; advance()) {
     auto missing = std::find_if(expected.begin(), expected.end(), is_missing);
@@ -151,7 +160,17 @@ cluster_report node_cluster::run_monitoring() {
   world_.health->set_broken(monitored::app, true);
   if (!*orders_broken_)
     ask_until_done<resources_state_reply>(orders_value("waiting", 2 * too_many_orders, world_.time.now()));
-  await_notifications();
+  await_notifications({{"mail", monitored::site},
+                       {"mail", monitored::app},
+                       {"mail", monitored::orders},
+                       {"mail", monitored::backup},
+                       {"pager", monitored::orders}});
+  block_all_slots();
+  push_metrics_request late{{{"custom", "invoices", "waiting", too_many_orders, {}, metric_limits{}, std::nullopt}}};
+  late.metrics.front().limits->critical = too_many_orders;
+  ask_until_done<resources_state_reply>(late);
+  await_notifications(
+    {{"mail", "invoices"}, {"pager", "invoices"}, {"pager", monitored::site}, {"pager", monitored::backup}});
   report_.resolutions = world_.health->resolutions();
   report_.repairs = world_.health->repairs;
   report_.digest = world_.net.digest();

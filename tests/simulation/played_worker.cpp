@@ -66,6 +66,8 @@ worker_actor play_worker(caf::actor_system& system, uint64_t number, pool_actor 
         attempt.log(log_level::info, "began");
         auto fate = fate_of(attempt.task().id, attempt.fence());
         auto longest = fate % one_is_long == 0 ? very_long_ms : longest_ms;
+        if (attempt.task().name == "blocker")
+          return; // it holds its slot until it is stopped
         self->delayed_send(self, milliseconds{1 + (fate >> 8) % longest}, caf::tick_atom::value, ++self->state.turn);
       },
       [=, &where](caf::tick_atom, uint64_t turn) {
