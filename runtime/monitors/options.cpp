@@ -16,7 +16,9 @@ namespace overwatch::monitors {
 namespace {
 
 // The health manager uses these; every kind accepts them.
-bool is_option_of_every_kind(const std::string& name) { return name == "tags" || name == resource_suffix_option; }
+bool is_option_of_every_kind(const std::string& name) {
+  return name == "tags" || name == "failures" || name == resource_suffix_option;
+}
 
 std::string names_of_options(monitor_kind kind) {
   std::string result;
