@@ -9,10 +9,10 @@
 #include <cstring>
 #include <map>
 
-/// Runs simulations of whole nodes, or of the replicated log alone: `simulation [--of nodes|monitoring|log] [--seeds N]
-/// [--from S]
-/// [--with MISTAKE] [--verbose]`. A failing seed is printed and ends the program with 1; the same seed fails the same
-/// way again. A mistake is one of `mutation`: with it, seeds are to fail.
+/// Runs simulations of whole nodes, monitoring, attached workers, or the replicated log alone:
+/// `simulation [--of nodes|monitoring|workers|log] [--seeds N] [--from S] [--with MISTAKE] [--verbose]`.
+/// A failing seed is printed and ends the program with 1; the same seed fails the same way again.
+/// A mistake is one of `mutation`: with it, seeds are to fail.
 int main(int argc, char** argv) {
   using namespace overwatch::simulation;
   uint64_t seeds = 1000;
