@@ -76,6 +76,7 @@ void worker_sessions_state::give_up(session& owner, const attempt_name& which, v
   auto since = attempts_.at(which).claimed_at;
   auto how = outcome::failed(message);
   how.kind = kind;
+  how.released = kind == violation::lost && owner.leaving; // its end was announced, so the task is not to blame
   auto& served = take_from(owner, which);
   ++served.failed;
   served.ended.push_back({which.id, std::move(how), since,

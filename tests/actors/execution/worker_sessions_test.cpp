@@ -518,6 +518,16 @@ TEST_F(WorkerSessionsTest, ReleasedAttemptsDoNotCount) {
   EXPECT_EQ(state.failures + state.lost_in_a_row, 0u);
 }
 
+TEST_F(WorkerSessionsTest, WorkerThatIsKilledAfterItLeftCausesNoLoss) {
+  auto worker = attach();
+  auto id = submit_resize();
+  claim_one(worker);
+  ask<leave_reply>(gateway_handle, leave_request{worker});
+  pass(16s);
+  EXPECT_EQ(status_of(id), task_status::queued);
+  EXPECT_EQ(get(id).state.lost_in_a_row, 0u);
+}
+
 TEST_F(WorkerSessionsTest, RetryAfterReplacesTheBackoff) {
   for (auto fails_over : {false, true}) {
     auto worker = attach();
