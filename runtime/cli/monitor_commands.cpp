@@ -121,15 +121,15 @@ void add_define_command(CLI::App* monitors, command_context& context, bool is_ne
     account who;
   };
   auto options = std::make_shared<put_options>();
-  auto* command = is_new ? monitors->add_subcommand("add", "Create a monitor, or replace it whole")
-                         : monitors->add_subcommand("set", "Change what is named, and leave the rest as it is");
-  command->add_option("NAME", options->name, "The monitor")->required();
+  auto* command = is_new ? monitors->add_subcommand("add", "Create or replace a monitor")
+                         : monitors->add_subcommand("set", "Change the given fields of a monitor");
+  command->add_option("NAME", options->name, "Monitor name")->required();
   add_monitor_options(command, options->monitor, is_new);
   if (is_new)
-    command->add_flag("--paused", options->monitor.paused, "Looks only after `monitors resume`");
+    command->add_flag("--paused", options->monitor.paused, "Create it paused");
   else
-    command->add_flag("--no-repair", options->monitor.no_repair, "Nothing is done by itself any more");
-  command->add_option("--by", options->who.by, "Who [your login name]")->type_name("WHO");
+    command->add_flag("--no-repair", options->monitor.no_repair, "Remove the automatic repair");
+  command->add_option("--by", options->who.by, "Author of the change [your login name]")->type_name("WHO");
   command->footer(
     is_new ? "Examples:\n"
              "  overwatch monitors add web --kind service --target http://127.0.0.1:8080/ --every 30s \\\n"
@@ -157,9 +157,9 @@ void add_look_command(CLI::App* monitors, command_context& context) {
     monitor_options monitor;
   };
   auto options = std::make_shared<test_options>();
-  auto* command = monitors->add_subcommand(
-    "test", "Look once, now, and keep nothing; the exit code is 1 when something is not healthy");
-  command->add_option("NAME", options->name, "A monitor that is there; options change it for this look");
+  auto* command =
+    monitors->add_subcommand("test", "Run a check once without storing it; exits 1 if a resource is not healthy");
+  command->add_option("NAME", options->name, "An existing monitor; options override its fields for this check");
   add_monitor_options(command, options->monitor, false);
   command->footer("Examples:\n"
                   "  overwatch monitors test web\n"
@@ -208,12 +208,12 @@ json::array pushed_values(const push_options& options) {
 
 void add_push_command(CLI::App* monitors, command_context& context) {
   auto options = std::make_shared<push_options>();
-  auto* command = monitors->add_subcommand("push", "Bring values of your own, or a sign of life");
-  command->add_option("RESOURCE", options->resource, "What they are of; it needs no monitor")->required();
-  command->add_option("VALUE", options->values, "The values; none: a sign of life")->type_name("METRIC=N");
-  command->add_option("--type", options->type, "What the resource is, such as heartbeat [custom]")->type_name("TEXT");
-  command->add_option("--unit", options->unit, "Of the values")->type_name("TEXT");
-  command->add_option("--time", options->time, "When it was so [now]")->type_name("TIME");
+  auto* command = monitors->add_subcommand("push", "Push metric values or a heartbeat");
+  command->add_option("RESOURCE", options->resource, "Resource name; no monitor is required")->required();
+  command->add_option("VALUE", options->values, "Metric values; omit them to send a heartbeat")->type_name("METRIC=N");
+  command->add_option("--type", options->type, "Resource type, such as heartbeat [custom]")->type_name("TEXT");
+  command->add_option("--unit", options->unit, "Unit of the values")->type_name("TEXT");
+  command->add_option("--time", options->time, "Time of the measurement [now]")->type_name("TIME");
   add_threshold_options(command, options->thresholds);
   command->footer("Examples:\n"
                   "  overwatch monitors push orders waiting=12 --warning waiting=100 --critical waiting=1000\n"
@@ -229,7 +229,7 @@ void add_one_monitor_command(CLI::App* monitors, command_context& context, const
                              exit_code (*run)(const command_context&, const std::string&)) {
   auto monitor = std::make_shared<std::string>();
   auto* command = monitors->add_subcommand(name, meaning);
-  command->add_option("NAME", *monitor, "The monitor")->required();
+  command->add_option("NAME", *monitor, "Monitor name")->required();
   command->footer(std::string{"Example:\n  overwatch monitors "} + name + " web");
   runs(command, context, [&context, monitor, run] { return run(context, *monitor); });
 }
@@ -238,20 +238,20 @@ void add_one_monitor_command(CLI::App* monitors, command_context& context, const
 
 void add_monitor_commands(CLI::App& app, command_context& context) {
   const auto list = [&context] { return list_monitors(context); };
-  auto* monitors = add_group(app, context, "monitors", "What is looked after, and how it is; alone: lists it", list);
+  auto* monitors = add_group(app, context, "monitors", "Manage monitors (default: list)", list);
   monitors->footer("Examples:\n"
                    "  overwatch monitors\n"
                    "  overwatch monitors add web --kind service --target http://127.0.0.1:8080/\n"
                    "  overwatch monitors show web");
-  auto* all = monitors->add_subcommand("list", "All monitors");
+  auto* all = monitors->add_subcommand("list", "List monitors");
   all->footer("Example:\n  overwatch monitors list");
   runs(all, context, list);
-  add_one_monitor_command(monitors, context, "show", "Everything about a monitor, and what it sees", show_monitor);
+  add_one_monitor_command(monitors, context, "show", "Show a monitor and its latest readings", show_monitor);
   add_define_command(monitors, context, true);
   add_define_command(monitors, context, false);
-  add_one_monitor_command(monitors, context, "pause", "Look no more until `resume`", pause_monitor);
-  add_one_monitor_command(monitors, context, "resume", "Look again", resume_monitor);
-  add_one_monitor_command(monitors, context, "remove", "Forget a monitor; its alerts are resolved", remove_monitor);
+  add_one_monitor_command(monitors, context, "pause", "Stop checking until `resume`", pause_monitor);
+  add_one_monitor_command(monitors, context, "resume", "Resume checking", resume_monitor);
+  add_one_monitor_command(monitors, context, "remove", "Delete a monitor and resolve its alerts", remove_monitor);
   add_look_command(monitors, context);
   add_push_command(monitors, context);
   add_monitor_graph(*monitors, context);

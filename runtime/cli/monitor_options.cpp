@@ -57,44 +57,47 @@ std::pair<std::string, double> metric_value(const std::string& text, const char*
 }
 
 void add_threshold_options(CLI::App* command, threshold_options& place) {
-  add_list_option(command, "--warning", place.warnings, "Degraded from this value on; may be repeated", "METRIC=N");
-  add_list_option(command, "--critical", place.criticals, "Critical from this value on", "METRIC=N");
-  add_list_option(command, "--clear", place.clears, "Over once it is back here [10 % away from the limit]", "METRIC=N");
-  add_list_option(command, "--lasting", place.lasting, "Counts once it was bad for so long [0s]", "METRIC=DURATION");
+  add_list_option(command, "--warning", place.warnings, "Warning threshold; repeatable", "METRIC=N");
+  add_list_option(command, "--critical", place.criticals, "Critical threshold", "METRIC=N");
+  add_list_option(command, "--clear", place.clears, "Value at which the alert clears [10% from the threshold]",
+                  "METRIC=N");
+  add_list_option(command, "--lasting", place.lasting, "How long the threshold must be exceeded [0s]",
+                  "METRIC=DURATION");
   add_list_option(command, "--low", place.low,
-                  "Low values of this metric are bad; not needed where warning and critical, or its kind, say so",
-                  "METRIC");
+                  "Low values of this metric are bad, unless the thresholds or the kind already imply it", "METRIC");
 }
 
 void add_monitor_options(CLI::App* command, monitor_options& place, bool kind_needed) {
-  command->add_option("--kind", place.kind, "What it looks at")
+  command->add_option("--kind", place.kind, "Monitor kind")
     ->required(kind_needed)
     ->check(CLI::IsMember(texts_of(monitor_kind_names)));
-  command->add_option("--target", place.target, "Which one: a path, a process, an address; * stands for anything")
+  command->add_option("--target", place.target, "Path, process or address to check; * is a wildcard")
     ->type_name("TEXT");
-  command->add_option("--every", place.every, "Between two looks, 1s to 1d [10s]")->type_name("DURATION");
-  command->add_option("--timeout", place.timeout, "Limit of one look [5s]")->type_name("DURATION");
-  add_list_option(command, "--option", place.options, "An option of its kind; may be repeated", "KEY=VALUE");
+  command->add_option("--every", place.every, "Check interval, 1s to 1d [10s]")->type_name("DURATION");
+  command->add_option("--timeout", place.timeout, "Timeout of one check [5s]")->type_name("DURATION");
+  add_list_option(command, "--option", place.options, "Option of the monitor kind; repeatable", "KEY=VALUE");
   add_list_option(command, "--tag", place.tags, "A tag by which receivers select alerts; may be repeated", "TAG");
   command->add_option("--failures", place.failures, "Consecutive failed checks before an alert [1]")->type_name("N");
   add_threshold_options(command, place.thresholds);
-  add_list_option(command, "--hours", place.thresholds.hours, "The thresholds named here count in these times only",
+  add_list_option(command, "--hours", place.thresholds.hours, "Apply the given thresholds only in this time window",
                   "[DAYS] FROM-TO");
-  command->add_option("--time-zone", place.time_zone, "Of --hours [UTC]")->type_name("ZONE");
-  add_list_option(command, "--usual", place.usual, "This metric has the thresholds of its kind again", "METRIC");
-  add_list_option(command, "--depends-on", place.depends_on,
-                  "While this monitor is bad, nobody is told of alerts of this one", "MONITOR");
-  auto* repair = command->add_option("--repair", place.repair, "What mends it: a command of the node's configuration")
-                   ->type_name("COMMAND");
-  command->add_option("--repair-task", place.repair_task, "The same as any task, as POST /tasks takes it")
+  command->add_option("--time-zone", place.time_zone, "Time zone of --hours [UTC]")->type_name("ZONE");
+  add_list_option(command, "--usual", place.usual, "Restore this metric's default thresholds", "METRIC");
+  add_list_option(command, "--depends-on", place.depends_on, "Suppress notifications while that monitor is unhealthy",
+                  "MONITOR");
+  auto* repair =
+    command->add_option("--repair", place.repair, "Named command that repairs a failure")->type_name("COMMAND");
+  command->add_option("--repair-task", place.repair_task, "Task that repairs a failure, as JSON for POST /tasks")
     ->type_name("FILE|-")
     ->excludes(repair);
-  command->add_option("--repairs-per-hour", place.repairs_per_hour, "Then a person is called [3]")
+  command
+    ->add_option("--repairs-per-hour", place.repairs_per_hour,
+                 "Maximum repairs per hour before the alert escalates [3]")
     ->check(CLI::Range(1U, most_repairs));
-  command->add_option("--check-after", place.check_after, "So long after a repair it has to be healthy [30s]")
+  command->add_option("--check-after", place.check_after, "Time to recover after a repair [30s]")
     ->type_name("DURATION");
-  command->add_option("--node", place.node, "Where it looks [every node, or any]")->type_name("NODE");
-  command->add_option("--description", place.description, "More about it")->type_name("TEXT");
+  command->add_option("--node", place.node, "Node that runs the check [every node, or any]")->type_name("NODE");
+  command->add_option("--description", place.description, "Description")->type_name("TEXT");
 }
 
 boost::json::object thresholds_of(const threshold_options& options) {

@@ -239,24 +239,25 @@ exit_code set_schedule(const command_context& context, const schedule_options& o
 
 void add_set_schedule_command(CLI::App* schedules, command_context& context) {
   auto options = std::make_shared<schedule_options>();
-  auto* set = schedules->add_subcommand("set", "Create a schedule, or replace it whole");
-  set->add_option("NAME", options->name, "The schedule")->required();
+  auto* set = schedules->add_subcommand("set", "Create or replace a schedule");
+  set->add_option("NAME", options->name, "Schedule name")->required();
   set
     ->add_option("--cron", options->cron, "Five fields (minute hour day month weekday), or six that begin with seconds")
     ->type_name("FIELDS");
-  set->add_option("--every", options->every, "Instead of --cron: the time between slots, at least 1s")
+  set->add_option("--every", options->every, "Interval between runs, at least 1s; replaces --cron")
     ->type_name("DURATION");
-  set->add_option("--time-zone", options->time_zone, "In which --cron counts [UTC]")->type_name("ZONE");
-  set->add_option("--missed", options->missed, "What becomes of slots while no node ran [once]")
+  set->add_option("--time-zone", options->time_zone, "Time zone of --cron [UTC]")->type_name("ZONE");
+  set->add_option("--missed", options->missed, "Policy for runs missed during downtime [once]")
     ->check(CLI::IsMember(texts_of(missed_policy_names)));
-  set->add_option("--overlap", options->overlap, "What happens while the task before is unfinished [skip]")
+  set->add_option("--overlap", options->overlap, "Policy while the previous run is unfinished [skip]")
     ->check(CLI::IsMember(texts_of(overlap_policy_names)));
-  set->add_option("--starts", options->starts, "No slot before")->type_name("TIME|+DURATION");
-  set->add_option("--ends", options->ends, "No slot from then on")->type_name("TIME|+DURATION");
-  set->add_option("--description", options->description, "More about it")->type_name("TEXT");
-  set->add_flag("--paused", options->paused, "Begins with `schedules resume` only");
+  set->add_option("--starts", options->starts, "Earliest run")->type_name("TIME|+DURATION");
+  set->add_option("--ends", options->ends, "No run at or after this time")->type_name("TIME|+DURATION");
+  set->add_option("--description", options->description, "Description")->type_name("TEXT");
+  set->add_flag("--paused", options->paused, "Create it paused");
   set
-    ->add_option("--task", options->task_file, "The task as JSON, as POST /tasks takes it; the options below change it")
+    ->add_option("--task", options->task_file,
+                 "The task as JSON for POST /tasks; the options below override its fields")
     ->type_name("FILE|-");
   set->add_option("--task-name", options->task_name, "Name of its tasks [the schedule's]")->type_name("TEXT");
   add_task_options(set, options->task);
@@ -274,7 +275,7 @@ void add_one_schedule_command(CLI::App* schedules, command_context& context, con
                               exit_code (*run)(const command_context&, const std::string&)) {
   auto schedule = std::make_shared<std::string>();
   auto* command = schedules->add_subcommand(name, meaning);
-  command->add_option("NAME", *schedule, "The schedule")->required();
+  command->add_option("NAME", *schedule, "Schedule name")->required();
   command->footer(std::string{"Example:\n  overwatch schedules "} + name + " nightly");
   runs(command, context, [&context, schedule, run] { return run(context, *schedule); });
 }
@@ -285,9 +286,9 @@ void add_next_command(CLI::App* schedules, command_context& context) {
     uint32_t count = 10;
   };
   auto options = std::make_shared<next_options>();
-  auto* next = schedules->add_subcommand("next", "The slots that come");
-  next->add_option("NAME", options->name, "The schedule")->required();
-  next->add_option("--count", options->count, "So many")
+  auto* next = schedules->add_subcommand("next", "List the next run times");
+  next->add_option("NAME", options->name, "Schedule name")->required();
+  next->add_option("--count", options->count, "Number of run times")
     ->check(CLI::Range(1U, most_shown_slots))
     ->capture_default_str();
   next->footer("Example:\n  overwatch schedules next nightly --count 3");
@@ -298,22 +299,21 @@ void add_next_command(CLI::App* schedules, command_context& context) {
 
 void add_schedule_commands(CLI::App& app, command_context& context) {
   const auto list = [&context] { return list_schedules(context); };
-  auto* schedules = add_group(app, context, "schedules", "Tasks at times; alone: lists the schedules", list);
+  auto* schedules = add_group(app, context, "schedules", "Manage schedules (default: list)", list);
   schedules->footer("Examples:\n"
                     "  overwatch schedules set pulse --every 5m --type system_health\n"
                     "  overwatch schedules next pulse\n"
                     "  overwatch schedules");
-  auto* all = schedules->add_subcommand("list", "All schedules");
+  auto* all = schedules->add_subcommand("list", "List schedules");
   all->footer("Example:\n  overwatch schedules list");
   runs(all, context, list);
-  add_one_schedule_command(schedules, context, "show", "Everything about a schedule, and its newest slots",
-                           show_schedule);
+  add_one_schedule_command(schedules, context, "show", "Show a schedule and its latest runs", show_schedule);
   add_set_schedule_command(schedules, context);
-  add_one_schedule_command(schedules, context, "delete", "Remove a schedule; its tasks stay", remove_schedule);
-  add_one_schedule_command(schedules, context, "pause", "No slots until `resume`", pause_schedule);
-  add_one_schedule_command(schedules, context, "resume", "Slots again; those of the pause are left out",
+  add_one_schedule_command(schedules, context, "delete", "Delete a schedule; its tasks are kept", remove_schedule);
+  add_one_schedule_command(schedules, context, "pause", "Skip all runs until `resume`", pause_schedule);
+  add_one_schedule_command(schedules, context, "resume", "Resume a schedule; skipped runs are not repeated",
                            resume_schedule);
-  add_one_schedule_command(schedules, context, "run", "Create its task now; the exit code is 1 when it is refused",
+  add_one_schedule_command(schedules, context, "run", "Submit its task now; exits 1 if the task is rejected",
                            run_schedule);
   add_next_command(schedules, context);
 }
