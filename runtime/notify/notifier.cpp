@@ -61,7 +61,7 @@ caf::result<try_receiver_reply> notifier_state::try_receiver(const try_receiver_
     return make_error(ec::not_found, unknown);
   if (trials_under_way_ >= options_.max_trials)
     return make_error(ec::overloaded, std::to_string(trials_under_way_) +
-                                        " messages of trial wait for an answer already: try again in a minute");
+                                        " test notifications are still pending: try again in a minute");
   ++trials_under_way_;
   auto promise = self_->make_response_promise<try_receiver_reply>();
   auto message = trial_for(x.receiver, options_.node, options_.clock());

@@ -187,7 +187,7 @@ std::string details_of(const alert_record& x, const std::string& web_ui) {
 
 std::string title_of(const alert_message& x) {
   if (x.trial)
-    return "Trial: Overwatch reaches " + one_line(x.receiver, 100);
+    return "Test notification for " + one_line(x.receiver, 100);
   if (x.alerts.size() == 1 && x.left_out == 0)
     return headline_of(x.alerts.front());
   if (x.group == group_of_many)

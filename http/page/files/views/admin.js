@@ -58,7 +58,7 @@ function Receivers() {
     set((old) => ({...old, [id]: x}));
   };
   const columns = [{name: 'Receiver', of: (x) => x.id}, {name: 'Kind', of: (x) => x.kind}];
-  if (may) columns.push({name: 'Trial', of: ({id}) => html`<span><${Action} act=${trial(id)}>Send a message of trial</${Action}>${answers[id] && html`
+  if (may) columns.push({name: 'Test', of: ({id}) => html`<span><${Action} act=${trial(id)}>Send a test notification</${Action}>${answers[id] && html`
     <p role="status"><${Status} value=${answers[id].taken ? 'completed' : 'failed'} word=${answers[id].taken ? 'taken' : 'refused'} /> ${
       answers[id].answer.slice(0, 500)}</p>`}</span>`});
   return html`<p>Who is told of alerts is in the configuration of the nodes alone, under <code>receivers</code>.</p>
