@@ -40,9 +40,10 @@ readonly test_packages=("${trial_packages[@]}" libclang-rt-dev libgtest-dev libg
 # A missing one makes its test skip, so failing to install it is only a warning. `prometheus` brings promtool,
 # `prometheus-alertmanager` takes alerts, `libfaketime` sets the clock of one process, `iproute2` and `nftables` make
 # and cut the links of test hosts, `chromium` shows the page, `debootstrap` makes a system to install into, `lintian` judges
-# packages, `monitoring-plugins-basic` has Nagios plugins.
+# packages, `monitoring-plugins-basic` has Nagios plugins. The scenario tests use `nginx`, `postgresql` and the SMTP server
+# `python3-aiosmtpd`.
 readonly optional_test_packages=(prometheus prometheus-alertmanager libfaketime iproute2 nftables chromium
-  "${package_packages[@]}" debootstrap lintian monitoring-plugins-basic)
+  "${package_packages[@]}" debootstrap lintian monitoring-plugins-basic nginx postgresql python3-aiosmtpd)
 readonly tidy_packages=(clang-format clang-tidy-22 shellcheck mypy) # 22 is among the security updates
 
 usage() {
@@ -117,10 +118,10 @@ install() {
   apt update && apt install --yes --no-install-recommends "$@" >/dev/null
 }
 
-# The packages of Prometheus start servers when they are installed; the tests want their programs alone. Debian's
-# policy hook keeps services from starting while it is there; afterwards the units are disabled.
+# Some packages start servers when they are installed; the tests want their programs alone. Debian's
+# policy hook keeps services from starting while it is there; afterwards the units of the new packages are disabled.
 install_without_services() {
-  local policy=/usr/sbin/policy-rc.d
+  local policy=/usr/sbin/policy-rc.d package
   if [[ ! -e $policy ]]; then
     # shellcheck disable=SC2064 # the values of now: the locals are gone when the script ends
     trap "${as_root[*]} rm -f $policy" EXIT
@@ -128,10 +129,12 @@ install_without_services() {
     "${as_root[@]}" chmod 755 "$policy"
   fi
   install "$@" || return 1
-  if command -v systemctl >/dev/null; then
-    # Without an init system there is nothing to disable.
-    "${as_root[@]}" systemctl disable --quiet prometheus.service prometheus-alertmanager.service || true
-  fi
+  command -v systemctl >/dev/null || return 0 # without an init system there is nothing to disable
+  for package in "$@"; do
+    case $package in
+      prometheus* | nginx | postgresql) "${as_root[@]}" systemctl disable --quiet "$package.service" || true ;;
+    esac
+  done
 }
 
 raft_is_installed() {

@@ -23,7 +23,7 @@ add_subdirectory(support)
 
 foreach(folder messages actors replication simulation storage series fuzz http openapi socketio config runtime handlers system init_system
     health health_monitor user_task vehicles obd2 monitors notify snapshots backup rules maintenance security mcp cli
-    clients docs page cluster package bench tidy)
+    clients docs scenarios page cluster package bench tidy)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()
