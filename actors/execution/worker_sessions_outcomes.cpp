@@ -76,7 +76,11 @@ void worker_sessions_state::give_up(session& owner, const attempt_name& which, v
   auto since = attempts_.at(which).claimed_at;
   auto how = outcome::failed(message);
   how.kind = kind;
-  how.released = kind == violation::lost && owner.leaving; // its end was announced, so the task is not to blame
+  // A deploy kills an HTTP worker after it has left, which is not the task's fault. A worker may also leave because the
+  // task broke it, as that of an MCP server does, so this excuses only HTTP workers and a bounded number of starts.
+  constexpr uint32_t max_excused_starts = 20;
+  how.released =
+    kind == violation::lost && owner.leaving && !owner.what.program && which.fence.attempt <= max_excused_starts;
   auto& served = take_from(owner, which);
   ++served.failed;
   served.ended.push_back({which.id, std::move(how), since,

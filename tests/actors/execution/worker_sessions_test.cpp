@@ -528,6 +528,18 @@ TEST_F(WorkerSessionsTest, WorkerThatIsKilledAfterItLeftCausesNoLoss) {
   EXPECT_EQ(get(id).state.lost_in_a_row, 0u);
 }
 
+TEST_F(WorkerSessionsTest, TaskThatMakesEveryWorkerLeaveEndsAsPoison) {
+  ask<leave_reply>(gateway_handle, leave_request{attach()}); // declares the type
+  auto id = submit_resize();
+  for (int starts = 0; starts < 30 && status_of(id) != task_status::failed; ++starts) {
+    auto worker = attach();
+    claim_one(worker);
+    ask<leave_reply>(gateway_handle, leave_request{worker});
+    pass(20s);
+  }
+  EXPECT_EQ(get(id).state.error.kind, violation::poison);
+}
+
 TEST_F(WorkerSessionsTest, RetryAfterReplacesTheBackoff) {
   for (auto fails_over : {false, true}) {
     auto worker = attach();
