@@ -1,5 +1,7 @@
 #pragma once
 
+#include "actors/state/setting_suffix.hpp"
+
 #include <map>
 #include <optional>
 #include <set>
@@ -13,9 +15,7 @@ inline constexpr std::string_view task_types_setting = "task_types.";
 
 /// The type that a setting declares; nothing for other settings.
 inline std::optional<std::string> declared_type(std::string_view setting) {
-  if (setting.substr(0, task_types_setting.size()) != task_types_setting)
-    return std::nullopt;
-  return std::string{setting.substr(task_types_setting.size())};
+  return setting_suffix(setting, task_types_setting);
 }
 
 /// All that the settings declare.

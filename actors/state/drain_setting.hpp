@@ -1,5 +1,7 @@
 #pragma once
 
+#include "actors/state/setting_suffix.hpp"
+
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,9 +16,7 @@ inline std::string drain_setting(std::string_view node) { return std::string{dra
 
 /// The node that a setting drains; nothing for other settings.
 inline std::optional<std::string> drained_node(std::string_view setting) {
-  if (setting.substr(0, drain_prefix.size()) != drain_prefix)
-    return std::nullopt;
-  return std::string{setting.substr(drain_prefix.size())};
+  return setting_suffix(setting, drain_prefix);
 }
 
 } // namespace overwatch

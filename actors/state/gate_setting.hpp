@@ -1,5 +1,7 @@
 #pragma once
 
+#include "actors/state/setting_suffix.hpp"
+
 #include <optional>
 #include <set>
 #include <sstream>
@@ -16,9 +18,7 @@ inline std::string gate_nodes_setting(std::string_view gate) { return std::strin
 
 /// The gate that a setting is about; none for other settings.
 inline std::optional<std::string> gate_of_setting(std::string_view setting) {
-  if (setting.substr(0, gate_nodes_prefix.size()) != gate_nodes_prefix)
-    return std::nullopt;
-  return std::string{setting.substr(gate_nodes_prefix.size())};
+  return setting_suffix(setting, gate_nodes_prefix);
 }
 
 inline std::string encode_gate_nodes(const std::set<std::string>& nodes) {

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "actors/state/setting_suffix.hpp"
+
 #include <optional>
 #include <string>
 #include <string_view>
@@ -11,9 +13,7 @@ inline constexpr std::string_view paused_types_setting = "paused_types.";
 
 /// The type that a setting pauses; nothing for other settings.
 inline std::optional<std::string> paused_type(std::string_view setting) {
-  if (setting.substr(0, paused_types_setting.size()) != paused_types_setting)
-    return std::nullopt;
-  return std::string{setting.substr(paused_types_setting.size())};
+  return setting_suffix(setting, paused_types_setting);
 }
 
 } // namespace overwatch
