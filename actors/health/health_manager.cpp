@@ -4,6 +4,7 @@
 #include "actors/events/alert_events.hpp"
 #include "actors/health/expected_nodes.hpp"
 #include "actors/state/declared_types.hpp"
+#include "actors/state/format.hpp"
 #include "actors/state/node_document.hpp"
 #include "actors/state/submission_rules.hpp"
 #include "config/log.hpp"

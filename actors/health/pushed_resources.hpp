@@ -9,7 +9,6 @@
 
 namespace overwatch {
 
-inline constexpr uint32_t pushed_format = 8; ///< pushed resources are documents, and heartbeats have ping tokens
 inline constexpr size_t max_pushed_resources = 10'000;
 inline constexpr size_t max_pushed_metrics = 1'000; ///< at once
 inline constexpr size_t max_pushed_name_bytes = 256;
