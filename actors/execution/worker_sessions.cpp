@@ -121,7 +121,7 @@ caf::result<worker_registration> worker_sessions_state::add(const attach_request
   auto promise = self_->make_response_promise<worker_registration>();
   if (ends_with_node(worker))
     declare_types(x, promise);
-  else if (partitions_without_leader() > 0 && partitions_without_leader() == leaders_.size())
+  else if (no_partition_has_leader())
     promise.deliver(refuse_leaderless());
   else
     check_drained([this, x, promise]() mutable {

@@ -232,6 +232,7 @@ private:
 
   // worker_sessions_failover.cpp
   size_t partitions_without_leader() const;
+  bool no_partition_has_leader() const;
   caf::error refuse_leaderless() const;
   void renew_at_leaders(const exchange_ptr& x, const std::vector<const attempt_beat*>& beats);
   void finish_at_leaders(const exchange_ptr& x, const std::vector<size_t>& positions);

@@ -26,6 +26,11 @@ size_t worker_sessions_state::partitions_without_leader() const {
                                            [limit](const auto& x) { return x.second <= limit; }));
 }
 
+bool worker_sessions_state::no_partition_has_leader() const {
+  auto count = partitions_without_leader();
+  return count > 0 && count == leaders_.size();
+}
+
 caf::error worker_sessions_state::refuse_leaderless() const {
   return make_error(ec::unavailable, "node " + options_.node +
                                        " cannot reach the leader of a partition; try another node, or try again");

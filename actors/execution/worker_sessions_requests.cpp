@@ -138,7 +138,7 @@ caf::error worker_sessions_state::check_claims(const exchange& x) {
     return make_error(ec::invalid, std::to_string(request.wait.count()) + " ms is not between 0 and 60 s", "/wait");
   if (session->leaving)
     return make_error(ec::conflict, "this worker has left; register again");
-  if (partitions_without_leader() > 0 && partitions_without_leader() == leaders_.size())
+  if (no_partition_has_leader())
     return refuse_leaderless();
   return {};
 }
