@@ -74,13 +74,14 @@ void monitor_state::take(look_result& x) {
              {{"monitor", terms_.record.name}, {"found", x.findings.size()}, {"limit", max_resources_of_monitor}});
     x.findings.resize(max_resources_of_monitor);
   }
+  const auto needed = checks();
   std::map<std::string, judged_resource> found;
   for (const auto& finding : x.findings) {
     if (found.count(finding.resource_id) > 0)
       continue; // named twice
     auto known = resources_.find(finding.resource_id);
     auto resource = known != resources_.end() ? std::move(known->second) : fresh(finding.resource_id);
-    resource.take(finding, rules_, at, checks());
+    resource.take(finding, rules_, at, needed);
     found.emplace(finding.resource_id, std::move(resource));
   }
   resources_ = std::move(found);
@@ -93,8 +94,9 @@ void monitor_state::miss(const look_missed& x) {
     resources_.emplace(id, fresh(id));
   }
   auto at = time();
+  const auto needed = confirmation_of(rules_, checks(), at.now);
   for (auto& [id, resource] : resources_)
-    resource.miss(x.problem, x.hangs, at, confirmation_of(rules_, checks(), at.now));
+    resource.miss(x.problem, x.hangs, at, needed);
   tell();
 }
 
@@ -108,7 +110,7 @@ void monitor_state::tell() {
       news.complete = false;
   news.recheck = rechecks_early(terms_.record.definition) &&
                  std::any_of(resources_.begin(), resources_.end(),
-                             [this](const auto& x) { return x.second.awaits_checks(checks()); });
+                             [needed = checks()](const auto& x) { return x.second.awaits_checks(needed); });
   self_->send(listener_, std::move(news));
 }
 
