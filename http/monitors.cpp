@@ -237,10 +237,10 @@ void append_monitor(std::string& out, monitor_record x, const caller& who, uptim
     .text_or_null("by", x.by)
     .time("created_at", x.created_at == timestamp{} ? std::nullopt : std::optional{x.created_at})
     .text("status", name_of(worst_of(x.resources)));
+  append_resources(json.member("resources"), x.resources);
   json.text_or_null("ping_path", ping_path);
   if (uptime != nullptr)
     json.raw("uptime", uptime->read(x));
-  append_resources(json.member("resources"), x.resources);
   json.close();
 }
 

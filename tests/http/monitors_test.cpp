@@ -323,3 +323,9 @@ TEST_F(MonitorsTest, UptimeComesFromTheHistory) {
   EXPECT_THAT(call("GET", "/monitors").body, testing::Not(HasSubstr("uptime")));
   EXPECT_EQ(call("GET", "/monitors?uptime=perhaps").status, 422);
 }
+
+// The released quickstart script matches these two fields as one string.
+TEST_F(MonitorsTest, ResourcesDirectlyFollowTheStatus) {
+  put(R"({"kind":"service"})");
+  EXPECT_THAT(call("GET", "/monitors/web").body, testing::ContainsRegex(R"("status":"[a-z_]+","resources":\[)"));
+}
