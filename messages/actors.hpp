@@ -54,7 +54,10 @@ using task_requests = caf::typed_actor<
   caf::replies_to<patch_request>::with<task_record>, caf::replies_to<approve_request>::with<task_record>,
   caf::replies_to<rollback_request>::with<task_record>,
   // Says how a task goes on that no worker runs.
-  caf::replies_to<drive_request>::with<task_record>>;
+  caf::replies_to<drive_request>::with<task_record>,
+  // Durable steps and signals.
+  caf::replies_to<write_steps_request>::with<step_page>, caf::replies_to<steps_request>::with<step_page>,
+  caf::replies_to<signal_request>::with<signal_receipt>>;
 
 // The next groups are answered where the control partition is led.
 

@@ -68,7 +68,7 @@ std::vector<status_change> changes_of(const task_record& task, const std::vector
       result.push_back({*x.queued_at, task_status::queued, 0});
     if (x.started_at)
       result.push_back({*x.started_at, task_status::running, x.attempt});
-    if (x.finished_at && (x.next == task_status::retrying || is_terminal(x.next)))
+    if (x.finished_at && (x.next == task_status::retrying || x.next == task_status::pending || is_terminal(x.next)))
       result.push_back({*x.finished_at, x.next, x.attempt});
   }
   auto waited_since = attempts.empty() || (attempts.back().finished_at && !is_terminal(attempts.back().next));

@@ -15,6 +15,7 @@
 #include "messages/requests.hpp"
 #include "messages/rule.hpp"
 #include "messages/schedule.hpp"
+#include "messages/steps.hpp"
 #include "messages/task_output.hpp"
 #include "messages/worker.hpp"
 #include "messages/workflow.hpp"
@@ -152,6 +153,11 @@ OVERWATCH_MESSAGE(overwatch, overwatch::output_page)
 OVERWATCH_MESSAGE(overwatch, overwatch::attach_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::sync_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::sync_reply)
+OVERWATCH_MESSAGE(overwatch, overwatch::write_steps_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::steps_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::step_page)
+OVERWATCH_MESSAGE(overwatch, overwatch::signal_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::signal_receipt)
 CAF_END_TYPE_ID_BLOCK(overwatch)
 
 namespace caf {

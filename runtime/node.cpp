@@ -137,6 +137,8 @@ gateway_options make_gateway_options(const settings& config, const root_options&
   x.status.started_at = now();
   x.status.data_dir = config.node.data_dir;
   x.task_types = root.task_types;
+  for (const auto& [task_type, entry] : root.handlers.entries())
+    x.handled_types.insert(task_type);
   x.max_concurrent_tasks = config.tasks.max_concurrent_tasks;
   x.max_tasks_in_flight = config.tasks.max_in_flight_tasks;
   x.max_bytes_in_flight = static_cast<size_t>(config.tasks.max_in_flight_mb) << 20;

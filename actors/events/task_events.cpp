@@ -1,6 +1,7 @@
 #include "actors/events/task_events.hpp"
 
 #include "actors/events/change_facts.hpp"
+#include "actors/state/wait_reason.hpp"
 
 namespace overwatch {
 
@@ -25,7 +26,10 @@ std::optional<event_kind> kind_of(const task_change& change) {
     return event_kind::task_changed;
   case change_kind::approved:
     return event_kind::task_approved;
-  case change_kind::parked:   // what it waits for changes often; `why` says it
+  case change_kind::parked: // what it waits for changes often; `why` says it
+    if (change.before == task_status::running && wait_reason::suspends(change.state.waits_for))
+      return event_kind::task_changed;
+    return std::nullopt;
   case change_kind::rollback: // told by `rollback_told_by`
     return std::nullopt;
   case change_kind::ended:

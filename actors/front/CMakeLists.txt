@@ -19,6 +19,7 @@ overwatch_library(actors_front
     task_intake.cpp
     workflow_answers.cpp
     router_series.cpp
+    step_answers.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::actors_events
        overwatch::actors_execution overwatch::messages overwatch::config)
 

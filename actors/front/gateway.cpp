@@ -98,6 +98,9 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       [&state](const approve_request& x) { return state.partition.approve(x); },
       [&state](const rollback_request& x) { return state.partition.roll_back(x); },
       [&state](drive_request& x) { return state.driving.drive(x); },
+      [&state](write_steps_request& x) { return state.steps.write(x); },
+      [&context](const steps_request& x) { return context.read<step_page>(context.links.replica, x); },
+      [&state](signal_request& x) { return state.steps.signal(x); },
       // cluster_requests
       [&state](submit_workflow_request& x) { return state.workflows.submit(x); },
       [&context](const get_workflow_request& x) {

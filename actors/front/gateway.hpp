@@ -7,6 +7,7 @@
 #include "actors/front/node_answers.hpp"
 #include "actors/front/partition_answers.hpp"
 #include "actors/front/setting_answers.hpp"
+#include "actors/front/step_answers.hpp"
 #include "actors/front/task_import.hpp"
 #include "actors/front/task_intake.hpp"
 #include "actors/front/workflow_answers.hpp"
@@ -31,6 +32,7 @@ public:
   task_intake intake{context};
   task_import imports{context, intake};
   drive_answers driving{context};
+  step_answers steps{context, intake};
   partition_answers partition{context};
   workflow_answers workflows{context, intake};
   key_answers keys{context, intake};

@@ -14,6 +14,7 @@ struct gateway_options {
   partition_id partition = control_partition;
   node_status status;                          ///< what does not change: name, instance, version, data directory, start
   std::set<std::string> task_types;            ///< that are known without the log: built in or configured
+  std::set<std::string> handled_types;         ///< whose handlers run inside this node
   std::map<std::string, std::string> settings; ///< live settings with their configured values
   std::set<std::string> subsystems;            ///< that pools of this node name
   uint32_t max_concurrent_tasks = 10;

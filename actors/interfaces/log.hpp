@@ -303,7 +303,7 @@ using replica_actor = caf::typed_actor<
   caf::replies_to<get_snapshot_request>::with<snapshot_record>, caf::replies_to<confirm_request>::with<uint64_t>,
   // What other partitions need to know, and what is needed of them.
   caf::replies_to<control_state_request>::with<control_state>, caf::replies_to<statuses_request>::with<statuses_reply>,
-  caf::replies_to<receipts_request>::with<submit_reply>,
+  caf::replies_to<receipts_request>::with<submit_reply>, caf::replies_to<steps_request>::with<step_page>,
   caf::replies_to<remote_parents_request>::with<remote_parents_page>,
   // Who wants every applied entry, beside those that were told when it started.
   caf::reacts_to<caf::subscribe_atom, caf::strong_actor_ptr>,

@@ -382,6 +382,7 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
     [=](const control_state_request&) { return self->state.machine->mirrored(); },
     [=](const statuses_request& x) { return self->state.machine->statuses(x.ids); },
     [=](const receipts_request& x) { return submit_reply{self->state.machine->receipts(x.ids)}; },
+    [=](const steps_request& x) -> caf::result<step_page> { return self->state.machine->steps(x); },
     [=](const remote_parents_request& x) { return read_remote_parents(*self->state.machine, x); },
     [=](caf::subscribe_atom, const caf::strong_actor_ptr& who) {
       self->state.watchers.push_back(caf::actor_cast<entry_watcher>(who));

@@ -156,6 +156,7 @@ attempts::outcomes attempts::follow(const task_change& change) {
       talk_.say(*running.pool, stop_attempt{id, change.state.fence, cancellation::cause::cancelled});
     break;
   case change_kind::patched:
+    running.state.lost_in_a_row = change.state.lost_in_a_row;
     if (change.old->deadline == change.spec->deadline)
       break;
     running.spec = change.spec;

@@ -243,6 +243,31 @@ why_reply explain_queue(const task_record& record, const scheduler_view& by) {
   return explain_slots(record, by, usable);
 }
 
+// Released programs know no kind for a signal or for children, so `data` tells them apart.
+why_reply explain_suspension(const task_record& record, const scheduler_view& by) {
+  const auto& state = record.state;
+  const auto& reason = state.waits_for;
+  why_reply reply{record.spec.id, state.status, wait_kind::dependency, {}, {{"waits_for", reason}}};
+  std::string seconds;
+  if (state.due)
+    seconds = reply.data["seconds"] =
+      std::to_string(std::max<int64_t>(0, std::chrono::ceil<std::chrono::seconds>(*state.due - by.now).count()));
+  if (wait_reason::is(reason, wait_reason::sleep)) {
+    reply.kind = wait_kind::time;
+    reply.data["step"] = wait_reason::name_of(reason, wait_reason::sleep);
+    reply.sentence = "It sleeps in step \"" + reply.data["step"] + "\" for " + seconds + " s more.";
+    return reply;
+  }
+  if (wait_reason::is(reason, wait_reason::signal)) {
+    reply.data["signal"] = wait_reason::name_of(reason, wait_reason::signal);
+    reply.sentence = "It waits for the signal \"" + reply.data["signal"] + '"';
+  } else {
+    reply.sentence = "It waits for its children";
+  }
+  reply.sentence += state.due ? ", for at most " + seconds + " s more." : ".";
+  return reply;
+}
+
 // Something named stands in its way.
 why_reply explain_wait(const task_record& record, const scheduler_view& by) {
   const auto& [spec, state, payload, result] = record;
@@ -341,6 +366,8 @@ why_reply explain(const task_record& record, const scheduler_view& by) {
   }
   if (state.status == task_status::running)
     return explain_run(record, by);
+  if (wait_reason::suspends(state.waits_for))
+    return explain_suspension(record, by);
   return state.waits_for.empty() ? explain_queue(record, by) : explain_wait(record, by);
 }
 

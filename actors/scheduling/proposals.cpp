@@ -19,6 +19,10 @@ size_t bytes_of(const command& x) {
     return output->chunk.lines.size() + 128;
   if (const auto* series = std::get_if<series_command>(&x))
     return series->bytes();
+  if (const auto* steps = std::get_if<write_steps_request>(&x))
+    return size_of_steps(*steps);
+  if (const auto* signal = std::get_if<signal_request>(&x))
+    return signal->data.size() + 128;
   return 128;
 }
 

@@ -401,6 +401,8 @@ void scheduler_state::applied(const applied_entry& entry) {
       lead_->undone.compensate(*workflow);
   let_go();
   set_alarm();
+  for (const auto& id : entry.watched)
+    lead_->parents.add(id, self_->clock().now());
   for (const auto& id : entry.forsaken_parents)
     lead_->parents.forget(id);
   ask_for_parents();
@@ -410,14 +412,10 @@ void scheduler_state::applied(const applied_entry& entry) {
 }
 
 void scheduler_state::react(const task_change& change, uint64_t index) {
-  const auto& id = change.spec->id;
-  if (change.kind == change_kind::created && change.state.waits_for == wait_reason::parents)
-    for (const auto& parent : change.spec->depends_on)
-      if (parent.partition() != options_.partition && parent.partition() < lead_->partitions)
-        lead_->parents.add(parent, self_->clock().now());
   lead_->waiting.follow(change, index);
   lead_->driven.watch(change.spec, change.state);
-  if (change.kind == change_kind::rollback && !lead_->running.find(id))
+  // A rollback task, not this scheduler, undoes the steps of a task that did not complete.
+  if (change.kind == change_kind::rollback && change.state.status == task_status::completed)
     lead_->undone.follow(change);
   end_attempts(lead_->running.follow(change));
   if (change.kind == change_kind::ended && change.before == task_status::running && fleet_.captures(*change.spec))

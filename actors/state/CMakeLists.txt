@@ -30,4 +30,6 @@ overwatch_library(actors_state LOOPS
     workflow_order.cpp
     wrong_clock.cpp
     series_table.cpp
+    step_table.cpp
+    partition_state_steps.cpp
   LINK overwatch::actors_seams overwatch::messages overwatch::config)

@@ -52,8 +52,9 @@ struct command_result {
   task_id id;
   task_status status = task_status::pending;
   bool existing = false;
-  uint64_t version = 0; ///< of the document
-  uint64_t epoch = 0;   ///< of a task that a client drives: of who leads
+  uint64_t version = 0;             ///< of the document
+  uint64_t epoch = 0;               ///< of a task that a client drives: of who leads
+  std::vector<step_record> steps{}; ///< that were written
 };
 
 /// A rate key that has no token: when it has the next one.
@@ -75,7 +76,8 @@ struct applied_entry {
   std::vector<document_change> documents;
   std::vector<std::shared_ptr<const workflow_record>> workflows; ///< whose status or compensation changed
   std::vector<rate_wait> rate_waits;
-  std::vector<std::string> freed;        ///< reasons for which parked tasks may try again; see `wait_reason.hpp`
+  std::vector<std::string> freed; ///< reasons for which parked tasks may try again; see `wait_reason.hpp`
+  std::vector<task_id> watched;   ///< parents and children in other partitions whose end a task here needs to know
   std::vector<task_id> forsaken_parents; ///< in other partitions; no task waits for them any more
   std::optional<clock_record> clock;     ///< when it changed
 };

@@ -175,6 +175,14 @@ size_t size_of_log(const std::vector<log_entry>& log) {
   return bytes;
 }
 
+size_t size_of_steps(const write_steps_request& x) {
+  size_t bytes = 0;
+  for (const auto& step : x.steps)
+    bytes += step.name.size() + step.result.size() + step.error.size() + 64 +
+             (step.task.payload ? step.task.payload->size() + 512 : 0);
+  return bytes;
+}
+
 namespace {
 
 /// 1: commands of the first release, one behind the other. 2: each with its length before it, so that it may grow.
@@ -248,6 +256,8 @@ uint32_t needed_format(const command& x) {
     return output_format;
   if (std::holds_alternative<series_command>(x))
     return series_format;
+  if (std::holds_alternative<write_steps_request>(x) || std::holds_alternative<signal_request>(x))
+    return steps_format;
   if (const auto* setting = std::get_if<setting_command>(&x); setting && paused_type(setting->key))
     return paused_types_format;
   auto is_of_clock = std::holds_alternative<clock_command>(x) || std::holds_alternative<move_times_command>(x);

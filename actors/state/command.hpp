@@ -7,6 +7,7 @@
 #include "actors/state/wrong_clock.hpp"
 #include "messages/drive.hpp"
 #include "messages/requests.hpp"
+#include "messages/steps.hpp"
 #include "messages/task.hpp"
 #include "messages/workflow.hpp"
 
@@ -199,12 +200,16 @@ typename Inspector::result_type inspect(Inspector& f, output_command& x) {
 /// How many bytes the texts of a task's log have.
 size_t size_of_log(const std::vector<log_entry>& log);
 
+/// Roughly the bytes that they take in a log entry.
+size_t size_of_steps(const write_steps_request& x);
+
 /// Its place is part of the format: append only. A node that is older than a command refuses entries with it.
-using command = std::variant<submit_command, start_command, finish_command, violate_command, cancel_command,
-                             promote_command, remove_command, setting_command, lead_command, put_command, patch_command,
-                             approve_command, rollback_command, workflow_command, cancel_workflow_command,
-                             compensated_command, forget_command, mirror_command, parents_ended_command, clock_command,
-                             move_times_command, drive_command, import_command, output_command, series_command>;
+using command =
+  std::variant<submit_command, start_command, finish_command, violate_command, cancel_command, promote_command,
+               remove_command, setting_command, lead_command, put_command, patch_command, approve_command,
+               rollback_command, workflow_command, cancel_workflow_command, compensated_command, forget_command,
+               mirror_command, parents_ended_command, clock_command, move_times_command, drive_command, import_command,
+               output_command, series_command, write_steps_request, signal_request>;
 
 /// The format that all members must know before it is proposed.
 uint32_t needed_format(const command& x);

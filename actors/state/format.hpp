@@ -31,7 +31,8 @@ inline constexpr uint32_t ordering_format = 8;     ///< rates hold in any window
 inline constexpr uint32_t kept_parents_format = 8; ///< a task that an unfinished one needs cannot be removed
 inline constexpr uint32_t paused_types_format = 8; ///< a task type can be paused
 inline constexpr uint32_t pushed_format = 8;       ///< pushed resources are documents, and heartbeats have ping tokens
-inline constexpr uint32_t newest_format = 8;
+inline constexpr uint32_t steps_format = 9;        ///< tasks have steps, signals and children
+inline constexpr uint32_t newest_format = 9;
 
 inline constexpr std::string_view format_setting = "format";
 

@@ -48,6 +48,9 @@
 /// | state | partition `L` id | output_index | output_table | the same, task_reader |
 /// | state | partition `D` `p` id | number of its unfinished children | needed_parents | the same |
 /// | state | partition `D` `c` id | - (this child is counted) | needed_parents | the same |
+/// | state | partition `S` `s` id | step_summary | step_table | the same |
+/// | state | partition `S` `r` id number | stored_step | step_table | the same |
+/// | state | partition `S` `i` id, then kind name or `c` child | step numbers | step_table | the same |
 /// | state | partition `M` `h` metric source | version, newest points | series_table | the same, runtime/series |
 /// | state | partition `M` `b` level time metric source | points | series_table | runtime/series |
 /// | series | `m` ... | local metric history | runtime/series | the same |

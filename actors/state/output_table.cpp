@@ -31,16 +31,21 @@ std::string output_table::key_of(const task_id& id, uint32_t attempt, uint64_t l
   return keys::output_chunk(partition_, id, keys::sequence_of_line(attempt, line));
 }
 
-void output_table::add(const output_command& x, uint32_t newest_attempt) {
-  auto is_kept = [newest_attempt](uint32_t attempt) {
-    return attempt <= newest_attempt && newest_attempt - attempt < keys::logged_attempts;
-  };
+void output_table::add(const output_command& x, uint32_t newest_attempt, bool has_steps) {
+  auto kept = has_steps ? stepped_attempts : keys::logged_attempts;
+  auto is_kept = [&](uint32_t attempt) { return attempt <= newest_attempt && newest_attempt - attempt < kept; };
   if (!is_kept(x.attempt) || x.chunk.size.lines == 0)
     return;
   auto name = index_name(x.id);
   const auto* found = indexes_.find(name);
   auto index = found != nullptr ? *found : output_index{};
   auto& attempts = index.attempts;
+  uint64_t bytes = 0;
+  for (auto i = attempts.rbegin(); has_steps && i != attempts.rend(); ++i)
+    if ((bytes += std::min(i->written.bytes, x.limit)) > keys::logged_attempts * x.limit)
+      kept = std::clamp(newest_attempt - i->attempt, keys::logged_attempts, kept);
+  if (!is_kept(x.attempt))
+    return;
   auto old = std::stable_partition(attempts.begin(), attempts.end(), [&](const auto& y) { return is_kept(y.attempt); });
   std::for_each(old, attempts.end(), [&](const auto& y) { erase(x.id, y); });
   attempts.erase(old, attempts.end());

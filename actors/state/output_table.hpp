@@ -51,11 +51,13 @@ class output_table {
 public:
   /// An attempt with fewer chunks is erased key by key: range tombstones slow down every read of the store.
   static constexpr size_t listed_chunks = 16;
+  static constexpr uint32_t stepped_attempts = 1'000;
 
   output_table(const store_reader& base, partition_id partition);
 
   /// Stores the chunk, unless it is stored already or its attempt is not among the newest `keys::logged_attempts`.
-  void add(const output_command& x, uint32_t newest_attempt);
+  /// A task with steps has an attempt for each wait, so it keeps `stepped_attempts` while they fit in the same bytes.
+  void add(const output_command& x, uint32_t newest_attempt, bool has_steps = false);
 
   /// Stores the lines of an imported task.
   void add(const task_id& id, const std::vector<log_entry>& lines);

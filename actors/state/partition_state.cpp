@@ -136,8 +136,11 @@ void partition_state::settle_ended(applied_entry& out) {
   while (!ended_.empty()) {
     auto [id, status] = ended_.front();
     ended_.pop_front();
-    if (const auto* task = lookup(id); task && !task->spec->workflow.is_nil())
+    auto* task = lookup(id);
+    if (task && !task->spec->workflow.is_nil())
       member_ended(*task->spec, status, out);
+    if (task)
+      settle_steps(*task, out);
     settle_children(id, status, out);
   }
 }
@@ -159,6 +162,7 @@ applied_entry partition_state::apply(const command_batch& batch, uint64_t index)
     out.results.push_back(std::visit([&](const auto& alternative) { return run(alternative, out); }, x));
     settle_ended(out);
   }
+  dirty_bytes_ += steps_.take_written();
   for (const auto& id : std::exchange(loaded_, {})) // what was only looked at
     if (auto i = tasks_.find(id);
         i != tasks_.end() && !i->second.dirty && i->second.state.status != task_status::running)
@@ -211,9 +215,10 @@ command_result partition_state::add_task(const submission& submitted, bool check
   count(task, 1);
   ++totals_.submitted;
   touch(task);
+  link_steps(spec, out);
   if (complete_from_cache(task, out))
     return accepted(spec.id, task.state.status);
-  auto broken = join_parents(task);
+  auto broken = join_parents(task, out);
   if (spec.scheduled_at && *spec.scheduled_at > totals_.last_time)
     task.state.due = spec.scheduled_at;
   if (task.state.parents_left > 0)
@@ -321,10 +326,22 @@ command_result partition_state::run(const finish_command& x, applied_entry& out)
     state.execution = x.execution;
   }
   state.usage = x.usage;
-  remember_attempt(*task, status_after(x, state.cancel_requested), {x.kind, x.message}, x.log_lines);
+  auto goes_on = x.requeue && !state.cancel_requested;
+  auto suspends = goes_on && x.message.rfind(suspension_message, 0) == 0;
+  auto wait = suspends ? steps_.suspension_of(x.id, x.fence.attempt, step_time()) : std::nullopt;
+  if (wait)
+    remember_attempt(*task, task_status::pending, {}, x.log_lines);
+  else
+    remember_attempt(*task, status_after(x, state.cancel_requested), {x.kind, x.message}, x.log_lines);
   settle_rollback(*task, x, out);
   release(*task->spec, out);
-  if (x.requeue && !state.cancel_requested) {
+  if (wait) {
+    state.percent = x.percent;
+    state.message = x.progress;
+    suspend(*task, std::move(*wait), out);
+    return accepted(x.id, state.status);
+  }
+  if (goes_on) {
     if (format_ < ordering_format || !has_ordered_name(*task->spec)) { // else it keeps its place among those of its key
       state.order = 0;
       state.queued_at.reset();
@@ -406,6 +423,10 @@ command_result partition_state::run(const promote_command& x, applied_entry& out
     say(change_kind::parked, *task, before, out);
     return refused(x.id, wrong_status(x.id, before, "its time has not come"));
   }
+  if (wait_reason::suspends(state.waits_for)) {
+    update_suspension(*task, out);
+    return accepted(x.id, state.status);
+  }
   if (parked) {
     auto reason = blocked_by(*task);
     if (reason == state.waits_for) { // it stays where it is, and is told so: it was taken for awake
@@ -435,6 +456,7 @@ command_result partition_state::run(const remove_command& x, applied_entry& out)
   count(*task, -1);
   task->removed = true;
   outputs_.erase(x.id);
+  steps_.erase(x.id);
   touch(*task);
   if (auto* workflow = workflow_of(task->spec->workflow)) {
     --workflow->stored;
@@ -459,7 +481,8 @@ command_result partition_state::run(const setting_command& x, applied_entry& out
 // Also of an attempt that has ended or was given up: its output tells what happened.
 command_result partition_state::run(const output_command& x, applied_entry&) {
   if (const auto* task = lookup(x.id)) {
-    outputs_.add(x, task->state.fence.attempt);
+    const auto attempt = task->state.fence.attempt;
+    outputs_.add(x, attempt, attempt > keys::logged_attempts && steps_.summary(x.id) != nullptr);
     dirty_bytes_ += x.chunk.lines.size();
   }
   return {};

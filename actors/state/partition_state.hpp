@@ -13,11 +13,14 @@
 #include "actors/state/rate_bucket.hpp"
 #include "actors/state/scope_set.hpp"
 #include "actors/state/series_table.hpp"
+#include "actors/state/step_table.hpp"
 #include "actors/state/stored_table.hpp"
 #include "messages/control.hpp"
 #include "messages/gate.hpp"
 #include "messages/requests.hpp"
 #include "messages/task_history.hpp"
+
+#include <caf/expected.hpp>
 
 #include <array>
 #include <deque>
@@ -154,6 +157,9 @@ public:
   /// What became of tasks of this partition.
   statuses_reply statuses(const std::vector<task_id>& ids) const;
 
+  /// A page of a task's steps; for a rollback task, of the task that it rolls back.
+  caf::expected<step_page> steps(const steps_request& x) const;
+
   /// Those of these tasks that are here.
   std::vector<submit_receipt> receipts(const std::vector<task_id>& ids) const;
 
@@ -288,7 +294,7 @@ private:
   command_result drive(const drive_command& x, applied_entry& out);
   void cancel_driven(entry& x, applied_entry& out);
   failure check_parents(const task_spec& spec);
-  task_id join_parents(entry& x);
+  task_id join_parents(entry& x, applied_entry& out);
   void end(entry& x, task_status status, applied_entry& out);
   void fail(entry& x, violation kind, std::string message, applied_entry& out);
   command_result cancel(entry& x, const std::string& reason, applied_entry& out);
@@ -298,6 +304,8 @@ private:
   std::vector<task_id> take_children(const task_id& parent);
   entry* child_waiting_for(const task_id& parent, const task_id& child);
   void settle_parent_of(entry& x, const task_id& parent, task_status status, applied_entry& out);
+  void watch(const task_id& other, const task_id& watcher, applied_entry& out);
+  void stop_watching(const task_id& other, const task_id& watcher, applied_entry& out);
   void forget_parents(const task_spec& spec, applied_entry& out);
   void count_waiting_children();
   failure check_not_needed(const entry& x);
@@ -329,6 +337,23 @@ private:
   void drop_saved(entry& x);
   void restore_keys(entry& x, applied_entry& out);
   void settle_rollback(entry& x, const finish_command& how, applied_entry& out);
+
+  // -- steps
+  step_clock step_time() const { return {totals_.last_time, clock().offset}; }
+  failure write_step(entry& task, const step_write& x, applied_entry& out);
+  void forget_losses(entry& task, applied_entry& out);
+  void suspend(entry& x, suspension wait, applied_entry& out);
+  void update_suspension(entry& x, applied_entry& out);
+  failure add_child(entry& parent, const step_write& x, applied_entry& out);
+  void observe_end(const task_id& watcher, const task_id& ended, applied_entry& out,
+                   const parent_result* remote = nullptr);
+  void cancel_child(entry& child, const task_id& parent, applied_entry& out);
+  void settle_steps(entry& x, applied_entry& out);
+  submission rollback_task_of(const task_spec& x);
+  void set_undo_status(const task_id& id, rollback_status status, std::string message, applied_entry& out);
+  failure write_undo(const task_id& owner, const step_write& x);
+  void end_undo(const task_id& owner, const entry& rollback_task, applied_entry& out);
+  void link_steps(const task_spec& x, applied_entry& out);
 
   // -- workflows
   std::optional<workflow_state> load_workflow(const task_id& id) const;
@@ -376,6 +401,8 @@ private:
   command_result run(const import_command& x, applied_entry& out);
   command_result run(const output_command& x, applied_entry& out);
   command_result run(const series_command& x, applied_entry& out);
+  command_result run(const write_steps_request& x, applied_entry& out);
+  command_result run(const signal_request& x, applied_entry& out);
 
   using type_counts = std::array<std::array<uint64_t, priority_names.size()>, task_status_names.size()>;
 
@@ -399,11 +426,12 @@ private:
   needed_parents needed_parents_{base_, partition_};
   output_table outputs_{base_, partition_};
   series_table series_{base_, partition_};
+  step_table steps_{base_, partition_};
   std::map<std::string, gate_record, std::less<>> gates_;      // those that are not simply open; without history
   std::map<std::string, type_flows, std::less<>> flows_;       // by task type
   std::unordered_map<std::string, uint32_t> held_;             // running tasks by reason: names and keys
   scope_set scopes_;                                           // of running tasks, and of those that are rolled back
-  std::unordered_map<task_id, std::vector<task_id>> children_; // of unfinished parents
+  std::unordered_map<task_id, std::vector<task_id>> children_; // that watch an unfinished task
   std::set<task_id> remote_parents_;                           // those of them that are in other partitions
   struct edge_change {
     task_id parent;

@@ -59,6 +59,7 @@ command_result partition_state::run(const move_times_command& x, applied_entry& 
   auto& change = say(change_kind::patched, *task, state.status, out);
   change.old = std::move(old);
   change.old_order = state.order;
+  update_suspension(*task, out);
   return accepted(x.id, state.status);
 }
 

@@ -34,8 +34,36 @@ failure partition_state::check_parents(const task_spec& spec) {
   return {};
 }
 
+// The watcher depends on the other task, or is its parent or child in another partition.
+void partition_state::watch(const task_id& other, const task_id& watcher, applied_entry& out) {
+  children_[other].push_back(watcher);
+  changed_edges_.push_back({other, watcher});
+  if (!is_remote(other))
+    return;
+  remote_parents_.insert(other);
+  out.watched.push_back(other);
+}
+
+// A remote task that nobody watches is not asked for.
+void partition_state::stop_watching(const task_id& other, const task_id& watcher, applied_entry& out) {
+  auto watched = children_.find(other);
+  if (watched == children_.end())
+    return;
+  auto& watchers = watched->second;
+  auto gone = std::remove(watchers.begin(), watchers.end(), watcher);
+  if (gone == watchers.end())
+    return;
+  watchers.erase(gone, watchers.end());
+  changed_edges_.push_back({other, watcher, true});
+  if (!watchers.empty())
+    return;
+  children_.erase(watched);
+  remote_parents_.erase(other);
+  out.forsaken_parents.push_back(other);
+}
+
 // Lets a new task wait for its unfinished parents. Returns one that ended in a way that it does not allow, or nil.
-task_id partition_state::join_parents(entry& x) {
+task_id partition_state::join_parents(entry& x, applied_entry& out) {
   const auto& spec = *x.spec;
   auto broken = task_id{};
   const std::set<task_id> parents{spec.depends_on.begin(), spec.depends_on.end()}; // it may name one several times
@@ -44,10 +72,7 @@ task_id partition_state::join_parents(entry& x) {
     auto status = remote ? task_status::pending : lookup(id)->state.status;
     if (!is_terminal(status)) {
       ++x.state.parents_left;
-      children_[id].push_back(spec.id);
-      changed_edges_.push_back({id, spec.id});
-      if (remote)
-        remote_parents_.insert(id);
+      watch(id, spec.id, out);
     } else if (status != task_status::completed && spec.on_dependency_failure != dependency_policy::run) {
       broken = id;
     }
@@ -138,6 +163,8 @@ void partition_state::settle_children(const task_id& parent, task_status status,
   for (const auto& id : take_children(parent))
     if (auto* child = child_waiting_for(parent, id))
       settle_parent_of(*child, parent, status, out);
+    else
+      observe_end(id, parent, out);
 }
 
 std::vector<parent_result> partition_state::results_of_parents(const task_spec& spec) {
@@ -164,7 +191,8 @@ command_result partition_state::run(const parents_ended_command& x, applied_entr
       continue;
     for (const auto& id : take_children(parent.id)) {
       auto* child = child_waiting_for(parent.id, id);
-      if (!child)
+      observe_end(id, parent.id, out, &parent);
+      if (!child || is_terminal(child->state.status))
         continue;
       settle_parent_of(*child, parent.id, parent.status, out);
       if (is_terminal(child->state.status))
@@ -177,31 +205,20 @@ command_result partition_state::run(const parents_ended_command& x, applied_entr
     for (const auto& id : is_remote(parent) ? take_children(parent) : std::vector<task_id>{})
       if (auto* child = child_waiting_for(parent, id))
         fail(*child, violation::dependency, no_such_parent(parent), out);
+      else
+        observe_end(id, parent, out);
   return {};
 }
 
-// A task that has ended does not need the results of its parents any more, and waits for none of them: one that nobody
-// waits for is not asked for. Those of this partition forget their children when they end.
+// A task that has ended does not need the results of its parents any more, and waits for none of them. Those of this
+// partition forget their children when they end.
 void partition_state::forget_parents(const task_spec& spec, applied_entry& out) {
   needed_parents_.remove_child(spec);
   for (const auto& id : spec.depends_on) {
     if (!is_remote(id))
       continue;
     remote_results_.erase(result_name(spec.id, id));
-    auto waited_for = children_.find(id);
-    if (waited_for == children_.end())
-      continue;
-    auto& children = waited_for->second;
-    auto gone = std::remove(children.begin(), children.end(), spec.id);
-    if (gone == children.end())
-      continue;
-    children.erase(gone, children.end());
-    changed_edges_.push_back({id, spec.id, true});
-    if (!children.empty())
-      continue;
-    children_.erase(waited_for);
-    remote_parents_.erase(id);
-    out.forsaken_parents.push_back(id);
+    stop_watching(id, spec.id, out);
   }
 }
 

@@ -40,7 +40,7 @@ std::optional<timestamp> kept_from(const task_spec& spec, const task_state& stat
 
 partition_state::stored_keys partition_state::stored_as(const std::shared_ptr<const task_spec>& spec,
                                                         const task_state& state) {
-  auto rolling_back = is_terminal(state.status) && state.rollback == rollback_status::running;
+  auto rolling_back = state.status == task_status::completed && state.rollback == rollback_status::running;
   return {spec,
           state.status,
           state.order,
@@ -76,6 +76,7 @@ uint64_t partition_state::flush(write_batch& batch) {
   outputs_.flush(batch, flush_number_);
   parked_order_.flush(flush_number_);
   series_.flush(batch, flush_number_);
+  steps_.flush(batch, flush_number_);
   documents_.flush(batch);
   for (const auto& key : changed_settings_)
     if (auto i = settings_.find(key); i != settings_.end())
@@ -259,6 +260,7 @@ void partition_state::flushed(uint64_t number) {
   outputs_.flushed(number);
   parked_order_.flushed(number);
   series_.flushed(number);
+  steps_.flushed(number);
   outlines_.flushed(number);
   if (!unacknowledged_.empty() || !dirty_workflows_.empty())
     return;

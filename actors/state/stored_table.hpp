@@ -4,6 +4,7 @@
 #include "actors/seams/store.hpp"
 #include "messages/codec.hpp"
 
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -23,14 +24,26 @@ public:
   Value* find(const std::string& name) {
     auto i = rows_.find(name);
     if (i == rows_.end()) {
-      auto record = base_.get(key_space::state, prefix_ + name);
-      if (!record)
+      auto stored = read(name);
+      if (!stored)
         return nullptr;
-      row x;
-      invariant(decode(*record, x.value), "a stored value is readable");
-      i = rows_.emplace(name, std::move(x)).first;
+      i = rows_.emplace(name, row{std::move(*stored)}).first;
     }
     return i->second.erased ? nullptr : &i->second.value;
+  }
+
+  /// A copy, for readers: it leaves nothing in memory.
+  std::optional<Value> peek(const std::string& name) const {
+    if (auto i = rows_.find(name); i != rows_.end())
+      return i->second.erased ? std::nullopt : std::optional{i->second.value};
+    return read(name);
+  }
+
+  /// The value to change in place until the next flush; a default one if there was none.
+  Value& edit(const std::string& name) {
+    if (find(name) == nullptr)
+      put(name, {});
+    return touch(name).value;
   }
 
   void put(const std::string& name, Value value) {
@@ -66,6 +79,15 @@ private:
     bool dirty = false;
     uint64_t flush_number = 0; // of the newest flush that wrote it
   };
+
+  std::optional<Value> read(const std::string& name) const {
+    auto record = base_.get(key_space::state, prefix_ + name);
+    if (!record)
+      return std::nullopt;
+    Value value{};
+    invariant(decode(*record, value), "a stored value is readable");
+    return value;
+  }
 
   row& touch(const std::string& name) {
     auto& x = rows_[name];

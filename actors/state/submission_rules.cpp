@@ -1,4 +1,5 @@
 #include "actors/state/submission_rules.hpp"
+#include "messages/worker.hpp"
 
 #include <algorithm>
 #include <string_view>
@@ -203,6 +204,21 @@ failure check_submission(const submission& x, const std::set<std::string>& types
     if (fault)
       return fault;
   return check_control(spec);
+}
+
+failure check_step_writer(const task_spec& spec, const task_state& state, const fencing_token& fence,
+                          const access_limits& limits) {
+  if (!permits_task(limits, spec))
+    return {ec::not_found, "/id", "there is no task " + to_string(spec.id)};
+  if (state.status != task_status::running || state.fence != fence)
+    return {ec::conflict, "/token",
+            "this attempt of task " + to_string(spec.id) + " has ended, so it has no access to the steps: stop it"};
+  if (!spec.snapshot.keys.empty() || !spec.snapshot.files.empty())
+    return {ec::invalid, "/steps",
+            "task " + to_string(spec.id) +
+              " has a snapshot scope, whose rollback would revert what a stored step has "
+              "done: submit it without `snapshot`, and give its steps an undo"};
+  return {};
 }
 
 failure check_scope(const snapshot_scope& x, const std::vector<std::string>& roots) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "messages/access.hpp"
 #include "messages/requests.hpp"
 
 #include <set>
@@ -16,6 +17,10 @@ failure check_submission(const submission& x, const std::set<std::string>& types
 /// The same for its snapshot scope: paths must be absolute, without `.` and `..`, and lie under one of `roots`. Links
 /// are looked at when it is captured.
 failure check_scope(const snapshot_scope& x, const std::vector<std::string>& roots);
+
+/// Why the caller may not use the steps of this task as the attempt with this token.
+failure check_step_writer(const task_spec& spec, const task_state& state, const fencing_token& fence,
+                          const access_limits& limits);
 
 /// What is wrong with a text that may have `limit` bytes.
 failure check_text(std::string_view field, std::string_view text, size_t limit);

@@ -17,9 +17,9 @@ inline constexpr std::string_view exclusive = "exclusive:";     ///< a name that
 inline constexpr std::string_view rate = "rate:";               ///< a key that had enough starts
 inline constexpr std::string_view snapshot = "snapshot:";       ///< a scope that overlaps with a running task's
 inline constexpr std::string_view parents = "parents";          ///< unfinished tasks; not parked, the parents wake it
-
-/// True when a task with this `waits_for` is parked: it waits for something named, and not for its parents.
-inline bool parks(std::string_view reason) { return !reason.empty() && reason != parents; }
+inline constexpr std::string_view sleep = "sleep:";             ///< a step of its own
+inline constexpr std::string_view signal = "signal:";           ///< a signal that has not arrived
+inline constexpr std::string_view children = "children";        ///< unfinished tasks that it submitted
 
 inline std::string make(std::string_view word, std::string_view name) {
   std::string result{word};
@@ -28,6 +28,12 @@ inline std::string make(std::string_view word, std::string_view name) {
 }
 
 inline bool is(std::string_view reason, std::string_view word) { return reason.substr(0, word.size()) == word; }
+
+/// True when the task has suspended itself. The state machine wakes it; see `messages/steps.hpp`.
+inline bool suspends(std::string_view reason) { return is(reason, sleep) || is(reason, signal) || reason == children; }
+
+/// True when a task with this `waits_for` is parked: it waits for something named that other tasks may wait for, too.
+inline bool parks(std::string_view reason) { return !reason.empty() && reason != parents && !suspends(reason); }
 
 /// True for names and keys whose parked tasks start one after the other, by their rank.
 inline bool is_ordered(std::string_view reason) {

@@ -1,6 +1,7 @@
 #include "actors/state/wrong_clock.hpp"
 
 #include "actors/state/retry.hpp"
+#include "actors/state/wait_reason.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -116,7 +117,8 @@ void count_from(timestamp now, task_spec& spec) {
 }
 
 bool move_times(const clock_step& step, timestamp now, task_spec& spec, task_state& state, bool keep_slots) {
-  return step.forward() ? move_on(step, spec, state) : move_back(step.by(), now, spec, state, keep_slots);
+  auto moved = step.forward() ? move_on(step, spec, state) : move_back(step.by(), now, spec, state, keep_slots);
+  return moved || (state.due && wait_reason::suspends(state.waits_for)); // its steps know when it is due
 }
 
 } // namespace overwatch

@@ -136,4 +136,5 @@ overwatch_test(actors
     ../support/played_network.cpp
     log/member_disks_test.cpp
     scheduling/task_rank_test.cpp
+    state/steps_test.cpp
   LINK overwatch::actors overwatch_test_support overwatch::replication dep::rapidcheck)

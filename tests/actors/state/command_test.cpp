@@ -109,7 +109,9 @@ std::vector<command> one_of_each() {
         command{drive_command{{1, 2}, drive_step::complete, "ann", {}, {}, std::make_shared<const std::string>("1")}},
         command{imported},
         command{output_command{{1, 2}, 3, 4, true, {{5, 6}, {7, 8}, timestamp{9s}, timestamp{10s}, true, "lines"}}},
-        command{series_command{{{"metric", 3, "head", {{1, 900, "points"}}}}, {0, 600}}}})
+        command{series_command{{{"metric", 3, "head", {{1, 900, "points"}}}}, {0, 600}}},
+        command{write_steps_request{{1, 2}, {3, 4}, {{step_kind::run, "charge", "1", {}, "refund"}}}},
+        command{signal_request{{1, 2}, "paid", "{}"}}})
     commands.push_back(std::move(x));
   return commands;
 }

@@ -98,8 +98,10 @@ private:
   bool run(const move_times_command&) { return true; }
   bool run(const drive_command&) { return false; } // driven_state_test.cpp, imported_state_test.cpp
   bool run(const import_command&) { return false; }
-  bool run(const output_command&) { return false; } // output_table_test.cpp
-  bool run(const series_command&) { return true; }  // tests/series/replication_test.cpp
+  bool run(const output_command&) { return false; }     // output_table_test.cpp
+  bool run(const write_steps_request&) { return true; } // steps_test.cpp
+  bool run(const signal_request&) { return true; }      // likewise
+  bool run(const series_command&) { return true; }      // tests/series/replication_test.cpp
 
   task* find(const task_id& id);
   bool add(const submission& given);

@@ -1,0 +1,219 @@
+#include "actors/front/step_answers.hpp"
+
+#include "actors/front/gateway_requests.hpp"
+#include "actors/state/submission_rules.hpp"
+#include "actors/state/wrong_clock.hpp"
+#include "messages/front_bytes.hpp"
+#include "messages/task_spread.hpp"
+
+#include <algorithm>
+#include <random>
+#include <utility>
+
+namespace overwatch {
+
+namespace {
+
+failure check_step_name(const std::string& name) {
+  if (name.empty())
+    return {ec::invalid, "/name", "is empty: give it a name of 1 to 256 bytes"};
+  return check_text("/name", name, step_limits::name_bytes);
+}
+
+failure check_step_write(const step_write& x) {
+  if (x.kind == step_kind::signal || x.kind > step_kind::undo)
+    return {ec::invalid, "/kind", "is none of run, sleep, wait, child, undo"};
+  if (x.kind == step_kind::sleep && !x.duration)
+    return {ec::invalid, "/duration", "is missing: a sleep needs one"};
+  if (x.duration && (x.duration->count() < 0 || *x.duration > step_limits::duration))
+    return {ec::invalid, "/duration", std::to_string(x.duration->count()) + " ms is not between 0 and 10 years"};
+  if (x.result.size() > task_limits::result_bytes)
+    return {ec::too_large, "/result",
+            "the result has " + std::to_string(x.result.size()) + " bytes; a step stores at most " +
+              std::to_string(task_limits::result_bytes) + ": keep it elsewhere and return where it is"};
+  if (x.task.spec && (x.kind != step_kind::child || !x.task.payload))
+    return {ec::invalid, "/task", "belongs to a step of kind child, and needs a payload"};
+  if (x.task.spec && !x.task.spec->id.is_nil())
+    return {ec::invalid, "/task/id", "the step's name identifies a child: leave the id out"};
+  for (auto fault : {check_step_name(x.name), check_text("/signal", x.signal, step_limits::name_bytes),
+                     check_text("/undo", x.undo, step_limits::name_bytes)})
+    if (fault)
+      return fault;
+  return {};
+}
+
+// A worker's key gives no access to the node's machine or to KV keys, unless it names the task type.
+failure check_worker_child(const task_spec& x, const access_limits& limits, const std::set<std::string>& handled) {
+  if (limits.task_types.empty() && handled.count(x.task_type) > 0)
+    return {ec::invalid, "/task_type",
+            "tasks of type " + x.task_type + " run inside the nodes: to submit one, the worker's key must list it"};
+  if (!x.snapshot.keys.empty() || !x.snapshot.files.empty())
+    return {ec::invalid, "/snapshot", "a key with the role worker cannot submit a snapshot scope: leave it out"};
+  return {};
+}
+
+caf::error step_error(const write_steps_request& x, size_t position, const failure& why, const std::string& part = {}) {
+  const auto name = front_bytes(x.steps[position].name, step_limits::name_bytes);
+  return make_error(why.code, "step \"" + std::string{name} + "\": " + why.message,
+                    "/steps/" + std::to_string(position) + part + why.field);
+}
+
+// The parent's time, and 58 bits that depend on its id and the name. The standard fixes the algorithms.
+task_id derived_child_id(const task_id& parent, const std::string& name) {
+  constexpr uint64_t sequence_bits = 0xFFF;
+  const auto text = to_string(parent) + name;
+  const std::vector<unsigned char> bytes(text.begin(), text.end());
+  std::seed_seq seed(bytes.begin(), bytes.end());
+  std::mt19937_64 random{seed};
+  auto id = task_id_generator{random()}.next(timestamp{}, control_partition);
+  id.high = (parent.high & ~sequence_bits) | (random() & sequence_bits);
+  return id;
+}
+
+std::shared_ptr<task_spec> child_spec(const task_spec& x, const task_spec& parent, timestamp now) {
+  auto spec = std::make_shared<task_spec>(x);
+  for (const auto& entry : parent.context)
+    if (spec->context.size() < task_limits::list_entries)
+      spec->context.insert(entry);
+  spec->origin = {origin_kind::task, to_string(parent.id)};
+  spec->further.set(parent_task, parent.id);
+  if (spec->created_at == timestamp{})
+    spec->created_at = now;
+  count_from(now, *spec);
+  return spec;
+}
+
+} // namespace
+
+template <class Reply, class Convert>
+void step_answers::propose(command x, size_t tasks, size_t bytes, caf::typed_response_promise<Reply> promise,
+                           Convert convert) {
+  if (auto fault = intake_.cannot_take(tasks, bytes)) {
+    promise.deliver(make_error(fault));
+    return;
+  }
+  auto land = intake_.take_off(tasks, bytes);
+  propose_request request;
+  request.commands.push_back(std::move(x));
+  gateway_.self->request(gateway_.links.scheduler, gateway_.options.request_timeout, std::move(request))
+    .then(
+      [land, promise, convert](propose_reply& done) mutable {
+        land();
+        if (auto& result = done.results.front(); result.error)
+          promise.deliver(make_error(result.error));
+        else
+          promise.deliver(convert(result));
+      },
+      [this, land, promise](caf::error& why) mutable {
+        land();
+        promise.deliver(blame_full_disk(gateway_, std::move(why)));
+      });
+}
+
+void step_answers::store(write_steps_request x, page_promise promise) {
+  const auto bytes = size_of_steps(x);
+  const auto count = x.steps.size();
+  propose(std::move(x), count, bytes, std::move(promise),
+          [](command_result& done) { return step_page{std::move(done.steps)}; });
+}
+
+caf::result<step_page> step_answers::write(write_steps_request& x) {
+  if (x.steps.empty() || x.steps.size() > step_limits::writes)
+    return make_error(ec::invalid,
+                      "has " + std::to_string(x.steps.size()) + " steps; one request takes 1 to " +
+                        std::to_string(step_limits::writes),
+                      "/steps");
+  for (size_t i = 0; i < x.steps.size(); ++i) {
+    auto& step = x.steps[i];
+    if (auto fault = check_step_write(step))
+      return step_error(x, i, fault);
+    step.error.resize(front_bytes(step.error, task_limits::message_bytes).size());
+    step.execution = std::clamp<std::chrono::microseconds>(step.execution, {}, task_limits::max_timeout);
+    step.submitted = {};
+  }
+  auto promise = gateway_.self->make_response_promise<step_page>();
+  if (std::none_of(x.steps.begin(), x.steps.end(), [](const auto& step) { return step.task.spec != nullptr; })) {
+    store(std::move(x), promise);
+    return promise;
+  }
+  auto held = std::make_shared<write_steps_request>(std::move(x));
+  auto known = [this, held] {
+    return std::all_of(held->steps.begin(), held->steps.end(),
+                       [this](const auto& step) { return gateway_.knows(step.task); });
+  };
+  auto read_parent = [this, held, promise] {
+    gateway_.look_up(
+      gateway_.links.replica, get_request{held->id},
+      [this, held, promise](const task_record& parent) { prepare_children(held, parent, promise); }, promise);
+  };
+  if (known())
+    read_parent();
+  else
+    gateway_.when_declared(known, read_parent, promise);
+  return promise;
+}
+
+void step_answers::prepare_children(const request_ptr& x, const task_record& parent, page_promise promise) {
+  if (auto fault = check_step_writer(parent.spec, parent.state, x->fence, x->limits)) {
+    promise.deliver(make_error(fault));
+    return;
+  }
+  const auto own = gateway_.options.partition;
+  const auto partitions = static_cast<uint32_t>(gateway_.links.replicas.size());
+  const auto time = gateway_.options.clock();
+  submit_request elsewhere;
+  std::vector<size_t> positions;
+  for (size_t i = 0; i < x->steps.size(); ++i) {
+    auto& [spec, payload] = x->steps[i].task;
+    if (!spec)
+      continue;
+    auto fault = check_submission(x->steps[i].task, gateway_.types);
+    if (!fault)
+      fault = check_scope(spec->snapshot, gateway_.options.snapshot_roots);
+    if (!fault && x->worker_role)
+      fault = check_worker_child(*spec, x->limits, gateway_.options.handled_types);
+    if (fault) {
+      promise.deliver(step_error(*x, i, fault, "/task"));
+      return;
+    }
+    auto child = child_spec(*spec, parent.spec, time);
+    if (own == control_partition || choose_partition(*child, own, partitions) != control_partition) {
+      child->id = gateway_.ids.next(time, own);
+      spec = std::move(child);
+      continue;
+    }
+    child->id = derived_child_id(parent.spec.id, x->steps[i].name);
+    elsewhere.tasks.push_back({std::move(child), payload});
+    positions.push_back(i);
+    x->steps[i].task = {};
+  }
+  if (positions.empty()) {
+    store(std::move(*x), std::move(promise));
+    return;
+  }
+  auto record = [this, x, positions, promise](const submit_reply& reply) mutable {
+    for (size_t i = 0; i < positions.size(); ++i) {
+      if (const auto& fault = reply.receipts[i].error) {
+        promise.deliver(step_error(*x, positions[i], fault, "/task"));
+        return;
+      }
+      x->steps[positions[i]].submitted = reply.receipts[i].id;
+    }
+    store(std::move(*x), promise);
+  };
+  gateway_.ask(gateway_.links.front, elsewhere, record, promise);
+}
+
+caf::result<signal_receipt> step_answers::signal(signal_request& x) {
+  for (auto fault : {check_step_name(x.name), check_text("/data", x.data, task_limits::result_bytes)})
+    if (fault)
+      return make_error(fault);
+  auto promise = gateway_.self->make_response_promise<signal_receipt>();
+  const auto bytes = x.data.size();
+  propose(std::move(x), 1, bytes, promise, [](const command_result& done) {
+    return signal_receipt{done.existing, done.status};
+  });
+  return promise;
+}
+
+} // namespace overwatch
