@@ -21,6 +21,7 @@ overwatch_library(http
     definitions.cpp
     worker_reports.cpp
     heartbeat_ping.cpp monitor_uptime.cpp
+    steps.cpp
   LINK overwatch::config overwatch::messages overwatch::text dep::json dep::civetweb dep::zlib dep::zstd)
 target_link_libraries(overwatch_http PRIVATE dep::date dep::sodium)
 

@@ -122,9 +122,9 @@ response wait_for(service& s, Request request, milliseconds limit,
   if (!permit)
     return too_many_long_requests();
   response out;
-  out.later = [&s, request = std::move(request), limit, answer_to = std::move(answer_to),
+  out.later = [&s, request = std::make_shared<Request>(std::move(request)), limit, answer_to = std::move(answer_to),
                held = std::make_shared<long_requests::permit>(std::move(*permit))](const client_ptr& client) {
-    s.ask_for<Reply>(client, request, limit,
+    s.ask_for<Reply>(client, std::move(*request), limit,
                      [client, answer_to](const caf::expected<Reply>& reply) { client->answer(answer_to(reply)); });
   };
   return out;
@@ -180,6 +180,7 @@ std::vector<route> access_routes();
 std::vector<route> schedule_routes();
 std::vector<route> rule_routes();
 std::vector<route> worker_routes();
+std::vector<route> step_routes();
 std::vector<route> resource_routes();
 std::vector<route> cluster_routes();
 std::vector<route> control_routes();

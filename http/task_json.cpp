@@ -2,6 +2,7 @@
 
 #include "http/json_reader.hpp"
 #include "http/json_text.hpp"
+#include "messages/steps.hpp"
 #include "messages/task_history.hpp"
 
 namespace overwatch::http {
@@ -172,6 +173,11 @@ void append_state(object_writer& json, const task_state& state) {
     .text_or_null("cancel_reason", state.cancel_reason);
 }
 
+void append_step_links(object_writer& json, const task_spec& spec) {
+  json.text_or_null("parent", text_of(spec.further.get(parent_task).value_or(task_id{})))
+    .text_or_null("rollback_of", text_of(spec.further.get(rollback_of).value_or(task_id{})));
+}
+
 void append_whole(object_writer& json, std::string_view payload, std::string_view result) {
   auto object = payload.empty() ? std::string_view{"{}"} : payload;
   json.raw("payload", object).raw("metadata", object).raw("result", result);
@@ -236,6 +242,7 @@ void append_task(std::string& out, const task_spec& spec, const task_state& stat
   object_writer json{out};
   append_spec(json, spec);
   append_state(json, state);
+  append_step_links(json, spec);
   if (whole)
     append_whole(json, payload, result);
   json.close();
@@ -253,6 +260,7 @@ void append_task(std::string& out, const task_record& task, bool whole) {
   append_spec(json, task.spec);
   append_state(json, task.state);
   append_history(json, task);
+  append_step_links(json, task.spec);
   append_whole(json, payload, result); // last, as ever: scripts without a JSON parser cut the result out there
   json.close();
 }

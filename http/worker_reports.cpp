@@ -2,6 +2,7 @@
 
 #include "config/text/encoding.hpp"
 #include "messages/front_bytes.hpp"
+#include "messages/steps.hpp"
 
 #include <algorithm>
 #include <array>
@@ -93,7 +94,7 @@ void fail_repaired_results(json::value* items, json::value* twins) {
     const auto* twin = member_in(twins->get_array()[i], "result");
     const auto* status = member_in(item, "status");
     if (result == nullptr || twin == nullptr || json_of(*result) == json_of(*twin) ||
-        (status != nullptr && (if_text(*status) == "failed" || if_text(*status) == "released")))
+        (status != nullptr && if_text(*status) != "completed"))
       continue;
     auto& fields = item.get_object();
     fields.erase("result");
@@ -106,42 +107,10 @@ void fail_repaired_results(json::value* items, json::value* twins) {
 
 // -- fields ----------------------------------------------------------------------
 
-void read_attempt_token(const input& in, fencing_token& out) {
-  std::string text;
-  if (!read_text(in, 3, 32, text))
-    return;
-  const auto* end = text.data() + text.size();
-  fencing_token token;
-  auto epoch = std::from_chars(text.data(), end, token.epoch);
-  if (epoch.ec == std::errc{} && epoch.ptr != end && *epoch.ptr == '.') {
-    auto attempt = std::from_chars(epoch.ptr + 1, end, token.attempt);
-    if (attempt.ec == std::errc{} && attempt.ptr == end) {
-      out = token;
-      return;
-    }
-  }
-  in.refuse("the token of a claimed attempt");
-}
-
-void read_claimed_id(const input& in, task_id& out) {
-  std::string text;
-  if (!read_text(in, 36, 36, text))
-    return;
-  if (auto id = parse_task_id(text))
-    out = *id;
-  else
-    in.refuse("the id of a claimed task");
-}
-
 std::string diagnostic_text(const json::value& value) {
   if (auto text = if_text(value))
     return std::string{*text};
   return value.is_null() ? std::string{} : json_of(value);
-}
-
-void read_diagnostic(const input& in, std::string& out) {
-  out = diagnostic_text(in.value);
-  out.resize(front_bytes(out, task_limits::message_bytes).size());
 }
 
 log_level nearest_log_level(std::string name) {
@@ -187,6 +156,7 @@ void read_reported_lines(const input& in, std::vector<log_entry>& out) {
     notice.message = std::to_string(first) + " lines were dropped here: one request carries " +
                      std::to_string(worker_limits::lines) + " lines of an attempt";
   }
+  out.reserve(out.size() + array->size() - first);
   for (auto i = first; i < array->size(); ++i)
     out.push_back(reported_line((*array)[i]));
 }
@@ -204,12 +174,14 @@ constexpr std::array<field_rule<attempt_beat>, 5> beat_rules{{
 }};
 
 void read_outcome_status(const input& in, worker_outcome& x) {
-  enum class status : uint8_t { completed, failed, released };
-  static constexpr std::array<std::string_view, 3> names{"completed", "failed", "released"};
+  enum class status : uint8_t { completed, failed, released, suspended };
+  static constexpr std::array<std::string_view, 4> names{"completed", "failed", "released", "suspended"};
   auto found = status::completed;
   read_name(in, names, found);
   x.how.completed = found == status::completed;
-  x.released = found == status::released;
+  x.released = found == status::released || found == status::suspended;
+  if (found == status::suspended)
+    x.how.message = suspension_message;
 }
 
 // A number is clamped, because handlers compute it from dates that other services send.
@@ -227,15 +199,14 @@ constexpr std::array<field_rule<worker_outcome>, 9> outcome_rules{{
   {"token", [](const input& in, worker_outcome& x) { read_attempt_token(in, x.how.fence); }},
   {"status", read_outcome_status},
   {"result", [](const input& in, worker_outcome& x) { append_json(x.how.result, in.value); }},
-  {"message", [](const input& in, worker_outcome& x) { read_diagnostic(in, x.how.message); }},
+  {"message",
+   [](const input& in, worker_outcome& x) {
+     if (x.how.message != suspension_message)
+       read_diagnostic(in, x.how.message);
+   }},
   {"retryable", [](const input& in, worker_outcome& x) { read_boolean(in, x.how.retryable); }},
   {"retry_after", read_retry_after},
-  {"execution_time",
-   [](const input& in, worker_outcome& x) {
-     constexpr double most = 1e9;
-     if (auto seconds = number_of(in.value); seconds && *seconds > 0 && *seconds <= most)
-       x.how.execution = std::chrono::microseconds{static_cast<int64_t>(*seconds * 1e6)};
-   }},
+  {"execution_time", [](const input& in, worker_outcome& x) { read_execution_time(in, x.how.execution); }},
   {"log", [](const input& in, worker_outcome& x) { read_reported_lines(in, x.how.lines); }},
 }};
 
@@ -269,6 +240,44 @@ void read_attempt_list(const input& in, const std::array<field_rule<Item>, N>& r
 
 } // namespace
 
+void read_attempt_token(const input& in, fencing_token& out) {
+  std::string text;
+  if (!read_text(in, 3, 32, text))
+    return;
+  const auto* end = text.data() + text.size();
+  fencing_token token;
+  auto epoch = std::from_chars(text.data(), end, token.epoch);
+  if (epoch.ec == std::errc{} && epoch.ptr != end && *epoch.ptr == '.') {
+    auto attempt = std::from_chars(epoch.ptr + 1, end, token.attempt);
+    if (attempt.ec == std::errc{} && attempt.ptr == end) {
+      out = token;
+      return;
+    }
+  }
+  in.refuse("the token of a claimed attempt");
+}
+
+void read_claimed_id(const input& in, task_id& out) {
+  std::string text;
+  if (!read_text(in, 36, 36, text))
+    return;
+  if (auto id = parse_task_id(text))
+    out = *id;
+  else
+    in.refuse("the id of a claimed task");
+}
+
+void read_diagnostic(const input& in, std::string& out) {
+  out = diagnostic_text(in.value);
+  out.resize(front_bytes(out, task_limits::message_bytes).size());
+}
+
+void read_execution_time(const input& in, std::chrono::microseconds& out) {
+  constexpr double most = 1e9;
+  if (auto seconds = number_of(in.value); seconds && *seconds > 0 && *seconds <= most)
+    out = std::chrono::microseconds{static_cast<int64_t>(*seconds * 1e6)};
+}
+
 void read_heartbeats(const input& in, attempt_list<attempt_beat>& out) { read_attempt_list(in, beat_rules, out); }
 
 void read_outcomes(const input& in, attempt_list<worker_outcome>& out) { read_attempt_list(in, outcome_rules, out); }
@@ -278,7 +287,7 @@ std::optional<syntax_error> parse_worker_report(std::string_view text, json::val
   if (!error)
     return std::nullopt;
   json::value twin;
-  if (parse_bounded_json(repaired_json(text, {"\\ufffd", "null"}), {}, out) ||
+  if (parse_bounded_json(repaired_json(text, {"\xEF\xBF\xBD", "null"}), {}, out) ||
       parse_bounded_json(repaired_json(text, {"?", "0"}), {}, twin))
     return error;
   for (const auto* name : {"attempts", "finish"})

@@ -39,6 +39,14 @@ struct attempt_list {
   }
 };
 
+void read_claimed_id(const input& in, task_id& out);
+void read_attempt_token(const input& in, fencing_token& out);
+
+/// These two refuse nothing: any value becomes text of at most `task_limits::message_bytes`; seconds that are no
+/// positive number are ignored.
+void read_diagnostic(const input& in, std::string& out);
+void read_execution_time(const input& in, std::chrono::microseconds& out);
+
 /// Reports to `in.errors` only if the value is no array, or too long.
 void read_heartbeats(const input& in, attempt_list<attempt_beat>& out);
 void read_outcomes(const input& in, attempt_list<worker_outcome>& out);

@@ -155,6 +155,9 @@ void append_claimed(std::string& out, const claimed_attempt& x) {
     .boolean("exclusive", must_not_run_twice(spec));
   auto& parents = json.member("parents");
   append_array(parents, x.parents, [&](const parent_result& parent) { append_parent(parents, parent); });
+  const auto undone = spec.further.get(rollback_of);
+  json.boolean("resumed", x.fence.attempt > 1 || !spec.further.empty())
+    .text_or_null("rollback_of", text_of(undone.value_or(task_id{})));
   json.close();
 }
 
@@ -468,8 +471,8 @@ response sync_worker(service& s, const request& x) {
   if (!message.claims.empty())
     return wait_for_claim<sync_reply>(s, std::move(message), body.worker == own_id(x.who, *worker), std::move(answer));
   response out; // heartbeats do not count against the limit of long requests
-  out.later = [&s, message = std::move(message), answer](const client_ptr& client) {
-    s.ask_for<sync_reply>(client, message, milliseconds{0},
+  out.later = [&s, held = std::make_shared<sync_request>(std::move(message)), answer](const client_ptr& client) {
+    s.ask_for<sync_reply>(client, std::move(*held), milliseconds{0},
                           [client, answer](const caf::expected<sync_reply>& reply) { client->answer(answer(reply)); });
   };
   return out;

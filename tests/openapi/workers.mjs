@@ -49,6 +49,28 @@ export function workerChecks({ api, call, create, ended }) {
     const { value: { attempts: [second] } } = await call("POST", sync, { content: { ...claim, finish: [released] } });
     if (second?.id !== first.id) api.report("sync", "a released attempt was not claimed again");
 
+    const steps = root + "/workers/steps";
+    const running = { id: second.id, token: second.token };
+    await refused(steps, [], [{}, { attempts: [] }, { attempts: [running], x: 1 }]);
+    const written = [
+      { name: "charge", result: 1, undo: "refund" },
+      { name: "mail", error: "no route", execution_time: 0.5 },
+      { kind: "sleep", name: "nap", duration: "1h" },
+      { kind: "wait", name: "paid" },
+      { kind: "child", name: "pack", task: { name: "pack", task_type: "by_hand", scheduled_at: "+1h" }, wait: true },
+    ];
+    const stale = { ...released, status: undefined, steps: written };
+    const { value: stored } = await call("POST", steps, { content: { attempts: [{ ...running, steps: written }, { ...running, after: 0 }, stale] } });
+    if (stored.attempts[0].steps?.length !== written.length) api.report("steps", "the steps were not stored");
+    if (stored.attempts[2].error?.code !== "conflict") api.report("steps", "an ended attempt could write");
+    const signal = root + "/tasks/{id}/signals/{name}";
+    await call("POST", signal, { values: [second.id, "paid"], content: { amount: 5 } });
+    await call("POST", signal, { values: [task.id, "paid"], content: 1, expect: 409, valid: true });
+    await call("POST", signal, { values: [nobody, "paid"], expect: 404 });
+    const { value: listed } = await call("GET", root + "/tasks/{id}/steps", { values: [second.id] });
+    if (listed.steps.at(-1)?.result?.amount !== 5) api.report("steps", "the signal is not listed");
+    await call("GET", root + "/tasks/{id}/steps", { values: [nobody], expect: 404 });
+
     await call("DELETE", worker, { values });
     await call("POST", sync, { content: claim, expect: 409, valid: true });
     await call("POST", sync, { content: { worker: id, finish: [{ id: second.id, token: second.token }] } });
