@@ -33,7 +33,9 @@ enum class mutation {
   deliver_late,
   repair_anywhere,
   trust_ids,
-  ignore_worker_lease
+  ignore_worker_lease,
+  skip_first_step,
+  misfile_signal
 };
 
 /// What a node keeps: what `actors/state/keys.hpp` keeps in RocksDB, in the same bytes.

@@ -9,8 +9,8 @@
 #include <cstring>
 #include <map>
 
-/// Runs simulations of whole nodes, monitoring, attached workers, or the replicated log alone:
-/// `simulation [--of nodes|monitoring|workers|log] [--seeds N] [--from S] [--with MISTAKE] [--verbose]`.
+/// Runs simulations of whole nodes, monitoring, attached workers, durable steps, or the replicated log alone:
+/// `simulation [--of nodes|monitoring|workers|steps|log] [--seeds N] [--from S] [--with MISTAKE] [--verbose]`.
 /// A failing seed is printed and ends the program with 1; the same seed fails the same way again.
 /// A mistake is one of `mutation`: with it, seeds are to fail.
 int main(int argc, char** argv) {
@@ -36,7 +36,9 @@ int main(int argc, char** argv) {
                                                {"deliver_late", mutation::deliver_late},
                                                {"repair_anywhere", mutation::repair_anywhere},
                                                {"trust_ids", mutation::trust_ids},
-                                               {"ignore_worker_lease", mutation::ignore_worker_lease}};
+                                               {"ignore_worker_lease", mutation::ignore_worker_lease},
+                                               {"skip_first_step", mutation::skip_first_step},
+                                               {"misfile_signal", mutation::misfile_signal}};
   for (int i = 1; i < argc; ++i) {
     if (std::strcmp(argv[i], "--seeds") == 0 && i + 1 < argc) {
       seeds = std::strtoull(argv[++i], nullptr, 10);
@@ -52,16 +54,17 @@ int main(int argc, char** argv) {
       of.clear();
     }
   }
-  if (of != "nodes" && of != "monitoring" && of != "workers" && of != "log") {
-    std::fprintf(
-      stderr,
-      "usage: simulation [--of nodes|monitoring|workers|log] [--seeds N] [--from S] [--with MISTAKE] [--verbose]\n");
+  if (of != "nodes" && of != "monitoring" && of != "workers" && of != "steps" && of != "log") {
+    std::fprintf(stderr, "usage: simulation [--of nodes|monitoring|workers|steps|log] [--seeds N] [--from S] [--with "
+                         "MISTAKE] [--verbose]\n");
     return 2;
   }
   if (!verbose)
     overwatch::set_log_level(overwatch::severity::error);
   auto kind = of == "monitoring" ? scenario::monitoring : scenario::tasks;
   auto run = [&](uint64_t seed) {
+    if (of == "steps")
+      return run_steps_cluster(seed, fault);
     if (of == "workers")
       return run_worker_cluster(seed, fault);
     return of == "log" ? to_string(log_cluster{seed, fault}.run()) : to_string(node_cluster{seed, fault, kind}.run());

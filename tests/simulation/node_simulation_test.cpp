@@ -147,6 +147,26 @@ TEST(WorkerSimulationTest, FindsASchedulerThatIgnoresTheWorkersLease) {
     << reason;
 }
 
+TEST(StepsSimulationTest, NoStoredStepRunsAgainAndNoWakeUpIsLost) {
+  auto result = run_seeds(
+    first_seed_from_environment(), 1'000'000, time_for_seeds() / 3, [](uint64_t x) { return run_steps_cluster(x); }, {},
+    2);
+  if (result.failure)
+    FAIL() << "simulation --of steps --seeds 1 --from " << result.failure->seed << "\n" << result.failure->reason;
+  EXPECT_GE(result.done, 2U);
+}
+
+TEST(StepsSimulationTest, FindsItsPlantedBugs) {
+  for (auto [bug, finding] :
+       {std::pair{mutation::skip_first_step, "ran again"}, {mutation::misfile_signal, "a wake-up was lost"}}) {
+    auto result = run_seeds(
+      first_seed, seeds_for_mutation, time_for_mutation, [bug = bug](uint64_t x) { return run_steps_cluster(x, bug); },
+      {}, 1);
+    ASSERT_TRUE(result.failure) << finding;
+    EXPECT_NE(result.failure->reason.find(finding), std::string::npos) << result.failure->reason;
+  }
+}
+
 TEST(MonitoringSimulationTest, AlertsAndRepairsKeepTheirInvariants) {
   cluster_report sum;
   auto first = first_seed_from_environment();

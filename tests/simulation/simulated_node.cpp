@@ -100,6 +100,16 @@ void simulated_node::start() {
     host_->tamper = forge_answers;
   if (world_.fault == mutation::ignore_worker_lease)
     host_->tamper = hide_worker_leases;
+  if (world_.fault == mutation::skip_first_step)
+    host_->tamper = [](caf::message& x) {
+      if (x.match_elements<steps_request>())
+        ++x.get_mutable_as<steps_request>(0).after;
+    };
+  if (world_.fault == mutation::misfile_signal)
+    host_->tamper = [](caf::message& x) {
+      if (x.match_elements<signal_request>())
+        x.get_mutable_as<signal_request>(0).name += '2';
+    };
   spawn_components(*identity);
 }
 

@@ -1,6 +1,7 @@
 #include "tests/simulation/worker_cluster.hpp"
 
 #include "actors/execution/worker_sessions.hpp"
+#include "tests/simulation/order_handler.hpp"
 #include "tests/simulation/simulated_node.hpp"
 #include "tests/support/virtual_time.hpp"
 
@@ -40,8 +41,8 @@ void ask_node(node_world& world, simulated_node& node, Request what, std::functi
 /// A worker that follows docs/workers.md. Its handlers complete unless they are stopped.
 class attached_program {
 public:
-  attached_program(node_world& world, three_nodes& nodes, host_id number)
-    : world_{world}, nodes_{nodes}, number_{number},
+  attached_program(node_world& world, three_nodes& nodes, step_checker* steps, host_id number)
+    : world_{world}, nodes_{nodes}, steps_{steps}, number_{number},
       is_behind_proxy_{world.random.one_in(2)}, node_{world.random.number(0, 2)} {}
 
   void step() {
@@ -50,6 +51,8 @@ public:
         end(which, x, true);
       else if (!x.outcome && x.is_exclusive && now() - x.renewed >= worker_lease * 4 / 5)
         end(which, x, false);
+    if (is_free(step_lane_))
+      send_steps();
     if (is_free(beats_) && now() >= next_beat_ && !running_.empty())
       send_heartbeat();
     if (is_free(work_) && is_registered_)
@@ -69,6 +72,7 @@ private:
     milliseconds renewed{0};
     bool is_exclusive = false;
     std::optional<worker_outcome> outcome;
+    std::optional<order_handler> order;
   };
 
   // Carries one request at a time.
@@ -101,7 +105,7 @@ private:
       on.until = reply != nullptr ? milliseconds{0} : now() + pause;
       if (reply != nullptr)
         then(*reply);
-      else if (code == ec::not_found)
+      else if (code == ec::not_found && &on != &step_lane_)
         is_registered_ = false;
     });
   }
@@ -151,12 +155,43 @@ private:
     });
   }
 
+  // The attempts take turns, so that one that is fenced off does not hold up the others.
+  void send_steps() {
+    std::vector<attempt_name> due;
+    for (const auto& [which, x] : running_)
+      if (x.order && !x.outcome)
+        due.push_back(which);
+    if (due.empty())
+      return;
+    auto which = due.at(step_lane_.number % due.size());
+    auto take = [this, which](step_page& page) {
+      auto x = running_.find(which);
+      if (x == running_.end() || x->second.outcome)
+        return;
+      auto& order = *x->second.order;
+      order.take(page);
+      if (order.state() == order_handler::phase::suspended || order.state() == order_handler::phase::completed)
+        end(which, x->second, order.state() == order_handler::phase::completed);
+      if (order.state() == order_handler::phase::suspended)
+        x->second.outcome->how.message = suspension_message;
+    };
+    const auto& order = *running_.at(which).order;
+    if (order.state() == order_handler::phase::reading)
+      send<step_page>(step_lane_, worker_lease / 5, order.read(), take);
+    else
+      send<step_page>(step_lane_, worker_lease / 5, order.write(), take);
+  }
+
   void begin(const claimed_attempt& x) {
     const auto& spec = *x.task.spec;
     world_.checker.began(number_, spec, x.fence);
-    auto longest = world_.random.one_in(2) ? milliseconds{40'000} : milliseconds{2'000};
-    running_[{spec.id, x.fence}] = {now() + world_.random.between(milliseconds{1}, longest), now(),
-                                    must_not_run_twice(spec), std::nullopt};
+    auto longest = world_.random.one_in(2) && steps_ == nullptr ? milliseconds{40'000} : milliseconds{2'000};
+    auto duration = world_.random.between(milliseconds{1}, longest);
+    auto& added = running_[{spec.id, x.fence}] = {now() + duration, now(), must_not_run_twice(spec), {}, {}};
+    if (spec.name != order_handler::task_name)
+      return;
+    added.ends_at = milliseconds::max();
+    added.order.emplace(*steps_, spec, x.fence, duration);
   }
 
   void end(const attempt_name& which, attempt& x, bool completed) {
@@ -179,6 +214,7 @@ private:
 
   node_world& world_;
   three_nodes& nodes_;
+  step_checker* steps_; // null: no task has steps
   host_id number_;
   bool is_behind_proxy_; // each request goes to any node
   uint64_t node_;
@@ -186,6 +222,7 @@ private:
   bool is_registered_ = false;
   lane beats_;
   lane work_;
+  lane step_lane_;
   milliseconds next_beat_{0};
   milliseconds cut_until_{0};
   std::map<attempt_name, attempt> running_;
@@ -195,7 +232,8 @@ private:
 
 class worker_cluster {
 public:
-  worker_cluster(uint64_t seed, mutation fault) : world_{seed}, ids_{seed}, is_gentle_{seed % 2 == 0} {
+  worker_cluster(uint64_t seed, mutation fault, bool with_steps)
+    : world_{seed}, ids_{seed}, is_gentle_{seed % 2 == 0 && !with_steps}, with_steps_{with_steps} {
     constexpr host_id first_program = 1'000'000;
     world_.fault = fault;
     world_.with_sessions = true;
@@ -207,7 +245,8 @@ public:
       nodes_.at(i) = std::make_unique<simulated_node>(world_, names[i], names);
       nodes_.at(i)->set_clock_rate(static_cast<int>(world_.random.number(94, 106)));
       nodes_.at(i)->start();
-      programs_.push_back(std::make_unique<attached_program>(world_, nodes_, first_program + i));
+      programs_.push_back(
+        std::make_unique<attached_program>(world_, nodes_, with_steps ? &steps_ : nullptr, first_program + i));
     }
   }
 
@@ -227,6 +266,12 @@ public:
       pass_until([this] { return is_formed(); }, "the cluster does not recover");
       pass(milliseconds{3'000}, milliseconds{6'000});
     }
+    is_healed_ = true;
+    if (with_steps_) {
+      pass_until([this] { return unsignalled_.empty() && all_completed(); }, "a wake-up was lost",
+                 milliseconds{90'000});
+      return summary();
+    }
     pass_until([this] { return all_completed(); }, "not all tasks complete");
     for (const auto* name : {"n1", "n2"}) // their workers have to move to the third node
       ask_node<cluster_status>(world_, any_node(), drain_node_request{name}, [](cluster_status*, ec) {});
@@ -234,11 +279,15 @@ public:
     submit();
     pass(milliseconds{3'000}, milliseconds{4'000});
     pass_until([this] { return all_completed(); }, "workers stay at drained nodes");
+    return summary();
+  }
+
+private:
+  std::string summary() const {
     return std::to_string(world_.checker.tasks().size()) + " tasks, " + std::to_string(world_.checker.attempts) +
            " attempts, history " + std::to_string(world_.net.digest());
   }
 
-private:
   void advance() {
     world_.time.run_until(world_.time.now() + milliseconds{2});
     if (world_.time.now().count() % worker_step.count() == 0)
@@ -248,6 +297,10 @@ private:
       x->run();
     if (const auto& finding = world_.checker.finding(); !finding.empty())
       throw broken_rule{finding};
+    if (!steps_.finding.empty())
+      throw broken_rule{steps_.finding};
+    if (!unsignalled_.empty() && world_.random.one_in(200))
+      send_signal();
     for (const auto& x : programs_) // a node that is cut off may still tell its workers to hand attempts back
       if (is_gentle_ && (was_cut_ ? x->fenced() : x->stopped()) > 0)
         throw broken_rule{"a healthy worker lost an attempt because one node failed"};
@@ -258,8 +311,9 @@ private:
       advance();
   }
 
-  void pass_until(const std::function<bool()>& done, const char* otherwise) {
-    for (auto end = world_.time.now() + milliseconds{600'000}; !done(); pass(worker_step, 20 * worker_step))
+  void pass_until(const std::function<bool()>& done, const char* otherwise,
+                  milliseconds limit = milliseconds{600'000}) {
+    for (auto end = world_.time.now() + limit; !done(); pass(worker_step, 20 * worker_step))
       if (world_.time.now() > end)
         throw broken_rule{otherwise};
   }
@@ -299,11 +353,15 @@ private:
       spec->name = "task";
       spec->task_type = remote_type;
       auto partition = static_cast<partition_id>(world_.random.number(0, world_.partitions - 1));
-      if (i < 4) {
+      if (with_steps_) {
+        spec->name = order_handler::task_name;
+      } else if (i < 4) {
         spec->resources.exclusive = {i % 2 == 0 ? "door" : "window"};
         partition = control_partition;
       }
       spec->id = ids_.next(test::virtual_beginning + world_.time.now(), partition);
+      if (with_steps_)
+        unsignalled_.insert(spec->id);
       request.tasks.push_back({std::move(spec), std::make_shared<const std::string>("{}")});
     }
     ask_node<submit_reply>(world_, any_node(), std::move(request), [this](submit_reply* reply, ec) {
@@ -311,6 +369,16 @@ private:
         for (const auto& receipt : reply->receipts)
           world_.checker.acknowledged(receipt);
     });
+  }
+
+  // Early, late and repeated: until one is acknowledged, or it is certain that the task was never stored.
+  void send_signal() {
+    auto id = *std::next(unsignalled_.begin(), static_cast<int>(world_.random.number(0, unsignalled_.size() - 1)));
+    ask_node<signal_receipt>(world_, any_node(), signal_request{id, order_handler::signal_name},
+                             [this, id](signal_receipt* reply, ec code) {
+                               if (reply != nullptr || (code == ec::not_found && is_healed_))
+                                 unsignalled_.erase(id);
+                             });
   }
 
   simulated_node& any_node() { return *nodes_.at(world_.random.number(0, 2)); }
@@ -343,13 +411,19 @@ private:
   node_world world_;
   task_id_generator ids_;
   bool is_gentle_;
+  bool with_steps_;
   bool was_cut_ = false;
+  bool is_healed_ = false;
+  step_checker steps_;
+  std::set<task_id> unsignalled_;
   std::vector<std::unique_ptr<attached_program>> programs_; // outlive the nodes, whose actors refer to them
   three_nodes nodes_;
 };
 
 } // namespace
 
-std::string run_worker_cluster(uint64_t seed, mutation fault) { return worker_cluster{seed, fault}.run(); }
+std::string run_worker_cluster(uint64_t seed, mutation fault) { return worker_cluster{seed, fault, false}.run(); }
+
+std::string run_steps_cluster(uint64_t seed, mutation fault) { return worker_cluster{seed, fault, true}.run(); }
 
 } // namespace overwatch::simulation

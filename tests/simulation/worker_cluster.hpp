@@ -13,4 +13,8 @@ namespace overwatch::simulation {
 /// workers off. In all seeds every task completes, and no exclusive name is held twice.
 std::string run_worker_cluster(uint64_t seed, mutation fault = mutation::none);
 
+/// The same cluster and faults, with tasks that use durable steps (`order_handler`). A stored step never runs again,
+/// and every task wakes and completes.
+std::string run_steps_cluster(uint64_t seed, mutation fault = mutation::none);
+
 } // namespace overwatch::simulation
