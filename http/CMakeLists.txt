@@ -22,6 +22,7 @@ overwatch_library(http
     worker_reports.cpp
     heartbeat_ping.cpp monitor_uptime.cpp
     steps.cpp
+    failures.cpp retries.cpp
   LINK overwatch::config overwatch::messages overwatch::text dep::json dep::civetweb dep::zlib dep::zstd)
 target_link_libraries(overwatch_http PRIVATE dep::date dep::sodium)
 

@@ -1,13 +1,17 @@
 #include "http/door_limits.hpp"
 #include "http/json_text.hpp"
+#include "http/retries.hpp"
 #include "http/service.hpp"
 #include "http/task_conditions.hpp"
 #include "http/task_reader.hpp"
 #include "messages/codec.hpp"
+#include "messages/failure_groups.hpp"
 
 #include <algorithm>
+#include <type_traits>
+#include <variant>
 
-/// One action on many tasks: on those that are named, or on all that match.
+/// One action on many tasks: on those that are named, on all that match, or on a failure group.
 namespace overwatch::http {
 
 namespace {
@@ -31,16 +35,31 @@ struct bulk_request {
   std::string reason;
   bool dry_run = false;
   std::optional<task_id> before;
+  bool fresh = false;
+  bool force = false;
+  std::string group; // of failures; empty: any task
 };
 
-constexpr std::array<field_rule<bulk_request>, 7> bulk_rules{{
+constexpr std::array<field_rule<bulk_request>, 5> group_rules{{
+  {"filter", [](const input& in, bulk_request& x) { read_conditions(in, x.filter.emplace()); }},
+  {"dry_run", [](const input& in, bulk_request& x) { read_boolean(in, x.dry_run); }},
+  {"cursor",
+   [](const input& in, bulk_request& x) {
+     if (!in.value.is_null())
+       read_id(in, x.before.emplace());
+   }},
+  {"fresh", [](const input& in, bulk_request& x) { read_boolean(in, x.fresh); }},
+  {"force", [](const input& in, bulk_request& x) { read_boolean(in, x.force); }},
+}};
+
+constexpr std::array<field_rule<bulk_request>, 9> bulk_rules{{
   {"action",
    [](const input& in, bulk_request& x) {
      bulk_action value{};
      if (read_name(in, action_names, value))
        x.action = value;
    }},
-  {"filter", [](const input& in, bulk_request& x) { read_conditions(in, x.filter.emplace()); }},
+  group_rules[0],
   {"ids",
    [](const input& in, bulk_request& x) {
      const auto* list = in.value.if_array();
@@ -60,12 +79,10 @@ constexpr std::array<field_rule<bulk_request>, 7> bulk_rules{{
        x.importance = value;
    }},
   {"reason", [](const input& in, bulk_request& x) { read_text(in, 0, task_limits::message_bytes, x.reason); }},
-  {"dry_run", [](const input& in, bulk_request& x) { read_boolean(in, x.dry_run); }},
-  {"cursor",
-   [](const input& in, bulk_request& x) {
-     if (!in.value.is_null())
-       read_id(in, x.before.emplace());
-   }},
+  group_rules[1],
+  group_rules[2],
+  group_rules[3],
+  group_rules[4],
 }};
 
 void check_together(const bulk_request& x, error_list& errors) {
@@ -76,6 +93,8 @@ void check_together(const bulk_request& x, error_list& errors) {
     errors.add(root.child("filter"), "value_error", "send either filter (all that match; {} for all tasks) or ids");
   if (x.action == bulk_action::set_priority && !x.importance)
     refuse_missing(root, errors, "priority");
+  if (x.action && x.action != bulk_action::retry && (x.fresh || x.force))
+    errors.add(root.child(x.fresh ? "fresh" : "force"), "value_error", "only the action retry takes it; leave it out");
 }
 
 // -- which tasks ---------------------------------------------------------------
@@ -120,6 +139,7 @@ struct bulk_outcome {
   uint64_t matched = 0;
   uint64_t done = 0;
   uint64_t failed = 0;
+  std::optional<uint64_t> skipped = 0; // none: not counted
   std::vector<std::pair<task_id, problem>> failures;
   std::optional<task_id> next;
 
@@ -130,80 +150,105 @@ struct bulk_outcome {
   }
 };
 
-// Asks the same of many tasks. `judge` says what is wrong with an answer; the answers themselves, which may be large,
-// are not kept.
-template <class Reply, class Ask, class Judge>
-std::vector<verdict> ask_each(service& s, const std::vector<task_id>& ids, Ask ask, Judge judge) {
-  using slot = reply_slot<verdict>;
-  std::vector<verdict> verdicts;
-  verdicts.reserve(ids.size());
-  for (size_t first = 0; first < ids.size(); first += acted_on_at_once) {
+// Asks the same of many tasks. `judge` reduces an answer to its problem, or to what is needed of it; the answers
+// themselves, which may be large, are not kept.
+template <class Reply, class Item, class Ask, class Judge, class Verdict = std::invoke_result_t<Judge, const Reply&>>
+std::vector<Verdict> ask_each(service& s, const std::vector<Item>& items, Ask ask, Judge judge) {
+  using slot = reply_slot<Verdict>;
+  std::vector<Verdict> verdicts;
+  verdicts.reserve(items.size());
+  for (size_t first = 0; first < items.size(); first += acted_on_at_once) {
     std::vector<std::shared_ptr<slot>> slots;
-    for (auto i = first; i < std::min(ids.size(), first + acted_on_at_once); ++i) {
+    for (auto i = first; i < std::min(items.size(), first + acted_on_at_once); ++i) {
       slots.push_back(std::make_shared<slot>());
-      s.gateway.ask_for<Reply>(ask(ids[i]), [slot = slots.back(), judge](const caf::expected<Reply>& reply) {
-        slot->set(caf::expected<verdict>{reply ? judge(*reply) : verdict{to_problem(describe(reply.error()))}});
+      s.gateway.ask_for<Reply>(ask(items[i]), [slot = slots.back(), judge](const caf::expected<Reply>& reply) {
+        slot->set(caf::expected<Verdict>{reply ? judge(*reply) : Verdict{to_problem(describe(reply.error()))}});
       });
     }
     auto end = std::chrono::steady_clock::now() + s.options.request_timeout;
     for (const auto& one : slots) {
       auto left = std::chrono::duration_cast<milliseconds>(end - std::chrono::steady_clock::now());
       auto answer = one->wait(std::max(left, milliseconds{0}));
-      verdicts.push_back(answer ? std::move(*answer) : verdict{to_problem(describe(answer.error()))});
+      verdicts.push_back(answer ? std::move(*answer) : Verdict{to_problem(describe(answer.error()))});
     }
   }
   return verdicts;
 }
 
-std::vector<verdict> act(service& s, const request& x, const bulk_request& what, const std::vector<task_id>& ids) {
+std::vector<verdict> act(service& s, const request& x, const bulk_request& what, const std::vector<bulk_task>& tasks) {
   auto accept = [](const task_record&) { return verdict{}; };
-  switch (*what.action) {
-  case bulk_action::cancel:
+  if (what.action == bulk_action::cancel)
     return ask_each<task_record>(
-      s, ids,
-      [reason = signed_reason(x.who, what.reason)](const task_id& id) {
-        return cancel_request{id, reason};
+      s, tasks,
+      [reason = signed_reason(x.who, what.reason)](const bulk_task& task) {
+        return cancel_request{task.id, reason};
       },
       accept);
-  case bulk_action::retry:
-    return ask_each<submit_receipt>(
-      s, ids, [](const task_id& id) { return retry_request{id}; },
-      [](const submit_receipt& receipt) { return receipt.error ? verdict{to_problem(receipt.error)} : verdict{}; });
-  case bulk_action::remove:
+  if (what.action == bulk_action::remove)
     return ask_each<task_record>(
-      s, ids, [](const task_id& id) { return remove_request{id}; }, accept);
-  case bulk_action::set_priority:
-    break;
-  }
-  auto patch = [&](const task_id& id) {
+      s, tasks, [](const bulk_task& task) { return remove_request{task.id}; }, accept);
+  auto patch = [&](const bulk_task& task) {
     patch_request change;
-    change.id = id;
+    change.id = task.id;
     change.importance = what.importance;
     return change;
   };
-  return ask_each<task_record>(s, ids, patch, accept);
+  return ask_each<task_record>(s, tasks, patch, accept);
 }
 
-void act_on(service& s, const request& x, const bulk_request& what, const std::vector<task_id>& ids,
-            bulk_outcome& out) {
-  out.matched += ids.size();
+// Parents first, so that the retry of a child depends on that of its parent.
+void retry_all(service& s, const request& x, const bulk_request& what, std::vector<bulk_task> tasks,
+               bulk_outcome& out) {
+  using retried = std::variant<problem, submit_receipt>;
+  uint64_t skipped = what.force ? 0 : remove_retried(tasks);
+  auto options = retry_options_of(x.who, what.fresh, what.force ? retry_mode::force : retry_mode::bulk);
+  auto ask = [&](const bulk_task& task) {
+    // Rerunning one task of a workflow reruns others, which `force` must not repeat.
+    auto request = retry_task_request{task.id, options, task.retry ? task.retry->id : task_id{}};
+    if (task.in_workflow && !task.retry)
+      request.options.mode = retry_mode::bulk;
+    return request;
+  };
+  auto judge = [](const submit_receipt& y) { return y.error ? retried{retry_problem(y.error)} : retried{y}; };
+  if (what.dry_run)
+    tasks.clear();
+  for (const auto& round : in_dependency_order(std::move(tasks))) {
+    auto results = ask_each<submit_receipt>(s, round, ask, judge);
+    for (size_t i = 0; i < round.size(); ++i) {
+      if (auto* refusal = std::get_if<problem>(&results[i]))
+        out.fail(round[i].id, std::move(*refusal));
+      else if (std::get<submit_receipt>(results[i]).existing && !round[i].in_workflow)
+        ++skipped;
+      else
+        ++out.done;
+    }
+  }
+  out.skipped = skipped;
+}
+
+void act_on(service& s, const request& x, const bulk_request& what, std::vector<bulk_task> tasks, bulk_outcome& out) {
+  out.matched += tasks.size();
+  if (what.action == bulk_action::retry) {
+    retry_all(s, x, what, std::move(tasks), out);
+    return;
+  }
   if (what.dry_run)
     return;
-  auto verdicts = act(s, x, what, ids);
-  for (size_t i = 0; i < ids.size(); ++i)
+  auto verdicts = act(s, x, what, tasks);
+  for (size_t i = 0; i < tasks.size(); ++i)
     if (verdicts[i])
-      out.fail(ids[i], std::move(*verdicts[i]));
+      out.fail(tasks[i].id, std::move(*verdicts[i]));
     else
       ++out.done;
 }
 
 // Those that are named: each that cannot be meant is a failure.
 void act_on_named(service& s, const request& x, const bulk_request& what, bulk_outcome& out) {
-  auto judge = [action = *what.action, who = x.who](const task_record& task) -> verdict {
+  auto judge = [action = *what.action, who = x.who](const task_record& task) -> std::variant<problem, bulk_task> {
     if (auto refused = refuse_spec(who, task.spec))
-      return refused;
+      return std::move(*refused);
     if (allows(action, task.state.status))
-      return std::nullopt;
+      return bulk_task{task.spec};
     return problem{409,
                    "conflict",
                    "task " + to_string(task.spec.id) + " is " + std::string{name_of(task.state.status)} +
@@ -212,13 +257,13 @@ void act_on_named(service& s, const request& x, const bulk_request& what, bulk_o
   };
   auto verdicts = ask_each<task_record>(
     s, what.ids, [](const task_id& id) { return get_request{id}; }, judge);
-  std::vector<task_id> allowed;
+  std::vector<bulk_task> allowed;
   for (size_t i = 0; i < what.ids.size(); ++i)
-    if (verdicts[i])
-      out.fail(what.ids[i], std::move(*verdicts[i]));
+    if (auto* refusal = std::get_if<problem>(&verdicts[i]))
+      out.fail(what.ids[i], std::move(*refusal));
     else
-      allowed.push_back(what.ids[i]);
-  act_on(s, x, what, allowed, out);
+      allowed.push_back(std::get<bulk_task>(std::move(verdicts[i])));
+  act_on(s, x, what, std::move(allowed), out);
 }
 
 // Counters tell how many there are, however many: if the filter asks for nothing else.
@@ -242,34 +287,46 @@ std::optional<uint64_t> count_at_once(service& s, const task_filter& filter) {
   return count;
 }
 
-// Page by page, newest first. So what a retry makes is not met again.
+bool is_in_group(const task_record& task, const std::string& group) {
+  const auto& [kind, message] = task.state.error;
+  return is_open_failure(task.spec) && failure_group_id(task.spec.task_type, kind, error_pattern(message)) == group;
+}
+
+// Page by page, newest first. Retries follow at the end, when the parents among the tasks are known.
 caf::error act_on_matching(service& s, const request& x, const bulk_request& what, bulk_outcome& out) {
   list_request list;
   list.filter = *what.filter;
   list.before = what.before;
   if (!narrow(list.filter, *what.action, x.who))
     return {};
-  if (what.dry_run && !what.before)
-    if (auto count = count_at_once(s, list.filter)) {
+  const auto retries = what.action == bulk_action::retry;
+  const auto skips = retries && !what.force; // only the tasks themselves tell how many
+  if (what.dry_run && !what.before && what.group.empty())
+    if (auto count = count_at_once(s, list.filter); count && (!skips || *count > max_acted_on)) {
       out.matched = *count;
+      if (skips)
+        out.skipped.reset();
       return {};
     }
   auto most = what.dry_run ? max_counted : max_acted_on;
   auto end = std::chrono::steady_clock::now() + longest_work;
+  std::vector<bulk_task> tasks;
   do {
-    list.limit = static_cast<uint32_t>(std::min<uint64_t>(page_tasks, most - out.matched));
+    list.limit = static_cast<uint32_t>(std::min<uint64_t>(page_tasks, most - out.matched - tasks.size()));
     auto page = s.ask<task_page>(list);
-    if (!page && out.matched == 0)
+    if (!page && out.matched + tasks.size() == 0)
       return page.error();
     out.next = list.before;
     if (!page)
-      return {}; // what was done is told; the client meets the error when it goes on
-    std::vector<task_id> ids;
+      break; // what was done is told; the client meets the error when it goes on
     for (const auto& task : page->tasks)
-      ids.push_back(task.spec.id);
-    act_on(s, x, what, ids, out);
+      if (what.group.empty() || is_in_group(task, what.group))
+        tasks.emplace_back(task.spec);
+    if (!retries)
+      act_on(s, x, what, std::exchange(tasks, {}), out);
     out.next = list.before = page->next;
-  } while (out.next && out.matched < most && std::chrono::steady_clock::now() < end);
+  } while (out.next && out.matched + tasks.size() < most && std::chrono::steady_clock::now() < end);
+  act_on(s, x, what, std::move(tasks), out);
   return {};
 }
 
@@ -287,14 +344,12 @@ response bulk_answer(const bulk_request& what, const bulk_outcome& x) {
     append_problem(failure.text("id", to_string(one.first)).member("error"), one.second);
     failure.close();
   });
-  json.text_or_null("next", x.next ? to_string(*x.next) : "").close();
+  json.text_or_null("next", x.next ? to_string(*x.next) : "");
+  json.raw("skipped", x.skipped ? std::to_string(*x.skipped) : "").close();
   return out;
 }
 
-response change_tasks(service& s, const request& x) {
-  bulk_request what;
-  if (auto error = read_body(x, bulk_rules, what, check_together))
-    return std::move(*error);
+response run_bulk(service& s, const request& x, const bulk_request& what) {
   auto permit = s.long_ones.enter();
   if (!permit)
     return too_many_long_requests();
@@ -306,10 +361,41 @@ response change_tasks(service& s, const request& x) {
   return bulk_answer(what, out);
 }
 
+response change_tasks(service& s, const request& x) {
+  bulk_request what;
+  if (auto error = read_body(x, bulk_rules, what, check_together))
+    return std::move(*error);
+  return run_bulk(s, x, what);
+}
+
+response retry_group(service& s, const request& x) {
+  bulk_request what;
+  what.action = bulk_action::retry;
+  what.group = x.values.front();
+  if (!is_failure_group_id(what.group))
+    return error_response(404, "not_found",
+                          "no failure group has the id \"" + what.group + "\"; an id has 20 hexadecimal digits");
+  if (!x.body.empty())
+    if (auto error = read_body(x, group_rules, what))
+      return std::move(*error);
+  auto stats = s.ask<stats_reply>(stats_request{});
+  if (!stats)
+    return error_response(stats.error());
+  std::vector<std::string> types;
+  for (const auto& count : stats->counts)
+    if (count.status == task_status::failed && may_be_in_group(count.task_type, what.group))
+      types.push_back(count.task_type);
+  auto& filter = what.filter ? *what.filter : what.filter.emplace();
+  if (types.empty() || !narrow(filter.task_types, types) || !narrow(filter.statuses, {task_status::failed}))
+    return bulk_answer(what, {});
+  return run_bulk(s, x, what);
+}
+
 } // namespace
 
 std::vector<route> bulk_routes() {
-  return {{"POST", "/api/overwatch/tasks/bulk", needs::task_operator, "", change_tasks}};
+  return {{"POST", "/api/overwatch/tasks/bulk", needs::task_operator, "", change_tasks},
+          {"POST", "/api/overwatch/failures/{group}/retry", needs::task_operator, "", retry_group}};
 }
 
 } // namespace overwatch::http

@@ -16,7 +16,7 @@ const std::vector<route>& all_routes() {
           cluster_routes,      event_routes,    metrics_routes,     health_summary_routes, health_routes,
           orchestrator_routes, access_routes,   door_routes,        openapi_routes,        heady_routes,
           import_routes,       executor_routes, mcp_routes,         vehicle_routes,        bulk_routes,
-          task_type_routes,    step_routes})
+          task_type_routes,    step_routes,     failure_routes})
       for (auto& row : rows())
         out.push_back(row);
     return out;

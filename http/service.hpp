@@ -172,6 +172,7 @@ std::vector<route> task_log_routes();
 std::vector<route> task_control_routes();
 std::vector<route> batch_routes();
 std::vector<route> bulk_routes();
+std::vector<route> failure_routes();
 std::vector<route> import_routes();
 std::vector<route> workflow_routes();
 std::vector<route> gate_routes();

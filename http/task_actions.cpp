@@ -1,5 +1,6 @@
 #include "http/door_limits.hpp"
 #include "http/json_text.hpp"
+#include "http/retries.hpp"
 #include "http/service.hpp"
 #include "http/task_json.hpp"
 
@@ -33,14 +34,24 @@ response retry_task(service& s, const request& x) {
   auto id = id_of(x);
   if (!id)
     return no_such_task(x);
+  retry_task_request retry{*id};
+  if (auto error = read_retry_body(x, retry.options))
+    return std::move(*error);
   if (auto refused = refuse_task(s, x.who, *id))
     return std::move(*refused);
-  auto receipt = s.ask<submit_receipt>(retry_request{*id});
+  auto receipt = s.ask<submit_receipt>(std::move(retry));
   if (!receipt)
     return error_response(receipt.error());
   if (receipt->error)
-    return error_response(to_problem(receipt->error));
-  return task_response(s.ask<task_record>(get_request{receipt->id}));
+    return error_response(retry_problem(receipt->error));
+  auto task = s.ask<task_record>(get_request{receipt->id});
+  if (!receipt->existing)
+    return task_response(task);
+  if (!task && describe(task.error()).code == ec::not_found)
+    return error_response(409, "conflict",
+                          "task " + to_string(receipt->id) + ", which has been deleted, already ran in place of task " +
+                            to_string(*id) + "; use force to run it again");
+  return task_response(task).header("Overwatch-Existing", "true");
 }
 
 response task_why(service& s, const request& x) {

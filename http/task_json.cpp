@@ -2,6 +2,8 @@
 
 #include "http/json_reader.hpp"
 #include "http/json_text.hpp"
+#include "messages/compensation.hpp"
+#include "messages/retry.hpp"
 #include "messages/steps.hpp"
 #include "messages/task_history.hpp"
 
@@ -173,9 +175,20 @@ void append_state(object_writer& json, const task_state& state) {
     .text_or_null("cancel_reason", state.cancel_reason);
 }
 
-void append_step_links(object_writer& json, const task_spec& spec) {
-  json.text_or_null("parent", text_of(spec.further.get(parent_task).value_or(task_id{})))
-    .text_or_null("rollback_of", text_of(spec.further.get(rollback_of).value_or(task_id{})));
+void append_links(object_writer& json, const further_fields& fields) {
+  json.text_or_null("retry_of", text_of(fields.get(retry_of).value_or(retry_source{}).id));
+  if (auto link = fields.get(retried_by)) {
+    object_writer retry{json.member("retried_by")};
+    retry.text("id", to_string(link->id))
+      .text("status", is_terminal(link->status) ? name_of(link->status) : "unfinished")
+      .close();
+  } else {
+    json.null("retried_by");
+  }
+  json.text_or_null("compensates", text_of(fields.get(compensates).value_or(task_id{})))
+    .text_or_null("compensated_by", text_of(fields.get(compensated_by).value_or(task_id{})))
+    .text_or_null("parent", text_of(fields.get(parent_task).value_or(task_id{})))
+    .text_or_null("rollback_of", text_of(fields.get(rollback_of).value_or(task_id{})));
 }
 
 void append_whole(object_writer& json, std::string_view payload, std::string_view result) {
@@ -242,7 +255,7 @@ void append_task(std::string& out, const task_spec& spec, const task_state& stat
   object_writer json{out};
   append_spec(json, spec);
   append_state(json, state);
-  append_step_links(json, spec);
+  append_links(json, spec.further);
   if (whole)
     append_whole(json, payload, result);
   json.close();
@@ -260,7 +273,7 @@ void append_task(std::string& out, const task_record& task, bool whole) {
   append_spec(json, task.spec);
   append_state(json, task.state);
   append_history(json, task);
-  append_step_links(json, task.spec);
+  append_links(json, task.spec.further);
   append_whole(json, payload, result); // last, as ever: scripts without a JSON parser cut the result out there
   json.close();
 }

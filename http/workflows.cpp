@@ -1,11 +1,14 @@
 #include "http/door_limits.hpp"
 #include "http/json_text.hpp"
+#include "http/retries.hpp"
 #include "http/service.hpp"
 #include "http/task_json.hpp"
 #include "http/task_reader.hpp"
 #include "http/workflow_graph.hpp"
+#include "messages/compensation.hpp"
+#include "messages/front_bytes.hpp"
 
-/// Workflows: submit, list, get and cancel.
+/// Workflows: submit, list, get, cancel and retry.
 namespace overwatch::http {
 
 namespace {
@@ -15,6 +18,8 @@ namespace limits = task_limits;
 struct workflow_body {
   submit_workflow_request request;
   timestamp now;
+  std::map<size_t, submission> compensating; // by the position of its step
+  bool declines_compensation = false;
   bool has_name = false;
   bool has_tasks = false;
 };
@@ -23,6 +28,24 @@ void add_fault(const input& in, graph_fault fault) {
   auto task = in.at.child(fault.task);
   auto field = task.child(fault.field);
   in.errors.add(fault.parent ? field.child(*fault.parent) : field, "value_error", std::move(fault.message));
+}
+
+// A task of the workflow, which may have a compensating task.
+std::optional<workflow_task> read_workflow_step(const input& in, workflow_body& x) {
+  const auto* fields = in.value.if_object();
+  if (fields == nullptr || !fields->contains("compensation"))
+    return read_workflow_task(in, x.now);
+  auto rest = in.value;
+  auto undo = fields->at("compensation");
+  rest.get_object().erase("compensation");
+  auto step = read_workflow_task({rest, in.at, in.errors}, x.now);
+  if (!step || undo.is_null())
+    return step;
+  if (auto* object = undo.if_object(); object != nullptr && !object->contains("name"))
+    (*object)["name"] = "undo " + std::string{front_bytes(step->name, limits::type_bytes)};
+  if (auto task = read_template({undo, in.at.child("compensation"), in.errors}, x.now))
+    x.compensating.emplace(x.request.tasks.size(), std::move(*task));
+  return step;
 }
 
 void read_tasks(const input& in, workflow_body& x) {
@@ -34,7 +57,7 @@ void read_tasks(const input& in, workflow_body& x) {
   }
   auto before = in.errors.count();
   for (size_t i = 0; i < array->size(); ++i)
-    if (auto task = read_workflow_task({(*array)[i], in.at.child(i), in.errors}, x.now))
+    if (auto task = read_workflow_step({(*array)[i], in.at.child(i), in.errors}, x))
       x.request.tasks.push_back(std::move(*task));
   if (in.errors.count() != before)
     return;
@@ -53,7 +76,11 @@ constexpr std::array<field_rule<workflow_body>, 4> workflow_rules{{
      if (!in.value.is_null())
        read_id(in, x.request.id);
    }},
-  {"compensate", [](const input& in, workflow_body& x) { read_boolean(in, x.request.compensate); }},
+  {"compensate",
+   [](const input& in, workflow_body& x) {
+     read_boolean(in, x.request.compensate);
+     x.declines_compensation = !x.request.compensate;
+   }},
   {"tasks", read_tasks},
 }};
 
@@ -104,6 +131,9 @@ response create_workflow(service& s, const request& x) {
       refuse_missing(place{}, errors, "name");
     if (!read.has_tasks)
       refuse_missing(place{}, errors, "tasks");
+    if (read.declines_compensation && !read.compensating.empty())
+      errors.add(place{}.child("compensate"), "value_error",
+                 "expected true or no value, because a task has a compensating task; got false");
   };
   if (auto error = read_body(x, workflow_rules, body, check))
     return std::move(*error);
@@ -111,6 +141,14 @@ response create_workflow(service& s, const request& x) {
     if (auto refused = limit_task(x.who, member.task))
       return error_response(*refused);
     add_trace_context(x.trace, member.task);
+  }
+  for (auto& [position, undo] : body.compensating) {
+    if (auto refused = limit_task(x.who, undo))
+      return error_response(*refused);
+    auto& step = body.request.tasks[position].task;
+    auto spec = std::make_shared<task_spec>(*step.spec);
+    spec->further.set(compensating_task, undo);
+    step.spec = std::move(spec);
   }
   auto workflow = s.ask<workflow_record>(std::move(body.request));
   auto out = workflow_response(workflow);
@@ -173,6 +211,17 @@ response cancel_workflow(service& s, const request& x) {
   return workflow_response(s.ask<workflow_record>(std::move(cancel)));
 }
 
+response retry_workflow(service& s, const request& x) {
+  auto id = id_of(x);
+  if (!id)
+    return no_such_workflow(x);
+  retry_workflow_request retry{*id};
+  if (auto error = read_retry_body(x, retry.options))
+    return std::move(*error);
+  auto workflow = s.ask<workflow_record>(std::move(retry));
+  return workflow ? workflow_response(workflow) : error_response(retry_problem(describe(workflow.error())));
+}
+
 } // namespace
 
 std::vector<route> workflow_routes() {
@@ -181,6 +230,7 @@ std::vector<route> workflow_routes() {
     {"GET", "/api/overwatch/workflows", needs::viewer, "limit cursor consistency", list_workflows},
     {"GET", "/api/overwatch/workflows/{id}", needs::viewer, "consistency", get_workflow},
     {"POST", "/api/overwatch/workflows/{id}/cancel", needs::operator_, "", cancel_workflow},
+    {"POST", "/api/overwatch/workflows/{id}/retry", needs::task_operator, "", retry_workflow},
   };
 }
 

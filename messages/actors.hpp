@@ -26,6 +26,10 @@ using front_requests = caf::typed_actor<
   caf::replies_to<get_snapshot_request>::with<snapshot_record>,
   // Tasks newest first.
   caf::replies_to<list_request>::with<task_page>,
+  // Failed tasks, grouped by type and error.
+  caf::replies_to<failures_request>::with<failure_page>,
+  // Retries a finished task; falls back to `retry_request` while a node runs an older release.
+  caf::replies_to<retry_task_request>::with<submit_receipt>,
   // Counters.
   caf::replies_to<stats_request>::with<stats_reply>,
   // The node's own state, and what all nodes have.
@@ -66,6 +70,7 @@ using cluster_requests = caf::typed_actor<
   caf::replies_to<submit_workflow_request>::with<workflow_record>,
   caf::replies_to<get_workflow_request>::with<workflow_record>,
   caf::replies_to<cancel_workflow_request>::with<workflow_record>,
+  caf::replies_to<retry_workflow_request>::with<workflow_record>,
   caf::replies_to<list_workflows_request>::with<workflow_page>,
   // Keys.
   caf::replies_to<get_key_request>::with<key_record>, caf::replies_to<put_key_request>::with<key_record>,

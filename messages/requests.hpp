@@ -84,7 +84,7 @@ struct cancel_request {
   std::string reason;
 };
 
-/// Submits a finished task again as a new one whose origin names the old. `conflict` when it is unfinished.
+/// A `retry_task_request` with the default options.
 struct retry_request {
   task_id id;
 };

@@ -6,6 +6,7 @@
 #include "messages/control.hpp"
 #include "messages/drive.hpp"
 #include "messages/event.hpp"
+#include "messages/failure_groups.hpp"
 #include "messages/gate.hpp"
 #include "messages/import.hpp"
 #include "messages/key_value.hpp"
@@ -13,6 +14,7 @@
 #include "messages/metric.hpp"
 #include "messages/monitor.hpp"
 #include "messages/requests.hpp"
+#include "messages/retry.hpp"
 #include "messages/rule.hpp"
 #include "messages/schedule.hpp"
 #include "messages/steps.hpp"
@@ -158,6 +160,10 @@ OVERWATCH_MESSAGE(overwatch, overwatch::steps_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::step_page)
 OVERWATCH_MESSAGE(overwatch, overwatch::signal_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::signal_receipt)
+OVERWATCH_MESSAGE(overwatch, overwatch::retry_task_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::retry_workflow_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::failures_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::failure_page)
 CAF_END_TYPE_ID_BLOCK(overwatch)
 
 namespace caf {

@@ -20,6 +20,7 @@ overwatch_library(actors_front
     workflow_answers.cpp
     router_series.cpp
     step_answers.cpp
+    retry_answers.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::actors_events
        overwatch::actors_execution overwatch::messages overwatch::config)
 

@@ -75,6 +75,8 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       [&state](const output_request& x) { return state.partition.output(x); },
       [&state](const get_snapshot_request& x) { return state.partition.snapshot(x); },
       [&state](const list_request& x) { return state.partition.list(x); },
+      [&state](const failures_request& x) { return state.partition.failures(x); },
+      [&state](const retry_task_request& x) { return state.retries.retry(x); },
       [&context](const stats_request& x) { return context.read<stats_reply>(context.links.replica, x, x.level); },
       [&state](const status_request&) { return state.node.status(); },
       [&state](const pools_request&) { return state.node.pools(); },
@@ -89,7 +91,7 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       [&state](const cancel_request& x) {
         return state.partition.change(cancel_command{x.id, x.reason}, x.id);
       },
-      [&state](const retry_request& x) { return state.partition.retry(x); },
+      [&state](const retry_request& x) { return state.retries.retry(retry_task_request{x.id}); },
       [&state](const remove_request& x) { return state.partition.remove(x); },
       [&context](const why_request& x) { return context.read<why_reply>(context.links.scheduler, x); },
       [&state](const patch_request& x) {
@@ -107,6 +109,7 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
         return context.read<workflow_record>(context.links.replica, x, x.level);
       },
       [&state](const cancel_workflow_request& x) { return state.workflows.cancel(x); },
+      [&state](const retry_workflow_request& x) { return state.retries.retry(x); },
       [&state](const list_workflows_request& x) { return state.workflows.list(x); },
       [&state](const get_key_request& x) { return state.keys.get(x); },
       [&state](put_key_request& x) { return state.keys.put(x); },

@@ -6,6 +6,7 @@
 #include "actors/front/key_answers.hpp"
 #include "actors/front/node_answers.hpp"
 #include "actors/front/partition_answers.hpp"
+#include "actors/front/retry_answers.hpp"
 #include "actors/front/setting_answers.hpp"
 #include "actors/front/step_answers.hpp"
 #include "actors/front/task_import.hpp"
@@ -35,6 +36,7 @@ public:
   step_answers steps{context, intake};
   partition_answers partition{context};
   workflow_answers workflows{context, intake};
+  retry_answers retries{context};
   key_answers keys{context, intake};
   access_answers access{context};
   node_answers node{context};

@@ -1,8 +1,7 @@
 #include "actors/front/partition_answers.hpp"
 
 #include "actors/front/gateway_requests.hpp"
-#include "messages/task_history.hpp"
-#include "messages/task_spread.hpp"
+#include "actors/state/submission_rules.hpp"
 
 #include <algorithm>
 
@@ -61,48 +60,6 @@ caf::result<task_record> partition_answers::remove(const remove_request& x) {
   return promise;
 }
 
-caf::result<submit_receipt> partition_answers::retry(const retry_request& x) {
-  auto promise = gateway_.self->make_response_promise<submit_receipt>();
-  gateway_.look_up(
-    gateway_.links.replica, get_request{x.id},
-    [this, promise](task_record& record) mutable {
-      if (!is_terminal(record.state.status)) {
-        promise.deliver(make_error(ec::conflict,
-                                   "task " + to_string(record.spec.id) + " is " +
-                                     std::string{name_of(record.state.status)} +
-                                     "; only a finished task is submitted again",
-                                   "/status"));
-        return;
-      }
-      auto spec = std::make_shared<task_spec>(std::move(record.spec));
-      spec->origin = {origin_kind::task, to_string(spec->id)};
-      spec->created_at = gateway_.options.clock();
-      spec->scheduled_at.reset();
-      spec->deadline.reset(); // an absolute time of the old one
-      spec->workflow = {};
-      spec->further.take(past_attempts);
-      auto payload = std::make_shared<const std::string>(std::move(record.payload));
-      if (gateway_.options.partition != control_partition &&
-          shares_with_others(*spec)) { // format 1 took it where its id said
-        spec->id = {};
-        gateway_.ask(
-          gateway_.links.front, submit_request{{{std::move(spec), std::move(payload)}}},
-          [promise](submit_reply& reply) mutable { promise.deliver(std::move(reply.receipts.front())); }, promise);
-        return;
-      }
-      spec->id = gateway_.ids.next(spec->created_at, gateway_.options.partition);
-      gateway_.propose(
-        {submit_command{{std::move(spec), std::move(payload)}, false}},
-        [promise](const propose_reply& done) mutable {
-          const auto& x = done.results.front();
-          promise.deliver(submit_receipt{x.id, x.status, x.existing, x.error});
-        },
-        promise);
-    },
-    promise);
-  return promise;
-}
-
 caf::result<task_record> partition_answers::wait(const wait_request& x) {
   if (x.limit.count() < 0 || x.limit > max_wait)
     return make_error(ec::invalid, std::to_string(x.limit.count()) + " ms is not between 0 and 60 s", "/limit");
@@ -145,6 +102,24 @@ caf::result<task_page> partition_answers::list(const list_request& x) {
   };
   auto search = [this, promise, x, add_progress](uint64_t) {
     gateway_.ask(gateway_.links.reader, x, add_progress, promise);
+  };
+  gateway_.when_current(
+    x.level,
+    [this, promise, search]() mutable { gateway_.ask(gateway_.links.replica, flush_request{}, search, promise); },
+    promise);
+  return promise;
+}
+
+caf::result<failure_page> partition_answers::failures(const failures_request& x) {
+  if (x.scan_time.count() < 0 || x.scan_time > failure_limits::scan_time)
+    return make_error(ec::invalid, std::to_string(x.scan_time.count()) + " ms is not between 0 and 20 s", "/scan_time");
+  if (auto fault = check_text("/text", x.text, failure_limits::text_bytes))
+    return make_error(fault);
+  auto promise = gateway_.self->make_response_promise<failure_page>();
+  auto search = [this, promise, x](uint64_t) {
+    gateway_.ask(
+      gateway_.links.reader, x, [promise = promise](failure_page& page) mutable { promise.deliver(std::move(page)); },
+      promise);
   };
   gateway_.when_current(
     x.level,

@@ -12,13 +12,13 @@ public:
   /// Changes a task, and answers with it.
   caf::result<task_record> change(command x, const task_id& id);
   caf::result<task_record> remove(const remove_request& x);
-  caf::result<submit_receipt> retry(const retry_request& x);
   caf::result<task_record> wait(const wait_request& x);
   /// The lines that only this node has, from before `output_format`.
   caf::result<log_page> log(const log_request& x);
   /// The replicated lines.
   caf::result<output_page> output(const output_request& x);
   caf::result<task_page> list(const list_request& x);
+  caf::result<failure_page> failures(const failures_request& x);
   caf::result<task_record> approve(const approve_request& x);
   caf::result<task_record> roll_back(const rollback_request& x);
   caf::result<snapshot_record> snapshot(const get_snapshot_request& x);

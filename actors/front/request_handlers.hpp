@@ -1,6 +1,7 @@
 #pragma once
 
 #include "messages/actors.hpp"
+#include "messages/compensation.hpp"
 
 #include <caf/deduce_mpi.hpp>
 #include <caf/message_handler.hpp>
@@ -79,6 +80,16 @@ struct first_protocol : std::integral_constant<uint32_t, 0> {};
 template <class Request>
 struct first_protocol<Request, std::void_t<decltype(Request::since_protocol)>>
   : std::integral_constant<uint32_t, Request::since_protocol> {};
+
+/// The same, given what the request contains.
+template <class Request>
+uint32_t needed_protocol(const Request&) {
+  return first_protocol<Request>::value;
+}
+inline uint32_t needed_protocol(const submit_workflow_request& x) {
+  auto is_compensated = [](const workflow_task& y) { return y.task.spec && has_compensating_task(*y.task.spec); };
+  return std::any_of(x.tasks.begin(), x.tasks.end(), is_compensated) ? compensation_protocol : 0;
+}
 
 /// How long it may wait on purpose.
 template <class Request>

@@ -26,6 +26,14 @@ effect effect_of(const drain_node_request&) { return effect::repeatable; }
 
 } // namespace
 
+caf::result<submit_receipt> router_state::retry(retry_task_request& x) {
+  auto is_older = [](const auto& peer) { return peer.second.protocol < retry_task_request::since_protocol; };
+  if (format_ >= retry_format || std::none_of(peers_.begin(), peers_.end(), is_older))
+    return to_task<submit_receipt>(x, effect::once);
+  retry_request released{x.id};
+  return to_task<submit_receipt>(released, effect::once);
+}
+
 router_state::interface::behavior_type router(router_state::pointer self, router_options options) {
   auto& state = self->state;
   state.set_up(self, std::move(options));
@@ -51,6 +59,8 @@ router_state::interface::behavior_type router(router_state::pointer self, router
         auto merge = [limit = x.limit](task_page& all, task_page&& one) { add_tasks(all, std::move(one), limit); };
         return state.from_partitions<task_page>(x, merge);
       },
+      [&state](failures_request& x) { return state.from_partitions<failure_page>(x, add_failures); },
+      [&state](retry_task_request& x) { return state.retry(x); },
       [&state](stats_request& x) { return state.from_partitions<stats_reply>(x, add_stats); },
       [&state](status_request& x) { return state.status(x); },
       [&state](pools_request& x) { return state.from_all<pools_reply>(x, add_pools); },

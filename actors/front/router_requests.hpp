@@ -25,7 +25,7 @@ void router_state::ask_leader(operation_ptr x, std::shared_ptr<Request> request,
     return;
   }
   x->fail = std::move(fail);
-  x->protocol = first_protocol<Request>::value;
+  x->protocol = needed_protocol(*request);
   std::weak_ptr<operation> weak = x;
   x->ask = [this, weak, request, done = std::move(done)](const partition_gateway_actor& to, milliseconds left) {
     auto op = weak.lock();

@@ -116,6 +116,8 @@ void task_intake::store(submit_request& x, submit_promise promise, const receipt
     if (spec->created_at == timestamp{})
       spec->created_at = time;
     count_from(time, *spec);
+    if (!spec->further.empty())
+      remove_task_links(*spec);
     commands.emplace_back(submit_command{{std::move(spec), std::move(task.payload)}, from_client});
     places.push_back(i);
   }

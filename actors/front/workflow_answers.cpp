@@ -4,6 +4,7 @@
 #include "actors/state/submission_rules.hpp"
 #include "actors/state/workflow_order.hpp"
 #include "actors/state/wrong_clock.hpp"
+#include "messages/compensation.hpp"
 
 #include <algorithm>
 
@@ -13,7 +14,51 @@ namespace {
 
 constexpr uint32_t max_listed_workflows = 1'000;
 
+// Removes it from the step, whose other extension fields have a smaller limit.
+std::optional<submission> take_compensating_task(submission& step) {
+  if (!step.spec || !has_compensating_task(*step.spec))
+    return std::nullopt;
+  auto spec = std::make_shared<task_spec>(*step.spec);
+  step.spec = spec;
+  return spec->further.take(compensating_task);
+}
+
+failure check_compensating_task(const submission& x) {
+  const auto& spec = *x.spec;
+  if (auto bytes = encode(spec).size() + x.payload->size(); bytes > max_compensation_bytes)
+    return {ec::invalid, "/payload",
+            "the compensating task has " + std::to_string(bytes) + " bytes; at most " +
+              std::to_string(max_compensation_bytes) + " are allowed: pass larger data in the result of its step"};
+  const std::initializer_list<std::pair<const char*, bool>> refused{{"/depends_on", !spec.depends_on.empty()},
+                                                                    {"/scheduled_at", spec.scheduled_at.has_value()},
+                                                                    {"/deadline", spec.deadline.has_value()},
+                                                                    {"/unique_key", !spec.unique_key.empty()},
+                                                                    {"/cache", !spec.cache.key.empty()}};
+  for (const auto& [field, is_set] : refused)
+    if (is_set)
+      return {ec::invalid, field, "a compensating task always runs when its step is undone: leave this field out"};
+  return {};
+}
+
 } // namespace
+
+failure workflow_answers::check_task(const submission& x) const {
+  auto fault = check_submission(x, gateway_.types);
+  return fault ? fault : check_scope(x.spec->snapshot, gateway_.options.snapshot_roots);
+}
+
+failure workflow_answers::check_step(submission x) const {
+  auto undo = take_compensating_task(x);
+  if (auto fault = check_task(x); fault || !undo)
+    return fault;
+  if (x.spec->keep_snapshot.count() > 0)
+    return {ec::invalid, "/keep_snapshot", "the compensating task undoes this task, not its snapshot: leave one out"};
+  auto fault = check_task(*undo);
+  if (!fault)
+    fault = check_compensating_task(*undo);
+  fault.field = "/compensation" + fault.field;
+  return fault;
+}
 
 failure workflow_answers::check(const submit_workflow_request& x) const {
   if (x.name.empty() || x.name.size() > task_limits::name_bytes)
@@ -25,10 +70,7 @@ failure workflow_answers::check(const submit_workflow_request& x) const {
   size_t bytes = 0;
   for (size_t i = 0; i < x.tasks.size(); ++i) {
     const auto& task = x.tasks[i].task;
-    auto fault = check_submission(task, gateway_.types);
-    if (!fault)
-      fault = check_scope(task.spec->snapshot, gateway_.options.snapshot_roots);
-    if (fault) {
+    if (auto fault = check_step(task)) {
       fault.field = "/tasks/" + std::to_string(i) + fault.field;
       return fault;
     }
@@ -40,7 +82,10 @@ failure workflow_answers::check(const submit_workflow_request& x) const {
 caf::result<workflow_record> workflow_answers::submit(submit_workflow_request& x) {
   auto promise = gateway_.self->make_response_promise<workflow_record>();
   auto known = [this](const submit_workflow_request& y) {
-    return std::all_of(y.tasks.begin(), y.tasks.end(), [this](const auto& one) { return gateway_.knows(one.task); });
+    return std::all_of(y.tasks.begin(), y.tasks.end(), [this](const auto& one) {
+      auto undo = one.task.spec ? one.task.spec->further.get(compensating_task) : std::nullopt;
+      return gateway_.knows(one.task) && (!undo || gateway_.knows(*undo));
+    });
   };
   if (known(x)) {
     store(x, promise);
@@ -67,6 +112,8 @@ void workflow_answers::store(submit_workflow_request& x, caf::typed_response_pro
   auto& record = command.record;
   record.id = x.id.is_nil() ? gateway_.ids.next(time, gateway_.options.partition) : x.id;
   record.name = x.name;
+  x.compensate = x.compensate || std::any_of(x.tasks.begin(), x.tasks.end(),
+                                             [](const auto& one) { return has_compensating_task(*one.task.spec); });
   record.compensation = x.compensate ? compensation_status::ready : compensation_status::off;
   std::map<std::string, task_id> ids;
   for (auto i : *order) {
@@ -76,10 +123,11 @@ void workflow_answers::store(submit_workflow_request& x, caf::typed_response_pro
     count_from(time, *spec);
     spec->created_at = time;
     spec->workflow = record.id;
+    remove_task_links(*spec);
     for (const auto& parent : member.depends_on)
       spec->depends_on.push_back(ids.at(parent));
     auto has_scope = !spec->snapshot.files.empty() || !spec->snapshot.keys.empty();
-    if (x.compensate && has_scope && spec->keep_snapshot.count() == 0)
+    if (x.compensate && has_scope && spec->keep_snapshot.count() == 0 && !has_compensating_task(*spec))
       spec->keep_snapshot = gateway_.options.keep_for_compensation;
     ids[member.name] = spec->id;
     record.tasks.push_back({member.name, spec->id, task_status::pending, rollback_status::none, member.depends_on});

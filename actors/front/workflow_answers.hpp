@@ -14,6 +14,8 @@ public:
   caf::result<workflow_page> list(const list_workflows_request& x);
 
 private:
+  failure check_task(const submission& x) const;
+  failure check_step(submission x) const;
   failure check(const submit_workflow_request& x) const;
   void store(submit_workflow_request& x, caf::typed_response_promise<workflow_record> promise);
 

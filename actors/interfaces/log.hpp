@@ -177,7 +177,7 @@ using task_reader_actor = caf::typed_actor<
   caf::replies_to<timer_request>::with<timer_page>, caf::replies_to<parked_request>::with<parked_page>,
   caf::replies_to<running_request>::with<running_page>, caf::replies_to<finished_request>::with<id_page>,
   caf::replies_to<expired_request>::with<expired_page>, caf::replies_to<list_workflows_request>::with<workflow_page>,
-  caf::replies_to<outline_request>::with<outline_page>>;
+  caf::replies_to<outline_request>::with<outline_page>, caf::replies_to<failures_request>::with<failure_page>>;
 
 // -- replica -------------------------------------------------------------------
 

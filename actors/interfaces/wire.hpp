@@ -38,7 +38,7 @@ namespace overwatch {
 /// 4: monitors and alerts (`health_requests`, `series_request`), access keys (`access_requests`).
 /// 5: clients drive tasks (`drive_request`), and bring those of other systems (`import_request`).
 /// 6: task output and metric history are replicated; attached workers fail over (`worker_report`, `sync_request`).
-/// 7: durable steps and signals.
+/// 7: durable steps and signals; linked retries and failure groups.
 inline constexpr uint32_t protocol_version = 7;
 inline constexpr uint32_t subsystem_protocol = 3;
 inline constexpr uint32_t start_protocol = 3;

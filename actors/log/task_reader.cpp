@@ -55,6 +55,40 @@ caf::result<task_page> list(reader_pointer self, const list_request& x) {
   return promise;
 }
 
+// -- failures ------------------------------------------------------------------
+
+// A turn of the oldest search; it is the last one then.
+void search_failures(reader_pointer self) {
+  constexpr milliseconds turn{2};
+  auto& searches = self->state.failure_searches;
+  auto one = std::move(searches.front());
+  searches.pop_front();
+  auto end_of_turn = std::chrono::steady_clock::now() + turn;
+  auto more = one.search->step();
+  while (more && std::chrono::steady_clock::now() < end_of_turn)
+    more = one.search->step();
+  if (more && (std::chrono::steady_clock::now() < one.until || !one.search->may_stop()))
+    searches.push_back(std::move(one));
+  else
+    one.promise.deliver(one.search->take());
+  if (!searches.empty())
+    self->send(self, caf::update_atom::value);
+}
+
+caf::result<failure_page> list_failures(reader_pointer self, const failures_request& x) {
+  constexpr size_t max_searches = 64;
+  auto& state = self->state;
+  if (state.failure_searches.size() >= max_searches)
+    return make_error(ec::overloaded, "too many searches for failures are under way; try again in a second");
+  auto promise = self->make_response_promise<failure_page>();
+  auto until = std::chrono::steady_clock::now() + x.scan_time;
+  state.failure_searches.push_back(
+    {std::make_unique<failure_search>(*state.db, state.options.partition, x), promise, until});
+  if (state.failure_searches.size() == 1)
+    self->send(self, caf::update_atom::value);
+  return promise;
+}
+
 // -- logs ----------------------------------------------------------------------
 
 // The lines that only this node has, from before `output_format`.
@@ -334,7 +368,9 @@ task_reader_interface::behavior_type task_reader(reader_pointer self, const stor
     [=](const expired_request& x) { return read_expired(*db, x, self->state.options.partition); },
     [=](const list_workflows_request& x) { return list_workflows(*db, x, self->state.options.partition); },
     [=](const outline_request& x) { return read_outlines(*db, x, self->state.options.partition); },
+    [=](const failures_request& x) { return list_failures(self, x); },
     [=](caf::tick_atom) { search(self); },
+    [=](caf::update_atom) { search_failures(self); },
   };
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/interfaces/actors.hpp"
+#include "actors/log/failure_search.hpp"
 #include "actors/log/task_search.hpp"
 
 #include <caf/stateful_actor.hpp>
@@ -20,7 +21,9 @@ struct task_reader_options {
 
 using task_reader_interface = task_reader_actor::extend<
   // Internal: a search goes on.
-  caf::reacts_to<caf::tick_atom>>;
+  caf::reacts_to<caf::tick_atom>,
+  // Internal: a search for failures goes on.
+  caf::reacts_to<caf::update_atom>>;
 
 /// Reads ranges of the store. Detached, because a scan blocks; owns nothing that would be lost with it. Long searches
 /// take turns with everything else.
@@ -33,9 +36,16 @@ struct task_reader_state {
     std::chrono::steady_clock::time_point until;
   };
 
+  struct running_failure_search {
+    std::unique_ptr<failure_search> search;
+    caf::typed_response_promise<failure_page> promise;
+    std::chrono::steady_clock::time_point until;
+  };
+
   const store_reader* db = nullptr;
   task_reader_options options;
   std::deque<running_search> searches;
+  std::deque<running_failure_search> failure_searches;
 };
 
 task_reader_interface::behavior_type task_reader(task_reader_interface::stateful_pointer<task_reader_state> self,

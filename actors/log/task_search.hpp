@@ -5,6 +5,7 @@
 
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace overwatch {
@@ -27,8 +28,8 @@ public:
   /// Looks at so many more tasks. True when the page is complete.
   bool look_at(size_t tasks);
 
-  /// What was found, with the place to go on at when it is not complete.
-  task_page take() { return std::move(page_); }
+  /// What was found since the last call, with the place to go on at when it is not complete.
+  task_page take() { return {std::exchange(page_.tasks, {}), page_.next, page_.cut_short}; }
 
 private:
   class ids;     // from newest to oldest, over all ranges that can hold what the filter wants

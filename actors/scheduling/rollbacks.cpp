@@ -1,5 +1,7 @@
 #include "actors/scheduling/rollbacks.hpp"
 
+#include "messages/compensation.hpp"
+
 #include <utility>
 
 namespace overwatch {
@@ -75,6 +77,10 @@ void rollbacks::compensate(const workflow_record& workflow) {
     if (member.rollback == rollback_status::running) { // the leader before had begun it: it goes on from there
       workflow_of_[member.id] = id;
       ++x.undoing;
+      look_up_(member.id, [this](const task_record* task) { // it may have ended since `workflow` was read
+        if (task && has_compensating_task(task->spec))
+          run_compensating_task(task->spec.id);
+      });
     } else if (member.status == task_status::completed && member.rollback != rollback_status::done) {
       completed.push_back(member.id);
     }
@@ -84,7 +90,10 @@ void rollbacks::compensate(const workflow_record& workflow) {
     look_up_(member, [this, id](const task_record* task) {
       auto& known = workflows_[id];
       --known.missing;
-      if (task && task->state.snapshot_until && has_scope(task->spec))
+      auto by_task = task && has_compensating_task(task->spec);
+      if (by_task)
+        known.with_compensating_task.insert(task->spec.id);
+      if (by_task || (task && task->state.snapshot_until && has_scope(task->spec)))
         known.tasks.emplace(*task->state.finished_at, task->spec.id);
       go_on(id);
     });
@@ -105,9 +114,23 @@ void rollbacks::go_on(const task_id& workflow) {
   x.tasks.erase(std::prev(x.tasks.end()));
   ++x.undoing;
   workflow_of_[id] = workflow;
+  if (x.with_compensating_task.count(id) > 0) {
+    run_compensating_task(id);
+    return;
+  }
   proposals_.add(begin_rollback(id, "its workflow failed"), [this, id](const caf::expected<propose_reply>& reply) {
     if (reply && reply->results.front().error) // its scope is taken, or the time of its snapshot has passed
       member_ended(id, false);
+  });
+}
+
+// `follow` learns of its end, unless it has ended already.
+void rollbacks::run_compensating_task(const task_id& step) {
+  proposals_.add(propose_request{{compensate_command{step}}}, [this, step](const caf::expected<propose_reply>& reply) {
+    if (!reply)
+      return; // the next leader does it
+    if (const auto& result = reply->results.front(); result.error || is_terminal(result.status))
+      member_ended(step, result.status == task_status::completed);
   });
 }
 

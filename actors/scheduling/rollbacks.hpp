@@ -13,7 +13,8 @@
 namespace overwatch {
 
 /// Completed tasks that are rolled back: those that somebody asks for, and those of workflows that failed, one after
-/// the other, the newest first.
+/// the other, the newest first. A task of a workflow is undone by its compensating task if it has one, otherwise from
+/// its snapshot.
 ///
 /// What a failed attempt changed is not its affair: `captured_files` puts that back before the attempt ends.
 class rollbacks {
@@ -45,12 +46,14 @@ private:
   // Completed tasks of a workflow that are still to be rolled back.
   struct compensation {
     std::set<std::pair<timestamp, task_id>> tasks; // by when they ended
-    size_t missing = 0;                            // tasks of which that is not known yet
-    size_t undoing = 0;                            // those that are being rolled back
+    std::set<task_id> with_compensating_task;
+    size_t missing = 0; // tasks of which that is not known yet
+    size_t undoing = 0; // those that are being rolled back
     bool failed = false;
   };
 
   void go_on(const task_id& workflow);
+  void run_compensating_task(const task_id& step);
   void member_ended(const task_id& id, bool done);
 
   proposals& proposals_;

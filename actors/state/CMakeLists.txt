@@ -32,4 +32,7 @@ overwatch_library(actors_state LOOPS
     series_table.cpp
     step_table.cpp
     partition_state_steps.cpp
+    partition_state_compensation.cpp
+    partition_state_retry.cpp
+    workflow_rerun.cpp
   LINK overwatch::actors_seams overwatch::messages overwatch::config)

@@ -3,6 +3,7 @@
 #include "actors/state/format.hpp"
 #include "actors/state/paused_types.hpp"
 #include "messages/codec.hpp"
+#include "messages/compensation.hpp"
 #include "messages/rule.hpp"
 
 #include <algorithm>
@@ -243,9 +244,19 @@ bool of_health(const put_command& x) {
   return std::any_of(on.begin(), on.end(), [](auto kind) { return kind >= first_named_event; });
 }
 
+bool needs_retry_format(const command& x) {
+  if (const auto* workflow = std::get_if<workflow_command>(&x))
+    return std::any_of(workflow->tasks.begin(), workflow->tasks.end(),
+                       [](const auto& task) { return has_compensating_task(*task.spec); });
+  return std::holds_alternative<retry_command>(x) || std::holds_alternative<retry_workflow_command>(x) ||
+         std::holds_alternative<compensate_command>(x);
+}
+
 } // namespace
 
 uint32_t needed_format(const command& x) {
+  if (needs_retry_format(x))
+    return retry_format;
   if (const auto* document = std::get_if<put_command>(&x))
     return document->kind == document_kind::access ? access_format
            : of_health(*document)                  ? health_format

@@ -4,6 +4,7 @@
 #include "actors/seams/series_command.hpp"
 #include "actors/state/keys.hpp"
 #include "actors/state/partition_requests.hpp"
+#include "actors/state/retry_commands.hpp"
 #include "actors/state/wrong_clock.hpp"
 #include "messages/drive.hpp"
 #include "messages/requests.hpp"
@@ -209,7 +210,8 @@ using command =
                remove_command, setting_command, lead_command, put_command, patch_command, approve_command,
                rollback_command, workflow_command, cancel_workflow_command, compensated_command, forget_command,
                mirror_command, parents_ended_command, clock_command, move_times_command, drive_command, import_command,
-               output_command, series_command, write_steps_request, signal_request>;
+               output_command, series_command, write_steps_request, signal_request, retry_command,
+               retry_workflow_command, compensate_command>;
 
 /// The format that all members must know before it is proposed.
 uint32_t needed_format(const command& x);

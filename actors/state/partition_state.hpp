@@ -111,13 +111,15 @@ typename Inspector::result_type inspect(Inspector& f, unique_holder& x) {
 /// A workflow with what only the state machine needs.
 struct workflow_state {
   workflow_record record;
-  uint32_t unfinished = 0; ///< tasks
-  uint32_t stored = 0;     ///< tasks that were not removed
+  uint32_t unfinished = 0;           ///< tasks
+  uint32_t stored = 0;               ///< tasks that were not removed
+  bool compensation_skipped = false; ///< it was `ready` when the workflow was cancelled; stored only if true
 };
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, workflow_state& x) {
-  return f(x.record, x.unfinished, x.stored);
+  auto done = f(x.record, x.unfinished, x.stored);
+  return Inspector::reads_state && !x.compensation_skipped ? done : f(x.compensation_skipped);
 }
 
 /// The state machine of one partition: what the commands of its log made of it.
@@ -362,6 +364,31 @@ private:
   void member_rolled_back(const entry& x);
   void cancel_members(const workflow_record& record, const std::string& reason, applied_entry& out);
   void touch_workflow(const task_id& id);
+
+  // -- retries
+  using planned_ids = std::map<std::string, std::pair<task_id, bool>>; // of a workflow's tasks by name; true: new
+  task_spec& edit_spec(entry& x);
+  task_id unused_id(task_id id);
+  task_id newest_parent(const task_id& id);
+  void release_unique_key(const task_spec& original);
+  command_result retry_alone(entry& source, const retry_command& x, applied_entry& out);
+  command_result add_retry(entry& source, task_spec spec, bool keep_steps, applied_entry& out);
+  void settle_links(const task_id& id, applied_entry& out);
+  failure plan_rerun(const workflow_record& record, const workflow_member& member, const planned_ids& ids,
+                     task_spec& spec);
+  failure rerun(workflow_state& workflow, const task_id& only, const task_id& seed, const retry_options& options,
+                applied_entry& out);
+  void rerun_member(workflow_member& member, task_spec spec, bool fresh, applied_entry& out);
+  void keep_for_retry(const workflow_record& record);
+  command_result run(const retry_command& x, applied_entry& out);
+  command_result run(const retry_workflow_command& x, applied_entry& out);
+
+  // -- compensating tasks
+  void begin_compensation(const task_id& step_id, const task_id& task);
+  void end_compensation(const entry& task, applied_entry& out);
+  bool has_compensating_tasks(const workflow_record& record);
+  bool is_compensated(const workflow_record& record);
+  command_result run(const compensate_command& x, applied_entry& out);
 
   // -- writing
   void write_entry(entry& x, write_batch& batch);

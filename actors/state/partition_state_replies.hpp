@@ -2,6 +2,7 @@
 
 #include "actors/state/change.hpp"
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -22,6 +23,15 @@ inline command_result refused(const task_id& id, failure error) {
 
 inline command_result accepted(const task_id& id, task_status status, bool existing = false) {
   return {{}, id, status, existing, 0};
+}
+
+inline command_result no_such_workflow(const task_id& id) {
+  return refused(id, {ec::not_found, "/id", "there is no workflow " + to_string(id)});
+}
+
+inline workflow_member* member_of(workflow_record& record, const task_id& id) {
+  auto i = std::find_if(record.tasks.begin(), record.tasks.end(), [&](const auto& x) { return x.id == id; });
+  return i == record.tasks.end() ? nullptr : &*i;
 }
 
 } // namespace overwatch

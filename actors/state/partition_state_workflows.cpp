@@ -12,11 +12,6 @@ namespace overwatch {
 
 namespace {
 
-workflow_member* member_of(workflow_record& record, const task_id& id) {
-  auto i = std::find_if(record.tasks.begin(), record.tasks.end(), [&](const auto& x) { return x.id == id; });
-  return i == record.tasks.end() ? nullptr : &*i;
-}
-
 workflow_status status_of(const workflow_record& record) {
   auto any = [&](task_status status) {
     return std::any_of(record.tasks.begin(), record.tasks.end(), [&](const auto& x) { return x.status == status; });
@@ -24,10 +19,6 @@ workflow_status status_of(const workflow_record& record) {
   if (any(task_status::failed))
     return workflow_status::failed;
   return any(task_status::cancelled) ? workflow_status::cancelled : workflow_status::completed;
-}
-
-command_result no_such_workflow(const task_id& id) {
-  return refused(id, {ec::not_found, "/id", "there is no workflow " + to_string(id)});
 }
 
 } // namespace
@@ -168,8 +159,10 @@ command_result partition_state::run(const compensated_command& x, applied_entry&
   auto& record = workflow->record;
   if (record.compensation != compensation_status::running)
     return refused(x.id, {ec::conflict, "/compensation", "workflow " + to_string(x.id) + " is not being compensated"});
-  record.compensation = x.done ? compensation_status::done : compensation_status::failed;
+  auto done = has_compensating_tasks(record) ? is_compensated(record) : x.done; // one may have been retried since
+  record.compensation = done ? compensation_status::done : compensation_status::failed;
   record.finished_at = totals_.last_time;
+  keep_for_retry(record);
   touch_workflow(x.id);
   out.workflows.push_back(std::make_shared<const workflow_record>(record));
   return accepted(x.id, task_status::failed);
@@ -196,12 +189,16 @@ void partition_state::member_ended(const task_spec& spec, task_status status, ap
   if (workflow->unfinished > 0)
     return;
   record.status = status_of(record);
-  if (record.status == workflow_status::failed && record.compensation == compensation_status::ready) {
+  auto is_ready = record.compensation == compensation_status::ready;
+  auto is_cancelled = record.status == workflow_status::cancelled;
+  if (is_ready && (record.status == workflow_status::failed || (is_cancelled && has_compensating_tasks(record)))) {
     record.compensation = compensation_status::running; // the scheduler does it
   } else {
     record.finished_at = totals_.last_time;
-    if (record.compensation == compensation_status::ready)
+    if (is_ready)
       record.compensation = compensation_status::off;
+    workflow->compensation_skipped = is_ready && is_cancelled && format_ >= retry_format;
+    keep_for_retry(record);
   }
   out.workflows.push_back(std::make_shared<const workflow_record>(record));
 }

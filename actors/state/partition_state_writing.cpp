@@ -32,8 +32,9 @@ uint64_t ended_tasks(const partition_totals& x) { return x.completed + x.failed 
 
 /// From when on a finished task counts as old.
 std::optional<timestamp> kept_from(const task_spec& spec, const task_state& state) {
-  auto imported = spec.further.get(imported_at);
-  return state.finished_at && imported ? std::max(*state.finished_at, *imported) : state.finished_at;
+  if (!state.finished_at)
+    return std::nullopt;
+  return std::max({state.finished_at, spec.further.get(imported_at), spec.further.get(kept_since)});
 }
 
 } // namespace

@@ -58,6 +58,12 @@ constexpr std::string_view cancel_input =
   "id": {"type": "string", "description": "The task's id, a UUID."},
   "reason": {"type": "string", "description": "Why: people read it in the task."}}})";
 
+constexpr std::string_view retry_input =
+  R"({"type": "object", "required": ["id"], "additionalProperties": false, "properties": {
+  "id": {"type": "string", "description": "The task's id, a UUID."},
+  "fresh": {"type": "boolean", "default": false, "description": "Start over instead of keeping finished steps."},
+  "force": {"type": "boolean", "default": false, "description": "Retry even if a retry is under way or has completed."}}})";
+
 constexpr std::string_view log_input =
   R"({"type": "object", "required": ["id"], "additionalProperties": false, "properties": {
   "id": {"type": "string", "description": "The task's id, a UUID."},
@@ -107,8 +113,9 @@ const std::vector<mcp_tool>& mcp_tools() {
      "Stops a task that has not ended. It cannot be taken back; retry_task makes a new one.", "POST",
      "/api/overwatch/tasks/{id}/cancel", cancel_input, true},
     {"retry_task", "Run a task again",
-     "Submits a task that has ended once more, as a new task with its own id. An ended task itself never changes.",
-     "POST", "/api/overwatch/tasks/{id}/retry", id_only},
+     "Retries a finished task as a new task with its own id. If it has a retry that is under way or has fixed the "
+     "failure, returns that one. A failed task of a workflow resumes the workflow.",
+     "POST", "/api/overwatch/tasks/{id}/retry", retry_input},
     {"read_task_log", "Read a task's log", "What a task wrote while it ran, oldest line first.", "GET",
      "/api/overwatch/tasks/{id}/logs", log_input},
     {"why_task", "Ask why a task does not run",

@@ -90,6 +90,7 @@ void add_commands(CLI::App& app, command_context& context) {
   add_create_command(app, context);
   add_list_command(app, context);
   add_task_commands(app, context);
+  add_failure_commands(app, context);
   add_control_commands(app, context);
   add_workflow_commands(app, context);
   add_gate_commands(app, context);
@@ -131,7 +132,7 @@ const char* help_topic(const std::string& command) {
       "config"}},
     {"Tasks",
      {"create-task", "list-tasks", "show", "logs", "why", "cancel", "retry", "delete", "patch", "approve", "rollback",
-      "snapshot"}},
+      "snapshot", "failures"}},
     {"Automation", {"workflow", "gates", "keys", "schedules", "rules", "mcp"}},
     {"Administration",
      {"access", "cluster", "backup", "maintenance", "restore", "import", "export", "apply", "security"}},

@@ -77,6 +77,7 @@ void add_pool_commands(CLI::App& app, command_context& context);
 void add_create_command(CLI::App& app, command_context& context);
 void add_list_command(CLI::App& app, command_context& context);
 void add_task_commands(CLI::App& app, command_context& context);
+void add_failure_commands(CLI::App& app, command_context& context);
 void add_control_commands(CLI::App& app, command_context& context);
 void add_gate_commands(CLI::App& app, command_context& context);
 void add_key_commands(CLI::App& app, command_context& context);

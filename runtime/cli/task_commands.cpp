@@ -1,6 +1,7 @@
 #include "runtime/cli/command.hpp"
 
 #include "runtime/cli/json_fields.hpp"
+#include "runtime/cli/retry_flags.hpp"
 #include "runtime/cli/short_ids.hpp"
 #include "runtime/cli/task_log.hpp"
 #include "runtime/cli/task_view.hpp"
@@ -44,12 +45,15 @@ exit_code show_why(const command_context& context, const std::string& id) {
   return exit_code::good;
 }
 
-exit_code retry_task(const command_context& context, const std::string& text) {
+exit_code retry_task(const command_context& context, const std::string& text, const retry_flags& flags) {
   const auto client = context.client();
   const auto id = whole_id(client, text);
-  const auto reply = client.request("POST", task_path(id) + "/retry", "{}");
+  const auto reply = client.request("POST", task_path(id) + "/retry", json_of(flags.body()));
   if (context.options.json)
     context.print_raw(reply.body);
+  else if (reply.headers.count("overwatch-existing") > 0)
+    context.console.out << "task " << printable(text_of(content_of(reply), "id")) << "  exists already and is "
+                        << printable(text_of(content_of(reply), "status")) << "; --force retries regardless\n";
   else
     context.console.out << "task " << printable(text_of(content_of(reply), "id")) << "  tries " << printable(id)
                         << " again\n";
@@ -124,6 +128,17 @@ void add_cancel_command(CLI::App& app, command_context& context) {
   runs(command, context, [&context, options] { return cancel_tasks(context, options->ids, options->reason); });
 }
 
+void add_retry_command(CLI::App& app, command_context& context) {
+  auto id = std::make_shared<std::string>();
+  auto flags = std::make_shared<retry_flags>();
+  auto* command = app.add_subcommand("retry", "Resubmit a finished task as a new task");
+  command->add_option("ID", *id, "Task id")->required();
+  flags->add_to(command, "Retry even if a retry is under way or has completed");
+  command->footer("A failed task of a workflow runs again in its workflow, followed by the tasks after it.\n"
+                  "Example:\n  overwatch retry 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64");
+  runs(command, context, [&context, id, flags] { return retry_task(context, *id, *flags); });
+}
+
 } // namespace
 
 void add_task_commands(CLI::App& app, command_context& context) {
@@ -133,8 +148,7 @@ void add_task_commands(CLI::App& app, command_context& context) {
   add_one_task_command(app, context, "why", "Explain why a task is not running", show_why)
     ->footer("Example:\n  overwatch why 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64");
   add_cancel_command(app, context);
-  add_one_task_command(app, context, "retry", "Resubmit a finished task as a new task", retry_task)
-    ->footer("Example:\n  overwatch retry 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64");
+  add_retry_command(app, context);
   auto ids = std::make_shared<std::vector<std::string>>();
   auto* remove = app.add_subcommand("delete", "Delete finished tasks and their logs");
   remove->add_option("ID", *ids, "Task ids")->required();

@@ -145,6 +145,11 @@ void add_control_facts(fact_list& facts, const boost::json::value& task) {
     facts.add("approved", text_of(approval, "gate") + " by " + text_of(approval, "by") + ": " +
                             text_of(approval, "reason") + " (" + short_time(text_of(approval, "time")) + ")");
   facts.add("workflow", text_of(task, "workflow"));
+  facts.add("retry of", text_of(task, "retry_of"));
+  if (const auto* retry = find_field(task, "retried_by"); retry != nullptr && retry->is_object())
+    facts.add("retried by", text_of(*retry, "id") + " (" + text_of(*retry, "status") + ")");
+  facts.add("compensates", text_of(task, "compensates"));
+  facts.add("undone by", text_of(task, "compensated_by"));
   facts.add("depends on", joined(task, "depends_on"));
   facts.add("parents left", unless(text_of(task, "parents_left"), "0"));
   facts.add("unique key", text_of(task, "unique_key"));

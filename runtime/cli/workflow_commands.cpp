@@ -2,6 +2,7 @@
 
 #include "runtime/cli/arguments.hpp"
 #include "runtime/cli/json_fields.hpp"
+#include "runtime/cli/retry_flags.hpp"
 #include "runtime/cli/short_ids.hpp"
 #include "runtime/cli/table.hpp"
 #include "runtime/cli/text.hpp"
@@ -28,14 +29,14 @@ struct submit_options {
   std::string file, wait;
 };
 
-exit_code submit_workflow(const command_context& context, const submit_options& options, bool wait) {
-  const auto text = read_text_source(options.file, "FILE", max_workflow_bytes, context.console.in);
-  object_argument(text, "FILE", R"(, such as {"name": "release", "tasks": [{"name": "build"}]})");
+// Sends a request that starts a workflow. `wait_time`: the value of --wait.
+exit_code start_workflow(const command_context& context, const std::string& path, const std::string& body, bool wait,
+                         const std::string& wait_time) {
   std::optional<milliseconds> limit;
-  if (!options.wait.empty())
-    limit = milliseconds{static_cast<int64_t>(seconds_of(options.wait, "--wait") * 1000)};
+  if (!wait_time.empty())
+    limit = milliseconds{static_cast<int64_t>(seconds_of(wait_time, "--wait") * 1000)};
   const auto client = context.client();
-  auto reply = client.request("POST", "/workflows", text);
+  auto reply = client.request("POST", path, body);
   const auto created = content_of(reply);
   const auto id = text_of(created, "id");
   if (!context.options.json)
@@ -56,6 +57,12 @@ exit_code submit_workflow(const command_context& context, const submit_options& 
     throw command_failure{exit_code::server, "the workflow has not finished and goes on; `overwatch workflow show " +
                                                printable(id) + "` says how far it is"};
   return result_of(workflow);
+}
+
+exit_code submit_workflow(const command_context& context, const submit_options& options, bool wait) {
+  const auto text = read_text_source(options.file, "FILE", max_workflow_bytes, context.console.in);
+  object_argument(text, "FILE", R"(, such as {"name": "release", "tasks": [{"name": "build"}]})");
+  return start_workflow(context, "/workflows", text, wait, options.wait);
 }
 
 exit_code show_workflow(const command_context& context, const std::string& id) {
@@ -123,6 +130,32 @@ exit_code list_workflows(const command_context& context, const workflow_list_opt
   });
 }
 
+CLI::Option* add_workflow_wait(CLI::App* command, std::string& limit) {
+  return command
+    ->add_option("--wait", limit,
+                 "Follow its tasks until it finishes, optionally with a time limit; exit code 1 unless it completes")
+    ->type_name("[DURATION]")
+    ->expected(0, 1);
+}
+
+void add_workflow_retry_command(CLI::App* workflows, command_context& context) {
+  struct workflow_retry_options {
+    std::string id, wait;
+    retry_flags flags;
+  };
+  auto options = std::make_shared<workflow_retry_options>();
+  auto* retry = workflows->add_subcommand("retry", "Rerun a workflow's failed tasks and the tasks after them");
+  retry->add_option("ID", options->id, "Workflow id")->required();
+  options->flags.add_to(retry, "Also rerun tasks that could not be undone");
+  auto* wait = add_workflow_wait(retry, options->wait);
+  retry->footer("Completed tasks keep their results, unless compensation has undone them.\n"
+                "Example:\n  overwatch workflow retry 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64 --wait");
+  runs(retry, context, [&context, options, wait] {
+    const auto path = workflow_path(whole_id(context.client(), options->id, "workflows")) + "/retry";
+    return start_workflow(context, path, json_of(options->flags.body()), wait->count() > 0, options->wait);
+  });
+}
+
 void add_submit_command(CLI::App* workflows, command_context& context) {
   auto options = std::make_shared<submit_options>();
   auto* submit = workflows->add_subcommand("submit", "Submit a workflow; returns once it is durable");
@@ -131,12 +164,7 @@ void add_submit_command(CLI::App* workflows, command_context& context) {
                  "The workflow as JSON, in the format of POST /workflows; - reads standard input")
     ->required()
     ->type_name("FILE|-");
-  auto* wait =
-    submit
-      ->add_option("--wait", options->wait,
-                   "Follow its tasks until it finishes, optionally with a time limit; exit code 1 unless it completes")
-      ->type_name("[DURATION]")
-      ->expected(0, 1);
+  auto* wait = add_workflow_wait(submit, options->wait);
   submit->footer(
     "Tasks refer to each other by name in depends_on. With \"compensate\": true, a failure rolls back the\n"
     "completed tasks.\n"
@@ -193,6 +221,7 @@ void add_workflow_commands(CLI::App& app, command_context& context) {
   runs(show, context, [&context, id] { return show_workflow(context, *id); });
 
   add_cancel_command(workflows, context);
+  add_workflow_retry_command(workflows, context);
 }
 
 } // namespace overwatch::cli

@@ -137,4 +137,7 @@ overwatch_test(actors
     log/member_disks_test.cpp
     scheduling/task_rank_test.cpp
     state/steps_test.cpp
+    front/retry_answers_test.cpp
+    log/failure_search_test.cpp
+    state/retry_links_test.cpp
   LINK overwatch::actors overwatch_test_support overwatch::replication dep::rapidcheck)

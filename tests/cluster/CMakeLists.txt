@@ -103,3 +103,8 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME cluster.definitions
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/definitions_test.py $<TARGET_FILE:overwatch>)
 set_tests_properties(cluster.definitions PROPERTIES LABELS process TIMEOUT 600)
+
+# Retries, failure groups and compensating tasks.
+add_test(NAME cluster.resume
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/resume_test.py $<TARGET_FILE:overwatch>)
+set_tests_properties(cluster.resume PROPERTIES LABELS process TIMEOUT 600)

@@ -76,6 +76,7 @@ std::string path_of(const http::route& x) {
                  path.compare(open, size, "{id}") == 0 || path.compare(open, size, "{task_id}") == 0
                    ? "01935000-0000-7000-8000-00000000002a"
                  : path.compare(open, size, "{worker}") == 0 ? "worker-001-kind"
+                 : path.compare(open, size, "{group}") == 0  ? "9f2c41d07be35a10c4d2"
                  : path.compare(open, size, "{number}") == 0 ? "0"
                                                              : "x");
   }

@@ -159,6 +159,18 @@ caf::result<event_batch> poll_events(pointer self, const event_request& request)
   });
 }
 
+template <class Request>
+caf::result<submit_receipt> retry(fake_node& node, const Request& x) {
+  auto found = node.tasks.find(x.id);
+  if (found == node.tasks.end())
+    return make_error(ec::not_found, "no task has this id");
+  auto copy = found->second;
+  copy.spec.id = node.ids.next(now(), 0);
+  copy.spec.origin = {origin_kind::task, to_string(x.id)};
+  node.tasks[copy.spec.id] = copy;
+  return submit_receipt{copy.spec.id, task_status::queued, false, {}};
+}
+
 metrics_reply some_metrics() {
   histogram_value times = make_latency_histogram();
   times.observe(0.01);
@@ -211,17 +223,13 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
             return found->second;
           });
         },
-        [self](retry_request& x) {
-          return answer<submit_receipt>(self, [&](fake_node& node) -> caf::result<submit_receipt> {
-            auto found = node.tasks.find(x.id);
-            if (found == node.tasks.end())
-              return make_error(ec::not_found, "no task has this id");
-            auto copy = found->second;
-            copy.spec.id = node.ids.next(now(), 0);
-            copy.spec.origin = {origin_kind::task, to_string(x.id)};
-            node.tasks[copy.spec.id] = copy;
-            return submit_receipt{copy.spec.id, task_status::queued, false, {}};
-          });
+        by(self, retry<retry_request>),
+        by(self, retry<retry_task_request>),
+        [self](retry_workflow_request& x) {
+          return answer<workflow_record>(self, [&](fake_node& node) { return fake::get_workflow(node, {x.id}); });
+        },
+        [self](failures_request&) {
+          return answer<failure_page>(self, [](fake_node&) -> caf::result<failure_page> { return failure_page{}; });
         },
         [self](remove_request& x) {
           return answer<task_record>(self, [&](fake_node& node) {

@@ -98,8 +98,15 @@ export function controlChecks({ api, call, create, ended }) {
     await refused("POST", cancel, [open.id], [{ reason: 5 }, { why: "x" }]);
     await call("POST", cancel, { values: [open.id], content: { reason: "enough" } });
     await call("POST", cancel, { values: [open.id], expect: 409 });
+    const retry = path + "/{id}/retry";
+    await refused("POST", retry, [open.id], [{ fresh: 5 }, { why: "x" }]);
+    await call("POST", retry, { values: [open.id], content: { fresh: true } });
+    await call("POST", retry, { values: [made.id], expect: 409 });
+    await call("POST", cancel, { values: [open.id] });
+    await call("POST", path, { content: graph([{ ...build, compensation: { task_type: "noop" } }]) });
     for (const id of [nobody, "x"]) {
       await call("GET", path + "/{id}", { values: [id], expect: 404 });
+      await call("POST", retry, { values: [id], expect: 404 });
       await call("POST", cancel, { values: [id], expect: 404 });
     }
   }

@@ -134,6 +134,18 @@ async function checkBatches() {
   await call("POST", path, { body: "[{]", expect: 400 });
 }
 
+async function checkFailures() {
+  const path = root + "/failures";
+  await ended((await create({ name: "late", task_type: "noop", scheduled_at: "+1h", deadline: "+1ms" })).id);
+  const [group] = (await call("GET", path, { query: "task_type=noop&q=late&scan_time=20&limit=1" })).value.groups;
+  for (const query of ["limit=0", "group=x", "scan_time=21"]) await call("GET", path, { query, expect: 422 });
+  const retry = path + "/{group}/retry";
+  await call("POST", retry, { values: [group.id], content: { fresh: true, cursor: null } });
+  await call("GET", root + "/tasks/{id}", { values: [group.example.id] });
+  await call("POST", retry, { values: [group.id], content: { action: "delete" }, expect: 422 });
+  await call("POST", retry, { values: ["x"], expect: 404 });
+}
+
 async function checkBulk() {
   const path = root + "/tasks/bulk";
   const late = { name: "late", task_type: "noop", scheduled_at: "+1h", tags: ["bulk"] };
@@ -550,6 +562,7 @@ await withNode(["--http-max-long-requests", "1", ...headyOptions], async () => {
     checkBulk,
     checkLists,
     checkOneTask,
+    checkFailures,
     checkOrchestrator,
     checkDispatch,
     checkSettings,

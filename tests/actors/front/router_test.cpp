@@ -1,5 +1,6 @@
 #include "actors/front/router.hpp"
 
+#include "messages/compensation.hpp"
 #include "tests/support/deterministic_node.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -334,6 +335,28 @@ TEST_F(RouterTest, LeaderThatIsTooOldForARequestIsNamed) {
   import.tasks.emplace_back();
   EXPECT_TRUE(refused(send<import_reply>(import)));
   EXPECT_FALSE(*send<task_record>(cancel_request{{1, 1}, {}})) << "this one it knows";
+}
+
+TEST_F(RouterTest, OlderLeaderGetsTheReleasedRetryAndNoCompensatingTask) {
+  auto released = keep(system_.spawn([]() -> caf::behavior {
+    return {[](const retry_request& x) { return submit_receipt{x.id, task_status::queued, false, {}}; }};
+  }));
+  peer_report older;
+  older.node = "older";
+  older.up = true;
+  older.protocol = retry_task_request::since_protocol - 1;
+  older.handles.gateways = {caf::actor_cast<caf::strong_actor_ptr>(released)};
+  caf::anon_send(router_, std::move(older));
+  leader("older");
+  auto retried = send<submit_receipt>(retry_task_request{{1, 1}});
+  ASSERT_TRUE(*retried && **retried);
+  EXPECT_EQ((**retried)->id, (task_id{1, 1}));
+  auto step = one_task().tasks.front();
+  auto spec = std::make_shared<task_spec>(*step.spec);
+  spec->further.set(compensating_task, step);
+  auto stored = send<workflow_record>(submit_workflow_request{{}, "w", true, {{"a", {spec, step.payload}, {}}}});
+  ASSERT_TRUE(*stored && !**stored);
+  EXPECT_EQ(describe((**stored).error()).code, ec::unavailable);
 }
 
 /// Gateways that return fixed metric history. Each part has one point; its count identifies it in a sum.

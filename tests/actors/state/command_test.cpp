@@ -98,20 +98,26 @@ std::vector<command> one_of_each() {
         command{patch_command{
           {1, 2}, priority::low, std::optional<timestamp>{}, timestamp{5s}, std::vector<std::string>{"a"}}},
         command{approve_command{{1, 2}, {"deploy", "ann", "looks good", timestamp{9s}}}},
-        command{rollback_command{{1, 2}, rollback_status::failed, "no space"}}, command{workflow},
-        command{cancel_workflow_command{{7, 8}, "enough"}}, command{compensated_command{{7, 8}, false}},
+        command{rollback_command{{1, 2}, rollback_status::failed, "no space"}},
+        command{workflow},
+        command{cancel_workflow_command{{7, 8}, "enough"}},
+        command{compensated_command{{7, 8}, false}},
         command{forget_command{keys::expiring_kind::rate, "slow"}},
         command{
           mirror_command{{3, 40}, 38, {{mirrored_kind::setting, "retention", "60"}, {mirrored_kind::node, "n2", {}}}}},
         command{parents_ended_command{
           {{"parent", {5, 6}, task_status::failed, std::make_shared<const std::string>("{}")}}, {{7, 8}}}},
-        command{clock_command{clock_step{timestamp{9s}, timestamp{4s}}}}, command{move_times_command{{1, 2}}},
+        command{clock_command{clock_step{timestamp{9s}, timestamp{4s}}}},
+        command{move_times_command{{1, 2}}},
         command{drive_command{{1, 2}, drive_step::complete, "ann", {}, {}, std::make_shared<const std::string>("1")}},
         command{imported},
         command{output_command{{1, 2}, 3, 4, true, {{5, 6}, {7, 8}, timestamp{9s}, timestamp{10s}, true, "lines"}}},
         command{series_command{{{"metric", 3, "head", {{1, 900, "points"}}}}, {0, 600}}},
         command{write_steps_request{{1, 2}, {3, 4}, {{step_kind::run, "charge", "1", {}, "refund"}}}},
-        command{signal_request{{1, 2}, "paid", "{}"}}})
+        command{signal_request{{1, 2}, "paid", "{}"}},
+        command{retry_command{{1, 2}, {3, 4}, {true, retry_mode::bulk, {{"a"}, "b", "c"}}, {5, 6}, {{7, 8}}}},
+        command{retry_workflow_command{{1, 2}, {3, 4}, {true, retry_mode::force}}},
+        command{compensate_command{{1, 2}}}})
     commands.push_back(std::move(x));
   return commands;
 }

@@ -102,6 +102,9 @@ private:
   bool run(const write_steps_request&) { return true; } // steps_test.cpp
   bool run(const signal_request&) { return true; }      // likewise
   bool run(const series_command&) { return true; }      // tests/series/replication_test.cpp
+  bool run(const retry_command&) { return false; }      // these three: retry_links_test.cpp
+  bool run(const retry_workflow_command&) { return false; }
+  bool run(const compensate_command&) { return false; }
 
   task* find(const task_id& id);
   bool add(const submission& given);

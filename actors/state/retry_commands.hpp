@@ -1,0 +1,47 @@
+#pragma once
+
+#include "messages/retry.hpp"
+
+#include <vector>
+
+/// The commands of `retry_format`.
+namespace overwatch {
+
+/// See `retry_task_request`. The result names the retry.
+struct retry_command {
+  task_id id;
+  task_id retry; ///< a new id; those of a workflow's tasks are derived from it
+  retry_options options{};
+  task_id known_retry{};
+  std::vector<task_id> parents{}; ///< by position in `depends_on`: the retry of a parent in another partition, or nil
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, retry_command& x) {
+  return f(x.id, x.retry, x.options, x.known_retry, x.parents);
+}
+
+/// See `retry_workflow_request`.
+struct retry_workflow_command {
+  task_id id;
+  task_id retry; ///< a new id, from which those of the tasks are derived
+  retry_options options{};
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, retry_workflow_command& x) {
+  return f(x.id, x.retry, x.options);
+}
+
+/// Submits the compensating task of a workflow's step, unless it exists. The result's status is `running` until that
+/// task has ended, then `completed` or `failed`.
+struct compensate_command {
+  task_id id; ///< of the step
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, compensate_command& x) {
+  return f(x.id);
+}
+
+} // namespace overwatch

@@ -1,0 +1,37 @@
+#include "messages/retry.hpp"
+
+#include "messages/compensation.hpp"
+#include "messages/task_history.hpp"
+
+namespace overwatch {
+
+void remove_task_links(task_spec& spec) {
+  auto& fields = spec.further;
+  fields.take(retry_of);
+  fields.take(retried_by);
+  fields.take(retry_ancestors);
+  fields.take(kept_since);
+  fields.take(compensates);
+  fields.take(compensated_by);
+}
+
+task_spec spec_for_retry(const task_spec& original, timestamp time) {
+  constexpr uint32_t first_step_field = 50;
+  constexpr uint32_t last_step_field = 59;
+  auto spec = original;
+  spec.id = {};
+  spec.origin = {origin_kind::task, to_string(original.id)};
+  spec.created_at = time;
+  spec.scheduled_at.reset();
+  spec.deadline.reset();
+  spec.workflow = {};
+  remove_task_links(spec);
+  spec.further.take(compensating_task);
+  spec.further.take(past_attempts);
+  spec.further.take(imported_at);
+  for (auto number = first_step_field; number <= last_step_field; ++number)
+    spec.further.take(further_field<uint8_t>{number});
+  return spec;
+}
+
+} // namespace overwatch

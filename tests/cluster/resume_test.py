@@ -1,0 +1,164 @@
+#!/usr/bin/env python3
+"""Retries, failure groups and compensation through the REST API and the CLI. Usage: resume_test.py OVERWATCH [TEST]"""
+
+import json
+import subprocess
+import sys
+import unittest
+import urllib.error
+import urllib.request
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "http/clients/python"))
+
+from overwatch.testing import LocalNode
+
+BINARY = str(Path(sys.argv.pop(1)).resolve())
+WAIT_SECONDS = 60
+
+
+class ResumeTest(unittest.TestCase):
+    """The tests share a node with three partitions. Each has its own task type and is the worker for it."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.node = cls.enterClassContext(LocalNode("--cluster-partitions=3", binary=BINARY))
+
+    def setUp(self):
+        self.type = self.id().rpartition(".")[2][:60]
+        self.worker = self.call("POST", "/workers", {"name": "w", "types": {self.type: 50}, "lease": 120})["id"]
+
+    def call(self, method, path, body=None, status=200, key=None):
+        headers = {"Content-Type": "application/json", **({"Authorization": f"Bearer {key}"} if key else {})}
+        data = None if body is None else json.dumps(body).encode()
+        request = urllib.request.Request(f"{self.node.url}/api/overwatch{path}", data, headers, method=method)
+        try:
+            response = urllib.request.urlopen(request, timeout=2 * WAIT_SECONDS)
+        except urllib.error.HTTPError as error:
+            response = error
+        with response:
+            content = json.load(response)
+        self.assertEqual(response.status, status, content)
+        return content
+
+    def cli(self, *arguments):
+        command = [BINARY, "--url", self.node.url, *arguments]
+        result = subprocess.run(command, capture_output=True, encoding="utf-8", timeout=WAIT_SECONDS, check=False)
+        self.assertEqual(result.returncode, 0, result.stderr)
+        return result.stdout
+
+    def task(self, name, **fields):
+        return {"name": name, "task_type": self.type, **fields}
+
+    def submit(self, name, **fields):
+        return self.call("POST", "/tasks", self.task(name, **fields))["id"]
+
+    def work(self, **outcome):
+        """Runs one attempt. Returns its name and the results of its parents."""
+        [attempt] = self.call("POST", f"/workers/{self.worker}/claim", {"limit": 1, "wait": WAIT_SECONDS})["attempts"]
+        if "message" in outcome:
+            outcome["status"] = "failed"
+        else:
+            outcome["result"] = attempt["name"]
+        report = {"id": attempt["id"], "token": attempt["token"], **outcome}
+        self.call("POST", f"/workers/{self.worker}/finish", {"attempts": [report]})
+        return [attempt["name"], *(parent["result"] for parent in attempt["parents"])]
+
+    def failures(self, query=""):
+        page = self.call("GET", f"/failures?task_type={self.type}&scan_time=20{query}")
+        self.assertTrue(page["complete"])
+        return page["groups"]
+
+    def retry_failed(self, **fields):
+        body = {"action": "retry", "filter": {"status": "failed", "task_type": self.type}, **fields}
+        result = self.call("POST", "/tasks/bulk", body)
+        return [result[name] for name in ("matched", "done", "skipped")]
+
+    def test_concurrent_and_repeated_retries_run_a_task_once(self):
+        original = self.submit("mail")
+        self.work(message="down")
+        with ThreadPoolExecutor(8) as threads:
+            [retry] = set(threads.map(lambda _: self.call("POST", f"/tasks/{original}/retry")["id"], range(8)))
+        self.assertEqual(self.call("GET", f"/tasks/{retry}")["retry_of"], original)
+        self.assertIn(f"{retry} (unfinished)", self.cli("show", original))
+        self.assertIn("exists already", self.cli("retry", original))
+        self.work(message="still down")
+        self.assertEqual(self.retry_failed(dry_run=True), [2, 0, 1])
+        self.assertEqual(self.retry_failed(), [2, 1, 1])
+        self.work()
+        self.assertEqual(self.retry_failed(), [2, 0, 2])
+        link = self.call("GET", f"/tasks/{original}")["retried_by"]
+        self.assertEqual(link["status"], "completed")
+        self.call("DELETE", f"/tasks/{link['id']}")
+        self.call("POST", f"/tasks/{original}/retry", status=409)
+        self.assertIn("tries", self.cli("retry", original, "--force", "--fresh"))
+        self.assertEqual(self.retry_failed(force=True), [2, 2, 0])
+
+    def test_a_bulk_retry_reruns_dependencies_in_order_across_partitions(self):
+        parents = [self.submit(f"parent{n}") for n in range(3)]
+        last = self.submit("last", depends_on=[self.submit("join", depends_on=parents)])
+        for _ in parents:
+            self.work(message="down")
+        self.assertEqual(self.call("GET", f"/tasks/{last}?wait={WAIT_SECONDS}")["status"], "failed")
+        self.assertEqual(self.retry_failed(), [5, 5, 0])
+        runs = [self.work() for _ in range(5)]
+        self.assertEqual(runs[3:], [["join", "parent0", "parent1", "parent2"], ["last", "join"]])
+
+    def test_failures_are_grouped_searched_and_leave_when_recovered(self):
+        for n in range(6):
+            self.submit(f"mail-{n}")
+            self.work(message=f"SMTP 550 no mailbox user{n}@example.org")
+        self.submit("report")
+        self.work(message="exit status 1", log=[{"message": "Disk quota exceeded"}])
+        smtp, other = self.failures()
+        self.assertEqual([smtp["pattern"], smtp["count"], sum(smtp["trend"])], ["SMTP 550 no mailbox <*>", 6, 6])
+        self.assertEqual(smtp["example"]["name"], "mail-5")
+        self.assertEqual([group["id"] for group in self.failures("&q=disk+QUOTA")], [other["id"]])
+        self.assertEqual([group["count"] for group in self.failures("&q=user3@")], [1])
+        self.assertRegex(self.cli("failures", "--type", self.type, "--since", "1h"), smtp["id"] + r" +6 .*#.*SMTP 550")
+        self.assertIn("retried 6 of 6 tasks", self.cli("failures", "retry", smtp["id"]))
+        self.assertEqual(self.failures(f"&group={smtp['id']}")[0]["retrying"], 6)
+        self.assertIn("skipped 6", self.cli("failures", "retry", smtp["id"]))
+        self.work(message="SMTP 550 no mailbox gone@example.org")
+        for _ in range(5):
+            self.work()
+        self.assertEqual([group["count"] for group in self.failures()], [1, 1])
+
+    def test_a_workflow_resumes_within_the_limits_of_the_key(self):
+        tasks = [self.task("build"), self.task("test", depends_on=["build"])]
+        tasks.append({"name": "announce", "task_type": "noop", "depends_on": ["test"]})
+        workflow = self.call("POST", "/workflows", {"name": "release", "tasks": tasks})["id"]
+        self.work()
+        self.work(message="flaky")
+        key = self.cli("access", "create", "ci", "--role", "operator", "--task-type", self.type).split()
+        [key] = [word for word in key if word.startswith("ow_")][:1]
+        self.call("POST", f"/workflows/{workflow}/retry", status=403, key=key)
+        [group] = self.call("GET", f"/failures?task_type=noop&workflow={workflow}", key=key)["groups"]
+        self.assertEqual(self.call("POST", f"/failures/{group['id']}/retry", key=key)["matched"], 0)
+        self.call("POST", f"/tasks/{self.failures()[0]['example']['id']}/retry", status=403, key=key)
+        undone = [self.task("build", compensation={"task_type": "noop"})]
+        self.call("POST", "/workflows", {"name": "w", "tasks": undone}, status=403, key=key)
+        self.assertIn("running", self.cli("workflow", "retry", workflow))
+        self.assertEqual(self.work(), ["test", "build"])
+        announce = self.call("GET", f"/workflows/{workflow}")["tasks"][2]["id"]
+        self.call("GET", f"/tasks/{announce}?wait={WAIT_SECONDS}")
+        self.assertEqual(self.call("GET", f"/workflows/{workflow}")["status"], "completed")
+        self.assertEqual(self.failures(), [])
+
+    def test_compensating_tasks_receive_the_results_of_their_steps(self):
+        tasks = [
+            self.task("reserve", compensation={"task_type": self.type}),
+            self.task("charge", depends_on=["reserve"], compensation=self.task("refund")),
+            self.task("ship", depends_on=["charge"]),
+        ]
+        self.call("POST", "/workflows", {"name": "order", "tasks": tasks, "compensate": False}, status=422)
+        self.call("POST", "/workflows", {"name": "order", "tasks": tasks})
+        self.work()
+        self.work()
+        self.work(message="no truck")
+        self.assertEqual([self.work(), self.work()], [["refund", "charge"], ["undo reserve", "reserve"]])
+
+
+if __name__ == "__main__":
+    unittest.main()
