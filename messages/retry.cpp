@@ -1,6 +1,7 @@
 #include "messages/retry.hpp"
 
 #include "messages/compensation.hpp"
+#include "messages/steps.hpp"
 #include "messages/task_history.hpp"
 
 namespace overwatch {
@@ -13,11 +14,10 @@ void remove_task_links(task_spec& spec) {
   fields.take(kept_since);
   fields.take(compensates);
   fields.take(compensated_by);
+  fields.take(rollback_of);
 }
 
 task_spec spec_for_retry(const task_spec& original, timestamp time) {
-  constexpr uint32_t first_step_field = 50;
-  constexpr uint32_t last_step_field = 59;
   auto spec = original;
   spec.id = {};
   spec.origin = {origin_kind::task, to_string(original.id)};
@@ -29,8 +29,7 @@ task_spec spec_for_retry(const task_spec& original, timestamp time) {
   spec.further.take(compensating_task);
   spec.further.take(past_attempts);
   spec.further.take(imported_at);
-  for (auto number = first_step_field; number <= last_step_field; ++number)
-    spec.further.take(further_field<uint8_t>{number});
+  spec.further.take(parent_task);
   return spec;
 }
 

@@ -4,6 +4,7 @@
 #include "actors/state/submission_rules.hpp"
 #include "actors/state/wrong_clock.hpp"
 #include "messages/front_bytes.hpp"
+#include "messages/retry.hpp"
 #include "messages/task_spread.hpp"
 
 #include <algorithm>
@@ -72,6 +73,7 @@ task_id derived_child_id(const task_id& parent, const std::string& name) {
 
 std::shared_ptr<task_spec> child_spec(const task_spec& x, const task_spec& parent, timestamp now) {
   auto spec = std::make_shared<task_spec>(x);
+  remove_task_links(*spec);
   for (const auto& entry : parent.context)
     if (spec->context.size() < task_limits::list_entries)
       spec->context.insert(entry);

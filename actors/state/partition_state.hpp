@@ -355,6 +355,7 @@ private:
   void set_undo_status(const task_id& id, rollback_status status, std::string message, applied_entry& out);
   failure write_undo(const task_id& owner, const step_write& x);
   void end_undo(const task_id& owner, const entry& rollback_task, applied_entry& out);
+  failure check_undos_allow_retry(const entry& x);
   void link_steps(const task_spec& x, applied_entry& out);
 
   // -- workflows

@@ -21,12 +21,6 @@ bool prevents_retry(const retry_link& link, task_status original, retry_mode mod
   return !is_terminal(link.status);
 }
 
-bool is_within(const access_limits& limits, const task_spec& spec) {
-  const auto& types = limits.task_types;
-  return (types.empty() || std::find(types.begin(), types.end(), spec.task_type) != types.end()) &&
-         (limits.subsystem.empty() || limits.subsystem == spec.subsystem);
-}
-
 failure cannot_rerun(const workflow_record& record, const std::string& why, std::string_view field = "/status") {
   return {ec::conflict, std::string{field}, "workflow " + to_string(record.id) + " cannot be retried: " + why};
 }
@@ -101,8 +95,11 @@ command_result partition_state::retry_alone(entry& source, const retry_command& 
     spec.workflow = source.spec->workflow;
     spec.further.set(compensates, *step);
   }
-  if (auto fault = check_parents(spec))
-    return refused(x.id, std::move(fault));
+  if (auto undone = source.spec->further.get(rollback_of))
+    spec.further.set(rollback_of, *undone);
+  for (auto fault : {check_parents(spec), check_undos_allow_retry(source)})
+    if (fault)
+      return refused(x.id, std::move(fault));
   if (source.state.status != task_status::completed)
     release_unique_key(*source.spec);
   auto result = add_retry(source, std::move(spec), !x.options.fresh, out);
@@ -145,6 +142,8 @@ command_result partition_state::add_retry(entry& source, task_spec spec, bool ke
   auto result = add_task({std::make_shared<const task_spec>(std::move(spec)), source.payload}, false, out);
   if (result.error || result.existing)
     return result;
+  if (keep_steps)
+    steps_.copy_finished(source.spec->id, result.id);
   for (const auto& id : ancestors)
     if (auto* ancestor = lookup(id); ancestor != nullptr && is_terminal(ancestor->state.status)) {
       auto superseded = ancestor->spec->further.get(retried_by).value_or(retry_link{}).superseded;
@@ -188,6 +187,8 @@ failure partition_state::plan_rerun(const workflow_record& record, const workflo
   const auto* task = lookup(member.id);
   if (task == nullptr)
     return deleted(member.name);
+  if (auto fault = check_undos_allow_retry(*task))
+    return cannot_rerun(record, fault.message);
   const auto& original = *task->spec;
   spec = spec_for_retry(original, totals_.last_time);
   spec.workflow = record.id;
@@ -235,7 +236,7 @@ failure partition_state::rerun(workflow_state& workflow, const task_id& only, co
     auto& spec = specs[i];
     if (auto fault = plan_rerun(record, member, ids, spec))
       return fault;
-    if (!is_within(options.limits, spec))
+    if (!permits_task(options.limits, spec))
       return cannot_rerun(record, "task " + member.name + " is outside the limits of the access key",
                           retry_limits_field);
     spec.id = id;

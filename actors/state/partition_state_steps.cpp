@@ -303,6 +303,21 @@ void partition_state::end_undo(const task_id& owner, const entry& rollback_task,
                   out);
 }
 
+// A retry must not build on a step that is about to be undone, and an undo must not revert a step of a retry.
+failure partition_state::check_undos_allow_retry(const entry& x) {
+  const auto undone = x.spec->further.get(rollback_of);
+  const auto* owner = undone ? lookup(*undone) : &x;
+  const auto subject = "task " + to_string(undone.value_or(x.spec->id));
+  const auto* all = owner != nullptr ? steps_.summary(owner->spec->id) : nullptr;
+  if (all != nullptr && owner->state.rollback == rollback_status::running && !all->rollback_task.is_nil())
+    return {ec::conflict, "/status", "the steps of " + subject + " are being undone; try again when that has ended"};
+  if (undone && (all == nullptr || all->open_undos == 0))
+    return {ec::conflict, "/status", subject + " has no steps left to undo"};
+  if (undone && all->retried)
+    return {ec::conflict, "/status", "a retry of " + subject + " has taken over the steps that were not undone"};
+  return {};
+}
+
 // -- new tasks -------------------------------------------------------------------
 
 void partition_state::link_steps(const task_spec& x, applied_entry& out) {

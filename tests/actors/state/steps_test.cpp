@@ -67,6 +67,15 @@ public:
     apply({start_command{id, "here", "noop"}});
     return id;
   }
+  command_result retry(const task_id& id, uint64_t n, bool fresh = false) {
+    return result(retry_command{id, id_of(n), {fresh, retry_mode::single}, {}, {}});
+  }
+  std::vector<std::string> names_of(uint64_t n) const {
+    std::vector<std::string> names;
+    for (const auto& step : page(id_of(n)).steps)
+      names.push_back(step.name);
+    return names;
+  }
   void end_rollback(const task_id& id) {
     finish_command x;
     x.id = id;
@@ -329,6 +338,49 @@ TEST_F(StepsTest, ADeadlineWhileSuspendedRollsBackButACompletionOrRetryDoesNot) 
   write({run("charge", "1", "refund")}, id_of(2));
   finish(2);
   EXPECT_EQ(task(2).rollback, rollback_status::none);
+}
+
+TEST_F(StepsTest, ARetryKeepsFinishedStepsSignalsAndIdempotencyKeys) {
+  write({run("charge"), child(2), child(3), run("mail"), timed(step_kind::wait, "paid", 0ms)});
+  write({{step_kind::run, "ship", {}, "no van"}});
+  signal("note", "1");
+  complete(2, "20");
+  finish(1, violation::exception);
+  restart();
+  ASSERT_FALSE(retry(id_of(1), 5).error);
+  EXPECT_EQ(names_of(5), (std::vector<std::string>{"charge", "child 2", "mail", "note"}));
+  EXPECT_EQ(page(id_of(5)).scope, id_of(1));
+}
+
+TEST_F(StepsTest, AFreshRetryKeepsNothing) {
+  write({run("charge")});
+  finish(1, violation::exception);
+  ASSERT_FALSE(retry(id_of(1), 5, true).error);
+  EXPECT_EQ(page(id_of(5)).total, 0U);
+  EXPECT_EQ(page(id_of(5)).scope, id_of(5));
+}
+
+TEST_F(StepsTest, ARetryWaitsForTheRollbackAndRepeatsWhatWasUndone) {
+  auto id = begin_rollback();
+  EXPECT_EQ(retry(id_of(1), 5).error.code, ec::conflict);
+  write({{step_kind::undo, "reserve"}}, id);
+  end_rollback(id);
+  ASSERT_FALSE(retry(id_of(1), 5).error);
+  EXPECT_EQ(names_of(5), (std::vector<std::string>{"charge", "mail"}));
+  EXPECT_EQ(page(id_of(5)).scope, id_of(5));
+  EXPECT_EQ(retry(id, 6).error.code, ec::conflict) << "it would refund what the retry builds on";
+}
+
+TEST_F(StepsTest, RetryingARollbackTaskContinuesTheRollback) {
+  auto id = begin_rollback();
+  write({{step_kind::undo, "reserve"}}, id);
+  end_rollback(id);
+  ASSERT_FALSE(retry(id, 5).error);
+  EXPECT_EQ(task(1).rollback, rollback_status::running);
+  start(5);
+  write({{step_kind::undo, "charge"}}, id_of(5));
+  finish(5);
+  EXPECT_EQ(task(1).rollback, rollback_status::done);
 }
 
 TEST_F(StepsTest, LimitsAreRefusedByName) {
