@@ -5,7 +5,7 @@
 #   tests/tidy/lint.sh FILE...    these files, given relative to the top of the tree
 #
 # C and C++: clang-tidy. Python: ruff. JavaScript and TypeScript: Biome. Shell: shellcheck.
-# Outside folders named `tests`, Python also gets mypy --strict and TypeScript tsc --strict.
+# Outside folders named `tests`, Python also gets mypy --strict; TypeScript, and JavaScript below a tsconfig.json, tsc --strict.
 # Biome, tsc and ruff are installed below .build/lint; the others come from `config/install_packages.sh tidy`.
 #
 # Exit codes: 0 no findings; 1 findings; 2 wrong usage; 77 no findings, but a linter is not available. With CI=true a
@@ -126,6 +126,10 @@ type_check_project() {
   output=$(cd "$copy" && "$package/node_modules/.bin/tsc" --project "$project" --strict --noEmit --listFiles) || status=1
   grep -v '^/' <<<"$output" || true # all but the list of files
   for file in "$@"; do
+    if [[ $file == *.js && $(head -n 1 -- "$file") != '// @ts-check' ]]; then
+      printf '%s: is not type-checked: its first line must be // @ts-check\n' "$file"
+      status=1
+    fi
     [[ $output$'\n' == *"/.build/lint/tsc/$file"$'\n'* ]] && continue
     printf '%s: is not type-checked: include it in %s/tsconfig.json\n' "$file" "$project"
     status=1
@@ -166,7 +170,11 @@ linters_of() {
     cpp | hpp | cc) linters=(clang_tidy) ;;
     c | h) linters=(clang_tidy clang_format) ;;
     py | pyi) linters=(ruff mypy) ;;
-    js | mjs | cjs | jsx) linters=(biome) ;;
+    js)
+      linters=(biome)
+      ! nearest tsconfig.json "$1" >/dev/null || linters+=(tsc)
+      ;;
+    mjs | cjs | jsx) linters=(biome) ;;
     ts | mts | cts | tsx) linters=(biome tsc) ;;
     sh | bash) linters=(shellcheck) ;;
     *) linters=() ;;

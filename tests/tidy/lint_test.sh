@@ -58,6 +58,10 @@ put tests/bad.py 'import os'
 put new/untyped.py 'def same(x):' '    return x'
 put tests/bad.mjs 'debugger;'
 put new/stray.ts 'export const one: number = 1;'
+put web/tsconfig.json '{"compilerOptions": {"allowJs": true, "types": [], "lib": ["es5"]}}'
+cp "$here"/../../http/page/package{,-lock}.json web
+put web/unchecked.js 'export const one = 1;'
+put web/untyped.js '// @ts-check' 'export const same = (x) => x;'
 put new/script '#!/bin/sh' 'cd nowhere'
 mv old/bad.js old/moved.js
 lint 1
@@ -71,6 +75,8 @@ reports 'new/bad.c:.*misc-redundant-expression'
 reports 'tests/bad.py:.*F401'
 reports 'new/untyped.py:.*no-untyped-def'
 reports 'new/stray.ts: is not type-checked'
+reports 'web/unchecked.js: is not type-checked'
+reports 'web/untyped.js.*TS7006'
 reports 'In new/script line 2'
 lint 2 no/such.py
 

@@ -1,0 +1,115 @@
+// The parts of the REST API's responses that typed modules read; http/openapi.json has the rest. Not embedded.
+// Times are RFC 3339 strings and durations are seconds.
+export interface TaskError { kind: string; message: string }
+
+export interface Attempt {
+  attempt: number;
+  node: string | null;
+  worker: string | null;
+  started_at: string;
+  finished_at: string | null;
+  error: TaskError | null;
+  log_lines: number | null;
+}
+
+export interface Task {
+  id: string;
+  name: string;
+  task_type: string;
+  status: string;
+  attempt: number;
+  created_at: string;
+  started_at: string | null;
+  finished_at: string | null;
+  error: TaskError | null;
+  progress: {percent: number; message: string};
+  origin: {kind: string; id: string | null};
+  waits_for: string | null;
+  rollback: string;
+  rollback_message: string | null;
+  approvals: {gate: string; by: string; reason: string; time: string}[];
+  retry_of: string | null;
+  retried_by: {id: string; status: string} | null;
+  compensates: string | null;
+  rollback_of: string | null;
+  /** Absent in lists, like `changes`. */
+  attempts?: Attempt[];
+  changes?: {time: string; status: string; attempt: number | null}[];
+}
+
+export interface Step {
+  number: number;
+  kind: 'run' | 'sleep' | 'wait' | 'child' | 'signal';
+  name: string;
+  status: string;
+  attempt: number;
+  started_at: string;
+  finished_at: string | null;
+  result: unknown;
+  until?: string;
+  signal?: string;
+  child?: string;
+  error?: string;
+  undo?: string;
+  undone_at?: string;
+}
+
+export interface StepPage { steps: Step[]; total: number; next: number | null; rollback_task: string | null }
+
+export interface LogLine { sequence: number; time: string; level: string; attempt: number; message: string; data: unknown }
+export interface LogPage { entries: LogLine[]; next: number; more: boolean; complete: boolean }
+
+export interface Workflow {
+  id: string;
+  name: string;
+  status: string;
+  compensation: string;
+  created_at: string;
+  finished_at: string | null;
+  failed_task: string | null;
+}
+
+export interface WorkflowStep { id: string; name: string; status: string; rollback: string; depends_on: string[] }
+
+export interface FailureGroup {
+  id: string;
+  task_type: string;
+  kind: string;
+  pattern: string;
+  count: number;
+  retrying: number;
+  first_seen: string;
+  last_seen: string;
+  trend: number[];
+  example: {id: string; name: string; message: string; workflow: string | null};
+  task_ids: string[];
+}
+
+export interface FailurePage { groups: FailureGroup[]; total: number; total_groups: number; time: string; examined: number; complete: boolean }
+
+export interface Stats {
+  total_submitted: number;
+  total_completed: number;
+  total_failed: number;
+  currently_running: number;
+  by_status: Record<string, number>;
+  by_type: Record<string, number>;
+  /** Absent from a node of the previous release, like the percentiles. */
+  counts?: {task_type: string; status: string; priority: string; count: number}[];
+  p95_execution_time?: Record<string, number>;
+}
+
+export interface Resource {
+  monitor: string;
+  resource_type: string;
+  resource_id: string;
+  readings: {name: string; value: number | null; status: string}[];
+}
+
+export interface LiveEvent { kind: string; time: string; level: string; message: string; task?: Task }
+
+/** What `useData` returns. */
+export interface Data<T> { data: T | undefined; error: Error | null; loading: boolean; reload: () => void }
+
+/** What app.js passes to a view: the URL's segments after the view's name, and its parameters. */
+export interface ViewProps { path: string[]; query: URLSearchParams }
