@@ -1,12 +1,14 @@
 // The frame around the views: who one is, where one is, and whether the node is heard.
 import {render} from './lib/preact.js';
 import {get, onSignedOut, post, remove} from './core/api.js';
-import {CommandMenu, onKeys} from './core/commands.js';
+import {CommandMenu, onKeys, showCommands} from './core/commands.js';
+import {Icon} from './core/icons.js';
+import {Empty, Loading, Notice} from './core/layout.js';
 import {onConnection, onEvents, start} from './core/live.js';
-import {Me} from './core/me.js';
+import {Me, useMay} from './core/me.js';
 import {link, parse, useRoute} from './core/route.js';
 import {currentZone, setZone, zones} from './core/time.js';
-import {Action, Field, html, Messages, Question, say, Status, Time, useEffect, useErrorBoundary, useLayoutEffect, useState} from './core/ui.js';
+import {Action, Field, html, Messages, Question, say, Status, Time, useData, useEffect, useErrorBoundary, useLayoutEffect, useState} from './core/ui.js';
 import {views} from './views/views.js';
 
 // The tag of the page as the node has it now: another one after an upgrade.
@@ -21,10 +23,25 @@ function Connection() {
   useEffect(() => {
     if (state.connected) newestPage().then((newest) => newest && setOld(newest !== (page ??= newest)));
   }, [state]);
-  return html`<p class="connection" role="status">${state.connected === false
-    ? html`The node is not heard since <${Time} value=${new Date(state.since).toISOString()} />; what is shown may be old. Trying again…`
-    : old && html`The node has a newer page. <button onClick=${() => location.reload()}>Load it</button>`}</p>`;
+  return html`<div role="status">${state.connected === false
+    ? html`<p class="banner bad"><span><strong>Connection lost</strong> <${Time} value=${new Date(state.since).toISOString()} />. The data shown may be out of date. Reconnecting…</span></p>`
+    : old && html`<p class="banner busy">The node was upgraded. <button class="small" onClick=${() => location.reload()}>Reload</button></p>`}</div>`;
 }
+
+// A global pause explains why nothing runs, so every view shows it.
+function Paused() {
+  const may = useMay('operator');
+  const status = useData((signal) => get('status', {}, signal), [], {wants: (x) => x.kind.startsWith('dispatch_'), every: 60000});
+  const resume = async () => {
+    await post('start');
+    status.reload();
+  };
+  return html`<div role="status">${status.data?.node.dispatching === false && html`<p class="banner warn">
+    <span><strong>Dispatch is paused.</strong> Tasks are accepted, but none starts.</span>
+    ${may && html`<${Action} class="small" act=${resume}>Resume dispatch</${Action}>`}</p>`}</div>`;
+}
+
+const logo = html`<img src="page/icon.svg" alt="" width="24" height="24" />`;
 
 function SignIn({done}) {
   const [error, setError] = useState('');
@@ -39,13 +56,13 @@ function SignIn({done}) {
       setError(problem.message);
     }
   };
-  return html`<main class="sign-in"><h1>Overwatch</h1><form onSubmit=${submit}>
-    <${Field} name="Access key" error=${error} hint="An administrator makes one with: overwatch access create NAME --role operator">
+  return html`<main class="sign-in"><h1>${logo}Overwatch</h1><form onSubmit=${submit}>
+    <${Field} name="Access key" error=${error} hint="An administrator creates one with: overwatch access create NAME --role operator">
       <input name="key" type="password" autocomplete="current-password" required autofocus /></${Field}>
     <button class="main">Sign in</button></form></main>`;
 }
 
-const nameOf = (route) => route.path[0] || 'tasks';
+const nameOf = (route) => route.path[0] || 'overview';
 const viewOf = (route) => views.find((x) => x.name === nameOf(route));
 const opened = {}; // views that have come
 const loads = {};
@@ -68,11 +85,11 @@ function View({route}) {
     document.title = known ? `${known.title} · Overwatch` : 'Overwatch';
     if (known && !Found) load(known).then(() => draw(1), () => setMissing(true));
   }, []);
-  if (!known) return html`<div><h1>Not here</h1><p>There is nothing at this address. <a href="#/tasks">Tasks</a></p></div>`;
-  if (problem || missing) return html`<div><h1>${known.title}</h1><p class="problem" role="alert">${
-    missing ? 'This view could not be loaded; is the node there?' : `This view has failed: ${problem.message}`}
-    <button onClick=${() => location.reload()}>Load the page anew</button></p></div>`;
-  return Found ? html`<${Found} path=${route.path.slice(1)} query=${route.query} />` : html`<p class="quiet">Loading…</p>`;
+  if (!known) return html`<h1>Page not found</h1><${Empty} title="There is no view at this URL."><p><a href="#/">Go to the overview</a></p></${Empty}>`;
+  if (problem || missing) return html`<h1>${known.title}</h1><${Notice} tone="bad" role="alert"><div class="row"><p>${
+    missing ? 'This view could not be loaded. Check that the node is running.' : `This view failed: ${problem.message}`}</p>
+    <button class="small end" onClick=${() => location.reload()}>Reload</button></div></${Notice}>`;
+  return Found ? html`<${Found} path=${route.path.slice(1)} query=${route.query} />` : html`<${Loading} />`;
 }
 
 function Settings({me}) {
@@ -86,11 +103,29 @@ function Settings({me}) {
     if (event.type === 'keydown') place.firstElementChild.focus();
     place.open = false;
   };
-  return html`<details class="settings" onKeyDown=${close} onFocusOut=${close}><summary>${me.key || me.role}</summary><div>
+  return html`<details class="settings" onKeyDown=${close} onFocusOut=${close}><summary><${Icon} name="user" />${me.key || me.role}</summary><div>
     <p>${me.key ? `Key ${me.key}` : 'No key'}, role ${me.role}</p>
-    <${Field} name="Times in"><select onChange=${(e) => setZone(e.target.value)}>
+    <${Field} name="Time zone"><select onChange=${(e) => setZone(e.target.value)}>
       ${zones.map((x) => html`<option selected=${x === currentZone()}>${x}</option>`)}</select></${Field}>
     ${me.session && html`<${Action} act=${out}>Sign out</${Action}>`}</div></details>`;
+}
+
+// A sidebar, or on a narrow screen a bar with a menu.
+function Navigation({me, route}) {
+  const [open, setOpen] = useState(false);
+  useEffect(() => setOpen(false), [route]);
+  const escape = (event) => {
+    if (event.key !== 'Escape' || !open) return;
+    setOpen(false);
+    event.currentTarget.querySelector('.menu').focus();
+  };
+  return html`<header class="top" onKeyDown=${escape}><a class="name" href="#/">${logo}Overwatch</a>
+    <button class="menu" aria-expanded=${open} onClick=${() => setOpen(!open)}><${Icon} name="menu" />Menu</button>
+    <div class="drawer ${open ? 'open' : ''}">
+      <button onClick=${showCommands}><${Icon} name="search" />Jump to<kbd class="end">Ctrl K</kbd></button>
+      <nav aria-label="Views" onClick=${() => setOpen(false)}>${views.map((x) => html`<a href=${link([x.name])} class=${x.startsGroup ? 'first' : ''}
+        aria-current=${x.name === nameOf(route) ? 'page' : undefined}><${Icon} name=${x.icon} />${x.title}</a>`)}</nav>
+      <${Settings} me=${me} /></div></header>`;
 }
 
 function App() {
@@ -131,24 +166,20 @@ function App() {
   useEffect(() => onEvents((events) => { // whatever one looks at
     const raised = (events || []).filter((x) => x.kind === 'alert_raised').map((x) => /^(\S+) (\S+) (.*)/s.exec(x.message)).filter(Boolean);
     for (const [, id, severity, text] of raised.slice(-3))
-      say(html`<${Status} value=${severity} word=${`New alert, ${severity}`} /> <a href=${link(['health', 'alerts', id])}>${text}</a>`);
+      say(html`<${Status} value=${severity} word=${`New alert: ${severity}`} /> <a href=${link(['health', 'alerts', id])}>${text}</a>`);
   }), []);
   if (asks) return html`<${SignIn} done=${look} />`;
-  if (!me) return html`<main><p class="quiet" role="status">${problem ? `Trying again: ${problem}` : 'Loading…'}</p></main>`;
+  if (!me) return html`<main><p class="quiet" role="status">${problem ? `Retrying: ${problem}` : 'Loading…'}</p></main>`;
   const here = nameOf(route);
   const main = (event) => {
     event.preventDefault();
     document.getElementById('main').focus();
   };
   return html`<${Me.Provider} value=${me}>
-    <a class="skip" href="#main" onClick=${main}>To the content</a>
-    <header class="top"><a class="name" href="#/tasks">Overwatch</a>
-      <nav aria-label="Views">${views.filter((x) => !x.hidden).map((x) => html`
-        <a href=${link([x.name])} aria-current=${x.name === here ? 'page' : undefined}>${x.title}</a>`)}</nav>
-      <${Settings} me=${me} /></header>
-    <${Connection} />
-    <main id="main" tabindex="-1"><${View} key=${here} route=${route} /></main>
-    <${Messages} /><${Question} /><${CommandMenu} />
+    <a class="skip" href="#main" onClick=${main}>Skip to content</a>
+    <div class="frame"><${Navigation} me=${me} route=${route} />
+      <div><${Connection} /><${Paused} /><main id="main" tabindex="-1"><${View} key=${here} route=${route} /></main></div></div>
+    <${Messages} /><${Question} /><${CommandMenu} views=${views} />
   </${Me.Provider}>`;
 }
 

@@ -1,5 +1,4 @@
 // Everything by keyboard: Ctrl+K finds what can be done here, `/` goes to the search, `?` shows the keys.
-import {views} from '../views/views.js';
 import {go, link} from './route.js';
 import {Dialog, html, useEffect, useMemo, useRef, useState} from './ui.js';
 
@@ -14,6 +13,9 @@ export function useCommands(commands, on = []) {
 }
 
 let show = () => {};
+
+/** Opens the command palette. */
+export const showCommands = () => show('commands');
 
 const writes = (x) => x.closest?.('input:not([type=checkbox], [type=radio]), textarea, select, [contenteditable]');
 
@@ -45,7 +47,7 @@ export function onKeys() {
 
 const fits = (name, words) => words.every((x) => name.toLowerCase().includes(x));
 
-function Commands({close}) {
+function Commands({views, close}) {
   const [text, setText] = useState('');
   const [at, setAt] = useState(0);
   const list = useRef();
@@ -68,21 +70,22 @@ function Commands({close}) {
     }
   };
   useEffect(() => list.current?.querySelector('[aria-selected=true]')?.scrollIntoView({block: 'nearest'}), [chosen]);
-  return html`<input type="text" role="combobox" aria-expanded="true" aria-controls="commands" aria-label="What to do"
-      aria-activedescendant=${found.length ? `command-${chosen}` : undefined} autofocus placeholder="What to do?" value=${text}
+  return html`<input type="text" role="combobox" aria-expanded="true" aria-controls="commands" aria-label="Command"
+      aria-activedescendant=${found.length ? `command-${chosen}` : undefined} autofocus placeholder="Type a command" value=${text}
       onInput=${(e) => { setText(e.target.value); setAt(0); }} onKeyDown=${press} />
     <ul id="commands" role="listbox" aria-label="Commands" class="commands" ref=${list}>${found.map((x, i) => html`
       <li id="command-${i}" role="option" aria-selected=${i === chosen} onClick=${() => run(x)}>${x.name}${x.key &&
-        html` <kbd>${x.key}</kbd>`}</li>`)}</ul>${found.length === 0 && html`<p class="quiet">Nothing has these words.</p>`}`;
+        html` <kbd>${x.key}</kbd>`}</li>`)}</ul>${found.length === 0 && html`<p class="quiet">No matching commands.</p>`}`;
 }
 
-export function CommandMenu() {
+/** `views`: [{name, title}], each of which gets a "Go to" command. */
+export function CommandMenu({views}) {
   const [open, set] = useState('');
   show = set;
   const close = () => set('');
-  if (open === 'commands') return html`<${Dialog} title="Commands" onClose=${close}><${Commands} close=${close} /></${Dialog}>`;
+  if (open === 'commands') return html`<${Dialog} title="Commands" onClose=${close}><${Commands} views=${views} close=${close} /></${Dialog}>`;
   if (open !== 'keys') return null;
-  const keys = [['Ctrl K', 'all commands'], ['/', 'search'], ['?', 'these keys'], ...[...here].filter((x) => x.key).map((x) => [x.key, x.name])];
-  return html`<${Dialog} title="Keys" onClose=${close}><dl class="keys">${keys.map(([key, what]) => html`
+  const keys = [['Ctrl K', 'Command palette'], ['/', 'Search'], ['?', 'Keyboard shortcuts'], ...[...here].filter((x) => x.key).map((x) => [x.key, x.name])];
+  return html`<${Dialog} title="Keyboard shortcuts" onClose=${close}><dl class="keys">${keys.map(([key, what]) => html`
     <dt><kbd>${key}</kbd></dt><dd>${what}</dd>`)}</dl></${Dialog}>`;
 }

@@ -40,16 +40,17 @@ export function ago(time, now = Date.now()) {
   const s = Math.abs(ms) / 1000;
   if (s < 5) return 'now';
   if (s > 7 * 86400) return full(time).slice(0, 10);
-  const text = length(s);
+  const text = length(s).split(' ', 2).join(' ');
   return ms < 0 ? `${text} ago` : `in ${text}`;
 }
 
-/** Seconds as people say them: `250 ms`, `4.2 s`, `3 min`, `5 h`, `2 d`. */
+/** Seconds as people say them: `250 ms`, `4.2 s`, `3 min`, `1 h 59 min`, `2 d 5 h`. */
 export function length(seconds) {
   if (seconds === null || seconds === undefined) return '–';
   if (seconds < 1) return `${Math.round(seconds * 1000)} ms`;
-  if (seconds < 60) return `${seconds < 10 ? Math.round(seconds * 10) / 10 : Math.round(seconds)} s`;
-  if (seconds < 3600) return `${Math.floor(seconds / 60)} min`;
-  if (seconds < 86400) return `${Math.floor(seconds / 3600)} h`;
-  return `${Math.floor(seconds / 86400)} d`;
+  if (seconds < 10) return `${Math.round(seconds * 10) / 10} s`;
+  const all = Math.round(seconds);
+  const parts = [[Math.floor(all / 86400), 'd'], [Math.floor(all / 3600) % 24, 'h'], [Math.floor(all / 60) % 60, 'min'], [all % 60, 's']];
+  const first = parts.findIndex(([n]) => n);
+  return parts.slice(first, first + 2).filter(([n]) => n).map((x) => x.join(' ')).join(' ');
 }

@@ -1,23 +1,12 @@
 // What all views are made of. Text of users goes in as text: nothing here takes HTML.
 import {html, useCallback, useEffect, useLayoutEffect, useRef, useState} from '../lib/preact.js';
+import {Loading, Notice} from './layout.js';
 import {onEvents} from './live.js';
 import {ago, full, useZone} from './time.js';
 
 export {html, useCallback, useEffect, useErrorBoundary, useLayoutEffect, useMemo, useRef, useState} from '../lib/preact.js';
-
-/** A symbol, a word and a colour for each status of a task, a resource, an alert. */
-const looks = {
-  pending: ['○', 'quiet'], queued: ['◔', 'quiet'], running: ['▶', 'busy'], retrying: ['↻', 'warn'],
-  completed: ['✓', 'good'], failed: ['✕', 'bad'], cancelled: ['⊘', 'quiet'],
-  healthy: ['✓', 'good'], degraded: ['▲', 'warn'], unhealthy: ['✕', 'bad'], critical: ['✕', 'bad'], no_data: ['?', 'quiet'],
-  open: ['●', 'bad'], acknowledged: ['◐', 'warn'], resolved: ['✓', 'good'],
-};
-
-/** `word`: instead of the status itself. */
-export function Status({value, word}) {
-  const [symbol, look] = looks[value] || ['•', 'quiet'];
-  return html`<span class="status ${look}"><span aria-hidden="true">${symbol}</span> ${word || String(value).replace('_', ' ')}</span>`;
-}
+export {Status} from './status.js';
+export {Table} from './table.js';
 
 /** A time as people say it, with all of it in the title. */
 export function Time({value, none = '–'}) {
@@ -38,7 +27,12 @@ export function useTick(ms) {
 
 /**
  * What `load(signal)` gives, loaded again when `wants(event)` is true of an event, or after `every` ms. Keeps what was there
- * when a load fails. {data, error, loading, reload}.
+ * when a load fails.
+ * @template T
+ * @param {(signal: AbortSignal) => Promise<T> | T} load
+ * @param {unknown[]} on the inputs of `load`
+ * @param {{wants?: (event: import('./types.js').LiveEvent) => unknown, every?: number}} [options]
+ * @returns {{data: T | undefined, error: Error | null, loading: boolean, reload: () => void}}
  */
 export function useData(load, on, {wants, every} = {}) {
   const [state, set] = useState({data: undefined, error: null, loading: true});
@@ -82,16 +76,17 @@ export function useData(load, on, {wants, every} = {}) {
 /** What is shown while something loads, or cannot be loaded; else `children`. */
 export function Loaded({of, children}) {
   if (of.error && of.data === undefined)
-    return html`<p class="problem" role="alert">${of.error.message} <button onClick=${of.reload}>Try again</button></p>`;
-  if (of.data === undefined) return html`<p class="quiet">Loading…</p>`;
-  return html`${of.error && html`<p class="problem" role="status">This is not the newest: ${of.error.message}</p>`}${children}`;
+    return html`<${Notice} tone="bad" role="alert"><div class="row"><p><strong>Could not load:</strong> ${of.error.message}</p>
+      <button class="small end" onClick=${of.reload}>Try again</button></div></${Notice}>`;
+  if (of.data === undefined) return html`<${Loading} />`;
+  return html`${of.error && html`<${Notice} role="status"><p>This data may be out of date: ${of.error.message}</p></${Notice}>`}${children}`;
 }
 
-/** Does `act()`, which may fail, and shows that it is at it. `ask`: a question that is answered first. */
+/** Does `act()`, which may fail, and shows that it is at it. `ask`: what `confirm` shows first. */
 export function Action({act, ask, class: look = '', children, ...rest}) {
   const [busy, setBusy] = useState(false);
   const click = async () => {
-    if (ask && !(await confirm(ask))) return;
+    if (ask && !(await confirm({danger: look.includes('danger'), ...(typeof ask === 'string' ? {text: ask} : ask)}))) return;
     setBusy(true);
     try {
       await act();
@@ -116,14 +111,14 @@ export function Messages() {
   };
   return html`<div class="messages" aria-live="polite">
     ${all.map((x) => html`<div key=${x.id} class=${x.bad ? 'problem' : ''} role=${x.bad ? 'alert' : 'status'}>
-      ${x.text} <button class="plain" aria-label="Close this message" onClick=${() => set((old) => old.filter((y) => y !== x))}>✕</button>
+      <span>${x.text}</span><button class="plain" aria-label="Close this message" onClick=${() => set((old) => old.filter((y) => y !== x))}>✕</button>
     </div>`)}</div>`;
 }
 
-let question = () => Promise.resolve(false);
+let question = (_) => Promise.resolve(false);
 
-/** A question that is answered with yes or no, in the middle of the page: `{text, yes}`, or the text. */
-export const confirm = (x) => question(typeof x === 'string' ? {text: x, yes: 'Yes'} : x);
+/** A confirmation dialog: `{text, detail, yes, no, danger}`, or just the text. Resolves to whether the user confirmed. */
+export const confirm = (x) => question({yes: 'Confirm', no: 'Cancel', ...(typeof x === 'string' ? {text: x} : x)});
 
 export function Question() {
   const [open, set] = useState(null);
@@ -133,8 +128,9 @@ export function Question() {
     set(null);
   };
   return open && html`<${Dialog} title=${open.text} onClose=${() => close(false)}>
-    <p class="row"><button class="main" autofocus onClick=${() => close(true)}>${open.yes}</button>
-    <button onClick=${() => close(false)}>No</button></p></${Dialog}>`;
+    ${open.detail && html`<p>${open.detail}</p>`}
+    <p class="row"><button class="main ${open.danger ? 'danger' : ''}" autofocus onClick=${() => close(true)}>${open.yes}</button>
+    <button onClick=${() => close(false)}>${open.no}</button></p></${Dialog}>`;
 }
 
 /** Over the page, until Escape. Focus goes back to where it was. */
@@ -150,15 +146,6 @@ export function Dialog({title, onClose, children, wide}) {
       <button class="plain end" aria-label="Close" onClick=${onClose}>✕</button></header>${children}</div></dialog>`;
 }
 
-/** `columns`: [{name, of(row), class}]; `rows` have an `id`. With `open(row)` a row leads somewhere: its first cell is a link. */
-export function Table({label, columns, rows, open, none = 'Nothing here.'}) {
-  if (rows.length === 0) return html`<p class="quiet">${none}</p>`;
-  return html`<div class="scroll" tabindex="0" role="region" aria-label=${label}><table>
-    <thead><tr>${columns.map((x) => html`<th scope="col" class=${x.class}>${x.name}</th>`)}</tr></thead>
-    <tbody>${rows.map((row) => html`<tr key=${row.id}>${columns.map((x, i) => html`<td class=${x.class} data-name=${x.name}>${
-      open && i === 0 ? html`<a href=${open(row)}>${x.of(row)}</a>` : x.of(row)}</td>`)}</tr>`)}</tbody></table></div>`;
-}
-
 /** JSON as people read it; long ones at first in part, the rest as a file. */
 export function Json({value, name = 'value'}) {
   const most = 64 * 1024;
@@ -171,7 +158,7 @@ export function Json({value, name = 'value'}) {
   };
   return html`<pre tabindex="0">${text.slice(0, most)}</pre>
     <p class="row"><${Copy} text=${text} />${text.length > most &&
-      html`<button onClick=${file}>All of it (${Math.ceil(text.length / 1024)} KB)</button>`}</p>`;
+      html`<button onClick=${file}>Download all (${Math.ceil(text.length / 1024)} KB)</button>`}</p>`;
 }
 
 export function Copy({text, children = 'Copy'}) {

@@ -1,0 +1,16 @@
+// @ts-check
+// Numbers as text.
+
+/** `3,223` @type {(n: number) => string} */
+export const count = (n) => n.toLocaleString('en');
+
+/** `1 task`, `3,223 tasks` @type {(n: number, one: string, many?: string) => string} */
+export const plural = (n, one, many = `${one}s`) => `${count(n)} ${n === 1 ? one : many}`;
+
+/** `94.6%`. Only exactly 100 is shown as 100%. @type {(value: number) => string} */
+export const percent = (value) => `${Math.min(value < 100 ? 99.9 : Infinity, Math.round(value * 10) / 10)}%`;
+
+const short = new Intl.NumberFormat('en', {notation: 'compact', maximumFractionDigits: 1});
+
+/** `0.5`, `12`, `3.2K` @type {(n: number) => string} */
+export const compact = (n) => short.format(n);

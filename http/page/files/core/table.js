@@ -1,0 +1,62 @@
+// @ts-check
+// The table of all views: sortable by its headers, and a list of cards on a phone.
+import {html, useState} from '../lib/preact.js';
+import {count} from './format.js';
+import {Icon} from './icons.js';
+import {Empty} from './layout.js';
+
+/** @import {Child} from '../lib/preact.js' */
+/** @typedef {number | string | null | undefined} SortKey */
+/** @typedef {{by: string, descending?: boolean}} Order `by` is the name of a column. */
+/**
+ * @template Row
+ * @typedef {object} Column
+ * @property {string} name
+ * @property {(row: Row) => Child} of the cell
+ * @property {(row: Row) => SortKey} [sort] makes the column sortable
+ * @property {string} [class] `number`, `tight`, `actions`; for phones `wide`, `bare`, `optional`
+ */
+
+const collator = new Intl.Collator('en', {numeric: true});
+
+/**
+ * Rows without a key come last in both directions.
+ * @template Row
+ * @param {Row[]} rows
+ * @param {(row: Row) => SortKey} keyOf
+ * @param {boolean} [descending]
+ */
+function sorted(rows, keyOf, descending) {
+  return rows.map((row) => ({row, key: keyOf(row) ?? null})).sort(({key: a}, {key: b}) => {
+    if (a === null || b === null) return Number(a === null) - Number(b === null);
+    return (descending ? -1 : 1) * (typeof a === 'number' && typeof b === 'number' ? a - b : collator.compare(String(a), String(b)));
+  }).map(({row}) => row);
+}
+
+/**
+ * `open(row)` turns the first cell into a link. `none` is shown without rows. `sort` is the initial order. With `limit`, that many
+ * rows are shown after sorting, and a button adds more.
+ * @template {{id: unknown}} Row
+ * @param {{label: string, columns: Column<Row>[], rows: Row[], open?: (row: Row) => string, none?: Child, sort?: Order, limit?: number}} props
+ */
+export function Table({label, columns, rows, open, none = 'Nothing to show.', sort, limit = Infinity}) {
+  const [order, setOrder] = useState(sort);
+  const [added, setAdded] = useState(0);
+  if (rows.length === 0) return typeof none === 'string' ? html`<${Empty} title=${none} />` : none;
+  const keyOf = columns.find((column) => column.name === order?.by)?.sort;
+  /** @param {Column<Row>} column */
+  const header = (column) => {
+    const current = column.sort && column.name === order?.by;
+    const direction = order?.descending ? 'descending' : 'ascending';
+    const click = () => setOrder({by: column.name, descending: current ? !order?.descending : column.class?.includes('number')});
+    return html`<th scope="col" class=${column.class} aria-sort=${current ? direction : undefined}>${column.sort
+      ? html`<button type="button" onClick=${click}>${column.name}<${Icon} name=${current ? (order?.descending ? 'down' : 'up') : 'sort'} /></button>`
+      : html`<span class=${column.class?.includes('actions') ? 'unseen' : undefined}>${column.name}</span>`}</th>`;
+  };
+  return html`<div class="scroll" tabindex="0" role="region" aria-label=${label}><table>
+    <thead><tr>${columns.map(header)}</tr></thead>
+    <tbody>${(keyOf ? sorted(rows, keyOf, order?.descending) : rows).slice(0, limit + added).map((row) => html`<tr key=${row.id}>${columns.map((column, i) => html`
+      <td class=${column.class} data-name=${column.name}>${open && i === 0 ? html`<a href=${open(row)}>${column.of(row)}</a>` : column.of(row)}</td>`)}</tr>`)}
+    </tbody></table></div>
+    ${rows.length > limit + added && html`<p><button type="button" onClick=${() => setAdded(added + 4 * limit)}>Show more (${count(rows.length - limit - added)} left)</button></p>`}`;
+}
