@@ -1,9 +1,11 @@
 // A graph of steps with their states. For the eye only: whoever shows it has a list beside it that says the same.
+import {loadStyle} from '../core/layout.js';
+import {toneOf} from '../core/status.js';
 import {html, Status, useEffect, useMemo, useRef} from '../core/ui.js';
 import {fold} from './graph-fold.js';
 import {layout} from './graph-layout.js';
 
-document.head.append(Object.assign(document.createElement('link'), {rel: 'stylesheet', href: new URL('graph.css', import.meta.url)}));
+loadStyle(new URL('graph.css', import.meta.url));
 
 const width = 176;
 const height = 44;
@@ -21,14 +23,14 @@ const line = (points, down) => points.map((p, i) => {
 function Box({steps, to, here, note}) {
   if (steps.length === 1) {
     const [x] = steps;
-    return html`<a tabindex="-1" class=${here === x.name ? 'here' : ''} href=${to({step: x.name})} title=${x.name}>
-      <span>${x.name}</span><span><${Status} value=${x.status} word=${note(x)} /></span></a>`;
+    return html`<a tabindex="-1" class="${toneOf(x.status)} ${here === x.name ? 'here' : ''}" href=${to({step: x.name})} title=${x.name}>
+      <span>${x.name}</span><span><${Status} plain value=${x.status} word=${note(x)} /></span></a>`;
   }
-  const waits = steps.map(note).find((x) => x?.startsWith('waits'));
+  const waits = steps.map(note).find((x) => x?.startsWith('waiting'));
   const counts = order.map((status) => [status, steps.filter((x) => x.status === status).length]).filter(([, n]) => n);
   return html`<a tabindex="-1" class="many" href=${to({open: steps[0].name})} title="Show these steps">
     <span>${steps.length} steps: ${steps[0].name}, …</span>
-    <span>${waits ? html`<${Status} value="pending" word=${waits} />` : counts.slice(0, 2).map(([status, n]) => html`<${Status} value=${status} word=${`${n} ${status}`} /> `)}</span></a>`;
+    <span>${waits ? html`<${Status} plain value="pending" word=${waits} />` : counts.slice(0, 2).map(([status, n]) => html`<${Status} plain value=${status} word=${`${n} ${status}`} /> `)}</span></a>`;
 }
 
 /**

@@ -1,14 +1,18 @@
-// One task with its story: what it waits for, its attempts, its log, what it got and gave.
+// One task: why it waits or failed, its timeline, its log, its payload and result.
 import {get, patch, post, remove} from '../core/api.js';
 import {useCommands} from '../core/commands.js';
+import {Empty, Notice, PageHeader, Panel} from '../core/layout.js';
 import {onEvents} from '../core/live.js';
 import {useMay} from '../core/me.js';
 import {go, link} from '../core/route.js';
 import {length} from '../core/time.js';
-import {Action, Copy, html, Json, Loaded, say, Status, Table, Time, useData, useEffect, useMemo, useState} from '../core/ui.js';
+import {Action, Copy, html, Json, Loaded, say, Status, Time, useData, useEffect, useMemo, useState} from '../core/ui.js';
 import {Help, useReason} from './gates.js';
-import {firstLine, Log} from './logs.js';
+import {exactDuration} from './inputs.js';
+import {Log} from './logs.js';
+import {awaitedSignal, isSuspended, SendSignal} from './task_actions.js';
 import {after, ended, isChange, priorities, Progress} from './task_parts.js';
+import {failedStep, TaskTimeline, useHistory} from './task_timeline.js';
 
 const task = (id, name = id) => html`<a href=${link(['tasks', id])}>${name}</a>`;
 const many = (all) => all.map((x, i) => html`${i > 0 && ', '}${x}`);
@@ -25,47 +29,66 @@ function Why({task: x, reload}) {
     why.reload();
     reload();
   };
-  return html`<section class="waits" aria-label="What it waits for"><div class="row"><p>${why.data.sentence}</p>
-      <${Help} id=${x.id} task=${x.name} why=${why.data} done=${done} /></div>
-    ${parents?.filter((y) => !ended(y)).map((y) => html`<p key=${y.id}><${Status} value=${y.status} /> ${task(y.id, y.name)}</p>`)}</section>`;
+  const signal = awaitedSignal(x);
+  return html`<${Notice} label="Waiting"><div class="row"><p>${why.data.sentence}</p><span class="end">
+      ${signal && html`<${SendSignal} class="main" id=${x.id} signal=${signal} done=${done} />`}
+      ${!isSuspended(x) && html`<${Help} id=${x.id} task=${x.name} why=${why.data} done=${done} />`}</span></div>
+    ${parents?.filter((y) => !ended(y)).map((y) => html`<p key=${y.id}><${Status} value=${y.status} /> ${task(y.id, y.name)}</p>`)}</${Notice}>`;
 }
 
-function Actions({task: x, reload}) {
+function Failure({task: x, step}) {
+  const retry = x.retried_by;
+  const outcomes = {unfinished: ['busy', 'A retry is under way.'], completed: ['good', 'A retry succeeded.'], failed: ['bad', 'The latest retry failed.']};
+  const [tone, text] = outcomes[retry?.status] ?? ['quiet', 'The latest retry was cancelled.'];
+  return html`${x.error && html`<${Notice} tone=${x.status === 'failed' ? 'bad' : 'warn'} label="Error">
+      <p><strong>${step ? `Step ${step.name} ${step.status.replace('_', ' ')}` : `Error: ${x.error.kind.replace('_', ' ')}`}</strong></p><p class="mono message">${x.error.message}</p></${Notice}>`}
+    ${retry && html`<${Notice} tone=${tone}><p>${text} ${task(retry.id, 'View the retry')}</p></${Notice}>`}`;
+}
+
+// `steps`: its durable steps. A retry skips the finished ones unless it is fresh.
+function Actions({task: x, steps, reload}) {
   const ask = useReason();
   const over = ended(x);
-  const again = async () => go(link(['tasks', (await post(`tasks/${x.id}/retry`)).id]));
+  const succeeded = x.status === 'completed';
+  const hasSteps = steps.some((y) => y.status === 'completed');
+  const covered = !succeeded && ['unfinished', 'completed'].includes(x.retried_by?.status);
+  const verb = succeeded ? 'Run again' : hasSteps || x.workflow ? 'Resume' : 'Retry';
+  const again = async (fresh = succeeded) => go(link(['tasks', (await post(`tasks/${x.id}/retry`, fresh && hasSteps ? {fresh} : {})).id]));
   const cancel = async () => {
     await post(`tasks/${x.id}/cancel`);
     reload();
   };
   const drop = async () => {
     await remove(`tasks/${x.id}`);
-    say(`${x.name} was deleted.`);
+    say(`Deleted ${x.name}.`);
     go(link(['tasks']));
   };
-  const undo = () => ask({title: `Undo ${x.name}`, yes: 'Undo', act: async (why) => {
+  const undo = () => ask({title: `Roll back ${x.name}`, yes: 'Roll back', act: async (why) => {
     await post(`tasks/${x.id}/rollback`, why);
-    say('What it changed was put back.');
+    say('Rolled back.');
     reload();
   }});
   const change = (event) => patch(`tasks/${x.id}`, {priority: event.target.value}).then(reload, (error) => say(error.message, true));
   const edit = link(['tasks', 'new'], {from: x.id});
-  useCommands([{name: 'Run it again with changes', key: 'e', act: () => go(edit)},
-    over ? {name: 'Run it again', act: () => again().catch((error) => say(error.message, true))} : {name: 'Cancel it', act: () => cancel().catch((error) => say(error.message, true))}], [x.id, over]);
-  return html`<p class="row">${over ? html`<${Action} class="main" act=${again}>Run again</${Action}>` :
-      html`<${Action} act=${cancel} ask=${{text: `Cancel ${x.name}?`, yes: 'Cancel it'}}>Cancel</${Action}>`}
-    <a href=${edit}>Run again with changes</a>
-    ${x.status === 'completed' && x.snapshot_until && x.rollback === 'none' && html`<button onClick=${undo}>Undo</button>`}
-    ${over ? html`<${Action} act=${drop} ask=${{text: `Delete ${x.name} with its log?`, yes: 'Delete'}}>Delete</${Action}>` :
-      html`<label>Priority <select value=${x.priority} onChange=${change}>${priorities.map((y) => html`<option value=${y}>${y}</option>`)}</select></label>`}</p>`;
+  const report = (act) => () => act().catch((error) => say(error.message, true));
+  useCommands([{name: 'Edit and run again', key: 'e', act: () => go(edit)},
+    over ? {name: `${verb}: ${x.name}`, act: report(again)} : {name: 'Cancel task', act: report(cancel)}], [x.id, over, verb, hasSteps]);
+  return html`${over && !covered && html`<${Action} class=${succeeded ? '' : 'main'} act=${again}>${verb}</${Action}>
+      ${hasSteps && !succeeded && html`<${Action} act=${() => again(true)}
+        ask=${{text: `Restart ${x.name}?`, detail: 'Every step runs again, including those that completed.', yes: 'Restart'}}>Restart</${Action}>`}`}
+    <a class="button" href=${edit}>Edit and run again</a>
+    ${succeeded && x.snapshot_until && x.rollback === 'none' && html`<button onClick=${undo}>Roll back</button>`}
+    ${over ? html`<${Action} class="danger" act=${drop} ask=${{text: `Delete ${x.name} and its log?`, yes: 'Delete'}}>Delete</${Action}>` : html`
+      <select aria-label="Priority" value=${x.priority} onChange=${change}>${priorities.map((y) => html`<option value=${y}>Priority: ${y}</option>`)}</select>
+      <${Action} class="danger" act=${cancel} ask=${{text: `Cancel ${x.name}?`, yes: 'Cancel task', no: 'Keep it'}}>Cancel</${Action}>`}`;
 }
 
 const plans = {schedule: 'schedules', rule: 'rules'};
 
 function Origin({kind, id}) {
-  if (kind === 'task') return html`the task ${task(id)}`;
-  if (plans[kind]) return html`the ${kind} <a href=${link(['plans', plans[kind], id])}>${id}</a>`;
-  return kind === 'alert' ? html`<a href=${link(['health', 'alerts', id])}>an alert</a>` : 'a request';
+  if (kind === 'task') return task(id, 'Task');
+  if (plans[kind]) return html`${kind === 'rule' ? 'Rule' : 'Schedule'} <a href=${link(['plans', plans[kind], id])}>${id}</a>`;
+  return kind === 'alert' ? html`<a href=${link(['health', 'alerts', id])}>Alert</a>` : 'API request';
 }
 
 function Facts({task: x}) {
@@ -75,41 +98,31 @@ function Facts({task: x}) {
   const held = [x.resources.cpu && `${x.resources.cpu * 100} % CPU`, x.resources.memory_mb && `${x.resources.memory_mb} MB`,
     x.resources.io && `${x.resources.io * 100} % IO`, ...x.resources.exclusive].filter(Boolean).join(', ');
   const all = [
-    ['Id', html`${x.id} <${Copy} text=${x.id} />`],
+    ['ID', html`<span class="mono">${x.id}</span> <${Copy} text=${x.id} />`],
     ['Type', html`<a href=${link(['tasks'], {task_type: x.task_type})}>${x.task_type}</a>`],
-    ['Made by', html`<${Origin} ...${x.origin} />`],
-    ['Workflow', x.workflow && html`<a href=${link(['workflows', x.workflow])}>${x.workflow}</a>`],
+    ['Priority', x.priority],
+    ['Origin', html`<${Origin} ...${x.origin} />`],
+    ['Workflow', x.workflow && html`<a href=${link(['workflows', x.workflow])}>View workflow</a>`],
+    ['Parent', x.parent && task(x.parent, 'View task')], ['Retry of', x.retry_of && task(x.retry_of, 'View task')],
+    ['Rollback of', (x.rollback_of || x.compensates) && task(x.rollback_of || x.compensates, 'View task')],
+    ['Compensation', x.compensated_by && task(x.compensated_by, 'View task')],
     ['Created', html`<${Time} value=${x.created_at} />`],
-    ['Not before', x.scheduled_at && html`<${Time} value=${x.scheduled_at} />`],
+    ['Scheduled', x.scheduled_at && html`<${Time} value=${x.scheduled_at} />`],
     ['Started', x.started_at && html`<${Time} value=${x.started_at} />`],
-    ['Ended', x.finished_at && html`<${Time} value=${x.finished_at} />, after ${length(x.execution_time)}`],
+    ['Finished', x.finished_at && html`<${Time} value=${x.finished_at} />`], ['Duration', x.finished_at && x.started_at && length(x.execution_time)],
     ['Deadline', x.deadline && html`<${Time} value=${x.deadline} />`],
-    ['Ran on', x.node && `${x.node}${x.worker ? `, ${x.worker}` : ''}`],
-    ['Attempts', `${x.attempt}, of ${x.retry.max_attempts} that may fail; each up to ${length(x.timeout)}`],
+    ['Node', x.node], ['Worker', x.worker !== x.task_type && x.worker],
+    ['Attempts', x.attempt > x.retry.max_attempts ? `${x.attempt} (limit: ${x.retry.max_attempts} failed)` : `${x.attempt} of ${x.retry.max_attempts}`], ['Timeout', exactDuration(x.timeout)],
     ['Tags', x.tags.length > 0 && many(x.tags.map((y) => html`<a href=${link(['tasks'], {tags: y})}>${y}</a>`))],
     ['Assigned to', x.assigned_to], ['Subsystem', x.subsystem !== 'core' && x.subsystem], ['Context', object(x.context)],
     ['Depends on', x.depends_on.length > 0 && many(x.depends_on.slice(0, 20).map((y) => task(y)))],
     ['Gates', x.required_gates.length > 0 && many(x.required_gates.map((y) => html`<a href=${link(['plans', 'gates', y])}>${y}</a>`))],
     ['Approved', x.approvals.map((y) => `${y.gate} by ${y.by}: ${y.reason}`).join('; ')],
-    ['Takes', held], ['Unique key', x.unique_key], ['Runs only on', x.placement && [x.placement.node, object(x.placement.labels)].filter(Boolean).join(', ')],
-    ['Used', usage.cpu_seconds > 0 && `${length(usage.cpu_seconds)} of CPU, ${mb(usage.peak_memory_bytes)} of memory, read ${mb(usage.read_bytes)}, wrote ${mb(usage.written_bytes)}`],
-    ['Result of', x.cached_from && task(x.cached_from)], ['Cancelled', x.cancel_reason],
+    ['Resources', held], ['Unique key', x.unique_key], ['Placement', x.placement && [x.placement.node, object(x.placement.labels)].filter(Boolean).join(', ')],
+    ['Usage', usage.cpu_seconds > 0 && `${length(usage.cpu_seconds)} of CPU, ${mb(usage.peak_memory_bytes)} of memory, read ${mb(usage.read_bytes)}, wrote ${mb(usage.written_bytes)}`],
+    ['Cached from', x.cached_from && task(x.cached_from)], ['Cancel reason', x.cancel_reason],
   ];
   return html`<dl class="facts">${all.filter(([, value]) => value).map(([name, value]) => html`<dt>${name}</dt><dd>${value}</dd>`)}</dl>`;
-}
-
-function Story({task: x}) {
-  const columns = [
-    {name: 'Attempt', of: (y) => y.attempt},
-    {name: 'Outcome', of: (y) => html`<${Status} value=${y.error ? 'failed' : y.finished_at ? 'completed' : 'running'} word=${y.error?.kind} /> ${y.error?.message}`},
-    {name: 'Where', of: (y) => [y.node, y.worker].filter(Boolean).join(', ')},
-    {name: 'Started', of: (y) => html`<${Time} value=${y.started_at} />`},
-    {name: 'Took', class: 'number', of: (y) => length(y.execution_time)},
-    {name: 'Log lines', class: 'number', of: (y) => html`<a href=${link(['tasks', x.id], {line: firstLine(y.attempt)})}>${y.log_lines ?? 'so far'}</a>`},
-  ];
-  return html`${x.attempts?.length > 0 && html`<h2>Attempts</h2><${Table} label="Attempts" columns=${columns} rows=${x.attempts.map((y) => ({...y, id: y.attempt}))} />`}
-    ${x.changes?.length > 0 && html`<h2>What happened</h2><ol class="changes">${x.changes.map((y) => html`
-      <li><${Status} value=${y.status} /> <${Time} value=${y.time} /></li>`)}</ol>`}`;
 }
 
 /** What was captured before it ran, and what became of it. */
@@ -117,26 +130,19 @@ function Undone({task: x}) {
   const [open, setOpen] = useState(false);
   const kept = useData((signal) => open ? get(`tasks/${x.id}/snapshot`, {}, signal) : null, [x.id, open, x.attempt]);
   if (!x.snapshot) return null;
-  const states = {running: ['running', 'is being put back'], done: ['completed', 'was put back'], failed: ['failed', 'could not be put back']};
+  const states = {running: ['running', 'Rolling back'], done: ['completed', 'Rolled back'], failed: ['failed', 'Rollback failed']};
   const [value, word] = states[x.rollback] || [];
-  return html`<h2>Rollback</h2>
-    <p>${value ? html`<${Status} value=${value} word="What it changed ${word}." /> ${x.rollback_message}` :
-      x.snapshot_until ? html`It can be undone; what was captured is dropped <${Time} value=${x.snapshot_until} />.` : 'What it changes is put back when it fails.'}</p>
-    <details onToggle=${(e) => setOpen(e.target.open)}><summary>What was captured: ${[...x.snapshot.files, ...x.snapshot.keys].join(', ')}</summary>
-      ${kept.data && html`<${Json} value=${kept.data} name="snapshot" />`}${kept.error && html`<p class="problem">${kept.error.message}</p>`}</details>`;
+  return html`<${Panel} title="Rollback">
+    <p>${value ? html`<${Status} value=${value} word=${word} /> ${x.rollback_message}` :
+      x.snapshot_until ? html`It can be rolled back until the snapshot expires <${Time} value=${x.snapshot_until} />.` : 'Its changes are rolled back if it fails.'}</p>
+    <details onToggle=${(e) => setOpen(e.target.open)}><summary>Snapshot: ${[...x.snapshot.files, ...x.snapshot.keys].join(', ')}</summary>
+      ${kept.data && html`<${Json} value=${kept.data} name="snapshot" />`}${kept.error && html`<p class="problem">${kept.error.message}</p>`}</details></${Panel}>`;
 }
 
-/** The tasks that exist because of this one. */
-function Children({id}) {
-  const all = useData((signal) => get('tasks', {origin: 'task', origin_id: id, limit: 20}, signal), [id],
-    {wants: (x) => x.task?.origin.id === id && isChange(x)}).data;
-  return all?.length > 0 && html`<h2>Came of it</h2>${all.map((x) => html`<p key=${x.id}><${Status} value=${x.status} /> ${task(x.id, x.name)} <${Time} value=${x.created_at} /></p>`)}`;
-}
-
-/** `line`: of its log, by its sequence number. */
-export function Task({id, line}) {
+/** `line`: of its log, by its sequence number; `search`: in its log. */
+export function Task({id, line, search}) {
   const may = useMay('operator');
-  const found = useData((signal) => get(`tasks/${id}`, {}, signal), [id], {wants: (x) => x.task?.id === id && isChange(x)});
+  const found = useData((signal) => get(`tasks/${id}`, {}, signal), [id], {wants: (x) => (x.task?.id === id || x.task?.origin.id === id && x.kind.match(/created|completed|failed|cancelled/)) && isChange(x)});
   const [live, setLive] = useState(null);
   useEffect(() => setLive(found.data), [found.data]);
   useEffect(() => onEvents((events) => {
@@ -144,10 +150,16 @@ export function Task({id, line}) {
     if (mine.length) setLive((old) => old && mine.reduce(after, old));
   }), [id]);
   const x = live?.id === id ? live : found.data;
+  const history = useHistory(id, x);
+  const steps = history.data?.steps ?? [];
+  const reload = () => {
+    found.reload();
+    history.reload();
+  };
   // Large ones are drawn anew only when they change.
-  const log = useMemo(() => x && html`<${Log} task=${x} line=${line} />`, [x?.id, x?.status, line]);
+  const log = useMemo(() => x && html`<${Log} task=${x} line=${line} search=${search} />`, [x?.id, x?.status, line, search]);
   const value = (title, what) => useMemo(() => !['{}', 'null', undefined].includes(JSON.stringify(what)) && html`
-    <h2>${title}</h2><${Json} value=${what} name=${title.toLowerCase()} />`, [what]);
+    <${Panel} title=${title}><${Json} value=${what} name=${title.toLowerCase()} /></${Panel}>`, [what]);
   const result = value('Result', x?.result);
   const payload = value('Payload', x?.payload);
   useEffect(() => {
@@ -156,18 +168,14 @@ export function Task({id, line}) {
       document.title = 'Tasks · Overwatch';
     };
   }, [x?.name]);
-  if (x?.deleted) return html`<h1>${x.name}</h1><p>It was deleted. <a href="#/tasks">Tasks</a></p>`;
-  return html`<${Loaded} of=${found}>${x && html`
-    <p class="quiet"><a href="#/tasks">Tasks</a></p><h1>${x.name}</h1>
-    <div class="row"><${Status} value=${x.status} word=${x.cancel_requested && !ended(x) ? 'is told to stop' : undefined} /><${Progress} task=${x} />
-      ${x.finished_at ? html`<${Time} value=${x.finished_at} />` : ''}</div>
-    ${x.description && html`<p>${x.description}</p>`}
-    ${x.error && html`<section class="waits bad" aria-label="Error"><p><strong>${x.error.kind}</strong></p><p>${x.error.message}</p></section>`}
-    ${!ended(x) && html`<${Why} task=${x} reload=${found.reload} />`}
-    ${may && html`<${Actions} task=${x} reload=${found.reload} />`}
-    <h2>Log</h2>${log}
-    <${Story} task=${x} />
-    ${result}${payload}
-    <${Undone} task=${x} /><${Children} id=${id} />
-    <h2>Details</h2><${Facts} task=${x} />`}</${Loaded}>`;
+  const parent = x?.workflow ? {href: link(['workflows', x.workflow]), title: 'Workflow'} : {href: '#/tasks', title: 'Tasks'};
+  if (x?.deleted) return html`<${PageHeader} title=${x.name} parent=${parent} /><${Empty} title="This task was deleted." />`;
+  if (!x) return html`${found.error && html`<${PageHeader} title="Task" parent=${parent} />`}<${Loaded} of=${found} />`;
+  const badge = html`<${Status} value=${x.status} word=${x.cancel_requested && !ended(x) ? 'cancelling' : undefined} /><${Progress} task=${x} />`;
+  return html`<${PageHeader} title=${x.name} parent=${parent} badge=${badge} meta=${x.description}>${may && html`<${Actions} task=${x} steps=${steps} reload=${reload} />`}</${PageHeader}>
+    <${Loaded} of=${found}><div class="stack">
+      <${Failure} task=${x} step=${failedStep(x, steps)} />${!ended(x) && html`<${Why} task=${x} reload=${reload} />`}
+      <div class="with-aside">
+        <div class="stack"><${TaskTimeline} task=${x} history=${history} reload=${reload} /><${Panel} title="Log" flush>${log}</${Panel}></div>
+        <div class="stack"><${Panel} title="Details"><${Facts} task=${x} /></${Panel}>${payload}${result}<${Undone} task=${x} /></div></div></div></${Loaded}>`;
 }

@@ -23,5 +23,5 @@ export function after(task, event) {
 export function Progress({task}) {
   const {percent, message} = task.progress;
   if (task.status !== 'running' || (!percent && !message)) return null;
-  return html`<span class="progress"><progress max="100" value=${percent} aria-label="Progress" /> ${Math.round(percent)} % <span class="quiet">${message}</span></span>`;
+  return html`<span class="progress"><progress max="100" value=${percent} aria-label="Progress" /> ${Math.round(percent)}% <span class="quiet">${message}</span></span>`;
 }

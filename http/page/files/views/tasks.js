@@ -1,9 +1,12 @@
 // All tasks: found by filters that are in the address, followed while they run, and changed many at once.
 import {get, page} from '../core/api.js';
 import {useCommands} from '../core/commands.js';
+import {count, percent} from '../core/format.js';
+import {Empty, PageHeader} from '../core/layout.js';
 import {onEvents} from '../core/live.js';
 import {useMay} from '../core/me.js';
 import {go, link} from '../core/route.js';
+import {SearchBox} from '../core/search.js';
 import {length} from '../core/time.js';
 import {html, Loaded, Status, Table, Time, useData, useEffect, useLayoutEffect, useMemo, useRef, useState} from '../core/ui.js';
 import {Chosen} from './task_many.js';
@@ -16,7 +19,7 @@ const pause = 2000; // ms between two looks for what is new
 
 const names = {
   task_type: 'type', tags: 'tag', assigned_to: 'assigned to', priority: 'priority', subsystem: 'subsystem', 'context.user_id': 'user',
-  created_from: 'created since', created_to: 'created before', workflow: 'workflow', origin: 'made by', origin_id: 'made by',
+  created_from: 'created since', created_to: 'created before', workflow: 'workflow', origin: 'origin', origin_id: 'origin',
 };
 
 /** The filter in an address, as `GET /tasks` takes it. */
@@ -101,43 +104,32 @@ function useRows(filter, cursor) {
   return {data: shown || undefined, error, reload: () => again.current.load(), fresh, bring, next: state.next};
 }
 
-/** How the node does: the numbers, the machine, and what is wrong. */
-function Numbers({stats}) {
-  const machine = useData(async (signal) => {
-    const [monitor, alerts] = await Promise.all([get('monitors/system', {}, signal).catch(() => null), get('alerts', {state: 'open', limit: 3}, signal)]);
-    return {monitor, alerts};
-  }, [], {every: 10000, wants: (x) => x.kind.startsWith('alert')}).data;
-  const of = (name) => machine?.monitor?.resources.flatMap((x) => x.readings.filter((y) => y.name === name)).sort((a, b) => b.value - a.value)[0];
-  const ended = stats && stats.total_completed + stats.total_failed;
-  const load = [['CPU', of('cpu_percent')], ['memory', of('memory_percent')]].filter(([, x]) => x);
-  return html`<div class="numbers">
-    ${stats && html`<span><b>${stats.currently_running}</b> running</span><span><b>${stats.queue_size}</b> waiting</span>
-      <span><b>${stats.total_submitted}</b> in all</span>
-      <span><b>${ended ? Math.round((1000 * stats.total_completed) / ended) / 10 : '–'} %</b> succeeded</span>
-      <span><b>${length(stats.average_execution_time)}</b> on average</span>`}
-    ${load.map(([name, x]) => html`<a href="#/health"><b>${Math.round(x.value)} %</b> ${name}${x.status !== 'healthy' && html` <${Status} value=${x.status} />`}</a>`)}
-    ${machine?.alerts.open > 0 && html`<details class="wrong"><summary class="bad"><span aria-hidden="true">● </span>${machine.alerts.open} open ${machine.alerts.open === 1 ? 'alert' : 'alerts'}</summary><ul>${machine.alerts.alerts.map((x) => html`
-      <li key=${x.id}><${Status} value=${x.severity} /> <a href=${link(['health', 'alerts', x.id])}>${x.message}</a> <${Time} value=${x.started_at} /></li>`)}
-      ${machine.alerts.open > 3 && html`<li><a href="#/health/alerts">All of them</a></li>`}</ul></details>`}</div>`;
+const countable = 200; // matches that are counted by listing them
+
+/**
+ * The number of matching tasks in each status. The node has counters by type and priority. Other filters are counted by listing their
+ * matches; if those are too many, the result is null and no counts are shown.
+ */
+function useStatusCounts({status: _, ...filter}, stats) {
+  const listed = Object.keys(filter).some((name) => name !== 'task_type' && name !== 'priority');
+  const key = JSON.stringify(filter);
+  const found = useData(async (signal) => listed && {key, ...await page('tasks', {...filter, limit: countable}, signal)}, [key], {every: 10000}).data;
+  if (key === '{}') return stats?.by_status;
+  const matches = (x) => Object.entries(filter).every(([name, values]) => values.flatMap((y) => y.split(',')).includes(x[name]));
+  const entries = listed ? found?.key === key && !found.next && found.rows : stats?.counts?.filter(matches);
+  return entries ? Object.fromEntries(statuses.map((x) => [x, entries.reduce((n, y) => n + (y.status === x ? y.count ?? 1 : 0), 0)])) : null;
+}
+
+function summaryOf(stats) {
+  const ended = stats.total_completed + stats.total_failed;
+  return [`${count(stats.total_submitted)} total`, ended > 0 && `success rate ${percent(100 * stats.total_completed / ended)}`,
+    stats.total_completed > 0 && `average ${length(stats.average_execution_time)}`].filter(Boolean).join(' · ');
 }
 
 function Filters({filter, set, stats, rows}) {
-  const search = useRef();
-  const typed = useRef(0);
-  const text = filter.q?.[0] || '';
-  useEffect(() => {
-    const field = search.current; // none: the view was left before it was drawn
-    if (field && document.activeElement !== field) field.value = text;
-  }, [text]);
-  useEffect(() => () => clearTimeout(typed.current), []);
-  const type = () => {
-    clearTimeout(typed.current);
-    typed.current = setTimeout(() => set({...filter, q: search.current.value.trim()}, true), 250);
-  };
-  const enter = (event) => {
-    event.preventDefault();
-    clearTimeout(typed.current);
-    const value = search.current.value.trim();
+  const counts = useStatusCounts(filter, stats);
+  const [more, setMore] = useState(false);
+  const search = (value) => {
     if (/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i.test(value)) go(link(['tasks', value]));
     else set({...filter, q: value}, true);
   };
@@ -158,20 +150,29 @@ function Filters({filter, set, stats, rows}) {
     if (value) set({...filter, [by]: by.startsWith('created') ? [value] : [...new Set([...(filter[by] || []), value])]});
   };
   const others = Object.entries(filter).flatMap(([name, all]) => (name === 'q' || name === 'status' ? [] : all.map((x) => [name, x])));
-  return html`<div class="filters"><form class="row" role="search" onSubmit=${enter}>
-      <input type="search" ref=${search} aria-label="Search in names, or an id" placeholder="Search in names, or an id" onInput=${type}
+  return html`<div class="toolbar" role="search">
+      <${SearchBox} label="Search by name or ID" value=${filter.q?.[0] || ''} onSearch=${search}
         onKeyDown=${(e) => e.key === 'ArrowDown' && document.querySelector('.tasks td a')?.focus()} />
-      ${['-1h', '-1d'].map((x) => html`<button type="button" class="chip" aria-pressed=${String(filter.created_from?.[0] === x)}
-        onClick=${() => set({...filter, created_from: filter.created_from?.[0] === x ? [] : [x]})}>${x === '-1h' ? 'Last hour' : 'Last day'}</button>`)}</form>
-    <div class="chips" role="group" aria-label="Status">${statuses.map((x) => html`
-      <button class="chip" aria-pressed=${String(!!filter.status?.includes(x))} onClick=${() => toggle('status', x)}><${Status} value=${x} /> ${stats?.by_status[x]}</button>`)}</div>
-    <div class="row">${others.map(([name, value]) => html`<button class="chip on" title="Remove this filter" onClick=${() => toggle(name, value)}>
-        ${names[name] || name.replace('context.', '')}: ${value} <span aria-hidden="true">✕</span></button>`)}
-      <details><summary>Filter by more</summary><form class="row" onSubmit=${add}>
-        <select aria-label="Filter by" value=${by} onChange=${(e) => setBy(e.target.value)}>${Object.keys(values).map((x) => html`<option value=${x}>${names[x]}</option>`)}</select>
-        <input name="value" aria-label="Value" list="filter-values" autocomplete="off" required />
-        <datalist id="filter-values">${[...new Set(values[by])].filter(Boolean).slice(0, 100).map((x) => html`<option value=${x} />`)}</datalist>
-        <button>Add</button></form></details></div></div>`;
+      <button aria-expanded=${more} onClick=${() => setMore(!more)}>More filters</button>
+      ${others.map(([name, value]) => html`<button class="chip on" title="Remove this filter" onClick=${() => toggle(name, value)}>
+        ${names[name] || name.replace('context.', '')}: ${value} <span aria-hidden="true">✕</span></button>`)}</div>
+    ${more && html`<form class="toolbar" onSubmit=${add}>
+      <select aria-label="Filter by" value=${by} onChange=${(e) => setBy(e.target.value)}>${Object.keys(values).map((x) => html`<option value=${x}>${names[x]}</option>`)}</select>
+      <input name="value" aria-label="Value" placeholder="Value" list="filter-values" autocomplete="off" required />
+      <datalist id="filter-values">${[...new Set(values[by])].filter(Boolean).slice(0, 100).map((x) => html`<option value=${x} />`)}</datalist>
+      <button>Add filter</button></form>`}
+    <div class="chips status-filter" role="group" aria-label="Status and age">${statuses.map((x) => html`
+      <button class="chip" aria-pressed=${String(!!filter.status?.includes(x))} onClick=${() => toggle('status', x)}><${Status} plain value=${x} /> ${
+        counts && html`<b>${count(counts[x])}</b>`}</button>`)}
+      ${['-1h', '-1d'].map((x, i) => html`<button class="chip ${i ? '' : 'end'}" aria-pressed=${String(filter.created_from?.[0] === x)}
+        onClick=${() => set({...filter, created_from: filter.created_from?.[0] === x ? [] : [x]})}>${x === '-1h' ? 'Last hour' : 'Last day'}</button>`)}</div>`;
+}
+
+function detailOf(x) {
+  if (x.error) return html`<small class="clip ${x.status === 'failed' ? 'problem' : 'quiet'}" title=${x.error.message.slice(0, 1000)}>${x.error.message.slice(0, 300)}</small>`;
+  if (x.status !== 'pending') return html`<${Progress} task=${x} />`;
+  if (x.waits_for) return html`<small class="quiet">Waiting for ${x.waits_for.replace(':', ' ')}</small>`;
+  return x.scheduled_at && html`<small class="quiet">Due <${Time} value=${x.scheduled_at} /></small>`;
 }
 
 // From row to row with the arrows, in the same column.
@@ -205,40 +206,40 @@ export function List({query, at = ['tasks']}) {
   const mark = (id) => () => {
     setAll(false);
     choose((old) => {
-      const next = new Set(old);
+      const next = new Set(all ? rows.map((x) => x.id) : old); // the API cannot exclude a task from all matches
       if (!next.delete(id)) next.add(id);
       return next;
     });
   };
   useCommands([
     ...(may ? [{name: 'New task', key: 'n', act: () => go(link(['tasks', 'new']))}] : []),
-    {name: 'Show what failed in the last day', key: 'f', act: () => set({status: 'failed', created_from: '-1d'})},
-    {name: 'Show what runs', act: () => set({status: 'running'})}, {name: 'Show all tasks', act: () => set({})},
+    {name: 'Show tasks that failed in the last day', key: 'f', act: () => set({status: 'failed', created_from: '-1d'})},
+    {name: 'Show running tasks', act: () => set({status: 'running'})}, {name: 'Show all tasks', act: () => set({})},
   ], [may]);
   const columns = [
-    ...(may ? [{name: 'Choose', of: (x) => html`<input type="checkbox" aria-label="Choose ${x.name}" checked=${all || chosen.has(x.id)} onChange=${mark(x.id)} />`}] : []),
-    {name: 'Task', of: (x) => html`<div><a href=${link(['tasks', x.id])}>${x.name}</a>${x.tags.slice(0, 5).map((y) => html` <small class="quiet">${y}</small>`)}</div>`},
-    {name: 'Status', of: (x) => x.deleted ? html`<${Status} value="cancelled" word="deleted" />` : html`<div><${Status} value=${x.status} /><${Progress} task=${x} />${
-      x.error && html`<div class="quiet">${x.error.message.slice(0, 160)}</div>`}${x.status === 'pending' && (x.waits_for ? html`<div class="quiet">waits for ${x.waits_for.replace(':', ' ')}</div>` :
-      x.scheduled_at && html`<div class="quiet">due <${Time} value=${x.scheduled_at} /></div>`)}</div>`},
-    {name: 'Type', class: 'tight', of: (x) => x.task_type},
-    {name: 'Priority', class: 'tight', of: (x) => x.priority},
-    {name: 'Created', class: 'tight', of: (x) => html`<${Time} value=${x.created_at} />`},
-    {name: 'Took', class: 'number tight', of: (x) => length(x.execution_time)},
+    ...(may ? [{name: 'Select', class: 'actions select', of: (x) => html`<input type="checkbox" aria-label="Select ${x.name}" checked=${all || chosen.has(x.id)} onChange=${mark(x.id)} />`}] : []),
+    {name: 'Task', class: 'bare task', of: (x) => html`<div><a href=${link(['tasks', x.id])}>${x.name}</a>${x.tags.slice(0, 5).map((y) => html` <span class="tag">${y}</span>`)}</div>${detailOf(x)}`},
+    {name: 'Status', class: 'bare tight', of: (x) => x.deleted ? html`<${Status} value="cancelled" word="deleted" />` : html`<${Status} value=${x.status} />${
+      x.retried_by && html` <span class="tag">${x.retried_by.status === 'completed' ? 'recovered' : 'retried'}</span>`}`},
+    {name: 'Type', class: 'tight bare', of: (x) => x.task_type},
+    {name: 'Priority', class: 'tight optional', of: (x) => html`<span class=${x.priority === 'normal' ? 'quiet' : ''}>${x.priority}</span>`},
+    {name: 'Created', class: 'tight bare', of: (x) => html`<${Time} value=${x.created_at} />`},
+    {name: 'Duration', class: 'number optional', of: (x) => length(x.execution_time)},
   ];
-  return html`<div class="row">${at[1] ? '' : html`<h1>Tasks</h1>`}${may && html`<a class="end" href=${link(['tasks', 'new'])}>New task</a>`}</div>
-    <${Numbers} stats=${stats} />
+  const create = may && html`<a class="button main" href=${link(['tasks', 'new'])}>New task</a>`;
+  const none = query.size ? 'No tasks match these filters.' : html`<${Empty} title="No tasks yet."><p>The <a href="#/">overview</a> shows how to run the first one.</p></${Empty}>`;
+  return html`${!at[1] && html`<${PageHeader} title="Tasks" badge=${stats && html`<span class="quiet optional">${summaryOf(stats)}</span>`}>${create}</${PageHeader}>`}
     <${Filters} filter=${filter} set=${set} stats=${stats} rows=${rows} />
     <div class="row chosen-bar">
       ${may && rows.length > 0 && html`<${Chosen} rows=${rows} chosen=${chosen} choose=${choose} all=${all} setAll=${setAll} filter=${filter} clear=${clear} done=${found.reload} />`}
-      ${found.fresh > 0 && html`<button class="main end" onClick=${found.bring}>${found.fresh === size ? `${size} or more` : found.fresh} new</button>`}</div>
+      ${found.fresh > 0 && html`<button class="chip on end" onClick=${found.bring}>${found.fresh}${found.fresh === size && '+'} new</button>`}</div>
     <${Loaded} of=${found}><div class="tasks" onKeyDown=${arrows}>
-      <${Table} label="Tasks" columns=${columns} rows=${rows} none=${query.size ? 'No task is like this.' : 'There are no tasks yet.'} /></div>
-      <p class="row">${cursor && html`<a href=${link(at, filter)}>Newest</a>`}
-        ${found.next && html`<a href=${link(at, {...filter, cursor: found.next})}>${rows.length < size ? 'Look further back' : 'Older'}</a>`}</p></${Loaded}>`;
+      <${Table} label="Tasks" columns=${columns} rows=${rows} none=${none} /></div>
+      <p class="row">${cursor && html`<a class="button" href=${link(at, filter)}>Newest</a>`}
+        ${found.next && html`<a class="button" href=${link(at, {...filter, cursor: found.next})}>${rows.length < size ? 'Search older tasks' : 'Older'}</a>`}</p></${Loaded}>`;
 }
 
 export default function Tasks({path: [id], query}) {
   if (id === 'new') return html`<${NewTask} key=${query.toString()} query=${query} />`;
-  return id ? html`<${Task} key=${id} id=${id} line=${Number(query.get('line'))} />` : html`<${List} query=${query} />`;
+  return id ? html`<${Task} key=${id} id=${id} line=${Number(query.get('line'))} search=${query.get('q') || ''} />` : html`<${List} query=${query} />`;
 }

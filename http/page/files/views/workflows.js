@@ -1,6 +1,8 @@
-// Workflows: what runs, and one as a picture with a list that says the same.
+// Workflows: the list, and one workflow as a timeline and a graph.
 import {get, post} from '../core/api.js';
 import {useCommands} from '../core/commands.js';
+import {count, plural} from '../core/format.js';
+import {Empty, Notice, PageHeader, Panel} from '../core/layout.js';
 import {useMay} from '../core/me.js';
 import {go, link} from '../core/route.js';
 import {length} from '../core/time.js';
@@ -8,29 +10,37 @@ import {Action, Dialog, html, Loaded, Status, Table, Time, useData, useRef, useS
 import {Help} from './gates.js';
 import {Graph} from './graph.js';
 import {Form} from './form.js';
+import {awaitedSignal, isSuspended, ResumeWorkflow, SendSignal} from './task_actions.js';
+import {ended} from './task_parts.js';
+import {WorkflowTimeline} from './workflow_timeline.js';
 
 const page = 50;
 const waits = ['pending', 'queued', 'retrying'];
 const asked = 12; // waiting steps that are asked why
-const most = 20; // steps that need a hand
+const timed = 300; // tasks whose times are loaded
 
 const took = (x) => length((new Date(x.finished_at || Date.now()) - new Date(x.created_at)) / 1000);
 
-const ended = (x) => ['completed', 'failed', 'cancelled'].includes(x.status);
-
-/** The workflow; why those of its steps wait that could run; what its running and failed ones say. */
+/** The workflow, its newest tasks and those that run or failed, and the wait reason of the steps whose dependencies have ended. */
 async function load(id, signal) {
-  const [flow, told] = await Promise.all([
-    get(`workflows/${id}`, {}, signal), get('tasks', {workflow: id, status: ['running', 'failed'], limit: 200}, signal)]);
-  flow.told = new Map(told.map((x) => [x.name, x]));
+  const tasks = (status) => get('tasks', {workflow: id, status, limit: timed}, signal);
+  const [flow, newest] = await Promise.all([get(`workflows/${id}`, {}, signal), tasks()]);
+  flow.told = new Map([...newest, ...newest.length < timed ? [] : await tasks(['running', 'failed'])].map((x) => [x.id, x]));
+  flow.unsuccessful = new Set(flow.tasks.filter((x) => x.status === 'failed' || x.status === 'cancelled').map((x) => x.name));
   flow.left = new Set(flow.tasks.filter((x) => !ended(x)).map((x) => x.name));
   const next = flow.tasks.filter((x) => waits.includes(x.status) && !x.depends_on.some((name) => flow.left.has(name)));
   const whys = await Promise.all(next.slice(0, asked).map((x) => get(`tasks/${x.id}/why`, {}, signal).catch(() => null)));
   return {...flow, next: next.length, why: new Map(whys.map((x, i) => [next[i].name, x]).filter(([, x]) => x && x.kind !== 'nothing'))};
 }
 
+const neverRan = (flow, x) => x.status === 'failed' && flow.told.get(x.id)?.error?.kind === 'dependency';
+
 function says(flow, x) {
-  const told = flow.told.get(x.name);
+  const told = flow.told.get(x.id);
+  if (neverRan(flow, x)) {
+    const cause = x.depends_on.find((name) => flow.unsuccessful.has(name));
+    if (cause) return `Upstream step ${cause} did not complete`;
+  }
   if (x.status === 'failed') return told?.error_message || '';
   if (x.status === 'running') return told?.progress.message || '';
   const why = flow.why.get(x.name);
@@ -42,22 +52,21 @@ function says(flow, x) {
 /** A few words for a box of the picture. */
 function note(flow, x) {
   const why = flow.why.get(x.name);
-  if (x.status === 'running' && flow.told.get(x.name)?.progress.percent) return `running, ${Math.round(flow.told.get(x.name).progress.percent)}%`;
+  if (neverRan(flow, x)) return 'upstream failed';
+  if (x.status === 'running' && flow.told.get(x.id)?.progress.percent) return `running, ${Math.round(flow.told.get(x.id).progress.percent)}%`;
   if (!why || x.status === 'queued') return x.rollback === 'done' ? `${x.status}, undone` : undefined;
-  return why.kind === 'gate' ? `waits: gate ${why.data.name}` : why.kind === 'time' ? 'waits for its time' : `waits: ${why.kind.replace('_', ' ')}`;
+  return why.kind === 'gate' ? `waiting: gate ${why.data.name}` : `waiting: ${why.kind.replace('_', ' ')}`;
 }
 
-function Step({flow, step, to, reload}) {
-  const leads = flow.tasks.filter((x) => x.depends_on.includes(step.name)).map((x) => x.name);
-  const names = (all) => (all.length ? all.slice(0, 20).map((x, i) => html`${i > 0 && ', '}<a href=${to({step: x})}>${x}</a>`) : '–');
-  return html`<section class="card" aria-label=${`Step ${step.name}`}>
-    <p class="row"><strong>${step.name}</strong> <${Status} value=${step.status} /> <a href=${link(['tasks', step.id])}>All about this task</a>
-      <a class="end" href=${to({step: ''})}>Close</a></p>
-    ${says(flow, step) && html`<p>${says(flow, step)}</p>`}
-    ${flow.why.has(step.name) && html`<p><${Help} id=${step.id} task=${step.name} why=${flow.why.get(step.name)} done=${reload} /></p>`}
-    <dl class="facts"><dt>After</dt><dd>${names(step.depends_on)}</dd><dt>Before</dt><dd>${names(leads)}</dd>
-      ${step.rollback !== 'none' && html`<dt>Rollback</dt><dd>${step.rollback}</dd>`}</dl></section>`;
+// The action that lets a waiting step go on.
+function Unblock({flow, step, done}) {
+  const task = flow.told.get(step.id);
+  const signal = awaitedSignal(task);
+  if (signal) return html`<${SendSignal} class="main" id=${step.id} signal=${signal} done=${done} />`;
+  return flow.why.has(step.name) && !isSuspended(task) && html`<${Help} id=${step.id} task=${step.name} why=${flow.why.get(step.name)} done=${done} />`;
 }
+
+const compensations = {ready: 'rolls back on failure', running: 'rolling back', done: 'rolled back', failed: 'rollback failed'};
 
 function Workflow({id, query}) {
   const may = useMay('operator');
@@ -65,50 +74,56 @@ function Workflow({id, query}) {
   const kept = useRef([]); // steps that needed a hand stay where they are: no button moves under the mouse
   const all = useData(async (signal) => {
     const flow = await load(id, signal);
-    ids.current = new Set(flow.tasks.map((x) => x.id));
+    ids.current = new Set([...flow.tasks.map((x) => x.id), ...flow.told.keys()]);
     return flow;
   }, [id], {every: 10000, wants: (x) => (x.task ? ids.current.has(x.task.id) && !['task_log', 'task_progress'].includes(x.kind) : x.kind.startsWith('gate') || x.kind.startsWith('dispatch'))});
   const flow = all.data;
-  if (!flow) return html`<h1>Workflow</h1><${Loaded} of=${all} />`;
+  const parent = {href: link(['workflows']), title: 'Workflows'};
+  if (!flow) return html`<${PageHeader} title="Workflow" parent=${parent} /><${Loaded} of=${all} />`;
   const to = (change) => link(['workflows', id], {...Object.fromEntries(query), ...change});
   const step = flow.tasks.find((x) => x.name === query.get('step'));
-  const needs = (x) => x.status === 'failed' || (flow.why.has(x.name) && x.status !== 'queued');
-  const now = flow.tasks.filter(needs);
-  let hands = [...new Set([...kept.current, ...now.map((x) => x.name)])].map((name) => flow.tasks.find((x) => x.name === name));
-  if (hands.length > most || !now.length) hands = now.slice(0, most);
-  kept.current = hands.map((x) => x.name);
+  const failures = flow.tasks.filter((x) => x.status === 'failed' && !neverRan(flow, x));
+  const failed = flow.tasks.find((x) => x.name === flow.failed_task && x.status === 'failed') ?? failures[0];
+  const now = flow.tasks.filter((x) => flow.why.has(x.name) && x.status !== 'queued');
+  let blocked = [...new Set([...kept.current, ...now.map((x) => x.name)])].map((name) => flow.tasks.find((x) => x.name === name));
+  if (blocked.length > 2 * asked || !now.length) blocked = now;
+  kept.current = blocked.map((x) => x.name);
   const counts = Object.entries(flow.tasks.reduce((n, x) => ({...n, [x.status]: (n[x.status] || 0) + 1}), {}));
   const chosen = query.get('status');
   const rows = flow.tasks.filter((x) => !chosen || x.status === chosen);
-  const fit = query.get('all') ? rows.length : 100;
-  const columns = [
-    {name: 'Step', of: (x) => x.name},
-    {name: 'Status', of: (x) => html`<${Status} value=${x.status} />`},
-    {name: 'Says', of: (x) => says(flow, x)}];
-  return html`<h1>${flow.name}</h1><${Loaded} of=${all}>
-    <p class="row"><${Status} value=${flow.status} /> <span>begun <${Time} value=${flow.created_at} />${flow.finished_at ? `, took ${took(flow)}` : ''}</span>
-      ${flow.compensation !== 'off' && html`<span class="quiet">a failure undoes all: ${flow.compensation}</span>`}
-      ${flow.cancel_reason && html`<span>cancelled: ${flow.cancel_reason}</span>`}
-      ${may && flow.status === 'running' && html`<${Action} class="end" ask=${{text: `Cancel ${flow.name} with all its unfinished steps?`, yes: 'Cancel it'}}
-        act=${async () => { await post(`workflows/${id}/cancel`); all.reload(); }}>Cancel the workflow</${Action}>`}</p>
-    ${hands.length > 0 && html`<h2>What it waits for, and what failed</h2>
-      <${Table} label="Steps that wait or failed" rows=${hands} open=${(x) => link(['tasks', x.id])} columns=${[...columns,
-        {name: 'Do', of: (x) => flow.why.has(x.name) && html`<${Help} id=${x.id} task=${x.name} why=${flow.why.get(x.name)} done=${all.reload} />`}]} />
-      ${flow.next > asked && html`<p class="quiet">${flow.next - asked} more could run, and wait.</p>`}`}
-    <${Graph} id=${id} steps=${flow.tasks} open=${query.get('open')} here=${step?.name} to=${to} note=${(x) => note(flow, x)} />
-    ${query.get('open') && html`<p><a href=${to({open: ''})}>Fold the steps again</a></p>`}
-    ${step && html`<${Step} flow=${flow} step=${step} to=${to} reload=${all.reload} />`}
-    <h2>Steps</h2>
-    <nav class="chips" aria-label="Steps by status"><a class=${`chip ${chosen ? '' : 'on'}`} aria-current=${chosen ? undefined : 'true'} href=${to({status: ''})}>all ${flow.tasks.length}</a>
-      ${counts.map(([x, n]) => html`<a class=${`chip ${chosen === x ? 'on' : ''}`} aria-current=${chosen === x ? 'true' : undefined} href=${to({status: x})}><${Status} value=${x} word=${`${x} ${n}`} /></a>`)}</nav>
-    <${Table} label="Steps" columns=${columns} rows=${rows.slice(0, fit)} open=${(x) => to({step: x.name})} none="No step has this status now." />
-    ${rows.length > fit && html`<p><a href=${to({all: 1})}>All ${rows.length} steps</a></p>`}</${Loaded}>`;
+  const cancel = async () => {
+    await post(`workflows/${id}/cancel`);
+    all.reload();
+  };
+  const meta = html`Started <${Time} value=${flow.created_at} /> · ${[flow.finished_at && `duration ${took(flow)}`, plural(flow.tasks.length, 'step'),
+    compensations[flow.compensation], flow.cancel_reason && `cancelled: ${flow.cancel_reason}`].filter(Boolean).join(' · ')}`;
+  const filters = html`<nav class="chips" aria-label="Steps by status">${[['', flow.tasks.length], ...counts].map(([x, n]) => html`
+    <a class="chip ${(chosen || '') === x ? 'on' : ''}" aria-current=${(chosen || '') === x ? 'true' : undefined} href=${to({status: x})}>${
+      x ? html`<${Status} plain value=${x} />` : 'all'} <b>${count(n)}</b></a>`)}</nav>`;
+  return html`<${PageHeader} title=${flow.name} parent=${parent} badge=${html`<${Status} value=${flow.status} />`} meta=${meta}>
+      ${(failed || ['failed', 'cancelled'].includes(flow.status)) && html`<${ResumeWorkflow} class="main" workflow=${flow} done=${all.reload} />`}
+      ${may && flow.status === 'running' && html`<${Action} class="danger" act=${cancel}
+        ask=${{text: `Cancel ${flow.name} and its unfinished steps?`, yes: 'Cancel workflow', no: 'Keep it'}}>Cancel workflow</${Action}>`}</${PageHeader}>
+    <${Loaded} of=${all}><div class="stack">
+      ${failed && html`<${Notice} tone="bad" label="Error"><p><strong>Step ${failed.name} failed${failures.length > 1 && `, and ${count(failures.length - 1)} more`}</strong></p>
+        <p class="mono message">${says(flow, failed)}</p></${Notice}>`}
+      ${blocked.length > 0 && html`<${Panel} title="Waiting steps" flush><${Table} label="Waiting steps" rows=${blocked} open=${(x) => link(['tasks', x.id])} columns=${[
+          {name: 'Step', of: (x) => x.name}, {name: 'Status', of: (x) => html`<${Status} value=${x.status} />`}, {name: 'Reason', class: 'wide bare', of: (x) => says(flow, x)},
+          {name: 'Actions', class: 'actions', of: (x) => html`<${Unblock} flow=${flow} step=${x} done=${all.reload} />`}]} />
+        ${flow.next > asked && html`<p class="quiet">${plural(flow.next - asked, 'more step')} waiting.</p>`}</${Panel}>`}
+      <${Panel} title="Timeline" flush actions=${(counts.length > 1 || chosen) && filters}>${rows.length === 0 ? html`<${Empty} title="No steps have this status." />` : html`
+        <${WorkflowTimeline} steps=${rows} all=${flow.tasks} tasks=${flow.told} note=${(x) => says(flow, x)} focus=${(step ?? failed)?.id} reveal=${Boolean(step)} />`}
+        ${flow.tasks.some((x) => !flow.told.has(x.id)) && html`<p class="quiet">Times are shown for the newest ${timed} tasks and for running and failed ones.
+          ${' '}<a href=${link(['tasks'], {workflow: id})}>List all tasks</a></p>`}</${Panel}>
+      <${Panel} title="Graph" flush actions=${query.get('open') && html`<a href=${to({open: ''})}>Collapse steps</a>`}>
+        <${Graph} id=${id} steps=${flow.tasks} open=${query.get('open')} here=${step?.name} to=${(change) => to({...change, status: ''})} note=${(x) => note(flow, x)} /></${Panel}>
+    </div></${Loaded}>`;
 }
 
 const first = {name: 'release', tasks: [{name: 'check', task_type: 'system_health'}, {name: 'report', task_type: 'noop', depends_on: ['check']}]};
 
 const Submit = ({close}) => html`<${Dialog} title="New workflow" wide onClose=${close}><${Form} value=${{text: first}}
-  fields=${[{key: 'text', name: 'Its tasks, as JSON', hint: 'Each as a task is sent; depends_on has names of others.', type: 'json', rows: 16, required: true}]}
+  fields=${[{key: 'text', name: 'Definition (JSON)', hint: 'Each step takes the fields of a task. depends_on lists the names of other steps.', type: 'json', rows: 16, required: true}]}
   acts=${{Submit: async ({text}) => {
     const made = await post('workflows', text);
     close();
@@ -134,15 +149,18 @@ function List({query}) {
     top.current = found[0].id;
     draw((n) => n + 1);
   };
-  return html`<h1>Workflows</h1>
-    <p class="row">${may && html`<button onClick=${() => make(true)}>New workflow</button>`}
-      <span role="status">${fresh > 0 && html`<button class="main" onClick=${bring}>${fresh}${fresh === page ? ' or more' : ''} new</button>`}</span></p>
+  const none = html`<${Empty} title="No workflows yet."><p>A workflow is a graph of tasks that is submitted, tracked and resumed as a unit.</p></${Empty}>`;
+  return html`<${PageHeader} title="Workflows">
+      <span role="status">${fresh > 0 && html`<button class="chip on" onClick=${bring}>${fresh}${fresh === page ? '+' : ''} new</button>`}</span>
+      ${may && html`<button class="main" onClick=${() => make(true)}>New workflow</button>`}</${PageHeader}>
     ${making && html`<${Submit} close=${() => make(false)} />`}
-    <${Loaded} of=${all}><${Table} label="Workflows" rows=${rows} open=${(x) => link(['workflows', x.id])} none="No workflow yet: a graph of tasks that is submitted, shown and cancelled as one thing."
-      columns=${[{name: 'Workflow', of: (x) => x.name}, {name: 'Status', of: (x) => html`<${Status} value=${x.status} />`},
-        {name: 'Begun', of: (x) => html`<${Time} value=${x.created_at} />`}, {name: 'Took', class: 'number', of: (x) => (x.finished_at ? took(x) : '–')},
-        {name: 'Why', of: (x) => (x.failed_task ? `${x.failed_task} failed` : x.cancel_reason || '')}]} />
-    <p class="row">${before && html`<a href=${link(['workflows'])}>Newest</a>`}${all.data?.next && html`<a href=${link(['workflows'], {before: all.data.next})}>Older</a>`}</p></${Loaded}>`;
+    <${Loaded} of=${all}><${Table} label="Workflows" rows=${rows} open=${(x) => link(['workflows', x.id])} none=${none} columns=${[
+      {name: 'Workflow', of: (x) => x.name}, {name: 'Status', of: (x) => html`<${Status} value=${x.status} />`},
+      {name: 'Details', class: 'bare', of: (x) => (x.failed_task ? `Step ${x.failed_task} failed` : x.cancel_reason)},
+      {name: 'Started', of: (x) => html`<${Time} value=${x.created_at} />`}, {name: 'Duration', class: 'number optional', of: (x) => (x.finished_at ? took(x) : '–')},
+      {name: 'Actions', class: 'actions', of: (x) => x.status === 'failed' && html`<${ResumeWorkflow} workflow=${x} done=${all.reload} />`}]} />
+    <p class="row">${before && html`<a class="button" href=${link(['workflows'])}>Newest</a>`}${
+      all.data?.next && html`<a class="button" href=${link(['workflows'], {before: all.data.next})}>Older</a>`}</p></${Loaded}>`;
 }
 
 export default ({path: [id], query}) => (id ? html`<${Workflow} key=${id} id=${id} query=${query} />` : html`<${List} key=${query.get('before')} query=${query} />`);
