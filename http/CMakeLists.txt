@@ -23,6 +23,7 @@ overwatch_library(http
     heartbeat_ping.cpp monitor_uptime.cpp
     steps.cpp
     failures.cpp retries.cpp
+    preconditions.cpp
   LINK overwatch::config overwatch::messages overwatch::text dep::json dep::civetweb dep::zlib dep::zstd)
 target_link_libraries(overwatch_http PRIVATE dep::date dep::sodium)
 
@@ -39,15 +40,13 @@ string(REPLACE "\"x-refusals\": \"heady\"" "${refusals}" openapi_json "${openapi
 file(CONFIGURE OUTPUT openapi.json CONTENT "@openapi_json@" @ONLY)
 file(CONFIGURE OUTPUT openapi_text.inc CONTENT "R\"openapi(@openapi_json@)openapi\"sv\n" @ONLY)
 
-# So do the files of the page, as a list in http/page/page.cpp: without the lines that are comments.
+# So do the files of the page, as a list in http/page/page.cpp. Type declarations are for tsc only.
 file(GLOB_RECURSE page_files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/page/files page/files/*)
+list(FILTER page_files EXCLUDE REGEX "\\.d\\.ts$")
 set(page_list)
 foreach(name IN LISTS page_files)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS page/files/${name})
   file(READ page/files/${name} text)
-  if(NOT name MATCHES "^lib/")
-    string(REGEX REPLACE "\n( *//| \\*|/\\*\\*)[^\n]*" "" text "\n${text}")
-  endif()
   string(SHA256 hash "${text}")
   string(SUBSTRING ${hash} 0 16 hash)
   if(name STREQUAL "index.html")

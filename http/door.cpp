@@ -17,12 +17,13 @@ constexpr uint32_t recorded_refusals = 60; // a minute, of one address
 
 constexpr std::string_view preflight_headers =
   "Access-Control-Allow-Methods: GET, HEAD, POST, PUT, PATCH, DELETE\r\n"
-  "Access-Control-Allow-Headers: Authorization, Content-Type, Content-Encoding, If-Match, Last-Event-ID, "
-  "Mcp-Method, Mcp-Name, Mcp-Protocol-Version, Mcp-Session-Id, X-Api-Key, X-Request-ID, Traceparent, Tracestate\r\n"
+  "Access-Control-Allow-Headers: Authorization, Content-Type, Content-Encoding, If-Match, If-None-Match, "
+  "Last-Event-ID, Mcp-Method, Mcp-Name, Mcp-Protocol-Version, Mcp-Session-Id, X-Api-Key, X-Request-ID, Traceparent, "
+  "Tracestate\r\n"
   "Access-Control-Max-Age: 600\r\n"
   "Access-Control-Allow-Private-Network: true\r\n";
 constexpr std::string_view exposed_headers =
-  "Link, Location, Overwatch-Cut-Short, Overwatch-Existing, Overwatch-Next-Cursor, RateLimit-Limit, "
+  "ETag, Link, Location, Overwatch-Cut-Short, Overwatch-Existing, Overwatch-Next-Cursor, RateLimit-Limit, "
   "RateLimit-Remaining, RateLimit-Reset, Retry-After, X-Request-ID";
 
 bool only_reads(std::string_view method) { return intent_of(method) == intent::read; }

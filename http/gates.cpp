@@ -190,6 +190,7 @@ response gate_response(const caf::expected<gate_record>& gate) {
     return error_response(gate.error());
   response out;
   append_gate(out.body, *gate, true);
+  out.header("ETag", entity_tag_of(*gate));
   return out;
 }
 
@@ -233,7 +234,7 @@ response put_gate(service& s, const request& x) {
 }
 
 response remove_gate(service& s, const request& x) {
-  return gate_response(s.ask<gate_record>(remove_gate_request{x.values.front()}));
+  return gate_response(remove_definition(s, x, remove_gate_request{x.values.front()}));
 }
 
 } // namespace

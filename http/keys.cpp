@@ -1,5 +1,6 @@
 #include "http/base64.hpp"
 #include "http/json_text.hpp"
+#include "http/preconditions.hpp"
 #include "http/service.hpp"
 
 #include <charconv>
@@ -124,6 +125,19 @@ std::optional<response> read_sent_value(const request& x, std::string& out) {
   return std::nullopt;
 }
 
+// A PUT with If-None-Match.
+response create_key(service& s, const request& x, put_key_request change) {
+  if (x.if_none_match != "*" || change.expected)
+    return error_response(make_error(
+      ec::invalid, "for a KV key, If-None-Match must be *, and cannot be combined with If-Match or version"));
+  change.expected = 0;
+  auto created = s.ask<key_record>(change);
+  if (!created && describe(created.error()).code == ec::conflict)
+    return error_response(
+      to_problem(precondition_failed('"' + change.key + "\" already exists; choose another key, or edit it")));
+  return change_response(s, change.key, created);
+}
+
 response put_key(service& s, const request& x) {
   error_list errors;
   put_key_request change;
@@ -136,7 +150,9 @@ response put_key(service& s, const request& x) {
     return error_response(413, "too_large",
                           "a value has at most " + std::to_string(key_limits::value_bytes) + " bytes, this one has " +
                             std::to_string(change.value.size()));
-  return change_response(s, change.key, s.ask<key_record>(change));
+  if (x.if_none_match.empty())
+    return change_response(s, change.key, s.ask<key_record>(change));
+  return create_key(s, x, std::move(change));
 }
 
 response remove_key(service& s, const request& x) {

@@ -262,6 +262,7 @@ response monitor_response(const caf::expected<monitor_record>& monitor, const ca
     return error_response(monitor.error());
   response out;
   append_monitor(out.body, *monitor, who, uptime);
+  out.header("ETag", entity_tag_of(*monitor));
   return out;
 }
 
@@ -314,7 +315,7 @@ response put_monitor(service& s, const request& x) {
 
 response remove_monitor(service& s, const request& x) {
   return monitor_response(
-    s.ask<monitor_record>(remove_monitor_request{x.values.front(), author(x.who, x.parameters.text("by"))}), x.who);
+    remove_definition(s, x, remove_monitor_request{x.values.front(), author(x.who, x.parameters.text("by"))}), x.who);
 }
 
 response try_monitor(service& s, const request& x) {

@@ -1,6 +1,7 @@
 #include "http/response.hpp"
 
 #include "http/json_text.hpp"
+#include "messages/guarded_name.hpp"
 
 namespace overwatch::http {
 
@@ -93,6 +94,8 @@ response json_response(std::string body, int status) {
 }
 
 problem to_problem(const failure& x) {
+  if (x.code == ec::conflict && x.field == precondition_field)
+    return {412, "precondition_failed", x.message, {}};
   problem out{status_of(x.code), to_string(x.code == ec::not_leader ? ec::unavailable : x.code), x.message, {}};
   if (out.status == 422)
     out.errors.push_back({x.field, location_of(x.field), "value_error", x.message, {}, {}});
@@ -176,6 +179,8 @@ std::string_view reason_phrase(int status) {
     return "Request Timeout";
   case 409:
     return "Conflict";
+  case 412:
+    return "Precondition Failed";
   case 413:
     return "Content Too Large";
   case 414:

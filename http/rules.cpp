@@ -120,6 +120,7 @@ response rule_response(const caf::expected<rule_record>& rule) {
     return error_response(rule.error());
   response out;
   append_rule(out.body, *rule);
+  out.header("ETag", entity_tag_of(*rule));
   return out;
 }
 
@@ -154,7 +155,7 @@ response put_rule(service& s, const request& x) {
 }
 
 response remove_rule(service& s, const request& x) {
-  return rule_response(s.ask<rule_record>(remove_rule_request{x.values.front()}));
+  return rule_response(remove_definition(s, x, remove_rule_request{x.values.front()}));
 }
 
 response trial_response(const caf::expected<test_rule_reply>& trial) {

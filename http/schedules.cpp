@@ -95,7 +95,7 @@ void append_times(std::string& out, const std::vector<timestamp>& times) {
   append_array(out, times, [&](timestamp time) { append_quoted(out, to_text(time)); });
 }
 
-void append_schedule(std::string& out, const schedule_record& x, bool whole) {
+void append_schedule(std::string& out, const schedule_record& x, size_t history_entries) {
   const auto& definition = x.definition;
   object_writer json{out};
   json.text("name", x.name).text("description", definition.description).text_or_null("cron", definition.cron);
@@ -120,9 +120,11 @@ void append_schedule(std::string& out, const schedule_record& x, bool whole) {
     json.null("last_run");
   else
     append_slot(json.member("last_run"), *last_run);
-  if (whole) {
+  if (history_entries > 0) {
+    const auto count = static_cast<std::ptrdiff_t>(std::min(history_entries, x.history.size()));
+    const std::vector<schedule_slot> newest(x.history.begin(), x.history.begin() + count);
     auto& history = json.member("history");
-    append_array(history, x.history, [&](const schedule_slot& slot) { append_slot(history, slot); });
+    append_array(history, newest, [&](const schedule_slot& slot) { append_slot(history, slot); });
   }
   json.close();
 }
@@ -131,18 +133,24 @@ response schedule_response(const caf::expected<schedule_record>& schedule) {
   if (!schedule)
     return error_response(schedule.error());
   response out;
-  append_schedule(out.body, *schedule, true);
+  append_schedule(out.body, *schedule, max_schedule_history);
+  out.header("ETag", entity_tag_of(*schedule));
   return out;
 }
 
-response list_schedules(service& s, const request&) {
+response list_schedules(service& s, const request& x) {
+  error_list errors;
+  int64_t history = 0;
+  if (!x.parameters.read_integer("history", 0, max_schedule_history, history, errors))
+    return error_response(errors);
   auto reply = s.ask<schedules_reply>(schedules_request{});
   if (!reply)
     return error_response(reply.error());
   response out;
   object_writer json{out.body};
   auto& list = json.member("schedules");
-  append_array(list, reply->schedules, [&](const schedule_record& x) { append_schedule(list, x, false); });
+  append_array(list, reply->schedules,
+               [&](const schedule_record& one) { append_schedule(list, one, static_cast<size_t>(history)); });
   json.close();
   return out;
 }
@@ -162,7 +170,7 @@ response put_schedule(service& s, const request& x) {
 }
 
 response remove_schedule(service& s, const request& x) {
-  return schedule_response(s.ask<schedule_record>(remove_schedule_request{x.values.front()}));
+  return schedule_response(remove_definition(s, x, remove_schedule_request{x.values.front()}));
 }
 
 response control(service& s, const request& x, schedule_action action) {
@@ -195,7 +203,7 @@ response next_slots(service& s, const request& x) {
 
 std::vector<route> schedule_routes() {
   return {
-    {"GET", "/api/overwatch/schedules", needs::viewer, "", list_schedules},
+    {"GET", "/api/overwatch/schedules", needs::viewer, "history", list_schedules},
     {"GET", "/api/overwatch/schedules/{name}", needs::viewer, "", get_schedule},
     {"PUT", "/api/overwatch/schedules/{name}", needs::operator_, "dry_run", definition_handler<put_schedule>},
     {"DELETE", "/api/overwatch/schedules/{name}", needs::operator_, "", remove_schedule},

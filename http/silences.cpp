@@ -74,6 +74,7 @@ response silence_response(const caf::expected<silence_record>& silence) {
     return error_response(silence.error());
   response out;
   append_silence(out.body, *silence);
+  out.header("ETag", entity_tag_of(*silence));
   return out;
 }
 
@@ -116,7 +117,7 @@ response add_silence(service& s, const request& x) { return store_silence(s, x, 
 
 response remove_silence(service& s, const request& x) {
   return silence_response(
-    s.ask<silence_record>(remove_silence_request{x.values.front(), author(x.who, x.parameters.text("by"))}));
+    remove_definition(s, x, remove_silence_request{x.values.front(), author(x.who, x.parameters.text("by"))}));
 }
 
 } // namespace

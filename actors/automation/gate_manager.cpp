@@ -7,6 +7,7 @@
 #include "actors/events/all_stats.hpp"
 #include "actors/state/gate_setting.hpp"
 #include "messages/codec.hpp"
+#include "messages/guarded_name.hpp"
 
 #include <caf/typed_response_promise.hpp>
 
@@ -17,6 +18,12 @@ namespace overwatch {
 namespace {
 
 constexpr auto itself = "gate_manager";
+
+template <class Gates>
+const gate_record* gate_record_in(const Gates& gates, const std::string& name) {
+  auto found = gates.find(name);
+  return found == gates.end() ? nullptr : &found->second.record;
+}
 
 bool is_of_tasks(const std::string& metric) {
   return metric == "queue_depth" || metric == "running_tasks" || metric == "failure_percent";
@@ -131,12 +138,25 @@ caf::result<gates_reply> gate_manager_state::list() {
 }
 
 caf::result<gate_record> gate_manager_state::change(set_gate_request x) {
+  const auto guard = definition_guard::take_from(x.name);
   auto name = x.name;
-  return enqueue(name, [this, x = std::move(x)](gate_promise promise) { change_now(x, std::move(promise)); });
+  return enqueue(name, [this, guard, x = std::move(x)](gate_promise promise) {
+    if (auto fault = guard.check(gate_record_in(gates_, x.name)))
+      promise.deliver(make_error(fault));
+    else
+      change_now(x, std::move(promise));
+  });
 }
 
 caf::result<gate_record> gate_manager_state::remove(const remove_gate_request& x) {
-  return enqueue(x.name, [this, name = x.name](gate_promise promise) { remove_now(name, std::move(promise)); });
+  auto name = x.name;
+  const auto guard = definition_guard::take_from(name);
+  return enqueue(name, [this, guard, name](gate_promise promise) {
+    if (auto fault = guard.check(gate_record_in(gates_, name)))
+      promise.deliver(make_error(fault));
+    else
+      remove_now(name, std::move(promise));
+  });
 }
 
 caf::result<gate_record> gate_manager_state::enqueue(const std::string& name,
@@ -153,8 +173,7 @@ caf::result<gate_record> gate_manager_state::enqueue(const std::string& name,
 }
 
 void gate_manager_state::change_now(const set_gate_request& x, gate_promise promise) {
-  auto found = gates_.find(x.name);
-  const auto* present = found == gates_.end() ? nullptr : &found->second.record;
+  const auto* present = gate_record_in(gates_, x.name);
   if (present == nullptr && gates_.size() + creating_ >= max_gates) {
     promise.deliver(
       make_error(ec::invalid, "there are " + std::to_string(max_gates) + " gates already; remove one first", "/name"));

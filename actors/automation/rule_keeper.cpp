@@ -4,6 +4,7 @@
 #include "actors/events/task_events.hpp"
 #include "config/log.hpp"
 #include "messages/codec.hpp"
+#include "messages/guarded_name.hpp"
 
 #include <utility>
 
@@ -347,7 +348,10 @@ void rule_keeper::put(const put_rule_request& x, record_answer done) {
 }
 
 void rule_keeper::put_now(const put_rule_request& x, const record_answer& done) {
-  auto record = book_.put(x.name, x.definition);
+  auto name = x.name;
+  const auto guard = definition_guard::take_from(name);
+  const auto conflict = guard.check(book_.find(name));
+  auto record = conflict ? caf::expected<rule_record>{make_error(conflict)} : book_.put(name, x.definition);
   if (!record) {
     done(std::move(record.error()));
     end_turn();
@@ -379,8 +383,11 @@ void rule_keeper::remove(const remove_rule_request& x, record_answer done) {
     run([this, name = x.name, done = std::move(done)] { remove_now(name, done); });
 }
 
-void rule_keeper::remove_now(const std::string& name, const record_answer& done) {
-  auto record = book_.remove(name);
+void rule_keeper::remove_now(const std::string& guarded_name, const record_answer& done) {
+  auto name = guarded_name;
+  const auto guard = definition_guard::take_from(name);
+  const auto conflict = guard.check(book_.find(name));
+  auto record = conflict ? caf::expected<rule_record>{make_error(conflict)} : book_.remove(name);
   if (!record) {
     done(std::move(record.error()));
     end_turn();

@@ -83,7 +83,7 @@ private:
   void store(const rule_record& x, std::function<void(const failure&)> then);
 
   void put_now(const put_rule_request& x, const record_answer& done);
-  void remove_now(const std::string& name, const record_answer& done);
+  void remove_now(const std::string& guarded_name, const record_answer& done);
   void test_now(const test_rule_request& x, const std::function<void(caf::expected<test_rule_reply>)>& done);
 
   rule_links links_;

@@ -3,6 +3,7 @@
 #include "actors/automation/schedule_slots.hpp"
 #include "config/log.hpp"
 #include "messages/codec.hpp"
+#include "messages/guarded_name.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -210,13 +211,25 @@ void schedule_keeper::put(const put_schedule_request& x, answer done) {
       return;
     }
   }
-  change(
-    x.name, [this, x] { return book_.put(x.name, x.definition, links_.clock()); }, std::move(done));
+  auto name = x.name;
+  const auto guard = definition_guard::take_from(name);
+  auto make = [this, name, guard, definition = x.definition]() -> caf::expected<schedule_change> {
+    if (auto fault = guard.check(book_.find(name)))
+      return make_error(fault);
+    return book_.put(name, definition, links_.clock());
+  };
+  change(name, std::move(make), std::move(done));
 }
 
 void schedule_keeper::remove(const remove_schedule_request& x, answer done) {
-  change(
-    x.name, [this, name = x.name] { return book_.remove(name); }, std::move(done));
+  auto name = x.name;
+  const auto guard = definition_guard::take_from(name);
+  auto make = [this, name, guard]() -> caf::expected<schedule_change> {
+    if (auto fault = guard.check(book_.find(name)))
+      return make_error(fault);
+    return book_.remove(name);
+  };
+  change(name, std::move(make), std::move(done));
 }
 
 void schedule_keeper::control(const control_schedule_request& x, answer done) {

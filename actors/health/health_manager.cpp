@@ -9,6 +9,7 @@
 #include "actors/state/submission_rules.hpp"
 #include "config/log.hpp"
 #include "messages/codec.hpp"
+#include "messages/guarded_name.hpp"
 
 #include <algorithm>
 
@@ -275,8 +276,14 @@ void health_manager_state::add_missing_ping_tokens() {
     tokens_revision_ = monitors.revision();
 }
 
-caf::result<monitor_record> health_manager_state::put(const put_monitor_request& x) {
-  return enqueue<monitor_record>(*monitor_changes_, x.name, [this, x](auto promise) {
+caf::result<monitor_record> health_manager_state::put(const put_monitor_request& request) {
+  auto x = request;
+  const auto guard = definition_guard::take_from(x.name);
+  return enqueue<monitor_record>(*monitor_changes_, x.name, [this, x, guard](auto promise) {
+    if (auto fault = guard.check(book_->monitors().find(x.name))) {
+      promise.deliver(make_error(fault));
+      return;
+    }
     auto document = document_of(x);
     if (!document) {
       promise.deliver(std::move(document.error()));
@@ -296,8 +303,14 @@ caf::result<monitor_record> health_manager_state::put(const put_monitor_request&
   });
 }
 
-caf::result<monitor_record> health_manager_state::remove(const remove_monitor_request& x) {
-  return enqueue<monitor_record>(*monitor_changes_, x.name, [this, x](auto promise) {
+caf::result<monitor_record> health_manager_state::remove(const remove_monitor_request& request) {
+  auto x = request;
+  const auto guard = definition_guard::take_from(x.name);
+  return enqueue<monitor_record>(*monitor_changes_, x.name, [this, x, guard](auto promise) {
+    if (auto fault = guard.check(book_->monitors().find(x.name))) {
+      promise.deliver(make_error(fault));
+      return;
+    }
     auto left = book_->monitors().check_removal(x, options_.clock());
     if (!left) {
       promise.deliver(std::move(left.error()));
@@ -324,9 +337,14 @@ caf::result<silences_reply> health_manager_state::silences() {
 }
 
 caf::result<silence_record> health_manager_state::put(put_silence_request x) {
+  const auto guard = definition_guard::take_from(x.name);
   if (x.name.empty())
     x.name = to_string(ids_.next(options_.clock(), control_partition));
-  return enqueue<silence_record>(*silence_changes_, x.name, [this, x](auto promise) {
+  return enqueue<silence_record>(*silence_changes_, x.name, [this, x, guard](auto promise) {
+    if (auto fault = guard.check(book_->silences().find(x.name, options_.clock()))) {
+      promise.deliver(make_error(fault));
+      return;
+    }
     auto record = book_->silences().check(x, options_.clock());
     if (!record) {
       promise.deliver(std::move(record.error()));
@@ -345,8 +363,14 @@ caf::result<silence_record> health_manager_state::put(put_silence_request x) {
   });
 }
 
-caf::result<silence_record> health_manager_state::remove(const remove_silence_request& x) {
-  return enqueue<silence_record>(*silence_changes_, x.name, [this, x](auto promise) {
+caf::result<silence_record> health_manager_state::remove(const remove_silence_request& request) {
+  auto x = request;
+  const auto guard = definition_guard::take_from(x.name);
+  return enqueue<silence_record>(*silence_changes_, x.name, [this, x, guard](auto promise) {
+    if (auto fault = guard.check(book_->silences().find(x.name, options_.clock()))) {
+      promise.deliver(make_error(fault));
+      return;
+    }
     auto before = book_->silences().find(x.name, options_.clock());
     if (!before) {
       promise.deliver(make_error(ec::not_found, "there is no silence \"" + x.name.substr(0, 256) + '"', "/name"));

@@ -40,8 +40,8 @@ public:
   void set_up(pointer self, health_manager_options options, scheduler_actor scheduler, replica_actor replica);
 
   caf::result<monitors_reply> monitors(const monitors_request& x);
-  caf::result<monitor_record> put(const put_monitor_request& x);
-  caf::result<monitor_record> remove(const remove_monitor_request& x);
+  caf::result<monitor_record> put(const put_monitor_request& request);
+  caf::result<monitor_record> remove(const remove_monitor_request& request);
   caf::result<resources_state_reply> push(push_metrics_request& x);
   watch_orders hear(const watch_report& x);
   caf::result<alert_page> alerts(const alerts_request& x);
@@ -49,7 +49,7 @@ public:
   caf::result<alert_record> change(const change_alert_request& x);
   caf::result<silences_reply> silences();
   caf::result<silence_record> put(put_silence_request x);
-  caf::result<silence_record> remove(const remove_silence_request& x);
+  caf::result<silence_record> remove(const remove_silence_request& request);
   void applied(const applied_entry& entry);
   void tick(uint64_t generation);
 

@@ -98,11 +98,13 @@ if(TARGET overwatch)
     PROPERTIES LABELS process TIMEOUT 900)
 endif()
 
-# The crontab import, export and apply.
+# The crontab import, export and apply; conditional requests.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME cluster.definitions
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/definitions_test.py $<TARGET_FILE:overwatch>)
-set_tests_properties(cluster.definitions PROPERTIES LABELS process TIMEOUT 600)
+add_test(NAME cluster.conditional_requests
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/conditional_requests_test.py $<TARGET_FILE:overwatch>)
+set_tests_properties(cluster.definitions cluster.conditional_requests PROPERTIES LABELS process TIMEOUT 600)
 
 # Retries, failure groups and compensating tasks.
 add_test(NAME cluster.resume

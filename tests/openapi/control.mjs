@@ -127,6 +127,8 @@ export function controlChecks({ api, call, create, ended }) {
       await call("GET", one, { values: [name] });
     }
     await call("PUT", one, { values: ["declared"] });
+    await call("PUT", one, { values: ["declared"], headers: { "If-None-Match": "*" }, expect: 412 });
+    await call("DELETE", one, { values: ["declared"], headers: { "If-Match": '"0"' }, expect: 412 });
     await call("GET", root + "/gates");
     const condition = { metric: "cpu_percent", above: 1 };
     await refused("PUT", one, ["g"], [
@@ -192,6 +194,8 @@ export function controlChecks({ api, call, create, ended }) {
     if (ran.history.length !== 1) api.report("run", `the schedule has a history of ${ran.history.length}`);
     else await ended(ran.history[0].task);
     await call("GET", root + "/schedules");
+    await call("GET", root + "/schedules", { query: "history=2" });
+    await call("GET", root + "/schedules", { query: "history=51", expect: 422 });
     await call("GET", one + "/next", { values: ["nightly"], query: "count=100" });
     await call("GET", one + "/next", { values: ["nightly"], query: "count=101", expect: 422 });
     await refused("PUT", one, ["s"], [

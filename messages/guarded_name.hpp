@@ -1,0 +1,78 @@
+#pragma once
+
+#include "messages/alert.hpp"
+#include "messages/codec.hpp"
+#include "messages/gate.hpp"
+#include "messages/monitor.hpp"
+#include "messages/rule.hpp"
+#include "messages/schedule.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+/// Compare-and-set for the requests that put or remove a schedule, rule, gate, monitor or silence.
+///
+/// Released requests cannot grow, so the expected fingerprint is appended to their `name`. No valid name contains the
+/// separator, so a leader of an earlier release refuses the request and never ignores the condition.
+namespace overwatch {
+
+/// The `field` of the `ec::conflict` that reports another fingerprint.
+inline constexpr std::string_view precondition_field = "precondition";
+
+/// Not UTF-8, so it cannot come from a URL.
+inline constexpr std::string_view guard_separator = "/\xFF";
+
+/// The 64-bit FNV-1a hash of a definition, in decimal. Never empty.
+template <class Definition>
+std::string fingerprint_of(const Definition& x) {
+  constexpr uint64_t offset_basis = 14'695'981'039'346'656'037U;
+  constexpr uint64_t prime = 1'099'511'628'211U;
+  auto hash = offset_basis;
+  for (const char byte : encode(x))
+    hash = (hash ^ static_cast<unsigned char>(byte)) * prime;
+  return std::to_string(hash);
+}
+
+/// Of a record, only what a request can set counts. Runs, readings and history do not.
+inline std::string fingerprint_of(const schedule_record& x) { return fingerprint_of(x.definition); }
+inline std::string fingerprint_of(const rule_record& x) { return fingerprint_of(x.definition); }
+inline std::string fingerprint_of(const monitor_record& x) { return fingerprint_of(x.definition); }
+inline std::string fingerprint_of(const silence_record& x) { return fingerprint_of(x.what); }
+inline std::string fingerprint_of(const gate_record& x) {
+  const bool is_closed_by_hand = x.definition.kind == gate_kind::manual && !x.open;
+  return fingerprint_of(x.definition) + (is_closed_by_hand ? "1" : "0");
+}
+
+/// `name` for a request that applies only to a definition with this fingerprint. Empty: only if there is none.
+inline std::string with_guard(std::string name, std::string_view fingerprint) {
+  name.append(guard_separator).append(fingerprint);
+  return name;
+}
+
+/// The condition of a request. Its owner checks it when no other change of the definition is in progress.
+class definition_guard {
+public:
+  /// Removes the condition, if any, from `name`.
+  static definition_guard take_from(std::string& name) {
+    definition_guard result;
+    if (const auto at = name.find(guard_separator); at != std::string::npos) {
+      result.expected_ = name.substr(at + guard_separator.size());
+      name.resize(at);
+    }
+    return result;
+  }
+
+  /// `current`: a pointer or an optional; empty if there is no such definition.
+  template <class Nullable>
+  [[nodiscard]] failure check(const Nullable& current) const {
+    if (!expected_ || *expected_ == (current ? fingerprint_of(*current) : std::string{}))
+      return {};
+    return {ec::conflict, std::string{precondition_field}, "the definition changed while the request was in progress"};
+  }
+
+private:
+  std::optional<std::string> expected_;
+};
+
+} // namespace overwatch
