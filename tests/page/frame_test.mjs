@@ -14,14 +14,14 @@ const signIn = async (page, secret) => {
   await page.getByLabel("Access key").fill(secret);
   await page.getByRole("button", { name: "Sign in" }).click();
 };
-const away = (page) => page.getByText("The node is not heard");
+const away = (page) => page.getByText("Connection lost");
 const streams = async () => Number(/^overwatch_http_long_requests (\d+)/m.exec(await (await fetch(`${site.node}/metrics`)).text())[1]);
 
 test("ten tabs read one stream of events", async () => {
   const ann = await person();
   const before = await streams();
   const tabs = await Promise.all(Array.from({ length: 10 }, () => open(ann, site, "#/tasks?q=for+all+tabs")));
-  for (const tab of tabs) await tab.getByText("No task is like this").waitFor();
+  for (const tab of tabs) await tab.getByText("No tasks match these filters").waitFor();
   ok((await streams()) <= before + 1, "each tab holds a connection");
   await site.create({ name: "for all tabs" });
   for (const tab of tabs) await tab.getByRole("link", { name: "for all tabs" }).waitFor();
@@ -33,7 +33,7 @@ test("a node that was killed is waited for, and what it missed is shown", async 
   const page = await open(ann, site);
   const news = await open(ann, site, "#/tasks?q=after+the+restart");
   await page.getByRole("link", { name: "publish" }).waitFor();
-  await news.getByText("No task is like this").waitFor();
+  await news.getByText("No tasks match these filters").waitFor();
   await site.end("SIGKILL");
   await away(page).waitFor();
   ok(await page.getByRole("link", { name: "publish" }).isVisible(), "what is known stays");
@@ -52,7 +52,7 @@ test("text of others stays text", async () => {
   const ann = await person();
   const page = await open(ann, site);
   page.on("dialog", () => ann.problems.push("a dialog"));
-  for (const hash of ["#/tasks", `#/tasks/${task.id}`, `#/tasks?q=${encodeURIComponent(bad)}`, "#/plans/gates/hostile", "#/health", `#/${encodeURIComponent(bad)}`]) {
+  for (const hash of ["#/", "#/failures", "#/tasks", `#/tasks/${task.id}`, `#/tasks?q=${encodeURIComponent(bad)}`, "#/plans/gates/hostile", "#/health", `#/${encodeURIComponent(bad)}`]) {
     await look(page, site, hash);
     strictEqual(await page.evaluate(() => window.caught), undefined, hash);
     strictEqual(await page.locator("main img, main script").count(), 0, hash);
@@ -75,7 +75,7 @@ test("the page works behind a proxy, on a path of its own", async () => {
   proxy.unref();
   const ann = await person();
   const page = await open(ann, { page: `http://127.0.0.1:${proxy.address().port}/ops` }, "#/tasks?q=through+the+proxy");
-  await page.getByText("No task is like this").waitFor();
+  await page.getByText("No tasks match these filters").waitFor();
   await site.create({ name: "through the proxy" });
   await page.getByRole("link", { name: "through the proxy" }).waitFor();
   await ann.close();
@@ -89,18 +89,18 @@ test("everything can be reached with the keyboard", async () => {
   for (const key of ["/", "ArrowDown", "Enter"]) await page.keyboard.press(key);
   await page.getByText("It waits for the gate release").waitFor();
   await page.getByRole("button", { name: "Open the gate release" }).waitFor();
-  for (const key of ["Tab", "Tab", "Enter"]) await page.keyboard.press(key); // the way back, and what helps
+  for (const key of [...Array(5).fill("Tab"), "Enter"]) await page.keyboard.press(key); // the way back, three actions, and what helps
   await page.getByRole("dialog", { name: "Open the gate release" }).waitFor();
   await page.keyboard.press("Escape");
   await page.getByRole("dialog").waitFor({ state: "detached" });
   await page.keyboard.press("Control+k");
-  await page.getByRole("combobox", { name: "What to do" }).waitFor();
+  await page.getByRole("combobox", { name: "Command" }).waitFor();
   await page.keyboard.type("go to work");
   await page.getByRole("option", { name: "Go to Workflows", selected: true }).waitFor();
   await page.keyboard.press("Enter");
   await page.getByRole("link", { name: "release 7" }).waitFor();
   await page.keyboard.press("?");
-  await page.getByRole("dialog", { name: "Keys" }).waitFor();
+  await page.getByRole("dialog", { name: "Keyboard shortcuts" }).waitFor();
   await page.keyboard.press("Escape");
   strictEqual(await page.getByRole("dialog").count(), 0);
   await ann.close();
@@ -129,7 +129,7 @@ test("a new alert is told whatever one looks at", async () => {
     await site.call("POST", "monitors/values", { resource_id: `kiln ${i}`, name: "temperature", value: 310, critical: 300 });
     if (await told.click({ timeout: 4000 }).then(() => true, () => false)) break;
   }
-  await page.getByRole("heading", { name: "Its story" }).waitFor();
+  await page.getByRole("heading", { name: "Timeline" }).waitFor();
   await ann.close();
 });
 
@@ -144,7 +144,7 @@ test("a stranger sees where to sign in, and a viewer nothing that changes someth
   await signIn(page, secrets.viewer);
   await page.getByRole("link", { name: "publish" }).click();
   await page.getByText("It waits for the gate release").waitFor();
-  for (const name of ["Cancel", "Run again", "Open the gate release", "Delete"])
+  for (const name of ["Cancel", "Retry", "Run again", "Open the gate release", "Delete"])
     strictEqual(await page.getByRole("button", { name }).count(), 0, name);
   strictEqual(await page.getByRole("link", { name: "New task" }).count(), 0);
   await look(page, site, "#/tasks/new");

@@ -40,10 +40,10 @@ test("from the failures of the night to the line with the error", async () => {
 test("all that failed of one kind again", async () => {
   const page = await open(ann, site, "#/tasks?status=failed&tags=night");
   await page.getByRole("link", { name: "import parts" }).waitFor();
-  await page.getByRole("button", { name: "All that match" }).click();
-  await page.getByRole("button", { name: "Run again" }).click();
-  await page.getByRole("dialog", { name: "Run again 3 tasks?" }).getByRole("button", { name: "Run again" }).click();
-  await page.getByText("3 tasks submitted again").waitFor();
+  await page.getByRole("button", { name: "Select all matching" }).click();
+  await page.getByRole("button", { name: "Retry", exact: true }).click();
+  await page.getByRole("dialog", { name: "Retry 3 tasks?" }).getByRole("button", { name: "Retry" }).click();
+  await page.getByText("3 tasks retried").waitFor();
   for (const x of here.failed) {
     const again = await site.call("GET", `tasks?origin=task&origin_id=${x.id}`);
     strictEqual(again.length, 1);
@@ -53,7 +53,7 @@ test("all that failed of one kind again", async () => {
 
 test("one task again, with another payload", async () => {
   const page = await open(ann, site, `#/tasks/${here.failed[0].id}`);
-  await page.getByRole("link", { name: "Run again with changes" }).click();
+  await page.getByRole("link", { name: "Edit and run again" }).click();
   await page.getByLabel("Payload").fill('{"command": "hello", "rows": 12345678901234567890}');
   await page.getByRole("button", { name: "Create" }).click();
   await page.locator("main .status", { hasText: "completed" }).first().waitFor();
@@ -79,7 +79,7 @@ test("what is kept under a key, and another value for it", async () => {
   const page = await open(ann, site, "#/admin/space");
   await page.getByRole("link", { name: "shop/prices" }).click();
   await page.getByText("old", { exact: true }).waitFor();
-  await page.getByRole("button", { name: "Change…" }).click();
+  await page.getByRole("button", { name: "Edit…" }).click();
   await page.getByLabel("Value").fill("new\n");
   await page.getByRole("button", { name: "Save" }).click();
   await page.getByText(/Version \d+, changed now/).waitFor();

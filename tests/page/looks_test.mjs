@@ -14,6 +14,8 @@ if (pictures) mkdirSync(pictures, { recursive: true });
 const site = await Site.start();
 const here = await site.fill();
 const views = {
+  overview: "#/",
+  failures: "#/failures",
   tasks: "#/tasks",
   "task-failed": `#/tasks/${here.failed[0].id}`,
   "task-waiting": `#/tasks/${here.waiting.id}`,
@@ -22,11 +24,13 @@ const views = {
   workflow: `#/workflows/${here.flow.id}`,
   schedules: "#/plans/schedules",
   schedule: "#/plans/schedules/nightly",
+  "schedule-edit": "#/plans/schedules/nightly?edit=1",
   rules: "#/plans/rules",
   rule: "#/plans/rules/load",
   gates: "#/plans/gates",
   gate: "#/plans/gates/release",
   health: "#/health",
+  monitors: "#/health/monitors",
   vehicles: "#/vehicles",
   nodes: "#/nodes",
   admin: "#/admin",
@@ -35,10 +39,12 @@ const views = {
     metrics: "#/health/metrics",
     logs: "#/health/logs",
     alerts: "#/health/alerts",
-    monitors: "#/health/monitors",
     monitor: "#/health/monitors/system",
     "monitor-new": "#/health/new-monitor",
     silences: "#/health/silences",
+    "monitor-edit": "#/health/new-monitor?like=system",
+    "rule-new": "#/plans/rules?new=1",
+    partitions: "#/nodes/partitions",
     pools: "#/nodes/pools",
     workers: "#/nodes/workers",
     "access-log": "#/admin/log",
@@ -68,6 +74,8 @@ for (const colorScheme of ["light", "dark"])
         if (pictures) await page.screenshot({ path: join(pictures, `${name}-${colorScheme}-${screen}.png`), fullPage: true });
         const wide = await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth);
         if (wide > 0) found.push(`${name}: ${wide} px wider than the screen`);
+        const top = (await page.locator("main h1").first().boundingBox()).y + (await page.evaluate(() => scrollY));
+        if (top > 120) found.push(`${name}: the heading starts ${top} px below the top`);
         const { violations } = await page.evaluate(() => window.axe.run(document, { resultTypes: ["violations"] }));
         for (const x of violations)
           if (["serious", "critical"].includes(x.impact))
@@ -78,6 +86,17 @@ for (const colorScheme of ["light", "dark"])
       await ann.close();
     });
   }
+
+test("on a phone, the views are in a menu", async () => {
+  const ann = await person(screens[1][1]);
+  const page = await open(ann, site);
+  const workflows = page.getByRole("navigation", { name: "Views" }).getByRole("link", { name: "Workflows" });
+  await page.getByRole("button", { name: "Menu" }).tap();
+  await workflows.tap();
+  await page.getByRole("link", { name: "release 7" }).waitFor();
+  await workflows.waitFor({ state: "hidden" });
+  await ann.close();
+});
 
 test("the first content waits for no script", async () => {
   const ann = await person();

@@ -4,7 +4,7 @@ const root = new URL('api/overwatch/', document.baseURI);
 /** A refusal: `message` is a sentence for people, `fields` has [{field, message}] of a body that was wrong. */
 export class Refusal extends Error {
   constructor(status, problem) {
-    super(problem.message || `the node answered ${status}`);
+    super(problem.message || `The node returned HTTP ${status}`);
     this.status = status;
     this.code = problem.code || '';
     this.fields = problem.errors || [];
@@ -31,27 +31,51 @@ export function address(path, query = {}) {
   return url;
 }
 
-// A number that JavaScript cannot hold keeps its digits, where the browser can do that.
-const exact = (key, value, x) => typeof value === 'number' && JSON.rawJSON && /^-?\d{17,}$/.test(x?.source) ? JSON.rawJSON(x.source) : value;
+const isUnsafeInteger = (value, source) => /^-?\d+$/.test(source) && !Number.isSafeInteger(value);
 
-async function request(method, path, {query, body, signal, limit = 35000, whole} = {}) {
+/**
+ * Parses JSON that will be sent to the node. A number that JavaScript would write differently keeps its text, as `JSON.rawJSON`.
+ * A browser without that throws instead of rounding.
+ * @param {string} text
+ */
+export function parseJson(text) {
+  const value = JSON.parse(text, (_, x, context) =>
+    (JSON.rawJSON && typeof x === 'number' && String(x) !== context.source ? JSON.rawJSON(context.source) : x));
+  const long = !JSON.rawJSON && text.replace(/"(\\.|[^"\\])*"/g, '').match(/[\d.]{16,}/);
+  if (long) throw new Error(`this browser could round ${long[0]}; update it, or use the command line`);
+  return value;
+}
+
+// Payloads keep the text of every number, because forms submit them again. Elsewhere views compute with numbers, so only
+// integers beyond 2^53 keep theirs.
+function parseResponse(text) {
+  if (!JSON.rawJSON || !/"(payload|metadata)":|\d{16}/.test(text)) return JSON.parse(text);
+  const settle = (x) => {
+    if (JSON.isRawJSON(x)) return isUnsafeInteger(Number(x.rawJSON), x.rawJSON) ? x : Number(x.rawJSON);
+    if (x && typeof x === 'object') for (const key of Object.keys(x)) if (key !== 'payload' && key !== 'metadata') x[key] = settle(x[key]);
+    return x;
+  };
+  return settle(parseJson(text));
+}
+
+async function request(method, path, {query, body, signal, limit = 35000, whole, headers} = {}) {
   const stop = AbortSignal.timeout(limit);
   let answer;
   try {
     answer = await fetch(address(path, query), {
       method,
       signal: signal ? AbortSignal.any([signal, stop]) : stop,
-      headers: body === undefined ? {} : {'Content-Type': 'application/json'},
+      headers: {...headers, ...(body !== undefined && {'Content-Type': 'application/json'})},
       body: body === undefined ? undefined : JSON.stringify(body),
     });
   } catch (error) {
     if (signal?.aborted) throw error;
-    throw new Refusal(0, {message: stop.aborted ? 'the node did not answer in time' : 'the node cannot be reached'});
+    throw new Refusal(0, {message: stop.aborted ? 'The request timed out' : 'The node is unreachable'});
   }
   const text = await answer.text();
   let value = null;
   try {
-    value = text ? JSON.parse(text, /\d{17}/.test(text) ? exact : undefined) : null;
+    value = text ? parseResponse(text) : null;
   } catch {
     value = text;
   }
@@ -70,5 +94,18 @@ export async function page(path, query, signal) {
 
 export const post = (path, body = {}, query) => request('POST', path, {body, query});
 export const put = (path, body, query) => request('PUT', path, {body, query});
+
+/** A definition and its entity tag: {value, tag}. */
+export async function getTagged(path, signal) {
+  const {value, headers} = await request('GET', path, {signal, whole: true});
+  return {value, tag: headers.get('ETag')?.replace(/^W\/|-(gzip|br|zstd)(?="$)/g, '') ?? null}; // a compressing proxy alters the tag
+}
+
+const precondition = (tag) => (tag ? {'If-Match': tag} : {'If-None-Match': '*'});
+
+/** Replaces the definition that has `tag`. With null it creates one, and never overwrites. A conflict has status 412. */
+export const putIf = (path, body, tag) => request('PUT', path, {body, headers: precondition(tag)});
+export const removeIf = (path, tag) => request('DELETE', path, {headers: precondition(tag)});
+
 export const patch = (path, body) => request('PATCH', path, {body});
 export const remove = (path, query) => request('DELETE', path, {query});

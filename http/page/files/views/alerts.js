@@ -1,86 +1,91 @@
-// What is wrong, what was done about it, and who takes care.
+// Alerts: the list, and one alert with its timeline.
 import {get, post} from '../core/api.js';
+import {Notice, PageHeader, Panel} from '../core/layout.js';
 import {useMay} from '../core/me.js';
 import {link} from '../core/route.js';
-import {full, useZone} from '../core/time.js';
-import {Action, Dialog, html, Loaded, say, Status, Table, Time, useData, useState} from '../core/ui.js';
-import {SilenceForm} from './monitors.js';
+import {useZone} from '../core/time.js';
+import {Action, html, Loaded, say, Status, Table, Time, useData} from '../core/ui.js';
+import {wallTime} from './inputs.js';
+import {Choices, linkWith, Show} from './parts.js';
 import {Range, rangeOf, Series} from './series.js';
-import {useStill} from './values.js';
+import {NewSilence} from './silences.js';
+import {rank, useStill} from './values.js';
 
-const chart = (x) => link(['health', 'metrics'], {of: `${x.resource_type}/${x.resource_id}`, name: x.metric});
+const live = {wants: (x) => x.kind.startsWith('alert_'), every: 30000};
 
-function Buttons({alert, reload}) {
-  const [silences, setSilences] = useState(false);
+function Buttons({alert, reload, primary}) {
   if (!useMay('operator') || alert.state === 'resolved') return null;
-  const act = (what, told) => async () => {
+  const act = (what, text) => async () => {
     await post(`alerts/${alert.id}/${what}`);
-    say(told);
+    say(text);
     reload();
   };
-  const close = () => {
-    setSilences(false);
+  const silence = (close) => html`<${NewSilence} first=${{resource_type: alert.resource_type, resource_id: alert.resource_id, metric: alert.metric}} done=${() => {
+    close();
     reload();
-  };
-  return html`<span class="row acts">${alert.state === 'open' && html`
-      <${Action} act=${act('ack', 'It is yours: nobody else is called')} title="You take care of it: nobody else is called">Acknowledge</${Action}>`}
-    <button onClick=${() => setSilences(true)}>Silence…</button>
-    <${Action} act=${act('resolve', 'Resolved')} ask="Is it over, whatever the monitor says?">Resolve</${Action}>
-    ${silences && html`<${Dialog} title="Hold messages back" onClose=${() => setSilences(false)}>
-      <${SilenceForm} done=${close} first=${{resource_type: alert.resource_type, resource_id: alert.resource_id, metric: alert.metric}} /></${Dialog}>`}</span>`;
+  }} />`;
+  return html`<span class="row">${alert.state === 'open' && html`
+      <${Action} class=${primary ? 'main' : ''} act=${act('ack', 'Alert acknowledged')} title="Stops reminders and escalation">Acknowledge</${Action}>`}
+    <${Show} button="Silence…" title="New silence">${silence}</${Show}>
+    <${Action} act=${act('resolve', 'Alert resolved')} ask=${{text: 'Resolve this alert?', detail: 'It is resolved regardless of what its monitor reports.', yes: 'Resolve'}}>Resolve</${Action}></span>`;
 }
 
-const held = (x) => x.held_by && html`<div class="quiet">nobody is told: ${x.held_by.startsWith('silence ') ?
-  html`<a href=${link(['health', 'silences'])}>a silence</a>` : x.held_by}</div>`;
+const suppression = (x) => html`Notifications suppressed by ${x.held_by.startsWith('silence ') ? html`<a href=${link(['health', 'silences'])}>a silence</a>` : x.held_by}`;
 
 export function AlertList({alerts, reload}) {
   const {rows, hold} = useStill(alerts, (x) => ({...x, state: 'resolved'}));
-  return html`<div ...${hold}><${Table} label="Alerts" rows=${rows} open=${(x) => link(['health', 'alerts', x.id])} none="No alert is like that." columns=${[
-    {name: 'What', of: (x) => x.message},
-    {name: 'Severity', of: (x) => html`<${Status} value=${x.severity} />`},
-    {name: 'State', of: (x) => html`<div><${Status} value=${x.state} />${x.acknowledged_by && ` by ${x.acknowledged_by}`}${x.flapping && ', comes and goes'}${held(x)}</div>`},
-    {name: 'Since', of: (x) => html`<${Time} value=${x.started_at} />`},
-    {name: 'Do', of: (x) => html`<${Buttons} alert=${x} reload=${reload} />`},
+  const may = useMay('operator');
+  return html`<div ...${hold}><${Table} label="Alerts" rows=${rows} none="No alerts match these filters." columns=${[
+    {name: 'Alert', sort: (x) => x.message, of: (x) => html`<a href=${link(['health', 'alerts', x.id])}>${x.message}</a>${
+      x.held_by && html`<div class="quiet small">${suppression(x)}</div>`}`},
+    {name: 'Severity', class: 'bare', sort: rank, of: (x) => html`<${Status} value=${x.severity} />`},
+    {name: 'State', class: 'bare tight', sort: (x) => x.state, of: (x) => html`<${Status} plain value=${x.state} />${x.acknowledged_by && ` by ${x.acknowledged_by}`}${
+      x.flapping && html` <span class="tag">flapping</span>`}`},
+    {name: 'Started', class: 'tight', sort: (x) => x.started_at, of: (x) => html`<${Time} value=${x.started_at} />`},
+    ...(may ? [{name: 'Actions', class: 'actions', of: (x) => html`<${Buttons} alert=${x} reload=${reload} />`}] : []),
   ]} /></div>`;
 }
 
-const states = [['', 'not resolved'], ['open', 'open'], ['acknowledged', 'acknowledged'], ['resolved', 'resolved'], ['open,acknowledged,resolved', 'all']];
+const states = [['', 'Active'], ['open', 'Open'], ['acknowledged', 'Acknowledged'], ['resolved', 'Resolved'], ['open,acknowledged,resolved', 'All']];
 
 export function Alerts({path, query}) {
   const asked = Object.fromEntries(query);
-  const found = useData((signal) => get('alerts', {limit: 50, ...asked}, signal), [query.toString()],
-    {wants: (x) => x.kind.startsWith('alert_'), every: 30000});
-  const of = ['monitor', 'resource_type', 'resource_id'].filter((x) => asked[x]);
-  return html`<nav class="chips" aria-label="Filters">${states.map(([state, name]) => html`<a class="chip ${(asked.state ?? '') === state ? 'on' : ''}"
-      aria-current=${(asked.state ?? '') === state ? 'true' : undefined} href=${link(path, {...asked, state, cursor: ''})}>${name}</a>`)}
-      ${of.map((x) => html`<a class="chip on" aria-label=${`Without the filter ${x}`} href=${link(path, {...asked, [x]: '', cursor: ''})}>${x.replace('_', ' ')}: ${asked[x]} ✕</a>`)}</nav>
-    <${Loaded} of=${found}>${found.data && html`<${AlertList} key=${query.toString()} alerts=${found.data.alerts} reload=${found.reload} />
-      <p class="row">${asked.cursor && html`<a href=${link(path, {...asked, cursor: ''})}>The newest</a>`}
-      ${found.data.next && html`<a href=${link(path, {...asked, cursor: found.data.next})}>Older ones</a>`}</p>`}</${Loaded}>`;
+  const found = useData((signal) => get('alerts', {limit: 50, ...asked}, signal), [query.toString()], live);
+  return html`<div class="toolbar"><${Choices} path=${path} query=${query} name="state" label="State" options=${states} />
+      ${['monitor', 'resource_type', 'resource_id'].filter((x) => asked[x]).map((x) => html`<a class="chip on" title="Remove this filter"
+        href=${linkWith(path, query, {[x]: '', cursor: ''})}>${x.replace('_', ' ')}: ${asked[x]} ✕</a>`)}</div>
+    <${Loaded} of=${found}>${found.data && html`<${AlertList} key=${`${query} ${found.loading}`} alerts=${found.data.alerts} reload=${found.reload} />
+      <p class="row">${asked.cursor && html`<a class="button" href=${linkWith(path, query, {cursor: ''})}>Newest</a>`}
+      ${found.data.next && html`<a class="button" href=${linkWith(path, query, {cursor: found.data.next})}>Older</a>`}</p>`}</${Loaded}>`;
 }
 
+// For each step of a timeline: the status that it looks like, and its label.
 const steps = {
-  raised: ['●', 'bad', 'noticed'], escalated: ['✕', 'bad', 'worse'], eased: ['▲', 'warn', 'better'], lost_data: ['?', 'quiet', 'no data any more'],
-  found_data: ['•', 'quiet', 'data again'], flapping: ['↕', 'warn', 'comes and goes'], steady: ['•', 'quiet', 'steady again'],
-  acknowledged: ['◐', 'warn', 'acknowledged'], silenced: ['⊘', 'quiet', 'nobody is told'], told: ['✉', 'busy', 'told'], not_told: ['✕', 'bad', 'could not be told'],
-  repair: ['↻', 'busy', 'repair'], repaired: ['✓', 'good', 'repaired'], not_repaired: ['✕', 'bad', 'repair failed'], gave_up: ['✕', 'bad', 'no more repairs'],
-  resolved: ['✓', 'good', 'resolved'],
+  raised: ['open', 'Triggered'], escalated: ['critical', 'Severity raised'], eased: ['degraded', 'Severity lowered'], lost_data: ['no_data', 'No data'],
+  found_data: ['pending', 'Data resumed'], flapping: ['retrying', 'Flapping'], steady: ['pending', 'Stopped flapping'],
+  acknowledged: ['acknowledged', 'Acknowledged'], silenced: ['skipped', 'Suppressed'], told: ['completed', 'Notified'], not_told: ['failed', 'Notification failed'],
+  repair: ['retrying', 'Repair started'], repaired: ['completed', 'Repair succeeded'], not_repaired: ['failed', 'Repair failed'],
+  gave_up: ['failed', 'Auto-remediation failed; escalated'], resolved: ['resolved', 'Resolved'],
 };
 
 export function Alert({name: id, path, query}) {
-  const found = useData((signal) => get(`alerts/${id}`, {}, signal), [id], {wants: (x) => x.kind.startsWith('alert_'), every: 30000});
+  const found = useData((signal) => get(`alerts/${encodeURIComponent(id)}`, {}, signal), [id], live);
   const zone = useZone();
   const x = found.data;
-  return html`<${Loaded} of=${found}>${x && html`<h2>${x.message}</h2>
-    <p class="row"><${Status} value=${x.severity} /> <${Status} value=${x.state} /> since <${Time} value=${x.started_at} />
-      ${x.monitor && html`<a href=${link(['health', 'monitors', x.monitor])}>Monitor ${x.monitor}</a>`}
-      <a href=${chart(x)}>Metrics of ${x.resource_type} ${x.resource_id}</a></p>
-    ${held(x)}<p><${Buttons} alert=${x} reload=${found.reload} /></p>
-    <h2>Its story</h2><ol class="story">${x.story.map((y) => {
-      const [symbol, look, word] = steps[y.step] ?? ['•', '', y.step];
-      return html`<li><time datetime=${y.time}>${full(y.time, zone).slice(0, 19)}</time> <span class=${look}><span aria-hidden="true">${symbol}</span> ${word}</span>${y.by && ` by ${y.by}`}${
-        y.text && `: ${y.text}`} ${y.task && html`<a href=${link(['tasks', y.task])}>its task</a>`}</li>`;
-    })}</ol>
-    ${x.metric && html`<${Range} path=${path} query=${query} /><${Series} resource=${`${x.resource_type}/${x.resource_id}`} name=${x.metric}
-      reading=${x.reading} ...${rangeOf(query)} path=${path} query=${query} />`}`}</${Loaded}>`;
+  const resource = x && `${x.resource_type}/${x.resource_id}`;
+  return html`<${PageHeader} title=${x?.message ?? 'Alert'} parent=${{href: link(['health', 'alerts']), title: 'Alerts'}}
+      badge=${x && html`<${Status} value=${x.severity} /><${Status} value=${x.state} />`}>${x && html`<${Buttons} alert=${x} reload=${found.reload} primary />`}</${PageHeader}>
+    <${Loaded} of=${found}>${x && html`<div class="stack">${x.held_by && html`<${Notice} tone="quiet"><p>${suppression(x)}</p></${Notice}>`}
+    <div class="split"><${Panel} title="Timeline"><ol class="story">${x.story.map((y) => {
+      const [status, label] = steps[y.step] ?? ['pending', y.step];
+      return html`<li><time datetime=${y.time}>${wallTime(y.time, zone)}</time><span><strong><${Status} plain value=${status} word=${label} /></strong>${
+        y.by && ` by ${y.by}`}${y.text && `: ${y.text}`} ${y.task && html`<a href=${link(['tasks', y.task])}>View task</a>`}</span></li>`;
+    })}</ol></${Panel}>
+    <${Panel} title="Details"><dl class="facts"><dt>Started</dt><dd><${Time} value=${x.started_at} /></dd>
+      ${x.resolved_at && html`<dt>Resolved</dt><dd><${Time} value=${x.resolved_at} /></dd>`}
+      ${x.monitor && html`<dt>Monitor</dt><dd><a href=${link(['health', 'monitors', x.monitor])}>${x.monitor}</a></dd>`}
+      <dt>Resource</dt><dd><a href=${link(['health', 'metrics'], {of: resource, name: x.metric})}>${x.resource_type} ${x.resource_id}</a></dd>
+      ${x.node && html`<dt>Node</dt><dd>${x.node}</dd>`}</dl></${Panel}></div>
+    ${x.metric && html`<div><${Range} path=${path} query=${query} /><${Series} resource=${resource} name=${x.metric}
+      reading=${x.reading} ...${rangeOf(query)} path=${path} query=${query} /></div>`}</div>`}</${Loaded}>`;
 }

@@ -1,5 +1,6 @@
-// Backups of files and of the node's own store. All that is done here is a task; the address says which one is shown.
+// Backups of files and of the node's store. Every operation is a task, and the URL names the one that is shown.
 import {get} from '../core/api.js';
+import {Empty, Panel} from '../core/layout.js';
 import {useMay} from '../core/me.js';
 import {go, link} from '../core/route.js';
 import {length} from '../core/time.js';
@@ -7,37 +8,36 @@ import {Action, Copy, html, Loaded, Status, Table, Time, useData, useEffect} fro
 import {Ask, OnNode, Progress, Show, size, start, useNodes, useRun} from './parts.js';
 
 const here = ['admin', 'backups'];
-const kinds = {files: 'Files and databases', node: "The nodes' own store"};
-const names = {create: 'Backup', list: 'List of backups', verify: 'Check of backups', restore: 'Restore', prune: 'Removal of old backups'};
+const kinds = {files: 'Files and databases', node: 'Node store'};
+const names = {create: 'Backup', list: 'List backups', verify: 'Verify backups', restore: 'Restore', prune: 'Prune backups'};
 
-/** What a task found, whatever it did. */
+/** The result of any backup task. */
 function Result({task, submit}) {
   const x = task.result;
   const trial = task.payload.dry_run && task.status === 'completed';
   if (!x) return null;
   const {total = 0, first = [], report} = x.problems || {};
-  return html`${trial && submit && html`<p class="row"><span>Nothing was changed yet.</span>
-      <${Action} class="main" act=${() => submit({...task.payload, dry_run: false})}>Do it</${Action}></p>`}
+  return html`${trial && submit && html`<p class="row"><span>This was a dry run. Nothing was changed.</span>
+      <${Action} class="main" act=${() => submit({...task.payload, dry_run: false})}>${task.payload.action === 'prune' ? 'Prune' : 'Restore'} now</${Action}></p>`}
     ${x.whole !== undefined && html`<p><${Status} value=${x.whole ? 'healthy' : 'unhealthy'}
-      word=${x.whole ? 'whole: everything was read back' : 'damaged'} /></p>`}
-    ${x.entries && html`<${Table} label="What is in the backup" rows=${x.entries.map((y) => ({...y, id: y.path}))} columns=${[
+      word=${x.whole ? 'intact: all data was read back' : 'damaged'} /></p>`}
+    ${x.entries && html`<${Table} label="Backup contents" limit=${50} rows=${x.entries.map((y) => ({...y, id: y.path}))} columns=${[
       {name: 'Path', of: (y) => y.path}, {name: 'Kind', of: (y) => y.kind}, {name: 'Size', class: 'number', of: (y) => size(y.size || 0)},
-      {name: 'Changed', of: (y) => html`<${Time} value=${y.modified} />`}]} />
+      {name: 'Modified', of: (y) => html`<${Time} value=${y.modified} />`}]} />
       ${x.total > x.entries.length && html`
         <p class="quiet">${x.total - x.entries.length} more: <code>overwatch backup list ${x.backup} --path PATH</code></p>`}`}
-    ${first.length > 0 && html`<${Table} label="What is special" rows=${first.map((y, i) => ({...y, id: i}))}
+    ${first.length > 0 && html`<${Table} label="Problems" rows=${first.map((y, i) => ({...y, id: i}))}
       columns=${['kind', 'path', 'reason'].map((y) => ({name: y[0].toUpperCase() + y.slice(1), of: (z) => z[y]}))} />`}
     ${total > first.length && html`<p class="quiet">${total - first.length} more${report && html` are in <code>${report}</code>`}.</p>`}
     ${x.removed?.length > 0 && html`<p>${trial ? 'Would remove' : 'Removed'}: ${x.removed.join(', ')}</p>`}`;
 }
 
 const restoreFields = [
-  {key: 'target', name: 'Below this directory', required: true, placeholder: '/srv/restored', hint: '/etc/x comes to DIRECTORY/etc/x; / puts all back where it was'},
-  {key: 'paths', name: 'Only these paths', type: 'lines', hint: 'One a line, also with *; none: everything'},
-  {key: 'overwrite', name: 'Replace what is there', type: 'checkbox'},
+  {key: 'target', name: 'Target directory', required: true, placeholder: '/srv/restored', hint: '/etc/x is restored to DIRECTORY/etc/x. Use / to restore in place'},
+  {key: 'paths', name: 'Only these paths', type: 'lines', hint: 'One per line; * is a wildcard. Empty: everything'},
+  {key: 'overwrite', name: 'Overwrite existing files', type: 'checkbox'},
 ];
-const keepFields = ['last', 'daily', 'weekly', 'monthly'].map((key) => ({key, type: 'number', min: 0, name: key === 'last' ? 'The last' : `One ${
-  {daily: 'a day', weekly: 'a week', monthly: 'a month'}[key]}, for so many`}));
+const keepFields = ['last', 'daily', 'weekly', 'monthly'].map((key) => ({key, type: 'number', min: 0, name: `Keep ${key}`}));
 
 export default function Backups({query}) {
   const may = useMay('operator');
@@ -74,53 +74,54 @@ export default function Backups({query}) {
   }, [changed, unseen]);
   const found = list.data?.result;
   const columns = [
-    {name: 'Backup', of: (x) => x.id}, {name: 'Made', of: (x) => html`<${Time} value=${x.started} />`},
-    {name: 'Of', of: (x) => `${x.host}: ${x.sources.join(', ')}`},
+    {name: 'Backup', class: 'tight', of: (x) => html`<code>${x.id}</code>`}, {name: 'Created', class: 'tight', of: (x) => html`<${Time} value=${x.started} />`},
+    {name: 'Sources', class: 'wide', of: (x) => `${x.host}: ${x.sources.join(', ')}`},
     {name: 'Files', class: 'number', of: (x) => x.files}, {name: 'Size', class: 'number', of: (x) => size(x.bytes || 0)},
-    {name: 'New', class: 'number', of: (x) => size(x.stored_bytes || 0)},
+    {name: 'Added', class: 'number', of: (x) => size(x.stored_bytes || 0)},
     {name: 'State', of: (x) => x.damaged ? html`<${Status} value="unhealthy" word="damaged" />`
-      : x.unreadable + x.vanished + x.changed > 0 ? `${x.unreadable} unreadable, ${x.vanished} vanished, ${x.changed} changed meanwhile`
+      : x.unreadable + x.vanished + x.changed > 0 ? `${x.unreadable} unreadable, ${x.vanished} vanished, ${x.changed} changed during the backup`
       : html`<${Status} value="healthy" word="complete" />`},
   ];
-  if (may) columns.push({name: 'Actions', of: ({id}) => store
-    ? html`<span class="row"><${Action} class="plain" act=${() => submit({action: 'verify', backup: id})}>Check</${Action}>
-      <${Show} class="plain" button="Restore…" title="Restore a node's store"><p>On the command line, while no node uses the new directory:</p>
+  if (may) columns.push({name: 'Actions', class: 'actions', of: ({id}) => store
+    ? html`<span class="row"><${Action} act=${() => submit({action: 'verify', backup: id})}>Verify</${Action}>
+      <${Show} button="Restore…" title="Restore a node's store"><p>Run this command while no node uses the new directory:</p>
         <pre tabindex="0">${restore(id)}</pre><${Copy} text=${restore(id)} /></${Show}></span>`
-    : html`<span class="row"><${Action} class="plain" act=${() => submit({action: 'list', backup: id})}>Files</${Action}>
-      <${Ask} class="plain" button="Restore…" title="Restore ${id}" yes="See what it would do" fields=${restoreFields}
+    : html`<span class="row"><${Action} act=${() => submit({action: 'list', backup: id})}>Files</${Action}>
+      <${Ask} button="Restore…" title="Restore ${id}" yes="Preview" fields=${restoreFields}
         act=${(x) => submit({action: 'restore', backup: id, dry_run: true, ...x})} /></span>`});
   const restore = (id) => `overwatch restore --from ${at} --backup ${id} --data-dir NEW_DIRECTORY${nodes.length > 1 ? ' --new-cluster' : ''}`;
   const to = (change) => link(here, {...state, ...change});
-  return html`<p class="row">${Object.entries(kinds).map(([key, title]) => html`<a href=${to({kind: key === 'node' ? key : '', at: ''})}
+  return html`<div class="toolbar">${Object.entries(kinds).map(([key, title]) => html`<a href=${to({kind: key === 'node' ? key : '', at: ''})}
       class="chip ${store === (key === 'node') ? 'on' : ''}" aria-current=${store === (key === 'node')}>${title}</a>`)}
-      <${OnNode} nodes=${nodes} on=${on} to=${(x) => to({on: x})} /></p>
-    <p class="row"><span>In ${at ? html`<code>${at}</code>` : 'no directory yet: backup.destination of the configuration names none'}</span>
-      ${may && html`<${Ask} class="plain" button="Another directory…" yes="Go there" act=${async (x) => go(to({at: x.at}))}
-        fields=${[{key: 'at', name: 'Directory of the backups', value: at, hint: 'Below backup.roots of the node'}]} />`}</p>
-    ${may && at && html`<p class="row">${store ? html`<${Action} class="main" act=${() => submit({action: 'create'})}>Back up now</${Action}>`
+      <${OnNode} nodes=${nodes} on=${on} to=${(x) => to({on: x})} />
+      <span><span class="quiet">Destination:</span> ${at ? html`<code>${at}</code>` : 'none; set backup.destination in the configuration'}</span>
+      ${may && html`<${Ask} class="plain" button="Change…" title="Backup destination" yes="Open" act=${async (x) => go(to({at: x.at}))}
+        fields=${[{key: 'at', name: 'Directory', value: at, hint: "Must be under the node's backup.roots"}]} />`}
+    ${may && at && html`<span class="row end">${store ? html`<${Action} class="main" act=${() => submit({action: 'create'})}>Back up now</${Action}>`
       : html`<${Ask} class="main" button="Back up now…" title="Back up now" yes="Back up" act=${(x) => submit({action: 'create', ...x})} fields=${[
-        {key: 'sources', name: 'Files and directories', type: 'lines', placeholder: set['backup.sources'], hint: 'One a line; none: as configured'},
-        {key: 'exclude', name: 'But not', type: 'lines', hint: 'Such as *.tmp or cache/'}]} />`}
-      <${Action} act=${() => submit({action: 'list'})}>List them</${Action}>
-      <${Action} act=${() => submit({action: 'verify'})}>Check all</${Action}>
-      <${Ask} button="Remove old ones…" title="Which backups stay?" yes="See what would go" fields=${keepFields}
-        act=${(keep) => submit({action: 'prune', dry_run: true, keep})} /></p>`}
-    ${query.get('run') && html`<${Loaded} of=${run}>${task && html`<${Progress} task=${task} may=${may} /><${Result} task=${task} submit=${may && submit} />`}</${Loaded}>`}
-    <h2>Backups</h2><${Loaded} of=${list}>${found ? html`
-      <${Table} label="Backups" columns=${columns} none="There are none yet." rows=${found.backups.slice(0, 200).map((x) => ({...x, id: x.backup}))} />
+        {key: 'sources', name: 'Files and directories', type: 'lines', placeholder: set['backup.sources'], hint: 'One per line. Empty: as configured'},
+        {key: 'exclude', name: 'Exclude', type: 'lines', hint: 'Such as *.tmp or cache/'}]} />`}
+      <${Action} act=${() => submit({action: 'list'})}>Refresh list</${Action}>
+      <${Action} act=${() => submit({action: 'verify'})}>Verify all</${Action}>
+      <${Ask} button="Prune…" title="Prune old backups" yes="Preview" fields=${keepFields}
+        act=${(keep) => submit({action: 'prune', dry_run: true, keep})} /></span>`}</div>
+    ${query.get('run') && html`<${Loaded} of=${run}>${task && html`<${Panel} title="Operation"><${Progress} task=${task} may=${may} />
+      <${Result} task=${task} submit=${may && submit} /></${Panel}>`}</${Loaded}>`}
+    <${Panel} title="Backups" flush><${Loaded} of=${list}>${found ? html`
+      <${Table} label="Backups" columns=${columns} none="No backups yet." limit=${50} rows=${found.backups.map((x) => ({...x, id: x.backup}))} />
       <p class="quiet">As of <${Time} value=${list.data.finished_at} />${found.repository_bytes !== undefined &&
-        `; ${size(found.repository_bytes)} in all, ${size(found.free_bytes)} free, ${found.encrypted ? 'encrypted' : 'not encrypted'}`}</p>`
-      : html`<p class="quiet">Nobody has listed them lately.</p>`}</${Loaded}>
+        `; ${size(found.repository_bytes)} total, ${size(found.free_bytes)} free, ${found.encrypted ? 'encrypted' : 'not encrypted'}`}</p>`
+      : html`<${Empty} title="No backups listed yet">Create a backup, or refresh the list.</${Empty}>`}</${Loaded}></${Panel}>
     <${Runs} />`;
 }
 
 function Runs() {
   const runs = useData((signal) => get('tasks', {task_type: 'data_backup', limit: 20}, signal), [],
     {wants: (x) => x.task?.task_type === 'data_backup' && x.kind !== 'task_progress' && x.kind !== 'task_log'});
-  return html`<h2>Lately</h2><${Loaded} of=${runs}><${Table} label="Tasks of backups" rows=${(runs.data || []).filter((x) => !x.tags.includes('backup-list'))} open=${(x) => link(['tasks', x.id])}
-    none="Nothing was backed up lately." columns=${[
-      {name: 'Task', of: (x) => x.name}, {name: 'Status', of: (x) => html`<${Status} value=${x.status} />`},
-      {name: 'Started', of: (x) => html`<${Time} value=${x.started_at} />`}, {name: 'Took', class: 'number', of: (x) => length(x.execution_time)},
-      {name: 'Outcome', of: (x) => (x.error_message || x.progress.message).slice(0, 300)}]} /></${Loaded}>
-    <p>Regular ones are <a href=${link(['plans'])}>schedules</a> of the type <code>data_backup</code>.</p>`;
+  return html`<${Panel} title="Recent activity" flush><${Loaded} of=${runs}><${Table} label="Backup tasks" rows=${(runs.data || []).filter((x) => !x.tags.includes('backup-list'))} open=${(x) => link(['tasks', x.id])}
+    none="No recent backup tasks." columns=${[
+      {name: 'Task', class: 'tight', of: (x) => x.name}, {name: 'Status', of: (x) => html`<${Status} value=${x.status} />`},
+      {name: 'Started', of: (x) => html`<${Time} value=${x.started_at} />`}, {name: 'Duration', class: 'number', of: (x) => length(x.execution_time)},
+      {name: 'Message', class: 'wide bare', of: (x) => (x.error_message || x.progress.message).slice(0, 300)}]} /></${Loaded}></${Panel}>
+    <p class="quiet small">For regular backups, create a <a href=${link(['plans'])}>schedule</a> with the task type <code>data_backup</code>.</p>`;
 }

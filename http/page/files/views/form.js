@@ -1,15 +1,25 @@
-// Forms: each field is read as it says, and what the node finds wrong with it stands there.
-import {Field, html, useState} from '../core/ui.js';
+// Forms: each field is read according to its type, and the node's validation errors appear at their fields.
+import {parseJson} from '../core/api.js';
+import {Field, html, useEffect, useRef, useState} from '../core/ui.js';
+import {fieldError, readLines, readNumber} from './inputs.js';
 
 /**
- * `send(fields, button)`: an object of what was written, and the value of the button. {submit, busy, wrong(name), problem}; `problem`
- * stands below the fields, and has what is wrong with none of them.
+ * `send(fields, button)` gets the form's text by field name, and the value of the button. Returns {submit, busy, wrong(name), problem}.
+ * `problem` goes below the fields: it has the errors that no earlier `wrong` call took, and the error's `action` as a button.
  */
 export function useForm(send) {
   const [problem, set] = useState(null);
   const [busy, setBusy] = useState(false);
+  const element = useRef();
+  useEffect(() => {
+    const first = problem && element.current.querySelector('[role=alert]');
+    for (let x = first?.closest('details'); x; x = x.parentElement.closest('details')) x.open = true;
+    first?.scrollIntoView({block: 'nearest'});
+    first?.closest('label')?.control?.focus();
+  }, [problem]);
   const submit = async (event) => {
     event.preventDefault();
+    element.current = event.target;
     set(null);
     setBusy(true);
     try {
@@ -19,45 +29,58 @@ export function useForm(send) {
     }
     setBusy(false);
   };
-  const told = new Set();
+  const shown = new Set();
   const wrong = (name) => {
-    const found = (problem?.fields ?? []).filter((x) => x.field === `/${name}` || x.field.startsWith(`/${name}/`));
-    found.forEach((x) => told.add(x));
+    const found = (problem?.fields ?? []).filter((x) => !shown.has(x) && (x.field === `/${name}` || x.field.startsWith(`/${name}/`)));
+    for (const x of found) shown.add(x);
     return found.map((x) => [x.field.slice(name.length + 2), x.message].filter(Boolean).join(': ')).join('; ');
   };
-  const rest = () => (problem?.fields?.length ? problem.fields.filter((x) => !told.has(x)).map((x) => `${x.field}: ${x.message}`).join('; ') : problem?.message);
-  return {submit, busy, wrong, get problem() { return rest() && html`<p class="problem" role="alert">${rest()}</p>`; }};
+  const rest = () => (problem?.fields?.length
+    ? problem.fields.filter((x) => !shown.has(x)).map((x) => [x.field, x.message].filter(Boolean).join(': ')).join('; ') : problem?.message);
+  return {submit, busy, wrong, get problem() {
+    return rest() && html`<p class="problem" role="alert">${rest()} ${problem.action && html`
+      <button type="button" class="small" onClick=${problem.action.act}>${problem.action.label}</button>`}</p>`;
+  }};
 }
 
+/** `options`: values, or [value, text] pairs. */
+export const Select = ({options, value, ...rest}) => html`<select ...${rest}>${options.map((x) => {
+  const [key, text] = Array.isArray(x) ? x : [x, x];
+  return html`<option key=${key} value=${key} defaultSelected=${key === value}>${text}</option>`;
+})}</select>`;
+
 function Input({type = 'text', name, value, options, ...rest}) {
-  if (options) return html`<select name=${name}>${options.map((x) => {
-    const [key, text] = [x].flat().length > 1 ? x : [x, x];
-    return html`<option value=${key} selected=${key === value}>${text}</option>`;
-  })}</select>`;
+  if (options) return html`<${Select} name=${name} options=${options} value=${value} />`;
   if (type === 'checkbox') return html`<input type="checkbox" name=${name} defaultChecked=${value} />`;
   if (!['lines', 'code', 'json'].includes(type)) return html`<input type=${type} name=${name} defaultValue=${value ?? ''} autocomplete="off" ...${rest} />`;
   const text = type === 'json' && value ? JSON.stringify(value, null, 2) : [value ?? []].flat().join('\n');
   return html`<textarea name=${name} rows="2" spellcheck=${false} defaultValue=${text} ...${rest} />`;
 }
 
-function read(sent, {key, type}) {
+/** A text area turns every line end into LF. This restores those of `original`. */
+export function withLineEnds(text, original = '') {
+  if (text === original.replace(/\r\n?/g, '\n')) return original;
+  return original.includes('\r\n') && !/(^|[^\r])\n/.test(original) ? text.replace(/\r?\n/g, '\r\n') : text;
+}
+
+function read(sent, {key, type, value}) {
   const text = sent[key] ?? '';
   if (type === 'checkbox') return key in sent;
-  if (type === 'code') return text || undefined;
+  if (type === 'code') return withLineEnds(text, value) || undefined;
   if (text.trim() === '') return undefined;
-  if (type === 'lines') return text.split('\n').map((x) => x.trim()).filter(Boolean);
-  if (type !== 'json') return type === 'number' ? Number(text) : text.trim();
+  if (type === 'lines') return readLines(text);
+  if (type !== 'json') return type === 'number' ? readNumber(text, key) : text.trim();
   try {
-    return JSON.parse(text);
+    return parseJson(text);
   } catch (error) {
-    throw Object.assign(error, {fields: [{field: `/${key}`, message: `This is not JSON: ${error.message}`}]});
+    throw fieldError(key, `Invalid JSON: ${error.message}`);
   }
 }
 
 /**
- * `fields`: [{key, name, hint, type, value, options, ...}], where `type` is one of an input, `lines` for a list, `code` for a text as it
- * is, or `json`; `value`: what they have at first, by their keys; `acts`: {button: f(values)}, the first is the main one. Empty fields
- * are left out. `children` stands before them.
+ * `fields`: [{key, name, hint, type, value, options, ...}], where `type` is that of an input, `lines` for a list, `code` for verbatim
+ * text, or `json`. `value`: initial values by key. `acts`: {button: f(values)}; the first is the primary one. Empty fields are
+ * omitted. `children` goes above the fields.
  */
 export function Form({fields, value = {}, acts, close, children}) {
   const form = useForm((sent, button) => {

@@ -1,191 +1,132 @@
-// How machines and services are, worst first; its tabs have their metrics, logs, alerts, monitors and silences.
+// Health: machines and services, worst first. Its other tabs have monitors, alerts, silences, metrics, logs and tasks.
 import {get} from '../core/api.js';
-import {useCommands} from '../core/commands.js';
-import {onEvents} from '../core/live.js';
+import {Meter} from '../core/charts.js';
+import {count, percent, plural} from '../core/format.js';
+import {Empty, Panel} from '../core/layout.js';
 import {go, link} from '../core/route.js';
-import {full, length, useZone} from '../core/time.js';
-import {Field, html, Loaded, Status, Table, Time, useData, useEffect, useRef, useState} from '../core/ui.js';
+import {length} from '../core/time.js';
+import {html, Loaded, Status, Table, Time, useData} from '../core/ui.js';
 import {Alert, AlertList, Alerts} from './alerts.js';
-import {coloured} from './logs.js';
-import {Monitor, MonitorForm, Monitors, Silences} from './monitors.js';
+import {machinesOf} from './fleet.js';
+import {Logs} from './log_search.js';
+import {Monitor, MonitorEditor, Monitors} from './monitors.js';
+import {linkWith, NotFound, Parts} from './parts.js';
 import {Range, rangeOf, Series} from './series.js';
+import {SilenceEditor, Silences} from './silences.js';
 import {List} from './tasks.js';
-import {amount, useStill, word, worst, worstFirst} from './values.js';
+import {amount, isOfVehicle, rank, ReadingMeter, resourcesOf, useStill, word, worst, worstFirst} from './values.js';
 
 const chart = (type, id) => link(['health', 'metrics'], {of: `${type}/${id}`});
+const shownMachines = 7;
+const readingText = (x) => (x.status === 'healthy' ? amount(x.value, x.unit) : html`<${Status} plain value=${x.status} word=${amount(x.value, x.unit)} />`);
 
-function Measure({name, reading, href, children}) {
-  const {value, warning, critical, bad_when: bad} = reading;
-  const meter = reading.unit === '%' && bad === 'high';
-  const text = amount(value, reading.unit);
-  return html`<dt><a href=${href}>${name}</a></dt>
-    ${meter && html`<dd><meter min="0" max="100" optimum="0" low=${warning ?? 100} high=${critical ?? 100} value=${value ?? 0} aria-label=${`${name} ${text}`} /></dd>`}
-    <dd class="number">${reading.status === 'healthy' ? text : html`<${Status} value=${reading.status} word=${text} />`}${children}</dd>`;
-}
+const Measure = ({name, reading, href}) => html`<dt><a href=${href}>${name}</a></dt>
+  ${reading.unit === '%' && reading.bad_when === 'high' && html`<dd><${ReadingMeter} of=${reading} label=${name} /></dd>`}<dd class="number">${readingText(reading)}</dd>`;
 
-// `self`: what the node that answers says of its own process.
+// `self`: the process metrics of the node that serves the UI.
 function Machine({name, resources, self}) {
   const by = (type) => resources.filter((x) => x.resource_type === type);
   const chosen = /^(cpu|memory|swap)_percent$|^load_per_core$|^restarts$|^lag_entries$/;
-  return html`<section class="card"><h3><${Status} value=${worst(resources)} word=${name} /></h3>
+  return html`<section class="card"><h3 class="row"><a href=${link(['nodes', 'cluster', name])}>${name}</a><${Status} value=${worst(resources)} /></h3>
     ${resources.filter((x) => x.problem).map((x) => html`<p class="problem">${x.problem}</p>`)}
     <dl class="measures">
       ${[...by('system'), ...by('node')].map((x) => x.readings.filter((r) => chosen.test(r.name) || r.status !== 'healthy').map((r) => html`
         <${Measure} name=${word(r.name)} reading=${r} href=${chart(x.resource_type, x.resource_id)} />`))}
       ${by('disk').map((x) => x.readings.filter((r) => r.name === 'used_percent' || r.status !== 'healthy').map((r) => html`
-        <${Measure} name=${`${r.name === 'used_percent' ? 'disk' : word(r.name)} ${x.resource_id.replace(`${name}:`, '')}`} reading=${r}
+        <${Measure} name=${`${r.name === 'used_percent' ? 'Disk' : word(r.name)} ${x.resource_id.replace(`${name}:`, '')}`} reading=${r}
           href=${chart('disk', x.resource_id)} />`))}
     </dl>
-    ${self && html`<p class="quiet">Overwatch here: up ${length(self.process.uptime)}, ${amount(self.process.memory.rss / 1048576, 'MB')} of memory;
-      load of the machine ${self.cpu.loadAverage.map((x) => amount(x)).join(' ')}</p>`}</section>`;
+    ${self && html`<p class="quiet small">Overwatch: up ${length(self.process.uptime)}, ${amount(self.process.memory.rss / 1048576, 'MB')} of memory.
+      ${' '}Load average ${self.cpu.loadAverage.map((x) => amount(x)).join(', ')}</p>`}</section>`;
 }
 
-const what = (x) => `${x.resource_type} ${x.resource_id}`;
+const nameOf = (x) => `${x.resource_type} ${x.resource_id}`;
 
 function Services({all}) {
-  const [most, setMost] = useState(50);
-  const {rows, hold} = useStill(worstFirst(all, what).map((x) => ({...x, id: `${x.monitor} ${what(x)}`})));
-  const values = (x) => worstFirst(x.readings, (r) => '').slice(0, 4).map((r) => html`
-    <span class="chip" title=${r.note || r.name}>${word(r.name)} ${r.status === 'healthy' ? amount(r.value, r.unit) :
-      html`<${Status} value=${r.status} word=${amount(r.value, r.unit)} />`}</span>`);
-  return html`<div ...${hold}><${Table} label="Services" rows=${rows.slice(0, most)} open=${(x) => chart(x.resource_type, x.resource_id)} columns=${[
-    {name: 'What', of: what},
-    {name: 'Status', of: (x) => html`<${Status} value=${x.status} />`},
-    {name: 'Now', of: (x) => html`${x.problem && html`<div class="problem">${x.problem}</div>`}<span class="chips">${values(x)}</span>`},
-    {name: 'Monitor', of: (x) => html`<a href=${link(['health', 'monitors', x.monitor])}>${x.monitor}</a>`},
-    {name: 'Seen', of: (x) => html`<${Time} value=${x.checked_at} />`},
-  ]} none="Nothing but the machines is looked after yet: a monitor does that." />
-  ${rows.length > most && html`<button onClick=${() => setMost(most + 200)}>${rows.length - most} more</button>`}</div>`;
+  const withCodes = all.map((x) => (x.resource_type === 'vehicle' ? {...x, status: worst(all.filter(isOfVehicle(x.resource_id)))} : x));
+  const {rows, hold} = useStill(worstFirst(withCodes, nameOf).map((x) => ({...x, id: `${x.monitor} ${nameOf(x)}`})));
+  const values = (x) => worstFirst(x.readings, () => '').slice(0, 4).map((r) => html`
+    <span title=${r.note || r.name}><span class="quiet">${word(r.name)}</span> ${readingText(r)}</span>`);
+  return html`<div ...${hold}><${Table} label="Services" rows=${rows} limit=${50} columns=${[
+    {name: 'Resource', sort: (x) => x.resource_id, of: (x) => html`<div class="named"><a href=${chart(x.resource_type, x.resource_id)}>${x.resource_id}</a>
+      ${' '}<span class="tag">${x.resource_type}</span></div>`},
+    {name: 'Status', class: 'bare', sort: rank, of: (x) => html`<${Status} value=${x.status} />`},
+    {name: 'Readings', class: 'wide bare', of: (x) => html`${x.problem && html`<div class="problem">${x.problem}</div>`}<span class="readings small">${values(x)}</span>`},
+    {name: 'Monitor', class: 'tight', of: (x) => html`<a href=${link(['health', 'monitors', x.monitor])}>${x.monitor}</a>`},
+    {name: 'Checked', class: 'tight', of: (x) => html`<${Time} value=${x.checked_at} />`},
+  ]} none=${html`<${Empty} title="Only the machines are monitored"><a href=${link(['health', 'new-monitor'])}>Add a monitor</a></${Empty}>`} /></div>`;
 }
 
 function TaskNumbers({stats, running, requests}) {
   const ended = stats.total_completed + stats.total_failed;
   return html`<section class="card"><h3><a href=${link(['tasks'])}>Tasks</a></h3>
-    <p class="chips">${Object.entries(stats.by_status).filter(([, n]) => n).map(([status, n]) => html`
-      <a class="chip" href=${link(['tasks'], {status})}><${Status} value=${status} /> ${n}</a>`)}</p>
-    <p>${ended ? `${amount(100 * stats.total_completed / ended, '%')} of ${ended} went well, in ${length(stats.average_execution_time)} each` : 'None has ended yet'}</p>
-    <p class="chips">${Object.entries(stats.by_priority).filter(([, n]) => n).map(([priority, n]) => html`
-      <a class="chip" href=${link(['tasks'], {priority})}>${priority} ${n}</a>`)}</p>
+    <div class="chips">${Object.entries(stats.by_status).filter(([, n]) => n).map(([status, n]) => html`
+      <a href=${link(['tasks'], {status})}><${Status} value=${status} word=${`${count(n)} ${status}`} /></a>`)}
+      ${Object.entries(stats.by_priority).filter(([, n]) => n).map(([priority, n]) => html`
+      <a class="tag" href=${link(['tasks'], {priority})}>${count(n)} ${priority} priority</a>`)}</div>
+    <p>${ended ? `Success rate ${percent(100 * stats.total_completed / ended)}; average ${length(stats.average_execution_time)}` : 'No task has finished yet.'}</p>
     ${running.length > 0 && html`<dl class="measures">${running.map((x) => html`<dt><a href=${link(['tasks', x.id])}>${x.name || x.task_type}</a></dt>
-      <dd><progress max="100" value=${x.progress.percent} aria-label=${`Progress of ${x.name}`} /></dd>
-      <dd class="number">${amount(Math.round(x.progress.percent), '%')}</dd>`)}</dl>`}
-    ${requests && html`<p class="quiet">Requests to this node: ${amount(requests.totalRequests)}, ${
-      amount(requests.totalErrors)} of them failed, ${amount(requests.avgResponseTime, 'ms')} each</p>`}</section>`;
+      <dd><${Meter} value=${x.progress.percent} label=${`Progress of ${x.name}`} /></dd><dd class="number">${Math.round(x.progress.percent)}%</dd>`)}</dl>`}
+    ${requests && html`<p class="quiet small">This node: ${plural(requests.totalRequests, 'request')}, ${count(requests.totalErrors)} failed; average ${
+      amount(requests.avgResponseTime, 'ms')}</p>`}</section>`;
 }
 
-const ofAlerts = (event) => event.kind.startsWith('alert_');
 const optional = (promise) => promise.catch(() => null);
 
-function Now() {
+function Summary() {
   const found = useData(async (signal) => {
     const [monitors, alerts, stats, running, status, self, requests] = await Promise.all([
-      get('monitors', {}, signal), get('alerts', {limit: 20}, signal), get('stats', {}, signal), get('tasks', {status: 'running', limit: 5}, signal),
+      get('monitors', {}, signal), get('alerts', {limit: 10}, signal), get('stats', {}, signal), get('tasks', {status: 'running', limit: 5}, signal),
       get('status', {}, signal), optional(get('../monitoring/metrics/latest', {}, signal)), optional(get('../metrics', {}, signal))]);
     return {monitors: monitors.monitors, alerts, stats, running, here: status.node.name, self, requests};
-  }, [], {wants: ofAlerts, every: 5000});
+  }, [], {wants: (event) => event.kind.startsWith('alert_'), every: 5000});
   const x = found.data;
-  const all = x ? x.monitors.flatMap((m) => m.resources) : [];
-  const ofMachine = (r) => ['system', 'node', 'disk'].includes(r.resource_type) && r.node;
-  const machines = new Map();
-  for (const r of all.filter(ofMachine)) {
-    const name = r.resource_type === 'node' ? r.resource_id : r.node;
-    machines.set(name, [...machines.get(name) ?? [], r]);
-  }
-  const cards = [...machines].map(([name, resources]) => ({name, resources, status: worst(resources)}));
-  return html`<${Loaded} of=${found}>${x && html`
-    ${x.alerts.open ? html`<h2>${x.alerts.open} open ${x.alerts.open === 1 ? 'alert' : 'alerts'}</h2><${AlertList} alerts=${worstFirst(x.alerts.alerts, (a) => a.message)}
-      reload=${found.reload} />${x.alerts.open > x.alerts.alerts.length && html`<p><a href=${link(['health', 'alerts'])}>All of them</a></p>`}` :
-      html`<p><${Status} value="healthy" word="No alert is open" /></p>`}
-    <h2>Machines</h2><div class="cards">${worstFirst(cards, (m) => m.name).map((m) => html`
-      <${Machine} key=${m.name} ...${m} self=${m.name === x.here && x.self?.process ? x.self : null} />`)}
-      <${TaskNumbers} ...${x} /></div>
-    <h2>Services</h2><${Services} all=${all.filter((r) => !ofMachine(r))} />`}</${Loaded}>`;
+  const all = resourcesOf(x?.monitors ?? []);
+  const machines = machinesOf(all);
+  const ofMachines = new Set([...machines.values()].flat());
+  const cards = worstFirst([...machines].map(([name, resources]) => ({name, resources, status: worst(resources)})), (m) => m.name);
+  return html`<${Loaded} of=${found}>${x && html`<div class="stack">
+    ${x.alerts.open ? html`<${Panel} title=${plural(x.alerts.open, 'active alert')} flush actions=${html`<a href=${link(['health', 'alerts'])}>All alerts</a>`}>
+      <${AlertList} alerts=${worstFirst(x.alerts.alerts, (a) => a.message)} reload=${found.reload} /></${Panel}>`
+      : html`<p><${Status} value="healthy" word="No active alerts" /></p>`}
+    <h2 class="unseen">Machines</h2><div class="cards fill">${cards.slice(0, shownMachines).map((m) => html`
+      <${Machine} key=${m.name} ...${m} self=${m.name === x.here && x.self?.process ? x.self : null} />`)}<${TaskNumbers} ...${x} /></div>
+    ${cards.length > shownMachines && html`<p><a href=${link(['nodes'])}>All ${count(cards.length)} nodes</a></p>`}
+    <${Panel} title="Services" flush><${Services} all=${all.filter((r) => !ofMachines.has(r))} /></${Panel}></div>`}</${Loaded}>`;
 }
 
 function Metrics({path, query}) {
   const found = useData((signal) => get('monitors', {}, signal), [], {every: 10000});
-  const all = worstFirst((found.data?.monitors ?? []).flatMap((m) => m.resources).filter((x) => x.readings.length), what);
+  const all = worstFirst((found.data?.monitors ?? []).flatMap((m) => m.resources).filter((x) => x.readings.length), nameOf);
   const key = (x) => `${x.resource_type}/${x.resource_id}`;
   const first = all.find((x) => x.resource_type === 'system') ?? all[0];
   const of = query.get('of') || (first ? key(first) : '');
   const resource = all.find((x) => key(x) === of);
   const only = query.get('name');
   const names = only ? [only] : resource?.readings.map((x) => x.name) ?? [];
-  const choose = (event) => go(link(path, {of: event.target.value, from: query.get('from'), to: query.get('to')}));
+  const choose = (event) => go(linkWith(path, query, {of: event.target.value, name: ''}));
   const keys = [...new Set([of, ...all.map(key)])].sort();
-  return html`<${Loaded} of=${found}><${Field} name="Of"><select onChange=${choose}>${keys.map((x) => html`
-      <option value=${x} selected=${x === of}>${x.replace('/', ' ')}</option>`)}</select></${Field}>
-    <${Range} path=${path} query=${query} />
-    <p class="quiet">Drag over a part of a chart to see it closer; the arrow keys go through its values. ${only && resource &&
-      html`<a href=${link(path, {...Object.fromEntries(query), name: undefined})}>All of ${of}</a>`}</p>
+  return html`<${Loaded} of=${found}><div class="toolbar"><select aria-label="Resource" onChange=${choose}>${keys.map((x) => html`
+      <option value=${x} selected=${x === of}>${x.replace('/', ' ')}</option>`)}</select><${Range} path=${path} query=${query} />
+      ${only && resource && html`<a href=${linkWith(path, query, {name: ''})}>All metrics of this resource</a>`}</div>
     ${resource?.problem && html`<p class="problem">${resource.problem}</p>`}
     <div class="charts">${names.slice(0, 40).map((name) => html`<${Series} key=${`${of} ${name}`} resource=${of} name=${name} ...${rangeOf(query)}
       reading=${resource?.readings.find((x) => x.name === name)} path=${path} query=${query} />`)}</div>
-    ${names.length === 0 && html`<p class="quiet">It has no values.</p>`}</${Loaded}>`;
-}
-
-const most = 500; // lines that are kept
-const levels = ['debug', 'info', 'warning', 'error'];
-const looks = {debug: ['·', 'quiet'], info: ['i', ''], warning: ['▲', 'warn'], error: ['✕', 'bad']};
-
-/** What tasks say, as it comes; at first what the newest ones of each type have said. */
-function Logs({path, query}) {
-  const [lines, set] = useState([]);
-  const [loads, setLoads] = useState(true);
-  const zone = useZone();
-  const place = useRef();
-  const follows = useRef(true);
-  const add = (more) => set((old) => {
-    const all = new Map([...old, ...more].map((x) => [x.id, x]));
-    return [...all.values()].sort((a, b) => (a.time < b.time ? -1 : 1)).slice(-most);
-  });
-  const line = (task, x) => ({id: `${task.id} ${x.time} ${x.message}`, task, time: x.time, level: x.level, text: x.message,
-    words: `${task.name} ${x.message.replace(/\x1b\[[\d;:]*m/g, '')}`.toLowerCase()});
-  useEffect(() => {
-    const gone = new AbortController();
-    (async () => {
-      const types = Object.keys((await get('stats', {}, gone.signal)).by_type).slice(0, 20);
-      const newest = await Promise.all(types.map((x) => get('tasks', {task_type: x, limit: 5}, gone.signal)));
-      for (const task of newest.flat()) {
-        const log = await get(`tasks/${task.id}/logs`, {limit: 50}, gone.signal);
-        add(log.entries.map((x) => line(task, x)));
-      }
-    })().catch(() => {}).finally(() => setLoads(false));
-    const end = onEvents((events) => {
-      const more = (events ?? []).filter((x) => x.kind === 'task_log').slice(-most);
-      if (more.length) add(more.map((x) => line(x.task, x)));
-    });
-    return () => {
-      gone.abort();
-      end();
-    };
-  }, []);
-  useEffect(() => { if (follows.current) place.current.scrollTop = place.current.scrollHeight; });
-  const least = levels.indexOf(query.get('level') || 'debug');
-  const words = (query.get('q') || '').toLowerCase();
-  const found = lines.filter((x) => levels.indexOf(x.level) >= least && x.words.includes(words));
-  const change = (name) => (event) => go(link(path, {...Object.fromEntries(query), [name]: event.target.value}), {replace: true});
-  const scroll = ({currentTarget: x}) => { follows.current = x.scrollHeight - x.scrollTop - x.clientHeight < 30; };
-  return html`<div class="row"><input type="search" aria-label="Search in the lines" placeholder="Search" value=${query.get('q') || ''} onInput=${change('q')} />
-      <select aria-label="Least level" onChange=${change('level')}>${levels.map((x, i) => html`
-        <option value=${i ? x : ''} selected=${i === least}>${i ? `${x} and worse` : 'all levels'}</option>`)}</select>
-      <span class="quiet">${found.length} lines; at the end of the list it follows</span></div>
-    <ul class="lines" tabindex="0" aria-label="Lines of logs" ref=${place} onScroll=${scroll}>${found.map((x) => html`
-      <li key=${x.id}><span class=${looks[x.level]?.[1]} title=${x.level}><span aria-hidden="true">${looks[x.level]?.[0]}</span> ${full(x.time, zone).slice(11, 19)}</span>
-        ${' '}<a href=${link(['tasks', x.task.id])}>${x.task.name || x.task.task_type}</a> ${coloured(x.text)}</li>`)}${found.length === 0 && html`<li class="quiet">${loads ? 'Loading…' : 'No task has written such a line lately.'}</li>`}</ul>`;
+    ${names.length ? html`<p class="quiet small">Drag over a chart to zoom in. The arrow keys step through its values.</p>`
+      : html`<${Empty} title="This resource has no metrics." />`}</${Loaded}>`;
 }
 
 const Tasks = ({path, query}) => html`<${List} at=${path} query=${query} />`;
 
-const tabs = [['', 'Now', Now], ['tasks', 'Tasks', Tasks], ['metrics', 'Metrics', Metrics], ['logs', 'Logs', Logs], ['alerts', 'Alerts', Alerts],
-  ['monitors', 'Monitors', Monitors], ['silences', 'Silences', Silences]];
+// Each tab: its name in the URL, its title, its view, and the view of one item.
+const tabs = [['', 'Summary', Summary], ['monitors', 'Monitors', Monitors, Monitor], ['alerts', 'Alerts', Alerts, Alert],
+  ['silences', 'Silences', Silences, SilenceEditor], ['metrics', 'Metrics', Metrics], ['logs', 'Logs', Logs], ['tasks', 'Tasks', Tasks]];
 
 export default function Health({path, query}) {
   const [tab = '', name] = path;
-  useCommands(tabs.slice(1).map(([to, title]) => ({name: `Health: ${title}`, act: () => go(link(['health', to]))})));
-  const Shown = name && tab === 'alerts' ? Alert : name && tab === 'monitors' ? Monitor :
-    tab === 'new-monitor' ? MonitorForm : tabs.find(([to]) => to === tab)?.[2];
-  return html`<h1>Health</h1><nav class="health-tabs" aria-label="Health">${tabs.map(([to, title]) => html`
-      <a href=${link(to ? ['health', to] : ['health'])} aria-current=${to === tab ? 'page' : undefined}>${title}</a>`)}</nav>
-    ${Shown ? html`<${Shown} key=${path.join('/')} path=${['health', ...path]} query=${query} name=${name} />` : html`<p>There is nothing at this address.</p>`}`;
+  const [, , Shown = NotFound, One] = tabs.find(([to]) => to === tab) ?? [];
+  const props = {key: path.join('/'), path: ['health', ...path], query, name};
+  if (tab === 'new-monitor') return html`<${MonitorEditor} query=${query} />`;
+  if (name && One) return html`<${One} ...${props} />`;
+  return html`<${Parts} view="health" label="Health" parts=${tabs} at=${tab} /><${Shown} ...${props} />`;
 }

@@ -1,40 +1,42 @@
-// Access keys, and who did what with them.
+// Access keys and the audit log.
 import {get, post, put, remove} from '../core/api.js';
+import {Empty, Notice, Panel} from '../core/layout.js';
 import {useMe} from '../core/me.js';
-import {go, link} from '../core/route.js';
+import {go} from '../core/route.js';
+import {useZone} from '../core/time.js';
 import {Action, Copy, Dialog, html, Loaded, Status, Table, Time, useData, useState} from '../core/ui.js';
-import {Ask} from './parts.js';
+import {readTime} from './inputs.js';
+import {Ask, linkWith, matches, Search} from './parts.js';
 
-const roles = [['viewer', 'viewer: reads'], ['worker', 'worker: claims and finishes tasks'],
-  ['operator', 'operator: steers tasks, gates, schedules and the like'], ['admin', 'admin: may do everything']];
+const roles = [['viewer', 'Viewer: read only'], ['worker', 'Worker: claims and finishes tasks'],
+  ['operator', 'Operator: manages tasks, automation and monitors'], ['admin', 'Admin: full access']];
 
-const fields = [
-  {key: 'name', name: 'Name', hint: 'Who or what uses it; histories show it', required: true},
+const fields = (zone) => [
+  {key: 'name', name: 'Name', hint: 'Who or what uses it. Shown in the audit log', required: true},
   {key: 'role', name: 'Role', options: roles},
-  {key: 'expires_at', name: 'Counts for', placeholder: 'ever', hint: 'Such as 90d, or a time'},
-  {key: 'task_types', name: 'Only for tasks of these types', type: 'lines', hint: 'One a line; none: all'},
-  {key: 'subsystem', name: 'Only for tasks of this subsystem'},
+  {key: 'expires_at', name: 'Expires', placeholder: 'Never', hint: `After a duration such as 90d, or at 2030-06-01 12:00 (${zone})`},
+  {key: 'task_types', name: 'Limit to task types', type: 'lines', hint: 'One per line. Empty: all types'},
+  {key: 'subsystem', name: 'Limit to a subsystem'},
   {key: 'fairness_key', name: 'Fairness key of its tasks'},
-  {key: 'requests_per_minute', name: 'Requests in a minute', type: 'number', min: 1, placeholder: 'as the node says'},
+  {key: 'requests_per_minute', name: 'Requests per minute', type: 'number', min: 1, placeholder: "The node's default"},
 ];
 
-/** What a key is limited to. */
-function scope(x) {
-  return [x.task_types.join(', '), x.subsystem && `in ${x.subsystem}`, x.requests_per_minute && `${x.requests_per_minute} requests a minute`]
-    .filter(Boolean).join('; ') || 'all';
+function limits(x) {
+  return [x.task_types.join(', '), x.subsystem && `subsystem ${x.subsystem}`, x.requests_per_minute && `${x.requests_per_minute} requests per minute`]
+    .filter(Boolean).join('; ') || 'None';
 }
 
 export function Keys() {
   const me = useMe();
+  const zone = useZone();
   const access = useData((signal) => get('access', {}, signal), [], {every: 10000});
   const [fresh, setFresh] = useState(null);
   const open = access.data?.mode === 'open';
-  const make = async (x) => {
-    if (/^\d/.test(x.expires_at) && !x.expires_at.includes('-')) x.expires_at = `+${x.expires_at}`;
-    setFresh(await post('access/keys', x));
+  const create = async ({expires_at: expires, ...x}) => {
+    setFresh(await post('access/keys', {...x, expires_at: expires && readTime(/^\d[\d.]*[a-z]/.test(expires) ? `+${expires}` : expires, 'expires_at')}));
     access.reload();
   };
-  const turn = async () => {
+  const toggle = async () => {
     await put('access', {mode: open ? 'closed' : 'open'});
     access.reload();
   };
@@ -43,46 +45,44 @@ export function Keys() {
     access.reload();
   };
   const columns = [
-    {name: 'Key', of: (x) => html`<strong>${x.id}</strong>`}, {name: 'Role', of: (x) => x.role}, {name: 'Tasks', of: scope},
-    {name: 'Expires', of: (x) => html`<span>${x.expired && html`<${Status} value="failed" word="expired" /> `}<${Time} value=${x.expires_at} none="never" /></span>`},
-    {name: 'Made', of: (x) => html`<span><${Time} value=${x.created_at} />${x.by && ` by ${x.by}`}</span>`},
-    {name: 'Actions', of: (x) => html`<${Action} class="plain" act=${revoke(x.id)} ask=${{yes: 'Revoke',
-      text: `${x.id === me.key ? 'This is your own key. ' : ''}Revoke ${x.id}? It counts on no node any more.`}}>Revoke</${Action}>`},
+    {name: 'Name', sort: (x) => x.id, of: (x) => html`<strong>${x.id}</strong>`},
+    {name: 'Role', class: 'bare', sort: (x) => x.role, of: (x) => html`<span class="tag">${x.role}</span>`}, {name: 'Limits', of: limits},
+    {name: 'Expires', sort: (x) => x.expires_at, of: (x) => html`<span>${x.expired && html`<${Status} value="failed" word="expired" /> `}<${Time} value=${x.expires_at} none="never" /></span>`},
+    {name: 'Created', sort: (x) => x.created_at, of: (x) => html`<span><${Time} value=${x.created_at} />${x.by && ` by ${x.by}`}</span>`},
+    {name: 'Actions', class: 'actions', of: (x) => html`<${Action} class="danger" act=${revoke(x.id)} ask=${{yes: 'Revoke', text: `Revoke access key ${x.id}?`,
+      detail: `${x.id === me.key ? 'You are signed in with this key. ' : ''}It stops working on all nodes.`}}>Revoke</${Action}>`},
   ];
+  const question = open ? {yes: 'Enable authentication', text: 'Enable authentication?', detail: 'Remote clients will need an access key.'}
+    : {yes: 'Disable authentication', text: 'Disable authentication?', detail: 'Anyone who can reach a node will have full access.'};
   return html`<${Loaded} of=${access}>
-    <p class="row"><${Status} value=${open ? 'degraded' : 'healthy'} word=${open ? 'open' : 'closed'} />
-      <span>${open ? 'Whoever reaches a node may do everything.' : 'Who comes from another machine needs a key.'}</span>
-      <${Action} act=${turn} ask=${open ? {yes: 'Close', text: 'Ask everybody from other machines for a key?'}
-        : {yes: 'Open', text: 'Let everybody in who reaches a node, and let them do everything?'}}>${open ? 'Close' : 'Open'}</${Action}></p>
-    <${Table} label="Access keys" columns=${columns} none="There are no keys."
-      rows=${(access.data?.keys || []).map((x) => ({...x, id: x.name}))} />
-    <p><${Ask} button="New key…" yes="Make it" fields=${fields} act=${make}>${
-      open && html`<p class="warn">▲ The cluster is open: its first key closes it. Keep the key, or you are locked out yourself.</p>`}</${Ask}></p>
-    ${fresh && html`<${Dialog} title="The key ${fresh.name}" onClose=${() => setFresh(null)}>
-      <p>It is shown this once: the cluster keeps none of it.</p><pre tabindex="0">${fresh.secret}</pre>
-      <p class="row"><${Copy} text=${fresh.secret} /><button class="main" onClick=${() => setFresh(null)}>I have it</button></p></${Dialog}>`}</${Loaded}>`;
+    <${Notice} tone=${open ? 'warn' : 'good'}><div class="row"><p><strong>Authentication is ${open ? 'disabled' : 'enabled'}.</strong> ${
+      open ? 'Anyone who can reach a node has full access.' : 'Remote clients need an access key.'}</p>
+      <${Action} class=${open ? 'small end' : 'small end danger'} act=${toggle} ask=${question}>${question.yes}</${Action}></div></${Notice}>
+    <${Panel} title="Access keys" flush actions=${html`<${Ask} class="main" button="New access key" yes="Create key" fields=${fields(zone)} act=${create}>${
+      open && html`<${Notice}><p>Creating the first key enables authentication. Save the key, or you will be locked out.</p></${Notice}>`}</${Ask}>`}>
+      <${Table} label="Access keys" columns=${columns} limit=${50} rows=${(access.data?.keys || []).map((x) => ({...x, id: x.name}))}
+        none=${html`<${Empty} title="No access keys">Create one for each person or program that connects from another machine.</${Empty}>`} /></${Panel}>
+    ${fresh && html`<${Dialog} title="Access key ${fresh.name}" onClose=${() => setFresh(null)}>
+      <p>Copy it now. It cannot be shown again.</p><div class="copy-line"><pre tabindex="0">${fresh.secret}</pre><${Copy} text=${fresh.secret} /></div>
+      <p><button class="main" onClick=${() => setFresh(null)}>Done</button></p></${Dialog}>`}</${Loaded}>`;
 }
 
-const outcome = (status) => status < 400 ? ['completed', 'done'] : [401, 403, 421, 429].includes(status) ? ['failed', 'refused'] : ['degraded', 'not done'];
+const outcome = (status) => status < 400 ? ['completed', 'succeeded'] : [401, 403, 421, 429].includes(status) ? ['failed', 'denied'] : ['degraded', 'failed'];
 
-export function Log({query}) {
-  const find = query.get('find') || '';
-  const refused = query.has('refused');
-  const show = (change) => go(link(['admin', 'log'], {find, refused: refused ? 1 : '', ...change}), {replace: true});
+export function Log({path, query}) {
+  const denied = query.has('refused');
   const log = useData((signal) => get('access/log', {limit: 1000}, signal), [], {every: 10000});
-  const rows = (log.data?.entries || []).filter((x) => (!refused || outcome(x.status)[1] === 'refused') &&
-    [x.key, x.role, x.address, x.method, x.path, x.status].join(' ').toLowerCase().includes(find.toLowerCase()))
-    .map((x) => ({...x, id: x.time + x.path}));
+  const rows = (log.data?.entries || []).filter((x) => (!denied || outcome(x.status)[1] === 'denied') &&
+    matches(query.get('find'), x.key, x.role, x.address, x.method, x.path, x.status)).map((x) => ({...x, id: x.time + x.path}));
   const columns = [
-    {name: 'Time', of: (x) => html`<${Time} value=${x.time} />`}, {name: 'Key', of: (x) => x.key || '–'}, {name: 'Role', of: (x) => x.role || 'a stranger'},
-    {name: 'From', of: (x) => x.address},
-    {name: 'Outcome', of: (x) => html`<span><${Status} value=${outcome(x.status)[0]} word=${outcome(x.status)[1]} /> (${x.status})</span>`},
     {name: 'Request', of: (x) => html`<code>${x.method} ${x.path}</code>`},
+    {name: 'Outcome', class: 'bare tight', sort: (x) => x.status, of: (x) => html`<${Status} value=${outcome(x.status)[0]} word=${outcome(x.status)[1]} /> <span class="quiet small">${x.status}</span>`},
+    {name: 'Access key', sort: (x) => x.key, of: (x) => x.key || '–'}, {name: 'Role', class: 'tight', of: (x) => x.role || 'unauthenticated'},
+    {name: 'Address', class: 'tight', of: (x) => x.address},
+    {name: 'Time', class: 'tight bare', sort: (x) => x.time, of: (x) => html`<${Time} value=${x.time} />`},
   ];
-  return html`<p>Who changed what at this node, and who was refused. Tasks tell of submits and outcomes themselves.</p>
-    <p class="row"><input type="search" aria-label="Find in the log" placeholder="Key, address or path" value=${find}
-        onInput=${(e) => show({find: e.target.value})} />
-      <button class="chip" aria-pressed=${refused} onClick=${() => show({refused: refused ? '' : 1})}>Only refused</button></p>
-    <${Loaded} of=${log}><${Table} label="Access log" columns=${columns} rows=${rows.slice(0, 200)} none="Nothing is like this." />
-      ${rows.length > 200 && html`<p class="quiet">${rows.length - 200} older ones: search for them, or see <code>overwatch access log</code>.</p>`}</${Loaded}>`;
+  return html`<div class="toolbar"><${Search} path=${path} query=${query} name="find" label="Search by key, address or path" />
+      <button class="chip" aria-pressed=${denied} onClick=${() => go(linkWith(path, query, {refused: denied ? '' : 1}), {replace: true})}>Denied only</button></div>
+    <${Loaded} of=${log}><${Table} label="Audit log" columns=${columns} rows=${rows} limit=${50} none="No entries match these filters." /></${Loaded}>
+    <p class="quiet small">The newest 1,000 changes and denied requests on this node. Submits and outcomes are recorded with their tasks.</p>`;
 }

@@ -1,204 +1,128 @@
-// What is looked after, with a trial before it is kept; and whose messages are held back.
-import {get, post, put, remove} from '../core/api.js';
+// Monitors with their heartbeat bars, uptime and current readings.
+import {address, get, getTagged, post, put} from '../core/api.js';
+import {count} from '../core/format.js';
+import {Empty, Notice, PageHeader, Panel, Stat} from '../core/layout.js';
 import {useMay} from '../core/me.js';
 import {go, link} from '../core/route.js';
-import {length, zones} from '../core/time.js';
-import {Action, Dialog, Field, html, Loaded, say, Status, Table, Time, useData, useState} from '../core/ui.js';
-import {useForm} from './form.js';
-import {amount, Value, word, worstFirst} from './values.js';
+import {Action, Copy, Dialog, html, Loaded, say, Status, Table, Time, useData, useState} from '../core/ui.js';
+import {AlertList} from './alerts.js';
+import {apiPath, breadcrumb, Delete, Editor} from './editor.js';
+import {exactDuration} from './inputs.js';
+import {MonitorForm, monitorKinds} from './monitor_form.js';
+import {Choices, linkWith, matches, Named, Search} from './parts.js';
+import {Range, rangeOf, Series} from './series.js';
+import {HeartbeatBar, mainReadings, periods, Trend, uptimeText} from './uptime.js';
+import {amount, rank, Value, word, worstFirst} from './values.js';
 
-// What `target` means, and options that people need most.
-const kinds = {
-  system: [''], disk: [''], node: [''], task_queue: [''],
-  service: ['http://..., https://..., tcp://HOST:PORT, tls://HOST:PORT, ping:HOST or dns:NAME', 'status=200-299,401  text=WORDS  json.status=ok'],
-  process: ['Its name, or what the option "by" says', 'by=command-line  least=2'],
-  filesystem: ['A path, or a pattern', 'writable=no'],
-  database: ['An SQLite file, or postgresql://...'],
-  heartbeat: ['A name; something has to report within the interval'],
-  custom: ['A name; programs push its values, or a command prints them', 'command=NAME  format=nagios'],
-  vehicle: ['Its name; empty: all of them', 'values=engine_rpm,oil_temp  may-be-away=yes'],
-  agent: ['A name, a path or a pattern', 'git=needed'], workspace: ['A name, a path or a pattern', 'git=needed'],
-};
+const kind = {noun: 'monitor', title: 'Monitors', list: ['health', 'monitors']};
+const statusOf = (x) => (x.paused ? 'paused' : x.status);
+const kindOf = (x) => monitorKinds[x.kind]?.[0] ?? x.kind;
+const ofAlerts = (event) => event.kind.startsWith('alert_');
+const uptimeTone = (value) => (typeof value !== 'number' || value >= 99 ? undefined : value >= 90 ? 'warn' : 'bad');
 
-export function Sight({resources}) {
-  return html`${worstFirst(resources, (x) => x.resource_id).slice(0, 100).map((x) => html`<section key=${x.resource_type + x.resource_id}>
-    <h3><${Status} value=${x.status} word=${`${x.resource_type} ${x.resource_id}`} /></h3>
-    ${x.problem && html`<p class="problem">${x.problem}</p>`}
-    <${Table} label=${`Values of ${x.resource_id}`} rows=${x.readings.map((r) => ({...r, id: r.name}))} none="It has no values."
-      open=${(r) => link(['health', 'metrics'], {of: `${x.resource_type}/${x.resource_id}`, name: r.name})} columns=${[
-        {name: 'Metric', of: (r) => r.name},
-        {name: 'Value', of: (r) => html`<${Value} of=${r} /> ${r.note}`},
-        {name: 'Warning', class: 'number', of: (r) => amount(r.warning, r.unit)},
-        {name: 'Critical', class: 'number', of: (r) => amount(r.critical, r.unit)},
-        {name: 'Lasting', class: 'number', of: (r) => (r.for ? length(r.for) : '–')}]} /></section>`)}`;
+function Readings({resources}) {
+  const several = resources.length > 1;
+  const rows = worstFirst(resources, (x) => x.resource_id).flatMap((x) => x.readings.map((r) => ({...r, x, id: `${x.resource_id} ${r.name}`})));
+  return html`<${Table} label="Readings" rows=${rows} limit=${25} none="No readings yet."
+    open=${(r) => link(['health', 'metrics'], {of: `${r.x.resource_type}/${r.x.resource_id}`, name: r.name})} columns=${[
+      {name: 'Metric', sort: (r) => r.name, of: (r) => word(r.name)},
+      ...(several ? [{name: 'Resource', class: 'bare', sort: (r) => r.x.resource_id, of: (r) => r.x.resource_id}] : []),
+      {name: 'Value', sort: (r) => r.value, of: (r) => html`<${Value} of=${r} /> <span class="quiet">${r.note}</span>`},
+      {name: 'Warning', class: 'number', of: (r) => (r.warning === null ? '' : amount(r.warning, r.unit))},
+      {name: 'Critical', class: 'number', of: (r) => (r.critical === null ? '' : amount(r.critical, r.unit))},
+      {name: 'Sustained for', class: 'number', of: (r) => (r.for ? exactDuration(r.for) : '')}]} />`;
 }
 
-export function Monitors({query}) {
-  const found = useData((signal) => get('monitors', {}, signal), [], {every: 10000});
-  const may = useMay('operator');
-  const words = (query.get('q') || '').toLowerCase();
-  const all = (found.data?.monitors ?? []).map((x) => ({...x, id: x.name})).filter((x) => `${x.name} ${x.kind} ${x.target} ${x.description}`.toLowerCase().includes(words));
-  return html`<div class="row"><input type="search" aria-label="Search monitors" placeholder="Search" defaultValue=${query.get('q') || ''}
-      onInput=${(e) => go(link(['health', 'monitors'], {q: e.target.value}), {replace: true})} />
-      ${may && html`<a class="end" href=${link(['health', 'new-monitor'])}>New monitor</a>`}</div>
-    <${Loaded} of=${found}><${Table} label="Monitors" rows=${worstFirst(all, (x) => x.name)} open=${(x) => link(['health', 'monitors', x.name])} columns=${[
-      {name: 'Name', of: (x) => x.name},
-      {name: 'Status', of: (x) => (x.paused ? html`<span class="quiet"><span aria-hidden="true">‖</span> paused</span>` : html`<${Status} value=${x.status} />`)},
-      {name: 'Looks at', of: (x) => html`${x.kind} ${x.target}${x.description && html`<div class="quiet">${x.description}</div>`}`},
-      {name: 'Every', class: 'number', of: (x) => length(x.interval)},
-      {name: 'Repair', of: (x) => x.repair?.task.name || (x.repair ? 'a task' : '–')}]} /></${Loaded}>`;
+function Problems({resources}) {
+  const all = worstFirst(resources.filter((x) => x.problem), (x) => x.resource_id);
+  return all.length > 0 && html`<${Notice} tone="bad">${all.slice(0, 5).map((x) => html`<p><strong>${x.resource_id}:</strong> ${x.problem}</p>`)}
+    ${all.length > 5 && html`<p>and ${count(all.length - 5)} more</p>`}</${Notice}>`;
 }
 
-export function Monitor({name}) {
-  const at = `monitors/${encodeURIComponent(name)}`;
-  const found = useData((signal) => get(at, {}, signal), [name], {every: 5000});
-  const [sight, setSight] = useState(null);
+const groups = {down: ['critical', 'unhealthy'], degraded: ['degraded'], no_data: ['no_data'], healthy: ['healthy'], paused: ['paused']};
+
+export function Monitors({path, query}) {
+  const found = useData((signal) => get('monitors', {}, signal), [], {every: 10000, wants: ofAlerts});
+  const uptimes = useData(async (signal) => new Map((await get('monitors', {uptime: true}, signal)).monitors.map((x) => [x.name, x.uptime])), [], {every: 60000});
   const may = useMay('operator');
-  const x = found.data;
-  const change = (body, told) => async () => {
-    await put(at, body);
-    say(told);
+  const period = query.get('period') || '';
+  const all = worstFirst((found.data?.monitors ?? []).map((x) => ({...x, id: x.name, status: statusOf(x)})), (x) => x.name);
+  const searched = all.filter((x) => matches(query.get('q'), x.name, x.kind, x.target, x.description));
+  const inGroup = (group) => searched.filter((x) => groups[group]?.includes(x.status) ?? true);
+  const uptime = (x) => uptimes.data?.get(x.name)?.[period === '30d' ? 'month' : 'day'];
+  const filters = [['', 'All'], ['down', 'Down'], ['degraded', 'Degraded'], ['no_data', 'No data'], ['healthy', 'Healthy'], ['paused', 'Paused']]
+    .map(([group, title]) => [group, title, inGroup(group).length]).filter(([group, , n]) => n || group === '' || group === query.get('status'));
+  return html`<div class="toolbar"><${Search} path=${path} query=${query} label="Search monitors" />
+      <${Choices} path=${path} query=${query} name="status" label="Status" options=${filters} />
+      <select class="end" aria-label="Period" onChange=${(e) => go(linkWith(path, query, {period: e.target.value}), {replace: true})}>${
+        periods.map(([value, title]) => html`<option value=${value} selected=${value === period}>${title}</option>`)}</select>
+      ${may && html`<a class="button main" href=${link(['health', 'new-monitor'])}>New monitor</a>`}</div>
+    <${Loaded} of=${found}><${Table} label="Monitors" limit=${25} rows=${inGroup(query.get('status'))} sort=${{by: 'Status'}}
+      none=${all.length ? 'No monitors match these filters.' : html`<${Empty} title="No monitors yet">A monitor checks a site, process, disk or heartbeat.</${Empty}>`}
+      columns=${[
+        {name: 'Monitor', sort: (x) => x.name, of: (x) => html`<${Named} href=${link([...kind.list, x.name])} name=${x.name}
+          detail=${html`<span class="clip">${[kindOf(x), x.target || x.description].filter(Boolean).join(' · ')}</span>`} />`},
+        {name: 'Status', class: 'bare', sort: rank, of: (x) => html`<${Status} value=${x.status} />`},
+        {name: periods.find(([value]) => value === period)?.[1] ?? periods[0][1], class: 'bare tight', of: (x) => html`<${HeartbeatBar} monitor=${x} period=${period} />`},
+        {name: period === '30d' ? 'Uptime, 30 d' : 'Uptime, 24 h', class: 'number', sort: uptime, of: (x) => html`<span class=${uptimeTone(uptime(x))}>${uptimeText(uptime(x))}</span>`},
+        {name: 'Trend', class: 'optional', of: (x) => html`<${Trend} monitor=${x} period=${period} />`},
+        {name: 'Interval', class: 'number', sort: (x) => x.interval, of: (x) => exactDuration(x.interval)}]} /></${Loaded}>`;
+}
+
+function PingUrl({monitor: x}) {
+  const url = address(x.ping_path.replace('/api/overwatch/', '')).href;
+  return html`<${Panel} title="Ping URL"><div class="copy-line"><pre tabindex="0">${url}</pre><${Copy} text=${url} /></div>
+    <p class="quiet">Request it at least every ${exactDuration(x.interval)}, for example with <code>curl -fsS URL</code> at the end of a script.
+      ${' '}Append <code>/start</code> when a run starts, and <code>/fail</code> or its exit code when it ends. It needs no access key, so keep it secret.</p></${Panel}>`;
+}
+
+function Charts({monitor: x, path, query}) {
+  const shown = worstFirst(x.resources, (y) => y.resource_id).slice(0, 2).flatMap((y, _, all) => mainReadings(y).slice(0, 2 / all.length).map((r) => [y, r]));
+  return shown.length > 0 && html`<div><${Range} path=${path} query=${query} /><div class="charts">${shown.map(([y, r]) => html`
+    <${Series} key=${`${y.resource_id} ${r.name}`} resource=${`${y.resource_type}/${y.resource_id}`} name=${r.name} reading=${r} ...${rangeOf(query)}
+      detail=${x.resources.length > 1 && y.resource_id} path=${path} query=${query} />`)}</div></div>`;
+}
+
+export function Monitor({name, path, query}) {
+  const at = apiPath(kind, name);
+  const found = useData((signal) => getTagged(at, signal), [name], {every: 5000, wants: ofAlerts});
+  const alerts = useData((signal) => get('alerts', {monitor: name, state: 'open,acknowledged,resolved', limit: 5}, signal), [name], {every: 30000, wants: ofAlerts});
+  const [result, setResult] = useState(null);
+  const may = useMay('operator');
+  const {value: x, tag} = found.data ?? {};
+  const togglePause = async () => {
+    await put(at, {paused: !x.paused});
+    say(x.paused ? 'Monitor resumed' : 'Monitor paused');
     found.reload();
   };
-  const gone = async () => {
-    await remove(at);
-    say(`${name} is removed`);
-    go(link(['health', 'monitors']), {replace: true});
-  };
-  return html`<${Loaded} of=${found}>${x && html`<h2>${x.name}</h2>${x.description && html`<p>${x.description}</p>`}
-    ${may && html`<p class="row"><${Action} act=${async () => setSight(await post('monitors/test', {name}))}>Look now</${Action}>
-      <a href=${link(['health', 'new-monitor'], {like: name})}>Change</a>
-      ${x.paused ? html`<${Action} act=${change({paused: false}, 'It looks again')}>Resume</${Action}>` :
-        html`<${Action} act=${change({paused: true}, 'It looks no more')}>Pause</${Action}>`}
-      <${Action} act=${gone} ask=${{text: `Remove the monitor ${name}? Its alerts are resolved.`, yes: 'Remove'}}>Remove</${Action}></p>`}
-    <dl class="facts"><dt>Status</dt><dd>${x.paused ? 'paused' : html`<${Status} value=${x.status} />`}</dd>
-      <dt>Looks at</dt><dd>${x.kind} ${x.target} ${x.node && `from ${x.node}`}</dd>
-      <dt>Every</dt><dd>${length(x.interval)}, for at most ${length(x.timeout)}</dd>
-      ${Object.entries(x.options).map(([option, value]) => html`<dt>${option}</dt><dd>${value}</dd>`)}
+  const checked = x?.resources.filter((y) => y.status !== 'no_data').map((y) => y.checked_at).sort().at(-1);
+  return html`<${PageHeader} title=${name} parent=${breadcrumb(kind)} badge=${x && html`<${Status} value=${statusOf(x)} />`}
+      meta=${x && [kindOf(x), x.target, x.description].filter(Boolean).join(' · ')}>
+    ${may && x && html`${x.kind !== 'heartbeat' && html`<${Action} act=${async () => setResult(await post('monitors/test', {name}))}>Check now</${Action}>`}
+      <${Action} act=${togglePause}>${x.paused ? 'Resume' : 'Pause'}</${Action}><a class="button" href=${link(['health', 'new-monitor'], {like: name})}>Edit</a>
+      <${Delete} kind=${kind} name=${name} tag=${tag} detail="Its alerts are resolved." />`}</${PageHeader}>
+    <${Loaded} of=${found}>${x && html`<div class="stack">${!x.paused && html`<${Problems} resources=${x.resources} />`}
+    <${Panel} title="Availability" actions=${html`<div class="toolbar bare"><${Choices} path=${path} query=${query} name="period" label="Period of the bars"
+        options=${periods.map(([value, title]) => [value, title])} /></div>`}>
+      <div class="wide-strip"><${HeartbeatBar} monitor=${x} period=${query.get('period') || ''} slots=${query.get('period') === '30d' ? 60 : 48} ends /></div></${Panel}>
+    <div class="stats four">${[['day', '24 hours'], ['month', '30 days'], ['year', '1 year']].map(([key, title]) => html`
+      <${Stat} label="Uptime" hint=${title} value=${uptimeText(x.uptime?.[key])} tone=${uptimeTone(x.uptime?.[key])} />`)}
+      <${Stat} label="Last check" value=${html`<${Time} value=${checked} />`} hint=${`every ${exactDuration(x.interval)}`} /></div>
+    ${x.ping_path && html`<${PingUrl} monitor=${x} />`}
+    <${Charts} monitor=${x} path=${path} query=${query} />
+    ${alerts.data?.alerts.length > 0 && html`<${Panel} title="Recent alerts" flush
+      actions=${html`<a href=${link(['health', 'alerts'], {monitor: name, state: 'open,acknowledged,resolved'})}>All alerts</a>`}>
+      <${AlertList} alerts=${alerts.data.alerts} reload=${alerts.reload} /></${Panel}>`}
+    <div class="split"><${Panel} title="Readings" flush><${Readings} resources=${x.resources} /></${Panel}>
+    <${Panel} title="Settings"><dl class="facts"><dt>Interval</dt><dd>${exactDuration(x.interval)}</dd><dt>Timeout</dt><dd>${exactDuration(x.timeout)}</dd>
+      <dt>Node</dt><dd>${x.node ?? 'Automatic'}</dd>
+      ${Object.entries(x.options).map(([option, value]) => html`<dt>${option}</dt><dd class="mono">${value}</dd>`)}
       ${x.depends_on.length > 0 && html`<dt>Depends on</dt><dd>${x.depends_on.join(', ')}</dd>`}
-      ${x.repair && html`<dt>Repair</dt><dd>${x.repair.task.name || x.repair.task.task_type}, at most ${x.repair.most_per_hour} an hour, looked at again after ${length(x.repair.check_after)}</dd>`}
-      <dt>Alerts</dt><dd><a href=${link(['health', 'alerts'], {monitor: name, state: 'open,acknowledged,resolved'})}>all of this monitor</a></dd></dl>
-    <${Sight} resources=${x.resources} />
-    ${sight && html`<${Dialog} wide title="What is seen now" onClose=${() => setSight(null)}><${Sight} resources=${sight.resources} /></${Dialog}>`}`}</${Loaded}>`;
+      ${x.repair && html`<dt>Repair</dt><dd>${x.repair.task.name || x.repair.task.task_type}; at most ${x.repair.most_per_hour} per hour, verified after ${
+        exactDuration(x.repair.check_after)}</dd>`}</dl></${Panel}></div></div>
+    ${result && html`<${Dialog} wide title="Check result" onClose=${() => setResult(null)}><p><${Status} value=${result.status} /></p>
+      <${Problems} resources=${result.resources} /><${Readings} resources=${result.resources} /></${Dialog}>`}`}</${Loaded}>`;
 }
 
-const number = (text) => (text.trim() === '' ? null : Number(text));
-
-const lasting = (x) => (x.for ? `${x.for}s` : '');
-
-// The body that the node takes; thresholds are fields called `warning METRIC`, `critical METRIC` and `for METRIC`. Those that are
-// as in `metrics` are left to the kind of the monitor.
-function definition(fields, old, metrics) {
-  const body = {kind: fields.kind, target: fields.target?.trim() ?? '', description: fields.description, interval: fields.interval, options: {}, thresholds: {...old?.thresholds}};
-  for (const one of (fields.options ?? '').split('\n').map((x) => x.trim()).filter(Boolean)) {
-    const [key, ...rest] = one.split('=');
-    body.options[key.trim()] = rest.join('=').trim();
-  }
-  for (const [key, value] of Object.entries(fields)) {
-    const [, part, metric] = /^(warning|critical|for) (.*)$/.exec(key) ?? [];
-    const shown = metrics.get(metric);
-    if (!shown || value.trim() === (part === 'for' ? lasting(shown) : String(shown[part] ?? ''))) continue;
-    const one = part === 'for' ? value.trim() || 0 : number(value);
-    body.thresholds[metric] = {...body.thresholds[metric], [part]: one};
-  }
-  for (const name of ['node', 'timeout', 'time_zone', 'depends_on', 'paused']) if (old) body[name] = old[name];
-  if (fields.repair) body.repair = {command: fields.repair};
-  else if (old?.repair && !('repair' in fields)) body.repair = {...old.repair};
-  return body;
-}
-
-function Fields({old}) {
-  const [kind, setKind] = useState(old?.kind ?? 'service');
-  const [sight, setSight] = useState(old);
-  const metrics = new Map((sight?.resources ?? []).flatMap((x) => x.readings).map((x) => [x.name, x]));
-  const form = useForm(async (fields, button) => {
-    const body = definition(fields, old, metrics);
-    if (button === 'try') {
-      setSight(await post('monitors/test', body));
-      return;
-    }
-    const name = old?.name ?? fields.name;
-    await put(`monitors/${encodeURIComponent(name)}`, body);
-    say(`${name} looks every ${fields.interval}`);
-    go(link(['health', 'monitors', name]), {replace: true});
-  });
-  const [target, options] = kinds[kind];
-  return html`<form class="form" onSubmit=${form.submit}>${!old && html`<${Field} name="Name" error=${form.wrong('name')}><input name="name" required maxlength="256" /></${Field}>`}
-    <${Field} name="Kind" error=${form.wrong('kind')}><select name="kind" onChange=${(e) => { setKind(e.target.value); setSight(null); }}>${Object.keys(kinds).map((x) => html`
-      <option value=${x} selected=${x === kind}>${x}</option>`)}</select></${Field}>
-    ${target && html`<${Field} name="What" hint=${target} error=${form.wrong('target')}><input name="target" defaultValue=${old?.target} /></${Field}>`}
-    <${Field} name="Every" error=${form.wrong('interval')}><input name="interval" defaultValue=${old ? `${old.interval}s` : kind === 'heartbeat' ? '1d' : '30s'} /></${Field}>
-    <${Field} name="Description" error=${form.wrong('description')}><input name="description" defaultValue=${old?.description} /></${Field}>
-    <${Field} name="Options" hint=${`One a line. ${options ? `Such as: ${options}` : ''}`} error=${form.wrong('options')}><textarea name="options" rows="2" defaultValue=${
-      Object.entries(old?.options ?? {}).map((x) => x.join('=')).join('\n')} /></${Field}>
-    ${!old?.repair && html`<${Field} name="Repair" hint="A command of the node's configuration that is run when it is bad" error=${form.wrong('repair')}><input name="repair" /></${Field}>`}
-    ${[...metrics.values()].filter((x) => x.unit !== 'bool' && !Array.isArray(old?.thresholds?.[x.name])).map((x) => html`
-      <fieldset class="thresholds" key=${x.name}><legend>${word(x.name)}: now ${amount(x.value, x.unit)}</legend>
-      ${[['warning', 'Warning at'], ['critical', 'Critical at'], ['for', 'Lasting']].map(([part, name]) => html`
-        <${Field} name=${`${name}${part === 'for' || !x.unit ? '' : ` (${x.unit})`}`} error=${form.wrong(`thresholds/${x.name}/${part}`)}><input name=${`${part} ${x.name}`} inputmode=${part === 'for' ? undefined : 'decimal'}
-          defaultValue=${part === 'for' ? lasting(x) : x[part]} /></${Field}>`)}</fieldset>`)}
-    ${form.problem}
-    <p class="row"><button class="main" disabled=${form.busy} >${old ? 'Change it' : 'Create it'}</button>
-      <button disabled=${form.busy} value="try" formnovalidate>Try it once</button>
-      <span class="quiet">A trial shows its values, and then their thresholds here.</span></p></form>
-    ${sight && sight !== old && html`<h2>What the trial saw</h2><${Sight} resources=${sight.resources} />`}`;
-}
-
-/** A new one, or with `like` in the address one that is changed. */
-export function MonitorForm({query}) {
-  const like = query.get('like');
-  const may = useMay('operator');
-  const found = useData((signal) => (like ? get(`monitors/${encodeURIComponent(like)}`, {}, signal) : null), [like]);
-  return html`<h2>${like ? `Change ${like}` : 'New monitor'}</h2>${!may ? html`<p>Your access key may not do that.</p>` : html`<${Loaded} of=${found}>${found.data !== undefined && html`<${Fields} old=${found.data} />`}</${Loaded}>`}`;
-}
-
-const parts = [['monitor', 'Monitor'], ['resource_type', 'Type'], ['resource_id', 'Resource'], ['metric', 'Metric']];
-
-/** `first`: what its fields begin with. */
-export function SilenceForm({first = {}, done}) {
-  const [again, setAgain] = useState(false);
-  const form = useForm(async (x) => {
-    const body = {reason: x.reason};
-    for (const [name] of parts) if (x[name]) body[name] = x[name];
-    if (again) Object.assign(body, {time_zone: x.time_zone, hours: [{...(x.days && {days: x.days.replaceAll(' ', '')}), from: x.from, to: x.to}]});
-    else body.ends_at = `+${x.long}`;
-    await post('silences', body);
-    say('Messages are held back; monitors go on looking');
-    done();
-  });
-  return html`<form class="form" onSubmit=${form.submit}><p class="quiet">Of which alerts nobody is told. * stands for anything, an empty field fits all.</p>
-    ${parts.map(([name, title]) => html`<${Field} name=${title} error=${form.wrong(name)}><input name=${name} defaultValue=${first[name]} /></${Field}>`)}
-    <${Field} name="When"><select onChange=${(e) => setAgain(e.target.selectedIndex === 1)}><option>from now on, for</option><option>again and again</option></select></${Field}>
-    ${again ? html`<${Field} name="Days" hint="mon-fri, sun; empty: every day" error=${form.wrong('hours')}><input name="days" /></${Field}>
-      <${Field} name="From"><input name="from" type="time" required defaultValue="02:00" /></${Field}><${Field} name="To"><input name="to" type="time" required defaultValue="04:00" /></${Field}>
-      <${Field} name="Time zone" error=${form.wrong('time_zone')}><input name="time_zone" defaultValue=${zones[0]} /></${Field}>` :
-      html`<${Field} name="For" hint="30m, 2h, 3d" error=${form.wrong('ends_at')}><input name="long" defaultValue="2h" required /></${Field}>`}
-    <${Field} name="Why" error=${form.wrong('reason')}><input name="reason" required /></${Field}>
-    ${form.problem}<button class="main" disabled=${form.busy}>Hold them back</button></form>`;
-}
-
-const times = (x) => (x.hours.length ? `${x.hours.map((h) => `${h.days.length && h.days.length < 7 ? h.days.join(', ') : 'every day'} ${h.from} to ${h.to}`).join('; ')} (${x.time_zone})` : '');
-
-export function Silences() {
-  const found = useData((signal) => get('silences', {}, signal), [], {every: 30000});
-  const [open, setOpen] = useState(false);
-  const may = useMay('operator');
-  const end = (x) => async () => {
-    await remove(`silences/${encodeURIComponent(x.name)}`);
-    say('It is over: what is still wrong is told now');
-    found.reload();
-  };
-  const done = () => {
-    setOpen(false);
-    found.reload();
-  };
-  const which = (x) => parts.filter(([name]) => x[name]).map(([name, title]) => `${title.toLowerCase()} ${x[name]}`).join(', ') || 'all alerts';
-  return html`${may && html`<p><button onClick=${() => setOpen(true)}>New silence…</button></p>`}
-    ${open && html`<${Dialog} title="Hold messages back" onClose=${() => setOpen(false)}><${SilenceForm} done=${done} /></${Dialog}>`}
-    <${Loaded} of=${found}><${Table} label="Silences" rows=${(found.data?.silences ?? []).map((x) => ({...x, id: x.name}))} none="Nothing is held back." columns=${[
-      {name: 'Of', of: which},
-      {name: 'Now', of: (x) => (x.active ? html`<span class="warn"><span aria-hidden="true">⊘</span> holds back</span>` : html`<span class="quiet"><span aria-hidden="true">○</span> not now</span>`)},
-      {name: 'When', of: (x) => html`${times(x)} ${x.ends_at && html`ends <${Time} value=${x.ends_at} />`}`},
-      {name: 'Why', of: (x) => `${x.reason}${x.by ? ` (${x.by})` : ''}`},
-      {name: 'Do', of: (x) => may && html`<${Action} act=${end(x)} ask="End this silence?">End</${Action}>`}]} /></${Loaded}>`;
-}
+/** Creates a monitor, or edits the one that the URL parameter `like` names. */
+export const MonitorEditor = ({query}) => html`<${Editor} key=${query.get('like')} kind=${kind} name=${query.get('like')} form=${MonitorForm} />`;

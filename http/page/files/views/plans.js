@@ -1,17 +1,15 @@
-// What makes tasks at times and on conditions, and what holds them back.
-import {useCommands} from '../core/commands.js';
-import {go, link} from '../core/route.js';
+// Automation: schedules, rules and gates.
 import {html} from '../core/ui.js';
-import {Gates} from './gates.js';
-import {Rules} from './rules.js';
-import {Schedules} from './schedules.js';
+import {Gate, Gates} from './gates.js';
+import {NotFound, Parts} from './parts.js';
+import {Rule, Rules} from './rules.js';
+import {Schedule, Schedules} from './schedules.js';
+import './values.js';
 
-const parts = {schedules: ['Schedules', Schedules], rules: ['Rules', Rules], gates: ['Gates', Gates]};
+const parts = [['schedules', 'Schedules', Schedules, Schedule], ['rules', 'Rules', Rules, Rule], ['gates', 'Gates', Gates, Gate]];
 
-export default function Plans({path: [part = 'schedules', ...path], query}) {
-  useCommands(Object.entries(parts).map(([name, [title]]) => ({name: `Go to ${title}`, act: () => go(link(['plans', name]))})));
-  const Part = parts[part]?.[1];
-  return html`<nav class="chips" aria-label="Plans">${Object.entries(parts).map(([name, [title]]) => html`
-      <a class=${`chip ${name === part ? 'on' : ''}`} aria-current=${name === part ? 'page' : undefined} href=${link(['plans', name])}>${title}</a>`)}</nav>
-    ${Part ? html`<${Part} path=${path} query=${query} />` : html`<h1>Not here</h1>`}`;
+export default function Plans({path: [at = 'schedules', name], query}) {
+  const [, , List = NotFound, One] = parts.find(([x]) => x === at) ?? [];
+  if (One && (name || query.has('new'))) return html`<${One} key=${name} name=${name} query=${query} />`;
+  return html`<${Parts} view="plans" label="Automation" parts=${parts} at=${at} /><${List} path=${['plans', at]} query=${query} />`;
 }

@@ -1,87 +1,116 @@
-// Tasks on conditions: their text, and what they would do now.
-import {get, post, put, remove} from '../core/api.js';
+// Rules: conditions that create tasks, with a test before saving.
+import {get, getTagged, post, put} from '../core/api.js';
+import {count} from '../core/format.js';
+import {Empty, Notice, PageHeader, Panel, Stat} from '../core/layout.js';
 import {useMay} from '../core/me.js';
 import {go, link} from '../core/route.js';
-import {length} from '../core/time.js';
-import {Action, html, Json, Loaded, say, Status, Table, Time, useData, useEffect, useRef, useState} from '../core/ui.js';
-import {Form} from './form.js';
+import {Action, Field, html, Json, Loaded, say, Status, Table, Time, useData, useEffect, useRef, useState} from '../core/ui.js';
+import {apiPath, breadcrumb, Delete, Editor} from './editor.js';
+import {useForm, withLineEnds} from './form.js';
+import {durationText, exactDuration, readLines} from './inputs.js';
+import {matches, Named, Search, Submit} from './parts.js';
+import {TemplateFacts, useTemplate} from './template.js';
 
-const path = (name) => `rules/${encodeURIComponent(name)}`;
+const kind = {noun: 'rule', title: 'Rules', list: ['plans', 'rules']};
 
-const State = ({of: x}) => (x.error ? html`<${Status} value="failed" word="has an error" />` : !x.enabled ? html`<${Status} value="cancelled" word="off" />`
-  : x.holds_since ? html`<${Status} value="running" word="holds" />` : html`<${Status} value="healthy" word="on" />`);
+const stateOf = (x) => (!x.enabled ? ['paused', 'disabled'] : x.error ? ['failed', 'error'] : x.holds_since ? ['running', 'condition met'] : ['healthy', 'enabled']);
+const State = ({of: x}) => html`<${Status} value=${stateOf(x)[0]} word=${stateOf(x)[1]} />`;
 
-const Toggle = ({rule: x, done}) => html`<${Action} aria-label=${`Switch ${x.enabled ? 'off' : 'on'}: ${x.name}`} act=${async () => {
-  await put(path(x.name), {enabled: !x.enabled});
-  say(`${x.name} is ${x.enabled ? 'off' : 'on'}.`);
-  done();
-}}>Switch ${x.enabled ? 'off' : 'on'}</${Action}>`;
-
-const fields = [
-  {key: 'condition', name: 'Condition, in Lua', type: 'code', rows: 4, hint: 'Such as stats.failed_last_minute > 10; always true when empty'},
-  {key: 'make', name: 'What it makes, in Lua', type: 'code', rows: 5, hint: 'return {name = "look", task_type = "system_health"}'},
-  {key: 'task', name: 'Or a fixed task, as JSON', type: 'json', rows: 5},
-  {key: 'for', name: 'Must hold for', hint: 'Such as 1m'}, {key: 'cooldown', name: 'Not again within'}, {key: 'description', name: 'Description'},
-];
-
-function Trial({of: x}) {
-  const place = useRef();
-  useEffect(() => place.current.scrollIntoView({block: 'nearest'}), [x]);
-  return html`<section class="card" role="status" ref=${place}><p><${Status} value=${x.error ? 'failed' : x.would_fire ? 'completed' : 'cancelled'}
-      word=${x.error ? 'error' : x.would_fire ? 'would make tasks now' : 'would make nothing now'} />: ${x.why}</p>
-    ${x.error && html`<pre class="problem">${x.error}</pre>`}
-    ${x.printed.length > 0 && html`<p>It printed:</p><pre>${x.printed.join('\n')}</pre>`}
-    ${x.tasks.length > 0 && html`<p>It would make:</p><${Json} value=${x.tasks} name="tasks" />`}</section>`;
-}
-
-/** The text of a rule, to change and to try; `rule`: nothing for a new one. */
-function Text({rule, done}) {
-  const [trial, set] = useState(null);
-  const whole = (x) => ({...(rule && {on: rule.on, enabled: rule.enabled}), ...x});
-  const save = async ({name = rule?.name, ...x}) => {
-    await put(path(name), whole(x));
-    say(`${name} is saved.`);
+function Toggle({rule: x, done, look}) {
+  const verb = x.enabled ? 'Disable' : 'Enable';
+  return html`<${Action} class=${look} aria-label=${`${verb}: ${x.name}`} act=${async () => {
+    await put(apiPath(kind, x.name), {enabled: !x.enabled});
+    say(`${verb}d ${x.name}`);
     done();
-    go(link(['plans', 'rules', name]));
-  };
-  const test = async ({name, ...x}) => set(await post(rule ? `${path(rule.name)}/test` : 'rules/test', whole(x)));
-  return html`<${Form} fields=${rule ? fields : [{key: 'name', name: 'Name', required: true}, ...fields]} value=${rule || {}}
-      acts=${{'Try it': test, Save: save}} />${trial && html`<${Trial} of=${trial} />`}`;
+  }}>${verb}</${Action}>`;
 }
 
-function Rule({name}) {
-  const may = useMay('operator');
-  const all = useData((signal) => get(path(name), {}, signal), [name], {every: 10000});
-  const x = all.data;
-  const drop = async () => {
-    await remove(path(name));
-    go(link(['plans', 'rules']));
-  };
-  return html`<h1>Rule ${name}</h1><${Loaded} of=${all}>${x && html`
-    <p class="row"><${State} of=${x} /> <span class="quiet">${x.description}</span></p>
+function TestResult({of: x}) {
+  const place = useRef();
+  useEffect(() => {
+    place.current.scrollIntoView({block: 'nearest'});
+  }, [x]);
+  return html`<div role="status" ref=${place}><${Panel} title="Test result"><p><${Status} value=${x.error ? 'failed' : x.would_fire ? 'completed' : 'skipped'}
+      word=${x.error ? 'error' : x.would_fire ? 'would fire' : 'would not fire'} /> ${x.why}</p>
     ${x.error && html`<pre class="problem">${x.error}</pre>`}
-    <dl class="facts"><dt>Judged</dt><dd><${Time} value=${x.judged_at} none="not yet" /></dd>
-      ${x.holds_since && html`<dt>Holds since</dt><dd><${Time} value=${x.holds_since} /></dd>`}
-      <dt>Fired</dt><dd>${x.fired ? html`${x.fired === 1 ? 'once' : `${x.fired} times`}, the last time <${Time} value=${x.fired_at} />` : 'never'}</dd>
-      <dt>Tasks made</dt><dd>${x.created}</dd>
-      ${x.on.length > 0 && html`<dt>Also judged on</dt><dd>${x.on.join(', ')}</dd>`}</dl>
-    ${x.tasks.length > 0 && html`<p>Newest tasks: ${x.tasks.map((id, i) => html`${i > 0 && ', '}<a href=${link(['tasks', id])}>${id.slice(-8)}</a>`)}</p>`}
-    ${may ? html`<p class="row"><${Toggle} rule=${x} done=${all.reload} />${!x.built_in && html`<${Action} act=${drop}
-        ask=${{text: `Remove the rule ${name}?`, yes: 'Remove'}}>Remove</${Action}>`}</p><h2>Text</h2><${Text} rule=${x} done=${all.reload} />`
-      : html`<h2>Text</h2><p>${x.condition ? 'When this holds:' : 'Always'}</p>${x.condition && html`<pre tabindex="0">${x.condition}</pre>`}
-        <p>it makes:</p>${x.make ? html`<pre tabindex="0">${x.make}</pre>` : html`<${Json} value=${x.task} />`}`}`}</${Loaded}>`;
+    ${x.printed.length > 0 && html`<h3>Output</h3><pre tabindex="0">${x.printed.join('\n')}</pre>`}
+    ${x.tasks.length > 0 && html`<h3>Tasks it would create</h3><${Json} value=${x.tasks} name="tasks" />`}</${Panel}></div>`;
 }
 
-function List() {
+function RuleForm({old, save, back}) {
+  const [result, setResult] = useState(null);
+  const [scripted, setScripted] = useState(Boolean(old?.make));
+  const template = useTemplate(old?.task ?? {});
+  const form = useForm(async (sent, button) => {
+    const name = old?.name ?? sent.name.trim();
+    const timing = {for: sent.for.trim() || 0, cooldown: sent.cooldown.trim() || 0};
+    const body = old?.built_in ? timing : {
+      ...timing, enabled: old?.enabled, description: sent.description, on: readLines(sent.on), condition: withLineEnds(sent.condition, old?.condition ?? ''),
+      ...(scripted ? {make: withLineEnds(sent.make, old?.make ?? '')} : {task: template.read(sent, name || 'test')}),
+    };
+    if (button === 'test') setResult(await post(old ? `${apiPath(kind, name)}/test` : 'rules/test', body));
+    else await save(name, body);
+  });
+  const own = !old?.built_in;
+  return html`<form class="editor stack" onSubmit=${form.submit}>
+    <${Panel} title="Rule">${own ? html`<div class="pair">
+        ${!old && html`<${Field} name="Name" error=${form.wrong('name')}><input name="name" required autocomplete="off" /></${Field}>`}
+        <${Field} name="Description" error=${form.wrong('description')}><textarea name="description" rows="1" defaultValue=${old?.description} /></${Field}></div>
+      <${Field} name="Condition" hint="Lua, such as stats.failed_last_minute > 10. Empty: always true" error=${form.wrong('condition')}>
+        <textarea name="condition" rows="3" spellcheck=${false} defaultValue=${old?.condition} /></${Field}>`
+      : html`<p class="quiet">Only the timing of a built-in rule can be changed.</p>`}
+      <div class="pair"><${Field} name="Condition must last" hint="Such as 1m" error=${form.wrong('for')}><input name="for" defaultValue=${durationText(old?.for)} /></${Field}>
+        <${Field} name="Cooldown" hint="Minimum time between firings" error=${form.wrong('cooldown')}><input name="cooldown" defaultValue=${durationText(old?.cooldown)} /></${Field}>
+        ${own && html`<${Field} name="Trigger events" hint="One per line, such as task_failed" error=${form.wrong('on')}>
+          <textarea name="on" rows="1" defaultValue=${old?.on.join('\n')} /></${Field}>`}</div></${Panel}>
+    ${own && html`<${Panel} title="Task"><div class="chips" role="group" aria-label="How tasks are defined">${[false, true].map((x) => html`
+        <button type="button" class="chip" aria-pressed=${x === scripted} onClick=${() => setScripted(x)}>${x ? 'Lua script' : 'Fixed task'}</button>`)}</div>
+      <div hidden=${!scripted}><${Field} name="Script" hint='Returns a task or a list of tasks: return {name = "check", task_type = "system_health"}' error=${form.wrong('make')}>
+        <textarea name="make" rows="6" spellcheck=${false} defaultValue=${old?.make} /></${Field}></div>
+      <div hidden=${scripted}>${template.fields(form.wrong)}</div></${Panel}>`}
+    <${Submit} form=${form} back=${back} label=${old ? 'Save' : 'Create rule'}><button value="test" formnovalidate disabled=${form.busy}>Test</button></${Submit}>
+    ${result && html`<${TestResult} of=${result} />`}</form>`;
+}
+
+function Details({name}) {
   const may = useMay('operator');
-  const all = useData((signal) => get('rules', {}, signal), [], {every: 10000});
-  return html`<h1>Rules</h1><${Loaded} of=${all}><${Table} label="Rules" rows=${(all.data?.rules || []).map((x) => ({...x, id: x.name}))} none="No rule yet."
-      open=${(x) => link(['plans', 'rules', x.name])} columns=${[
-        {name: 'Rule', of: (x) => x.name}, {name: 'State', of: (x) => html`<${State} of=${x} />`},
-        {name: 'When', of: (x) => (x.condition ? html`<span><code>${x.condition.slice(0, 120)}</code>${x.for > 0 && ` for ${length(x.for)}`}</span>` : 'always')},
-        {name: 'Last made tasks', of: (x) => html`<${Time} value=${x.fired_at} none="never" />`},
-        ...(may ? [{name: 'Do', of: (x) => html`<${Toggle} rule=${x} done=${all.reload} />`}] : [])]} /></${Loaded}>
-    ${may && html`<details><summary>New rule</summary><${Text} done=${all.reload} /></details>`}`;
+  const [result, setResult] = useState(null);
+  const all = useData((signal) => getTagged(apiPath(kind, name), signal), [name], {every: 10000});
+  const {value: x, tag} = all.data ?? {};
+  return html`<${PageHeader} title=${name} parent=${breadcrumb(kind)} badge=${x && html`<${State} of=${x} />`} meta=${x?.description}>
+    ${may && x && html`<${Action} act=${async () => setResult(await post(`${apiPath(kind, name)}/test`))}>Test</${Action}>
+      <${Toggle} rule=${x} done=${all.reload} /><a class="button" href=${link([...kind.list, name], {edit: 1})}>Edit</a>
+      ${!x.built_in && html`<${Delete} kind=${kind} name=${name} tag=${tag} />`}`}</${PageHeader}>
+    <${Loaded} of=${all}>${x && html`<div class="stack">
+    ${x.error && html`<${Notice} tone="bad"><p><strong>The last evaluation failed:</strong> ${x.error}</p></${Notice}>`}
+    <div class="stats"><${Stat} label="Last evaluated" value=${html`<${Time} value=${x.judged_at} none="never" />`} />
+      <${Stat} label="Last fired" value=${html`<${Time} value=${x.fired_at} none="never" />`} /><${Stat} label="Times fired" value=${count(x.fired)} />
+      <${Stat} label="Tasks created" value=${count(x.created)} href=${link(['tasks'], {origin: 'rule', origin_id: name})} /></div>
+    ${result && html`<${TestResult} of=${result} />`}
+    <div class="columns"><${Panel} title="Condition">${x.condition ? html`<pre tabindex="0">${x.condition}</pre>` : html`<p>Always true</p>`}
+      <dl class="facts"><dt>Must last</dt><dd>${exactDuration(x.for)}</dd><dt>Cooldown</dt><dd>${exactDuration(x.cooldown)}</dd>
+        ${x.holds_since && html`<dt>Met since</dt><dd><${Time} value=${x.holds_since} /></dd>`}
+        ${x.on.length > 0 && html`<dt>Trigger events</dt><dd>${x.on.join(', ')}</dd>`}</dl></${Panel}>
+    <${Panel} title="Task">${x.make ? html`<pre tabindex="0">${x.make}</pre>` : x.task ? html`<${TemplateFacts} task=${x.task} />` : html`<p class="quiet">Built in</p>`}
+      ${x.tasks.length > 0 && html`<p>Latest: ${x.tasks.map((id, i) => html`${i > 0 && ', '}<a class="mono" href=${link(['tasks', id])}>${id.slice(-8)}</a>`)}</p>`}</${Panel}></div>
+    </div>`}</${Loaded}>`;
 }
 
-export const Rules = ({path: [name]}) => (name ? html`<${Rule} key=${name} name=${name} />` : html`<${List} />`);
+export const Rule = ({name, query}) => (name && !query.has('edit') ? html`<${Details} name=${name} />`
+  : html`<${Editor} kind=${kind} name=${name} form=${RuleForm} />`);
+
+export function Rules({path, query}) {
+  const may = useMay('operator');
+  const found = useData((signal) => get('rules', {}, signal), [], {every: 10000});
+  const all = (found.data?.rules || []).map((x) => ({...x, id: x.name}));
+  return html`<div class="toolbar"><${Search} path=${path} query=${query} label="Search rules" />
+      ${may && html`<button class="main end" onClick=${() => go(link(path, {new: 1}))}>New rule</button>`}</div>
+    <${Loaded} of=${found}><${Table} label="Rules" limit=${50} rows=${all.filter((x) => matches(query.get('q'), x.name, x.description, x.condition))}
+      none=${all.length ? 'No rules match this search.' : html`<${Empty} title="No rules yet">A rule creates tasks when its condition is met.</${Empty}>`} columns=${[
+        {name: 'Rule', sort: (x) => x.name, of: (x) => html`<${Named} href=${link([...kind.list, x.name])} name=${x.name} detail=${x.description} />`},
+        {name: 'State', class: 'bare', sort: (x) => stateOf(x)[1], of: (x) => html`<${State} of=${x} />`},
+        {name: 'Condition', class: 'wide bare', of: (x) => (x.condition ? html`<span><code>${x.condition.slice(0, 120)}${x.condition.length > 120 && '…'}</code>${
+          x.for > 0 && ` for ${exactDuration(x.for)}`}</span>` : 'Always true')},
+        {name: 'Last fired', class: 'tight', sort: (x) => x.fired_at ?? '', of: (x) => html`<${Time} value=${x.fired_at} none="never" />`},
+        ...(may ? [{name: 'Actions', class: 'actions', of: (x) => html`<${Toggle} rule=${x} done=${found.reload} look="small" />`}] : [])]} /></${Loaded}>`;
+}

@@ -1,98 +1,131 @@
-// Tasks at times: the next ten, what became of the last ones, pause, resume and run now.
-import {get, post, put, remove} from '../core/api.js';
+// Schedules with their recent outcomes and upcoming runs.
+import {get, getTagged, post} from '../core/api.js';
+import {Strip} from '../core/charts.js';
+import {percent, plural} from '../core/format.js';
+import {Empty, Notice, PageHeader, Panel, Stat} from '../core/layout.js';
 import {useMay} from '../core/me.js';
 import {go, link} from '../core/route.js';
-import {full, length, useZone} from '../core/time.js';
-import {Action, Dialog, html, Json, Loaded, say, Status, Table, Time, useData, useState} from '../core/ui.js';
-import {Form} from './form.js';
+import {length, useZone} from '../core/time.js';
+import {Action, html, Loaded, say, Status, Table, Time, useData} from '../core/ui.js';
+import {describeCron} from './cron.js';
+import {apiPath, breadcrumb, Delete, Editor} from './editor.js';
+import {exactDuration, wallTime} from './inputs.js';
+import {Choices, matches, Named, Search} from './parts.js';
+import {missedPolicies, overlapPolicies, ScheduleForm} from './schedule_form.js';
+import {TemplateFacts} from './template.js';
 
-const path = (name) => `schedules/${encodeURIComponent(name)}`;
-const when = (x) => (x.cron ? `${x.cron} (${x.time_zone})` : `every ${length(x.interval)}`);
-const outcomes = {submitted: 'queued', missed: 'degraded', skipped: 'degraded', waiting: 'queued', refused: 'failed'};
-const Outcome = ({of: h}) => html`<${Status} value=${h.status || outcomes[h.outcome]} word=${h.status || h.outcome} />`;
+const kind = {noun: 'schedule', title: 'Schedules', list: ['plans', 'schedules']};
+const stripRuns = 20;
 
-const State = ({of: x}) => (x.paused ? html`<${Status} value="cancelled" word="paused" />`
-  : x.next ? html`<${Status} value="healthy" word="on" />` : html`<${Status} value="completed" word="has ended" />`);
+const inWords = (x) => (x.cron ? describeCron(x.cron) || x.cron : `Every ${exactDuration(x.interval)}`);
+const expression = (x) => x.cron && html`<code>${x.cron}</code> ${x.time_zone}`;
 
-function Buttons({schedule: x, done}) {
+// Only a task that completed is green. A submitted run has no outcome yet.
+const outcomes = {submitted: ['running', 'in progress'], missed: ['degraded', 'missed'], skipped: ['skipped', 'skipped'],
+  waiting: ['waiting', 'waiting'], refused: ['failed', 'rejected']};
+const outcomeOf = (run) => (run.status ? [run.status === 'unknown' ? 'no_data' : run.status, run.status] : outcomes[run.outcome]);
+const Outcome = ({run}) => html`<${Status} value=${outcomeOf(run)[0]} word=${outcomeOf(run)[1]} />`;
+
+/** The newest run that completed, failed or was rejected, if it did not complete. */
+function failureOf(x) {
+  const newest = [...x.history ?? [], x.last_run].find((run) => run && ['completed', 'failed'].includes(outcomeOf(run)[0]));
+  return newest?.status === 'completed' ? undefined : newest;
+}
+
+const states = {failing: 'failed', active: 'healthy', paused: 'paused', ended: 'cancelled'};
+const stateOf = (x) => (x.paused ? 'paused' : failureOf(x) ? 'failing' : x.next || x.cron === '@reboot' ? 'active' : 'ended');
+const State = ({of: x}) => html`<${Status} value=${states[stateOf(x)]} word=${stateOf(x)} />`;
+
+function Runs({schedule: x, slots}) {
+  const zone = useZone();
+  const runs = (x.history ?? []).slice(0, slots);
+  const failed = runs.filter((run) => outcomeOf(run)[0] === 'failed').length;
+  return html`<${Strip} slots=${slots} label=${`${plural(runs.length, 'recent run')}, ${failed} failed`} items=${runs.reverse().map((run) => ({
+    status: outcomeOf(run)[0], title: `${wallTime(run.time, zone)}: ${outcomeOf(run)[1]}`}))} />`;
+}
+
+function Buttons({schedule: x, done, look}) {
   const act = (what, text) => async () => {
-    await post(`${path(x.name)}/${what}`);
-    say(text);
+    await post(`${apiPath(kind, x.name)}/${what}`);
+    say(`${text} ${x.name}`);
     done();
   };
-  return html`<span class="row"><${Action} act=${act('run', `${x.name} runs now.`)} aria-label=${`Run now: ${x.name}`}>Run now</${Action}>
-    ${x.paused ? html`<${Action} act=${act('resume', `${x.name} goes on.`)} aria-label=${`Resume: ${x.name}`}>Resume</${Action}>`
-      : html`<${Action} act=${act('pause', `${x.name} is paused.`)} aria-label=${`Pause: ${x.name}`}>Pause</${Action}>`}</span>`;
+  const [what, label, text] = x.paused ? ['resume', 'Resume', 'Resumed'] : ['pause', 'Pause', 'Paused'];
+  return html`<${Action} class=${look ?? 'main'} act=${act('run', 'Started')} aria-label=${`Run now: ${x.name}`}>Run now</${Action}>
+    <${Action} class=${look} act=${act(what, text)} aria-label=${`${label}: ${x.name}`}>${label}</${Action}>`;
 }
 
-const fields = [
-  {key: 'cron', name: 'At', hint: 'Minute, hour, day, month, weekday: 30 2 * * mon-fri'},
-  {key: 'interval', name: 'Or every', hint: 'Such as 15m or 1h30m'},
-  {key: 'time_zone', name: 'Time zone', hint: 'Such as Europe/Berlin; UTC when empty'},
-  {key: 'missed', name: 'Times that passed while no node ran', options: [['once', 'one task for all of them'], ['all', 'one task for each'], ['skip', 'no task']]},
-  {key: 'overlap', name: 'When the task before is unfinished', options: [['skip', 'leave this time out'], ['queue', 'wait for it'], ['allow', 'submit all the same']]},
-  {key: 'description', name: 'Description'},
-  {key: 'task', name: 'Task, as JSON', type: 'json', rows: 8, required: true},
-];
-
-/** `of`: the schedule that is changed; nothing: a new one. */
-function Edit({of: old, close, done}) {
-  const save = async ({name = old?.name, ...x}) => {
-    await put(path(name), {...(old && {starts_at: old.starts_at, ends_at: old.ends_at, paused: old.paused}), ...x});
-    close();
-    done();
-    go(link(['plans', 'schedules', name]));
-  };
-  return html`<${Dialog} title=${old ? `Change ${old.name}` : 'New schedule'} wide onClose=${close}>
-    <${Form} fields=${old ? fields : [{key: 'name', name: 'Name', required: true}, ...fields]} acts=${{Save: save}}
-      value=${old || {task: {name: 'check', task_type: 'system_health'}}} /></${Dialog}>`;
+function Numbers({schedule: x}) {
+  const ended = x.history.filter((run) => ['completed', 'failed'].includes(outcomeOf(run)[0]));
+  const good = ended.filter((run) => run.status === 'completed');
+  const timed = good.filter((run) => run.duration !== null);
+  return html`<div class="stats four"><${Stat} label="Next run" value=${html`<${Time} value=${x.next} />`} />
+    <${Stat} label="Last run" value=${html`<${Time} value=${x.last_run?.time} none="never" />`} hint=${x.last_run?.status} />
+    <${Stat} label="Success rate" value=${ended.length ? percent(100 * good.length / ended.length) : '–'} hint=${ended.length > 0 && `of the last ${plural(ended.length, 'run')}`}
+      tone=${good.length < ended.length ? (failureOf(x) ? 'bad' : 'warn') : undefined} />
+    <${Stat} label="Average duration" value=${timed.length ? length(timed.reduce((sum, run) => sum + run.duration, 0) / timed.length) : '–'} hint="of completed runs" /></div>`;
 }
 
-function Schedule({name}) {
+function Details({name}) {
   const may = useMay('operator');
   const zone = useZone();
-  const [changes, change] = useState(false);
   const all = useData(async (signal) => {
-    const [x, next] = await Promise.all([get(path(name), {}, signal), get(`${path(name)}/next`, {count: 10}, signal)]);
-    return {x, slots: next.slots};
-  }, [name], {every: 10000, wants: (e) => e.kind === 'task_created' && e.task?.origin?.id === name});
-  const {x, slots} = all.data || {};
-  const drop = async () => {
-    await remove(path(name));
-    go(link(['plans', 'schedules']));
-  };
-  return html`<h1>Schedule ${name}</h1><${Loaded} of=${all}>${x && html`
-    <p class="row"><${State} of=${x} /> <span>${when(x)}</span> <span class="quiet">${x.description}</span></p>
-    ${may && html`<p class="row"><${Buttons} schedule=${x} done=${all.reload} /><button onClick=${() => change(true)}>Change</button>
-      <${Action} act=${drop} ask=${{text: `Remove the schedule ${name}?`, yes: 'Remove'}}>Remove</${Action}></p>`}
-    ${changes && html`<${Edit} of=${x} close=${() => change(false)} done=${all.reload} />`}
-    <h2>The next times</h2>${x.paused && html`<p>It is paused; resumed, it would run at:</p>`}
-    ${slots.length ? html`<ol>${slots.map((t) => html`<li>${full(t, zone).replace(/\.\d+/, '')} <span class="quiet"><${Time} value=${t} /></span></li>`)}</ol>`
-      : html`<p class="quiet">None.</p>`}
-    ${x.queued.length > 0 && html`<p>${x.queued.length} earlier times wait for the task before them.</p>`}
-    <h2>History</h2><${Table} label="History of the schedule" none="It has not run yet." rows=${x.history.map((h) => ({...h, id: h.time + h.outcome}))} columns=${[
-      {name: 'When', of: (h) => html`<${Time} value=${h.time} />`},
-      {name: 'What', of: (h) => html`<span><${Outcome} of=${h} />${h.count > 1 && ` ${h.count} times`}${h.by_hand && ', by hand'}</span>`},
-      {name: 'Duration', of: (h) => length(h.duration)},
-      {name: 'Task', of: (h) => (h.task ? html`<a href=${link(['tasks', h.task])}>Task of this time</a>` : '–')},
-      {name: 'Note', of: (h) => h.note || h.error || ''}]} />
-    <p><a href=${link(['tasks'], {origin: 'schedule', origin_id: name})}>All its tasks</a></p>
-    <h2>What it submits</h2><${Json} value=${x.task} name=${name} />`}</${Loaded}>`;
+    const [{value, tag}, next] = await Promise.all([getTagged(apiPath(kind, name), signal), get(`${apiPath(kind, name)}/next`, {count: 5}, signal)]);
+    return {x: value, tag, slots: next.slots};
+  }, [name], {every: 5000, wants: (e) => e.task?.origin?.id === name && !['task_log', 'task_progress'].includes(e.kind)});
+  const {x, tag, slots} = all.data || {};
+  const failure = x && failureOf(x);
+  const policy = (all, value) => all.find(([key]) => key === value)[1];
+  return html`<${PageHeader} title=${name} parent=${breadcrumb(kind)} badge=${x && html`<${State} of=${x} />`}
+      meta=${x && [inWords(x) + (x.cron ? ` (${x.time_zone})` : ''), x.description].filter(Boolean).join(' · ')}>
+    ${may && x && html`<${Buttons} schedule=${x} done=${all.reload} /><a class="button" href=${link([...kind.list, name], {edit: 1})}>Edit</a>
+      <${Delete} kind=${kind} name=${name} tag=${tag} detail="Its tasks are kept." />`}</${PageHeader}>
+    <${Loaded} of=${all}>${x && html`<div class="stack">
+    ${failure && html`<${Notice} tone="bad"><p><strong>The last run ${failure.status ? 'failed' : 'was rejected'}:</strong> ${failure.error || failure.note}${' '}
+      ${failure.task && failure.status && html`<a href=${link(['tasks', failure.task])}>View output</a>`}</p></${Notice}>`}
+    <${Numbers} schedule=${x} />
+    <div class="split"><${Panel} title="History" flush actions=${html`<a href=${link(['tasks'], {origin: 'schedule', origin_id: name})}>All tasks</a>`}>
+      ${x.history.length > 0 && html`<div class="wide-strip inset"><${Runs} schedule=${x} slots=${50} /></div>`}
+      <${Table} label="Run history" limit=${15} none="No runs yet." rows=${x.history.map((run, i) => ({...run, id: `${run.time} ${run.task ?? i}`}))} columns=${[
+        {name: 'Scheduled', class: 'tight', of: (run) => (run.task ? html`<a href=${link(['tasks', run.task])}>${wallTime(run.time, zone)}</a>` : wallTime(run.time, zone))},
+        {name: 'Outcome', class: 'bare tight', of: (run) => html`<${Outcome} run=${run} />${run.count > 1 && ` × ${run.count}`}${run.by_hand && html` <span class="tag">manual</span>`}`},
+        {name: 'Duration', class: 'number', of: (run) => length(run.duration)},
+        {name: 'Message', class: 'wide bare', of: (run) => run.note || run.error || ''}]} /></${Panel}>
+    <div class="stack"><${Panel} title="Upcoming runs">${x.paused && html`<p class="quiet">Paused. If resumed, it runs at:</p>`}
+      ${slots.length ? html`<ol class="upcoming">${slots.map((t) => html`<li>${wallTime(t, zone)} <span class="quiet"><${Time} value=${t} /></span></li>`)}</ol>
+        <p class="quiet small">Times are in ${zone}.</p>` : html`<p class="quiet">None.</p>`}
+      ${x.queued.length > 0 && html`<p>${plural(x.queued.length, 'run')} queued behind the previous one.</p>`}</${Panel}>
+    <${Panel} title="Task"><${TemplateFacts} task=${x.task} /></${Panel}>
+    <${Panel} title="Options"><dl class="facts">${x.cron && html`<dt>Cron expression</dt><dd>${expression(x)}</dd>`}
+      <dt>Overlap</dt><dd>${policy(overlapPolicies, x.overlap)}</dd><dt>Missed runs</dt><dd>${policy(missedPolicies, x.missed)}</dd>
+      ${x.starts_at && html`<dt>Start</dt><dd>${wallTime(x.starts_at, zone)}</dd>`}${x.ends_at && html`<dt>End</dt><dd>${wallTime(x.ends_at, zone)}</dd>`}</dl></${Panel}></div>
+    </div></div>`}</${Loaded}>`;
 }
 
-function List() {
+export const Schedule = ({name, query}) => (name && !query.has('edit') ? html`<${Details} name=${name} />`
+  : html`<${Editor} kind=${kind} name=${name} form=${ScheduleForm} />`);
+
+export function Schedules({path, query}) {
   const may = useMay('operator');
-  const [makes, make] = useState(false);
-  const all = useData((signal) => get('schedules', {}, signal), [], {every: 10000});
-  return html`<h1>Schedules</h1>${may && html`<p><button onClick=${() => make(true)}>New schedule</button></p>`}
-    ${makes && html`<${Edit} close=${() => make(false)} done=${all.reload} />`}
-    <${Loaded} of=${all}><${Table} label="Schedules" rows=${(all.data?.schedules || []).map((x) => ({...x, id: x.name}))} none="No schedule yet."
-      open=${(x) => link(['plans', 'schedules', x.name])} columns=${[
-        {name: 'Schedule', of: (x) => x.name}, {name: 'State', of: (x) => html`<${State} of=${x} />`}, {name: 'When', of: when},
-        {name: 'Next', of: (x) => html`<${Time} value=${x.next} />`},
-        {name: 'Last run', of: (x) => (x.last_run ? html`<${Outcome} of=${x.last_run} />` : '–')},
-        {name: 'Newest task', of: (x) => (x.last_task ? html`<a href=${link(['tasks', x.last_task])}>Look at it</a>` : '–')},
-        ...(may ? [{name: 'Do', of: (x) => html`<${Buttons} schedule=${x} done=${all.reload} />`}] : [])]} /></${Loaded}>`;
+  const found = useData((signal) => get('schedules', {history: stripRuns}, signal), [], {every: 10000});
+  const all = (found.data?.schedules || []).map((x) => ({...x, id: x.name, state: stateOf(x)}));
+  const searched = all.filter((x) => matches(query.get('q'), x.name, x.description, x.task.name));
+  const state = query.get('state');
+  const order = Object.keys(states);
+  return html`<div class="toolbar"><${Search} path=${path} query=${query} label="Search schedules" />
+      <${Choices} path=${path} query=${query} name="state" label="State" options=${[['', 'All', searched.length], ...[['failing', 'Failing'], ['paused', 'Paused']]
+        .map(([value, title]) => [value, title, searched.filter((x) => x.state === value).length])]} />
+      ${may && html`<button class="main end" onClick=${() => go(link(path, {new: 1}))}>New schedule</button>`}</div>
+    <${Loaded} of=${found}><${Table} label="Schedules" limit=${50} rows=${searched.filter((x) => !state || x.state === state)} sort=${{by: 'State'}}
+      none=${all.length ? 'No schedules match these filters.' : html`<${Empty} title="No schedules yet">A schedule submits a task by cron expression or interval.</${Empty}>`}
+      columns=${[
+        {name: 'Schedule', sort: (x) => x.name, of: (x) => html`<${Named} href=${link([...kind.list, x.name])} name=${x.name} detail=${x.description} />`},
+        {name: 'State', class: 'bare', sort: (x) => order.indexOf(x.state), of: (x) => html`<${State} of=${x} />`},
+        {name: 'When', class: 'wide bare', of: (x) => html`<div>${inWords(x)}<div class="quiet small">${expression(x)}</div></div>`},
+        {name: 'Recent runs', class: 'wide bare', of: (x) => html`<${Runs} schedule=${x} slots=${stripRuns} />`},
+        {name: 'Last run', class: 'tight', sort: (x) => x.last_run?.time ?? '', of: ({last_run: run}) => (run ? html`<a href=${link(['tasks', run.task])}>
+          <${Status} plain value=${outcomeOf(run)[0]} word=${outcomeOf(run)[1]} /></a> <span class="quiet small below"><${Time} value=${run.time} /></span>` : '–')},
+        {name: 'Next run', class: 'tight', sort: (x) => x.next ?? '9', of: (x) => html`<${Time} value=${x.next} />`},
+        ...(may ? [{name: 'Actions', class: 'actions', of: (x) => html`<span class="row acts"><${Buttons} schedule=${x} done=${found.reload} look="small" /></span>`}] : []),
+      ]} /></${Loaded}>`;
 }
-
-export const Schedules = ({path: [name]}) => (name ? html`<${Schedule} key=${name} name=${name} />` : html`<${List} />`);

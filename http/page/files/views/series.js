@@ -1,5 +1,6 @@
-// The history of a metric as a chart, in the zone of the page. What is chosen with the pointer becomes the range in the address.
+// A metric's history as a chart, in the selected time zone. Dragging over it sets the range in the URL.
 import {get} from '../core/api.js';
+import {percent} from '../core/format.js';
 import {go, link} from '../core/route.js';
 import {full, useZone} from '../core/time.js';
 import {html, Loaded, Time, useData, useEffect, useMemo, useRef, useState} from '../core/ui.js';
@@ -12,6 +13,7 @@ export const rangeOf = (query) => ({from: query.get('from') || '-6h', to: query.
 
 /** Links to ranges, and to the time before and after a chosen one. */
 export function Range({path, query}) {
+  useZone();
   const {from, to} = rangeOf(query);
   const at = (more) => link(path, {...Object.fromEntries(query), from: undefined, to: undefined, ...more});
   const begin = new Date(from).getTime();
@@ -19,7 +21,7 @@ export function Range({path, query}) {
   const moved = (part) => at({from: new Date(begin + part * long).toISOString(), to: new Date(begin + (part + 1) * long).toISOString()});
   return html`<nav class="chips" aria-label="Range">${ranges.map(([value, name]) => html`
     <a class="chip ${from === `-${value}` ? 'on' : ''}" aria-current=${from === `-${value}` ? 'true' : undefined} href=${at({from: `-${value}`})}>${name}</a>`)}
-    ${to && html`<a class="chip" href=${moved(-1)}>← earlier</a><a class="chip" href=${moved(1)}>later →</a>
+    ${to && html`<a class="chip" href=${moved(-1)}>← Earlier</a><a class="chip" href=${moved(1)}>Later →</a>
       <span>${full(from).slice(0, 19)} to ${full(to).slice(0, 19)}</span>`}</nav>`;
 }
 
@@ -64,6 +66,14 @@ function partsOf(points, step) {
   return parts;
 }
 
+const mean = (value, unit) => (unit === 'bool' && value % 1 ? `yes for ${percent(100 * value)} of checks` : amount(value, unit));
+
+function summary(points, name, unit) {
+  const average = points.reduce((sum, p) => sum + p.mean * p.count, 0) / points.reduce((sum, p) => sum + p.count, 0);
+  if (unit === 'bool') return name === 'up' ? `Uptime ${percent(100 * average)}` : `Yes for ${percent(100 * average)} of checks`;
+  return `Min ${amount(Math.min(...points.map((p) => p.min)), unit)} · Avg ${amount(average, unit)} · Max ${amount(Math.max(...points.map((p) => p.max)), unit)}`;
+}
+
 function Chart({data, range, reading, zoom, label}) {
   const zone = useZone();
   const place = useRef();
@@ -91,20 +101,20 @@ function Chart({data, range, reading, zoom, label}) {
     const line = (list, of) => list.map((p) => `${x(p.at).toFixed(1)},${y(of(p)).toFixed(1)}`).join('L');
     const parts = partsOf(points, data.step);
     const limit = (value, look, name) => typeof value === 'number' && value >= values[0] && value <= values.at(-1) &&
-      html`<path class="limit ${look}" d="M${left},${y(value)}h${wide}" /><text class=${look} x=${left + 4} y=${y(value) - 3}>${name}</text>`;
+      html`<path class="limit ${look}" d="M${left},${y(value)}h${wide}" /><text class=${look} x=${left + (look === 'bad' ? 4 : 56)} y=${y(value) + 12}>${name}</text>`;
     return html`${values.map((v) => html`<path class="grid" d="M${left},${y(v)}h${wide}" />
         <text x=${left - 6} y=${y(v) + 4} text-anchor="end">${unit === 's' ? `${v} s` : amount(v, unit)}</text>`)}
       ${timesOf(range, wide / 75, zone).map((t) => html`<path class="grid" d="M${x(t.time)},${above}V${height - below}" />
         <text x=${x(t.time)} y=${height - below + 15} text-anchor="middle">${t.text}</text>
         ${t.date && html`<text x=${x(t.time)} y=${height - below + 30} text-anchor="middle">${t.date}</text>`}`)}
       <path class="spread" d=${parts.map((p) => `M${line(p, (q) => q.max)}L${line([...p].reverse(), (q) => q.min)}Z`).join('')} />
-      <path class="mean" d=${parts.map((p) => `M${line(p, (q) => q.mean)}h${p.length > 1 ? 0.1 : 4}`).join('')} />${limit(warning, 'warn', '▲ warning')}${limit(critical, 'bad', '✕ critical')}`;
+      <path class="mean" d=${parts.map((p) => `M${line(p, (q) => q.mean)}h${p.length > 1 ? 0.1 : 4}`).join('')} />${limit(warning, 'warn', 'warning')}${limit(critical, 'bad', 'critical')}`;
   }, [points, width, begin, end, zone, warning, critical]);
 
   const near = moment === null ? -1 : points.reduce((best, p, i) => (Math.abs(p.at - moment) < Math.abs(points[best].at - moment) ? i : best), 0);
   const point = points[near];
-  const text = point ? `${full(point.at * 1000, zone).replace(/\.\d+/, '')}: ${amount(point.mean, unit)}${
-    point.min === point.max ? '' : `, from ${amount(point.min, unit)} to ${amount(point.max, unit)}`}` : '';
+  const text = point ? `${full(point.at * 1000, zone).replace(/\.\d+/, '')}: ${mean(point.mean, unit)}${
+    point.min === point.max || unit === 'bool' ? '' : ` (min ${amount(point.min, unit)}, max ${amount(point.max, unit)})`}` : '';
   const tell = (time) => moments.forEach((f) => f(time));
   const timeAt = (event) => Math.min(end, Math.max(begin, begin + (event.clientX - place.current.getBoundingClientRect().left - left) / wide * (end - begin)));
   const down = (event) => {
@@ -122,8 +132,8 @@ function Chart({data, range, reading, zoom, label}) {
     event.preventDefault();
     tell(points[Math.max(0, Math.min(points.length - 1, (point ? near : points.length) + step))].at);
   };
-  return html`<div class="place" ref=${place} tabindex="0" role="slider" aria-label="Moment in the history of ${label}" aria-valuemin="0"
-      aria-valuemax=${points.length - 1} aria-valuenow=${Math.max(0, near)} aria-valuetext=${text || 'none chosen'} onKeyDown=${press}
+  return html`<div class="place" ref=${place} tabindex="0" role="slider" aria-label="Time in the history of ${label}" aria-valuemin="0"
+      aria-valuemax=${points.length - 1} aria-valuenow=${Math.max(0, near)} aria-valuetext=${text || 'no time selected'} onKeyDown=${press}
       onPointerDown=${down} onPointerUp=${up} onPointerCancel=${() => setStart(null)} onPointerMove=${(e) => tell(timeAt(e))} onPointerLeave=${() => tell(null)}>
       <svg width=${width} height=${height} aria-hidden="true">${width > 0 && drawn}
         ${start !== null && moment !== null && html`<rect class="spread" x=${x(Math.min(start, moment))} width=${Math.abs(x(moment) - x(start))} y=${above} height=${height - above - below} />`}
@@ -136,8 +146,8 @@ const seconds = (text, now) => {
   return found ? now - found[1] * {h: 3600, d: 86400}[found[2]] : new Date(text).getTime() / 1000;
 };
 
-/** `reading`: the newest one, with its thresholds. `zoom(from, to)`; without it the range in the address changes. */
-export function Series({resource, name, from, to, reading, path, query}) {
+/** `reading`: the newest one, with its thresholds. `detail` follows the title. */
+export function Series({resource, name, from, to, reading, detail, path, query}) {
   const found = useData((signal) => get('metrics/series', {resource, name, from, to}, signal), [resource, name, from, to], {every: to ? 0 : 15000});
   const zoom = (begin, end) => go(link(path, {...Object.fromEntries(query), from: begin, to: end}));
   const x = found.data;
@@ -147,13 +157,11 @@ export function Series({resource, name, from, to, reading, path, query}) {
   const begin = seconds(from, end);
   const young = !to && end - first < (end - begin) / 3; // a node that has read for some minutes only shows them, not hours of nothing
   const unit = x?.unit ?? '';
-  return html`<figure class="chart" aria-label=${`${word(name)} of ${resource}`}><figcaption><strong title=${name}>${word(name)}</strong>
-      ${reading && html`<span><${Value} of=${reading} now="now " /></span>`}
-      ${all.length > 0 && html`<span class="quiet">${amount(Math.min(...all.map((p) => p.min)), unit)} to ${
-        amount(Math.max(...all.map((p) => p.max)), unit)}, mean ${amount(all.reduce((sum, p) => sum + p.mean * p.count, 0) /
-        all.reduce((sum, p) => sum + p.count, 0), unit)}</span>`}
+  return html`<figure class="chart" aria-label=${`${word(name)} of ${resource}`}><figcaption><strong title=${name}>${word(name)}${detail && ` · ${detail}`}</strong>
+      ${reading && html`<span><${Value} of=${reading} /></span>`}
+      ${all.length > 0 && html`<span class="quiet small end">${summary(all, name, unit)}</span>`}
       ${x?.partial && html`<span class="warn">▲ Partial data: ${x.unreachable_nodes.join(', ')} unreachable</span>`}
-      ${x?.full_at && html`<span class="warn">▲ full <${Time} value=${x.full_at} /></span>`}</figcaption>
-    <${Loaded} of=${found}>${x && (all.length === 0 ? html`<p class="quiet">Nothing was read in this time.</p>` :
+      ${x?.full_at && html`<span class="warn">▲ Expected to be full <${Time} value=${x.full_at} /></span>`}</figcaption>
+    <${Loaded} of=${found}>${x && (all.length === 0 ? html`<p class="quiet">No data in this range.</p>` :
       html`<${Chart} data=${x} range=${[young ? Math.min(first, end - 60) : begin, end]} reading=${reading} zoom=${zoom} label=${word(name)} />`)}</${Loaded}></figure>`;
 }

@@ -1,16 +1,20 @@
-// A new task, alone or after an old one. The fields are those of the API's own description, so the form knows all of them.
-import {get, post} from '../core/api.js';
+// The form for a new task, blank or copied from another. Its fields come from the OpenAPI document, so it has all of them.
+import {get, parseJson, post} from '../core/api.js';
+import {PageHeader, Panel} from '../core/layout.js';
 import {useMay} from '../core/me.js';
 import {go, link} from '../core/route.js';
+import {useZone} from '../core/time.js';
 import {Field, html, Loaded, useData, useEffect, useRef, useState} from '../core/ui.js';
+import {readLines as lines, readTime} from './inputs.js';
+import './values.js';
 
 const first = ['name', 'task_type', 'payload', 'priority', 'scheduled_at', 'tags']; // have their own places, above the others
 const hidden = ['id', 'metadata', 'origin'];
 const groups = [
-  ['Who and what for', ['description', 'assigned_to', 'subsystem', 'context']],
-  ['Time and retries', ['deadline', 'timeout', 'retry']],
-  ['What it waits for', ['required_gates', 'on_closed_gate', 'cancel_on_gate_close', 'depends_on', 'on_dependency_failure']],
-  ['Undo', ['snapshot', 'keep_snapshot']],
+  ['Metadata', ['description', 'assigned_to', 'subsystem', 'context']],
+  ['Timing and retries', ['deadline', 'timeout', 'retry']],
+  ['Gates and dependencies', ['required_gates', 'on_closed_gate', 'cancel_on_gate_close', 'depends_on', 'on_dependency_failure']],
+  ['Rollback', ['snapshot', 'keep_snapshot']],
 ];
 
 /** What a field takes, without the ways to leave it out. */
@@ -27,11 +31,13 @@ function kindOf(schema, all) {
   return {...x, description: description || x.description, preset: preset ?? x.default, type: mixed ? 'duration' : type};
 }
 
-// Instead of what the API says, where that is about requests.
-const hints = {priority: '', scheduled_at: 'Not before then: 2030-06-01 12:00, or +5m', tags: 'For filters', deadline: 'Fails when it has not ended by then: a time, or +1h'};
+const times = ['scheduled_at', 'deadline'];
+
+// They replace descriptions that are about requests.
+const hints = (zone) => ({priority: '', tags: '', scheduled_at: `Such as 2030-06-01 12:00 (${zone}) or +5m`,
+  deadline: `The task fails if unfinished by then: 2030-06-01 12:00 (${zone}) or +1h`});
 
 const words = (name) => name[0].toUpperCase() + name.slice(1).replace(/_/g, ' ');
-const lines = (text) => text.split('\n').map((x) => x.trim()).filter(Boolean);
 
 /** A value as the text of its field. */
 function shown(value, {type}) {
@@ -41,23 +47,28 @@ function shown(value, {type}) {
   return String(value);
 }
 
-/** What was written into a field, as the API takes it; undefined: nothing. */
-function read(schema, all, form, name) {
+/** A field's value for the API; undefined if it is empty. An unedited field keeps `initial`, which its text may not represent exactly. */
+function read(schema, all, form, name, initial) {
   const kind = kindOf(schema, all);
   if (kind.properties) {
-    const found = Object.entries(kind.properties).map(([x, y]) => [x, read(y, all, form, `${name}.${x}`)]).filter(([, x]) => x !== undefined);
+    const found = Object.entries(kind.properties).map(([x, y]) => [x, read(y, all, form, `${name}.${x}`, initial?.[x])]).filter(([, x]) => x !== undefined);
     return found.length ? Object.fromEntries(found) : undefined;
   }
   const text = form.get(name)?.trim();
   if (!text) return undefined;
+  if (times.includes(name)) return readTime(text, name);
+  const unedited = form.get(name).replace(/[\r\n]/g, '') === shown(initial, kind).replace(/[\r\n]/g, '') &&
+    (kind.type === 'string' || lines(text).length === lines(shown(initial, kind).replaceAll('\r', '\n')).length);
+  if (unedited && (kind.type === 'string' || typeof initial === 'object')) return initial;
   if (kind.type === 'array') return lines(text);
   if (kind.type === 'object') return Object.fromEntries(lines(text).map((x) => [x.split('=')[0].trim(), x.slice(x.indexOf('=') + 1).trim()]));
   if (kind.type === 'boolean') return text === 'true';
-  return ['number', 'integer', 'duration'].includes(kind.type) && !Number.isNaN(Number(text)) ? Number(text) : text;
+  return ['number', 'integer', 'duration'].includes(kind.type) && Number.isFinite(Number(text)) ? Number(text) : text;
 }
 
 function Input({name, schema, all, value, errors}) {
   const kind = kindOf(schema, all);
+  const zone = useZone();
   const title = words(name.split('.').pop());
   if (kind.properties)
     return html`<fieldset><legend>${title}</legend><small class="quiet">${kind.description}</small><div class="pair">${Object.entries(kind.properties).map(([x, y]) => html`
@@ -68,9 +79,9 @@ function Input({name, schema, all, value, errors}) {
   const said = (x) => ({true: 'yes', false: 'no'}[x] || x || '–');
   const input = choices ? html`<select name=${name}><option value="">${said(preset)}</option>${choices.filter((x) => x !== preset).map((x) => html`
       <option value=${x} defaultSelected=${x === text}>${said(x)}</option>`)}</select>` :
-    kind.type === 'array' || kind.type === 'object' ? html`<textarea name=${name} rows="1" placeholder=${kind.type === 'array' ? 'one a line' : 'name=value, one a line'} defaultValue=${text} />` :
+    kind.type === 'array' || kind.type === 'object' ? html`<textarea name=${name} rows="1" placeholder=${kind.type === 'array' ? 'One per line' : 'name=value, one per line'} defaultValue=${text} />` :
     html`<input name=${name} defaultValue=${text} placeholder=${preset} autocomplete="off" />`;
-  const hint = hints[name] ?? kind.description?.split('. ')[0].replace(/`|\.$/g, '');
+  const hint = hints(zone)[name] ?? kind.description?.split('. ')[0].replace(/`|\.$/g, '');
   return html`<${Field} name=${title} hint=${hint} error=${errors[name]}>${input}</${Field}>`;
 }
 
@@ -95,28 +106,26 @@ function Form({api, config, types, old, query}) {
   useEffect(() => begin.current.focus(), []);
   let parsed;
   try {
-    parsed = JSON.parse(payload || '{}');
+    parsed = parseJson(payload || '{}');
   } catch {
-    // told when it is sent
+    // reported on submit
   }
   const submit = async (event) => {
     event.preventDefault();
     const form = event.target;
     const data = new FormData(form);
     const task = {};
-    for (const [name, schema] of Object.entries(properties)) {
-      const value = name === 'payload' || hidden.includes(name) ? undefined : read(schema, all, data, name);
-      if (value !== undefined) task[name] = value;
-    }
     try {
-      task.payload = JSON.parse(payload || '{}');
+      task.payload = parseJson(payload || '{}');
     } catch (error) {
-      setErrors({payload: `This is not JSON: ${error.message}`});
+      setErrors({payload: `Invalid JSON: ${error.message}`});
       return;
     }
     if (old) task.origin = {kind: 'task', id: old.id};
     setBusy(true);
     try {
+      for (const [name, schema] of Object.entries(properties))
+        if (name !== 'payload' && !hidden.includes(name)) task[name] = read(schema, all, data, name, start[name]);
       go(link(['tasks', (await post('tasks', task)).id]));
     } catch (error) {
       const told = {};
@@ -139,19 +148,19 @@ function Form({api, config, types, old, query}) {
   const rest = Object.keys(properties).filter((x) => !placed.has(x));
   const commands = Object.entries(config.commands || {});
   const choose = (event) => setPayload(JSON.stringify({...parsed, command: event.target.value}, null, 2));
-  return html`<form class="task-form" onSubmit=${submit}>
+  return html`<form class="editor stack" onSubmit=${submit}><${Panel} title="Task">
     <${Field} name="Name" error=${errors.name}><input name="name" required maxlength="256" ref=${begin} autocomplete="off" defaultValue=${start.name || ''} /></${Field}>
     <div class="pair"><${Field} name="Type" error=${errors.task_type} hint=${types.get(type)}>
         <select name="task_type" onChange=${(e) => setType(e.target.value)}>${[...new Set([...types.keys(), type])].map((x) => html`<option value=${x} selected=${x === type}>${x}</option>`)}</select></${Field}>
-      ${type === 'user_task' && parsed && html`<${Field} name="Command" hint=${config.commands?.[parsed.command] || (commands.length ? 'Named by the configuration of the node' : 'The configuration of this node names no commands')}>
+      ${type === 'user_task' && parsed && html`<${Field} name="Command" hint=${config.commands?.[parsed.command] || (commands.length ? "From the node's configuration" : "This node's configuration has no named commands")}>
         <select onChange=${choose}><option value="">–</option>${[...new Set([...commands.map(([x]) => x), parsed.command])].filter(Boolean).map((x) => html`<option value=${x} selected=${x === parsed.command}>${x}</option>`)}</select></${Field}>`}
     </div>
-    <${Field} name="Payload" hint="JSON for what runs it" error=${errors.payload}><textarea rows="3" spellcheck=${false} value=${payload} onInput=${(e) => setPayload(e.target.value)} /></${Field}>
-    <div class="pair">${['priority', 'scheduled_at', 'tags'].map(one)}</div>
-    ${[...groups, ['Limits and more', rest]].map(([name, fields]) => html`<details open=${old && fields.some((x) => start[x] && shown(start[x], {}) !== String(properties[x].default) && typeof start[x] !== 'object')}>
-      <summary>${name}</summary><div class="pair">${fields.map(one)}</div></details>`)}
+    <${Field} name="Payload" hint="A JSON object for the handler" error=${errors.payload}><textarea rows="3" spellcheck=${false} value=${payload} onInput=${(e) => setPayload(e.target.value)} /></${Field}>
+    <div class="pair">${['priority', 'scheduled_at', 'tags'].map(one)}</div></${Panel}>
+    <${Panel} title="Options">${[...groups, ['Limits and placement', rest]].map(([name, fields]) => html`<details open=${old && fields.some((x) => start[x] && shown(start[x], {}) !== String(properties[x].default) && typeof start[x] !== 'object')}>
+      <summary>${name}</summary><div class="pair">${fields.map(one)}</div></details>`)}</${Panel}>
     ${errors[''] && html`<p class="problem" role="alert">${errors['']}</p>`}
-    <p class="row"><button class="main" disabled=${busy}>Create</button><a href=${old ? link(['tasks', old.id]) : '#/tasks'}>Back</a></p></form>`;
+    <div class="row"><button class="main" disabled=${busy}>Create task</button><a class="button" href=${old ? link(['tasks', old.id]) : '#/tasks'}>Cancel</a></div></form>`;
 }
 
 /** `query`: `from`: the id of a task to begin with; all else are values of fields. */
@@ -161,11 +170,13 @@ export function NewTask({query}) {
   const known = useData(async (signal) => {
     const [api, config, {pools, types_without_handler: others}, old] = await Promise.all([
       get('openapi.json', {}, signal), get('config', {}, signal), get('pools', {}, signal), from && get(`tasks/${from}`, {}, signal)]);
-    const types = new Map([...pools.map((x) => [x.task_type, x.description]), ...others.map((x) => [x, 'No worker serves it now: it will wait for one.'])]);
+    const types = new Map([...pools.map((x) => [x.task_type, x.description]), ...others.map((x) => [x, 'No worker is connected for this type, so the task will wait.'])]);
     const rest = new URLSearchParams(query);
     rest.delete('from');
     return {api, config, old, types, query: rest};
   }, [from]);
-  return html`<h1>${from ? 'Run again with changes' : 'New task'}</h1>${!may ? html`<p>Your access key may not create tasks.</p>` : html`<${Loaded} of=${known}>${known.data && html`
-    ${from && html`<p class="quiet">A new task; <a href=${link(['tasks', from])}>${known.data.old.name}</a> stays as it is.</p>`}<${Form} ...${known.data} />`}</${Loaded}>`}`;
+  return html`<${PageHeader} title=${from ? 'Edit and run again' : 'New task'} parent=${{href: '#/tasks', title: 'Tasks'}}
+    meta=${known.data?.old && html`Creates a new task. <a href=${link(['tasks', from])}>${known.data.old.name}</a> is not changed.`} />
+    ${!may ? html`<p>Your access key may not create tasks.</p>` : html`<${Loaded} of=${known}>${known.data && html`
+    <${Form} ...${known.data} />`}</${Loaded}>`}`;
 }

@@ -1,37 +1,53 @@
-// How readings, their names and what is looked after are written for people.
+// Readings, metric names and statuses as text. Also loads the stylesheet of the views that show them.
+import {Meter} from '../core/charts.js';
+import {loadStyle} from '../core/layout.js';
+import {toneOf} from '../core/status.js';
 import {html, Status, useMemo, useRef, useState} from '../core/ui.js';
 import {length} from '../core/time.js';
 
-document.head.append(Object.assign(document.createElement('link'), {rel: 'stylesheet', href: new URL('health.css', import.meta.url)}));
+await loadStyle(new URL('health.css', import.meta.url));
 
-/** `12 %`, `42.2 GB`, `yes`; seconds as lengths. */
+/** `12%`, `42.2 GB`, `yes`; seconds as durations. */
 export function amount(value, unit = '') {
   if (value === null || value === undefined) return '–';
   if (Array.isArray(value)) return value.map((x) => amount(x, unit)).join(', ');
   if (typeof value === 'boolean' || unit === 'bool') return value ? 'yes' : 'no';
-  if (typeof value !== 'number') return String(value);
+  if (typeof value !== 'number') return value.rawJSON ?? String(value);
   if (unit === 's') return value ? length(value) : '0 s';
   if (unit === 'MB' && value >= 1024) return amount(value / 1024, 'GB');
   const size = Math.abs(value);
   const text = value.toLocaleString('en', {maximumFractionDigits: size >= 100 ? 0 : size >= 10 ? 1 : 2});
-  return `${text} ${{C: '°C', deg: '°'}[unit] ?? unit}`.trim();
+  return unit === '%' ? `${text}%` : `${text} ${{C: '°C', deg: '°'}[unit] ?? unit}`.trim();
 }
 
-/** `cpu_percent` as `cpu`: the unit stands with the value. */
-export const word = (name) => name.replace(/_(percent|mb|ms|s)$/, '').replaceAll('_', ' ');
+/** `cpu_percent` as `CPU`, because the unit is shown with the value. */
+export const word = (name) => name.replace(/_(percent|mb|ms|s)$/, '').replaceAll('_', ' ').replace(/\b(cpu|io|rpm|wal|obd|egr)\b/g, (x) => x.toUpperCase())
+  .replace(/^./, (x) => x.toUpperCase());
 
-/** A reading with how it is, where something judges it. */
+/** A reading, with its status if it has thresholds or is not healthy. */
 export function Value({of: {value, unit, status, warning, critical}, now = ''}) {
   const text = `${now}${amount(value, unit)}`;
-  return status === 'healthy' && warning === null && critical === null ? text : html`<${Status} value=${status} word=${text} />`;
+  return status === 'healthy' && warning === null && critical === null ? text : html`<${Status} plain value=${status} word=${text} />`;
 }
 
-const order = ['critical', 'unhealthy', 'degraded', 'no_data', 'healthy'];
-const rank = (x) => order.indexOf(x.status ?? x.severity);
+/** A reading in percent as a bar. */
+export const ReadingMeter = ({of: x, label}) => html`<${Meter} value=${x.value ?? 0} tone=${x.status === 'healthy' ? 'busy' : toneOf(x.status)}
+  label=${`${label} ${amount(x.value, '%')}${x.status === 'healthy' ? '' : `, ${x.status.replace('_', ' ')}`}`} />`;
 
-/** The worst first; what is equally bad by `name(x)`. */
+const order = ['critical', 'unhealthy', 'no_data', 'degraded', 'healthy', 'paused']; // as on the node
+
+/** Of anything with a status or severity: 0 is the worst. */
+export const rank = (x) => order.indexOf(x.status ?? x.severity);
+
+/** The worst first, then by `name(x)`. */
 export const worstFirst = (all, name) => [...all].sort((a, b) => rank(a) - rank(b) || name(a).localeCompare(name(b)));
-export const worst = (all) => order[Math.min(order.length - 1, ...all.map(rank))];
+export const worst = (all) => (all.length ? order[Math.min(...all.map(rank))] : 'no_data');
+
+/** Whether a resource is the vehicle `name` or one of its trouble codes. The vehicle's own resource is healthy despite a code. */
+export const isOfVehicle = (name) => (x) => x.resource_type === 'vehicle' && (x.resource_id === name || x.resource_id.startsWith(`${name}/`));
+
+/** The resources of these monitors. Those of a paused monitor have the status `paused`, because their last one is stale. */
+export const resourcesOf = (monitors) => monitors.flatMap((x) => (x.paused ? x.resources.map((y) => ({...y, status: 'paused'})) : x.resources));
 
 /**
  * Rows stay where they are while a pointer or the keyboard is among them: new ones go to the end, and of those that are gone

@@ -1,46 +1,49 @@
-// Vehicles as a mechanic wants them: codes and what they mean, readiness, values as they change.
+// Vehicles: trouble codes, readiness monitors, sensor values and live data.
 import {get, post} from '../core/api.js';
+import {Sparkline} from '../core/charts.js';
+import {Empty, Notice, PageHeader, Panel} from '../core/layout.js';
 import {useMay} from '../core/me.js';
 import {link} from '../core/route.js';
 import {Action, html, Loaded, say, Status, Table, Time, useData, useEffect, useRef, useState} from '../core/ui.js';
 import {Approve, useReason} from './gates.js';
-import {amount, Value, word} from './values.js';
+import {amount, isOfVehicle, resourcesOf, Value, word, worst} from './values.js';
 
 const at = (name) => `vehicles/${encodeURIComponent(name)}`;
 const ofVehicles = (x) => x.task?.task_type === 'obd2_diagnostic' && !['task_log', 'task_progress'].includes(x.kind);
 
-function Lamp({on}) {
-  if (on === undefined) return null;
-  return on ? html`<span class="bad"><span aria-hidden="true">◉</span> engine lamp on</span>` : html`<span class="good"><span aria-hidden="true">○</span> engine lamp off</span>`;
-}
+const Lamp = ({on}) => on !== undefined && html`<${Status} value=${on ? 'error' : 'healthy'} word=${`Check engine light ${on ? 'on' : 'off'}`} />`;
 
-// Reads the vehicle, and says what came of it.
+const Health = ({resources}) => (resources.length ? html`<${Status} value=${worst(resources)} />` : html`<${Status} value="no_data" word="not monitored" />`);
+const useResources = () => useData(async (signal) => resourcesOf((await get('monitors', {}, signal)).monitors), [],
+  {every: 15000, wants: (x) => x.kind.startsWith('alert_')}).data;
+
+// Reads the vehicle, and announces the outcome.
 async function read(name, reload) {
   const {id} = await post(`${at(name)}/diagnose`);
   const task = await get(`tasks/${id}`, {wait: 30});
   reload();
-  if (!task.finished_at) say(`${name} is still read, or waits for another task: it is in the list below`);
-  else if (task.status === 'completed') say(task.result?.problem || `${name} was read`, Boolean(task.result?.problem));
+  if (!task.finished_at) say(`Still reading ${name}, or waiting for another task`);
+  else if (task.status === 'completed') say(task.result?.problem || `Read ${name}`, Boolean(task.result?.problem));
   else throw new Error(task.error_message || `The task is ${task.status}`);
 }
 
 function List() {
   const found = useData((signal) => get('vehicles', {}, signal), [], {wants: ofVehicles, every: 60000});
+  const resources = useResources();
   const may = useMay('operator');
   const all = found.data?.vehicles ?? [];
-  return html`<h1>Vehicles</h1><${Loaded} of=${found}>
-    ${all.length === 0 && html`<p>No node has one in its configuration. This gives a node a vehicle, and its adapter:</p><pre>vehicles {
-  van { adapter = "bluetooth:00:1D:A5:68:98:8B" }
-}</pre>`}
-    <div class="cards">${all.map((x) => html`<section class="card" key=${x.name}><h2><a href=${link(['vehicles', x.name])}>${x.name}</a></h2>
+  return html`<${PageHeader} title="Vehicles" /><${Loaded} of=${found}>
+    ${all.length === 0 && html`<${Empty} title="No vehicles yet"><p>Add a vehicle and its OBD2 adapter to a node's configuration file:</p>
+      <p><code>vehicles { van { adapter = "bluetooth:00:1D:A5:68:98:8B" } }</code></p></${Empty}>`}
+    <div class="cards">${all.map((x) => html`<section class="card" key=${x.name}><h2 class="row"><a href=${link(['vehicles', x.name])}>${x.name}</a>
+        ${resources && html`<${Health} resources=${resources.filter(isOfVehicle(x.name))} />`}</h2>
       ${x.description && html`<p>${x.description}</p>`}
-      ${!x.present && html`<p class="problem"><span aria-hidden="true">✕</span> its node ${x.node} is away</p>`}
+      ${!x.present && html`<p class="problem">Its node ${x.node} is unreachable.</p>`}
       ${x.problem && html`<p class="problem">${x.problem}</p>`}
-      ${x.timestamp ? html`<p class="row"><${Lamp} on=${x.malfunction_lamp} /> ${x.battery_voltage !== undefined && html`<span>battery ${amount(x.battery_voltage, 'V')}</span>`}</p>
-        ${x.diagnostic_codes?.length > 0 ? html`<ul>${x.diagnostic_codes.map((y) => html`<li><strong>${y.code}</strong> ${y.description}</li>`)}</ul>` :
-          x.diagnostic_codes && html`<p><${Status} value="healthy" word="no stored codes" /></p>`}
-        <p class="quiet">read <${Time} value=${x.timestamp} /></p>` : html`<p class="quiet">It has not answered yet.</p>`}
-      <p class="quiet">${x.adapter ?? 'adapter'} at ${x.node}</p>
+      ${x.timestamp ? html`<p class="row"><${Lamp} on=${x.malfunction_lamp} /> ${x.battery_voltage !== undefined && html`<span>Battery ${amount(x.battery_voltage, 'V')}</span>`}</p>
+        ${x.diagnostic_codes?.length > 0 ? html`<dl class="facts">${x.diagnostic_codes.map((y) => html`<dt class="mono">${y.code}</dt><dd>${y.description}</dd>`)}</dl>`
+          : x.diagnostic_codes && html`<p>No stored trouble codes${x.problem && ' at the last successful read'}</p>`}` : html`<p class="quiet">No response yet.</p>`}
+      <p class="quiet small">${x.timestamp && html`Read <${Time} value=${x.timestamp} /> · `}${x.adapter ?? 'Adapter'} on ${x.node}</p>
       ${may && x.present && html`<${Action} act=${() => read(x.name, found.reload)}>Read now</${Action}>`}</section>`)}</div></${Loaded}>`;
 }
 
@@ -61,21 +64,13 @@ function Work({title, rows, done}) {
     await post(`tasks/${x.id}/cancel`);
     done();
   };
-  return rows.length > 0 && html`<h2>${title}</h2><${Table} label=${title} rows=${rows} open=${(x) => link(['tasks', x.id])} columns=${[
+  return rows.length > 0 && html`<${Panel} title=${title} flush><${Table} label=${title} rows=${rows} open=${(x) => link(['tasks', x.id])} columns=${[
     {name: 'Task', of: (x) => x.name},
-    {name: 'Status', of: (x) => html`<${Status} value=${x.status} />${x.waits_for?.startsWith('gate:') && ' waits for its approval'}${x.error_message && html`<div class="problem">${x.error_message}</div>`}`},
-    {name: 'Made', of: (x) => html`<${Time} value=${x.created_at} />`},
-    {name: 'Do', of: (x) => may && unfinished.includes(x.status) && html`<span class="row">
+    {name: 'Status', class: 'bare', of: (x) => html`<${Status} value=${x.status} />${x.waits_for?.startsWith('gate:') && ' awaiting approval'}${x.error_message && html`<div class="problem">${x.error_message}</div>`}`},
+    {name: 'Created', class: 'tight', of: (x) => html`<${Time} value=${x.created_at} />`},
+    {name: 'Actions', class: 'actions', of: (x) => may && unfinished.includes(x.status) && html`<span class="row">
       ${x.required_gates.includes('clear-codes') && x.waits_for === 'gate:clear-codes' && html`<${Approve} id=${x.id} task=${x.name} gate="clear-codes" done=${done} class="main" />`}
-      <${Action} act=${stop(x)}>Cancel</${Action}></span>`}]} />`;
-}
-
-function Line({values}) {
-  const low = Math.min(...values);
-  const high = Math.max(...values);
-  const place = (x, i) => `${(100 * i) / Math.max(1, values.length - 1)},${high === low ? 10 : 19 - (18 * (x - low)) / (high - low)}`;
-  return html`<svg viewBox="0 0 100 20" width="160" height="32" preserveAspectRatio="none" aria-hidden="true"><polyline points=${values.map(place).join(' ')}
-    fill="none" stroke="currentColor" vector-effect="non-scaling-stroke" /></svg>`;
+      <${Action} act=${stop(x)}>Cancel</${Action}></span>`}]} /></${Panel}>`;
 }
 
 // One task reads the values again and again; it is cancelled when one leaves, and ends by itself.
@@ -128,16 +123,17 @@ function Live({name, known}) {
   }, [task]);
   const flip = (x) => choose(chosen.includes(x) ? chosen.filter((y) => y !== x) : [...chosen, x]);
   const rows = Object.entries(all).map(([id, x]) => ({id, ...x}));
-  return html`<h2>Live</h2><p class="row">${task ? html`<button onClick=${end}>Stop</button><span class="busy"><span aria-hidden="true">▶</span> ${
-      rows.length ? 'reads every second' : 'begins; it waits while another task reads the vehicle'}</span>` : html`<${Action} act=${start}>Show live values</${Action}>`}</p>
-    ${!task && known.length > 0 && html`<details><summary>Which values${chosen.length ? `: ${chosen.length} chosen` : ''}</summary><p class="chips">${known.map((x) => html`
+  const numeric = (show) => (x) => typeof x.values[0] === 'number' && show(x);
+  return html`<${Panel} title="Live data" actions=${task ? html`<${Status} value="running" word=${rows.length ? 'reading every second' : 'waiting for the adapter'} />
+      <button onClick=${end}>Stop</button>` : html`<${Action} act=${start}>Start live data</${Action}>`}>
+    ${!task && known.length > 0 && html`<details><summary>Select values${chosen.length ? ` (${chosen.length} selected)` : ''}</summary><p class="chips">${known.map((x) => html`
       <button class="chip" aria-pressed=${chosen.includes(x)} onClick=${() => flip(x)}>${word(x)}</button>`)}</p></details>`}
     ${rows.length > 0 && html`<${Table} label="Live values" rows=${rows} columns=${[
       {name: 'Value', of: (x) => word(x.id)},
-      {name: 'Now', class: 'number', of: (x) => amount(x.values.at(-1), x.unit)},
-      {name: 'Least', class: 'number', of: (x) => typeof x.values[0] === 'number' && amount(Math.min(...x.values), x.unit)},
-      {name: 'Greatest', class: 'number', of: (x) => typeof x.values[0] === 'number' && amount(Math.max(...x.values), x.unit)},
-      {name: 'Course', of: (x) => typeof x.values[0] === 'number' && html`<${Line} values=${x.values} />`}]} />`}`;
+      {name: 'Current', class: 'number', of: (x) => amount(x.values.at(-1), x.unit)},
+      {name: 'Min', class: 'number', of: numeric((x) => amount(Math.min(...x.values), x.unit))},
+      {name: 'Max', class: 'number', of: numeric((x) => amount(Math.max(...x.values), x.unit))},
+      {name: 'Trend', class: 'bare', of: numeric((x) => html`<${Sparkline} values=${x.values} label=${`Trend of ${word(x.id)}`} />`)}]} />`}</${Panel}>`;
 }
 
 // Each code once, with all lists that it stands in.
@@ -152,10 +148,11 @@ function codes(report) {
   return [...all.values()];
 }
 
-function Values({label, live, units = {}, watched = {}, name}) {
-  return html`<dl class="values" aria-label=${label}>${Object.entries(live ?? {}).map(([id, value]) => html`<div key=${id}>
+function Values({live, units = {}, watched = {}, name}) {
+  return html`<dl class="values">${Object.entries(live ?? {}).map(([id, value]) => html`<div key=${id}>
     <dt>${watched[id] ? html`<a href=${link(['health', 'metrics'], {of: `vehicle/${name}`, name: id})}>${word(id)}</a>` : word(id)}</dt>
-    <dd>${amount(value, units[id])}${watched[id] && html`, <${Value} of=${watched[id]} now="now " />`}</dd></div>`)}</dl>`;
+    <dd>${amount(value, units[id])}${watched[id] && (watched[id].value !== value || watched[id].status !== 'healthy') &&
+      html`, <${Value} of=${watched[id]} now="now " />`}</dd></div>`)}</dl>`;
 }
 
 function Report({x, name, watched}) {
@@ -163,23 +160,23 @@ function Report({x, name, watched}) {
   const found = codes(x);
   const ready = Object.entries(x.readiness ?? {});
   const open = ready.filter(([, done]) => !done).length;
-  return html`${x.problem && html`<p class="problem" role="status">${x.problem}</p>`}
-    ${(x.notes ?? []).map((y) => html`<p class="warn"><span aria-hidden="true">▲</span> ${y}</p>`)}
-    <h2>Codes</h2><${Table} label="Codes" rows=${found} none=${x.diagnostic_codes ? 'There are none.' : 'They were not read.'} columns=${[
-      {name: 'Code', of: (y) => html`<strong>${y.code}</strong>`},
-      {name: 'What it says', of: (y) => y.description ?? 'of the maker: its handbook has it'},
-      {name: 'Kind', of: (y) => html`<span class=${y.kinds.includes('stored') ? 'bad' : 'warn'}><span aria-hidden="true">${y.kinds.includes('stored') ? '✕' : '▲'}</span> ${y.kinds.join(', ')}</span>`},
-      {name: 'Control unit', of: (y) => names[y.unit] ?? y.unit}]} />
-    ${found.length > 0 && html`<p class="quiet">A code says what a control unit noticed, not always the part that is broken. Permanent codes go by themselves once the vehicle found the part well.</p>`}
-    ${(x.freeze_frames ?? []).map((y) => html`<details key=${`${y.unit} ${y.frame}`}><summary>How the vehicle was when ${y.code ?? 'a code'} was stored</summary>
-      <${Values} label=${`Values at ${y.code}`} live=${y.live_data} units=${x.units} /></details>`)}
-    ${ready.length > 0 && html`<h2>Ready for an inspection</h2><p>${open ? html`<${Status} value="degraded" word=${`${open} of ${ready.length} parts are not tested yet`} />: drive some days, in town and on a motorway` :
-        html`<${Status} value="healthy" word="all parts are tested" />`}</p>
-      <p class="chips">${ready.map(([part, done]) => html`<span class="chip"><${Status} value=${done ? 'completed' : 'pending'} word=${`${word(part)}${done ? '' : ': not tested'}`} /></span>`)}</p>`}
-    <h2>Values</h2><${Values} label="Values" live=${x.live_data} units=${x.units} watched=${watched} name=${name} />
-    ${x.control_units && html`<details><summary>Control units</summary><${Table} label="Control units" rows=${x.control_units.map((y) => ({...y, id: y.unit}))} columns=${[
+  return html`${x.problem && html`<${Notice} tone="bad" role="status"><p>${x.problem}</p></${Notice}>`}
+    ${x.notes?.length > 0 && html`<${Notice}>${x.notes.map((y) => html`<p>${y}</p>`)}</${Notice}>`}
+    <${Panel} title="Trouble codes" flush><${Table} label="Trouble codes" rows=${found} none=${x.diagnostic_codes ? 'No trouble codes.' : 'The codes were not read.'} columns=${[
+      {name: 'Code', class: 'tight', of: (y) => html`<strong>${y.code}</strong>`},
+      {name: 'Description', class: 'wide bare', of: (y) => y.description ?? 'Manufacturer-specific; see the service manual'},
+      {name: 'Kind', class: 'bare', of: (y) => html`<${Status} value=${y.kinds.includes('stored') ? 'error' : 'warning'} word=${y.kinds.join(', ')} />`},
+      {name: 'ECU', of: (y) => names[y.unit] ?? y.unit}]} />
+    ${found.length > 0 && html`<p class="quiet small">A code names a symptom, not always the faulty part. Permanent codes clear once the vehicle's own test passes.</p>`}</${Panel}>
+    ${(x.freeze_frames ?? []).map((y) => html`<${Panel} key=${`${y.unit} ${y.frame}`} title=${`Freeze frame${y.code ? ` for ${y.code}` : ''}`}>
+      <${Values} live=${y.live_data} units=${x.units} /></${Panel}>`)}
+    ${ready.length > 0 && html`<${Panel} title="Readiness monitors"><p>${open ? `Incomplete: ${open} of ${ready.length}. A few days of city and highway driving usually complete them.`
+      : `All ${ready.length} are complete.`}</p>
+      <p class="chips">${ready.map(([part, done]) => html`<${Status} value=${done ? 'completed' : 'waiting'} word=${`${word(part)}${done ? '' : ': incomplete'}`} />`)}</p></${Panel}>`}
+    <${Panel} title="Sensor values"><${Values} live=${x.live_data} units=${x.units} watched=${watched} name=${name} /></${Panel}>
+    ${x.control_units && html`<${Panel} title="ECUs" flush><${Table} label="ECUs" rows=${x.control_units.map((y) => ({...y, id: y.unit}))} columns=${[
       {name: 'Address', of: (y) => y.unit}, {name: 'Name', of: (y) => y.name ?? '–'},
-      {name: 'Calibration', of: (y) => (y.calibration_ids ?? []).map((z, i) => `${z} ${y.calibration_numbers?.[i] ?? ''}`).join(', ')}]} /></details>`}`;
+      {name: 'Calibration', of: (y) => (y.calibration_ids ?? []).map((z, i) => `${z} ${y.calibration_numbers?.[i] ?? ''}`).join(', ')}]} /></${Panel}>`}`;
 }
 
 function Vehicle({name}) {
@@ -198,29 +195,34 @@ function Vehicle({name}) {
   const report = x?.report;
   const seen = x?.watched.find((y) => y.resource_id === name);
   const watched = Object.fromEntries((seen?.readings ?? []).map((y) => [y.name, y]));
-  const clear = () => ask({title: `Clear the codes of ${name}`, yes: 'Ask for it', act: async (body) => {
-    await post(`${at(name)}/clear`, body);
-    say('The vehicle is read first; then it waits for an approval, below');
-    again();
-  }});
-  return html`<p><a href=${link(['vehicles'])}>All vehicles</a></p><h1>${name}</h1><${Loaded} of=${found}>${x && html`
-    ${x.description && html`<p>${x.description}</p>`}
-    ${!x.present && html`<p class="problem"><span aria-hidden="true">✕</span> Its node ${x.node} is away.</p>`}
-    ${x.problem && last?.status !== 'failed' && html`<p class="problem" role="status">${x.problem}</p>`}
-    ${may && html`<p class="row"><${Action} class="main" act=${() => read(name, again)}>Read now</${Action}>
-      ${report?.diagnostic_codes?.length + report?.pending_codes?.length > 0 && html`<button onClick=${clear}>Clear codes…</button>
-        <span class="quiet">Freeze frames and readiness go, too. The engine has to stand still.</span>`}</p>`}
-    <dl class="facts">${report && html`<dt>Read</dt><dd><${Time} value=${report.timestamp} />${x.task && html` <a href=${link(['tasks', x.task])}>its task</a>`}</dd>
-        <dt>Lamp</dt><dd><${Lamp} on=${report.malfunction_lamp} /></dd><dt>Battery</dt><dd>${amount(watched.battery_voltage?.value ?? report.battery_voltage, 'V')}</dd>
-        <dt>VIN</dt><dd>${report.vin ?? '–'}</dd><dt>Speaks</dt><dd>${report.protocol ?? '–'}</dd>`}
-      <dt>Adapter</dt><dd>${[x.adapter, report?.adapter].filter(Boolean).join(', ')} at ${x.node}</dd>
-      ${seen && html`<dt>Watched</dt><dd><${Status} value=${seen.status} /> ${seen.problem} by <a href=${link(['health', 'monitors', seen.monitor])}>${seen.monitor}</a></dd>`}</dl>
-    ${last?.status === 'failed' && html`<p class="problem" role="status"><a href=${link(['tasks', last.id])}>${last.name}</a> failed: ${last.error_message}</p>`}
-    <${Work} title="In hand" rows=${tasks.filter(open)} done=${again} />
-    ${!report && !x.problem && html`<p>It has not answered yet. The ignition has to be on; a hybrid or electric vehicle has to be READY.</p>`}
+  const resources = useResources()?.filter(isOfVehicle(name));
+  const monitor = resources?.[0]?.monitor;
+  const clear = () => ask({title: `Clear the trouble codes of ${name}`, yes: 'Request approval',
+    detail: 'This also erases freeze frames and readiness monitors. The engine must be off.', act: async (body) => {
+      await post(`${at(name)}/clear`, body);
+      say('The vehicle is read first. Then approve the task on this page.');
+      again();
+    }});
+  const problem = (text) => html`<${Notice} tone="bad" role="status"><p>${text}</p></${Notice}>`;
+  return html`<${PageHeader} title=${name} parent=${{href: link(['vehicles']), title: 'Vehicles'}} meta=${x?.description}
+      badge=${html`${resources && html`<${Health} resources=${resources} />`}<${Lamp} on=${report?.malfunction_lamp} />`}>
+    ${may && x && html`<${Action} class="main" act=${() => read(name, again)}>Read now</${Action}>
+      ${(report?.diagnostic_codes?.length > 0 || report?.pending_codes?.length > 0) && html`<button class="danger" onClick=${clear}>Clear codes…</button>`}`}</${PageHeader}>
+    <${Loaded} of=${found}>${x && html`<div class="split"><div class="stack">
+    ${!x.present && problem(`Its node ${x.node} is unreachable.`)}
+    ${last?.status === 'failed' ? problem(html`<a href=${link(['tasks', last.id])}>${last.name}</a> failed: ${last.error_message}`) : x.problem && problem(x.problem)}
+    <${Work} title="In progress" rows=${tasks.filter(open)} done=${again} />
+    ${!report && !x.problem && html`<${Empty} title="No response yet">The ignition must be on. A hybrid or electric vehicle must be in READY mode.</${Empty}>`}
     ${report && html`<${Report} x=${report} name=${name} watched=${watched} />`}
     ${may && html`<${Live} name=${name} known=${Object.entries(report?.live_data ?? {}).filter(([, y]) => typeof y === 'number').map(([y]) => y)} />`}
-    <${Work} title="Done before" rows=${tasks.filter((y) => !open(y)).slice(0, 10)} />`}</${Loaded}>`;
+    <${Work} title="History" rows=${tasks.filter((y) => !open(y)).slice(0, 10)} /></div>
+    <${Panel} title="Details"><dl class="facts">${report && html`<dt>Last read</dt><dd><${Time} value=${report.timestamp} />${
+        x.task && html` <a href=${link(['tasks', x.task])}>View task</a>`}</dd>
+        <dt>Battery</dt><dd>${amount(watched.battery_voltage?.value ?? report.battery_voltage, 'V')}</dd>
+        <dt>VIN</dt><dd>${report.vin ?? '–'}</dd><dt>Protocol</dt><dd>${report.protocol ?? '–'}</dd>`}
+      <dt>Adapter</dt><dd>${[x.adapter, report?.adapter].filter(Boolean).join(', ')}</dd><dt>Node</dt><dd>${x.node}</dd>
+      ${monitor && html`<dt>Monitor</dt><dd><a href=${link(['health', 'monitors', monitor])}>${monitor}</a> <${Health} resources=${resources} /> ${seen?.problem}</dd>`}</dl></${Panel}>
+    </div>`}</${Loaded}>`;
 }
 
 export default function Vehicles({path}) {

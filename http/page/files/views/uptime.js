@@ -1,0 +1,98 @@
+// @ts-check
+// A monitor's heartbeat bar, and the sparkline of its main metric, from the metric history.
+import {get} from '../core/api.js';
+import {Sparkline, Strip} from '../core/charts.js';
+import {percent, plural} from '../core/format.js';
+import {useZone} from '../core/time.js';
+import {html, Time, useData} from '../core/ui.js';
+import {exactDuration, wallTime} from './inputs.js';
+import {amount, word, worstFirst} from './values.js';
+
+/**
+ * @typedef {{name: string, value: number | null, unit: string, status: string, warning: number | null, critical: number | null,
+ *   clear: number | null, for: number, bad_when: string}} Reading
+ * @typedef {{resource_type: string, resource_id: string, status: string, readings: Reading[]}} Resource
+ * @typedef {{name: string, interval: number, status: string, resources: Resource[]}} Monitor
+ * @typedef {{time: string, count: number, mean: number}} Point
+ */
+
+/** The periods of a bar: [value in the URL, title, seconds]. Without seconds, each bar is one check interval. */
+export const periods = /** @type {[string, string, number?][]} */ ([['', 'Recent checks'], ['1d', '24 hours', 86400], ['30d', '30 days', 30 * 86400]]);
+
+const sampleSeconds = 10; // the node samples uptime this often
+const mainMetrics = ['latency_ms', 'duration_s', 'cpu_percent', 'used_percent', 'queue_depth', 'battery_voltage'];
+
+/**
+ * Uptime rounded down, so that 100% means no downtime.
+ * @param {number | null | undefined} value
+ */
+export const uptimeText = (value) => (typeof value === 'number' ? `${Math.floor(value * 100 + 1e-6) / 100}%` : '–');
+
+/**
+ * The mean of a metric in each of `slots` equal steps that end now; null where there is no sample.
+ * @param {{resource: string, name: string, monitor: Monitor, period: string, slots: number}} series
+ */
+function useBuckets({resource, name, monitor, period, slots}) {
+  const seconds = periods.find(([value]) => value === period)?.[2];
+  const step = seconds ? seconds / slots : Math.ceil(Math.min(monitor.interval, 7 * 86400) / sampleSeconds) * sampleSeconds;
+  const found = useData(async (signal) => {
+    /** @type {{to: string, points: Point[], partial: boolean}} */
+    const {to, points, partial} = await get('metrics/series', {resource, name, from: `-${step * (slots + 1)}s`, step: `${step}s`}, signal);
+    const stepOf = (/** @type {string} */ time) => Math.floor(Date.parse(time) / 1000 / step);
+    const now = stepOf(to);
+    const last = points.some((x) => stepOf(x.time) === now) ? now : now - 1; // the current step may not have its sample yet
+    const buckets = Array.from({length: slots}, (_, i) => {
+      const inside = points.filter((x) => stepOf(x.time) === last - slots + 1 + i);
+      const samples = inside.reduce((sum, x) => sum + x.count, 0);
+      return {time: (last - slots + 1 + i) * step * 1000, mean: samples ? inside.reduce((sum, x) => sum + x.mean * x.count, 0) / samples : null};
+    });
+    return {buckets, partial};
+  }, [resource, name, step, slots, monitor.status], {every: 30000});
+  return {...found, step};
+}
+
+/**
+ * `ends` labels the bar's first and last time.
+ * @param {{monitor: Monitor, period: string, slots?: number, ends?: boolean}} props
+ */
+export function HeartbeatBar({monitor, period, slots = 24, ends}) {
+  const zone = useZone();
+  const {data, error, step} = useBuckets({resource: `monitor/${monitor.name}`, name: 'uptime', monitor, period, slots});
+  if (error) return html`<span class="quiet small" title=${error.message}>History unavailable</span>`;
+  const buckets = data?.buckets ?? [];
+  const items = buckets.slice(Math.max(0, buckets.findIndex((x) => x.mean !== null))).map(({time, mean}) => ({
+    status: mean === null ? 'no_data' : mean >= 100 ? 'up' : mean > 50 ? 'degraded' : 'down',
+    title: `${wallTime(time, zone)}: ${mean === null ? 'no data' : mean >= 100 ? 'up' : mean > 0 ? `up ${percent(mean)}` : 'down'}`,
+  }));
+  const known = items.filter((x) => x.status !== 'no_data');
+  const label = `${plural(known.length, 'period')} of ${exactDuration(step)} with data, ${known.filter((x) => x.status !== 'up').length} with downtime`;
+  return html`<${Strip} items=${known.length ? items : []} slots=${slots} label=${label} />${data?.partial && html` <span class="tag">partial</span>`}
+    ${ends && data && html`<div class="strip-ends"><${Time} value=${new Date(buckets[0].time).toISOString()} /><span>Each bar: ${exactDuration(step)}</span><span>now</span></div>`}`;
+}
+
+/**
+ * The numeric readings of a resource, the most telling first.
+ * @param {Resource} resource
+ */
+export function mainReadings(resource) {
+  const place = (/** @type {Reading} */ x) => (x.status !== 'healthy' && x.value !== null ? -1 : [...mainMetrics, x.name].indexOf(x.name));
+  return resource.readings.filter((x) => x.unit !== 'bool' && x.name !== 'status_code').sort((a, b) => place(a) - place(b));
+}
+
+/** @param {{monitor: Monitor, resource: Resource, reading: Reading, period: string}} props */
+function ReadingTrend({monitor, resource, reading, period}) {
+  const {data} = useBuckets({resource: `${resource.resource_type}/${resource.resource_id}`, name: reading.name, monitor, period, slots: 24});
+  const values = data?.buckets.map((x) => x.mean) ?? [];
+  return html`<span class="trend"><${Sparkline} values=${values.slice(Math.max(0, values.findIndex((x) => x !== null)))} label=${`Trend of ${word(reading.name)} on ${resource.resource_id}`} />
+    <span>${amount(reading.value, reading.unit)} <span class="quiet small">${word(reading.name)}</span></span></span>`;
+}
+
+/**
+ * The main metric of the monitor's worst resource.
+ * @param {{monitor: Monitor, period: string}} props
+ */
+export function Trend({monitor, period}) {
+  /** @type {Resource | undefined} */
+  const resource = worstFirst(monitor.resources, (/** @type {Resource} */ x) => x.resource_id).find((x) => mainReadings(x).length);
+  return resource && html`<${ReadingTrend} monitor=${monitor} resource=${resource} reading=${mainReadings(resource)[0]} period=${period} />`;
+}

@@ -1,0 +1,135 @@
+// Schedules, monitors, vehicles and nodes show their true state.
+import { deepStrictEqual, match, ok, strictEqual } from "node:assert";
+import { test } from "node:test";
+
+import { until } from "./shop.mjs";
+import { look, open, person, Site } from "./site.mjs";
+
+const site = await Site.start();
+const ann = await person();
+const page = await open(ann, site, "#/plans");
+const visit = (hash) => look(page, site, hash);
+const row = (name) => page.getByRole("row").filter({ has: page.getByRole("link", { name, exact: true }) });
+const badge = (word) => page.locator(".page-header .status").getByText(word, { exact: true }).waitFor();
+
+// A tab in which these API paths have fixed responses.
+async function mocked(responses) {
+  const tab = await ann.newPage();
+  const pathOf = (url) => url.pathname.replace("/api/overwatch/", "");
+  await tab.route((url) => pathOf(url) in responses, (route) => route.fulfill({ json: responses[pathOf(new URL(route.request().url()))] }));
+  return tab;
+}
+
+const reading = (name, value, status = "healthy") => ({ name, value, unit: "%", status, warning: 90, critical: 95, for: 0, bad_when: "high" });
+const resource = (resource_type, resource_id, node, readings, status = readings[0].status) =>
+  ({ monitor: resource_type, resource_type, resource_id, node, status, problem: null, readings, checked_at: new Date().toISOString() });
+
+test("cron expressions are described in words", async () => {
+  const expected = {
+    "* * * * *": "Every minute",
+    "*/15 9-17 * * MON-FRI": "Every 15 minutes, between 09:00 and 17:59 on Monday to Friday",
+    "*/25 * * * *": "At minute 0, 25 and 50, every hour",
+    "5 */6 * * *": "At 00:05, 06:05, 12:05 and 18:05 every day",
+    "5 */2 * * *": "Every 2 hours at minute 5",
+    "0 3 1,15 * 0": "At 03:00 on day 1 and 15 of the month or on Sunday",
+    "0 3 1-31 * 1": "At 03:00 every day",
+    "0 3 */10 * 7": "At 03:00 on day 1, 11, 21 and 31 of the month, only on Sunday",
+    "0 0 L jan-mar ?": "At 00:00 on the last day of the month, in January to March",
+    "0 8 * * 5#2,1L": "At 08:00 on the second Friday of the month and the last Monday of the month",
+    "*/10 * * * * *": "Every 10 seconds",
+    "@weekly": "At 00:00 on Sunday",
+    "@reboot": "Once after the machine boots",
+    "61 * * * *": "",
+    "0 3 * *": "",
+  };
+  const described = await page.evaluate(async (all) => {
+    const { describeCron } = await import("./page/views/cron.js");
+    return Object.fromEntries(all.map((x) => [x, describeCron(x)]));
+  }, Object.keys(expected));
+  deepStrictEqual(described, expected);
+});
+
+test("a schedule whose runs fail is not green, and its interval is exact", async () => {
+  await site.call("PUT", "schedules/import", { interval: "1h30m", task: { name: "import", payload: { command: "import" } } });
+  await site.call("PUT", "schedules/greet", { interval: "1d12h5s", task: { name: "greet", payload: { command: "hello" } } });
+  for (const name of ["import", "import", "greet"]) await site.call("POST", `schedules/${name}/run`);
+  const outcomes = async (query) => (await site.call("GET", `schedules${query}`)).schedules.map((x) => x.history?.map((run) => run.status).join()).join(" ");
+  await until(async () => (await outcomes("?history=5")) === "completed failed,failed");
+  deepStrictEqual([await outcomes("?history=1"), await outcomes("")], ["completed failed", " "]);
+  await visit("#/plans/schedules?state=");
+  await row("import").getByRole("img", { name: "2 recent runs, 2 failed" }).waitFor();
+  match(await row("import").innerText(), /failing\s+Every 1 h 30 min\s/);
+  strictEqual(await row("import").locator(".good").count(), 0);
+  match(await row("greet").innerText(), /active\s+Every 1 d 12 h 5 s\s/);
+  await visit("#/plans/schedules/import");
+  await badge("failing");
+  strictEqual(await page.locator("main .good").count(), 0);
+  await page.getByRole("link", { name: "View output" }).click();
+  await page.getByText("no such column: colour").first().waitFor();
+});
+
+test("a heartbeat shows its exact interval and a ping URL that works", async () => {
+  await site.call("PUT", "monitors/backup", { kind: "heartbeat", interval: "25h" });
+  await until(async () => (await site.call("GET", "monitors/backup")).ping_path);
+  await visit("#/health/monitors/backup");
+  await page.getByText("at least every 1 d 1 h").waitFor();
+  const url = await page.getByText(/^http.*\/ping\/backup\//).innerText();
+  strictEqual((await fetch(`${url}/fail`)).status, 204);
+  await badge(/^(unhealthy|critical)$/);
+  await page.getByRole("button", { name: "Pause" }).click();
+  await badge("paused");
+});
+
+test("a monitor has a heartbeat bar in which gaps are not green, its uptime and a sparkline", async () => {
+  const now = Math.floor(Date.now() / 60_000) * 60_000;
+  const points = [[5, 100], [4, 0], [1, 80], [0, 100]].map(([ago, mean]) => ({ time: new Date(now - ago * 60_000).toISOString(), mean, count: 6 }));
+  const web = { name: "web", kind: "service", target: "", interval: 60, status: "healthy", uptime: { day: 99.999 }, resources: [resource("service", "web", "a", [reading("latency_ms", 3)])] };
+  const tab = await mocked({ monitors: { monitors: [web] }, "metrics/series": { to: new Date(now + 1000).toISOString(), points } });
+  await look(tab, site, "#/health/monitors");
+  const bar = tab.getByRole("img", { name: "4 periods of 1 min with data, 2 with downtime" });
+  await bar.waitFor();
+  deepStrictEqual(await bar.locator("rect:not(.none)").evaluateAll((all) => all.map((x) => x.classList[0])), ["good", "bad", "quiet", "quiet", "warn", "good"]);
+  await tab.getByText("99.99%").waitFor();
+  await tab.getByRole("img", { name: "Trend of Latency on web" }).locator(".line[d*=L]").waitFor({ state: "attached" });
+  await tab.close();
+});
+
+test("a vehicle with a trouble code is not healthy", async () => {
+  const watched = [resource("vehicle", "van", "a", [reading("fuel", 50)]), resource("vehicle", "van/P0301", "a", [], "unhealthy")];
+  const van = { name: "van", node: "a", present: true };
+  const tab = await mocked({ vehicles: { vehicles: [van] }, "vehicles/van": { ...van, report: null, watched }, monitors: { monitors: [{ resources: watched }] } });
+  for (const hash of ["#/vehicles", "#/vehicles/van"]) {
+    await look(tab, site, hash);
+    await tab.getByText("unhealthy", { exact: true }).first().waitFor();
+    strictEqual(await tab.getByText("healthy", { exact: true }).count(), 0);
+  }
+  await tab.close();
+});
+
+test("a fleet of 1,000 nodes can be searched, filtered and sorted", async () => {
+  const cluster = await site.call("GET", "cluster");
+  const [capacity] = (await site.call("GET", "resources")).nodes;
+  const names = Array.from({ length: 1000 }, (_, i) => `edge-${i}`);
+  const disk = (i) => (i === 777 ? reading("used_percent", 89) : i === 900 ? reading("used_percent", 99, "critical") : reading("used_percent", i % 80));
+  const tab = await mocked({
+    cluster: { ...cluster, nodes: names.map((name, i) => ({ ...cluster.nodes[0], name, problem: null, status: i === 900 ? "down" : "up" })) },
+    resources: { nodes: names.map((node, i) => ({ ...capacity, node, labels: { site: i % 100 ? "berlin" : "oslo" } })) },
+    monitors: { monitors: [{ resources: names.flatMap((x, i) => [resource("system", x, x, [reading("cpu_percent", i % 50)]), resource("disk", `${x}:/`, x, [disk(i)])]) }] },
+  });
+  const shown = () => tab.locator("tbody tr td:first-child a").allInnerTexts();
+  await look(tab, site, "#/nodes");
+  await tab.getByRole("link", { name: "Fullest disk 89% edge-777:/" }).waitFor();
+  deepStrictEqual([(await shown()).length, (await shown())[0]], [50, "edge-900"]);
+  ok((await tab.locator("main *").count()) < 3000);
+  await tab.getByRole("button", { name: "Disk" }).click();
+  await until(async () => (await shown())[0] === "edge-777");
+  await tab.getByRole("searchbox").fill("site=oslo");
+  await until(async () => (await shown()).length === 10);
+  await tab.getByRole("link", { name: "Down 1" }).click();
+  await until(async () => (await shown()).join() === "edge-900");
+  await tab.getByRole("link", { name: "edge-900" }).click();
+  await tab.getByText("Down since").waitFor();
+  await tab.close();
+});
+
+test("no script failed", () => strictEqual(ann.problems.join("\n"), ""));
