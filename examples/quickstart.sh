@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # Builds Overwatch, starts a node and runs a tour of its features.
 #
-#   examples/quickstart.sh [--once] [--port N] [--data-dir DIR]
+#   examples/quickstart.sh [--once] [--port N] [--data-dir DIR] [--binary FILE]
 #
 #   --once           stop the node at the end; exit 0 if every task finished as expected, otherwise 1
 #   --port N         port to listen on at 127.0.0.1 (default: 8765)
 #   --data-dir DIR   the node's data directory (default: a new one; an existing one keeps its data)
+#   --binary FILE    run this overwatch binary instead of building one
 #   --help           show this help
 #
 # Installs missing Debian packages (as root, or with sudo) without prompting. Without --once, the node
@@ -23,6 +24,7 @@ readonly excerpt=80
 
 once=no
 port=8765
+binary=
 data_dir=
 new_data_dir=no
 node_pid=
@@ -53,7 +55,7 @@ fail() {
 }
 
 usage() {
-  sed -n '2,12s/^# \{0,1\}//p' "$root/examples/quickstart.sh"
+  sed -n '2,13s/^# \{0,1\}//p' "$root/examples/quickstart.sh"
 }
 
 title() {
@@ -77,6 +79,11 @@ stop_node() {
 }
 
 build() {
+  if [[ -n $binary ]]; then
+    [[ -f $binary && -x $binary ]] || fail "--binary takes an overwatch program, and $binary is not executable"
+    overwatch=$(realpath -- "$binary")
+    return
+  fi
   title "Build"
   build_trial
 }
@@ -364,6 +371,11 @@ while (($# > 0)); do
     --data-dir)
       need_value "$@"
       data_dir=$2
+      shift
+      ;;
+    --binary)
+      need_value "$@"
+      binary=$2
       shift
       ;;
     -h | --help)

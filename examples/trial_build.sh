@@ -4,7 +4,7 @@
 set -euo pipefail
 
 # shellcheck disable=SC2154 # `root` is that of the script that reads this in
-readonly overwatch=$root/.build/trial/runtime/overwatch
+overwatch=$root/.build/trial/runtime/overwatch
 # Minutes that one processor takes to compile it.
 readonly compile_minutes=10
 

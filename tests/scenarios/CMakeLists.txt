@@ -3,4 +3,7 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME scenarios.sysadmin
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/sysadmin.py $<TARGET_FILE:overwatch>)
 set_tests_properties(scenarios.sysadmin PROPERTIES LABELS process SKIP_RETURN_CODE 77 TIMEOUT 600)
+add_test(NAME scenarios.quickstart
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/quickstart.py $<TARGET_FILE:overwatch>)
+set_tests_properties(scenarios.quickstart PROPERTIES LABELS process TIMEOUT 600)
 add_custom_target(scenarios_node ALL DEPENDS overwatch)
