@@ -44,6 +44,27 @@ def receipt(ctx: overwatch.Context) -> str:
     return f"{payment['customer']} paid {payment['cents'] / 100:.2f} (receipt {code})"
 
 
+def charge_card(cents: int) -> dict[str, Any]:
+    """A real payment service ignores a second request with the same idempotency key."""
+    return {"key": overwatch.step_key(), "cents": cents}
+
+
+def refund(payment: dict[str, Any]) -> None:
+    logger.warning("refunded %d cents", payment["cents"])
+
+
+@app.task()
+def deliver(ctx: overwatch.Context, items: list[str]) -> str:
+    """Durable steps: it waits without a slot, survives restarts, and refunds if it fails or is cancelled."""
+    cents = ctx.call("price", price.spec(items))
+    ctx.step("charge", lambda: charge_card(cents), undo=refund)
+    ctx.sleep("cooling-off", 0.1)
+    parcel = ctx.wait_for_signal("shipped", timeout="1d")
+    if not parcel["tracking"]:
+        raise overwatch.NonRetryableError("the parcel is lost")
+    return f"Parcel {parcel['tracking']} is on its way"
+
+
 def main() -> None:
     print("A mug costs", price.submit(items=["mug"]).result(timeout=60), "cents")
 
@@ -62,6 +83,12 @@ def main() -> None:
     )
     print(order.tasks["receipt"].result(timeout=60))
     print("Log of the first step:", [line["message"] for line in order.tasks["price"].logs()])
+
+    shipped, lost = deliver.submit(["tea"]), deliver.submit(["mug"])
+    shipped.signal("shipped", {"tracking": "X1"})
+    lost.signal("shipped", {"tracking": None})
+    print(shipped.result(timeout=60))
+    print("Refund of the lost parcel:", lost.wait_for_rollback(timeout=60))
 
 
 if __name__ == "__main__":

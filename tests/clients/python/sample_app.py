@@ -63,3 +63,9 @@ def isolated(ctx, action, directory=None):
         time.sleep(600)
     ctx.log("in a child")
     return os.getpid()
+
+
+@app.task(process=True, slots=1)
+def isolated_steps(ctx, file):
+    ctx.step("pid", os.getpid, undo=lambda pid: publish(file, pid))
+    raise overwatch.NonRetryableError(ctx.wait_for_signal("go"))

@@ -15,6 +15,7 @@ class ApplicationTest(NodeTestCase):
         command = [sys.executable, ROOT / "examples" / "shop.py"]
         output = subprocess.check_output(command, env=environment(OVERWATCH_URL=self.node.url), text=True)
         self.assertRegex(output, r"(?s)costs 1200 cents.*not for sale: piano.*Ada paid 16\.50.*pricing 2 items")
+        self.assertIn("Parcel X1 is on its way\nRefund of the lost parcel: done", output)
 
     def test_a_built_in_task_and_the_status(self):
         async def main():

@@ -3,11 +3,12 @@
 from ._app import App, Handler, Task
 from ._async_client import AsyncClient, AsyncTaskHandle, Subscription
 from ._client import Client, TaskHandle
-from ._context import Context
+from ._context import AsyncContext, Context
 from ._errors import (
     AccessDeniedError,
     ApiError,
     BatchError,
+    ChildFailedError,
     ConflictError,
     InvalidRequestError,
     NonRetryableError,
@@ -15,12 +16,15 @@ from ._errors import (
     OutcomeUnknownError,
     OverwatchError,
     RetryAfterError,
+    SignalTimeoutError,
+    Suspended,
     TaskCancelledError,
     TaskFailedError,
     UnavailableError,
 )
-from ._records import Event, KeyValue, LogEntry, TaskInfo, Workflow
+from ._records import Event, KeyValue, LogEntry, Step, TaskInfo, Workflow
 from ._spec import TaskOptions, TaskSpec
+from ._steps import Child, step_key
 from ._worker import Worker
 
 __version__ = "0.1.0"
@@ -30,8 +34,11 @@ __all__ = [
     "ApiError",
     "App",
     "AsyncClient",
+    "AsyncContext",
     "AsyncTaskHandle",
     "BatchError",
+    "Child",
+    "ChildFailedError",
     "Client",
     "ConflictError",
     "Context",
@@ -45,7 +52,10 @@ __all__ = [
     "OutcomeUnknownError",
     "OverwatchError",
     "RetryAfterError",
+    "SignalTimeoutError",
+    "Step",
     "Subscription",
+    "Suspended",
     "Task",
     "TaskCancelledError",
     "TaskFailedError",
@@ -56,4 +66,5 @@ __all__ = [
     "UnavailableError",
     "Worker",
     "Workflow",
+    "step_key",
 ]

@@ -28,6 +28,7 @@ from ._submitter import task_id
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
+C = TypeVar("C", bound=Context)
 P = ParamSpec("P")
 R = TypeVar("R")
 T = TypeVar("T")
@@ -83,7 +84,7 @@ class Registration:
 class Task(Generic[P, R]):
     """A function registered with `App.task`. Its arguments after the context are the payload. Immutable."""
 
-    def __init__(self, app: App, task_type: str, function: Callable[Concatenate[Context, P], R]) -> None:
+    def __init__(self, app: App, task_type: str, function: Callable[Concatenate[Any, P], R]) -> None:
         functools.update_wrapper(self, function, updated=())
         self.task_type = task_type
         self._app = app
@@ -147,7 +148,7 @@ class Task(Generic[P, R]):
 
 
 class _TaskDecorator(Protocol):
-    def __call__(self, function: Callable[Concatenate[Context, P], R], /) -> Task[P, R]: ...
+    def __call__(self, function: Callable[Concatenate[C, P], R], /) -> Task[P, R]: ...
 
 
 class App:
@@ -186,7 +187,7 @@ class App:
         self.client._core._submit_hooks = self.async_client._submit_hooks = self._submit_hooks
 
     @overload
-    def task(self, function: Callable[Concatenate[Context, P], R], /) -> Task[P, R]: ...
+    def task(self, function: Callable[Concatenate[C, P], R], /) -> Task[P, R]: ...
     @overload
     def task(
         self,
@@ -217,7 +218,7 @@ class App:
         if callable(task_type):
             return self.task()(task_type)
 
-        def register(function: Callable[Concatenate[Context, P], R]) -> Task[P, R]:
+        def register(function: Callable[Concatenate[C, P], R]) -> Task[P, R]:
             task = Task(self, task_type or function.__name__, function).options(**options)
             on_loop = inspect.iscoroutinefunction(function)
             handler = _FunctionHandler(function, rollback)

@@ -27,7 +27,7 @@ from ._errors import (
     TaskFailedError,
 )
 from ._events import EventReader
-from ._records import Event, KeyValue, LogEntry, TaskInfo, Workflow
+from ._records import Event, KeyValue, LogEntry, RollbackStatus, Step, TaskInfo, Workflow
 from ._spec import Duration, TaskOptions, TaskSpec, Time, api_fields, task_fields
 from ._submitter import Submission, Submitter
 from ._text import encode
@@ -44,7 +44,9 @@ _MAX_WAITS = 64
 _WAIT_SECONDS = 5.0
 _CROWDED_WAIT_SECONDS = 0.25  # while callers queue for a connection, so that they take turns
 _LATE_RESPONSE_SECONDS = 2.0
+_ROLLBACK_POLL_SECONDS = 0.25
 _PAGE_SIZE = 1000
+_NO_ROUTE = "nothing is at "  # how the released nodes report an unknown route
 _FINAL = ("completed", "failed", "cancelled")
 
 _logger = logging.getLogger("overwatch.client")
@@ -150,6 +152,46 @@ class AsyncTaskHandle(Generic[R]):
             return (await self.info())["status"] == "cancelled"
         return True
 
+    async def signal(self, name: str, data: object = None) -> None:
+        """Stores a signal with JSON data of up to 1 MiB, and wakes the task if it waits for it.
+
+        The first signal with a name wins, so a repeat is harmless. Raises `ConflictError` if the task ended without it.
+        """
+        await self._client._newer("POST", self._path + _path("signals", name), data)
+
+    async def steps(self) -> AsyncGenerator[Step, None]:
+        """Yields the task's durable steps and signals, oldest first."""
+        after = 0
+        while after is not None:
+            page = await self._client._newer("GET", f"{self._path}/steps", query={"after": after})
+            for step in page["steps"]:
+                yield step
+            after = page["next"]
+
+    async def wait_for_rollback(self, timeout: float | None = None) -> RollbackStatus:
+        """Waits until the task and its undos have ended. Returns `done`, `failed`, or `none` if nothing was to undo.
+
+        Raises `TimeoutError` after `timeout` seconds.
+        """
+        deadline = None if timeout is None else time.monotonic() + timeout
+        while True:
+            remaining = None if deadline is None else deadline - time.monotonic()
+            task = await self._client._call(self._client._io.wait_for_end(self._path, remaining))
+            if task and task["rollback"] != "running":
+                return task["rollback"]
+            if deadline is not None and time.monotonic() >= deadline:
+                raise TimeoutError(f"task {self.id} or its rollback has not finished after {timeout} s")
+            await self._client._call(asyncio.sleep(_ROLLBACK_POLL_SECONDS))
+
+    async def retry(self, *, fresh: bool = False, force: bool = False) -> AsyncTaskHandle[R]:
+        """Runs a finished task again as a new one, which keeps the finished steps unless `fresh` is true.
+
+        If a retry is under way or has succeeded, it returns that one unless `force` is true.
+        """
+        body = {"fresh": fresh, "force": force}
+        task = await self._client._object("POST", f"{self._path}/retry", body, idempotent=False)
+        return self._client.handle(task["id"])
+
     async def logs(self) -> AsyncGenerator[LogEntry, None]:
         """Yields the lines that the task log has so far, oldest first."""
         # The first request is one that every release understands; it is enough for a short log.
@@ -224,6 +266,25 @@ class AsyncClient:
             if not query["cursor"]:
                 return
 
+    async def list_failures(self, /, **filters: Any) -> dict[str, Any]:
+        """Returns the `groups` of failed tasks that have not recovered, by task type and error, largest first.
+
+        `filters` are those of `GET /failures`, such as `task_type`, `created_from` and `q`.
+        """
+        return await self._newer("GET", "/failures", query=filters)
+
+    async def retry_failures(self, group_id: str, *, fresh: bool = False, force: bool = False) -> dict[str, Any]:
+        """Retries a group's tasks like `handle.retry`. Returns `matched`, `done`, `skipped`, `failed`, `failures`."""
+        report: dict[str, Any] = {"matched": 0, "done": 0, "skipped": 0, "failed": 0, "failures": []}
+        body: dict[str, Any] = {"fresh": fresh, "force": force}
+        while True:
+            page = await self._newer("POST", _path("failures", group_id) + "/retry", body, idempotent=False)
+            for name in report:
+                report[name] += page[name]
+            body["cursor"] = page["next"]
+            if not page["next"]:
+                return report
+
     # Task types
 
     async def declare_task_type(self, task_type: str) -> None:
@@ -241,12 +302,27 @@ class AsyncClient:
     # Workflows and schedules
 
     async def submit_workflow(
-        self, name: str, tasks: Mapping[str, TaskSpec], *, compensate: bool = False
+        self,
+        name: str,
+        tasks: Mapping[str, TaskSpec],
+        *,
+        compensate: bool = False,
+        compensations: Mapping[str, TaskSpec] | None = None,
     ) -> Workflow[AsyncTaskHandle[Any]]:
-        """Submits all tasks or none. Their `depends_on` options list keys of `tasks`."""
-        steps = [{**self._fields(spec), "name": step} for step, spec in tasks.items()]
-        body = {"id": await self._call(self._io.new_id()), "name": name, "compensate": compensate, "tasks": steps}
-        stored = await self._send_specs("POST", "/workflows", body, tasks.values())
+        """Submits all tasks or none. Their `depends_on` options list keys of `tasks`.
+
+        `compensations` has, for some of these keys, a task that undoes it if the workflow fails or is cancelled.
+        """
+        steps: dict[str, dict[str, Any]]
+        steps = {step: {**self._fields(spec), "name": step} for step, spec in tasks.items()}
+        undos = compensations or {}
+        for step, spec in undos.items():
+            if step not in steps:
+                raise ValueError(f"compensations names {step!r}; the workflow has {', '.join(steps)}")
+            steps[step]["compensation"] = {**self._fields(spec), "name": spec.options.get("name", f"undo {step}")}
+        workflow_id = await self._call(self._io.new_id())
+        body = {"id": workflow_id, "name": name, "compensate": compensate or bool(undos), "tasks": [*steps.values()]}
+        stored = await self._send_specs("POST", "/workflows", body, [*tasks.values(), *undos.values()])
         return Workflow(stored["id"], {step["name"]: self.handle(step["id"]) for step in stored["tasks"]})
 
     async def get_workflow(self, workflow_id: str) -> dict[str, Any]:
@@ -260,6 +336,11 @@ class AsyncClient:
         except ConflictError:
             return bool((await self.get_workflow(workflow_id))["status"] == "cancelled")
         return True
+
+    async def retry_workflow(self, workflow_id: str, *, fresh: bool = False, force: bool = False) -> dict[str, Any]:
+        """Reruns what failed, was cancelled or was undone, and what follows it. Rerun tasks get new ids."""
+        body = {"fresh": fresh, "force": force}
+        return await self._newer("POST", _path("workflows", workflow_id) + "/retry", body, idempotent=False)
 
     async def set_schedule(
         self, /, name: str, task: TaskSpec, *, cron: str | None = None, interval: Duration | None = None, **fields: Any
@@ -452,6 +533,15 @@ class AsyncClient:
 
     async def _object(self, method: str, path: str, body: object = None, **options: Any) -> dict[str, Any]:
         return cast(dict[str, Any], (await self._send(method, path, body, **options)).body)
+
+    async def _newer(self, method: str, path: str, body: object = None, **options: Any) -> dict[str, Any]:
+        """Like `_object`, for a route that older releases lack."""
+        try:
+            return await self._object(method, path, body, **options)
+        except NotFoundError as error:
+            if str(error).startswith(_NO_ROUTE):
+                raise ApiError(f"the node is too old for {method} {path}; upgrade Overwatch", "unsupported") from None
+            raise
 
     async def _delete(self, path: str, version: int | None = None) -> None:
         with suppress(NotFoundError):

@@ -8,10 +8,13 @@ With the blocking kind they never suspend, so `run_inline` completes them in the
 from __future__ import annotations
 
 import asyncio
+import inspect
 import os
 import selectors
 import threading
-from collections.abc import Coroutine
+import time
+from collections.abc import Awaitable, Callable, Coroutine
+from concurrent.futures import Future
 from contextlib import suppress
 from typing import Any, Protocol, TypeVar, cast
 
@@ -91,6 +94,45 @@ def run_inline(coroutine: Coroutine[Any, Any, T]) -> T:
         return cast(T, end.value)
     coroutine.close()
     raise RuntimeError("a blocking call tried to suspend")
+
+
+def on_event_loop() -> bool:
+    """The coroutines below suspend if this is true. Otherwise they block, so `run_inline` can complete them."""
+    try:
+        asyncio.get_running_loop()
+    except RuntimeError:
+        return False
+    return True
+
+
+async def call_any(function: Callable[..., Any], *arguments: object) -> Any:
+    """Calls a `def` or an `async def`. Outside an event loop, the latter gets one of its own."""
+
+    async def wait(awaitable: Awaitable[Any]) -> Any:
+        return await awaitable
+
+    value = function(*arguments)
+    if not inspect.isawaitable(value):
+        return value
+    return await value if on_event_loop() else asyncio.run(wait(value))
+
+
+def new_future() -> Future[Any]:
+    """Returns a future that a cancelled waiter does not cancel."""
+    future: Future[Any] = Future()
+    future.set_running_or_notify_cancel()
+    return future
+
+
+async def wait_for(future: Future[T]) -> T:
+    return await asyncio.wrap_future(future) if on_event_loop() and not future.done() else future.result()
+
+
+async def pause(seconds: float) -> None:
+    if on_event_loop():
+        await asyncio.sleep(seconds)
+    else:
+        time.sleep(seconds)
 
 
 def _reset_after_fork() -> None:

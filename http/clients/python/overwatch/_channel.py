@@ -1,7 +1,7 @@
 """Starts the worker's processes and frames the messages between them: one JSON array per line on a socket pair.
 
 To an executor:   ["run", attempts], ["stop", key, reason], ["interrupt", key]
-From an executor: ["log", key, line], ["progress", key, fields], ["done", key, completed, outcome's JSON members]
+From an executor: ["log", key, line], ["progress", key, fields], ["done", key, not failed, outcome's JSON members]
 To the main process only:   ["attached", worker id], ["notice", level, message], ["fatal", problem]
 From the main process only: ["drain"]
 The first line to a new process is its configuration, so the access key is never a command-line argument.

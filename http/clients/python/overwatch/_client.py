@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, TypeVar
 
 from ._async_client import AsyncClient, AsyncTaskHandle, Subscription
 from ._bridge import BlockingSignal, call_blocking, run_inline
-from ._records import Event, LogEntry, TaskInfo, Workflow
+from ._records import Event, LogEntry, RollbackStatus, Step, TaskInfo, Workflow
 from ._spec import TaskOptions, TaskSpec
 
 if TYPE_CHECKING:
@@ -84,6 +84,31 @@ class TaskHandle(Generic[R]):
         """Cancels the task. Returns False if it had already completed or failed."""
         return run_inline(self._core.cancel(reason))
 
+    def signal(self, name: str, data: object = None) -> None:
+        """Stores a signal with JSON data of up to 1 MiB, and wakes the task if it waits for it.
+
+        The first signal with a name wins, so a repeat is harmless. Raises `ConflictError` if the task ended without it.
+        """
+        run_inline(self._core.signal(name, data))
+
+    def steps(self) -> Generator[Step, None, None]:
+        """Yields the task's durable steps and signals, oldest first."""
+        return _iterate(self._core.steps())
+
+    def wait_for_rollback(self, timeout: float | None = None) -> RollbackStatus:
+        """Waits until the task and its undos have ended. Returns `done`, `failed`, or `none` if nothing was to undo.
+
+        Raises `TimeoutError` after `timeout` seconds.
+        """
+        return run_inline(self._core.wait_for_rollback(timeout))
+
+    def retry(self, *, fresh: bool = False, force: bool = False) -> TaskHandle[R]:
+        """Runs a finished task again as a new one, which keeps the finished steps unless `fresh` is true.
+
+        If a retry is under way or has succeeded, it returns that one unless `force` is true.
+        """
+        return TaskHandle(run_inline(self._core.retry(fresh=fresh, force=force)))
+
     def logs(self) -> Generator[LogEntry, None, None]:
         """Yields the lines that the task log has so far, oldest first."""
         return _iterate(self._core.logs())
@@ -122,10 +147,19 @@ class Client:
         return TaskHandle(self._core.handle(task_id))
 
     def submit_workflow(
-        self, name: str, tasks: Mapping[str, TaskSpec], *, compensate: bool = False
+        self,
+        name: str,
+        tasks: Mapping[str, TaskSpec],
+        *,
+        compensate: bool = False,
+        compensations: Mapping[str, TaskSpec] | None = None,
     ) -> Workflow[TaskHandle[Any]]:
-        """Submits all tasks or none. Their `depends_on` options list keys of `tasks`."""
-        workflow = run_inline(self._core.submit_workflow(name, tasks, compensate=compensate))
+        """Submits all tasks or none. Their `depends_on` options list keys of `tasks`.
+
+        `compensations` has, for some of these keys, a task that undoes it if the workflow fails or is cancelled.
+        """
+        submit = self._core.submit_workflow(name, tasks, compensate=compensate, compensations=compensations)
+        workflow = run_inline(submit)
         return Workflow(workflow.id, {step: TaskHandle(handle) for step, handle in workflow.tasks.items()})
 
     def events(self, *kinds: str, task_id: str | None = None, after: str | None = None) -> Generator[Event, None, None]:
@@ -144,11 +178,14 @@ class Client:
         return run_inline(self._core._subscribe(lambda x: asyncio.to_thread(callback, x), kinds, task_id, after))
 
     list_tasks = _iterating(AsyncClient.list_tasks)
+    list_failures = _blocking(AsyncClient.list_failures)
+    retry_failures = _blocking(AsyncClient.retry_failures)
     declare_task_type = _blocking(AsyncClient.declare_task_type)
     pause_task_type = _blocking(AsyncClient.pause_task_type)
     resume_task_type = _blocking(AsyncClient.resume_task_type)
     get_workflow = _blocking(AsyncClient.get_workflow)
     cancel_workflow = _blocking(AsyncClient.cancel_workflow)
+    retry_workflow = _blocking(AsyncClient.retry_workflow)
     set_schedule = _blocking(AsyncClient.set_schedule)
     get_schedule = _blocking(AsyncClient.get_schedule)
     delete_schedule = _blocking(AsyncClient.delete_schedule)

@@ -6,6 +6,10 @@ from collections.abc import Mapping, Sequence
 from datetime import timedelta
 from typing import Any
 
+from ._text import encode
+
+_RESULT_BYTES = 1 << 20
+
 
 class OverwatchError(Exception):
     """Base class of the errors that this library defines."""
@@ -86,6 +90,51 @@ class RetryAfterError(OverwatchError):
         self.delay = round(delay.total_seconds() if isinstance(delay, timedelta) else delay, 3)
         if not 0 <= self.delay <= timedelta(days=30).total_seconds():
             raise ValueError(f"delay must be from 0 seconds to 30 days, not {delay!r}")
+
+
+class SignalTimeoutError(NonRetryableError):
+    """`Context.wait_for_signal` reached its timeout. Every later attempt would too, so uncaught it fails the task."""
+
+    def __init__(self, message: str, signal: str = "") -> None:
+        super().__init__(message)
+        self.signal = signal
+
+
+class ChildFailedError(NonRetryableError):
+    """A child failed or was cancelled. That is final, so uncaught it fails the task. `reason` is the child's error."""
+
+    def __init__(self, message: str, task_id: str = "", cancelled: bool = False, reason: str = "") -> None:
+        super().__init__(message)
+        self.task_id = task_id
+        self.cancelled = cancelled
+        self.reason = reason
+
+
+class Suspended(BaseException):
+    """Unwinds a handler whose task has to wait. It is not a failure, and catching it does not prevent the wait."""
+
+
+def describe(error: BaseException) -> str:
+    try:
+        text = str(error)
+    except Exception:
+        text = ""
+    if text and isinstance(error, OverwatchError):
+        return text
+    return f"{type(error).__name__}: {text}" if text else type(error).__name__
+
+
+def encode_result(result: object, what: str) -> bytes:
+    """Returns JSON, or raises `NonRetryableError` if a node would not accept it."""
+    try:
+        encoded = encode(result)
+    except (TypeError, ValueError, RecursionError) as error:
+        raise NonRetryableError(f"{what} is not JSON: {error}") from None
+    if len(encoded) > _RESULT_BYTES:
+        raise NonRetryableError(
+            f"{what} has {len(encoded)} bytes and the limit is {_RESULT_BYTES}; store it and return its location"
+        )
+    return encoded
 
 
 _BY_CODE: dict[str, type[ApiError]] = {

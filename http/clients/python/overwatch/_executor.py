@@ -7,7 +7,6 @@ import contextlib
 import contextvars
 import ctypes
 import functools
-import inspect
 import json
 import logging
 import os
@@ -18,84 +17,60 @@ import threading
 import time
 import traceback
 from collections import deque
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from . import _channel
 from ._app import App, import_app
+from ._async_client import AsyncClient
 from ._attempt import failure, key_of
-from ._bridge import run_inline
+from ._bridge import call_any, run_inline
 from ._context import Context, current_context
-from ._errors import NonRetryableError, OverwatchError, RetryAfterError
+from ._errors import NonRetryableError, RetryAfterError, describe, encode_result
 from ._records import Level
+from ._step_writer import StepWriter
 from ._text import encode, shorten
 
 LOG_FORMAT = "%(asctime)s %(levelname)s %(name)s: %(message)s"
-_RESULT_BYTES = 1 << 20
 
 _logger = logging.getLogger("overwatch.worker")
 
 
-async def execute(app: App, ctx: Context, on_loop: bool) -> bytes:
+async def execute(app: App, ctx: Context) -> bytes:
     """Runs the middleware, the handler and, after a failure, its rollback. Returns the result as JSON.
 
-    Unless `on_loop`, it never suspends: awaitables get an event loop of their own.
+    Outside an event loop it never suspends: awaitables get an event loop of their own.
     """
-
-    async def wait(awaitable: Awaitable[Any]) -> Any:
-        return await awaitable
-
-    async def call(function: Callable[..., Any], *arguments: object) -> Any:
-        value = function(*arguments)
-        if not inspect.isawaitable(value):
-            return value
-        return await value if on_loop else asyncio.run(wait(value))
-
+    steps = ctx._steps
+    original_payload = await steps.load()
+    if ctx.rolling_back:
+        ctx.payload = original_payload
     token = current_context.set(ctx)
     with contextlib.ExitStack() as stack:
         stack.callback(current_context.reset, token)
+        stack.enter_context(steps.inside("middleware, can_handle or a rollback hook"))
         for middleware in app._middleware:
             stack.enter_context(middleware(ctx))
         for handler in app._types[ctx.task_type].handlers:
-            if await call(handler.can_handle, ctx):
+            if await call_any(handler.can_handle, ctx):
                 break
         else:
             raise LookupError(f"no handler of the task type {ctx.task_type!r} can handle this task")
+        if ctx.rolling_back:
+            return encode(await steps.roll_back(functools.partial(handler.execute, ctx)))
         try:
-            result = await call(handler.execute, ctx)
+            result = await steps.run_handler(functools.partial(handler.execute, ctx))
             if ctx.stopping.is_set():  # the result may be partial
                 raise asyncio.CancelledError
-            return _encode_result(result)
+            return encode_result(result, "the result")
         except BaseException as error:
-            if ctx.stop_reason != "stale":  # otherwise the next attempt may already be running
+            if ctx.stop_reason != "stale" and not steps.suspended:  # if stale, the next attempt may already be running
                 try:
-                    await call(handler.rollback, ctx, error)
+                    await call_any(handler.rollback, ctx, error)
                 except Exception as cause:
-                    raise NonRetryableError(f"{_describe(error)}; rollback failed: {_describe(cause)}") from cause
+                    raise NonRetryableError(f"{describe(error)}; rollback failed: {describe(cause)}") from cause
             raise
     return b"null"  # a middleware suppressed the exception
-
-
-def _encode_result(result: object) -> bytes:
-    try:
-        encoded = encode(result)
-    except (TypeError, ValueError, RecursionError) as error:
-        raise NonRetryableError(f"the result is not JSON: {error}") from None
-    if len(encoded) > _RESULT_BYTES:
-        raise NonRetryableError(
-            f"the result has {len(encoded)} bytes and the limit is {_RESULT_BYTES}; store it and return its location"
-        )
-    return encoded
-
-
-def _describe(error: BaseException) -> str:
-    try:
-        text = str(error)
-    except Exception:
-        text = ""
-    if text and isinstance(error, OverwatchError):
-        return text
-    return f"{type(error).__name__}: {text}" if text else type(error).__name__
 
 
 class _TaskLogHandler(logging.Handler):
@@ -152,8 +127,11 @@ class _Run:
 class Executor:
     """Serves one channel to the supervisor. Create it on the event loop that runs the async handlers."""
 
-    def __init__(self, app: App, channel: socket.socket, on_message: Callable[[list[Any]], None]) -> None:
+    def __init__(
+        self, app: App, client: AsyncClient, channel: socket.socket, on_message: Callable[[list[Any]], None]
+    ) -> None:
         self._app = app
+        self._steps = StepWriter(client)
         self._channel = channel
         self._on_message = on_message
         self._loop = asyncio.get_running_loop()
@@ -222,7 +200,7 @@ class Executor:
 
         for attempt in attempts:
             key = key_of(attempt)
-            run = self._runs[key] = _Run(key, Context(attempt, functools.partial(self._send_report, key)))
+            run = self._runs[key] = _Run(key, Context(attempt, functools.partial(self._send_report, key), self._steps))
             try:
                 if self._app._types[run.ctx.task_type].on_loop:
                     on_loop.append(run)
@@ -258,7 +236,7 @@ class Executor:
 
     async def _run_on_loop(self, run: _Run) -> None:
         try:
-            outcome: bytes | BaseException = await execute(self._app, run.ctx, on_loop=True)
+            outcome: bytes | BaseException = await execute(self._app, run.ctx)
         except BaseException as error:
             outcome = error
         self._report(run, outcome)
@@ -277,7 +255,7 @@ class Executor:
                 run.thread = threading.get_ident()
                 if run.ctx.stopping.is_set():
                     raise asyncio.CancelledError
-                return run_inline(execute(self._app, run.ctx, on_loop=False))
+                return run_inline(execute(self._app, run.ctx))
             finally:
                 with run.lock:
                     run.thread = None
@@ -289,10 +267,12 @@ class Executor:
     def _report(self, run: _Run, outcome: bytes | BaseException) -> None:
         ctx = run.ctx
         seconds = time.monotonic() - run.started_at
-        if isinstance(outcome, bytes):
+        if ctx._steps.suspended:  # even if middleware has caught it
+            encoded = b'"status":"suspended","execution_time":%.6f' % seconds
+        elif isinstance(outcome, bytes):
             encoded = b'"result":%s,"execution_time":%.6f' % (outcome, seconds)
         else:
-            message = shorten(_describe(outcome))
+            message = shorten(describe(outcome))
             if ctx.stop_reason and isinstance(outcome, asyncio.CancelledError):
                 message = f"stopped: {ctx.stop_reason}"
                 _logger.info("attempt %d of task %s (%s) was %s", ctx.attempt, ctx.name, ctx.id, message)
@@ -303,7 +283,7 @@ class Executor:
             retryable = not isinstance(outcome, NonRetryableError)
             encoded = failure(message, retryable=retryable, execution_time=round(seconds, 6), **delay)
         del self._runs[run.key]
-        self._send_outcome("done", run.key, isinstance(outcome, bytes), encoded.decode())
+        self._send_outcome("done", run.key, ctx._steps.suspended or isinstance(outcome, bytes), encoded.decode())
 
 
 def _set_async_exception(thread: int, exception: type[BaseException] | None) -> None:
@@ -321,7 +301,7 @@ def main(fd: int) -> None:
     logging.basicConfig(level=config["log_level"], format=LOG_FORMAT)
 
     async def serve() -> None:
-        await asyncio.to_thread(Executor(app, channel, lambda _: None).read, lines)
+        await asyncio.to_thread(Executor(app, app.async_client, channel, lambda _: None).read, lines)
         os.killpg(0, signal.SIGKILL)  # the supervisor is gone; this also ends what handlers have started
 
     with capture_logging():

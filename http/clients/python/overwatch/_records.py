@@ -9,6 +9,7 @@ from typing import Any, Generic, Literal, TypedDict, TypeVar
 H = TypeVar("H")
 
 Status = Literal["pending", "queued", "running", "retrying", "completed", "failed", "cancelled"]
+RollbackStatus = Literal["none", "running", "done", "failed"]
 Level = Literal["debug", "info", "warning", "error"]
 
 
@@ -26,6 +27,10 @@ class _TaskBody(TypedDict, total=False):
     payload: dict[str, Any]
     result: Any
     attempts: list[dict[str, Any]]
+    parent: str | None
+    rollback_of: str | None
+    retry_of: str | None
+    retried_by: dict[str, str] | None
 
 
 class TaskInfo(_TaskBody):
@@ -48,6 +53,7 @@ class TaskInfo(_TaskBody):
     waits_for: str | None
     unique_key: str | None
     cached: bool
+    rollback: RollbackStatus
     workflow: str | None
     node: str | None
     worker: str | None
@@ -57,6 +63,28 @@ class TaskInfo(_TaskBody):
     started_at: str | None
     finished_at: str | None
     execution_time: float | None
+
+
+class _StepDetails(TypedDict, total=False):
+    until: str
+    signal: str
+    child: str
+    error: str
+    undo: str
+    undone_at: str
+
+
+class Step(_StepDetails):
+    """A durable step, or a signal that the task has received. `number` counts from 1."""
+
+    number: int
+    kind: Literal["run", "sleep", "wait", "child", "signal"]
+    name: str
+    status: Literal["waiting", "completed", "failed", "timed_out", "cancelled"]
+    attempt: int
+    started_at: str
+    finished_at: str | None
+    result: Any
 
 
 class LogEntry(TypedDict):

@@ -151,7 +151,7 @@ class Worker:
     async def _serve(self) -> None:
         loop = asyncio.get_running_loop()
         process, channel = _channel.spawn("_supervisor")
-        executor = Executor(self._app, channel, self._on_message)
+        executor = Executor(self._app, self._client, channel, self._on_message)
         exited: Future[int] = Future()
         exited.set_running_or_notify_cancel()
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextvars
+import functools
 import json
 import os
 import re
@@ -10,17 +12,19 @@ import subprocess
 import tempfile
 import time
 import uuid
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
 from ._app import App
-from ._bridge import run_inline
+from ._bridge import on_event_loop, run_inline
 from ._client import Client
 from ._context import Context
 from ._errors import OverwatchError, UnavailableError
 from ._executor import capture_logging, execute
+from ._memory_steps import MemorySteps
 from ._spec import TaskSpec
 from ._text import encode
 
@@ -31,7 +35,13 @@ _STOP_SECONDS = 30.0
 
 
 class FakeContext(Context):
-    """A context that records what a handler reports. Pass it to a `Task` directly, or to `run_task`."""
+    """A context that records what a handler reports. Pass it to a `Task` directly, or to `run_task`.
+
+    Its steps never wait. `steps` has the results of steps that count as finished, whose functions do not run.
+    `signals` has the data of received signals; a wait for any other one times out at once. A child runs when it is
+    submitted: a function of `children`, by task type, gets its payload as keywords. With `run_task`, other children
+    run the app's handlers.
+    """
 
     def __init__(
         self,
@@ -40,11 +50,14 @@ class FakeContext(Context):
         attempt: int = 1,
         parents: Sequence[Mapping[str, Any]] = (),
         context: Mapping[str, str] | None = None,
+        steps: Mapping[str, Any] | None = None,
+        signals: Mapping[str, Any] | None = None,
+        children: Mapping[str, Callable[..., Any]] | None = None,
     ) -> None:
         self.logs: list[dict[str, Any]] = []
         """`level`, `message` and optional `data` of each log line."""
         self.progress_updates: list[tuple[float, str]] = []
-        fields = {
+        fields: dict[str, Any] = {
             "id": str(uuid.uuid4()),
             "attempt": attempt,
             "token": f"1.{attempt}",
@@ -57,12 +70,27 @@ class FakeContext(Context):
             "context": dict(context or {}),
             "parents": [dict(parent) for parent in parents],
             "limit": 1800.0,
+            "resumed": True,
         }
-        super().__init__(fields, self._record)
+        self._fields = fields
+        self._app: App | None = None
+        self._children = children or {}
+        self._store = MemorySteps(fields["id"], steps or {}, signals or {}, self._run_child)
+        self.steps = self._store.written
+        """`kind`, `name`, `status` and `result` of each step, sleep, wait, child and undo that has ended."""
+        super().__init__(fields, self._record, self._store)
+        run_inline(self._steps.load())
 
     def stop(self, reason: str = "cancelled") -> None:
         """Sets `stopping` and `stop_reason`, as a worker does."""
         self._stop(reason)
+
+    def _run_child(self, spec: TaskSpec) -> Any:
+        if spec.task_type in self._children:
+            return json.loads(encode(self._children[spec.task_type](**json.loads(encode(spec.payload)))))
+        if self._app is None:
+            raise LookupError(f"no stand-in for the task type {spec.task_type!r}; add it to `children`")
+        return run_task(self._app, spec, FakeContext(context=self.context, children=self._children))
 
     def _record(self, kind: str, fields: dict[str, Any]) -> None:
         if kind == "log":
@@ -72,11 +100,15 @@ class FakeContext(Context):
 
 
 def run_task(app: App, spec: TaskSpec, ctx: FakeContext | None = None) -> Any:
-    """Runs one attempt in this thread and returns its result, or raises the handler's exception.
+    """Runs one attempt and returns its result, or raises the handler's exception.
 
-    As in a worker, payload and result pass through JSON, and middleware, `can_handle` and rollback run. An async
-    handler gets a new event loop; in an async test, call this with `asyncio.to_thread`.
+    As in a worker, payload and result pass through JSON, and middleware, `can_handle` and rollback run. After a
+    failure, the undos of finished steps run. An async handler gets a new event loop.
     """
+    if on_event_loop():
+        with ThreadPoolExecutor(1) as thread:
+            run = functools.partial(contextvars.copy_context().run, run_task, app, spec, ctx)
+            return thread.submit(run).result()
     if spec.task_type not in app._types:
         raise ValueError(f"the app has no task type {spec.task_type!r}; it has {', '.join(sorted(app._types))}")
     ctx = ctx or FakeContext()
@@ -86,8 +118,17 @@ def run_task(app: App, spec: TaskSpec, ctx: FakeContext | None = None) -> Any:
     ctx.priority = spec.options.get("priority", ctx.priority)
     ctx.tags = list(spec.options.get("tags", ctx.tags))
     ctx.context.update(spec.options.get("context", {}))
+    ctx._app = app
     with capture_logging():
-        return json.loads(run_inline(execute(app, ctx, on_loop=False)))
+        try:
+            ctx._steps = ctx._new_steps(ctx._fields, ctx._store)
+            return json.loads(run_inline(execute(app, ctx)))
+        except BaseException:
+            if ctx._store.has_undos:
+                fields = {name: getattr(ctx, name, value) for name, value in ctx._fields.items()}
+                ctx._store.payload = spec.payload
+                run_inline(execute(app, Context({**fields, "rollback_of": ctx.id}, ctx._record, ctx._store)))
+            raise
 
 
 class LocalNode:
