@@ -35,3 +35,8 @@ async function misbehave(ctx, { how, value }) {
 
 app.task('isolated', { process: true, slots: 1 }, misbehave);
 app.task('orphaned', { process: true }, misbehave);
+
+app.task('isolated-steps', { process: true, slots: 1 }, async (ctx) => {
+  const pid = await ctx.step('pid', () => process.pid);
+  return [pid, await ctx.waitForSignal('go')];
+});

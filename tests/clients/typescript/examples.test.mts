@@ -16,6 +16,16 @@ const resize = app.task('resize', { maxAttempts: 5 }, async (ctx, image: { path:
 });
 const report = app.task('report', (ctx) => ctx.parents.map((parent) => parent.name));
 
+const bank = { charge: async (cents: number, id: string) => ({ id, cents, time: new Date() }), refund: (id: string) => id };
+const order = app.task('order', async (ctx, { cents }: { cents: number }) => {
+  const charge = await ctx.step('charge', ({ key }) => bank.charge(cents, key), { undo: (charge) => bank.refund(charge.id) });
+  const labels = await ctx.map('label', [64, 640].map((width) => resize.spec({ path: 'label.png', width })));
+  await ctx.sleep('cooling-off', '1h');
+  const parcel = await ctx.waitForSignal<{ tracking: string }>('shipped', { timeout: '1d' });
+  const time: string = charge.time; // a step's result has passed through JSON
+  return [parcel.tracking, labels[1].width, typeof time];
+});
+
 // The counterpart of Heady's `realtimeTaskManager` example: the worker reports every status itself.
 let progressSeen = Promise.resolve();
 const generate = app.task('code_generation', async (ctx, { framework }: { framework: string }) => {
@@ -63,6 +73,11 @@ test('a handler runs without a node', async () => {
   assert.deepEqual(updates, [{ percent: 50, message: 'scaled' }]);
   assert.deepEqual(lines, [{ level: 'info', message: 'resized', data: { path: 'a.png' } }]);
   await assert.rejects(runTask(app, spec, { signal: AbortSignal.abort() }), { reason: 'cancelled' });
+});
+
+test('manual: durable steps run without a node', async () => {
+  const result = await runTask(app, order.spec({ cents: 450 }), { signals: { shipped: { tracking: 'X1' } } });
+  assert.deepEqual(result, ['X1', 640, 'string']);
 });
 
 test('the first handler object that can handle a task runs it', async () => {

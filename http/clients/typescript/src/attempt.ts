@@ -1,6 +1,6 @@
 // What a worker has to report about one attempt, as JSON text.
 
-import type { Context, StopReason } from './context';
+import type { Context, DurableSteps, StopReason } from './context';
 import { encode } from './json';
 import { logEntries, shorten } from './text';
 
@@ -9,17 +9,26 @@ const LOG_BYTES_PER_REPORT = 400_000;
 const LOG_BUFFER_BYTES = 16 << 20;
 
 /** What a handler is told about its attempt. `key` identifies the attempt within the worker. */
-export type Assignment = Omit<Context, 'signal' | 'progress' | 'log'> & { key: string };
+export type Assignment = Omit<Context, 'signal' | 'progress' | 'log' | 'rollingBack' | keyof DurableSteps> & {
+  key: string;
+  /** Whether it may have stored steps; `undefined` if the node has no steps. */
+  resumed: boolean | undefined;
+  /** The task whose undos it runs. */
+  rollbackOf: string | undefined;
+};
 
 /** `result` is JSON text. */
-export type Outcome = ({ result: string } | { message: string; retryable: boolean; retryAfterMs?: number }) & {
-  seconds?: number;
-};
+export type Outcome = (
+  | { result: string }
+  | { message: string; retryable: boolean; retryAfterMs?: number }
+  | { suspended: true }
+) & { seconds?: number };
 
 export type Named = { id: string; token: string };
 
 /** An attempt in the response to a claim. */
-export type Claimed = Omit<Assignment, 'key' | 'taskType' | 'timeoutMs'> & {
+export type Claimed = Omit<Assignment, 'key' | 'taskType' | 'timeoutMs' | 'rollbackOf'> & {
+  rollback_of?: string | null;
   task_type: string;
   limit: number;
   exclusive: boolean;
@@ -58,6 +67,8 @@ export class Attempt {
       key: keyOf(claimed),
       taskType: claimed.task_type,
       timeoutMs: claimed.limit * 1000,
+      resumed: claimed.resumed,
+      rollbackOf: claimed.rollback_of ?? undefined,
       id,
       token,
       attempt,
@@ -81,6 +92,8 @@ export class Attempt {
     const time = outcome.seconds === undefined ? '' : `,"execution_time":${outcome.seconds.toFixed(6)}`;
     if ('result' in outcome) {
       this.outcome = `,"result":${outcome.result}${time}`;
+    } else if ('suspended' in outcome) {
+      this.outcome = `,"status":"suspended"${time}`;
     } else if (this.handBack && !this.refused) {
       this.outcome = ',"status":"released"';
     } else {

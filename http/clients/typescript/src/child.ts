@@ -6,6 +6,7 @@ import { messageOf } from './errors';
 import { type Command, Executor, importApp } from './executor';
 import { CHILD_MARK, type FromChild } from './processes';
 import { logEntries } from './text';
+import type { Settings } from './transport';
 
 const [url = '', parent] = process.argv.splice(2);
 
@@ -29,7 +30,9 @@ process.on('disconnect', () => process.kill(-process.pid, 'SIGKILL'));
 for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => {});
 
 importApp(url).then((app) => {
-  const executor = new Executor(app, send);
-  process.on('message', (command: Command) => executor.receive(command));
+  process.once('message', (settings: Settings) => {
+    const executor = new Executor(app, app.client.connection.withSettings(settings), send);
+    process.on('message', (command: Command) => executor.receive(command));
+  });
   send({ kind: 'ready' });
 }, crash);

@@ -3,7 +3,6 @@ import { openEvents } from './events';
 import { type Fields, fromApi, pathOf, taskFields, toApi } from './fields';
 import { cancel, TaskHandle } from './handle';
 import { newId } from './ids';
-import { currentContext } from './run';
 import type * as api from './types';
 
 const PAGE_SIZE = 1000;
@@ -12,6 +11,12 @@ const PAGE_SIZE = 1000;
 export interface Workflow<Specs> {
   id: string;
   tasks: { [Name in keyof Specs]: TaskHandle<Specs[Name] extends api.TaskSpec<infer Result> ? Result : unknown> };
+}
+
+interface WorkflowOptions<Name extends PropertyKey> {
+  id?: string;
+  compensate?: boolean;
+  compensations?: Partial<Record<Name, api.TaskSpec>>;
 }
 
 export interface Subscription {
@@ -47,7 +52,7 @@ export class Client {
     options?: api.TaskOptions,
   ): Promise<TaskHandle<Result>> {
     const spec = Object.assign({}, options, { taskType, payload }); // several times faster than a spread
-    const fields = this.#fields(spec);
+    const fields = this.connection.taskFields(spec);
     return this.handle(await this.connection.withTypes([spec], () => this.connection.submitter.submit(fields)));
   }
 
@@ -86,16 +91,26 @@ export class Client {
     await this.connection.send('POST', `${pathOf('task-types', taskType)}/resume`);
   }
 
-  /** Submits all tasks or none. Their `dependsOn` options list keys of `tasks`. An `id` makes a repeat harmless. */
+  /**
+   * Submits all tasks or none. Their `dependsOn` options list keys of `tasks`. An `id` makes a repeat harmless.
+   * `compensations` has, for some of these keys, a task that undoes it if the workflow fails or is cancelled.
+   */
   async submitWorkflow<Specs extends Record<string, api.TaskSpec>>(
     name: string,
     tasks: Specs,
-    options: { id?: string; compensate?: boolean } = {},
+    { compensations = {}, ...options }: WorkflowOptions<keyof Specs> = {},
   ): Promise<Workflow<Specs>> {
-    const steps = Object.entries(tasks).map(([step, spec]) => this.#fields({ ...spec, name: step }));
+    const undos = new Map(Object.entries(compensations as Record<string, api.TaskSpec>));
+    const unknown = [...undos.keys()].filter((step) => !Object.hasOwn(tasks, step));
+    if (unknown.length) throw new TypeError(`compensations names ${unknown}; the workflow has ${Object.keys(tasks)}`);
+    const steps = Object.entries(tasks).map(([step, spec]) => {
+      const undo = undos.get(step);
+      const compensation = undo && this.connection.taskFields({ ...undo, name: undo.name ?? `undo ${step}` });
+      return { ...this.connection.taskFields({ ...spec, name: step }), compensation };
+    });
     const body = { ...options, id: options.id ?? newId(), name, tasks: steps };
     const send = () => this.connection.send<api.WorkflowInfo>('POST', '/workflows', { body });
-    const stored = (await this.connection.withTypes(Object.values(tasks), send)).body;
+    const stored = (await this.connection.withTypes([...Object.values(tasks), ...undos.values()], send)).body;
     const handles = Object.fromEntries(stored.tasks.map((task) => [task.name, this.handle(task.id)]));
     return { id: stored.id, tasks: handles as Workflow<Specs>['tasks'] };
   }
@@ -107,6 +122,33 @@ export class Client {
   /** Cancels a workflow's unfinished tasks. Returns false if it had already completed or failed. */
   async cancelWorkflow(id: string, reason?: string): Promise<boolean> {
     return cancel(this.connection, pathOf('workflows', id), reason);
+  }
+
+  /** Reruns what failed, was cancelled or was undone, and what follows it. Rerun tasks get new ids. */
+  async retryWorkflow(id: string, { fresh, force }: api.RetryOptions = {}): Promise<api.WorkflowInfo> {
+    const call = { body: { fresh, force }, idempotent: false };
+    return fromApi(await this.connection.sendNew('POST', `${pathOf('workflows', id)}/retry`, call));
+  }
+
+  /** Groups the failed tasks that have not recovered by task type and error, largest group first. */
+  async listFailures(filter: api.FailureFilter = {}): Promise<api.Failures> {
+    if (matchesNothing(filter)) return { groups: [], total: 0, totalGroups: 0, complete: true };
+    return fromApi(await this.connection.sendNew('GET', '/failures', { query: toApi(filter) }));
+  }
+
+  /** Retries the tasks of a failure group. It skips those whose retry is under way or has succeeded. */
+  async retryFailures(groupId: string, { fresh, force }: api.RetryOptions = {}): Promise<api.RetryReport> {
+    const path = `${pathOf('failures', groupId)}/retry`;
+    const report: api.RetryReport = { matched: 0, done: 0, skipped: 0, failed: 0, failures: [] };
+    let cursor: string | undefined;
+    do {
+      const call = { body: { fresh, force, cursor }, idempotent: false };
+      const page = await this.connection.sendNew<api.RetryReport & { next: string | null }>('POST', path, call);
+      for (const count of ['matched', 'done', 'skipped', 'failed'] as const) report[count] += page[count];
+      report.failures.push(...page.failures);
+      cursor = page.next ?? undefined;
+    } while (cursor);
+    return report;
   }
 
   /** Creates or replaces a schedule. */
@@ -249,19 +291,6 @@ export class Client {
   ): Promise<Body> {
     if (!/^\/[!-~]*$/.test(path)) throw new TypeError(`path is '${path}'; give a URL-encoded path such as /stats`);
     return (await this.connection.send<Body>(method, path, { body, idempotent: method === 'GET' })).body;
-  }
-
-  #fields(spec: api.TaskSpec): Fields {
-    const { submitHooks } = this.connection;
-    const own = submitHooks.length ? { ...spec, context: { ...spec.context } } : spec;
-    for (const hook of submitHooks) hook(own);
-    const fields = taskFields(own);
-    const parent = currentContext();
-    if (!parent) return fields;
-    fields.origin = { kind: 'task', id: parent.id };
-    const { traceparent, tracestate } = parent.context;
-    if (traceparent && !own.context?.traceparent) fields.context = { ...own.context, traceparent, tracestate };
-    return fields;
   }
 
   async *#pages<Item>(collection: 'keys' | 'alerts', query: Fields, cursorName: string): AsyncGenerator<Item, void> {

@@ -1,8 +1,9 @@
 // The state that a client and its task handles share.
 
 import { ApiError, NotFoundError } from './errors';
-import { type Fields, fromApi, pathOf, toApi, withQuery } from './fields';
+import { type Fields, fromApi, pathOf, taskFields, toApi, withQuery } from './fields';
 import { encode } from './json';
+import { currentContext } from './run';
 import { Submitter } from './submitter';
 import { Semaphore } from './sync';
 import { type Reply, resolveSettings, type Settings, Transport } from './transport';
@@ -10,6 +11,7 @@ import type { ClientOptions, TaskSpec } from './types';
 
 const MAX_REQUESTS = 32;
 const MAX_WAITS = 64;
+const NO_ROUTE = /^nothing is at /; // how the released nodes report an unknown route
 
 export interface Call {
   body?: unknown;
@@ -30,8 +32,8 @@ export class Connection {
   readonly #requests = new Semaphore(MAX_REQUESTS);
   readonly #declaring = new Map<string, Promise<unknown>>();
 
-  constructor(options: ClientOptions) {
-    this.#settings = resolveSettings(options);
+  constructor(options: ClientOptions, settings = resolveSettings(options)) {
+    this.#settings = settings;
     this.transport = new Transport(this.#settings);
     this.submitter = new Submitter(this.transport);
     this.onError = options.onError ?? ((error) => console.error('overwatch:', error));
@@ -40,6 +42,26 @@ export class Connection {
   /** A getter, so that printing a client does not show the access key. */
   get settings(): Settings {
     return this.#settings;
+  }
+
+  /** Returns a connection of the same app with other settings. */
+  withSettings(settings: Settings): Connection {
+    const { onError, ownTypes, submitHooks } = this;
+    return Object.assign(new Connection({ onError }, settings), { ownTypes, submitHooks });
+  }
+
+  /** Returns the body of `POST /tasks`, after the submit hooks and with the running task as its origin. */
+  taskFields(spec: TaskSpec): Fields {
+    const { submitHooks } = this;
+    const own = submitHooks.length ? { ...spec, context: { ...spec.context } } : spec;
+    for (const hook of submitHooks) hook(own);
+    const fields = taskFields(own);
+    const parent = currentContext();
+    if (!parent) return fields;
+    fields.origin = { kind: 'task', id: parent.id };
+    const { traceparent, tracestate } = parent.context;
+    if (traceparent && !own.context?.traceparent) fields.context = { ...own.context, traceparent, tracestate };
+    return fields;
   }
 
   /** Sends and returns the API's own field names. */
@@ -60,6 +82,16 @@ export class Connection {
     } catch (error) {
       if (error instanceof NotFoundError) return undefined;
       throw error;
+    }
+  }
+
+  /** Like `send`, for a route that older releases lack. */
+  async sendNew<T>(method: string, path: string, call?: Call): Promise<T> {
+    try {
+      return (await this.send<T>(method, path, call)).body;
+    } catch (error) {
+      if (!(error instanceof NotFoundError && NO_ROUTE.test(error.message))) throw error;
+      throw new ApiError(`the node is too old for ${method} ${path}; upgrade Overwatch`, 'unsupported');
     }
   }
 

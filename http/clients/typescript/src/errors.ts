@@ -71,6 +71,25 @@ export class TaskCancelledError extends TaskFailedError {}
 /** Throw this in a handler to fail the task even if it has attempts left. */
 export class NonRetryableError extends OverwatchError {}
 
+/** `Context.waitForSignal` reached its timeout. Every later attempt would too, so uncaught it fails the task. */
+export class SignalTimeoutError extends NonRetryableError {
+  constructor(readonly signal: string) {
+    super(`the signal '${signal}' did not arrive in time`);
+  }
+}
+
+/** A child failed or was cancelled. That is final, so uncaught it fails the task. `reason` is the child's error. */
+export class ChildFailedError extends NonRetryableError {
+  constructor(
+    readonly step: string,
+    readonly taskId: string,
+    readonly cancelled: boolean,
+    readonly reason: string,
+  ) {
+    super(`child '${step}' (${taskId}) ${cancelled ? 'was cancelled' : 'failed'}${reason && `: ${reason}`}`);
+  }
+}
+
 /** The API's error object. */
 export interface Problem {
   code: string;

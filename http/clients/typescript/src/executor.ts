@@ -5,9 +5,11 @@ import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
 import { App } from './app';
 import type { Assignment, Outcome } from './attempt';
-import { AttemptStoppedError, RetryAfterError, type StopReason } from './context';
+import type { Connection } from './connection';
+import { AttemptStoppedError, describe, RetryAfterError, type StopReason } from './context';
 import { NonRetryableError } from './errors';
-import { describe, Run } from './run';
+import { Run } from './run';
+import { StepWriter } from './step-writer';
 
 export type Command = { kind: 'run'; assignments: Assignment[] } | { kind: 'stop'; key: string; reason: StopReason };
 
@@ -18,13 +20,17 @@ export type Report =
 
 export class Executor {
   readonly #running = new Map<string, Run>();
+  readonly #steps: StepWriter;
 
   /** `poll` delivers the commands that wait for the event loop. */
   constructor(
     private readonly app: App,
+    connection: Connection,
     private readonly report: (report: Report) => void,
     private readonly poll?: () => void,
-  ) {}
+  ) {
+    this.#steps = new StepWriter(connection);
+  }
 
   receive(command: Command): void {
     if (command.kind === 'stop') {
@@ -32,7 +38,7 @@ export class Executor {
       return;
     }
     for (const assignment of command.assignments) {
-      const run = new Run(assignment, this.report, this.poll);
+      const run = new Run(assignment, this.report, this.#steps, this.poll);
       this.#running.set(assignment.key, run);
       // A turn of its own: it must not start inside the handler that polls, nor delay the outcome of the one before.
       setImmediate(() => this.#execute(assignment.key, run));
@@ -50,7 +56,9 @@ export class Executor {
       outcome = { result: await run.execute(this.app) };
     } catch (error) {
       const cause = error instanceof Error && error.name === 'AbortError' ? error.cause : error;
-      if (cause instanceof AttemptStoppedError && run.stopped) {
+      if (run.steps.suspended) {
+        outcome = { suspended: true };
+      } else if (cause instanceof AttemptStoppedError && run.stopped) {
         outcome = { message: `stopped: ${cause.reason}`, retryable: true };
       } else {
         run.ctx.log(inspect(error, { depth: 4 }), { level: 'error' });

@@ -9,7 +9,7 @@ export type Fields = Record<string, unknown>;
 const VERBATIM = new Set(
   'payload metadata result data context labels options by_type by_status metrics_by_status violations'.split(' '),
 );
-const DURATIONS = new Set('timeout base max unique_for ttl per keep_snapshot interval for step'.split(' '));
+const DURATIONS = new Set('timeout base max unique_for ttl per keep_snapshot interval for step scan_time'.split(' '));
 const UNIT_MS: Record<string, number> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 const MAX_TIMER_MS = 24 * 86_400_000; // longer timers overflow
 
@@ -18,6 +18,12 @@ const camelCase = (name: string) => name.replace(/_([a-z])/g, (_, letter: string
 
 function invalidDuration(name: string, value: unknown): TypeError {
   return new TypeError(`${name} is ${inspect(value)}; give a duration with a unit, such as '500ms', '30s' or '5m'`);
+}
+
+/** Checks a duration that the cluster times. */
+export function checkDuration(name: string, duration: Duration): Duration {
+  if (typeof duration !== 'string') throw invalidDuration(name, duration);
+  return duration;
 }
 
 /** Parses a duration that the library itself times. */

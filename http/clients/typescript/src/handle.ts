@@ -1,13 +1,20 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection } from './connection';
 import { ConflictError, TaskCancelledError, TaskFailedError } from './errors';
 import { type Fields, fromApi, milliseconds, pathOf } from './fields';
 import { forwardAbort } from './sync';
-import type { Duration, LogEntry, TaskInfo } from './types';
+import type { Duration, LogEntry, RetryOptions, RollbackStatus, Step, TaskInfo } from './types';
 
 const WAIT_MS = 5000;
 const CONTENDED_WAIT_MS = 250; // while other callers queue for a connection, so that they take turns
+const ROLLBACK_POLL_MS = 250;
 const LOG_PAGE = 10_000;
 const LEGACY_LOG_PAGE = 1000; // the maximum of nodes without `oldest`
+
+interface WaitOptions {
+  timeout?: Duration;
+  signal?: AbortSignal;
+}
 
 /** Refers to a submitted task. */
 export class TaskHandle<Result = unknown> {
@@ -26,31 +33,46 @@ export class TaskHandle<Result = unknown> {
    * Waits for the task's result. Throws `TaskFailedError` or `TaskCancelledError` if it has none. After `timeout` it
    * throws an error named `TimeoutError`, and after an abort the signal's reason. Neither cancels the task.
    */
-  async result({ timeout, signal }: { timeout?: Duration; signal?: AbortSignal } = {}): Promise<Result> {
-    const stop = new AbortController();
-    const expire = () => {
-      const error = new Error(`task ${this.id} has not finished after ${timeout}`);
-      stop.abort(Object.assign(error, { name: 'TimeoutError' }));
-    };
-    const timer = timeout === undefined ? undefined : setTimeout(expire, milliseconds('timeout', timeout));
-    const unlink = forwardAbort(signal, stop);
-    try {
-      for (;;) {
-        const task = await this.#poll(stop.signal);
-        const label = `task ${task.name} (${this.id})`;
-        if (task.status === 'completed') return task.result as Result;
-        if (task.status === 'failed') {
-          throw new TaskFailedError(`${label} failed: ${task.error?.message}`, this.id, task.error?.kind ?? '');
-        }
-        if (task.status === 'cancelled') {
-          const reason = task.cancelReason ? `: ${task.cancelReason}` : '';
-          throw new TaskCancelledError(`${label} was cancelled${reason}`, this.id, 'cancelled');
-        }
-      }
-    } finally {
-      clearTimeout(timer);
-      unlink();
+  async result(options: WaitOptions = {}): Promise<Result> {
+    const task = await this.#waitUntil(`task ${this.id}`, options, () => true);
+    const label = `task ${task.name} (${this.id})`;
+    if (task.status === 'completed') return task.result as Result;
+    if (task.status === 'failed') {
+      throw new TaskFailedError(`${label} failed: ${task.error?.message}`, this.id, task.error?.kind ?? '');
     }
+    const reason = task.cancelReason ? `: ${task.cancelReason}` : '';
+    throw new TaskCancelledError(`${label} was cancelled${reason}`, this.id, 'cancelled');
+  }
+
+  /** Waits until the task and its undos have ended. `none` means that nothing was to undo. Options as for `result`. */
+  async waitForRollback(options: WaitOptions = {}): Promise<Exclude<RollbackStatus, 'running'>> {
+    const task = await this.#waitUntil(`task ${this.id} or its rollback`, options, (x) => x.rollback !== 'running');
+    return task.rollback as Exclude<RollbackStatus, 'running'>;
+  }
+
+  /**
+   * Stores a signal with JSON data of up to 1 MiB, and wakes the task if it waits for it. The first signal with a name
+   * wins, so a repeat is harmless. Throws `ConflictError` if the task has ended without it.
+   */
+  async signal(name: string, data: unknown = null): Promise<void> {
+    await this.#connection.sendNew('POST', this.#path + pathOf('signals', name), { body: data });
+  }
+
+  /** Yields the task's durable steps and signals, oldest first. */
+  async *steps(): AsyncGenerator<Step, void> {
+    type Page = { steps: unknown[]; next: number | null };
+    for (let after: number | null = 0; after !== null; ) {
+      const page: Page = await this.#connection.sendNew<Page>('GET', `${this.#path}/steps`, { query: { after } });
+      yield* fromApi<Step[]>(page.steps);
+      after = page.next;
+    }
+  }
+
+  /** Runs a finished task again as a new one. If a retry is under way or has succeeded, it returns that one. */
+  async retry({ fresh, force }: RetryOptions = {}): Promise<TaskHandle<Result>> {
+    const call = { body: { fresh, force }, idempotent: false };
+    const { id } = await this.#connection.call<TaskInfo>('POST', `${this.#path}/retry`, call);
+    return new TaskHandle(this.#connection, id);
   }
 
   /** Returns the task's current state. */
@@ -82,6 +104,28 @@ export class TaskHandle<Result = unknown> {
       page = await read({ oldest: true, limit: LOG_PAGE, after: page.next });
     }
     if (unfinished) yield unfinished;
+  }
+
+  /** Returns the task when it has ended and meets the condition. */
+  async #waitUntil(what: string, { timeout, signal }: WaitOptions, condition: (task: TaskInfo) => boolean) {
+    const stop = new AbortController();
+    const expire = () => {
+      const error = new Error(`${what} has not finished after ${timeout}`);
+      stop.abort(Object.assign(error, { name: 'TimeoutError' }));
+    };
+    const timer = timeout === undefined ? undefined : setTimeout(expire, milliseconds('timeout', timeout));
+    const unlink = forwardAbort(signal, stop);
+    try {
+      for (;;) {
+        const task = await this.#poll(stop.signal);
+        if (!['completed', 'failed', 'cancelled'].includes(task.status)) continue;
+        if (condition(task)) return task;
+        await sleep(ROLLBACK_POLL_MS);
+      }
+    } finally {
+      clearTimeout(timer);
+      unlink();
+    }
   }
 
   #poll(signal: AbortSignal): Promise<TaskInfo<Result>> {

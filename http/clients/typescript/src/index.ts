@@ -11,10 +11,23 @@ export {
   type TaskHandler,
 } from './app';
 export { Client, type Subscription, type Workflow } from './client';
-export { AttemptStoppedError, type Context, type Parent, RetryAfterError, type StopReason } from './context';
+export {
+  AttemptStoppedError,
+  type Child,
+  type Context,
+  type DurableSteps,
+  type Json,
+  type Parent,
+  RetryAfterError,
+  type StepInfo,
+  type StepOptions,
+  type StopReason,
+  SuspendedError,
+} from './context';
 export {
   AccessDeniedError,
   ApiError,
+  ChildFailedError,
   ConflictError,
   type FieldError,
   InvalidRequestError,
@@ -22,6 +35,7 @@ export {
   NotFoundError,
   OutcomeUnknownError,
   OverwatchError,
+  SignalTimeoutError,
   TaskCancelledError,
   TaskFailedError,
   UnavailableError,

@@ -5,8 +5,12 @@ import { join } from 'node:path';
 import type { Assignment } from './attempt';
 import type { StopReason } from './context';
 import type { Command, Report } from './executor';
+import type { Settings } from './transport';
 
-/** A child sends `ready` once it has imported the app, and `crashed` before it exits on an uncaught error. */
+/**
+ * A child sends `ready` once it has imported the app, and then gets the worker's `Settings`. It sends `crashed` before
+ * it exits on an uncaught error.
+ */
 export type FromChild = Report | { kind: 'ready' } | { kind: 'crashed'; message: string; entries: string[] };
 
 /** Set in a child, so that an app module that starts a worker on import fails instead of forking without end. */
@@ -28,6 +32,7 @@ export class ProcessPool {
   constructor(
     private readonly module: string,
     private readonly execArgv: string[],
+    private readonly settings: Settings,
     private readonly report: (report: Report) => void,
   ) {}
 
@@ -50,7 +55,7 @@ export class ProcessPool {
     await Promise.all([...this.#children].map((child) => child.exited));
   }
 
-  #send(child: Child, command: Command): void {
+  #send(child: Child, command: Command | Settings): void {
     void child.ready.then(() => child.process.send(command, () => {})); // a failure is reported by the child's exit
   }
 
@@ -79,6 +84,7 @@ export class ProcessPool {
     });
     const child: Child = { process: started, ready, exited };
     this.#children.add(child);
+    this.#send(child, this.settings);
     return child;
   }
 

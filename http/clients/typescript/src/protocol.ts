@@ -1,4 +1,4 @@
-// The worker protocol: registration, claims, heartbeats, outcomes and leases. No other module knows its routes.
+// The worker protocol: registration, claims, heartbeats, outcomes and leases.
 
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,23 +1,24 @@
 // One attempt in this process: its context, and the calls of its middleware, handler and rollback.
 
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { format, inspect } from 'node:util';
+import { format } from 'node:util';
 import type { App, Rollback } from './app';
 import type { Assignment } from './attempt';
-import { AttemptStoppedError, type Context, RetryAfterError, type StopReason } from './context';
+import { AttemptStoppedError, type Context, describe, type StopReason, SuspendedError } from './context';
 import { NonRetryableError } from './errors';
 import type { Report } from './executor';
 import { encode } from './json';
+import { type StepHost, type StepStore, Steps } from './steps';
 import { logEntries, shorten } from './text';
 
 const CONSOLE_LEVELS = { debug: 'debug', log: 'info', info: 'info', warn: 'warning', error: 'error' } as const;
 
-const storage = new AsyncLocalStorage<Run>();
+const storage = new AsyncLocalStorage<{ run: Run; place: string | undefined }>();
 let capturing = false;
 
 /** Returns the context of the attempt that the caller belongs to. Timers and sockets can outlive that attempt. */
 export function currentContext(): Context | undefined {
-  const run = storage.getStore();
+  const run = storage.getStore()?.run;
   return run?.ended ? undefined : run?.ctx;
 }
 
@@ -43,10 +44,11 @@ class RunContext implements Context {
   readonly subsystem;
   readonly priority;
   readonly tags;
-  readonly payload;
+  payload;
   readonly context;
   readonly parents;
   readonly timeoutMs;
+  readonly rollingBack;
   readonly progress: Context['progress'];
   readonly log: Context['log'];
   readonly #run: Run;
@@ -54,7 +56,8 @@ class RunContext implements Context {
   constructor(run: Run, assignment: Assignment, report: (report: Report) => void) {
     const { key } = assignment;
     this.#run = run;
-    this.id = assignment.id;
+    this.id = assignment.rollbackOf ?? assignment.id;
+    this.rollingBack = assignment.rollbackOf !== undefined;
     this.attempt = assignment.attempt;
     this.token = assignment.token;
     this.taskType = assignment.taskType;
@@ -78,10 +81,37 @@ class RunContext implements Context {
   get signal(): AbortSignal {
     return this.#run.signal;
   }
+
+  // Getters, so that they can be destructured and cost nothing in a handler without steps.
+
+  get step(): Context['step'] {
+    return this.#run.steps.step.bind(this.#run.steps);
+  }
+
+  get sleep(): Context['sleep'] {
+    return this.#run.steps.sleep.bind(this.#run.steps);
+  }
+
+  get waitForSignal(): Context['waitForSignal'] {
+    return this.#run.steps.waitForSignal.bind(this.#run.steps);
+  }
+
+  get submit(): Context['submit'] {
+    return this.#run.steps.submit.bind(this.#run.steps);
+  }
+
+  get call(): Context['call'] {
+    return this.#run.steps.call.bind(this.#run.steps);
+  }
+
+  get map(): Context['map'] {
+    return this.#run.steps.map.bind(this.#run.steps);
+  }
 }
 
-export class Run {
-  readonly ctx: Context;
+export class Run implements StepHost {
+  readonly ctx: RunContext;
+  readonly steps: Steps;
   ended = false;
   #controller: AbortController | undefined; // created on demand: it costs more than the rest of a short attempt
   #stale = false;
@@ -91,8 +121,10 @@ export class Run {
   constructor(
     assignment: Assignment,
     report: (report: Report) => void,
+    store: StepStore,
     private readonly poll: () => void = () => {},
   ) {
+    this.steps = new Steps(this, assignment, store);
     this.ctx = new RunContext(this, assignment, report);
   }
 
@@ -112,14 +144,27 @@ export class Run {
     this.#controller.abort(new AttemptStoppedError(reason));
   }
 
-  /** Resolves with the result as JSON. */
+  get place(): string | undefined {
+    const scope = storage.getStore();
+    return scope?.run === this ? scope.place : undefined;
+  }
+
+  within<T>(place: string | undefined, action: () => T): T {
+    return storage.run({ run: this, place }, action);
+  }
+
+  /** Resolves with the result as JSON. Rejects with `SuspendedError` if the task suspends. */
   execute(app: App): Promise<string> {
     if (!capturing) captureConsole();
-    return storage.run(this, async () => {
+    return this.within('middleware, canHandle or a rollback hook', async () => {
       try {
-        this.#throwIfStopped();
-        return encodeResult(await this.#call(app, 0));
+        this.throwIfStopped();
+        if (this.ctx.rollingBack) this.ctx.payload = await this.steps.load();
+        const result = await this.#call(app, 0);
+        if (this.steps.suspended) throw new SuspendedError(); // middleware has caught it
+        return encodeResult(result);
       } catch (error) {
+        if (this.steps.suspended) throw new SuspendedError();
         await this.#undo(error);
         throw error;
       } finally {
@@ -128,7 +173,7 @@ export class Run {
     });
   }
 
-  #throwIfStopped(): void {
+  throwIfStopped(): void {
     this.poll();
     this.#controller?.signal.throwIfAborted();
   }
@@ -141,9 +186,11 @@ export class Run {
     if (!registration) throw new TypeError(`the app has no task type '${ctx.taskType}'; define it with app.task`);
     for (const handler of registration.handlers) {
       if (handler.canHandle && !(await handler.canHandle(ctx, ctx.payload))) continue;
+      const execute = () => handler.execute(ctx, ctx.payload);
+      if (ctx.rollingBack) return this.steps.rollBack(execute);
       this.#rollback = handler.rollback?.bind(handler) ?? registration.rollback;
-      const result = await handler.execute(ctx, ctx.payload);
-      this.#throwIfStopped(); // the result may be partial
+      const result = await this.steps.runHandler(execute);
+      this.throwIfStopped(); // the result may be partial
       return result;
     }
     throw new Error(`no handler of the task type '${ctx.taskType}' can handle this task`);
@@ -167,9 +214,4 @@ function encodeResult(result: unknown): string {
   } catch (cause) {
     throw new NonRetryableError(`the result is not JSON: ${describe(cause)}`, { cause });
   }
-}
-
-export function describe(error: unknown): string {
-  if (error instanceof NonRetryableError || error instanceof RetryAfterError) return error.message;
-  return error instanceof Error ? `${error.name}: ${error.message}` : inspect(error);
 }

@@ -40,7 +40,7 @@ class Supervisor implements SessionListener {
 
   constructor(private readonly config: SupervisorConfig) {
     this.#session = new Session(config.settings, config.identity, this);
-    this.#processes = new ProcessPool(config.module, config.execArgv, (report) => this.#receive(report));
+    this.#processes = new ProcessPool(config.module, config.execArgv, config.settings, (x) => this.#receive(x));
     config.port.on('message', (message: ToSupervisor) => {
       if (message.kind === 'drain') this.#drain(message.now);
       else this.#receive(message);

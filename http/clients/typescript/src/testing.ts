@@ -11,6 +11,7 @@ import type { Parent } from './context';
 import { OverwatchError } from './errors';
 import type { Report } from './executor';
 import { decode, encode } from './json';
+import { MemorySteps, type Surroundings } from './memory-steps';
 import { Run } from './run';
 import { forwardAbort } from './sync';
 import { Transport } from './transport';
@@ -27,14 +28,24 @@ export interface RunOptions {
   signal?: AbortSignal;
   onProgress?: (progress: Progress) => void;
   onLog?: (entry: { level: LogLevel; message: string; data?: unknown }) => void;
+  /** Results of steps that count as finished, by name. Their functions do not run. */
+  steps?: Record<string, unknown>;
+  /** The data of the signals that the task has received, by name. A wait for any other signal times out at once. */
+  signals?: Record<string, unknown>;
+  /** Stand-ins for the handlers of children, by task type. Other children run the app's handlers. */
+  children?: Record<string, (payload: never) => unknown>;
+  /** Called when a step, sleep, wait, child or undo has ended. */
+  onStep?: Surroundings['onStep'];
 }
 
 /**
  * Runs one attempt in this process, without a node. Resolves with its result or rejects with the handler's error. As in
  * a worker, middleware, `canHandle` and rollback run, and the payload and the result pass through JSON.
+ * Sleeps end at once, and a child runs when it is submitted. After a failure, the undos of finished steps run.
  */
 export async function runTask<Result>(app: App, spec: TaskSpec<Result>, options: RunOptions = {}): Promise<Result> {
   const { attempt = 1, parents = [], signal, onProgress, onLog } = options;
+  const { steps = {}, signals = {}, children = {}, onStep = () => {} } = options;
   const { taskType, id = randomUUID(), name = taskType, subsystem = 'core', priority = 'normal' } = spec;
   const { tags = [], context = {} } = spec;
   const payload = decode(encode(spec.payload ?? {})) as Record<string, unknown>;
@@ -43,9 +54,20 @@ export async function runTask<Result>(app: App, spec: TaskSpec<Result>, options:
     if (message.kind === 'progress') onProgress?.({ percent: message.percent, message: message.message });
     if (message.kind === 'log') for (const entry of message.entries) onLog?.(decode(entry) as never);
   };
-  const run = new Run({ ...fields, key: id, token: `1.${attempt}`, timeoutMs: 1_800_000 }, report);
+  const runChild = (child: TaskSpec) =>
+    Object.hasOwn(children, child.taskType)
+      ? children[child.taskType]?.((child.payload ?? {}) as never)
+      : runTask(app, { ...child, context: { ...context, ...child.context } }, { children });
+  const store = new MemorySteps({ scope: id, payload: structuredClone(payload), steps, signals, runChild, onStep });
+  const assignment = { ...fields, key: id, token: `1.${attempt}`, timeoutMs: 1_800_000, resumed: true };
+  const run = new Run({ ...assignment, rollbackOf: undefined }, report, store);
   const unlink = forwardAbort(signal, { abort: () => run.stop('cancelled') });
-  return decode(await run.execute(app).finally(unlink)) as Result;
+  try {
+    return decode(await run.execute(app).finally(unlink)) as Result;
+  } catch (error) {
+    if (store.hasUndos) await new Run({ ...assignment, rollbackOf: id }, report, store).execute(app);
+    throw error;
+  }
 }
 
 export interface LocalNodeOptions {

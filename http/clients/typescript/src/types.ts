@@ -8,6 +8,9 @@ export type Time = Date | string;
 
 export type Priority = 'critical' | 'high' | 'normal' | 'low' | 'background';
 export type TaskStatus = 'pending' | 'queued' | 'running' | 'retrying' | 'completed' | 'failed' | 'cancelled';
+export type RollbackStatus = 'none' | 'running' | 'done' | 'failed';
+export type StepKind = 'run' | 'sleep' | 'wait' | 'child' | 'signal';
+export type StepStatus = 'waiting' | 'completed' | 'failed' | 'timed_out' | 'cancelled';
 export type LogLevel = 'debug' | 'info' | 'warning' | 'error';
 export type HealthStatus = 'healthy' | 'degraded' | 'unhealthy' | 'critical' | 'no_data';
 
@@ -110,7 +113,7 @@ export interface TaskInfo<Result = unknown> extends TaskSummary {
   progress: Progress | null;
   error: TaskError | null;
   cancelReason: string | null;
-  /** Why it does not start, such as `gate:deploy`. */
+  /** Why it does not start, such as `gate:deploy`, `sleep:STEP`, `signal:NAME` or `children`. */
   waitsFor: string | null;
   createdAt: string;
   startedAt: string | null;
@@ -125,6 +128,14 @@ export interface TaskInfo<Result = unknown> extends TaskSummary {
   dependsOn: string[];
   uniqueKey: string | null;
   cached: boolean;
+  rollback: RollbackStatus;
+  /** The task that submitted it as a child. */
+  parent?: string | null;
+  /** The task whose undos it runs. */
+  rollbackOf?: string | null;
+  retryOf?: string | null;
+  /** Its newest retry. */
+  retriedBy?: { id: string; status: 'unfinished' | 'completed' | 'failed' | 'cancelled' } | null;
   /** Lists leave out `payload` and `result`. */
   payload?: Record<string, unknown>;
   result?: Result | null;
@@ -146,6 +157,79 @@ export interface TaskFilter {
   createdTo?: Time;
   /** A part of the name. */
   q?: string;
+}
+
+/** A durable step, or a signal that the task has received. */
+export interface Step {
+  /** From 1, in the order of their first write. */
+  number: number;
+  kind: StepKind;
+  name: string;
+  status: StepStatus;
+  attempt: number;
+  startedAt: string;
+  finishedAt: string | null;
+  result: unknown;
+  /** The end of a sleep, or the timeout of a wait. */
+  until?: string;
+  signal?: string;
+  /** The id of the child's task. */
+  child?: string;
+  error?: string;
+  undo?: string;
+  undoneAt?: string;
+}
+
+export interface RetryOptions {
+  /** Discards the finished durable steps, so that they run again. */
+  fresh?: boolean;
+  /** Retries even if a retry is under way or has succeeded. */
+  force?: boolean;
+}
+
+export interface RetryReport {
+  matched: number;
+  done: number;
+  skipped: number;
+  failed: number;
+  /** Why tasks could not be retried. */
+  failures: { id: string; error: { code: string; message: string } }[];
+}
+
+export interface FailureFilter extends Omit<TaskFilter, 'status'> {
+  /** Text in the error, the name or the output of a task. */
+  q?: string;
+  /** Groups, 1 to 1,000. Default: 100. */
+  limit?: number;
+  /** How long the node may search, up to 20 s. */
+  scanTime?: Duration;
+}
+
+export interface FailureGroup {
+  id: string;
+  taskType: string;
+  kind: string;
+  /** The error message, with `<*>` for the parts that vary. */
+  pattern: string;
+  count: number;
+  /** Of these, the tasks with a retry under way. */
+  retrying: number;
+  firstSeen: string;
+  lastSeen: string;
+  /** Failures per hour for the last 24 hours, oldest first. */
+  trend: number[];
+  example: { id: string; name: string; message: string; workflow: string | null };
+  /** The newest 20. */
+  taskIds: string[];
+}
+
+export interface Failures {
+  groups: FailureGroup[];
+  /** Failed tasks, including those of groups beyond the limit. */
+  total: number;
+  totalGroups: number;
+  /** If false, the counts are lower bounds; repeat with a longer `scanTime`. */
+  complete: boolean;
 }
 
 export interface LogEntry {

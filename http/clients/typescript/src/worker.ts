@@ -103,7 +103,7 @@ export class Worker {
       const poll = () => {
         for (let next = receiveMessageOnPort(port); next; next = receiveMessageOnPort(port)) receive(next.message);
       };
-      const executor = new Executor(this.#app, (report) => port.postMessage(report), poll);
+      const executor = new Executor(this.#app, this.#client.connection, (report) => port.postMessage(report), poll);
       port.on('message', receive);
       thread.on('error', (error) => {
         this.#failure = error;
