@@ -126,12 +126,12 @@ export async function deploy(t, nodeArguments) {
     killNode,
     linksOf: (name) => links.filter(({ from, to }) => from === name || to === name),
     linkToNginx: () => startLink(t, NGINX_PORT),
-    /** `name` ends with the language. */
-    startWorker(name, taskTypes, env) {
+    /** `name` ends with the language. `app` names the module. */
+    startWorker(name, taskTypes, env, app = 'shop') {
       const options = taskTypes.flatMap((taskType) => ['--task-type', taskType]);
       const [program, ...args] = name.endsWith('python')
-        ? ['python3', '-B', '-m', 'overwatch', 'worker', 'shop:app', '--drain-timeout', '0.2']
-        : ['node_modules/.bin/overwatch-worker', 'shop.mjs', '--drain-timeout', '200ms'];
+        ? ['python3', '-B', '-m', 'overwatch', 'worker', `${app}:app`, '--drain-timeout', '0.2']
+        : ['node_modules/.bin/overwatch-worker', `${app}.mjs`, '--drain-timeout', '200ms'];
       return run(t, name, program, [...args, '--name', name, ...options], { OVERWATCH_URL: url, WORKER: name, ...env });
     },
   };

@@ -28,7 +28,7 @@ run_suite() {
   trap 'rm -rf -- "$project"' EXIT
   cd "$project"
   cp "$here"/*.m[jt]s .
-  if [[ $2 == scenario ]]; then
+  if [[ -f $here/../scenario/$2.test.mjs ]]; then
     NGINX_BINARY=$(PATH=$PATH:/usr/sbin command -v nginx) || skip "nginx is not installed"
     export NGINX_BINARY PYTHONPATH=$package/../python
     cp "$here"/../scenario/*.{mjs,py} .
