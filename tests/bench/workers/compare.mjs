@@ -1,27 +1,14 @@
 // Gives each system a fresh server and load process in every round, and reports medians. run.sh starts it.
 
-import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { fileURLToPath } from 'node:url';
-import { parseArgs, promisify } from 'node:util';
 import { LocalNode } from '@overwatch/client/testing';
+import { cpuMicroseconds, freePort, median, parseOptions, report, runLoad, runRounds, startServer, withServer } from './measure.mjs';
 
-const { values: options, positionals } = parseArgs({
-  allowPositionals: true,
-  options: {
-    quick: { type: 'boolean' },
-    json: { type: 'boolean' },
-    rounds: { type: 'string' },
-    only: { type: 'string' },
-  },
-});
+const { values: options, positionals } = parseOptions();
 
 const END_TO_END = 'end to end, 200 slots (tasks/s)';
 const SERVER_CPU = 'server CPU (us/task)';
 const MAX_SERVER_CPU_US = 65;
-const CLOCK_TICK_US = 10_000; // the unit of /proc/PID/stat
 
 function startNode(dataDir) {
   const args = ['--tasks-task-types', 'bench', '--max-tasks', '1000'];
@@ -29,27 +16,10 @@ function startNode(dataDir) {
 }
 
 async function startRedis(directory) {
-  const reserved = createServer().listen(0, '127.0.0.1');
-  await once(reserved, 'listening');
-  const { port } = reserved.address();
-  await once(reserved.close(), 'close');
+  const port = await freePort();
   const settings = { bind: '127.0.0.1', port, dir: directory, appendonly: 'yes', appendfsync: 'always', save: '' };
   const args = Object.entries(settings).flatMap(([name, value]) => [`--${name}`, String(value)]);
-  const redis = spawn('redis-server', args, { stdio: ['ignore', 'pipe', 'inherit'] });
-  const exited = once(redis, 'exit');
-  let output = '';
-  await new Promise((resolve, reject) => {
-    redis.stdout.on('data', (chunk) => {
-      output += chunk;
-      if (output.includes('Ready to accept connections')) resolve();
-    });
-    exited.then(() => reject(new Error(`Redis did not start:\n${output}`)), reject);
-  });
-  const stop = () => {
-    redis.kill('SIGKILL');
-    return exited;
-  };
-  return { url: `redis://127.0.0.1:${port}`, pid: redis.pid, stop };
+  return { url: `redis://127.0.0.1:${port}`, ...(await startServer('redis-server', args, 'Ready to accept connections')) };
 }
 
 const node = [process.execPath, fileURLToPath(new URL('load.mjs', import.meta.url))];
@@ -68,49 +38,16 @@ function targetRatio(peer, row) {
   return peer === 'celery' || row.startsWith('bulk') ? undefined : 1;
 }
 
-function cpuMicroseconds(pid) {
-  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1).split(' ');
-  return (Number(fields[11]) + Number(fields[12])) * CLOCK_TICK_US;
-}
-
-async function measure(name) {
-  const [program, ...args] = SYSTEMS[name].load;
-  const directory = mkdtempSync(fileURLToPath(new URL('data-', import.meta.url)));
-  let server;
-  try {
-    server = await SYSTEMS[name].start(directory);
+function measure(name) {
+  return withServer(SYSTEMS[name].start, async (server) => {
     const before = cpuMicroseconds(server.pid);
-    const load = [...args, name, server.url, options.quick ? '0.025' : '1'];
-    const { rows, tasks, cpuSeconds } = JSON.parse((await promisify(execFile)(program, load)).stdout);
+    const { rows, tasks, cpuSeconds } = await runLoad(...SYSTEMS[name].load, name, server.url, options.quick ? '0.025' : '1');
     const serverCpu = (cpuMicroseconds(server.pid) - before) / tasks;
     return { ...rows, [SERVER_CPU]: serverCpu, 'producer and worker CPU (us/task)': (cpuSeconds * 1e6) / tasks };
-  } finally {
-    await server?.stop();
-    rmSync(directory, { recursive: true });
-  }
+  });
 }
 
-function median(values) {
-  const sorted = [...values].sort((a, b) => a - b);
-  return (sorted[(sorted.length - 1) >> 1] + sorted[sorted.length >> 1]) / 2;
-}
-
-const names = options.only?.split(',') ?? Object.keys(SYSTEMS);
-const roundCount = Number(options.rounds ?? (options.quick ? 1 : 3));
-if (names.some((name) => !Object.hasOwn(SYSTEMS, name)) || !(Number.isInteger(roundCount) && roundCount > 0)) {
-  console.error(`--only takes some of ${Object.keys(SYSTEMS)}, and --rounds a positive integer`);
-  process.exit(2);
-}
-
-const rounds = [];
-for (let number = 1; number <= roundCount; number++) {
-  const round = {};
-  for (const name of number % 2 ? names : [...names].reverse()) {
-    console.error(`round ${number} of ${roundCount}: ${name}`);
-    round[name] = await measure(name);
-  }
-  rounds.push(round);
-}
+const { names, rounds } = await runRounds(Object.keys(SYSTEMS), options, measure);
 
 const medians = {};
 const targets = [];
@@ -129,9 +66,4 @@ for (const name of names) {
     }
   }
 }
-if (options.json) {
-  console.log(JSON.stringify({ medians, targets, rounds }));
-} else {
-  console.table(medians);
-  console.table(targets);
-}
+report(options, medians, targets, rounds);

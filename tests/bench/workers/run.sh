@@ -9,8 +9,8 @@ readonly here
 readonly root=$here/../../..
 readonly project=$root/.build/bench-workers
 
-# shellcheck source=tests/support/npm.sh
-source "$root/tests/support/npm.sh"
+# shellcheck source=tests/bench/workers/project.sh
+source "$here/project.sh"
 
 if [[ ! -x ${1:-} ]]; then
   sed -n '2,4s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
@@ -23,13 +23,5 @@ if ! command -v redis-server >/dev/null || ! "$PYTHON" -c 'import celery, redis'
 fi
 need_node 18.17.0
 
-(install_packages "$here" "$project") >&2
-"$root/tests/clients/typescript/run.sh" pack "$project/library" >"$project/pack.log" 2>&1 || {
-  cat "$project/pack.log" >&2
-  exit 1
-}
-mkdir -p "$project/node_modules/@overwatch"
-ln -sfn ../../library "$project/node_modules/@overwatch/client"
-cp "$here"/*.mjs "$project"
-unset OVERWATCH_URL OVERWATCH_KEY OVERWATCH_CA_FILE
+prepare_project "$here" "$project"
 exec node "$project/compare.mjs" "$@"
