@@ -90,6 +90,8 @@ inline constexpr metric all_metrics[]{
   {monitor_kind::task_queue, "running_tasks", "", "tasks that run"},
   {monitor_kind::task_queue, "oldest_waiting_s", "s", "since the oldest of them waits"},
   {monitor_kind::task_queue, "failure_percent", "%", "failed tasks among those that ended in the last 5 minutes"},
+  {monitor_kind::task_queue, "completed_per_minute", "", "rate of completed tasks since the previous check"},
+  {monitor_kind::task_queue, "failed_per_minute", "", "rate of failed tasks since the previous check"},
 
   {monitor_kind::vehicle, "coolant_temp", "C", "temperature of the coolant", above, 110, 120},
   {monitor_kind::vehicle, "battery_voltage", "V", "of the battery, at the diagnostic socket", below, 12, 11.5,

@@ -44,13 +44,28 @@ public:
         add("oldest_waiting_s", std::nullopt, describe(since.error()).message);
     }
     add("failure_percent", failures_.add(time, stats->failed, stats->completed + stats->failed + stats->cancelled));
+    // A rate needs an earlier check, and neither the clock nor the counters may have been set back since.
+    if (previous_ && time > previous_->time && stats->completed >= previous_->completed &&
+        stats->failed >= previous_->failed) {
+      auto minutes = std::chrono::duration<double, std::ratio<60>>(time - previous_->time).count();
+      add("completed_per_minute", static_cast<double>(stats->completed - previous_->completed) / minutes);
+      add("failed_per_minute", static_cast<double>(stats->failed - previous_->failed) / minutes);
+    }
+    previous_ = outcome_counters{time, stats->completed, stats->failed};
     return {std::move(result)};
   }
 
 private:
+  struct outcome_counters {
+    timestamp time;
+    uint64_t completed = 0;
+    uint64_t failed = 0;
+  };
+
   const probe_services services_;
   oldest_waiting oldest_;
   failure_share failures_;
+  std::optional<outcome_counters> previous_;
 };
 
 } // namespace
