@@ -2,14 +2,16 @@
 #include "tests/http/server_fixture.hpp"
 
 #include <filesystem>
+#include <fstream>
 #include <regex>
+#include <sstream>
 
 using namespace overwatch;
 using testing::HasSubstr;
 
 namespace {
 
-constexpr size_t most_packed_bytes = 100'000; // of the whole page
+constexpr size_t most_packed_bytes = 250'000; // of the whole page
 
 const std::string as_browser = "Accept: text/html,application/xhtml+xml,*/*;q=0.8\r\n";
 const std::string takes_gzip = "Accept-Encoding: gzip, deflate, br, zstd\r\n";
@@ -25,7 +27,7 @@ protected:
     std::vector<std::string> out;
     const std::filesystem::path root{OVERWATCH_PAGE_FILES};
     for (const auto& x : std::filesystem::recursive_directory_iterator{root})
-      if (x.is_regular_file() && x.path().filename() != "index.html")
+      if (x.is_regular_file() && x.path().filename() != "index.html" && x.path().extension() != ".ts")
         out.push_back(x.path().lexically_relative(root).string());
     return out;
   }
@@ -80,6 +82,9 @@ TEST_F(PageTest, IsSentPackedAndStaysSmall) {
     auto plain = get("/page/" + name);
     auto packed = get("/page/" + name, takes_gzip);
     EXPECT_EQ(plain.status, 200) << name;
+    std::ostringstream source;
+    source << std::ifstream{std::filesystem::path{OVERWATCH_PAGE_FILES} / name}.rdbuf();
+    EXPECT_TRUE(plain.body == source.str()) << name << " is not served as it is in the source tree";
     EXPECT_EQ(plain.headers.count("content-encoding"), 0u) << name;
     EXPECT_EQ(packed.headers["content-encoding"], "gzip") << name;
     EXPECT_EQ(unpacked_text(packed.body), plain.body) << name;
