@@ -88,7 +88,7 @@ test("hours in one tab leave nothing behind", async () => {
     return { bytes: of("JSHeapUsedSize"), nodes: of("Nodes"), listeners: of("JSEventListeners") };
   };
   // Two hours: somebody looks around, tasks come and go, timers fire.
-  const views = ["#/workflows", `#/workflows/${here.flow.id}`, "#/plans/gates", "#/health", "#/nodes", "#/admin", `#/tasks/${here.failed[0].id}`, "#/tasks"];
+  const views = ["#/", "#/failures", "#/workflows", `#/workflows/${here.flow.id}`, "#/plans/gates", "#/health", "#/nodes", "#/admin", `#/tasks/${here.failed[0].id}`, "#/tasks"];
   const twoHours = async () => {
     const before = await finished();
     await submit(500);

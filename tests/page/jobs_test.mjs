@@ -23,6 +23,8 @@ async function click(...targets) {
 
 test("an empty node offers a first task", async () => {
   await page.getByText("overwatch create-task hello").waitFor();
+  await site.call("PUT", "schedules/check", { interval: "1d", task: { name: "check", task_type: "system_health" } });
+  await site.call("POST", "schedules/check/run", {}); // tasks that the node submits by itself do not end the offer
   await click(page.getByRole("button", { name: "Run a health check" }));
   await page.getByRole("heading", { name: "hello" }).waitFor();
   strictEqual((await site.call("GET", "tasks?q=hello")).length, 1);

@@ -119,10 +119,10 @@ test("steps: a task is sent its signal, opens on the failed step and resumes", a
   await timeline.locator("details[open]").getByText("TimeoutError: billing").waitFor();
   match(await timeline.innerText(), /Attempt 1.*reserve\s+step.*print-label\s+child.*shipped\s+wait.*shipped\s+signal.*Attempt 2.*invoice\s+step/s);
 
-  await button("Resume").click();
+  const [request] = await Promise.all([page.waitForRequest(`**/tasks/${first.id}/retry`), button("Resume").click()]);
+  deepStrictEqual(request.postDataJSON(), {}, "finished steps are kept");
   const [retry] = await worker.claim("order");
   await page.waitForURL(new RegExp(retry.id));
-  await timeline.getByText("reserve").waitFor();
   await worker.finish(retry);
 });
 
@@ -135,6 +135,18 @@ test("steps: a rollback shows what was undone", async () => {
   await worker.steps(rollback, { kind: "undo", name: "charge" });
   await worker.finish(rollback);
   await until(async () => /charge\s+step.*rollback\s+completed.*Undo charge/s.test(await timeline.innerText()));
+});
+
+test("steps: the failed one of 1,500 is shown, and the others on request", async () => {
+  const attempt = await start({ name: "Order 9", task_type: "order" });
+  for (const first of [0, 750]) await worker.steps(attempt, ...Array.from({ length: 750 }, (_, i) => ({ kind: "run", name: `item-${first + i}`, result: 1 })));
+  await worker.steps(attempt, { kind: "run", name: "total", error: "overflow" });
+  await worker.finish(attempt, failure("overflow"));
+  await look(page, site, `#/tasks/${attempt.id}`);
+  await timeline.locator("details[open]").getByText("overflow").waitFor();
+  await page.getByText("1,200 of 1,501 steps loaded").waitFor();
+  await button("Load more steps").click();
+  await timeline.getByRole("button", { name: /^1,45\d more rows/ }).waitFor();
 });
 
 test("nothing went wrong on the way", () => strictEqual(ann.problems.join("\n"), ""));

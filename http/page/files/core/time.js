@@ -40,7 +40,7 @@ export function ago(time, now = Date.now()) {
   const s = Math.abs(ms) / 1000;
   if (s < 5) return 'now';
   if (s > 7 * 86400) return full(time).slice(0, 10);
-  const text = length(s).split(' ', 2).join(' ');
+  const text = length(Math.round(s)).split(' ', 2).join(' ');
   return ms < 0 ? `${text} ago` : `in ${text}`;
 }
 

@@ -128,7 +128,7 @@ export function Question() {
     set(null);
   };
   return open && html`<${Dialog} title=${open.text} onClose=${() => close(false)}>
-    ${open.detail && html`<p>${open.detail}</p>`}
+    ${open.detail && html`<div class="question">${open.detail}</div>`}
     <p class="row"><button class="main ${open.danger ? 'danger' : ''}" autofocus onClick=${() => close(true)}>${open.yes}</button>
     <button onClick=${() => close(false)}>${open.no}</button></p></${Dialog}>`;
 }

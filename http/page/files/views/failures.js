@@ -24,12 +24,12 @@ const filterOf = (query) => ({task_type: query.get('task_type') || undefined, cr
  * A search or a long scan is expensive for the node, so it is not repeated by itself.
  * @param {URLSearchParams} query
  * @param {string} [group]
- * @returns {Data<FailurePage>}
+ * @returns {Data<FailurePage & {query: string}>} with the query that the page answers
  */
 function useFailures(query, group) {
   const q = query.get('q');
   const long = query.has('scan');
-  return useData((signal) => get('failures', {...filterOf(query), group, q, scan_time: long ? longScan : undefined}, signal),
+  return useData(async (signal) => ({query: query.toString(), ...await get('failures', {...filterOf(query), group, q, scan_time: long ? longScan : undefined}, signal)}),
     [query.toString(), group], {every: q || long ? 0 : 5000});
 }
 
@@ -37,6 +37,15 @@ function useFailures(query, group) {
 function Incomplete({page, path, query}) {
   return !page.complete && html`<${Notice}><p>The counts are lower bounds: the node stopped after the newest ${plural(page.examined, 'failed task')}.
     ${' '}${query.has('scan') ? 'Filter by type or period to see the rest.' : html`<a href=${link(path, {...Object.fromEntries(query), scan: 'long'})}>Scan for up to ${longScan} s</a>`}</p></${Notice}>`;
+}
+
+/**
+ * Rows keep their places under the pointer, so that a click on Retry cannot hit another group.
+ * @param {{groups: FailureGroup[], columns: Column<FailureGroup>[], none: unknown}} props
+ */
+function GroupTable({groups, columns, none}) {
+  const {rows, hold} = useStill(groups, (group) => ({...group, count: 0, retrying: 0}));
+  return html`<div ...${hold}><${Table} label="Failure groups" columns=${columns} rows=${rows} none=${none} /></div>`;
 }
 
 /** @param {{query: URLSearchParams}} props */
@@ -47,7 +56,6 @@ function Groups({query}) {
   /** @type {(change: object) => void} */
   const set = (change) => go(link(['failures'], {...Object.fromEntries(query), ...change}), {replace: true});
   const page = found.data;
-  const still = useStill(page?.groups ?? [], (group) => ({...group, count: 0, retrying: 0}));
   /** @type {Column<FailureGroup>[]} */
   const columns = [
     {name: 'Error', sort: (group) => group.pattern, of: (group) => html`<a class="pattern" href=${link(['failures', group.id], filter)}>${group.pattern || group.kind}</a>
@@ -70,7 +78,7 @@ function Groups({query}) {
           options.map(([value, text]) => html`<option value=${value} selected=${value === (filter[name] ?? '')}>${text}</option>`)}</select>`)}
       <span class="quiet" role="status">${found.loading && page && 'Searching…'}</span></div>
     <${Loaded} of=${found}>${page && html`<${Incomplete} page=${page} path=${['failures']} query=${query} />
-      <div class="failures" ...${still.hold}><${Table} label="Failure groups" columns=${columns} rows=${still.rows} none=${none} /></div>
+      <${GroupTable} key=${page.query} groups=${page.groups} columns=${columns} none=${none} />
       ${page.total_groups > page.groups.length && html`<p class="quiet">The ${page.groups.length} largest groups are shown. Search or filter to see others.</p>`}`}</${Loaded}>`;
 }
 
@@ -101,7 +109,7 @@ function Group({id, query}) {
   const incomplete = page && html`<${Incomplete} page=${page} path=${['failures', id]} query=${query} />`;
   if (!group) return html`<${PageHeader} title="Failure group" parent=${parent} /><${Loaded} of=${found}>${page?.complete
     ? html`<${Empty} title="No failed tasks are left in this group."><p>They have recovered or were deleted.</p></${Empty}>` : incomplete}</${Loaded}>`;
-  const hours = group.trend.map((_, i) => Date.parse(page.time) - (group.trend.length - i) * 3_600_000);
+  const hours = group.trend.map((_, i) => Date.parse(page.time) - (group.trend.length - 1 - i) * 3_600_000);
   return html`<${PageHeader} title=${group.pattern || group.kind} parent=${parent} meta="${group.task_type} · ${group.kind.replace('_', ' ')}">
       <${RetryGroup} class="main" group=${group} filter=${filterOf(query)} done=${found.reload} /></${PageHeader}>
     <${Loaded} of=${found}>${incomplete}

@@ -11,7 +11,7 @@ import {length} from '../core/time.js';
 import {Action, Copy, html, Loaded, Status, Table, useData} from '../core/ui.js';
 import {Attention} from './overview_attention.js';
 import {QueueCharts} from './overview_charts.js';
-import {amount} from './values.js';
+import {amount, useStill} from './values.js';
 
 /** @import {Column} from '../core/table.js' */
 /** @import {Data, Resource, Stats, ViewProps} from '../core/types.js' */
@@ -30,18 +30,20 @@ import {amount} from './values.js';
  */
 
 const waitingStatuses = ['pending', 'queued', 'retrying'];
+const generatedTypes = ['system_health', 'performance_check', 'maintenance', 'notification']; // a node submits these by itself
 
 /**
- * The types that have tasks, an attached worker or a pause. Unused built-in types are left out.
+ * The types that have tasks, an attached worker or a pause, those with the most tasks first. Unused built-in types are left out. `fresh`: no
+ * stored task was submitted by a user.
  * @param {AbortSignal} signal
- * @returns {Promise<{stats: Stats, types: TypeRow[]}>}
+ * @returns {Promise<{stats: Stats, types: TypeRow[], fresh: boolean}>}
  */
 async function loadTypes(signal) {
   /** @type {[Stats, {task_types: {task_type: string, paused: boolean, slots: number}[]}, {pools: {task_type: string, worker: string | null}[]}]} */
   const [stats, {task_types: declared}, {pools}] = await Promise.all([get('stats', {}, signal), get('task-types', {}, signal), get('pools', {}, signal)]);
   const used = [...Object.keys(stats.by_type), ...declared.filter((type) => type.paused).map((type) => type.task_type),
     ...pools.filter((pool) => pool.worker).map((pool) => pool.task_type)];
-  const types = [...new Set(used)].map((id) => {
+  const types = [...new Set(used)].sort((a, b) => (stats.by_type[b] ?? 0) - (stats.by_type[a] ?? 0)).map((id) => {
     const type = declared.find((other) => other.task_type === id);
     const counts = stats.counts?.filter((entry) => entry.task_type === id) ?? [];
     /** @type {(...statuses: string[]) => number} */
@@ -49,7 +51,8 @@ async function loadTypes(signal) {
     return {id, known: Boolean(type), paused: type?.paused ?? false, slots: type?.slots ?? 0, workers: pools.filter((pool) => pool.task_type === id).length,
       running: sum('running'), backlog: sum(...waitingStatuses), queued: sum('queued'), completed: sum('completed'), failed: sum('failed')};
   });
-  return {stats, types};
+  const fresh = Object.keys(stats.by_type).every((type) => generatedTypes.includes(type)) && (await get('tasks', {origin: 'api', limit: 1}, signal)).length === 0;
+  return {stats, types, fresh};
 }
 
 /** @param {{types: TypeRow[], reload: () => void}} props */
@@ -77,8 +80,9 @@ function TaskTypes({types, reload}) {
   ];
   if (may) columns.push({name: 'Actions', class: 'actions', of: (type) => type.known && html`<${Action} act=${toggle(type)}
     aria-label="${type.paused ? 'Resume' : 'Pause'} ${type.id}">${type.paused ? 'Resume' : 'Pause'}</${Action}>`});
+  const still = useStill(types);
   return html`<${Panel} title="Task types" flush actions=${html`<a href=${link(['nodes', 'pools'])}>Pools</a>`}>
-    <${Table} label="Task types" columns=${columns} rows=${types} sort=${{by: 'Type'}} limit=${20} none="No task types are in use." /></${Panel}>`;
+    <div ...${still.hold}><${Table} label="Task types" columns=${columns} rows=${still.rows} limit=${20} none="No task types are in use." /></div></${Panel}>`;
 }
 
 /**
@@ -117,7 +121,7 @@ function FirstTask() {
     ['Over HTTP', `curl ${api} -d '{"name": "hello", "task_type": "system_health"}'`],
   ];
   const run = async () => go(link(['tasks', (await post('tasks', {name: 'hello', task_type: 'system_health'})).id]));
-  return html`<${Panel} title="Run your first task"><p>No task has been submitted yet. The built-in type <code>system_health</code> checks this machine and needs no setup.</p>
+  return html`<${Panel} title="Run your first task"><p>The built-in type <code>system_health</code> checks this machine and needs no setup.</p>
     ${useMay('operator') && html`<p><${Action} class="main" act=${run}>Run a health check</${Action}></p>`}
     ${examples.map(([title, command]) => html`<div class="row"><span class="quiet">${title}</span><span class="end"><${Copy} text=${command} /></span></div><pre>${command}</pre>`)}
     <p class="quiet">To run your own code, name a command in the node's configuration, or attach a Python or TypeScript worker.</p></${Panel}>`;
@@ -126,13 +130,12 @@ function FirstTask() {
 /** @param {ViewProps} props */
 export default function Overview({query}) {
   const found = useData(loadTypes, [], {every: 5000});
-  const {stats, types = []} = found.data ?? {};
+  const {stats, types = [], fresh} = found.data ?? {};
   const ended = stats ? stats.total_completed + stats.total_failed : 0;
-  const fresh = stats?.total_submitted === 0;
   const summary = stats && [plural(stats.total_submitted, 'task'), `${count(stats.currently_running)} running`,
     ended > 0 && `success rate ${percent(100 * stats.total_completed / ended)}`].filter(Boolean).join(' · ');
   return html`<${PageHeader} title="Overview" badge=${html`<span class="quiet">${summary}</span>`} />
     <div class="stack"><${Attention} types=${types} reloadTypes=${found.reload} />
-      <${Loaded} of=${found}>${!fresh && html`<${QueueCharts} range=${query.get('range')} />`}
-        <div class="with-aside">${fresh ? html`<${FirstTask} />` : html`<${TaskTypes} types=${types} reload=${found.reload} />`}<${Resources} /></div></${Loaded}></div>`;
+      <${Loaded} of=${found}>${fresh && html`<${FirstTask} />`}${Boolean(stats?.total_submitted) && html`<${QueueCharts} range=${query.get('range')} />`}
+        <div class="with-aside"><${TaskTypes} types=${types} reload=${found.reload} /><${Resources} /></div></${Loaded}></div>`;
 }

@@ -1,6 +1,7 @@
 // One task: why it waits or failed, its timeline, its log, its payload and result.
 import {get, patch, post, remove} from '../core/api.js';
 import {useCommands} from '../core/commands.js';
+import {plural} from '../core/format.js';
 import {Empty, Notice, PageHeader, Panel} from '../core/layout.js';
 import {onEvents} from '../core/live.js';
 import {useMay} from '../core/me.js';
@@ -112,7 +113,7 @@ function Facts({task: x}) {
     ['Finished', x.finished_at && html`<${Time} value=${x.finished_at} />`], ['Duration', x.finished_at && x.started_at && length(x.execution_time)],
     ['Deadline', x.deadline && html`<${Time} value=${x.deadline} />`],
     ['Node', x.node], ['Worker', x.worker !== x.task_type && x.worker],
-    ['Attempts', x.attempt > x.retry.max_attempts ? `${x.attempt} (limit: ${x.retry.max_attempts} failed)` : `${x.attempt} of ${x.retry.max_attempts}`], ['Timeout', exactDuration(x.timeout)],
+    ['Attempts', x.attempt > x.retry.max_attempts ? `${x.attempt} (fails after ${plural(x.retry.max_attempts, 'error')})` : `${x.attempt} of ${x.retry.max_attempts}`], ['Timeout', exactDuration(x.timeout)],
     ['Tags', x.tags.length > 0 && many(x.tags.map((y) => html`<a href=${link(['tasks'], {tags: y})}>${y}</a>`))],
     ['Assigned to', x.assigned_to], ['Subsystem', x.subsystem !== 'core' && x.subsystem], ['Context', object(x.context)],
     ['Depends on', x.depends_on.length > 0 && many(x.depends_on.slice(0, 20).map((y) => task(y)))],

@@ -55,7 +55,8 @@ export function RetryGroup({group, filter, done, class: look}) {
     if (matched === skipped) {
       say('Every task of this group has already been retried.');
     } else if (await confirm({text: `Retry ${plural(matched - skipped, 'task')}?`, yes: 'Retry',
-      detail: html`${group.task_type}: <code>${group.pattern}</code> ${skippedText(skipped)}`})) {
+      detail: html`${group.task_type}: <code>${group.pattern}</code> ${skippedText(skipped)}
+        ${matched > group.count && html`<p>This is the whole group, which has more tasks than the list counted.</p>`}`})) {
       const result = await runBulk(path, {filter});
       say(`Retrying ${plural(result.done, 'task')}.`);
       if (result.failed) setRejected(result);

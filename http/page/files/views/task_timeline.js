@@ -111,6 +111,8 @@ function stepSpans(step, task, reload) {
       ${step.child && html`<p><a href=${link(['tasks', step.child])}>View child task</a></p>`}
       ${(step.result ?? null) !== null && html`<${Json} value=${step.result} name=${step.name} />`}`,
   };
+  // A step that a retry has kept can be days old, and would squeeze the axis.
+  if (end !== undefined && end < Date.parse(task.created_at)) Object.assign(span, {start: undefined, end: undefined, note: span.note || 'from the earlier run'});
   const undone = timeOf(step.undone_at);
   return undone ? [span, {id: `undo ${step.number}`, name: `Undo ${step.name}`, kind: 'undo', status: 'undone', nested: true, start: undone, end: undone, note: step.undo}] : [span];
 }
@@ -134,7 +136,7 @@ function spansOf(task, history, reload) {
     ...task.approvals.map(({gate, by, reason, time}) => ({id: `approval ${gate}`, name: `Approved by ${by}`, kind: gate, status: 'completed', word: 'approved',
       start: timeOf(time), end: timeOf(time), note: reason})),
   ];
-  spans.sort((a, b) => (a.ready ?? a.start ?? 0) - (b.ready ?? b.start ?? 0));
+  spans.sort((a, b) => (a.ready ?? a.start ?? 0) - (b.ready ?? b.start ?? 0) || Number(b.kind === 'signal') - Number(a.kind === 'signal'));
   if (task.rollback !== 'none' && !others.some((other) => other.rollback_of === task.id))
     spans.push({id: 'rollback', name: 'Rollback', status: task.rollback === 'done' ? 'undone' : task.rollback, word: task.rollback, note: task.rollback_message ?? task.rollback});
   return spans;

@@ -129,6 +129,11 @@ function summaryOf(stats) {
 function Filters({filter, set, stats, rows}) {
   const counts = useStatusCounts(filter, stats);
   const [more, setMore] = useState(false);
+  const chips = useRef();
+  useEffect(() => { // on a phone the row scrolls sideways
+    const chosen = chips.current?.querySelector('[aria-pressed=true]');
+    if (chosen) chips.current.scrollLeft = chosen.offsetLeft - chips.current.clientWidth / 3;
+  }, [Boolean(counts)]);
   const search = (value) => {
     if (/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i.test(value)) go(link(['tasks', value]));
     else set({...filter, q: value}, true);
@@ -161,7 +166,7 @@ function Filters({filter, set, stats, rows}) {
       <input name="value" aria-label="Value" placeholder="Value" list="filter-values" autocomplete="off" required />
       <datalist id="filter-values">${[...new Set(values[by])].filter(Boolean).slice(0, 100).map((x) => html`<option value=${x} />`)}</datalist>
       <button>Add filter</button></form>`}
-    <div class="chips status-filter" role="group" aria-label="Status and age">${statuses.map((x) => html`
+    <div class="chips status-filter" ref=${chips} role="group" aria-label="Status and age">${statuses.map((x) => html`
       <button class="chip" aria-pressed=${String(!!filter.status?.includes(x))} onClick=${() => toggle('status', x)}><${Status} plain value=${x} /> ${
         counts && html`<b>${count(counts[x])}</b>`}</button>`)}
       ${['-1h', '-1d'].map((x, i) => html`<button class="chip ${i ? '' : 'end'}" aria-pressed=${String(filter.created_from?.[0] === x)}
