@@ -51,6 +51,9 @@ public:
     return result;
   }
 
+  caf::expected<step_page> write_steps(const write_steps_request& request) override { return ask<step_page>(request); }
+  caf::expected<step_page> read_steps(const steps_request& request) override { return ask<step_page>(request); }
+
   template <class Reply, class Request>
   caf::expected<Reply> ask(const Request& request) {
     caf::scoped_actor self{system_};

@@ -195,9 +195,9 @@ void pool_state::start(uint64_t number, std::vector<assignment> batch) {
       forgotten.batch.erase_range(key_space::series,
                                   keys::log_lines_of(spec.id, what.fence.attempt - keys::logged_attempts),
                                   keys::log_lines_of(spec.id, what.fence.attempt - keys::logged_attempts + 1));
-    message.attempts.push_back(std::make_shared<const attempt_context>(what.task.spec, what.task.payload, what.fence,
-                                                                       x.stop, x.report, std::move(what.parents),
-                                                                       options_.services, begin_by(what)));
+    message.attempts.push_back(std::make_shared<const attempt_context>(
+      what.task.spec, what.task.payload, what.fence, x.stop, x.report, std::move(what.parents), options_.services,
+      begin_by(what), options_.handler.options.blocking));
     pass_lease(what, *x.stop);
     if (!options_.gives_all)
       worker.tasks.push_back(spec.id);

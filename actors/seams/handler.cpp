@@ -1,5 +1,6 @@
 #include "actors/seams/handler.hpp"
 
+#include "messages/durable_steps.hpp"
 #include "messages/front_bytes.hpp"
 #include "messages/task_output.hpp"
 
@@ -28,6 +29,37 @@ std::string cut(std::string text) {
 
 caf::expected<task_record> node_services::get_task(const task_id& id) {
   return make_error(ec::unavailable, "task " + to_string(id) + " cannot be read here");
+}
+
+caf::expected<step_page> node_services::write_steps(const write_steps_request& request) {
+  return make_error(ec::invalid, "the steps of task " + to_string(request.id) + " cannot be stored here");
+}
+
+caf::expected<step_page> node_services::read_steps(const steps_request& request) {
+  return make_error(ec::invalid, "the steps of task " + to_string(request.id) + " cannot be read here");
+}
+
+outcome attempt_context::with_steps(const durable_steps::handler& handler) const {
+  if (!may_block_)
+    return outcome::failed_for_good("durable steps block, but the handler of \"" + task().task_type +
+                                    "\" is registered with blocking = false; register it with blocking = true");
+  step_transport transport;
+  if (services_)
+    transport = {[this](const write_steps_request& request) { return services_->write_steps(request); },
+                 [this](const steps_request& request) { return services_->read_steps(request); }};
+  try {
+    return outcome::completed(durable_steps::execute(
+      {task(), payload(), fence_, std::move(transport), [this](milliseconds duration) { return wait_for(duration); },
+       [this](log_level level, std::string text) { log(level, std::move(text)); }},
+      handler));
+  } catch (const attempt_released& error) {
+    return outcome::handed_back(error.what());
+  } catch (const attempt_failed& error) {
+    auto result = outcome::failed(error.what());
+    result.retryable = error.retryable();
+    result.retry_after = error.retry_after();
+    return result;
+  }
 }
 
 void attempt_report::progress(double percent, std::string message) {

@@ -5,6 +5,7 @@
 #include "actors/seams/output_buffer.hpp"
 #include "actors/seams/rule_judge.hpp"
 #include "messages/key_value.hpp"
+#include "messages/steps.hpp"
 #include "messages/task.hpp"
 #include "messages/worker.hpp"
 
@@ -47,6 +48,7 @@ struct outcome {
 };
 
 class attempt_context;
+class durable_steps;
 
 /// What a running handler has reported and its pool has not fetched yet. Thread-safe and bounded. It has two parts: the
 /// newest progress and the newest `max_lines` lines, for live events; and all output, for the task's log.
@@ -115,6 +117,10 @@ public:
   /// By partition, a position of its log that everything which was acknowledged before the call is not behind. Asks the
   /// leaders, on whatever node they are; an error when one has no majority.
   virtual caf::expected<std::vector<uint64_t>> acknowledged() = 0;
+
+  /// The requests behind `attempt_context::with_steps`. `ec::invalid` unless they are overridden.
+  virtual caf::expected<step_page> write_steps(const write_steps_request& request);
+  virtual caf::expected<step_page> read_steps(const steps_request& request);
 };
 
 /// What a handler gets: the task, and the ways to report and to learn that it shall stop. Lives as long as
@@ -124,9 +130,11 @@ public:
   attempt_context(std::shared_ptr<const task_spec> spec, std::shared_ptr<const std::string> payload,
                   fencing_token fence, std::shared_ptr<cancellation> stop, std::shared_ptr<attempt_report> report,
                   std::vector<parent_result> parents = {}, std::shared_ptr<node_services> services = nullptr,
-                  std::chrono::steady_clock::time_point begin_by = std::chrono::steady_clock::time_point::max())
-    : spec_{std::move(spec)}, payload_{std::move(payload)}, fence_{fence}, stop_{std::move(stop)},
-      report_{std::move(report)}, parents_{std::move(parents)}, services_{std::move(services)}, begin_by_{begin_by} {}
+                  std::chrono::steady_clock::time_point begin_by = std::chrono::steady_clock::time_point::max(),
+                  bool may_block = true)
+    : spec_{std::move(spec)}, payload_{std::move(payload)}, fence_{fence}, stop_{std::move(stop)}, report_{std::move(
+                                                                                                     report)},
+      parents_{std::move(parents)}, services_{std::move(services)}, begin_by_{begin_by}, may_block_{may_block} {}
 
   const task_spec& task() const { return *spec_; }
 
@@ -176,6 +184,10 @@ public:
     report_->log(level, std::move(message), std::move(data));
   }
 
+  /// Runs `handler` with the task's durable steps (`messages/durable_steps.hpp`), or the undos if this is a rollback
+  /// task. Call it once and return its outcome. Fails the task if the handler was registered with `blocking = false`.
+  outcome with_steps(const std::function<std::string(durable_steps&)>& handler) const;
+
 private:
   std::shared_ptr<const task_spec> spec_;
   std::shared_ptr<const std::string> payload_;
@@ -185,6 +197,7 @@ private:
   std::vector<parent_result> parents_;
   std::shared_ptr<node_services> services_;
   std::chrono::steady_clock::time_point begin_by_;
+  bool may_block_;
 };
 
 /// Runs one attempt. A C++ exception that leaves it is an outcome of kind `exception`. Called from several

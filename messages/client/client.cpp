@@ -224,6 +224,14 @@ task_record client::cancel(const task_id& id, std::string reason) {
 
 submit_receipt client::retry(const task_id& id) { return call<submit_receipt>(retry_request{id}, false); }
 
+// -- durable steps ---------------------------------------------------------------
+
+signal_receipt client::signal(const task_id& id, std::string name, std::string data) {
+  return call<signal_receipt>(signal_request{id, std::move(name), std::move(data)});
+}
+
+step_page client::steps(const task_id& id, uint32_t after) { return call<step_page>(steps_request{id, after}); }
+
 // -- keys ------------------------------------------------------------------------
 
 key_record client::get_key(const std::string& key) { return call<key_record>(get_key_request{key}); }

@@ -89,6 +89,15 @@ public:
   /// Submits a finished task again.
   submit_receipt retry(const task_id& id);
 
+  // -- durable steps; nodes before protocol 7 count as not answering --
+
+  /// Stores a signal and wakes the task if it waits for it. `name`: 1 to 256 bytes. `data`: JSON as text of at most
+  /// 1 MiB, or empty. The first signal with a name wins. `ec::conflict`: the task ended without it.
+  signal_receipt signal(const task_id& id, std::string name, std::string data = {});
+
+  /// A page of the task's steps with numbers above `after`. More follow until a step's number is `total`.
+  step_page steps(const task_id& id, uint32_t after = 0);
+
   // -- keys --
 
   key_record get_key(const std::string& key);

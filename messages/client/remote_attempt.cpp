@@ -34,6 +34,13 @@ void remote_attempt::log(log_level level, std::string message, std::string data)
   lines_.push_back(std::move(line));
 }
 
+std::string remote_attempt::with_steps(const durable_steps::handler& handler) {
+  return durable_steps::execute({task(), payload(), fence(), transport_,
+                                 [this](milliseconds duration) { return wait_for(duration); },
+                                 [this](log_level level, std::string text) { log(level, std::move(text)); }},
+                                handler);
+}
+
 attempt_beat remote_attempt::take_beat() {
   attempt_beat beat;
   beat.id = task().id;

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "messages/attempt_errors.hpp"
+#include "messages/durable_steps.hpp"
 #include "messages/worker.hpp"
 
 #include <condition_variable>
@@ -11,32 +13,6 @@
 
 namespace overwatch {
 
-/// Thrown by a handler: the attempt failed. Another exception does the same, with its text.
-class attempt_failed : public std::runtime_error {
-public:
-  explicit attempt_failed(const std::string& message, bool retryable = true)
-    : std::runtime_error{message}, retryable_{retryable} {}
-
-  /// The next attempt, if one is left, starts after `retry_after` (0 to 30 days) instead of the task's backoff. Nodes
-  /// before protocol 6 use the backoff.
-  attempt_failed(const std::string& message, milliseconds retry_after)
-    : std::runtime_error{message}, retryable_{true}, retry_after_{retry_after} {}
-
-  bool retryable() const { return retryable_; }
-  std::optional<milliseconds> retry_after() const { return retry_after_; }
-
-private:
-  bool retryable_;
-  std::optional<milliseconds> retry_after_;
-};
-
-/// Thrown by a handler to return the task to the queue. The attempt counts as neither failure nor loss; on nodes before
-/// protocol 6 it is lost. Any exception after a stop with the reason `shutdown` has the same effect.
-class attempt_released : public std::runtime_error {
-public:
-  using std::runtime_error::runtime_error;
-};
-
 /// Thrown by a handler: who did the work is gone, and nobody knows how far it came. The node finds the attempt lost,
 /// and starts it again.
 class attempt_lost : public std::runtime_error {
@@ -47,7 +23,8 @@ public:
 /// One attempt that this program executes. All members may be called from any thread.
 class remote_attempt {
 public:
-  explicit remote_attempt(claimed_attempt what) : what_{std::move(what)} {}
+  explicit remote_attempt(claimed_attempt what, step_transport transport = {})
+    : what_{std::move(what)}, transport_{std::move(transport)} {}
 
   const task_spec& task() const { return *what_.task.spec; }
   const std::string& payload() const { return *what_.task.payload; } ///< a JSON object as text
@@ -71,12 +48,17 @@ public:
   /// between two heartbeats; beyond that the oldest are dropped, and a line in the log says how many.
   void log(log_level level, std::string message, std::string data = {});
 
+  /// Runs `handler` with the task's durable steps, or the undos if this is a rollback task. Call it once, return its
+  /// result, and let its exceptions pass. Nodes before protocol 7 count as not answering.
+  std::string with_steps(const durable_steps::handler& handler);
+
   /// For the connection: what is to be told, and how it is told to stop.
   attempt_beat take_beat();
   void stop(stop_reason why);
 
 private:
   const claimed_attempt what_;
+  const step_transport transport_;
   mutable std::mutex mutex_;
   mutable std::condition_variable changed_;
   std::optional<stop_reason> stop_;

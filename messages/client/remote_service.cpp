@@ -1,6 +1,7 @@
 #include "messages/client/remote_service.hpp"
 
 #include <algorithm>
+#include <future>
 
 namespace overwatch {
 
@@ -53,6 +54,20 @@ std::optional<worker_outcome> run(const remote_handler& handler, remote_attempt&
   how.execution = std::max(std::chrono::microseconds{1}, std::chrono::duration_cast<std::chrono::microseconds>(spent));
   how.lines = attempt.take_beat().lines;
   return outcome;
+}
+
+// Blocks a handler's thread. It has its own timeout, because a connection that is being destroyed never responds.
+template <class Request>
+caf::expected<step_page> request_steps(const remote_service::poster& post, const Request& request) {
+  auto promise = std::make_shared<std::promise<caf::expected<step_page>>>();
+  auto reply = promise->get_future();
+  post([promise, request](connection_state& connection) {
+    connection.begin<step_page>(request, true, answer_limit,
+                                [promise](caf::expected<step_page> page) { promise->set_value(std::move(page)); });
+  });
+  if (reply.wait_for(answer_limit + pause_after_error) != std::future_status::ready)
+    return make_error(ec::timed_out, "no node responded");
+  return reply.get();
 }
 
 } // namespace
@@ -168,7 +183,8 @@ void remote_service::claim_from(const std::string& task_type, task_queue& x) {
 
 void remote_service::execute(claimed_attempt what) {
   auto key = key_of(what.task.spec->id, what.fence);
-  auto attempt = std::make_shared<remote_attempt>(std::move(what));
+  auto send = [post = post_](const auto& request) { return request_steps(post, request); };
+  auto attempt = std::make_shared<remote_attempt>(std::move(what), step_transport{send, send});
   auto [place, fresh] = running_.try_emplace(key);
   if (!fresh)
     return;

@@ -1,6 +1,7 @@
 // The example in examples/custom_handler does what its README says.
 
 #include "tests/cluster/node_fixture.hpp"
+#include "tests/support/process/eventually.hpp"
 
 namespace overwatch {
 
@@ -35,6 +36,23 @@ TEST_F(CustomHandlerTest, RefusesWhatIsNoText) {
   EXPECT_EQ(text_at(ended, "status"), "failed");
   EXPECT_NE(text_at(ended, "error", "message").find("payload.text"), std::string::npos);
   expect_working();
+}
+
+TEST_F(CustomHandlerTest, AnOrderIsChargedOnceAndEndsWithItsSignal) {
+  const auto id = client_->submit(typed_task("order"));
+  ASSERT_TRUE(support::eventually([&] { return text_at(client_->task(id), "waits_for") == "signal:shipped"; }));
+  EXPECT_EQ(client_->post("/tasks/" + id + "/signals/shipped", R"({"tracking":"X1"})").status, 200);
+  EXPECT_EQ(text_at(client_->ended(id), "result", "tracking"), "X1");
+  EXPECT_EQ(client_->log_of(id), "charged with key " + id + ":charge\n");
+}
+
+TEST_F(CustomHandlerTest, ACancelledOrderIsRefunded) {
+  const auto id = client_->submit(typed_task("order"));
+  ASSERT_TRUE(support::eventually([&] { return text_at(client_->task(id), "waits_for") == "signal:shipped"; }));
+  EXPECT_EQ(client_->post("/tasks/" + id + "/cancel", "{}").status, 200);
+  ASSERT_TRUE(support::eventually([&] { return text_at(client_->task(id), "rollback") == "done"; }));
+  EXPECT_EQ(client_->log_of(text_at(client_->object("/tasks/" + id + "/steps"), "rollback_task")),
+            "refunded {\"receipt\":17}\nstep \"charge\" is undone\n");
 }
 
 } // namespace

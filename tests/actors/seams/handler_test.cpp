@@ -29,6 +29,23 @@ struct attempt {
 
 } // namespace
 
+TEST(AttemptContextTest, StepsNeedABlockingHandler) {
+  const attempt x;
+  const attempt_context context{std::make_shared<task_spec>(),
+                                std::make_shared<const std::string>("{}"),
+                                {7, 3},
+                                x.stop,
+                                x.report,
+                                {},
+                                nullptr,
+                                {},
+                                false};
+  const auto result = context.with_steps([](durable_steps&) { return "1"; });
+  EXPECT_FALSE(result.retryable);
+  EXPECT_NE(result.message.find("register it with blocking = true"), std::string::npos) << result.message;
+  EXPECT_EQ(x.context.with_steps([](durable_steps&) { return "1"; }).result, "1");
+}
+
 TEST(AttemptReportTest, KeepsTheNewestLinesInOrderAndCountsTheRest) {
   attempt_report report;
   for (int i = 0; i < 250; ++i)

@@ -1,0 +1,216 @@
+// Durable steps in C++: an attached worker against a real node, and the class alone with requests that fail.
+
+#include "tests/cluster/node_fixture.hpp"
+
+#include "messages/client/client.hpp"
+#include "tests/support/process/eventually.hpp"
+
+#include <gmock/gmock.h>
+
+#include <algorithm>
+#include <mutex>
+
+namespace overwatch {
+
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::ThrowsMessage;
+
+submission step_test_task(std::string type, std::string payload = "{}") {
+  auto spec = std::make_shared<task_spec>();
+  spec->name = type;
+  spec->task_type = std::move(type);
+  return {std::move(spec), std::make_shared<const std::string>(std::move(payload))};
+}
+
+class AttachedStepsTest : public node_fixture {
+protected:
+  void SetUp() override {
+    options_.caf = true;
+    start();
+    client_options options;
+    options.addresses = {"127.0.0.1:" + std::to_string(node_->caf_port())};
+    cluster_ = std::make_unique<client>(options);
+  }
+
+  task_id submit(const durable_steps::handler& handler, uint32_t max_attempts = 1) {
+    cluster_->serve("flow", 1, [handler](remote_attempt& attempt) { return attempt.with_steps(handler); });
+    auto spec = *step_test_task("flow").spec;
+    spec.retry = {max_attempts, backoff_kind::fixed, milliseconds{1}};
+    return cluster_->submit(spec, R"({"order":7})").id;
+  }
+
+  task_record ended(const task_id& id) { return cluster_->wait(id, std::chrono::minutes{1}); }
+
+  // Returns how many effects there are.
+  size_t record(std::string effect) {
+    const std::lock_guard lock{mutex_};
+    effects_.push_back(std::move(effect));
+    return effects_.size();
+  }
+
+  std::vector<std::string> effects() {
+    const std::lock_guard lock{mutex_};
+    return effects_;
+  }
+
+  std::mutex mutex_;
+  std::vector<std::string> effects_;
+  std::unique_ptr<client> cluster_;
+};
+
+TEST_F(AttachedStepsTest, StepsRunOnceAcrossAFailureSuspensionsAndAKilledNode) {
+  const auto id = submit(
+    [this](durable_steps& steps) {
+      const auto first = steps.run("count", [this](const auto& key) { return std::to_string(record(key)); });
+      const auto second = steps.run("count", [this](const auto& key) {
+        const auto number = record(key);
+        if (number == 2)
+          throw std::runtime_error{"bad luck"};
+        return std::to_string(number);
+      });
+      steps.sleep("nap", milliseconds{20});
+      const auto late = steps.wait_for_signal("never", milliseconds{20}).value_or("null");
+      return '[' + first + ',' + second + ',' + late + ',' + *steps.wait_for_signal("go") + ']';
+    },
+    2);
+  ASSERT_TRUE(support::eventually([&] { return cluster_->get(id).state.waits_for == "signal:go"; }));
+  node_->kill();
+  start();
+  cluster_->signal(id, "never", "0");
+  cluster_->signal(id, "go", "true");
+  EXPECT_TRUE(cluster_->signal(id, "go", "false").existing);
+  const auto task = ended(id);
+  EXPECT_EQ(task.result, "[1,3,null,true]") << task.state.error.message;
+  EXPECT_EQ(task.state.failures, 1U);
+  const auto key = to_string(id) + ":count";
+  EXPECT_THAT(effects(), ElementsAre(key, key + "#2", key + "#2"));
+  EXPECT_EQ(cluster_->steps(id, 3).steps.at(0).status, step_status::timed_out);
+}
+
+TEST_F(AttachedStepsTest, AParentWithOneSlotAwaitsMoreChildrenThanARequestHolds) {
+  const auto id = submit([](durable_steps& steps) -> std::string {
+    if (steps.payload() == "{}")
+      throw attempt_failed{"no order"};
+    const auto detached = steps.start_child("detached", step_test_task("noop"));
+    std::vector<submission> tasks(step_limits::writes + 1, step_test_task("noop"));
+    tasks.push_back(step_test_task("flow"));
+    const auto children = steps.run_children("part", std::move(tasks));
+    const auto completed =
+      std::count_if(children.begin(), children.end(), [](const auto& x) { return x.status == step_status::completed; });
+    return '"' + std::to_string(completed) + ' ' + children.back().error + ' ' + to_string(detached) + '"';
+  });
+  const auto task = ended(id);
+  const auto page = cluster_->steps(id);
+  EXPECT_EQ(task.result, "\"1001 no order " + to_string(page.steps.at(0).child) + '"') << task.state.error.message;
+  EXPECT_EQ(page.total, 1003U);
+}
+
+TEST_F(AttachedStepsTest, ARollbackReplaysTheHandlerAndUndoesNewestFirst) {
+  const auto id = submit([this](durable_steps& steps) {
+    steps.define_undo("release", [this](const auto& result, const auto&) { record("release " + result); });
+    const auto charge = [this](const auto&) { return std::to_string(record("charge")); };
+    steps.run("charge", charge, [this, payload = steps.payload()](const auto& result, const auto& key) {
+      record("refund " + result + ' ' + payload + ' ' + key);
+    });
+    try { // the replay throws another type, so it ends here
+      steps.run("coupon", [](const auto&) -> std::string { throw std::out_of_range{"expired"}; });
+    } catch (const std::out_of_range&) {
+      record("no coupon");
+    }
+    const auto reserve = [](const auto&) { return "5"; };
+    steps.run("reserve", reserve, "release");
+    return steps.run("ship", [](const auto&) -> std::string { throw attempt_failed{"no courier"}; });
+  });
+  EXPECT_EQ(ended(id).state.error.message, "no courier");
+  ASSERT_TRUE(support::eventually([&] { return cluster_->get(id).state.rollback == rollback_status::done; }));
+  EXPECT_THAT(effects(), ElementsAre("charge", "no coupon", "release 5",
+                                     R"(refund 1 {"order":7} )" + to_string(id) + ":charge:undo"));
+}
+
+// The node has no steps, and responds to writes with `errors_` first.
+class DurableStepsTest : public testing::Test {
+protected:
+  std::string execute(const durable_steps::handler& handler) {
+    step_transport transport;
+    transport.read = [](const steps_request&) { return step_page{}; };
+    transport.write = [this](const write_steps_request& request) -> caf::expected<step_page> {
+      const auto& step = writes_.emplace_back(request.steps.at(0));
+      if (writes_.size() <= errors_.size())
+        return make_error(errors_[writes_.size() - 1], "refused");
+      step_record stored;
+      stored.result = step.result;
+      if (step.kind == step_kind::run)
+        stored.status = step.error.empty() ? step_status::completed : step_status::failed;
+      return step_page{{stored}};
+    };
+    return durable_steps::execute(
+      {task_, payload_, {1, 1}, transport, [this](milliseconds) { return stopping_; }, [](log_level, const auto&) {}},
+      handler);
+  }
+
+  std::string count(durable_steps& steps, const std::string& name = "count") {
+    return steps.run(name, [this](const auto&) { return std::to_string(++runs_); });
+  }
+
+  task_spec task_;
+  std::string payload_ = "{}";
+  std::vector<ec> errors_;
+  std::vector<step_write> writes_;
+  bool stopping_ = false;
+  int runs_ = 0;
+};
+
+TEST_F(DurableStepsTest, AWriteIsRetriedWithoutRunningTheStepAgain) {
+  errors_ = {ec::unavailable, ec::timed_out, ec::overloaded, ec::no_space};
+  EXPECT_EQ(execute([this](durable_steps& steps) { return count(steps); }), "1");
+  EXPECT_EQ(writes_.size(), 5U);
+}
+
+TEST_F(DurableStepsTest, AHandlerCannotSwallowASuspensionOrAStaleAttempt) {
+  const auto handler = [this](durable_steps& steps) {
+    EXPECT_THROW(steps.sleep("nap", milliseconds{1}), durable_steps::interrupted);
+    EXPECT_THROW(count(steps), durable_steps::interrupted);
+    return "true";
+  };
+  errors_ = {ec::conflict};
+  EXPECT_THROW(execute(handler), attempt_failed);
+  EXPECT_THROW(execute(handler), attempt_released);
+  EXPECT_EQ(runs_, 0);
+}
+
+TEST_F(DurableStepsTest, AfterAStopTheRunningStepIsStoredAndNoOtherBegins) {
+  const auto handler = [this](durable_steps& steps) {
+    steps.run("last", [this](const auto&) {
+      stopping_ = true;
+      return "1";
+    });
+    return count(steps);
+  };
+  EXPECT_THAT([&] { execute(handler); }, ThrowsMessage<attempt_failed>(HasSubstr("stopped before step \"count\"")));
+  EXPECT_EQ(writes_.at(0).result, "1");
+  EXPECT_EQ(runs_, 0);
+}
+
+TEST_F(DurableStepsTest, ExceededLimitsFailTheTaskForGood) {
+  const auto refusal = [this](const durable_steps::handler& handler) -> std::string {
+    try {
+      return execute(handler);
+    } catch (const attempt_failed& error) {
+      return error.retryable() ? "retryable" : error.what();
+    }
+  };
+  EXPECT_THAT(refusal([this](auto& steps) { return count(steps, std::string(257, 'n')); }), HasSubstr("has 257 bytes"));
+  EXPECT_EQ(runs_, 0);
+  const auto large = [](const auto&) { return std::string(task_limits::result_bytes + 1, '1'); };
+  EXPECT_THAT(refusal([&](auto& steps) { return steps.run("large", large); }), HasSubstr("has 1048577 bytes"));
+  EXPECT_THAT(refusal([&](auto& steps) { return steps.run("s", large, "nope"); }), HasSubstr("call define_undo"));
+  errors_.assign(2, ec::too_large);
+  EXPECT_EQ(refusal([this](auto& steps) { return count(steps); }), "refused");
+}
+
+} // namespace
+
+} // namespace overwatch
