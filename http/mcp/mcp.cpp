@@ -76,23 +76,32 @@ void add_parameter(std::string& query, std::string_view name, const json::value&
   query += percent_encode(plain_text(value));
 }
 
-// Fills in the path: `{id}` with the argument of that name, which `arguments` loses.
+// Replaces each `{name}` in the path with the argument of that name, and removes it from `arguments`.
 void take_path(const mcp_tool& tool, json::object& arguments, tool_request& out) {
   out.path = tool.path;
-  auto open = out.path.find('{');
-  if (open == std::string::npos)
-    return;
-  auto name = out.path.substr(open + 1, out.path.find('}') - open - 1);
-  auto* value = arguments.if_contains(name);
-  if (value == nullptr)
-    return; // it is refused as missing
-  if (plain_text(*value).empty()) {
-    refuse_missing(place{}, out.errors, name);
-    return;
+  for (auto open = out.path.find('{'); open != std::string::npos; open = out.path.find('{', open + 1)) {
+    auto name = out.path.substr(open + 1, out.path.find('}', open) - open - 1);
+    auto* value = arguments.if_contains(name);
+    if (value == nullptr)
+      continue; // it is refused as missing
+    if (plain_text(*value).empty()) {
+      refuse_missing(place{}, out.errors, name);
+    } else {
+      out.what.values.push_back(plain_text(*value));
+      out.path.replace(open, name.size() + 2, percent_encode(out.what.values.back()));
+    }
+    arguments.erase(name);
   }
-  out.what.values.push_back(plain_text(*value));
-  out.path.replace(open, name.size() + 2, percent_encode(out.what.values.back()));
-  arguments.erase(name);
+}
+
+// The route would not notice a misspelled argument, and would get no body.
+void take_body_argument(const mcp_tool& tool, const json::object& arguments, tool_request& out) {
+  const place body;
+  for (const auto& member : arguments)
+    if (const std::string_view name{member.key().data(), member.key().size()}; name == tool.body_argument)
+      append_json(out.what.body, member.value());
+    else
+      refuse_unknown(body.child(name), out.errors, name, {std::string{tool.body_argument}});
 }
 
 response ask_route(service& s, const request& x, const mcp_tool& tool, const route& route, json::object arguments,
@@ -105,6 +114,8 @@ response ask_route(service& s, const request& x, const mcp_tool& tool, const rou
       add_parameter(query, {member.key().data(), member.key().size()}, member.value());
     call.what.parameters = http::query{query, call.errors};
     call.what.parameters.check(route.query, call.errors);
+  } else if (!tool.body_argument.empty()) {
+    take_body_argument(tool, arguments, call);
   } else {
     append_json(call.what.body, arguments);
     arguments.clear(); // before the route parses them again

@@ -72,6 +72,17 @@ constexpr std::string_view log_input =
   "q": {"type": "string", "description": "Search the whole log: only lines that contain this text."},
   "limit": {"type": "integer", "minimum": 1, "maximum": 1000, "default": 100}}})";
 
+constexpr std::string_view steps_input =
+  R"({"type": "object", "required": ["id"], "additionalProperties": false, "properties": {
+  "id": {"type": "string", "description": "The task's id, a UUID."},
+  "after": {"type": "integer", "minimum": 0, "default": 0, "description": "`next` of the previous response: only later steps."}}})";
+
+constexpr std::string_view signal_input =
+  R"({"type": "object", "required": ["id", "name"], "additionalProperties": false, "properties": {
+  "id": {"type": "string", "description": "The task's id, a UUID."},
+  "name": {"type": "string", "maxLength": 256, "description": "The signal's name. why_task names the one that a task waits for."},
+  "data": {"type": ["object", "array", "string", "number", "boolean", "null"], "description": "What the task receives: any JSON of at most 1 MiB."}}})";
+
 constexpr std::string_view approve_input =
   R"({"type": "object", "required": ["id", "reason"], "additionalProperties": false, "properties": {
   "id": {"type": "string", "description": "The task's id, a UUID."},
@@ -134,6 +145,13 @@ const std::vector<mcp_tool>& mcp_tools() {
     {"list_task_types", "List task types",
      "What can run: the types that something serves now, with a sentence about each, and those that wait for a worker.",
      "GET", "/api/overwatch/pools", no_arguments},
+    {"read_task_steps", "Read a task's steps",
+     "The durable steps of a task in order, with status, times and results: work, sleeps, signals and child tasks.",
+     "GET", "/api/overwatch/tasks/{id}/steps", steps_input},
+    {"signal_task", "Send a signal to a task",
+     "Delivers a named signal with data, and resumes the task if it waits for it. An early signal is kept. The first "
+     "signal with a name wins and cannot be changed.",
+     "POST", "/api/overwatch/tasks/{id}/signals/{name}", signal_input, false, false, "", "data"},
   };
   return table;
 }
