@@ -33,10 +33,12 @@ void add_builtin_handlers(handler_registry& registry, const settings& config) {
                },
                {"Runs a command that the configuration of this node names."});
   if (auto solver = config.commands.find(config.executor.command); solver != config.commands.end())
-    registry.add("problem",
-                 [name = solver->first, command = solver->second, api = address_of_api(config)](
-                   const attempt_context& ctx) { return run_named_command(ctx, name, command, api); },
-                 {"Solves problems of the Task Executor's clients with the command " + solver->first + "."});
+    registry.add(
+      "problem",
+      [name = solver->first, commands = config.commands, api = address_of_api(config)](const attempt_context& ctx) {
+        return run_named_command(ctx, name, commands.at(name), api, commands);
+      },
+      {"Solves problems of the Task Executor's clients with the command " + solver->first + "."});
   add_notification_handler(registry, config);
 }
 

@@ -25,6 +25,7 @@ overwatch_library(cli
           definitions/node_definitions.cpp definitions/apply_plan.cpp
           crontab/crontab.cpp crontab/crontab_files.cpp crontab/crontab_import.cpp crontab/crontab_times.cpp crontab/crontab_machine.cpp
           failure_commands.cpp
+          step_commands.cpp step_view.cpp
   LINK overwatch::config overwatch::init_system overwatch::messages overwatch::text overwatch::vehicles overwatch::system overwatch::security
        dep::json CLI11::CLI11 CURL::libcurl)
 target_link_libraries(overwatch_cli PRIVATE dep::date)

@@ -92,6 +92,7 @@ void add_commands(CLI::App& app, command_context& context) {
   add_task_commands(app, context);
   add_failure_commands(app, context);
   add_control_commands(app, context);
+  add_step_commands(app, context);
   add_workflow_commands(app, context);
   add_gate_commands(app, context);
   add_key_commands(app, context);
@@ -132,7 +133,7 @@ const char* help_topic(const std::string& command) {
       "config"}},
     {"Tasks",
      {"create-task", "list-tasks", "show", "logs", "why", "cancel", "retry", "delete", "patch", "approve", "rollback",
-      "snapshot", "failures"}},
+      "snapshot", "failures", "signal", "step"}},
     {"Automation", {"workflow", "gates", "keys", "schedules", "rules", "mcp"}},
     {"Administration",
      {"access", "cluster", "backup", "maintenance", "restore", "import", "export", "apply", "security"}},
@@ -170,7 +171,7 @@ int fail(const console& console, const command_failure& failure) {
 
 int run_cli(int argc, const char* const* argv, const cli_hooks& hooks, cli::console& console) {
   CLI::App app{description, "overwatch"};
-  command_context context{console, hooks, {}, {}};
+  command_context context{console, hooks, {}, {}, {argv, argv + argc}};
   app.require_subcommand(0, 1);
   app.fallthrough(); // global options are taken after the command, too
   app.get_formatter()->column_width(34);

@@ -29,7 +29,8 @@ struct command_context {
   cli::console& console;
   const cli_hooks& hooks;
   global_options options;
-  std::function<exit_code()> action; ///< of the command that was named; runs when all is parsed
+  std::function<exit_code()> action;    ///< of the command that was named; runs when all is parsed
+  std::vector<std::string> arguments{}; ///< the command line as it was given
 
   rest_client client() const;
   rest_client client(milliseconds timeout) const; ///< with another limit of each request
@@ -78,6 +79,7 @@ void add_create_command(CLI::App& app, command_context& context);
 void add_list_command(CLI::App& app, command_context& context);
 void add_task_commands(CLI::App& app, command_context& context);
 void add_failure_commands(CLI::App& app, command_context& context);
+void add_step_commands(CLI::App& app, command_context& context);
 void add_control_commands(CLI::App& app, command_context& context);
 void add_gate_commands(CLI::App& app, command_context& context);
 void add_key_commands(CLI::App& app, command_context& context);

@@ -3,6 +3,7 @@
 #include "runtime/cli/json_fields.hpp"
 #include "runtime/cli/retry_flags.hpp"
 #include "runtime/cli/short_ids.hpp"
+#include "runtime/cli/step_view.hpp"
 #include "runtime/cli/task_log.hpp"
 #include "runtime/cli/task_view.hpp"
 #include "runtime/cli/text.hpp"
@@ -20,11 +21,14 @@ std::string task_path(const std::string& id) { return "/tasks/" + percent_encode
 
 exit_code show_task(const command_context& context, const std::string& id) {
   const auto client = context.client();
-  const auto reply = client.request("GET", task_path(whole_id(client, id)));
-  if (context.options.json)
+  const auto whole = whole_id(client, id);
+  const auto reply = client.request("GET", task_path(whole));
+  if (context.options.json) {
     context.print_raw(reply.body);
-  else
+  } else {
     print_task(context.console, content_of(reply));
+    print_steps(context.console, client, whole);
+  }
   return exit_code::good;
 }
 
@@ -142,7 +146,7 @@ void add_retry_command(CLI::App& app, command_context& context) {
 } // namespace
 
 void add_task_commands(CLI::App& app, command_context& context) {
-  add_one_task_command(app, context, "show", "Show a task's details", show_task)
+  add_one_task_command(app, context, "show", "Show a task's details and steps", show_task)
     ->footer("Example:\n  overwatch show 019ab3d2");
   add_log_command(app, context);
   add_one_task_command(app, context, "why", "Explain why a task is not running", show_why)

@@ -172,6 +172,14 @@ std::string note_of(const boost::json::value& task) {
   return is_true(task, "cached") ? "cached" : "";
 }
 
+// Of the attempts that the task's newest status changes cover.
+bool was_suspended(const boost::json::value& task, const boost::json::value& attempt) {
+  const auto& changes = list_of(task, "changes");
+  return error_of(attempt).empty() && std::any_of(changes.begin(), changes.end(), [&](const auto& change) {
+           return text_of(change, "status") == "pending" && count_of(change, "attempt") == count_of(attempt, "attempt");
+         });
+}
+
 // One attempt is told by the facts of its task.
 void print_attempts(const console& console, const boost::json::value& task) {
   const auto& attempts = list_of(task, "attempts");
@@ -185,13 +193,10 @@ void print_attempts(const console& console, const boost::json::value& task) {
                {"LINES", true, true, 3},
                {"ERROR"}}};
   for (const auto& attempt : attempts)
-    tried.add({text_of(attempt, "attempt"),
-               text_of(attempt, "node"),
-               text_of(attempt, "worker"),
-               short_time(text_of(attempt, "started_at")),
-               took(attempt),
-               text_of(attempt, "log_lines"),
-               {error_of(attempt), colour::red}});
+    tried.add(
+      {text_of(attempt, "attempt"), text_of(attempt, "node"), text_of(attempt, "worker"),
+       short_time(text_of(attempt, "started_at")), took(attempt), text_of(attempt, "log_lines"),
+       was_suspended(task, attempt) ? table::cell{"(suspended)"} : table::cell{error_of(attempt), colour::red}});
   console.out << paint(console, colour::bold, "attempts") << '\n';
   tried.print(console);
   table changes{{{"TIME", false, true}, {"STATUS", false, true}, {"ATTEMPT", true, true, 1}}};
@@ -288,7 +293,9 @@ void print_task(const console& console, const boost::json::value& task) {
   facts.add("id", text_of(task, "id"));
   facts.add("name", text_of(task, "name"));
   facts.add("description", text_of(task, "description"));
-  facts.add("status", status, colour_of_status(status));
+  const auto& attempts = list_of(task, "attempts");
+  const bool suspended = status == "pending" && !attempts.empty() && was_suspended(task, attempts.back());
+  facts.add("status", suspended ? "pending (suspended)" : status, colour_of_status(status));
   facts.add("error", error_of(task), colour::red);
   facts.add("waits for", text_of(task, "waits_for"), colour::yellow);
   facts.add("rollback", rollback_of(task), text_of(task, "rollback") == "failed" ? colour::red : colour::plain);
@@ -300,6 +307,8 @@ void print_task(const console& console, const boost::json::value& task) {
   facts.add("context", joined(task, "context"));
   facts.add("assigned to", text_of(task, "assigned_to"));
   add_control_facts(facts, task);
+  facts.add("parent", text_of(task, "parent"));
+  facts.add("rollback of", text_of(task, "rollback_of"));
   facts.add("origin", unless(joined(task, "origin"), "kind=api, id="));
   facts.add("attempt", unless(text_of(task, "attempt"), "0"));
   facts.add("created", short_time(text_of(task, "created_at")));

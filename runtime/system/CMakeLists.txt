@@ -14,4 +14,5 @@ overwatch_library(system LOOPS
     procfs.cpp
     system_program.cpp
     secret_mask.cpp
+    step_socket.cpp
   LINK overwatch::config overwatch::handlers overwatch::messages)

@@ -192,7 +192,10 @@ std::string process::connect(const launch_plan& plan, int lease) {
     int ends[2];
     if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
       return "no connection to a new process: " + error_text();
-    guard_ = owned_fd{ends[0]};
+    {
+      const std::lock_guard lock{mutex_};
+      guard_ = owned_fd{ends[0]};
+    }
     running_ += counts_ ? 1 : 0;
     {
       const owned_fd there{ends[1]};
@@ -225,7 +228,14 @@ std::optional<guard_report> process::next_report(milliseconds limit) {
   return std::nullopt;
 }
 
+void process::kill() {
+  const std::lock_guard lock{mutex_};
+  if (guard_)
+    tell(SIGKILL);
+}
+
 void process::forget_guard() {
+  const std::lock_guard lock{mutex_};
   guard_.reset();
   running_ -= counts_ ? 1 : 0;
 }

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -67,7 +68,7 @@ struct process_end {
 /// (`guard.hpp`), which kills the others when the program itself ends (unless it may leave them running), and
 /// everything when this object or the node dies before that.
 ///
-/// One owner, one thread.
+/// One owner, one thread, except for `kill`.
 class process {
 public:
   /// Between SIGTERM and SIGKILL.
@@ -96,6 +97,9 @@ public:
   /// descendants get SIGTERM, and SIGKILL after `term_grace`. Called once, after a successful start().
   process_end run(int stop_fd, const on_output& output);
 
+  /// Sends SIGKILL to the program and its descendants, parents first, unless it has ended. Thread-safe.
+  void kill();
+
 private:
   std::string add_environment_file(const std::string& path, std::map<std::string, std::string>& environment);
   std::string connect(const launch_plan& plan, int lease);
@@ -107,6 +111,7 @@ private:
   static inline std::atomic<size_t> running_{0};
   pid_t leader_ = 0;
   bool counts_ = true;    // among the running
+  std::mutex mutex_;      // held by `kill`, and to change `guard_`
   owned_fd guard_;        // null: it does not run
   owned_fd streams_[2];   // reading ends, by `stream`
   secret_mask masks_[2];  // likewise

@@ -4,4 +4,5 @@ overwatch_library(user_task LOOPS
     command_output.cpp
     parents_file.cpp
     user_task.cpp
-  LINK overwatch::system overwatch::handlers overwatch::actors_seams overwatch::config overwatch::text)
+    command_steps.cpp
+  LINK overwatch::system overwatch::handlers overwatch::actors_seams overwatch::config overwatch::text dep::sodium)

@@ -10,11 +10,13 @@
 #include "runtime/system/process_launch.hpp"
 #include "runtime/user_task/command_options.hpp"
 #include "runtime/user_task/command_output.hpp"
+#include "runtime/user_task/command_steps.hpp"
 #include "runtime/user_task/parents_file.hpp"
 
 #include <boost/json.hpp>
 
 #include <cstring>
+#include <filesystem>
 #include <string_view>
 
 namespace overwatch {
@@ -30,6 +32,16 @@ std::string names_of(const std::map<std::string, named_command>& commands) {
   return result.empty() ? "none" : result;
 }
 
+// Read once: after an upgrade in place, the link names a deleted file.
+const std::string& own_program() {
+  static const std::string path = [] {
+    std::error_code ignored;
+    const auto link = std::filesystem::read_symlink("/proc/self/exe", ignored).string();
+    return link.substr(0, link.rfind(" (deleted)"));
+  }();
+  return path;
+}
+
 process_options options_for(const attempt_context& ctx, const named_command& command, const std::string& api,
                             const parents_file& parents) {
   auto result = options_of(command);
@@ -42,6 +54,7 @@ process_options options_for(const attempt_context& ctx, const named_command& com
       result.environment[variable] = found->second;
   if (!api.empty())
     result.environment["OVERWATCH_API"] = api;
+  result.environment["OVERWATCH_BIN"] = own_program();
   if (!parents.path().empty())
     result.environment["OVERWATCH_PARENTS"] = parents.path();
   result.input = command.input == "text" ? command.input_text : ctx.payload();
@@ -118,10 +131,55 @@ outcome judge(const std::string& name, const named_command& command, const proce
   return outcome::completed(is_json(last) ? std::string{last} : std::move(usage));
 }
 
+// `steps`: null for an undo.
+outcome run_to_end(const attempt_context& ctx, const std::string& name, const named_command& command, process& program,
+                   const process_options& options, const command_steps* steps) {
+  auto stop_fd = ctx.stop_fd(); // throws when there is no descriptor left: before anything runs
+  if (auto error = program.start(options); !error.empty())
+    return outcome::failed("command \"" + name + "\" did not start: " + error + flaw_of_scripts(command));
+  ctx.log(log_level::debug, "command \"" + name + "\" started");
+  command_output output{ctx};
+  auto end =
+    program.run(stop_fd, [&output](process::stream from, std::string_view bytes) { output.take(from, bytes); });
+  output.finish();
+  if (steps != nullptr && steps->killed())
+    ctx.log(log_level::info, "command \"" + name + "\" was ended at a step", usage_text(end));
+  else
+    ctx.log(end.succeeded() ? log_level::info : log_level::error, "command \"" + name + "\" " + how_it_ended(end),
+            usage_text(end));
+  if (end.survivors > 0)
+    ctx.log(log_level::error, std::to_string(end.survivors) + " processes of the command could not be killed");
+  auto result = judge(name, command, end, output);
+  result.usage = usage_of(end);
+  return result;
+}
+
+// A script cannot be replayed without its effects, so all undos are found by name.
+outcome run_undo_commands(const attempt_context& ctx, const task_id& original,
+                          const std::map<std::string, named_command>& commands, const std::string& api) {
+  const parents_file no_parents{{}, {}};
+  return ctx.with_steps([&](durable_steps& steps) {
+    for (const auto& entry : commands)
+      steps.define_undo(entry.first, [&ctx, &original, &api, &no_parents, &entry](const auto& result, const auto& key) {
+        const auto& [name, command] = entry;
+        auto options = options_for(ctx, command, api, no_parents);
+        options.environment[step_key_variable] = key;
+        options.environment["OVERWATCH_ROLLBACK_OF"] = to_string(original);
+        options.input = output_of_step(result);
+        process program;
+        if (const auto end = run_to_end(ctx, name, command, program, options, nullptr); end.kind != violation::none)
+          throw attempt_failed{end.message};
+      });
+    return std::string{};
+  });
+}
+
 } // namespace
 
 outcome run_user_task(const attempt_context& ctx, const std::map<std::string, named_command>& commands,
                       const std::string& api) {
+  if (const auto original = ctx.task().further.get(rollback_of))
+    return run_undo_commands(ctx, *original, commands, api);
   json::object payload;
   if (auto error = parse_payload(ctx.payload(), payload); !error.empty())
     return outcome::failed_for_good(error);
@@ -135,32 +193,33 @@ outcome run_user_task(const attempt_context& ctx, const std::map<std::string, na
   auto command = commands.find(name);
   if (command == commands.end())
     return outcome::failed_for_good("payload.command: \"" + name + "\" is not a command of this node" + way_out);
-  return run_named_command(ctx, name, command->second, api);
+  return run_named_command(ctx, name, command->second, api, commands);
 }
 
 outcome run_named_command(const attempt_context& ctx, const std::string& name, const named_command& command,
-                          const std::string& api) {
+                          const std::string& api, const std::map<std::string, named_command>& commands) {
+  if (const auto original = ctx.task().further.get(rollback_of))
+    return run_undo_commands(ctx, *original, commands, api);
   // Only an interruption leads to a start beyond the limit.
   if (command.interrupted == "count" && ctx.attempt() > ctx.task().retry.max_attempts)
     return outcome::failed_for_good("command \"" + name +
                                     "\" was interrupted because its node stopped, and is not run again");
-  auto stop_fd = ctx.stop_fd(); // throws when there is no descriptor left: before anything runs
-  parents_file parents{ctx.parents(), command.user};
-  process program;
-  if (auto error = program.start(options_for(ctx, command, api, parents)); !error.empty())
-    return outcome::failed("command \"" + name + "\" did not start: " + error + flaw_of_scripts(command));
-  ctx.log(log_level::debug, "command \"" + name + "\" started");
-  command_output output{ctx};
-  auto end =
-    program.run(stop_fd, [&output](process::stream from, std::string_view bytes) { output.take(from, bytes); });
-  output.finish();
-  ctx.log(end.succeeded() ? log_level::info : log_level::error, "command \"" + name + "\" " + how_it_ended(end),
-          usage_text(end));
-  if (end.survivors > 0)
-    ctx.log(log_level::error, std::to_string(end.survivors) + " processes of the command could not be killed");
-  auto result = judge(name, command, end, output);
-  result.usage = usage_of(end);
-  return result;
+  const parents_file parents{ctx.parents(), command.user};
+  outcome result;
+  auto of_steps = ctx.with_steps([&](durable_steps& steps) {
+    process program;
+    command_steps served{steps, ctx.task(), command, commands, [&program] { program.kill(); }};
+    auto options = options_for(ctx, command, api, parents);
+    options.environment[step_address_variable] = served.address();
+    result = run_to_end(ctx, name, command, program, options, &served);
+    served.finish();
+    result.retryable = result.retryable && (result.kind != violation::exception || !served.failed_for_good());
+    return std::string{};
+  });
+  if (of_steps.kind == violation::none || result.kind == violation::lost)
+    return result;
+  of_steps.usage = result.usage;
+  return of_steps;
 }
 
 } // namespace overwatch

@@ -161,6 +161,37 @@ TEST(ShowTest, PrintsTheAttemptsOfATaskThatWasTriedAgain) {
   EXPECT_THAT(run.out, HasSubstr("2026-11-22 05:06:18 UTC  retrying"));
 }
 
+TEST(ShowTest, PrintsTheFirstAndLastOfManySteps) {
+  const auto page = [](int first, int last) {
+    std::string steps;
+    for (auto number = first; number <= last; ++number)
+      steps += (steps.empty() ? "" : ",") + (R"({"name":"\u001b#)" + std::to_string(number)) + R"(","number":)" +
+               std::to_string(number) + R"(,"kind":"child","status":"completed","attempt":1,
+               "started_at":"2026-11-22T05:06:16.000000Z","finished_at":"2026-11-22T05:06:18.000000Z"})";
+    return R"({"total":10000,"rollback_task":"t2","steps":[)" + steps + "]}";
+  };
+  stub_node node;
+  node.on("GET /tasks/t1", {200, R"({"id":"t1","parent":"t0"})"});
+  node.on("GET /tasks/t1/steps", {200, page(1, 1000)});
+  node.on("GET /tasks/t1/steps?after=9975", {200, page(9976, 10'000)});
+  const auto out = run_command({"show", "t1", "--url", node.url()}).out;
+  EXPECT_THAT(out, HasSubstr("parent  t0\n"));
+  EXPECT_THAT(out, testing::ContainsRegex("x1b#25 +child +completed +1 +2026-11-22 05:06:16 UTC +2.00 s\n +9976 "));
+  EXPECT_THAT(out, HasSubstr("50 of 10,000 steps; GET /api/overwatch/tasks/t1/steps lists all\nrollback task  t2\n"));
+  EXPECT_THAT(out, Not(HasSubstr("\x1b")));
+}
+
+TEST(ShowTest, WarnsOfUnreadableStepsButNotOfANodeWithoutSteps) {
+  stub_node node;
+  node.on("GET /tasks/t1", {200, R"({"id":"t1"})"});
+  EXPECT_EQ(run_command({"show", "t1", "--url", node.url()}).err, "");
+  node.on("GET /tasks/t1/steps", {503, "{}"});
+  const auto run = run_command({"show", "t1", "--url", node.url()});
+  EXPECT_EQ(run.code, 0);
+  EXPECT_EQ(run.out, "id  t1\n");
+  EXPECT_THAT(run.err, HasSubstr("the steps cannot be read"));
+}
+
 TEST(ShowTest, TheFrontOfAnIdIsEnough) {
   stub_node node;
   node.on("GET /tasks?cursor=019ab3d2-ffff-ffff-ffff-ffffffffffff&limit=11", {200, tasks});

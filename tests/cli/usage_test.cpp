@@ -9,11 +9,11 @@ using testing::HasSubstr;
 namespace {
 
 const std::vector<std::string> all_commands{
-  "start",       "stop",       "status",    "stats",    "pause",     "resume",  "generate",      "metrics",
-  "create-task", "list-tasks", "show",      "logs",     "why",       "cancel",  "retry",         "delete",
-  "watch",       "events",     "pools",     "workers",  "set-slots", "test",    "config",        "completion",
-  "version",     "approve",    "rollback",  "snapshot", "patch",     "gates",   "keys",          "workflow",
-  "schedules",   "rules",      "resources", "monitors", "alerts",    "silence", "health-monitor"};
+  "start",      "stop",    "status",         "stats",  "pause",    "resume",     "generate", "metrics",   "create-task",
+  "list-tasks", "show",    "logs",           "why",    "cancel",   "retry",      "delete",   "watch",     "events",
+  "pools",      "workers", "set-slots",      "test",   "config",   "completion", "version",  "approve",   "rollback",
+  "snapshot",   "patch",   "gates",          "keys",   "workflow", "schedules",  "rules",    "resources", "monitors",
+  "alerts",     "silence", "health-monitor", "signal", "step"};
 
 const std::vector<std::pair<std::string, std::vector<std::string>>> groups{
   {"gates", {"list", "show", "open", "close", "set", "delete", "history"}},
@@ -86,6 +86,14 @@ TEST(UsageTest, WrongCommandLinesAreRefused) {
     {"list-tasks", "--from=-soon"},
     {"show"},
     {"cancel"},
+    {"signal", "t1"},
+    {"signal", "t1", "go", "not JSON"},
+    {"step", "s"},
+    {"step", "s", "true"},
+    {"step", "s", "--sleep", "soon"},
+    {"step", "s", "--sleep", "1s", "--", "true"},
+    {"step", "s", "--sleep", "1s", "--undo", "u"},
+    {"step", "s", "--timeout", "1s", "--", "true"},
     {"set-slots", "user_task"},
     {"set-slots", "user_task", "-1"},
     {"watch", "--interval", "1ms"},

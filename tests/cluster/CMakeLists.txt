@@ -85,7 +85,7 @@ endif()
 # Programs that attach: the client library, and workers in other languages.
 if(TARGET overwatch)
   add_executable(test_attached attached_client_test.cpp client_library_test.cpp node_client.cpp python_worker_test.cpp
-    slow_line_test.cpp)
+    slow_line_test.cpp durable_steps_test.cpp)
   target_compile_definitions(test_attached PRIVATE
     WORKER_SCRIPT="${PROJECT_SOURCE_DIR}/examples/worker.py"
     RELAY_SCRIPT="${CMAKE_CURRENT_SOURCE_DIR}/breaking_relay.py"
@@ -110,3 +110,8 @@ set_tests_properties(cluster.definitions cluster.conditional_requests PROPERTIES
 add_test(NAME cluster.resume
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/resume_test.py $<TARGET_FILE:overwatch>)
 set_tests_properties(cluster.resume PROPERTIES LABELS process TIMEOUT 600)
+
+# Durable steps in named commands, the command line and MCP.
+add_test(NAME cluster.command_steps
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/command_steps_test.py $<TARGET_FILE:overwatch>)
+set_tests_properties(cluster.command_steps PROPERTIES LABELS process TIMEOUT 600)
