@@ -243,19 +243,26 @@ why_reply explain_queue(const task_record& record, const scheduler_view& by) {
   return explain_slots(record, by, usable);
 }
 
+// In the largest unit of which it has two.
+std::string rounded_duration(std::chrono::seconds x) {
+  for (auto [seconds, unit] : {std::pair{86'400, " days"}, {3'600, " h"}, {60, " min"}})
+    if (x.count() >= int64_t{2} * seconds)
+      return std::to_string((x.count() + seconds / 2) / seconds) + unit;
+  return std::to_string(x.count()) + " s";
+}
+
 // Released programs know no kind for a signal or for children, so `data` tells them apart.
 why_reply explain_suspension(const task_record& record, const scheduler_view& by) {
   const auto& state = record.state;
   const auto& reason = state.waits_for;
   why_reply reply{record.spec.id, state.status, wait_kind::dependency, {}, {{"waits_for", reason}}};
-  std::string seconds;
+  const auto left = std::chrono::ceil<std::chrono::seconds>(std::max(state.due.value_or(by.now), by.now) - by.now);
   if (state.due)
-    seconds = reply.data["seconds"] =
-      std::to_string(std::max<int64_t>(0, std::chrono::ceil<std::chrono::seconds>(*state.due - by.now).count()));
+    reply.data["seconds"] = std::to_string(left.count());
   if (wait_reason::is(reason, wait_reason::sleep)) {
     reply.kind = wait_kind::time;
     reply.data["step"] = wait_reason::name_of(reason, wait_reason::sleep);
-    reply.sentence = "It sleeps in step \"" + reply.data["step"] + "\" for " + seconds + " s more.";
+    reply.sentence = "It sleeps in step \"" + reply.data["step"] + "\" for another " + rounded_duration(left) + '.';
     return reply;
   }
   if (wait_reason::is(reason, wait_reason::signal)) {
@@ -264,7 +271,7 @@ why_reply explain_suspension(const task_record& record, const scheduler_view& by
   } else {
     reply.sentence = "It waits for its children";
   }
-  reply.sentence += state.due ? ", for at most " + seconds + " s more." : ".";
+  reply.sentence += state.due ? ", for at most another " + rounded_duration(left) + '.' : ".";
   return reply;
 }
 

@@ -171,6 +171,14 @@ caf::result<submit_receipt> retry(fake_node& node, const Request& x) {
   return submit_receipt{copy.spec.id, task_status::queued, false, {}};
 }
 
+// Its tasks have no steps, and take no signals.
+template <class Reply, class Request>
+caf::result<Reply> without_steps(fake_node& node, const Request& x) {
+  if (node.tasks.count(x.id) == 0)
+    return make_error(ec::not_found, "no task has this id");
+  return Reply{};
+}
+
 metrics_reply some_metrics() {
   histogram_value times = make_latency_histogram();
   times.observe(0.01);
@@ -315,6 +323,9 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
         by(self, fake::approve),
         by(self, fake::rollback),
         by(self, fake::drive),
+        by(self, without_steps<step_page, write_steps_request>),
+        by(self, without_steps<step_page, steps_request>),
+        by(self, without_steps<signal_receipt, signal_request>),
         by(self, fake::import),
         by(self, fake::snapshot),
         by(self, fake::submit_workflow),
