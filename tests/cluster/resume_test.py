@@ -146,6 +146,32 @@ class ResumeTest(unittest.TestCase):
         self.assertEqual(self.call("GET", f"/workflows/{workflow}")["status"], "completed")
         self.assertEqual(self.failures(), [])
 
+    def test_steps_children_and_signals_stay_within_the_limits_of_the_key(self):
+        def create(name, role, *types):
+            limits = [f"--task-type={x}" for x in types]
+            return next(x for x in self.cli("access", "create", name, "--role", role, *limits).split() if x[:3] == "ow_")
+
+        def write(key, **step):
+            item = {"id": task, "token": attempt["token"], "steps": [{"name": "a", **step}]}
+            [reply] = self.call("POST", "/workers/steps", {"attempts": [item]}, key=key)["attempts"]
+            return reply["error"] and reply["error"]["code"]
+
+        task = self.submit("order")
+        [attempt] = self.call("POST", f"/workers/{self.worker}/claim", {"wait": WAIT_SECONDS})["attempts"]
+        own, other, any_type = create("own", "worker", self.type), create("other", "worker", "x"), create("w", "worker")
+        inside = {"name": "inside", "task_type": "noop"}
+        self.assertEqual(write(other), "not_found")
+        self.assertEqual(write(own, kind="child", task=inside), "forbidden")
+        self.assertEqual(write(any_type, kind="child", task=inside), "invalid")
+        self.assertEqual(write(any_type, kind="child", task=self.task("c", snapshot={"keys": ["k"]})), "invalid")
+        self.assertEqual(write(own, kind="signal"), "invalid")
+        self.assertEqual(self.call("GET", f"/tasks/{task}/steps")["total"], 0)
+        self.assertIsNone(write(own, kind="child", task=self.task("c")))
+        self.assertIsNone(write(create("both", "worker", self.type, "noop"), kind="child", name="b", task=inside))
+        for key in own, create("viewer", "viewer"), create("operator", "operator", "x"):
+            self.call("POST", f"/tasks/{task}/signals/go", 1, status=403, key=key)
+        self.call("GET", f"/tasks/{task}/steps", status=403, key=own)
+
     def test_compensating_tasks_receive_the_results_of_their_steps(self):
         tasks = [
             self.task("reserve", compensation={"task_type": self.type}),
