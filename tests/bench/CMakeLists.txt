@@ -23,7 +23,7 @@ overwatch_test(bench
 if(TARGET overwatch)
   add_test(NAME bench.Smoke
     COMMAND overwatch-bench --overwatch $<TARGET_FILE:overwatch> --seconds 1 --tasks 2000 --deep 10000
-            --snapshot-mb 8 --scan-files 2000 --listeners 200 --idle-seconds 1 --json)
+            --snapshot-mb 8 --scan-files 2000 --series-metrics 200 --listeners 200 --idle-seconds 1 --json)
   add_test(NAME bench.ClusterSmoke
     COMMAND overwatch-bench --overwatch $<TARGET_FILE:overwatch> --only log,cluster,catch-up,fail-over --seconds 1
             --tasks 2000 --fail-overs 1 --json)

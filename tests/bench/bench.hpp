@@ -21,6 +21,7 @@ struct bench_options {
   uint32_t kill_rounds = 0;
   uint64_t snapshot_mb = 1024;   ///< size of the tree that is captured and restored
   uint64_t scan_files = 200'000; ///< in the tree that is scanned
+  size_t series_metrics = 10'000;
   uint64_t listeners = 10'000;   ///< clients that are told of every task
   uint32_t fail_overs = 50;      ///< leaders that are killed
   std::chrono::seconds idle{30}; ///< of an idle cluster

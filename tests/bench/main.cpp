@@ -110,6 +110,8 @@ void declare(CLI::App& app, command_line& line) {
     ->check(CLI::Range(1, 100'000));
   app.add_option("--scan-files", line.options.scan_files, "Files in the tree that is scanned")
     ->check(CLI::Range(1000, 100'000'000));
+  app.add_option("--series-metrics", line.options.series_metrics, "Metrics of the large history; the small has 1 %")
+    ->check(CLI::Range(100, 1'000'000));
   app.add_option("--listeners", line.options.listeners, "Clients that are told of every task")
     ->check(CLI::Range(2, 100'000));
   app.add_option("--connections", line.options.connections, "HTTP connections")->check(CLI::Range(1, 64));

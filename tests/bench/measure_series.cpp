@@ -86,12 +86,12 @@ series_cost feed_series(size_t metrics, int hours) {
 
 } // namespace
 
-void measure_series(const bench_options&, report& results) {
-  auto few = feed_series(100, series_hours);
+void measure_series(const bench_options& options, report& results) {
+  auto few = feed_series(options.series_metrics / 100, series_hours);
   results.set("series_few_core_percent", few.core_percent);
   results.set("series_few_mb", few.memory_mb);
   results.set("series_read_ms", few.read_ms);
-  auto many = feed_series(10'000, 1);
+  auto many = feed_series(options.series_metrics, 1);
   results.set("series_many_core_percent", many.core_percent);
   results.set("series_many_mb", many.memory_mb);
 }
