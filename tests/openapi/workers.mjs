@@ -59,7 +59,7 @@ export function workerChecks({ api, call, create, ended }) {
       { kind: "wait", name: "paid" },
       { kind: "child", name: "pack", task: { name: "pack", task_type: "by_hand", scheduled_at: "+1h" }, wait: true },
     ];
-    const stale = { ...released, status: undefined, steps: written };
+    const stale = { id: first.id, token: first.token, steps: written };
     const { value: stored } = await call("POST", steps, { content: { attempts: [{ ...running, steps: written }, { ...running, after: 0 }, stale] } });
     if (stored.attempts[0].steps?.length !== written.length) api.report("steps", "the steps were not stored");
     if (stored.attempts[2].error?.code !== "conflict") api.report("steps", "an ended attempt could write");
