@@ -207,7 +207,7 @@ void step_answers::prepare_children(const request_ptr& x, const task_record& par
 }
 
 caf::result<signal_receipt> step_answers::signal(signal_request& x) {
-  for (auto fault : {check_step_name(x.name), check_text("/data", x.data, task_limits::result_bytes)})
+  for (const auto& fault : {check_step_name(x.name), check_text("/data", x.data, task_limits::result_bytes)})
     if (fault)
       return make_error(fault);
   auto promise = gateway_.self->make_response_promise<signal_receipt>();

@@ -2,8 +2,8 @@
 
 #include "actors/state/stored_table.hpp"
 #include "messages/steps.hpp"
+#include "messages/worker.hpp"
 
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
