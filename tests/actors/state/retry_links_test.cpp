@@ -158,15 +158,14 @@ TEST_F(RetryLinksTest, ALongChainHasOneOpenFailureAndContinuesFromItsNewestTask)
   EXPECT_EQ(link(id_of(1)).id, last);
 }
 
-TEST_F(RetryLinksTest, ARetryTakesOverTheUniqueKeyButNoFieldsOfSteps) {
-  constexpr further_field<uint8_t> of_steps{55};
+TEST_F(RetryLinksTest, ARetryTakesOverTheUniqueKeyButNotTheParent) {
   add_failed(1, [&](task_spec& x) {
     x.unique_key = "mail";
     x.unique_for = 1h;
-    x.further.set(of_steps, 1);
+    x.further.set(parent_task, id_of(9));
   });
   ASSERT_FALSE(result(retry_command{id_of(1), id_of(2), {true}}).existing);
-  EXPECT_FALSE(spec(id_of(2)).further.get(of_steps));
+  EXPECT_FALSE(spec(id_of(2)).further.get(parent_task));
   EXPECT_FALSE(spec(id_of(2)).further.get(retry_of)->keep_steps);
   EXPECT_EQ(result(submit(3, [](task_spec& x) { x.unique_key = "mail"; })).id, id_of(2));
 }
