@@ -41,9 +41,11 @@ void output_table::add(const output_command& x, uint32_t newest_attempt, bool ha
   auto index = found != nullptr ? *found : output_index{};
   auto& attempts = index.attempts;
   uint64_t bytes = 0;
-  for (auto i = attempts.rbegin(); has_steps && i != attempts.rend(); ++i)
-    if ((bytes += std::min(i->written.bytes, x.limit)) > keys::logged_attempts * x.limit)
+  for (auto i = attempts.rbegin(); has_steps && i != attempts.rend(); ++i) {
+    bytes += std::min(i->written.bytes, x.limit);
+    if (bytes > keys::logged_attempts * x.limit)
       kept = std::clamp(newest_attempt - i->attempt, keys::logged_attempts, kept);
+  }
   if (!is_kept(x.attempt))
     return;
   auto old = std::stable_partition(attempts.begin(), attempts.end(), [&](const auto& y) { return is_kept(y.attempt); });

@@ -149,7 +149,8 @@ class ResumeTest(unittest.TestCase):
     def test_steps_children_and_signals_stay_within_the_limits_of_the_key(self):
         def create(name, role, *types):
             limits = [f"--task-type={x}" for x in types]
-            return next(x for x in self.cli("access", "create", name, "--role", role, *limits).split() if x[:3] == "ow_")
+            words = self.cli("access", "create", name, "--role", role, *limits).split()
+            return next(x for x in words if x.startswith("ow_"))
 
         def write(key, **step):
             item = {"id": task, "token": attempt["token"], "steps": [{"name": "a", **step}]}
