@@ -1,5 +1,6 @@
 #include "http/heady/json.hpp"
 
+#include "config/text/bounded_json.hpp"
 #include "http/json_text.hpp"
 #include "http/task_json.hpp"
 #include "http/totals.hpp"
