@@ -17,7 +17,8 @@ install(TARGETS overwatch_messages overwatch_client EXPORT overwatch
   INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/overwatch)
 install(EXPORT overwatch NAMESPACE overwatch:: FILE overwatch-targets.cmake DESTINATION ${package_directory}
   COMPONENT development)
-write_basic_package_version_file(${PROJECT_BINARY_DIR}/overwatch-config-version.cmake COMPATIBILITY SameMinorVersion)
+# A program that asks for an earlier release works with this one.
+write_basic_package_version_file(${PROJECT_BINARY_DIR}/overwatch-config-version.cmake COMPATIBILITY SameMajorVersion)
 install(FILES config/cmake/overwatch-config.cmake config/cmake/overwatch-caf.cmake
     ${PROJECT_BINARY_DIR}/overwatch-config-version.cmake
   DESTINATION ${package_directory} COMPONENT development)
