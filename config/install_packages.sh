@@ -162,7 +162,7 @@ backports() {
   uri=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Origin: Debian' 'Label: Debian' \
     "Codename: $codename" 'Component: main' | head -n 1)
   [[ -n $uri ]] || return 1
-  "$here/backports_source.sh" "$codename" "$uri" /etc/apt/sources.list /etc/apt/sources.list.d/*.list \
+  "$here/packaging/backports_source.sh" "$codename" "$uri" /etc/apt/sources.list /etc/apt/sources.list.d/*.list \
     /etc/apt/sources.list.d/*.sources
 }
 

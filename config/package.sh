@@ -66,7 +66,7 @@ compile() {
 make_packages() {
   stage=$(mktemp -d "$output/.stage.XXXXXX")
   mkdir "$stage/tree"
-  cp -rL "$root/config/debian" "$stage/tree/debian"
+  cp -rL "$root/config/packaging/debian" "$stage/tree/debian"
   ln -s "$root" "$stage/tree/source"
   cat >"$stage/tree/debian/changelog" <<CHANGES
 overwatch ($version) bookworm; urgency=medium

@@ -4,7 +4,7 @@ overwatch_test(config
           env_file_test.cpp secret_output_test.cpp
   LINK overwatch::config dep::json)
 target_compile_definitions(test_config PRIVATE SAMPLE_CONFIG="${PROJECT_SOURCE_DIR}/config/overwatch.conf"
-                           SOURCE_SCRIPT="${PROJECT_SOURCE_DIR}/config/backports_source.sh"
+                           SOURCE_SCRIPT="${PROJECT_SOURCE_DIR}/config/packaging/backports_source.sh"
                            REFERENCE="${PROJECT_SOURCE_DIR}/docs/configuration.md"
                            CLUSTER_CONFIGS="${PROJECT_SOURCE_DIR}/config/cluster")
 

@@ -2,7 +2,7 @@
 # Prints a source of Debian's backports for apt, made from the machine's own entry of Debian's main archive: the same
 # mirror, keys and options, another suite. No host is written down anywhere.
 #
-#   config/backports_source.sh CODENAME URI FILE...
+#   config/packaging/backports_source.sh CODENAME URI FILE...
 #
 # CODENAME is the release (bookworm), URI the one of its main archive; each FILE is a list of sources, one-line (.list)
 # or deb822 (.sources). What is printed is in the form of the file where the entry was found; one-line entries begin
