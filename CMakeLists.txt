@@ -8,7 +8,7 @@ list(APPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/config/cmake)
 include(GNUInstallDirs)
 include(overwatch_options)
 include(overwatch-caf)
-if(overwatch_caf_problem)
+if(overwatch_caf_problem AND NOT OVERWATCH_NODE) # a node reports it with its other dependencies
   message(FATAL_ERROR "${overwatch_caf_problem}")
 endif()
 

@@ -19,6 +19,10 @@ if(CCACHE AND PROJECT_IS_TOP_LEVEL)
 endif()
 
 add_compile_options(-Wall -Wextra -Wpedantic)
+if(CMAKE_SYSTEM_PROCESSOR MATCHES "aarch64")
+  # All nodes of a cluster must compute the same state. On amd64, `char` is signed and a * b + c is rounded twice.
+  add_compile_options(-fsigned-char -ffp-contract=off $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-Wno-psabi>)
+endif()
 if(OVERWATCH_WERROR)
   add_compile_options(-Werror)
 endif()

@@ -1,16 +1,4 @@
-# dep::rocksdb. Debian's library was compiled with its assertions: they compare the keys around each one that is written or
-# merged once more. What users run gets it without them, compiled from Debian's source package where that is unpacked; tests
-# keep them.
-
-find_path(ROCKSDB_SOURCE include/rocksdb/db.h PATHS /usr/local/src/rocksdb NO_DEFAULT_PATH
-          DOC "Debian's source package rocksdb, unpacked: `config/install_packages.sh release` fetches it")
-if(NOT ROCKSDB_SOURCE OR NOT CMAKE_BUILD_TYPE STREQUAL "Release")
-  overwatch_find(rocksdb rocksdb/db.h rocksdb)
-  if(CMAKE_BUILD_TYPE STREQUAL "Release")
-    message(STATUS "RocksDB with assertions, a fifth slower: config/install_packages.sh release brings its source")
-  endif()
-  return()
-endif()
+# dep::rocksdb, compiled from ROCKSDB_SOURCE without assertions. Tests use Debian's library and keep them.
 
 # In a function, so that what is set here ends with it.
 function(overwatch_compile_rocksdb)
