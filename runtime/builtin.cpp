@@ -1,10 +1,10 @@
 #include "runtime/builtin.hpp"
 
 #include "config/http_addresses.hpp"
-#include "runtime/health/performance_check.hpp"
-#include "runtime/health/system_health.hpp"
-#include "runtime/notify/receivers.hpp"
-#include "runtime/user_task/user_task.hpp"
+#include "runtime/tasks/health/performance_check.hpp"
+#include "runtime/tasks/health/system_health.hpp"
+#include "runtime/monitoring/notify/receivers.hpp"
+#include "runtime/tasks/user_task/user_task.hpp"
 
 namespace overwatch {
 

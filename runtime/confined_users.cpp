@@ -1,8 +1,8 @@
 #include "runtime/confined_users.hpp"
 
-#include "runtime/security/lines.hpp"
-#include "runtime/system/process_launch.hpp"
-#include "runtime/system/procfs.hpp"
+#include "runtime/tasks/security/lines.hpp"
+#include "runtime/platform/system/process_launch.hpp"
+#include "runtime/platform/system/procfs.hpp"
 
 #include <unistd.h>
 

@@ -1,7 +1,7 @@
 #include "runtime/machine_sampler.hpp"
 
-#include "runtime/system/host_sampler.hpp"
-#include "runtime/system/procfs.hpp"
+#include "runtime/platform/system/host_sampler.hpp"
+#include "runtime/platform/system/procfs.hpp"
 
 #include <malloc.h>
 #include <sys/resource.h>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "messages/actors.hpp"
-#include "runtime/init_system/supervised_node.hpp"
+#include "runtime/platform/init_system/supervised_node.hpp"
 
 #include <caf/fwd.hpp>
 

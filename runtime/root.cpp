@@ -19,9 +19,9 @@
 #include "config/log.hpp"
 #include "config/pool_subsystems.hpp"
 #include "runtime/cluster/membership_settings.hpp"
-#include "runtime/notify/alert_reminder.hpp"
-#include "runtime/notify/node_watch.hpp"
-#include "runtime/notify/notifier.hpp"
+#include "runtime/monitoring/notify/alert_reminder.hpp"
+#include "runtime/monitoring/notify/node_watch.hpp"
+#include "runtime/monitoring/notify/notifier.hpp"
 #include "runtime/random_seed.hpp"
 
 #include <caf/event_based_actor.hpp>

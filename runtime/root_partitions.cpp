@@ -14,8 +14,8 @@
 #include "actors/scheduling/scheduler.hpp"
 #include "config/log.hpp"
 #include "runtime/definition_checks.hpp"
-#include "runtime/notify/alert_message.hpp"
-#include "runtime/notify/receivers.hpp"
+#include "runtime/monitoring/notify/alert_message.hpp"
+#include "runtime/monitoring/notify/receivers.hpp"
 #include "runtime/random_seed.hpp"
 
 #include <caf/event_based_actor.hpp>

@@ -6,7 +6,7 @@ overwatch_headers(overwatch_test_headers ${common_headers} <gmock/gmock.h>)
 target_link_libraries(overwatch_test_headers PRIVATE GTest::gmock)
 
 # overwatch_test(folder SOURCES ... LINK ...): one test program per mirrored folder, `test_<folder>`. Its tests are named
-# after the top folder below tests/, because tests/run.sh selects them by that.
+# after the top folder below tests/ or below one of its groups, because tests/run.sh selects them by that.
 function(overwatch_test name)
   cmake_parse_arguments(arg "" "" "SOURCES;LINK" ${ARGN})
   add_executable(test_${name} ${arg_SOURCES})
@@ -15,18 +15,18 @@ function(overwatch_test name)
   overwatch_fill_units(test_${name})
   overwatch_use_headers(test_${name} overwatch_test_headers)
   file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
-  string(REGEX REPLACE "/.*" "" folder ${folder})
+  string(REGEX REPLACE "^(platform/|tasks/|monitoring/)?([^/]+).*" "\\2" folder ${folder})
   gtest_discover_tests(test_${name} TEST_PREFIX ${folder}. DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 300)
 endfunction()
 
 add_subdirectory(support)
 
-foreach(folder messages actors replication simulation storage series fuzz http openapi socketio config runtime handlers system init_system
-    health health_monitor user_task vehicles obd2 monitors notify snapshots backup rules maintenance security mcp cli
+foreach(folder messages actors replication simulation storage fuzz http openapi socketio config runtime handlers vehicles snapshots rules cli
+    platform/system platform/init_system
+    tasks/backup tasks/health tasks/maintenance tasks/mcp tasks/obd2 tasks/security tasks/user_task
+    monitoring/health_monitor monitoring/monitors monitoring/notify monitoring/series
     clients docs scenarios page cluster package bench tidy)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
-    add_subdirectory(${folder})
-  endif()
+  add_subdirectory(${folder})
 endforeach()
 
 include(overwatch_compiled_sources)

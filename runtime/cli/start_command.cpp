@@ -6,7 +6,7 @@
 #include "runtime/cli/node_process.hpp"
 #include "runtime/cli/setting_options.hpp"
 #include "runtime/cli/text.hpp"
-#include "runtime/init_system/supervised_node.hpp"
+#include "runtime/platform/init_system/supervised_node.hpp"
 
 #include <chrono>
 #include <deque>

@@ -5,8 +5,8 @@
 #include "runtime/cli/json_fields.hpp"
 #include "runtime/cli/short_ids.hpp"
 #include "runtime/cli/text.hpp"
-#include "runtime/system/pidfd.hpp"
-#include "runtime/system/step_socket.hpp"
+#include "runtime/platform/system/pidfd.hpp"
+#include "runtime/platform/system/step_socket.hpp"
 
 #include <boost/json.hpp>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/system/owned_fd.hpp"
+#include "runtime/platform/system/owned_fd.hpp"
 #include "runtime/vehicles/can_addresses.hpp"
 #include "runtime/vehicles/channel.hpp"
 

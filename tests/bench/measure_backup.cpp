@@ -1,5 +1,5 @@
-#include "runtime/backup/restore.hpp"
-#include "runtime/backup/verify.hpp"
+#include "runtime/tasks/backup/restore.hpp"
+#include "runtime/tasks/backup/verify.hpp"
 #include "tests/bench/bench.hpp"
 #include "tests/bench/bench_tree.hpp"
 #include "tests/support/process/program_run.hpp"

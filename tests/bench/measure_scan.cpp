@@ -1,4 +1,4 @@
-#include "runtime/security/scan.hpp"
+#include "runtime/tasks/security/scan.hpp"
 #include "tests/bench/bench.hpp"
 #include "tests/support/process/program_run.hpp"
 

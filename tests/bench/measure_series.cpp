@@ -1,7 +1,7 @@
 #include "messages/error_code.hpp"
 #include "runtime/storage/rocks_store.hpp"
 #include "tests/bench/bench.hpp"
-#include "tests/series/series_node.hpp"
+#include "tests/monitoring/series/series_node.hpp"
 
 #include <malloc.h>
 #include <time.h>

@@ -1,7 +1,7 @@
 // A node as its init system sees it: ready, alive, reading its configuration again, stopping, not starting.
 
 #include "tests/cluster/node_fixture.hpp"
-#include "tests/init_system/listening_socket.hpp"
+#include "tests/platform/init_system/listening_socket.hpp"
 #include "tests/support/process/background_program.hpp"
 #include "tests/support/process/program_run.hpp"
 

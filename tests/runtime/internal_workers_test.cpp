@@ -1,4 +1,4 @@
-#include "runtime/executor/internal_workers.hpp"
+#include "runtime/tasks/executor/internal_workers.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>

@@ -1,4 +1,4 @@
-#include "runtime/executor/silent_workers.hpp"
+#include "runtime/tasks/executor/silent_workers.hpp"
 
 #include "http/executor/workers.hpp"
 

@@ -11,7 +11,7 @@
 #include "runtime/cli/json_fields.hpp"
 #include "runtime/cli/table.hpp"
 #include "runtime/cli/text.hpp"
-#include "runtime/system/process_launch.hpp"
+#include "runtime/platform/system/process_launch.hpp"
 
 #include <boost/json.hpp>
 

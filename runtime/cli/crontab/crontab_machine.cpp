@@ -9,8 +9,8 @@
 #include "runtime/cli/node_process.hpp"
 #include "runtime/cli/service_url.hpp"
 #include "runtime/cli/text.hpp"
-#include "runtime/system/owned_fd.hpp"
-#include "runtime/system/process_launch.hpp"
+#include "runtime/platform/system/owned_fd.hpp"
+#include "runtime/platform/system/process_launch.hpp"
 
 #include <date/tz.h>
 

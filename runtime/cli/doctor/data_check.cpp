@@ -1,7 +1,7 @@
 #include "messages/error_code.hpp"
 #include "runtime/cli/doctor/checks.hpp"
 #include "runtime/cli/text.hpp"
-#include "runtime/system/machine.hpp"
+#include "runtime/platform/system/machine.hpp"
 
 #include <cerrno>
 #include <cstring>

@@ -1,6 +1,6 @@
 #include "runtime/cli/doctor/checks.hpp"
 #include "runtime/cli/text.hpp"
-#include "runtime/system/owned_fd.hpp"
+#include "runtime/platform/system/owned_fd.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,6 @@
 #include "runtime/cli/doctor/checks.hpp"
 #include "runtime/cli/text.hpp"
-#include "runtime/system/machine.hpp"
+#include "runtime/platform/system/machine.hpp"
 
 #include <algorithm>
 #include <limits>

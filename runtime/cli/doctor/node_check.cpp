@@ -1,7 +1,7 @@
 #include "runtime/cli/doctor/checks.hpp"
 #include "runtime/cli/json_fields.hpp"
 #include "runtime/cli/text.hpp"
-#include "runtime/system/procfs.hpp"
+#include "runtime/platform/system/procfs.hpp"
 
 #include <deque>
 #include <filesystem>

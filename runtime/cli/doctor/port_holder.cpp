@@ -1,7 +1,7 @@
 #include "runtime/cli/doctor/port_holder.hpp"
 
 #include "config/checks.hpp"
-#include "runtime/system/procfs.hpp"
+#include "runtime/platform/system/procfs.hpp"
 
 #include <arpa/inet.h>
 

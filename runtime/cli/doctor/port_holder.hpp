@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/security/socket_table.hpp"
+#include "runtime/tasks/security/socket_table.hpp"
 
 #include <optional>
 #include <string>

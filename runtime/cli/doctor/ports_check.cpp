@@ -1,7 +1,7 @@
 #include "config/http_addresses.hpp"
 #include "runtime/cli/doctor/checks.hpp"
 #include "runtime/cli/doctor/port_holder.hpp"
-#include "runtime/system/procfs.hpp"
+#include "runtime/platform/system/procfs.hpp"
 
 #include <cstdlib>
 

@@ -5,7 +5,7 @@
 #include "config/checks.hpp"
 #include "config/url_host.hpp"
 #include "runtime/cli/json_fields.hpp"
-#include "runtime/system/procfs.hpp"
+#include "runtime/platform/system/procfs.hpp"
 
 #include <algorithm>
 #include <filesystem>

@@ -101,7 +101,7 @@ private:
   bool run(const output_command&) { return false; }     // output_table_test.cpp
   bool run(const write_steps_request&) { return true; } // steps_test.cpp
   bool run(const signal_request&) { return true; }      // likewise
-  bool run(const series_command&) { return true; }      // tests/series/replication_test.cpp
+  bool run(const series_command&) { return true; }      // tests/monitoring/series/replication_test.cpp
   bool run(const retry_command&) { return false; }      // these three: retry_links_test.cpp
   bool run(const retry_workflow_command&) { return false; }
   bool run(const compensate_command&) { return false; }

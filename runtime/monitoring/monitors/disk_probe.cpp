@@ -1,0 +1,199 @@
+#include "config/glob.hpp"
+#include "runtime/monitoring/monitors/host_mounts.hpp"
+#include "runtime/monitoring/monitors/kinds.hpp"
+#include "runtime/monitoring/monitors/metrics.hpp"
+#include "runtime/monitoring/monitors/options.hpp"
+#include "runtime/monitoring/monitors/paths.hpp"
+#include "runtime/monitoring/monitors/slow_calls.hpp"
+#include "runtime/platform/system/machine.hpp"
+#include "runtime/platform/system/machine_rates.hpp"
+
+#include <limits.h>
+#include <stdlib.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <sstream>
+
+namespace overwatch::monitors {
+
+namespace {
+
+using std::chrono::steady_clock;
+
+constexpr double bytes_per_mb = 1024 * 1024;
+
+bool has_word(const std::string& options, const std::string& word) {
+  return ("," + options + ",").find("," + word + ",") != std::string::npos;
+}
+
+std::vector<std::string> split_at_commas(const std::string& text) {
+  std::vector<std::string> result;
+  std::istringstream in{text};
+  for (std::string part; std::getline(in >> std::ws, part, ',');)
+    if (!part.empty())
+      result.push_back(part);
+  return result;
+}
+
+/// As /proc/diskstats names it; empty when it has no device of its own.
+std::string device_name(const procfs::mount& mount) {
+  char path[PATH_MAX];
+  for (const auto& link : {"/sys/dev/block/" + mount.device, mount.source})
+    if ((link.rfind("/sys/", 0) == 0 || link.rfind("/dev/", 0) == 0) && ::realpath(link.c_str(), path) != nullptr)
+      return std::strrchr(path, '/') + 1;
+  return {};
+}
+
+/// One resource for each device, under the shortest of its mount points.
+class disk_probe : public probe {
+public:
+  disk_probe(const monitor_definition& x, std::string prefix)
+    : target_{x.target}, wanted_{x.target}, prefix_{std::move(prefix)} {
+    for (const auto& pattern : split_at_commas(text_option(x, "except")))
+      except_.emplace_back(pattern);
+  }
+
+  std::vector<probe_finding> look(milliseconds limit) override {
+    auto until = steady_clock::now() + limit * 9 / 10;
+    auto mounts = procfs::read("/proc/self/mountinfo", procfs::parse_mountinfo);
+    auto leave_out = [&mounts](auto is_left_out) {
+      mounts.erase(std::remove_if(mounts.begin(), mounts.end(), is_left_out), mounts.end());
+    };
+    if (!target_.empty()) // first of all: a device can be meant by any of its mount points
+      leave_out([this](const auto& x) { return !wanted_.matches_name(x.point); });
+    mounts = mounts_with_data(mounts, remote_mounts::included);
+    leave_out([this](const auto& x) { return is_excepted(x); });
+    if (mounts.empty() && names_one())
+      return {unusable(target_, "no disk is mounted at " + target_ + "; directories have the kind filesystem")};
+    auto host = read_host_mounts();
+    for (auto& mount : mounts)
+      if (const auto* outside = mount_containing(host, mount.point);
+          outside != nullptr && outside->device == mount.device)
+        mount.read_only = outside->read_only;
+    for (const auto& mount : mounts)
+      calls_.begin(mount.point, [point = mount.point] {
+        auto usage = read_usage(point);
+        return space{usage ? 0 : errno, usage.value_or(filesystem_usage{})};
+      });
+    measure_rates();
+    std::vector<sight> seen;
+    for (const auto& mount : mounts)
+      if (auto answer = calls_.wait(mount.point, until); !answer || is_disk(mount, *answer))
+        seen.push_back({&mount, std::move(answer)});
+    drop_what_the_root_shows(seen);
+    std::vector<probe_finding> result;
+    for (const auto& one : seen)
+      result.push_back(judge(*one.mount, one.answer));
+    return result;
+  }
+
+private:
+  struct space {
+    int error = 0;
+    filesystem_usage usage;
+  };
+
+  struct sight {
+    const procfs::mount* mount;
+    std::optional<space> answer; // none: it hangs
+  };
+
+  bool names_one() const { return !target_.empty() && !is_pattern(target_); }
+
+  bool is_excepted(const procfs::mount& mount) const {
+    if (mount.type == "overlay" && mount.point != "/" && !names_one())
+      return true; // the root of a container: its layers lie on a disk that is looked at
+    return std::any_of(except_.begin(), except_.end(), [&](const auto& x) { return x.matches_name(mount.point); });
+  }
+
+  static bool is_disk(const procfs::mount& mount, const space& answer) {
+    if (answer.error != 0)
+      return answer.error != EACCES && answer.error != EPERM && answer.error != ENOENT; // hidden from us
+    auto is_image =
+      mount.type.compare(0, 5, "fuse.") == 0 && has_word(mount.options, "ro") && answer.usage.free_bytes == 0;
+    return answer.usage.total_bytes > 0 && !is_image;
+  }
+
+  // The root of a container shows the disk of its host, as do the files that are mounted into it from there.
+  static void drop_what_the_root_shows(std::vector<sight>& seen) {
+    auto root = std::find_if(seen.begin(), seen.end(), [](const sight& x) { return x.mount->type == "overlay"; });
+    if (root == seen.end() || !root->answer)
+      return;
+    const auto usage = root->answer->usage;
+    seen.erase(std::remove_if(seen.begin(), seen.end(),
+                              [&usage](const sight& x) {
+                                return x.mount->type != "overlay" && x.answer &&
+                                       x.answer->usage.total_bytes == usage.total_bytes &&
+                                       x.answer->usage.inodes == usage.inodes;
+                              }),
+               seen.end());
+  }
+
+  probe_finding unusable(const std::string& point, const std::string& problem) const {
+    probe_finding result;
+    result.resource_id = prefix_ + point;
+    result.problem = problem;
+    for (const auto* name : {"used_percent", "inodes_percent"})
+      result.values.push_back(measured(monitor_kind::disk, name, std::nullopt, problem));
+    return result;
+  }
+
+  probe_finding judge(const procfs::mount& mount, const std::optional<space>& answer) const {
+    if (!answer)
+      return unusable(mount.point, mount.point + " (" + mount.source + ") has not answered for " +
+                                     std::to_string(calls_.hanging(mount.point).count()) + " s");
+    if (answer->error != 0)
+      return unusable(mount.point, mount.point + " cannot be read: " + std::strerror(answer->error));
+    probe_finding result;
+    result.resource_id = prefix_ + mount.point;
+    auto add = [&result](std::string_view name, std::optional<double> value, const std::string& note = {}) {
+      result.values.push_back(measured(monitor_kind::disk, name, value, note));
+    };
+    add("used_percent", answer->usage.used_percent);
+    add("free_mb", static_cast<double>(answer->usage.free_bytes) / bytes_per_mb);
+    if (answer->usage.inodes > 0)
+      add("inodes_percent", answer->usage.inodes_percent);
+    auto has_failed = became_read_only(mount) || ext4_stopped_writing(mount.device);
+    add("read_only", has_failed || mount.read_only || has_word(mount.options, "ro") ? 1 : 0);
+    if (has_failed)
+      result.problem =
+        mount.point + " can only be read by now: the kernel does that after errors of a disk (see dmesg)";
+    auto device = device_name(mount);
+    for (const auto& rate : rates_)
+      if (rate.device == device)
+        add("busy_percent", rate.busy_percent);
+    return result;
+  }
+
+  void measure_rates() {
+    auto time = steady_clock::now();
+    auto counters = procfs::read("/proc/diskstats", procfs::parse_diskstats);
+    rates_ = rates_of(counters_, counters, std::chrono::duration<double>(time - counted_at_).count());
+    counters_ = std::move(counters);
+    counted_at_ = time;
+  }
+
+  const std::string target_; // empty: all
+  const glob_pattern wanted_;
+  std::vector<glob_pattern> except_;
+  const std::string prefix_;
+  slow_calls<space> calls_;
+  std::vector<procfs::disk_counters> counters_;
+  steady_clock::time_point counted_at_;
+  std::vector<disk_rates> rates_;
+};
+
+} // namespace
+
+made_probe make_disk_probe(const monitor_definition& x, std::string prefix) {
+  if (!x.target.empty() && x.target.front() != '/' && !is_pattern(x.target))
+    return wrong_target(
+      x, "where a disk is mounted, or a pattern for some: /home, /mnt/*; without a target all are meant");
+  if (auto fault = wrong_pattern(x.target); !fault.empty())
+    return wrong_target(x, "a simpler pattern: " + fault);
+  return std::unique_ptr<probe>{std::make_unique<disk_probe>(x, std::move(prefix))};
+}
+
+} // namespace overwatch::monitors

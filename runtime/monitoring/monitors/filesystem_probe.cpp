@@ -1,0 +1,124 @@
+#include "config/glob.hpp"
+#include "runtime/monitoring/monitors/host_mounts.hpp"
+#include "runtime/monitoring/monitors/kinds.hpp"
+#include "runtime/monitoring/monitors/metrics.hpp"
+#include "runtime/monitoring/monitors/options.hpp"
+#include "runtime/monitoring/monitors/paths.hpp"
+#include "runtime/monitoring/monitors/slow_calls.hpp"
+#include "runtime/platform/system/machine.hpp"
+
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+
+namespace overwatch::monitors {
+
+namespace {
+
+/// Whether paths are there and can be written, and how much space is left.
+class filesystem_probe : public probe {
+public:
+  explicit filesystem_probe(const monitor_definition& x)
+    : target_{x.target}, must_be_writable_{flag_option(x, "writable")} {}
+
+  std::vector<probe_finding> look(milliseconds limit) override {
+    auto until = std::chrono::steady_clock::now() + limit * 9 / 10;
+    auto paths = paths_of(target_);
+    auto host = std::make_shared<const std::vector<procfs::mount>>(read_host_mounts());
+    for (const auto& path : paths)
+      calls_.begin(path, [path, host] { return see(path, *host); });
+    std::vector<probe_finding> result;
+    for (const auto& path : paths)
+      result.push_back(judge(path, calls_.wait(path, until)));
+    return result;
+  }
+
+private:
+  struct sight { // numbers of errors; 0: none
+    int missing = 0;
+    int not_writable = 0;
+    int unreadable = 0;
+    filesystem_usage usage;
+  };
+
+  static sight see(const std::string& path, const std::vector<procfs::mount>& host) {
+    sight result;
+    result.missing = access_error(path, F_OK);
+    if (result.missing != 0)
+      return result;
+    result.not_writable = access_error(path, W_OK);
+    // The kernel checks permissions before the mount's flag, so EROFS from a sandbox means that they allow writing.
+    if (std::error_code gone; !host.empty() && (result.not_writable == 0 || result.not_writable == EROFS))
+      if (const auto* mount = mount_containing(host, std::filesystem::canonical(path, gone).string()))
+        result.not_writable = mount->read_only || became_read_only(*mount) ? EROFS : 0;
+    if (struct stat found{};
+        ::stat(path.c_str(), &found) == 0 &&
+        ext4_stopped_writing(std::to_string(major(found.st_dev)) + ":" + std::to_string(minor(found.st_dev))))
+      result.not_writable = EROFS;
+    if (auto usage = read_usage(path))
+      result.usage = *usage;
+    else
+      result.unreadable = errno;
+    return result;
+  }
+
+  probe_finding judge(const std::string& path, const std::optional<sight>& seen) const {
+    probe_finding result;
+    result.resource_id = path;
+    auto add = [&result](std::string_view name, std::optional<double> value, const std::string& note = {}) {
+      result.values.push_back(measured(monitor_kind::filesystem, name, value, note));
+    };
+    if (seen && seen->missing == EACCES) {
+      result.unreachable = true;
+      result.problem = "the node's user may not search the directories above " + path;
+      return result;
+    }
+    if (seen) {
+      add("exists", seen->missing == 0 ? 1 : 0);
+      add("writable", seen->missing == 0 && seen->not_writable == 0 ? 1 : 0);
+    }
+    if (!seen)
+      result.problem = path + " has not answered for " + std::to_string(calls_.hanging(path).count()) + " s";
+    else if (seen->missing != 0)
+      result.problem = path + " cannot be reached: " + std::strerror(seen->missing);
+    else if (seen->unreadable != 0)
+      result.problem = path + " cannot be read: " + std::strerror(seen->unreadable);
+    else if (must_be_writable_ && seen->not_writable != 0)
+      result.problem =
+        path + " cannot be written: " + std::strerror(seen->not_writable) +
+        (seen->not_writable == EACCES ? "; set writable=no if the node's user need not write there" : "");
+    if (!seen || seen->missing != 0 || seen->unreadable != 0) {
+      add("used_percent", std::nullopt, result.problem);
+      add("inodes_percent", std::nullopt, result.problem);
+      return result;
+    }
+    constexpr double bytes_per_mb = 1024 * 1024;
+    if (seen->usage.total_bytes > 0) {
+      add("used_percent", seen->usage.used_percent);
+      add("free_mb", static_cast<double>(seen->usage.free_bytes) / bytes_per_mb);
+    }
+    if (seen->usage.inodes > 0)
+      add("inodes_percent", seen->usage.inodes_percent);
+    return result;
+  }
+
+  const std::string target_;
+  const bool must_be_writable_;
+  slow_calls<sight> calls_;
+};
+
+} // namespace
+
+made_probe make_filesystem_probe(const monitor_definition& x) {
+  if (x.target.empty() || x.target.front() != '/')
+    return wrong_target(x, "an absolute path, or a pattern for some: /srv/data, /mnt/*");
+  if (auto fault = wrong_pattern(x.target); !fault.empty())
+    return wrong_target(x, "a simpler pattern: " + fault);
+  return std::unique_ptr<probe>{std::make_unique<filesystem_probe>(x)};
+}
+
+} // namespace overwatch::monitors

@@ -1,0 +1,90 @@
+#include "runtime/monitoring/monitors/git_repository.hpp"
+
+#include "runtime/platform/system/procfs.hpp"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cctype>
+#include <optional>
+#include <string_view>
+
+namespace overwatch::monitors {
+
+namespace {
+
+constexpr size_t small_file_bytes = 8 * 1024;
+constexpr std::string_view reference = "ref: ";
+
+bool is_there(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
+
+bool is_directory(const std::string& path) {
+  struct stat found {};
+  return ::stat(path.c_str(), &found) == 0 && S_ISDIR(found.st_mode);
+}
+
+// Without the end of the line.
+std::optional<std::string> read_line(const std::string& path) {
+  struct stat found {};
+  if (::stat(path.c_str(), &found) != 0 || !S_ISREG(found.st_mode))
+    return std::nullopt;
+  auto text = procfs::read_file(path, small_file_bytes);
+  if (text)
+    text->erase(text->find_last_not_of(" \r\n") + 1);
+  return text;
+}
+
+std::string from_folder(const std::string& folder, const std::string& path) {
+  return !path.empty() && path.front() == '/' ? path : folder + "/" + path;
+}
+
+bool is_object_id(std::string_view text) {
+  return (text.size() == 40 || text.size() == 64) &&
+         std::all_of(text.begin(), text.end(), [](unsigned char c) { return std::isxdigit(c) != 0; });
+}
+
+bool begins_with(std::string_view text, std::string_view front) { return text.substr(0, front.size()) == front; }
+
+} // namespace
+
+bool has_git_repository(const std::string& directory) {
+  return is_there(directory + "/.git") || (is_there(directory + "/HEAD") && is_directory(directory + "/objects"));
+}
+
+std::string git_fault(const std::string& directory) {
+  if (!has_git_repository(directory))
+    return directory + " has no repository";
+  auto own = directory + "/.git";
+  if (!is_there(own))
+    own = directory;        // a bare one
+  if (!is_directory(own)) { // a worktree or a submodule: the file says where it is
+    constexpr std::string_view key = "gitdir: ";
+    auto line = read_line(own);
+    if (!line || !begins_with(*line, key))
+      return own + " does not say where the repository is";
+    own = from_folder(directory, line->substr(key.size()));
+    if (!is_directory(own))
+      return "the repository " + own + ", which " + directory + "/.git names, does not exist";
+  }
+  auto shared = own;
+  if (auto line = read_line(own + "/commondir"))
+    shared = from_folder(own, *line);
+  for (const auto* needed : {"/objects", "/refs"})
+    if (!is_directory(shared + needed))
+      return shared + needed + " does not exist";
+  auto head = read_line(own + "/HEAD");
+  if (!head)
+    return own + "/HEAD does not exist";
+  if (is_object_id(*head))
+    return {};
+  if (!begins_with(*head, reference))
+    return own + "/HEAD is damaged";
+  // A branch without a file is a packed one, or has no commit yet.
+  auto branch = shared + "/" + head->substr(reference.size());
+  if (auto tip = read_line(branch); tip && !is_object_id(*tip) && !begins_with(*tip, reference))
+    return branch + " is damaged";
+  return {};
+}
+
+} // namespace overwatch::monitors

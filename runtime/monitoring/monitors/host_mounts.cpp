@@ -1,0 +1,41 @@
+#include "runtime/monitoring/monitors/host_mounts.hpp"
+
+#include <unistd.h>
+
+#include <cstdlib>
+#include <ctime>
+#include <filesystem>
+
+namespace overwatch::monitors {
+
+std::vector<procfs::mount> read_host_mounts() {
+  const char* main_process = std::getenv("SYSTEMD_EXEC_PID");
+  if (main_process == nullptr || std::to_string(::getpid()) != main_process)
+    return {};
+  return procfs::read("/proc/1/mountinfo", procfs::parse_mountinfo);
+}
+
+const procfs::mount* mount_containing(const std::vector<procfs::mount>& mounts, const std::string& path) {
+  const procfs::mount* result = nullptr;
+  for (const auto& mount : mounts) {
+    auto contains = mount.point == "/" || (path + "/").rfind(mount.point + "/", 0) == 0;
+    if (contains && (result == nullptr || mount.point.size() >= result->point.size())) // a later mount is on top
+      result = &mount;
+  }
+  return result;
+}
+
+bool ext4_stopped_writing(const std::string& device, const std::string& root) {
+  std::error_code no_block_device;
+  auto name = std::filesystem::read_symlink(root + "/sys/dev/block/" + device, no_block_device).filename().string();
+  auto options = procfs::read_file(root + "/proc/fs/ext4/" + name + "/options").value_or("");
+  if (options.find("emergency_ro") != std::string::npos)
+    return true;
+  if (options.find("errors=remount-ro") == std::string::npos)
+    return false;
+  auto last_error = procfs::read_file(root + "/sys/fs/ext4/" + name + "/last_error_time").value_or("0");
+  auto uptime_s = procfs::read(root + "/proc/uptime", procfs::parse_uptime).value_or(0);
+  return std::strtod(last_error.c_str(), nullptr) > static_cast<double>(std::time(nullptr)) - uptime_s;
+}
+
+} // namespace overwatch::monitors

@@ -1,0 +1,306 @@
+#include "runtime/monitoring/monitors/http_look.hpp"
+
+#include "config/text/monitor_options.hpp"
+#include "runtime/handlers/output_lines.hpp"
+
+#include <curl/curl.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <chrono>
+#include <memory>
+#include <sstream>
+
+namespace overwatch::monitors {
+
+namespace {
+
+constexpr long first_status = 100;
+constexpr long last_status = 599;
+
+class parsed_url {
+public:
+  explicit parsed_url(const std::string& text) { set(CURLUPART_URL, text, CURLU_ALLOW_SPACE); }
+
+  /// A relative URL is resolved against the current one.
+  bool set(CURLUPart part, const std::string& text, unsigned flags = 0) {
+    return curl_url_set(url_.get(), part, text.c_str(), flags) == CURLUE_OK;
+  }
+
+  std::string get(CURLUPart part, unsigned flags = 0) const {
+    char* text = nullptr;
+    std::string result = curl_url_get(url_.get(), part, &text, flags) == CURLUE_OK ? text : "";
+    curl_free(text);
+    return result;
+  }
+
+  std::string port() const { return get(CURLUPART_PORT, CURLU_DEFAULT_PORT); }
+  std::string origin() const { return get(CURLUPART_SCHEME) + "://" + get(CURLUPART_HOST) + ":" + port(); }
+
+  /// True for the same origin, and for its upgrade to HTTPS.
+  bool trusts(const parsed_url& other) const {
+    auto host = get(CURLUPART_HOST);
+    return origin() == other.origin() ||
+           (origin() == "http://" + host + ":80" && other.origin() == "https://" + host + ":443");
+  }
+
+  bool is_loopback() const {
+    auto host = get(CURLUPART_HOST);
+    return host == "localhost" || host == "[::1]" || host.rfind("127.", 0) == 0;
+  }
+
+private:
+  std::unique_ptr<CURLU, void (*)(CURLU*)> url_{curl_url(), curl_url_cleanup};
+};
+
+struct curl_lines {
+  void add(const std::string& line) {
+    if (auto* head = curl_slist_append(list.get(), line.c_str()); !list)
+      list.reset(head);
+  }
+
+  std::unique_ptr<curl_slist, void (*)(curl_slist*)> list{nullptr, curl_slist_free_all};
+};
+
+std::string common_name_of(const X509* certificate) {
+  std::array<char, 128> name{};
+  X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), NID_commonName, name.data(), int{name.size()});
+  return valid_utf8(name.data(), name.size());
+}
+
+/// The transfers of one check. They share one time limit and their cookies, and add their results to one `http_look`.
+class check_session {
+public:
+  check_session(tls_trust trust, milliseconds limit)
+    : trust_{std::move(trust)}, limit_{limit}, deadline_{std::chrono::steady_clock::now() + limit} {
+    static const auto initialised = curl_global_init(CURL_GLOBAL_DEFAULT);
+    handle_.reset(initialised == CURLE_OK ? curl_easy_init() : nullptr); // without it every transfer fails
+    set(CURLOPT_PROTOCOLS_STR, "http,https");
+    set(CURLOPT_NOSIGNAL, 1L);
+    set(CURLOPT_USERAGENT, "overwatch/" OVERWATCH_VERSION);
+    set(CURLOPT_ERRORBUFFER, error_.data());
+    set(CURLOPT_COOKIEFILE, "");
+    set(CURLOPT_ACCEPT_ENCODING, "");
+    set(CURLOPT_WRITEFUNCTION, take_body);
+    set(CURLOPT_WRITEDATA, &result);
+    set(CURLOPT_SSL_VERIFYPEER, trust_.verify ? 1L : 0L);
+    set(CURLOPT_SSL_VERIFYHOST, trust_.verify ? 2L : 0L);
+    set(CURLOPT_SSL_CTX_FUNCTION, prepare_tls);
+    set(CURLOPT_SSL_CTX_DATA, this);
+    if (!trust_.ca_file.empty())
+      set(CURLOPT_CAINFO, trust_.ca_file.c_str());
+  }
+
+  check_session(const check_session&) = delete;
+  check_session& operator=(const check_session&) = delete;
+
+  template <class Value>
+  void set(CURLoption option, Value value) {
+    curl_easy_setopt(handle_.get(), option, value);
+  }
+
+  /// Returns false, with `result.problem`, if the transfer fails. `timer` says up to which step latency is measured.
+  bool transfer(const std::string& url, CURLINFO timer) {
+    auto left = std::chrono::ceil<milliseconds>(deadline_ - std::chrono::steady_clock::now());
+    set(CURLOPT_URL, url.c_str());
+    set(CURLOPT_TIMEOUT_MS, std::max(1L, static_cast<long>(left.count())));
+    set(CURLOPT_CONNECTTIMEOUT_MS, std::max(1L, static_cast<long>(left.count())));
+    result.body.clear();
+    result.truncated = false;
+    if (auto code = curl_easy_perform(handle_.get()); code != CURLE_OK && !result.truncated) {
+      result.latency_ms.reset();
+      result.status.reset();
+      result.unreachable = !handle_ || code == CURLE_SSL_CACERT_BADFILE;
+      result.problem = code == CURLE_OPERATION_TIMEDOUT ? "no answer within " + std::to_string(limit_.count()) + " ms"
+                       : error_.front() != '\0'         ? error_.data()
+                                                        : curl_easy_strerror(code);
+      return false;
+    }
+    curl_off_t us = 0;
+    curl_easy_getinfo(handle_.get(), timer, &us);
+    result.latency_ms = result.latency_ms.value_or(0) + static_cast<double>(us) / 1000;
+    return true;
+  }
+
+  /// Sends `x` without following a redirect.
+  bool request(const http_question& x) {
+    curl_lines lines;
+    if (x.sends_via)
+      lines.add("Via: 1.1 overwatch");
+    set(CURLOPT_COOKIE, nullptr);
+    for (const auto& [name, value] : x.headers)
+      if (is_header_named(name, "Cookie"))
+        set(CURLOPT_COOKIE, value.c_str()); // joined with the cookies of redirects
+      else
+        lines.add(value.empty() ? name + ";" : name + ": " + value);
+    set(CURLOPT_HTTPHEADER, lines.list.get());
+    auto has_body = x.method != "GET" && x.method != "HEAD";
+    set(CURLOPT_HTTPGET, 1L);
+    set(CURLOPT_CUSTOMREQUEST, has_body ? x.method.c_str() : nullptr);
+    if (has_body) {
+      set(CURLOPT_POSTFIELDSIZE, static_cast<long>(x.body.size()));
+      set(CURLOPT_POSTFIELDS, x.body.data());
+    } else if (x.method == "HEAD") {
+      set(CURLOPT_NOBODY, 1L);
+    }
+    set(CURLOPT_PROXY, parsed_url{x.address}.is_loopback() ? "" : nullptr); // null: the environment's
+    if (!transfer(x.address, CURLINFO_TOTAL_TIME_T))
+      return false;
+    curl_easy_getinfo(handle_.get(), CURLINFO_RESPONSE_CODE, &result.status.emplace());
+    result.headers.clear();
+    for (curl_header* field = nullptr;
+         (field = curl_easy_nextheader(handle_.get(), CURLH_HEADER, -1, field)) != nullptr;)
+      result.headers.emplace_back(field->name, field->value);
+    return true;
+  }
+
+  http_look result;
+
+private:
+  static size_t take_body(char* data, size_t size, size_t count, void* context) {
+    auto& into = *static_cast<http_look*>(context);
+    auto capacity = max_http_body - into.body.size();
+    into.body.append(data, std::min(size * count, capacity));
+    into.truncated = size * count > capacity;
+    return into.truncated ? 0 : size * count; // 0 ends the transfer
+  }
+
+  static CURLcode prepare_tls(CURL*, void* tls, void* session) {
+    auto* context = static_cast<SSL_CTX*>(tls);
+    SSL_CTX_set_cert_verify_callback(context, verify_chain, session);
+    // Without verification libcurl loads no CAs, but they decide which of the server's certificates form the chain.
+    if (const auto& trust = static_cast<check_session*>(session)->trust_; !trust.verify) {
+      if (trust.ca_file.empty())
+        SSL_CTX_load_verify_dir(context, X509_get_default_cert_dir());
+      else
+        SSL_CTX_load_verify_file(context, trust.ca_file.c_str());
+      ERR_clear_error();
+    }
+    return CURLE_OK;
+  }
+
+  // Verifies as OpenSSL does by default. The chain that it builds, even when it fails, has only the certificates that a
+  // client depends on; the server may send others.
+  static int verify_chain(X509_STORE_CTX* store, void* session) {
+    auto verified = X509_verify_cert(store);
+    auto& first = static_cast<check_session*>(session)->result.certificate;
+    auto* chain = X509_STORE_CTX_get0_chain(store);
+    for (int i = 0; i < sk_X509_num(chain); ++i) {
+      const auto* certificate = sk_X509_value(chain, i);
+      int days = 0;
+      int seconds = 0;
+      if (ASN1_TIME_diff(&days, &seconds, nullptr, X509_get0_notAfter(certificate)) != 1)
+        continue;
+      if (auto left = days + seconds / 86'400.0; !first || left < first->days)
+        first = certificate_expiry{left, common_name_of(certificate)};
+    }
+    return verified > 0 ? 1 : 0;
+  }
+
+  const tls_trust trust_;
+  const milliseconds limit_;
+  const std::chrono::steady_clock::time_point deadline_;
+  std::array<char, CURL_ERROR_SIZE> error_{};
+  std::unique_ptr<CURL, void (*)(CURL*)> handle_{nullptr, curl_easy_cleanup};
+};
+
+// Empty if the response is not a redirect.
+std::string redirect_location(const http_look& response) {
+  if (*response.status / 100 == 3)
+    for (const auto& [name, value] : response.headers)
+      if (is_header_named(name, "Location"))
+        return value;
+  return {};
+}
+
+// Makes `next` the request that follows a redirect to `url`, by the rules of the Fetch standard.
+void follow_redirect(const http_question& first, long status, parsed_url& url, http_question& next) {
+  const parsed_url start{first.address};
+  auto trusted = start.trusts(url);
+  if (trusted && url.get(CURLUPART_USER).empty())
+    for (auto part : {CURLUPART_USER, CURLUPART_PASSWORD})
+      if (auto text = start.get(part); !text.empty())
+        url.set(part, text);
+  next.address = url.get(CURLUPART_URL);
+  if (status == 303 ? next.method != "HEAD" : next.method == "POST" && (status == 301 || status == 302))
+    next.method = "GET";
+  next.headers.clear();
+  for (const auto& [name, value] : first.headers) {
+    auto may_send = trusted || (is_public_header(name) && !is_header_named(name, "Host"));
+    if (may_send && (next.method == first.method || !is_header_named(name, "Content-Type")))
+      next.headers.emplace_back(name, value);
+  }
+}
+
+} // namespace
+
+std::optional<status_ranges> parse_statuses(const std::string& text) {
+  status_ranges result;
+  std::istringstream in{text};
+  for (std::string part; std::getline(in, part, ',');) {
+    auto read = [&part](size_t begin, size_t end) -> std::optional<long> {
+      long x = 0;
+      const auto* last = part.data() + end;
+      auto read_to = std::from_chars(part.data() + begin, last, x);
+      return read_to.ec == std::errc{} && read_to.ptr == last ? std::optional{x} : std::nullopt;
+    };
+    auto dash = part.find('-');
+    auto low = read(0, std::min(dash, part.size()));
+    auto high = dash == std::string::npos ? low : read(dash + 1, part.size());
+    if (!low || !high || *low < first_status || *high > last_status || *low > *high)
+      return std::nullopt;
+    result.emplace_back(*low, *high);
+  }
+  return result.empty() ? std::nullopt : std::optional{std::move(result)};
+}
+
+// libcurl can follow redirects, but it would send secret headers such as X-Api-Key to every host.
+http_look look_at_http(const http_question& x, milliseconds limit) {
+  check_session session{x.trust, limit};
+  auto& result = session.result;
+  auto next = x;
+  parsed_url url{x.address};
+  for (long redirects = 0; result.problem.empty(); ++redirects) {
+    if (!session.request(next)) {
+      result.problem += redirects > 0 ? " (after a redirect to " + url.origin() + ")" : "";
+      break;
+    }
+    auto location = redirect_location(result);
+    if (location.empty() || x.redirects == 0)
+      break;
+    if (redirects == x.redirects)
+      result.problem = "more than " + std::to_string(x.redirects) + " redirects";
+    else if (!url.set(CURLUPART_URL, location, CURLU_URLENCODE | CURLU_ALLOW_SPACE))
+      result.problem = "a redirect has an invalid Location header";
+    else
+      follow_redirect(x, *result.status, url, next);
+  }
+  return std::move(result);
+}
+
+http_look look_at_port(const std::string& address, milliseconds limit) {
+  check_session session{{}, limit};
+  session.set(CURLOPT_CONNECT_ONLY, 1L);
+  session.set(CURLOPT_PROXY, "");
+  session.transfer("http://" + address, CURLINFO_CONNECT_TIME_T);
+  return std::move(session.result);
+}
+
+http_look look_at_tls_port(const std::string& address, const std::string& server_name, const tls_trust& trust,
+                           milliseconds limit) {
+  curl_lines destination;
+  destination.add("::" + address); // for every host and port
+  check_session session{trust, limit};
+  session.set(CURLOPT_CONNECT_ONLY, 1L);
+  session.set(CURLOPT_PROXY, "");
+  session.set(CURLOPT_SSL_ENABLE_ALPN, 0L); // servers of other protocols refuse a client that offers only HTTP
+  session.set(CURLOPT_CONNECT_TO, destination.list.get());
+  auto authority = server_name.empty() ? address : server_name + address.substr(address.rfind(':'));
+  session.transfer("https://" + authority, CURLINFO_APPCONNECT_TIME_T);
+  return std::move(session.result);
+}
+
+} // namespace overwatch::monitors

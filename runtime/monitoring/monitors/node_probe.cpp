@@ -1,0 +1,110 @@
+#include "messages/error_code.hpp"
+#include "runtime/monitoring/monitors/kinds.hpp"
+#include "runtime/monitoring/monitors/metrics.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+namespace overwatch::monitors {
+
+namespace {
+
+/// Not ready is no news while a node starts.
+constexpr auto time_to_start = std::chrono::minutes{1};
+
+double seconds_of(std::chrono::microseconds x) { return std::chrono::duration<double>(x).count(); }
+
+// Of this node's clock against those of most others, itself included. With two nodes nobody can say whose is wrong.
+double clock_offset_ms(const cluster_status& cluster) {
+  std::vector<double> offsets;
+  for (const auto& x : cluster.nodes)
+    if (x.node == cluster.node)
+      offsets.push_back(0);
+    else if (x.up)
+      offsets.push_back(std::chrono::duration<double, std::milli>(x.clock_offset).count());
+  if (offsets.empty())
+    return 0;
+  std::sort(offsets.begin(), offsets.end());
+  auto low = std::abs(offsets[(offsets.size() - 1) / 2]);
+  auto high = std::abs(offsets[offsets.size() / 2]);
+  return std::max(low, high);
+}
+
+/// Each node tells of itself. Of those that are down somebody else has to: the one that leads the control partition,
+/// so that it is said once.
+class node_probe : public probe {
+public:
+  explicit node_probe(const probe_services& services) : services_{services} {}
+
+  std::vector<probe_finding> look(milliseconds) override {
+    auto status = services_.status();
+    auto cluster = services_.cluster();
+    if (!status || !cluster) {
+      probe_finding silent;
+      silent.resource_id = name_;
+      silent.unreachable = true;
+      silent.problem =
+        "the node does not answer itself: " + describe(status ? cluster.error() : status.error()).message;
+      return name_.empty() ? std::vector<probe_finding>{} : std::vector<probe_finding>{std::move(silent)};
+    }
+    name_ = status->node;
+    std::vector<probe_finding> result{about_this(*status, *cluster)};
+    auto leads = std::any_of(cluster->partitions.begin(), cluster->partitions.end(),
+                             [](const group_status& x) { return x.partition == 0 && x.leads; });
+    for (const auto& x : cluster->nodes)
+      if (leads && !x.up && x.node != cluster->node)
+        result.push_back(about_lost(x));
+    return result;
+  }
+
+private:
+  static void add(probe_finding& result, std::string_view name, double value) {
+    result.values.push_back(measured(monitor_kind::node, name, value));
+  }
+
+  probe_finding about_this(const node_status& status, const cluster_status& cluster) {
+    probe_finding result;
+    result.resource_id = status.node;
+    auto is_expected = status.stopping || now() - status.started_at < time_to_start;
+    if (!status.ready && !is_expected)
+      result.problem = status.problem.empty() ? status.node + " is not ready" : status.problem;
+    uint64_t lag = 0;
+    double leaderless = 0;
+    for (const auto& x : cluster.partitions) {
+      lag = std::max(lag, x.committed - std::min(x.committed, x.applied));
+      if (x.leaderless_since && !is_expected)
+        leaderless = std::max(leaderless, seconds_of(now() - *x.leaderless_since));
+    }
+    add(result, "up", 1);
+    add(result, "lag_entries", static_cast<double>(lag));
+    add(result, "leaderless_s", leaderless);
+    add(result, "clock_offset_ms", clock_offset_ms(cluster));
+    add(result, "data_free_mb", static_cast<double>(status.disk_free_bytes) / (1024 * 1024));
+    auto same = instance_ == status.instance;
+    add(result, "restarts", same && status.restarts > restarts_ ? status.restarts - restarts_ : 0);
+    instance_ = status.instance;
+    restarts_ = status.restarts;
+    return result;
+  }
+
+  static probe_finding about_lost(const node_summary& x) {
+    probe_finding result;
+    result.resource_id = x.node;
+    result.problem = x.node + " cannot be reached" + (x.problem.empty() ? "" : ": " + x.problem);
+    add(result, "up", 0);
+    return result;
+  }
+
+  const probe_services services_;
+  std::string name_;
+  std::string instance_;
+  uint32_t restarts_ = 0; // of components, when it was looked at last
+};
+
+} // namespace
+
+std::unique_ptr<probe> make_node_probe(const probe_services& services) {
+  return std::make_unique<node_probe>(services);
+}
+
+} // namespace overwatch::monitors

@@ -1,0 +1,147 @@
+#include "runtime/monitoring/monitors/options.hpp"
+
+#include "config/duration_text.hpp"
+#include "config/text/address.hpp"
+#include "config/text/monitor_options.hpp"
+#include "messages/error_code.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <iterator>
+#include <optional>
+#include <sstream>
+
+namespace overwatch::monitors {
+
+namespace {
+
+// The health manager uses these; every kind accepts them.
+bool is_option_of_every_kind(const std::string& name) {
+  return name == "tags" || name == "failures" || name == resource_suffix_option;
+}
+
+std::string names_of_options(monitor_kind kind) {
+  std::string result;
+  for (const auto& x : all_options)
+    if (x.kind == kind)
+      result += (result.empty() ? "" : ", ") + std::string{x.name} + (x.name.back() == '.' ? "NAME" : "");
+  return result;
+}
+
+std::optional<int64_t> whole_number(std::string_view text) {
+  int64_t result = 0;
+  auto end = std::from_chars(text.data(), text.data() + text.size(), result);
+  return end.ec == std::errc{} && end.ptr == text.data() + text.size() ? std::optional{result} : std::nullopt;
+}
+
+std::optional<bool> flag(std::string_view text) {
+  if (text == "yes" || text == "true")
+    return true;
+  if (text == "no" || text == "false")
+    return false;
+  return std::nullopt;
+}
+
+// Empty, or what is allowed instead.
+std::string fault_of(const option& x, const std::string& value) {
+  std::istringstream allowed{std::string{x.allowed}};
+  switch (x.type) {
+  case option_type::text:
+    return {};
+  case option_type::whole_number: {
+    int64_t least = 0;
+    int64_t most = 0;
+    allowed >> least >> most;
+    auto number = whole_number(value);
+    return number && *number >= least && *number <= most
+             ? std::string{}
+             : "a whole number from " + std::to_string(least) + " to " + std::to_string(most);
+  }
+  case option_type::yes_or_no:
+    return flag(value) ? "" : "yes or no";
+  case option_type::duration:
+    return parse_duration(value) ? "" : "a duration such as 30s, 5m or 1d";
+  case option_type::choice: {
+    std::string all;
+    for (std::string word; allowed >> word;) {
+      if (word == value)
+        return {};
+      all += (all.empty() ? "" : ", ") + word;
+    }
+    return "one of " + all;
+  }
+  }
+  return {};
+}
+
+} // namespace
+
+const option* find_option(monitor_kind kind, std::string_view name) {
+  if (auto dot = name.find('.'); dot != std::string_view::npos) {
+    if (dot + 1 == name.size())
+      return nullptr;
+    name = name.substr(0, dot + 1);
+  }
+  const auto* found = std::find_if(std::begin(all_options), std::end(all_options),
+                                   [&](const option& x) { return x.kind == kind && x.name == name; });
+  return found == std::end(all_options) ? nullptr : found;
+}
+
+caf::error check_options(const monitor_definition& x) {
+  for (const auto& [name, value] : x.options) {
+    if (is_option_of_every_kind(name))
+      continue;
+    const auto* known = find_option(x.kind, name);
+    if (known == nullptr) {
+      auto names = names_of_options(x.kind);
+      return make_error(ec::invalid,
+                        "monitors of kind " + std::string{name_of(x.kind)} + " have no option \"" + name + "\"; " +
+                          (names.empty() ? "they have none" : "they have: " + names),
+                        "/options/" + name);
+    }
+    if (auto way_out = fault_of(*known, value); !way_out.empty())
+      return wrong_option(x, name, way_out);
+  }
+  return {};
+}
+
+std::string text_option(const monitor_definition& x, std::string_view name) {
+  if (auto set = x.options.find(std::string{name}); set != x.options.end())
+    return set->second;
+  const auto* known = find_option(x.kind, name);
+  return known == nullptr ? std::string{} : std::string{known->fallback};
+}
+
+int64_t number_option(const monitor_definition& x, std::string_view name) {
+  return whole_number(text_option(x, name)).value_or(0);
+}
+
+bool flag_option(const monitor_definition& x, std::string_view name) {
+  return flag(text_option(x, name)).value_or(false);
+}
+
+milliseconds duration_option(const monitor_definition& x, std::string_view name) {
+  return parse_duration(text_option(x, name)).value_or(milliseconds{0});
+}
+
+std::map<std::string, std::string> option_family(const monitor_definition& x, std::string_view prefix) {
+  std::map<std::string, std::string> result;
+  for (const auto& [name, value] : x.options)
+    if (name.rfind(prefix, 0) == 0)
+      result.emplace(name.substr(prefix.size()), value);
+  return result;
+}
+
+caf::error wrong_option(const monitor_definition& x, std::string_view name, const std::string& way_out) {
+  auto key = std::string{name};
+  return make_error(ec::invalid, "option " + key + ": \"" + text_option(x, name) + "\" must be " + way_out,
+                    "/options/" + key);
+}
+
+caf::error wrong_target(const monitor_definition& x, const std::string& way_out) {
+  auto what = x.target.empty() ? std::string{"target: it is missing, and must be "}
+                               : "target: \"" + without_secrets(x.target) + "\" must be ";
+  return make_error(ec::invalid, what + way_out, "/target");
+}
+
+} // namespace overwatch::monitors

@@ -1,0 +1,172 @@
+#include "runtime/monitoring/monitors/service_options.hpp"
+
+#include "config/text/address.hpp"
+#include "config/text/monitor_options.hpp"
+#include "messages/error_code.hpp"
+#include "runtime/monitoring/monitors/dns_look.hpp"
+#include "runtime/monitoring/monitors/metrics.hpp"
+#include "runtime/monitoring/monitors/options.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <charconv>
+
+namespace overwatch::monitors {
+
+namespace {
+
+struct service_scheme {
+  std::string_view prefix;
+  service_protocol protocol;
+};
+
+constexpr std::array<service_scheme, 6> service_schemes{{{"http://", service_protocol::http},
+                                                         {"https://", service_protocol::http},
+                                                         {"tcp://", service_protocol::tcp},
+                                                         {"tls://", service_protocol::tls},
+                                                         {"dns:", service_protocol::dns},
+                                                         {"ping:", service_protocol::ping}}};
+
+// `host:port`, with an IPv6 address in brackets.
+bool is_host_and_port(const std::string& text) {
+  auto colon = text.rfind(':');
+  unsigned port = 0;
+  if (colon == 0 || colon == std::string::npos || text.find_first_of("/@ ") != std::string::npos ||
+      (text.find(':') != colon && (text.front() != '[' || text[colon - 1] != ']')))
+    return false;
+  const auto* end = text.data() + text.size();
+  auto read = std::from_chars(text.data() + colon + 1, end, port);
+  return read.ec == std::errc{} && read.ptr == end && port > 0 && port < 65'536;
+}
+
+bool is_alphanumeric_or(const std::string& text, std::string_view others) {
+  return !text.empty() && std::all_of(text.begin(), text.end(), [others](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 || others.find(c) != std::string_view::npos;
+  });
+}
+
+bool is_service_endpoint(service_protocol protocol, const std::string& text) {
+  switch (protocol) {
+  case service_protocol::http:
+    return !text.empty() && text.find_first_of("/?# ") != 0;
+  case service_protocol::tcp:
+  case service_protocol::tls:
+    return is_host_and_port(text);
+  case service_protocol::ping:
+    return is_alphanumeric_or(text, ".-_") || !plain_address(text).empty();
+  case service_protocol::dns:
+    break;
+  }
+  return !text.empty();
+}
+
+caf::error service_option_error(const std::string& name, const std::string& reason) {
+  return make_error(ec::invalid, "option " + name + " " + reason, "/options/" + name);
+}
+
+// Empty if the option applies to `protocol`; otherwise the targets to which it does apply.
+std::string targets_of_option(const std::string& name, service_protocol protocol) {
+  if (name == "address")
+    return protocol == service_protocol::dns ? "" : "dns:NAME";
+  if (name == "count")
+    return protocol == service_protocol::ping ? "" : "ping:HOST";
+  if (name == "server-name")
+    return protocol == service_protocol::tls ? "" : "tls://HOST:PORT";
+  if (protocol == service_protocol::http)
+    return {};
+  if (name == "verify" || name == "ca-file")
+    return protocol == service_protocol::tls ? "" : "https:// and tls://";
+  return "http:// and https://";
+}
+
+caf::error check_header_option(const std::string& option, const std::string& name, const std::string& value) {
+  if (!is_alphanumeric_or(name, "!#$%&'*+-.^_`|~"))
+    return service_option_error(option, "must end in a header name, such as X-Api-Key");
+  if (std::any_of(value.begin(), value.end(), [](unsigned char c) { return std::iscntrl(c) != 0 && c != '\t'; }))
+    return service_option_error(option, "must not contain line breaks or other control characters");
+  return {};
+}
+
+caf::error read_http_request(const monitor_definition& x, http_question& request) {
+  request.address = x.target;
+  request.redirects = static_cast<long>(number_option(x, "redirects"));
+  request.body = text_option(x, "body");
+  request.method = request.body.empty() || x.options.count("method") > 0 ? text_option(x, "method") : "POST";
+  if (!request.body.empty() && (request.method == "GET" || request.method == "HEAD"))
+    return wrong_option(x, "method", "one that has a body, such as POST");
+  auto has_type = false;
+  for (const auto& [name, value] : option_family(x, request_header_option)) {
+    auto option = std::string{request_header_option} + name;
+    if (auto error = check_header_option(option, name, value))
+      return error;
+    if (is_header_named(name, "Content-Length") || is_header_named(name, "Transfer-Encoding"))
+      return service_option_error(option, "is derived from the body; leave it out");
+    has_type = has_type || is_header_named(name, "Content-Type");
+    request.headers.emplace_back(name, value);
+  }
+  if (!has_type && request.body.find_first_of("{[") == 0)
+    request.headers.emplace_back("Content-Type", "application/json");
+  return {};
+}
+
+caf::error read_http_expectations(const monitor_definition& x, http_expectations& expected) {
+  auto statuses = parse_statuses(text_option(x, "status"));
+  if (!statuses)
+    return wrong_option(x, "status", "status codes from 100 to 599, such as 200-299,401");
+  expected.statuses = std::move(*statuses);
+  expected.text = text_option(x, "text");
+  expected.absent_text = text_option(x, "absent-text");
+  expected.headers = option_family(x, "response-header.");
+  expected.json_fields = option_family(x, "json.");
+  expected.json_metrics = option_family(x, "metric.");
+  for (const auto& [name, text] : expected.headers)
+    if (auto error = check_header_option("response-header." + name, name, text))
+      return error;
+  for (const auto& [name, path] : expected.json_metrics) {
+    if (!is_alphanumeric_or(name, "_") || find_metric(x.kind, name) != nullptr)
+      return service_option_error("metric." + name, "must end in a new metric name of letters, digits and _");
+    if (path.empty())
+      return wrong_option(x, "metric." + name, "the path of a JSON field, such as queue.depth");
+  }
+  if (text_option(x, "method") != "HEAD" || !expected.needs_body())
+    return {};
+  return expected.text.empty() ? wrong_option(x, "method", "one whose response has a body, such as GET")
+                               : wrong_option(x, "text", "left out: a response to HEAD has no body");
+}
+
+} // namespace
+
+caf::expected<service_check> read_service_check(const monitor_definition& x) {
+  const auto* scheme = std::find_if(service_schemes.begin(), service_schemes.end(),
+                                    [&x](const auto& one) { return x.target.rfind(one.prefix, 0) == 0; });
+  if (scheme == service_schemes.end() || !is_service_endpoint(scheme->protocol, x.target.substr(scheme->prefix.size())))
+    return wrong_target(
+      x, "https://host/path, http://host:port/path, tcp://host:port, tls://host:port, ping:HOST or dns:NAME");
+  service_check result;
+  result.protocol = scheme->protocol;
+  result.endpoint = x.target.substr(scheme->prefix.size());
+  for (const auto& [name, value] : x.options)
+    if (auto targets = targets_of_option(name, result.protocol);
+        !targets.empty() && find_option(x.kind, name) != nullptr)
+      return service_option_error(name, "is for " + targets + ", not for " + without_secrets(x.target));
+  if (auto error = read_http_request(x, result.request))
+    return error;
+  if (auto error = read_http_expectations(x, result.expected))
+    return error;
+  auto& request = result.request;
+  request.trust = {flag_option(x, "verify"), text_option(x, "ca-file")};
+  // Otherwise an operator could change or read admin data through a node's loopback address.
+  request.sends_via = (request.method != "GET" && request.method != "HEAD") || !request.headers.empty() ||
+                      !result.expected.json_fields.empty() || !result.expected.json_metrics.empty();
+  result.server_name = text_option(x, "server-name");
+  if (!result.server_name.empty() && !is_alphanumeric_or(result.server_name, ".-_"))
+    return wrong_option(x, "server-name", "a host name, such as mail.example.org");
+  result.address = plain_address(text_option(x, "address"));
+  if (result.address.empty() && !text_option(x, "address").empty())
+    return wrong_option(x, "address", "an IP address");
+  result.ping_count = static_cast<size_t>(number_option(x, "count"));
+  return result;
+}
+
+} // namespace overwatch::monitors

@@ -1,0 +1,28 @@
+#pragma once
+
+#include "messages/monitor.hpp"
+#include "runtime/monitoring/monitors/http_response.hpp"
+
+#include <caf/expected.hpp>
+
+#include <string>
+
+namespace overwatch::monitors {
+
+enum class service_protocol : uint8_t { http, tcp, tls, dns, ping };
+
+/// The target and options of a `service` monitor.
+struct service_check {
+  service_protocol protocol = service_protocol::http;
+  std::string endpoint;       ///< the target after its scheme
+  http_question request;      ///< HTTP; its `trust` also applies to TLS
+  http_expectations expected; ///< HTTP
+  std::string server_name;    ///< TLS; empty: the target's host
+  std::string address;        ///< DNS: an address that the name must have; empty: any
+  size_t ping_count = 0;
+};
+
+/// Fails with the field that is wrong. No error quotes a header value or a body. `check_options` has accepted `x`.
+caf::expected<service_check> read_service_check(const monitor_definition& x);
+
+} // namespace overwatch::monitors

@@ -1,0 +1,119 @@
+#include "config/text/address.hpp"
+#include "runtime/monitoring/monitors/dns_look.hpp"
+#include "runtime/monitoring/monitors/kinds.hpp"
+#include "runtime/monitoring/monitors/metrics.hpp"
+#include "runtime/monitoring/monitors/ping.hpp"
+#include "runtime/monitoring/monitors/service_options.hpp"
+
+#include <algorithm>
+
+namespace overwatch::monitors {
+
+namespace {
+
+/// Checks an HTTP URL, a TCP or TLS port, a name in DNS, or a host's echo replies.
+class service_probe : public probe {
+public:
+  service_probe(const monitor_definition& x, service_check check)
+    : shown_{without_secrets(x.target)}, check_{std::move(check)} {}
+
+  std::vector<probe_finding> look(milliseconds limit) override {
+    probe_finding result;
+    result.resource_id = shown_;
+    limit = limit * 9 / 10;
+    switch (check_.protocol) {
+    case service_protocol::http:
+      take(result, look_at_http(check_.request, limit));
+      break;
+    case service_protocol::tcp:
+      take(result, look_at_port(check_.endpoint, limit));
+      break;
+    case service_protocol::tls:
+      take(result, look_at_tls_port(check_.endpoint, check_.server_name, check_.request.trust, limit));
+      break;
+    case service_protocol::dns:
+      resolve(result, limit);
+      break;
+    case service_protocol::ping:
+      ping_host(result, limit);
+      break;
+    }
+    if (!result.problem.empty())
+      result.problem = shown_ + ": " + result.problem;
+    if (!result.unreachable)
+      result.values.insert(result.values.begin(),
+                           measured(monitor_kind::service, "up", result.problem.empty() ? 1 : 0));
+    return {std::move(result)};
+  }
+
+private:
+  static void add(probe_finding& result, std::string_view name, std::optional<double> value,
+                  const std::string& note = {}) {
+    result.values.push_back(measured(monitor_kind::service, name, value, note));
+  }
+
+  void take(probe_finding& result, const http_look& seen) const {
+    result.problem = seen.problem;
+    result.unreachable = seen.unreachable;
+    if (seen.latency_ms)
+      add(result, "latency_ms", *seen.latency_ms);
+    if (seen.status)
+      add(result, "status_code", static_cast<double>(*seen.status));
+    if (seen.certificate)
+      add(result, "certificate_days", seen.certificate->days, seen.certificate->subject);
+    else if (check_.protocol == service_protocol::tls || shown_.rfind("https://", 0) == 0)
+      add(result, "certificate_days", std::nullopt, seen.problem.empty() ? "the server sent none" : seen.problem);
+    if (seen.status && seen.problem.empty())
+      evaluate_response(check_.expected, seen, result);
+  }
+
+  void resolve(probe_finding& result, milliseconds limit) {
+    auto answer = dns_.ask(check_.endpoint, limit);
+    result.problem = answer.problem;
+    add(result, "addresses", static_cast<double>(answer.addresses.size()));
+    if (!result.problem.empty())
+      return;
+    add(result, "latency_ms", answer.latency_ms);
+    if (check_.address.empty() ||
+        std::find(answer.addresses.begin(), answer.addresses.end(), check_.address) != answer.addresses.end())
+      return;
+    result.problem = "it has not the address " + check_.address + ", but";
+    for (const auto& address : answer.addresses)
+      result.problem += " " + address;
+  }
+
+  // Prefers IPv4, because many hosts with an IPv6 address cannot be reached over IPv6 from here.
+  void ping_host(probe_finding& result, milliseconds limit) {
+    auto began = std::chrono::steady_clock::now();
+    auto host = dns_.ask(check_.endpoint, limit / 2);
+    if (host.addresses.empty()) {
+      result.problem = "cannot resolve the name: " + host.problem;
+      return;
+    }
+    std::stable_partition(host.addresses.begin(), host.addresses.end(),
+                          [](const auto& x) { return x.find(':') == std::string::npos; });
+    auto left = limit - std::chrono::duration_cast<milliseconds>(std::chrono::steady_clock::now() - began);
+    auto replies = ping(host.addresses.front(), check_.ping_count, std::max(left, limit / 2));
+    result.problem = replies.problem;
+    result.unreachable = replies.unreachable;
+    if (replies.latency_ms)
+      add(result, "latency_ms", *replies.latency_ms);
+    if (!replies.unreachable)
+      add(result, "packet_loss_percent", replies.loss_percent);
+  }
+
+  const std::string shown_;
+  const service_check check_;
+  dns_look dns_;
+};
+
+} // namespace
+
+made_probe make_service_probe(const monitor_definition& x) {
+  auto check = read_service_check(x);
+  if (!check)
+    return std::move(check.error());
+  return std::unique_ptr<probe>{std::make_unique<service_probe>(x, std::move(*check))};
+}
+
+} // namespace overwatch::monitors

@@ -1,0 +1,108 @@
+#include "runtime/monitoring/monitors/kinds.hpp"
+#include "runtime/monitoring/monitors/metrics.hpp"
+#include "runtime/platform/system/machine.hpp"
+
+#include <poll.h>
+
+#include <algorithm>
+#include <chrono>
+
+namespace overwatch::monitors {
+
+namespace {
+
+/// CPU is a difference: the first look measures it over this time.
+constexpr milliseconds first_span{250};
+
+// What is less than this many clock ticks of all cores is only noise.
+constexpr uint64_t least_ticks = 10;
+
+/// CPU, memory, load and pressure. Where a control group limits the node, that is what 100 % is.
+class system_probe : public probe {
+public:
+  system_probe(std::string id, std::string root) : id_{std::move(id)}, root_{std::move(root)} {}
+
+  std::vector<probe_finding> look(milliseconds limit) override {
+    if (!before_) {
+      before_ = see();
+      ::poll(nullptr, 0, static_cast<int>(std::min(first_span, limit / 2).count()));
+    }
+    auto seen = see();
+    probe_finding result;
+    result.resource_id = id_;
+    auto add = [&result](std::string_view name, const std::optional<double>& value, std::string note = {}) {
+      result.values.push_back(measured(monitor_kind::system, name, value, std::move(note)));
+    };
+    measure_cpu(seen);
+    add("cpu_percent", cpu_,
+        cpu_ ? of_limit(seen.groups.cpus_from) : "/proc/stat says nothing of the time since the last look");
+    auto memory = procfs::read(root_ + "/proc/meminfo", procfs::parse_meminfo);
+    auto in_group = share_of_limit(seen.groups);
+    add("memory_percent",
+        in_group ? in_group
+        : memory ? std::optional{used_percent(*memory)}
+                 : std::nullopt,
+        in_group || memory ? of_limit(seen.groups.memory_from) : "/proc/meminfo cannot be read");
+    if (memory && memory->swap_total > 0)
+      add("swap_percent", 100.0 * static_cast<double>(memory->swap_total - memory->swap_free) /
+                            static_cast<double>(memory->swap_total));
+    if (auto load = procfs::read(root_ + "/proc/loadavg", procfs::parse_loadavg); load && seen.system)
+      add("load_per_core", load->one / std::max<uint32_t>(seen.system->cores, 1));
+    for (const auto& [name, limited_by] :
+         {std::pair{"cpu", seen.groups.cpus_from}, std::pair{"memory", seen.groups.memory_from},
+          std::pair{"io", std::string{}}})
+      if (auto pressure = pressure_of(name, limited_by))
+        add(std::string{name} + "_pressure_percent", pressure);
+    return {std::move(result)};
+  }
+
+private:
+  struct sight {
+    std::chrono::steady_clock::time_point time;
+    std::optional<procfs::system_stat> system;
+    cgroup_limits groups;
+  };
+
+  sight see() const {
+    return {std::chrono::steady_clock::now(), procfs::read(root_ + "/proc/stat", procfs::parse_stat),
+            read_cgroup_limits(root_)};
+  }
+
+  // Leaves the value as it is when too little time has passed.
+  void measure_cpu(const sight& seen) {
+    if (!seen.system || !before_->system) {
+      cpu_.reset();
+    } else if (seen.system->cpu.total() < before_->system->cpu.total() + least_ticks) {
+      return;
+    } else {
+      auto seconds = std::chrono::duration<double>(seen.time - before_->time).count();
+      auto share = share_of_quota(before_->groups, seen.groups, seconds);
+      cpu_ = std::min(100.0, share.value_or(procfs::shares_between(before_->system->cpu, seen.system->cpu).busy()));
+    }
+    before_ = seen;
+  }
+
+  static std::string of_limit(const std::string& file) { return file.empty() ? "" : "of what " + file + " allows"; }
+
+  // Of the control group that has a limit, else of the machine.
+  std::optional<double> pressure_of(const std::string& name, const std::string& limited_by) const {
+    auto file = limited_by.substr(0, limited_by.rfind('/') + 1) + name + ".pressure";
+    auto found = limited_by.empty() ? std::nullopt : procfs::read(file, procfs::parse_pressure);
+    if (!found)
+      found = procfs::read(root_ + "/proc/pressure/" + name, procfs::parse_pressure);
+    return found ? std::optional{found->some_10s} : std::nullopt;
+  }
+
+  const std::string id_;
+  const std::string root_;
+  std::optional<sight> before_;
+  std::optional<double> cpu_; // of the newest span that was long enough
+};
+
+} // namespace
+
+std::unique_ptr<probe> make_system_probe(std::string id, std::string root) {
+  return std::make_unique<system_probe>(std::move(id), std::move(root));
+}
+
+} // namespace overwatch::monitors

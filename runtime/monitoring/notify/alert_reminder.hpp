@@ -1,0 +1,59 @@
+#pragma once
+
+#include "actors/interfaces/actors.hpp"
+#include "runtime/monitoring/notify/errands.hpp"
+
+#include <caf/stateful_actor.hpp>
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace overwatch {
+
+struct alert_reminder_options {
+  courier_options receivers;
+  std::string node;
+  milliseconds interval{60'000};
+  std::function<timestamp()> clock = now;
+};
+
+/// Whether a receiver was told of an alert and has to hear it again: while it is open, and for five minutes after.
+bool needs_reminder(const alert_record& x, const receiver_rule& rule, timestamp now);
+
+/// Says all alerts again every minute to receivers of kind `alertmanager`, which takes what it does not hear of for
+/// over. It keeps nothing: the alerts are read each time, on the node that leads the control partition.
+using alert_reminder_actor = caf::typed_actor<
+  // Internal: remind.
+  caf::reacts_to<caf::tick_atom>>;
+
+class alert_reminder_state {
+public:
+  static inline const char* name = "alert_reminder";
+  using pointer = alert_reminder_actor::stateful_pointer<alert_reminder_state>;
+
+  void set_up(pointer self, alert_reminder_options options, gateway_actor front);
+  void look();
+  const alert_reminder_options& options() const { return options_; }
+
+private:
+  void gather(std::vector<alert_record> before, std::optional<task_id> older_than);
+  void add_ended(std::vector<alert_record> open);
+  void remind(const std::vector<alert_record>& alerts);
+
+  pointer self_ = nullptr;
+  alert_reminder_options options_;
+  gateway_actor front_;
+  std::shared_ptr<const courier> courier_;
+  errand_desk errands_;
+  size_t under_way_ = 0; ///< receivers that did not answer yet
+};
+
+alert_reminder_actor::behavior_type alert_reminder(alert_reminder_state::pointer self, alert_reminder_options options,
+                                                   gateway_actor front);
+
+/// True when there is somebody to remind.
+bool has_alertmanager(const settings& config);
+
+} // namespace overwatch

@@ -1,0 +1,31 @@
+#pragma once
+
+#include "runtime/monitoring/notify/alert_message.hpp"
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+/// Alerts in the two forms of Alertmanager: what it sends to webhooks, and what its API takes.
+namespace overwatch {
+
+using label_map = std::map<std::string, std::string>;
+
+/// What an alert is to Alertmanager: no value, time or place that may change while it is open. With another severity it
+/// is another alert there.
+label_map labels_of(const alert_record& x, health_status severity);
+
+/// As Alertmanager names a set of labels: 16 digits.
+std::string fingerprint_of(const label_map& labels);
+
+/// The body of a webhook, version 4. `api`: the address of this node's API; may be empty.
+std::string webhook_body(const alert_message& x, const std::string& api);
+
+/// What `POST /api/v2/alerts` takes. Firing alerts end four minutes after `now` unless they are said again. For five
+/// minutes after its severity changed, an alert is also said to be over with each other severity.
+std::string alertmanager_body(const std::vector<alert_record>& alerts, timestamp now, const std::string& api);
+
+inline constexpr std::chrono::minutes alertmanager_patience{4};
+inline constexpr std::chrono::minutes alertmanager_echo{5};
+
+} // namespace overwatch

@@ -1,0 +1,207 @@
+#include "runtime/monitoring/notify/courier.hpp"
+
+#include "config/http_addresses.hpp"
+#include "runtime/monitoring/notify/alertmanager_json.hpp"
+#include "runtime/monitoring/notify/chat_json.hpp"
+#include "runtime/monitoring/notify/local_delivery.hpp"
+#include "runtime/monitoring/notify/mail_text.hpp"
+#include "runtime/monitoring/notify/secrets.hpp"
+#include "runtime/monitoring/notify/sentences.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+
+namespace overwatch {
+
+namespace {
+
+std::string host_name() {
+  std::array<char, 256> name{};
+  return ::gethostname(name.data(), name.size() - 1) == 0 && name.front() != '\0' ? name.data() : "localhost";
+}
+
+bool is_qualified_name(const std::string& name) {
+  auto dot = name.rfind('.');
+  return dot != std::string::npos && dot > 0 && std::isalpha(static_cast<unsigned char>(name[dot + 1])) != 0 &&
+         std::all_of(name.begin(), name.end(),
+                     [](unsigned char c) { return std::isalnum(c) != 0 || c == '.' || c == '-'; });
+}
+
+/// Many mail servers refuse a greeting without a fully qualified name.
+std::string greeting_name(const std::string& node, const std::string& sender) {
+  for (const auto& name : {node, host_name(), sender.substr(sender.find('@') + 1)})
+    if (is_qualified_name(name))
+      return name;
+  return host_name();
+}
+
+/// Without `wait=true`, Discord reports success for a message that it does not save.
+std::string discord_url(const std::string& url) {
+  if (url.find("?wait=") != std::string::npos || url.find("&wait=") != std::string::npos)
+    return url;
+  return url + (url.find('?') == std::string::npos ? "?" : "&") + "wait=true";
+}
+
+/// One message to one receiver, whose secrets are known.
+struct errand {
+  const receiver_settings& receiver;
+  const receiver_secrets& secrets;
+  const alert_message& message;
+  const std::string& api;
+
+  server_access server() const { return {secrets.url, receiver.user, secrets.password, receiver.ca_file}; }
+
+  web_request request(std::string url, std::string body) const {
+    web_request result;
+    result.server = server();
+    result.server.url = std::move(url);
+    result.headers = {"Content-Type: application/json", "X-Overwatch-Notification: " + message.id};
+    if (!secrets.token.empty())
+      result.headers.push_back("Authorization: Bearer " + secrets.token);
+    result.body = std::move(body);
+    return result;
+  }
+
+  /// The topic is the end of the address that people subscribe to; JSON goes to what stands before it, with the query.
+  web_request ntfy() const {
+    auto address = secrets.url.substr(0, secrets.url.find('?'));
+    return request(address.substr(0, address.rfind(secrets.topic)) + secrets.url.substr(address.size()),
+                   ntfy_body(message, secrets.topic));
+  }
+
+  web_request web() const {
+    const auto& kind = receiver.kind;
+    if (kind == "ntfy")
+      return ntfy();
+    if (kind == "discord")
+      return request(discord_url(secrets.url), discord_body(message));
+    return request(secrets.url, kind == "slack"   ? slack_body(message)
+                                : kind == "teams" ? teams_body(message)
+                                                  : webhook_body(message, api));
+  }
+
+  web_request alertmanager(const std::vector<alert_record>& alerts) const {
+    auto url = secrets.url;
+    url.erase(url.find_last_not_of('/') + 1);
+    return request(url + "/api/v2/alerts", alertmanager_body(alerts, now(), api));
+  }
+
+  delivery send(const web_request& x, const stop_check& stop) const { return judge(ask_web(x, stop)); }
+
+  delivery judge(web_reply reply) const {
+    constexpr int too_many = 429;
+    constexpr int too_slow = 408;
+    auto answer = one_line(secrets.hidden_in(std::move(reply.body)), max_answer_bytes);
+    if (reply.status == 0)
+      return delivery::failed(reply.problem, true);
+    auto status = std::to_string(reply.status);
+    // An old connector of Teams says 200 and that it failed.
+    if (receiver.kind == "teams" && answer.find("failed with error") != std::string::npos)
+      return delivery::failed("it answered " + status + ", and that the message did not arrive", true, answer);
+    if (reply.status >= 200 && reply.status < 300)
+      return {true, false, status + (answer.empty() ? "" : " " + answer), {}};
+    if (reply.status >= 300 && reply.status < 400)
+      return delivery::failed("it answered " + status + ": it has moved" +
+                                (reply.moved.empty() ? "" : " to " + reply.moved) +
+                                ". Redirects are not followed: name the new address in the configuration",
+                              false, answer);
+    auto again = reply.status >= 500 || reply.status == too_many || reply.status == too_slow;
+    auto result = delivery::failed("it answered " + status +
+                                     (again ? ""
+                                            : ": the address or its secret is wrong, or it does "
+                                              "not understand the message"),
+                                   again, answer);
+    result.retry_after = again ? reply.retry_after : milliseconds{0};
+    return result;
+  }
+
+  delivery mail(const std::string& node, const stop_check& stop) const {
+    mail_request x;
+    x.server = server();
+    x.encrypted = receiver.encryption != "none";
+    x.sender = receiver.sender.empty() ? "overwatch@" + host_name() : receiver.sender;
+    x.greeting = greeting_name(node, x.sender);
+    const auto& only = message.only_to;
+    for (const auto& address : receiver.to)
+      if (only.empty() || std::find(only.begin(), only.end(), address) != only.end())
+        x.recipients.push_back(address);
+    if (x.recipients.empty())
+      return delivery::failed("none of the addresses in payload.only_to is configured for it", false);
+    x.text = mail_text(message, x.sender, receiver.to);
+    auto reply = send_mail(x, stop);
+    auto answer = secrets.hidden_in(one_line(reply.answer, max_answer_bytes));
+    std::string refused;
+    for (const auto& one : reply.refused)
+      refused += (refused.empty() ? "" : "; ") + secrets.hidden_in(one_line(one));
+    if (reply.taken)
+      return {true,   false,
+              answer, refused.empty() ? "" : "not for everybody: " + shortened(refused, max_answer_bytes),
+              {},     reply.deferred};
+    return delivery::failed(reply.problem + (refused.empty() ? "" : ": " + shortened(refused, max_answer_bytes)),
+                            !reply.for_good, answer);
+  }
+};
+
+} // namespace
+
+std::string courier::why_unknown(const std::string& receiver) const {
+  if (options_.receivers.count(receiver) > 0)
+    return {};
+  std::string known;
+  for (const auto& [name, settings] : options_.receivers)
+    known += (known.empty() ? "" : ", ") + name;
+  return "\"" + one_line(receiver, 100) +
+         "\" is no receiver of this node (configured: " + (known.empty() ? "none" : known) +
+         "). One is named in the node's configuration file: receivers { NAME { kind = \"email\" ... } }";
+}
+
+delivery courier::deliver(alert_message x, const stop_signal& stop) const {
+  x.web_ui = options_.api;
+  if (auto unknown = why_unknown(x.receiver); !unknown.empty())
+    return delivery::failed(unknown, true); // another node may know it, or this one after a restart
+  const auto& receiver = options_.receivers.at(x.receiver);
+  if (receiver.kind == "syslog")
+    return write_syslog(x, stop.asked);
+  if (receiver.kind == "command") {
+    auto command = options_.commands.find(receiver.command);
+    if (command == options_.commands.end())
+      return delivery::failed("\"" + receiver.command + "\" is no command of this node", true);
+    return run_command(receiver.command, command->second, x, options_.api, stop);
+  }
+  auto secrets = read_secrets(receiver);
+  if (!secrets.problem.empty())
+    return delivery::failed(secrets.problem, true);
+  errand one{receiver, secrets, x, options_.api};
+  if (receiver.kind == "email")
+    return one.mail(options_.node, stop.asked);
+  return one.send(receiver.kind == "alertmanager" ? one.alertmanager(x.alerts) : one.web(), stop.asked);
+}
+
+delivery courier::remind_alertmanager(const std::string& receiver, const std::vector<alert_record>& alerts,
+                                      const stop_check& stop) const {
+  const auto& settings = options_.receivers.at(receiver);
+  auto secrets = read_secrets(settings);
+  if (!secrets.problem.empty())
+    return delivery::failed(secrets.problem, true);
+  alert_message none;
+  none.id = "reminder";
+  errand one{settings, secrets, none, options_.api};
+  return one.send(one.alertmanager(alerts), stop);
+}
+
+courier_options make_courier_options(const settings& config) {
+  courier_options x;
+  x.receivers = config.receivers;
+  x.commands = config.commands;
+  x.node = config.node.name;
+  if (const auto& url = config.notify.public_url; !url.empty())
+    x.api = url.substr(0, url.find_last_not_of('/') + 1);
+  else if (config.http.port != 0) // else it is only known once the node listens
+    x.api = shown_api_url(config, host_name());
+  return x;
+}
+
+} // namespace overwatch

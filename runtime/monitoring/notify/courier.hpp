@@ -1,0 +1,63 @@
+#pragma once
+
+#include "config/settings.hpp"
+#include "runtime/monitoring/notify/alert_message.hpp"
+#include "runtime/monitoring/notify/transfer.hpp"
+
+#include <map>
+#include <string>
+#include <vector>
+
+namespace overwatch {
+
+/// What became of one try.
+struct delivery {
+  bool taken = false;
+  bool again = false;                  ///< of a failure: it may go away by itself
+  std::string answer;                  ///< of the receiver, as it came but for secrets; at most `max_answer_bytes`
+  std::string problem;                 ///< a sentence; also when a part of it was refused
+  milliseconds retry_after{0};         ///< the receiver asks for no request within this time
+  std::vector<std::string> deferred{}; ///< of a mail that was taken: addresses to try again
+
+  static delivery failed(std::string problem, bool again, std::string answer = {}) {
+    return {false, again, std::move(answer), std::move(problem)};
+  }
+};
+
+/// How who waits for a delivery can end it.
+struct stop_signal {
+  stop_check asked;
+  int fd = -1; ///< becomes readable then; -1: only `asked` tells it
+};
+
+struct courier_options {
+  std::map<std::string, receiver_settings> receivers;
+  std::map<std::string, named_command> commands;
+  std::string api;  ///< address of this node's API and web UI; may be empty
+  std::string node; ///< the configured name; may be empty
+};
+
+/// Brings messages to the receivers that the configuration names. Keeps nothing between two of them; any thread.
+class courier {
+public:
+  explicit courier(courier_options options) : options_{std::move(options)} {}
+
+  /// Tries once, and blocks for 20 s at most (a command: a minute).
+  delivery deliver(alert_message x, const stop_signal& stop) const;
+
+  /// Empty, or a sentence that says where a receiver is named.
+  std::string why_unknown(const std::string& receiver) const;
+
+  const courier_options& options() const { return options_; }
+
+  /// Says again what is open, and what has ended lately: Alertmanager forgets what it does not hear of.
+  delivery remind_alertmanager(const std::string& receiver, const std::vector<alert_record>& alerts,
+                               const stop_check& stop) const;
+
+private:
+  courier_options options_;
+};
+
+courier_options make_courier_options(const settings& config);
+
+} // namespace overwatch

@@ -1,0 +1,17 @@
+#include "runtime/monitoring/notify/errands.hpp"
+
+#include <exception>
+
+namespace overwatch {
+
+errand_actor::behavior_type errand_runner(errand_actor::pointer, const std::shared_ptr<cancellation>& stop) {
+  return {[stop](const errand_request& x) -> errand_reply {
+    try {
+      return {x.run({[&stop] { return stop->requested() != cancellation::cause::none; }, stop->fd()})};
+    } catch (const std::exception& fault) { // no descriptor is left, for example
+      return {delivery::failed(fault.what(), true)};
+    }
+  }};
+}
+
+} // namespace overwatch

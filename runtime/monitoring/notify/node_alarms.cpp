@@ -1,0 +1,61 @@
+#include "runtime/monitoring/notify/node_alarms.hpp"
+
+namespace overwatch {
+
+void node_alarms::judge(const std::string& metric, bool is_bad, const std::string& message, timestamp since,
+                        timestamp now, std::vector<alert_record>& out) {
+  auto found = open_.find(metric);
+  if (!is_bad) {
+    if (found == open_.end())
+      return;
+    auto over = std::move(found->second);
+    open_.erase(found);
+    over.state = alert_state::resolved;
+    over.changed_at = now;
+    over.resolved_at = now;
+    out.push_back(std::move(over));
+    return;
+  }
+  if (found == open_.end()) {
+    alert_record alert;
+    alert.resource_type = "node";
+    alert.resource_id = node_;
+    alert.metric = metric;
+    alert.node = node_;
+    alert.severity = health_status::critical;
+    alert.started_at = since;
+    alert.changed_at = now;
+    found = open_.emplace(metric, std::move(alert)).first;
+  }
+  found->second.message = message;
+  out.push_back(found->second);
+}
+
+std::vector<alert_record> node_alarms::judge(const node_status& status, const cluster_status& cluster, timestamp now) {
+  constexpr uint64_t mebi = 1 << 20;
+  std::vector<alert_record> result;
+  judge("disk_full", status.disk == disk_state::full || status.disk == disk_state::low,
+        "The disk with " + status.data_dir + " has " + std::to_string(status.disk_free_bytes / mebi) +
+          " MiB left: new tasks are refused until there is space. Nothing that was acknowledged is lost.",
+        now, now, result);
+  size_t leaderless = 0;
+  timestamp since = now;
+  for (const auto& partition : cluster.partitions)
+    if (partition.leader.empty() && partition.leaderless_since && *partition.leaderless_since + patience <= now) {
+      ++leaderless;
+      since = std::min(since, *partition.leaderless_since);
+    }
+  std::string away;
+  for (const auto& node : cluster.nodes)
+    if (!node.up)
+      away += (away.empty() ? "" : ", ") + node.node;
+  judge("no_majority", leaderless > 0,
+        std::to_string(leaderless) + " of " + std::to_string(cluster.partitions.size()) +
+          " partitions have no leader: a majority of the nodes must be up and reach each other, and nothing is taken "
+          "or started until then." +
+          (away.empty() ? "" : " Not reached from here: " + away + "."),
+        since, now, result);
+  return result;
+}
+
+} // namespace overwatch

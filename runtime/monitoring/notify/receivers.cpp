@@ -1,0 +1,120 @@
+#include "runtime/monitoring/notify/receivers.hpp"
+
+#include "actors/health/alert_selection.hpp"
+#include "config/text/json.hpp"
+#include "runtime/monitoring/notify/courier.hpp"
+
+#include <boost/json.hpp>
+
+#include <algorithm>
+#include <memory>
+
+namespace overwatch {
+
+namespace {
+
+constexpr size_t least_delivery_slots = 4;
+
+health_status severity_of(const std::string& name) {
+  auto found = std::find(health_status_names.begin(), health_status_names.end(), name);
+  return found == health_status_names.end() ? health_status::degraded
+                                            : static_cast<health_status>(found - health_status_names.begin());
+}
+
+// A task of its own, so that the other recipients get no duplicates and later notifications do not wait.
+caf::expected<submit_receipt> submit_for_deferred(const attempt_context& ctx,
+                                                  const std::vector<std::string>& addresses) {
+  const auto& first = ctx.task();
+  task_spec spec;
+  spec.name = first.name;
+  spec.task_type = first.task_type;
+  spec.importance = first.importance;
+  spec.timeout = first.timeout;
+  spec.retry = first.retry;
+  spec.deadline = first.deadline;
+  spec.scheduled_at = now() + first.retry.base;
+  spec.unique_key = "notification:deferred:" + to_string(first.id);
+  return ctx.node().submit(ctx, std::move(spec), restrict_notification(ctx.payload(), addresses));
+}
+
+outcome run_notification(const attempt_context& ctx, const courier& postman) {
+  alert_message message;
+  if (auto wrong = read_notification(ctx.payload(), message); !wrong.empty())
+    return outcome::failed_for_good(wrong);
+  message.id = to_string(ctx.task().id);
+  message.time = ctx.task().created_at;
+  if (auto unknown = postman.why_unknown(message.receiver); !unknown.empty())
+    return outcome::failed(unknown); // another node may know it, or this one after a restart
+  auto result = postman.deliver(message, {[&ctx] { return ctx.stopping(); }, ctx.stop_fd()});
+  boost::json::object said{{"receiver", message.receiver},
+                           {"kind", postman.options().receivers.at(message.receiver).kind},
+                           {"answer", result.answer}};
+  if (result.taken) {
+    if (!result.deferred.empty()) {
+      auto rest = submit_for_deferred(ctx, result.deferred);
+      if (!rest) // duplicates for the others are better than a lost mail
+        return outcome::failed(result.problem + "; no retry for them alone: " + describe(rest.error()).message,
+                               json_of(said));
+      said["retry_task"] = to_string(rest->id);
+    }
+    if (!result.problem.empty()) {
+      said["problem"] = result.problem;
+      ctx.log(log_level::warning, result.problem);
+    }
+    ctx.log(log_level::info, message.receiver + " took the message", json_of(said));
+    return outcome::completed(json_of(said));
+  }
+  if (result.retry_after > milliseconds{0}) { // while this attempt runs, no node sends to the receiver
+    ctx.progress(0, "waiting " + std::to_string(result.retry_after.count() / 1'000) + " s, as Retry-After asks");
+    ctx.wait_for(result.retry_after);
+  }
+  auto end = outcome::failed(message.receiver + " did not take the message: " + result.problem, json_of(said));
+  end.retryable = result.again;
+  return end;
+}
+
+} // namespace
+
+receiver_rule rule_of(const std::string& name, const receiver_settings& x) {
+  receiver_rule rule{name,     severity_of(x.from), x.after,     x.group_wait, x.group_interval,
+                     x.repeat, x.monitors,          x.schedules, x.tags};
+  rule.tracks_groups = x.kind == "webhook";
+  if (x.kind == "alertmanager" || x.kind == "syslog") // they have no way to show that alerts were left out
+    rule.most_alerts = max_told_alerts;
+  if (x.kind == "alertmanager") { // it groups and repeats by itself
+    rule.group_wait = std::chrono::seconds{1};
+    rule.group_interval = std::chrono::seconds{10};
+    // `needs_reminder` looks for a delivery in the alert's timeline, which keeps only its newest lines.
+    rule.repeat = std::chrono::hours{selects_all(rule) ? 0 : 1};
+  }
+  return rule;
+}
+
+std::vector<receiver_rule> receiver_rules(const settings& config) {
+  std::vector<receiver_rule> result;
+  for (const auto& [name, x] : config.receivers)
+    result.push_back(rule_of(name, x));
+  return result;
+}
+
+std::map<std::string, std::string> receiver_kinds(const settings& config) {
+  std::map<std::string, std::string> result;
+  for (const auto& [name, x] : config.receivers)
+    result[name] = x.kind;
+  return result;
+}
+
+void add_notification_handler(handler_registry& registry, const settings& config) {
+  handler_options options;
+  options.description = "Tells a receiver that the configuration of this node names what is wrong.";
+  // Each receiver has one delivery at a time, so one that hangs delays no other.
+  options.slots = static_cast<uint32_t>(std::max(least_delivery_slots, config.receivers.size() + 1));
+  registry.add(
+    std::string{notification_type},
+    [postman = std::make_shared<const courier>(make_courier_options(config))](const attempt_context& ctx) {
+      return run_notification(ctx, *postman);
+    },
+    options);
+}
+
+} // namespace overwatch

@@ -1,0 +1,70 @@
+#include "runtime/monitoring/notify/secrets.hpp"
+
+#include "config/text/text_file.hpp"
+
+#include <algorithm>
+
+namespace overwatch {
+
+namespace {
+
+constexpr size_t shortest_hidden = 8; // of the parts of a URL: `hook` is no secret
+constexpr std::string_view cover = "***";
+
+void hide(std::string& text, std::string_view secret) {
+  if (secret.empty())
+    return;
+  for (auto at = text.find(secret); at != std::string::npos; at = text.find(secret, at + cover.size()))
+    text.replace(at, secret.size(), cover);
+}
+
+} // namespace
+
+std::string read_secret(const std::string& direct, const std::string& file, std::string& problem) {
+  if (file.empty())
+    return direct;
+  auto secret = read_secret_file(file);
+  if (!secret.error.empty())
+    problem = "the file " + quoted_secret_path(file) + ", which the configuration names, " + secret.error;
+  return std::move(secret.text);
+}
+
+receiver_secrets read_secrets(const receiver_settings& x) {
+  receiver_secrets result;
+  result.url = read_secret(x.url, x.url_file, result.problem);
+  if (x.kind == "ntfy") {
+    auto end = result.url.substr(0, result.url.find('?')).find_last_not_of('/') + 1;
+    auto begin = result.url.rfind('/', end - 1) + 1;
+    result.topic = result.url.substr(begin, end - begin);
+    if (auto host = result.url.find("://"); result.problem.empty() && (host == std::string::npos || begin <= host + 3))
+      result.problem = "its address names no topic: it must be https://ntfy.sh/TOPIC";
+  }
+  result.token = read_secret(x.token, x.token_file, result.problem);
+  result.password = read_secret(x.password, x.password_file, result.problem);
+  return result;
+}
+
+std::string receiver_secrets::hidden_in(std::string text) const {
+  hide(text, token);
+  hide(text, password);
+  hide(text, url);
+  if (!topic.empty())
+    hide(text, '"' + topic + '"'); // as the server repeats it, however short it is
+  auto host = url.find("://");
+  auto path = host == std::string::npos ? host : url.find_first_of("/?", host + 3);
+  if (path == std::string::npos)
+    return text;
+  std::string_view rest{url};
+  rest.remove_prefix(path);
+  if (rest.size() >= shortest_hidden)
+    hide(text, rest);
+  while (!rest.empty()) {
+    auto part = rest.substr(0, rest.find_first_of("/?&="));
+    if (part.size() >= shortest_hidden)
+      hide(text, part);
+    rest.remove_prefix(std::min(part.size() + 1, rest.size()));
+  }
+  return text;
+}
+
+} // namespace overwatch

@@ -1,0 +1,222 @@
+#include "runtime/monitoring/notify/sentences.hpp"
+
+#include "actors/health/schedule_alerts.hpp"
+#include "config/text/encoding.hpp"
+#include "config/text/number.hpp"
+#include "runtime/handlers/output_lines.hpp"
+
+#include <algorithm>
+#include <ctime>
+#include <map>
+
+namespace overwatch {
+
+namespace {
+
+constexpr std::string_view ellipsis = "…";
+
+std::string_view word_of(const alert_record& x) {
+  if (is_over(x))
+    return "Resolved";
+  switch (x.severity) {
+  case health_status::critical:
+    return "Critical";
+  case health_status::unhealthy:
+    return "Unhealthy";
+  case health_status::no_data:
+    return "No data";
+  default:
+    return "Degraded";
+  }
+}
+
+/// In the time zone of this machine, which it names: who is called at night shall not calculate.
+std::string local_time(timestamp time) {
+  auto seconds = static_cast<std::time_t>(time.time_since_epoch().count() / 1'000'000);
+  std::tm parts{};
+  ::localtime_r(&seconds, &parts);
+  char text[64];
+  return {text, std::strftime(text, sizeof(text), "%Y-%m-%d %H:%M %Z", &parts)};
+}
+
+std::string length_of(std::chrono::microseconds duration) {
+  constexpr int64_t most = 120; // of a unit, before the next one counts
+  auto seconds = std::max<int64_t>(std::chrono::duration_cast<std::chrono::seconds>(duration).count(), 0);
+  if (seconds < most)
+    return std::to_string(seconds) + " s";
+  if (seconds < most * 60)
+    return std::to_string(seconds / 60) + " min";
+  return seconds < 48 * 3600 ? std::to_string(seconds / 3600) + " h" : std::to_string(seconds / 86'400) + " days";
+}
+
+std::string quantity(double value, const std::string& unit) {
+  if (unit == "bool")
+    return value != 0 ? "yes" : "no";
+  return short_number(value) + (unit.empty() ? "" : " " + one_line(unit, 20));
+}
+
+std::optional<double> limit_of(const alert_record& x) {
+  const auto& limits = x.reading.limits;
+  return x.severity == health_status::critical && limits.critical ? limits.critical : limits.warning;
+}
+
+std::string value_line(const alert_record& x) {
+  if (x.metric.empty() || !x.reading.value || x.no_data)
+    return {};
+  auto result = one_line(x.metric) + " is " + quantity(*x.reading.value, x.reading.unit);
+  if (auto limit = limit_of(x); limit && x.reading.unit != "bool")
+    result += (x.reading.limits.side == comparison::above ? "; the limit is " : "; the least is ") +
+              quantity(*limit, x.reading.unit);
+  return result + "\n";
+}
+
+std::string time_line(const alert_record& x) {
+  if (!is_over(x))
+    return "Since " + local_time(x.started_at) + "\n";
+  auto end = x.resolved_at.value_or(x.changed_at);
+  return "From " + local_time(x.started_at) + " to " + local_time(end) + ", " + length_of(end - x.started_at) + "\n";
+}
+
+std::string repair_lines(const alert_record& x) {
+  std::string result;
+  for (const auto& entry : x.story) {
+    auto begin = entry.step == alert_step::repair         ? "Tried: "
+                 : entry.step == alert_step::repaired     ? "It helped: "
+                 : entry.step == alert_step::not_repaired ? "It did not help: "
+                 : entry.step == alert_step::gave_up      ? "A person is needed: "
+                                                          : "";
+    if (*begin != '\0')
+      result += begin + one_line(entry.text) + "\n";
+  }
+  return result;
+}
+
+std::string link_line(const alert_record& x, const std::string& web_ui) {
+  if (web_ui.empty() || x.id.is_nil())
+    return {};
+  auto run = is_over(x) ? task_id{} : run_of(x);
+  return web_ui + (run.is_nil() ? "/#/health/alerts/" + to_string(x.id) : "/#/tasks/" + to_string(run)) + "\n";
+}
+
+// Indented, so that a program's output cannot pass for a line of the notification.
+std::string output_block(const alert_record& x) {
+  if (is_over(x) || !is_schedule_alert(x) || x.reading.note.empty())
+    return {};
+  std::string result{"End of the output:\n  "};
+  for (char c : printable_lines(x.reading.note))
+    result.append(1, c).append(c == '\n' ? "  " : "");
+  return result + "\n";
+}
+
+/// `service web, schedule backup, …`
+std::string resource_list(const alert_message& x) {
+  constexpr size_t most_named = 3;
+  std::vector<std::string> names;
+  std::string result;
+  for (const auto& alert : x.alerts) {
+    auto name = one_line(alert.resource_type + " " + alert.resource_id, 60);
+    if (std::find(names.begin(), names.end(), name) != names.end())
+      continue;
+    if (names.size() == most_named)
+      return result + ", " + std::string{ellipsis};
+    result += (names.empty() ? "" : ", ") + name;
+    names.push_back(std::move(name));
+  }
+  return result;
+}
+
+std::string count_line(const alert_message& x) {
+  std::map<std::string_view, size_t> counts;
+  for (const auto& alert : x.alerts)
+    ++counts[word_of(alert)];
+  std::string result;
+  for (std::string_view word : {"Critical", "Unhealthy", "Degraded", "No data", "Resolved"})
+    if (auto found = counts.find(word); found != counts.end()) {
+      auto name = std::string{word};
+      name.front() = static_cast<char>(name.front() - 'A' + 'a');
+      result += (result.empty() ? "" : ", ") + std::to_string(found->second) + " " + name;
+    }
+  return x.left_out == 0 ? result : result + ", " + std::to_string(x.left_out) + " more";
+}
+
+} // namespace
+
+std::string shortened(std::string_view text, size_t max_bytes) {
+  if (text.size() <= max_bytes)
+    return std::string{text};
+  return valid_utf8(text, max_bytes - std::min(max_bytes, ellipsis.size())) + std::string{ellipsis};
+}
+
+std::string printable_lines(std::string_view text) {
+  auto result = valid_utf8(text, text.size());
+  for (char& c : result)
+    if ((static_cast<unsigned char>(c) < ' ' && c != '\n') || c == '\x7F')
+      c = ' ';
+  return result;
+}
+
+std::string one_line(std::string_view text, size_t max_bytes) {
+  auto result = printable_lines(text);
+  std::replace(result.begin(), result.end(), '\n', ' ');
+  return shortened(result, max_bytes);
+}
+
+std::string headline_of(const alert_record& x) {
+  auto result = std::string{word_of(x)} + ": " + one_line(x.resource_type, 60);
+  if (!x.resource_id.empty() && x.resource_id != x.resource_type)
+    result += " " + one_line(x.resource_id, 120);
+  if (!x.node.empty() && x.node != x.resource_id)
+    result += " on " + one_line(x.node, 64);
+  return result;
+}
+
+std::string details_of(const alert_record& x, const std::string& web_ui) {
+  std::string result;
+  if (!x.message.empty())
+    result += (is_over(x) ? "It was: " : "") + one_line(x.message) + "\n";
+  result += value_line(x) + time_line(x);
+  if (x.flapping)
+    result += "It comes and goes; you are told again when that is over.\n";
+  if (!x.acknowledged_by.empty() && !is_over(x))
+    result += one_line(x.acknowledged_by, 100) + " takes care of it.\n";
+  result += repair_lines(x);
+  if (!x.id.is_nil())
+    result += "More: overwatch alerts show " + to_string(x.id) + "\n";
+  return result + link_line(x, web_ui) + output_block(x);
+}
+
+std::string title_of(const alert_message& x) {
+  if (x.trial)
+    return "Test notification for " + one_line(x.receiver, 100);
+  if (x.alerts.size() == 1 && x.left_out == 0)
+    return headline_of(x.alerts.front());
+  if (x.group == group_of_many)
+    return count_line(x) + ": " + resource_list(x);
+  return (x.group.empty() ? "" : one_line(x.group, 150) + ": ") + count_line(x);
+}
+
+std::string text_of(const alert_message& x, size_t max_bytes) {
+  constexpr size_t room_for_count = 100;
+  auto alone = x.alerts.size() == 1 && x.left_out == 0;
+  std::string result;
+  if (!x.reason.empty())
+    result += one_line(x.reason) + "\n\n";
+  auto missing = x.left_out;
+  for (const auto& alert : x.alerts) {
+    auto block = (alone ? "" : headline_of(alert) + "\n") + details_of(alert, x.web_ui) + "\n";
+    auto is_first = &alert == &x.alerts.front();
+    if (is_first && result.size() + block.size() + room_for_count > max_bytes)
+      block = shortened(block, max_bytes - std::min(max_bytes, result.size() + room_for_count)) + "\n";
+    if (missing > x.left_out || (!is_first && result.size() + block.size() + room_for_count > max_bytes))
+      ++missing;
+    else
+      result += block;
+  }
+  if (missing > 0)
+    result += std::to_string(missing) + " more: overwatch alerts\n";
+  while (!result.empty() && result.back() == '\n')
+    result.pop_back();
+  return shortened(result, max_bytes);
+}
+
+} // namespace overwatch

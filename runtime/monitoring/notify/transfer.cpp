@@ -1,0 +1,239 @@
+#include "runtime/monitoring/notify/transfer.hpp"
+
+#include <curl/curl.h>
+
+#include <algorithm>
+#include <array>
+#include <cstring>
+#include <memory>
+#include <string_view>
+
+namespace overwatch {
+
+namespace {
+
+using curl_handle = std::unique_ptr<CURL, void (*)(CURL*)>;
+using curl_list = std::unique_ptr<curl_slist, void (*)(curl_slist*)>;
+
+constexpr size_t most_read_bytes = 1 << 20; // of an answer: then the connection is cut
+constexpr size_t kept_bytes = 4 * max_answer_bytes;
+
+curl_list list_of(const std::vector<std::string>& texts) {
+  curl_list result{nullptr, curl_slist_free_all};
+  for (const auto& text : texts)
+    if (auto* longer = curl_slist_append(result.get(), text.c_str()); longer != nullptr) {
+      static_cast<void>(result.release()); // it is in the longer one
+      result.reset(longer);
+    }
+  return result;
+}
+
+std::string part_of(const std::string& url, CURLUPart part) {
+  std::unique_ptr<CURLU, void (*)(CURLU*)> parsed{curl_url(), curl_url_cleanup};
+  char* found = nullptr;
+  if (!parsed || curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), CURLU_NON_SUPPORT_SCHEME) != CURLUE_OK ||
+      curl_url_get(parsed.get(), part, &found, 0) != CURLUE_OK)
+    return {};
+  std::string result{found};
+  curl_free(found);
+  return result;
+}
+
+int watch_progress(void* context, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+  const auto& stop = *static_cast<const stop_check*>(context);
+  return stop && stop() ? 1 : 0;
+}
+
+curl_handle open(const server_access& server, const char* protocols, milliseconds limit, const stop_check& stop) {
+  static const auto initialised = curl_global_init(CURL_GLOBAL_DEFAULT);
+  curl_handle result{initialised == CURLE_OK ? curl_easy_init() : nullptr, curl_easy_cleanup};
+  if (!result)
+    return result;
+  auto* handle = result.get();
+  curl_easy_setopt(handle, CURLOPT_URL, server.url.c_str());
+  curl_easy_setopt(handle, CURLOPT_PROTOCOLS_STR, protocols);
+  curl_easy_setopt(handle, CURLOPT_FOLLOWLOCATION, 0L);
+  curl_easy_setopt(handle, CURLOPT_NOSIGNAL, 1L);
+  curl_easy_setopt(handle, CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(connect_limit.count()));
+  curl_easy_setopt(handle, CURLOPT_TIMEOUT_MS, static_cast<long>(limit.count()));
+  curl_easy_setopt(handle, CURLOPT_XFERINFOFUNCTION, watch_progress);
+  curl_easy_setopt(handle, CURLOPT_XFERINFODATA, &stop);
+  curl_easy_setopt(handle, CURLOPT_NOPROGRESS, 0L);
+  if (!server.user.empty()) {
+    curl_easy_setopt(handle, CURLOPT_USERNAME, server.user.c_str());
+    curl_easy_setopt(handle, CURLOPT_PASSWORD, server.password.c_str());
+  }
+  if (!server.ca_file.empty())
+    curl_easy_setopt(handle, CURLOPT_CAINFO, server.ca_file.c_str());
+  auto host = part_of(server.url, CURLUPART_HOST);
+  if (host == "localhost" || host == "[::1]" || host.rfind("127.", 0) == 0)
+    curl_easy_setopt(handle, CURLOPT_PROXY, "");
+  return result;
+}
+
+/// Names the host alone: the rest of an address may be a secret.
+std::string explain(CURLcode code, const std::string& url) {
+  auto host = part_of(url, CURLUPART_HOST);
+  switch (code) {
+  case CURLE_URL_MALFORMAT:
+  case CURLE_UNSUPPORTED_PROTOCOL:
+    return "its address is no URL";
+  case CURLE_COULDNT_RESOLVE_HOST:
+    return "the name " + host + " is not known to DNS";
+  case CURLE_COULDNT_CONNECT:
+    return host + " cannot be reached: nothing listens there, or something is in the way";
+  case CURLE_OPERATION_TIMEDOUT:
+    return host + " did not answer in time";
+  case CURLE_PEER_FAILED_VERIFICATION:
+    return "the certificate of " + host +
+           " is not good: expired, for another name, or of an authority that this "
+           "machine does not trust (then name it with ca-file)";
+  case CURLE_SSL_CACERT_BADFILE:
+    return "ca-file cannot be read, or has no certificate";
+  case CURLE_USE_SSL_FAILED:
+    return host + " offers no encryption: use a port that does, or encryption = none for a server on this machine";
+  case CURLE_LOGIN_DENIED:
+    return host + " refused the user or the password";
+  case CURLE_ABORTED_BY_CALLBACK:
+    return "the node stopped waiting for " + host;
+  default:
+    return "the connection to " + host + " broke: " + curl_easy_strerror(code);
+  }
+}
+
+// -- web -----------------------------------------------------------------------
+
+struct web_sink {
+  std::string body;
+  size_t read = 0;
+};
+
+size_t take_body(char* data, size_t size, size_t count, void* context) {
+  auto& into = *static_cast<web_sink*>(context);
+  auto bytes = size * count;
+  into.body.append(data, std::min(bytes, kept_bytes - into.body.size()));
+  into.read += bytes;
+  return into.read > most_read_bytes ? 0 : bytes;
+}
+
+// -- mail ----------------------------------------------------------------------
+
+struct mail_talk {
+  std::string_view unsent;
+  std::string asked; // the recipient whose answer comes next
+  std::string answer;
+  std::vector<std::string> refused;
+  std::vector<std::string> deferred;
+  bool over = false; // what comes now is a farewell
+};
+
+size_t give_text(char* buffer, size_t size, size_t count, void* context) {
+  auto& unsent = static_cast<mail_talk*>(context)->unsent;
+  auto bytes = std::min(size * count, unsent.size());
+  std::memcpy(buffer, unsent.data(), bytes);
+  unsent.remove_prefix(bytes);
+  return bytes;
+}
+
+std::string_view without_line_end(std::string_view text) {
+  return text.substr(0, std::min(text.find_last_not_of("\r\n") + 1, text.size()));
+}
+
+/// What is said on both sides. libcurl tells nowhere else whom a server refused. Commands with a password come by here,
+/// and are not kept.
+int listen(CURL*, curl_infotype kind, char* data, size_t size, void* context) {
+  constexpr std::string_view recipient = "RCPT TO:";
+  auto& talk = *static_cast<mail_talk*>(context);
+  auto line = without_line_end({data, size});
+  if (kind == CURLINFO_HEADER_OUT) {
+    talk.over = talk.over || line == "QUIT";
+    talk.asked = line.substr(0, recipient.size()) == recipient ? line.substr(recipient.size()) : std::string_view{};
+  } else if (kind == CURLINFO_HEADER_IN && line.size() > 3 && !talk.over) {
+    talk.answer = line.substr(0, max_answer_bytes);
+    if (line[3] != '-') { // the last line of an answer
+      if (!talk.asked.empty() && line.front() != '2')
+        talk.refused.push_back(talk.asked + ": " + talk.answer);
+      if (talk.asked.size() > 2 && line.front() == '4') // without the angle brackets
+        talk.deferred.push_back(talk.asked.substr(1, talk.asked.size() - 2));
+      talk.asked.clear();
+    }
+  }
+  return 0;
+}
+
+} // namespace
+
+web_reply ask_web(const web_request& x, const stop_check& stop) {
+  web_sink into;
+  auto headers = x.headers;
+  headers.emplace_back("Expect:"); // else larger bodies wait for the server's 100-continue
+  auto list = list_of(headers);
+  auto opened = open(x.server, "http,https", web_limit, stop);
+  if (!opened)
+    return {0, {}, {}, "the library for requests cannot be set up"};
+  auto* handle = opened.get();
+  curl_easy_setopt(handle, CURLOPT_USERAGENT, "overwatch/" OVERWATCH_VERSION);
+  curl_easy_setopt(handle, CURLOPT_HTTPHEADER, list.get());
+  curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, take_body);
+  curl_easy_setopt(handle, CURLOPT_WRITEDATA, &into);
+  if (x.method == "POST") {
+    curl_easy_setopt(handle, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(x.body.size()));
+    curl_easy_setopt(handle, CURLOPT_POSTFIELDS, x.body.data());
+  }
+  auto code = curl_easy_perform(handle);
+  long status = 0;
+  curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
+  // An answer that is too long is one all the same.
+  if (code != CURLE_OK && code != CURLE_WRITE_ERROR)
+    return {0, {}, {}, explain(code, x.server.url)};
+  web_reply reply{static_cast<int>(status), std::move(into.body), {}, {}};
+  const char* target = nullptr;
+  if (curl_easy_getinfo(handle, CURLINFO_REDIRECT_URL, &target) == CURLE_OK && target != nullptr)
+    reply.moved = part_of(target, CURLUPART_HOST);
+  if (curl_off_t seconds = 0; curl_easy_getinfo(handle, CURLINFO_RETRY_AFTER, &seconds) == CURLE_OK)
+    reply.retry_after = std::chrono::seconds{std::clamp<curl_off_t>(seconds, 0, longest_retry_after.count())};
+  return reply;
+}
+
+mail_reply send_mail(const mail_request& x, const stop_check& stop) {
+  // The farewell is said when the handle goes, so all that listens outlives it.
+  mail_talk talk;
+  talk.unsent = x.text;
+  std::vector<std::string> recipients;
+  for (const auto& address : x.recipients)
+    recipients.push_back("<" + address + ">");
+  auto list = list_of(recipients);
+  auto server = x.server;
+  if (part_of(server.url, CURLUPART_PATH) == "/") // libcurl sends the path with EHLO
+    server.url = server.url.substr(0, server.url.find_last_not_of('/') + 1) + '/' + x.greeting;
+  auto opened = open(server, "smtp,smtps", mail_limit, stop);
+  if (!opened)
+    return {false, false, {}, {}, "the library for mail cannot be set up"};
+  auto* handle = opened.get();
+  curl_easy_setopt(handle, CURLOPT_USE_SSL, static_cast<long>(x.encrypted ? CURLUSESSL_ALL : CURLUSESSL_NONE));
+  curl_easy_setopt(handle, CURLOPT_MAIL_FROM, ("<" + x.sender + ">").c_str());
+  curl_easy_setopt(handle, CURLOPT_MAIL_RCPT, list.get());
+  curl_easy_setopt(handle, CURLOPT_MAIL_RCPT_ALLLOWFAILS, 1L);
+  curl_easy_setopt(handle, CURLOPT_UPLOAD, 1L);
+  curl_easy_setopt(handle, CURLOPT_READFUNCTION, give_text);
+  curl_easy_setopt(handle, CURLOPT_READDATA, &talk);
+  curl_easy_setopt(handle, CURLOPT_VERBOSE, 1L);
+  curl_easy_setopt(handle, CURLOPT_DEBUGFUNCTION, listen);
+  curl_easy_setopt(handle, CURLOPT_DEBUGDATA, &talk);
+  auto code = curl_easy_perform(handle);
+  mail_reply reply;
+  reply.taken = code == CURLE_OK;
+  reply.answer = talk.answer;
+  reply.refused = std::move(talk.refused);
+  reply.deferred = std::move(talk.deferred);
+  if (reply.taken)
+    return reply;
+  // The answers of servers begin with 4 when another try may help, with 5 when it will not.
+  auto refused = talk.answer.size() > 3 && (talk.answer.front() == '4' || talk.answer.front() == '5');
+  reply.for_good = refused && talk.answer.front() == '5' && reply.deferred.empty();
+  reply.problem = refused && code != CURLE_LOGIN_DENIED ? part_of(x.server.url, CURLUPART_HOST) + " refused the mail"
+                                                        : explain(code, x.server.url);
+  return reply;
+}
+
+} // namespace overwatch

@@ -1,0 +1,45 @@
+#include "runtime/platform/init_system/notify_socket.hpp"
+
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <cstring>
+
+namespace overwatch {
+
+notify_socket::notify_socket(std::string_view address) {
+  sockaddr_un to{};
+  to.sun_family = AF_UNIX;
+  if (address.size() < 2 || address.size() >= sizeof(to.sun_path) || (address[0] != '/' && address[0] != '@'))
+    return;
+  std::memcpy(to.sun_path, address.data(), address.size());
+  if (address[0] == '@')
+    to.sun_path[0] = '\0';
+  const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + address.size());
+  fd_ = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  if (fd_ >= 0 && ::connect(fd_, reinterpret_cast<const sockaddr*>(&to), size) != 0) {
+    ::close(fd_);
+    fd_ = -1;
+  }
+}
+
+notify_socket::~notify_socket() {
+  if (fd_ >= 0)
+    ::close(fd_);
+}
+
+void notify_socket::send(const std::string& assignments) const {
+  if (fd_ >= 0) [[maybe_unused]]
+    auto ignored = ::send(fd_, assignments.data(), assignments.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
+}
+
+std::string on_one_line(std::string_view text) {
+  std::string result{text};
+  std::replace(result.begin(), result.end(), '\n', ' ');
+  return result;
+}
+
+} // namespace overwatch

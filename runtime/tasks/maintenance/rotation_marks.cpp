@@ -1,0 +1,69 @@
+#include "runtime/tasks/maintenance/rotation_marks.hpp"
+
+#include "runtime/snapshots/descriptor.hpp"
+
+#include <boost/json.hpp>
+
+#include <fcntl.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <fstream>
+
+namespace overwatch::maintenance {
+
+namespace {
+
+constexpr const char* mark_name = "user.overwatch.rotated";
+
+snapshots::descriptor open_file(int directory, const std::string& name) {
+  return snapshots::descriptor{::openat(directory, name.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+}
+
+std::string text_of(const boost::json::object& line, std::string_view field) {
+  const auto* value = line.if_contains(field);
+  return value != nullptr && value->is_string() ? std::string{value->get_string()} : std::string{};
+}
+
+} // namespace
+
+bool is_marked(int directory, const std::string& name) {
+  auto file = open_file(directory, name);
+  return file && ::fgetxattr(file.get(), mark_name, nullptr, 0) >= 0;
+}
+
+bool can_be_marked(int directory, const std::string& name) {
+  auto file = open_file(directory, name);
+  return file && (::fgetxattr(file.get(), mark_name, nullptr, 0) >= 0 || errno == ENODATA) &&
+         ::faccessat(directory, name.c_str(), W_OK, AT_EACCESS) == 0;
+}
+
+int mark(int file) { return ::fsetxattr(file, mark_name, "1", 1, 0) == 0 ? 0 : errno; }
+
+int mark(int directory, const std::string& name) {
+  auto file = open_file(directory, name);
+  return file ? mark(file.get()) : errno;
+}
+
+std::set<std::string> rotated_without_marks(const std::string& directory) {
+  std::set<std::string> result;
+  std::error_code failed;
+  for (auto i = std::filesystem::directory_iterator{directory, failed};
+       !failed && i != std::filesystem::directory_iterator{}; i.increment(failed)) {
+    std::ifstream lines{i->path()};
+    for (std::string line; std::getline(lines, line);) {
+      boost::json::error_code error;
+      auto value = boost::json::parse(line, error);
+      if (error || !value.is_object())
+        continue;
+      const auto& fields = value.get_object();
+      if (text_of(fields, "did") == "rotated" && !fields.contains("to"))
+        result.insert(text_of(fields, "path"));
+    }
+  }
+  return result;
+}
+
+} // namespace overwatch::maintenance

@@ -1,0 +1,125 @@
+#include "runtime/tasks/obd2/diagnostic.hpp"
+
+#include "messages/vehicle.hpp"
+#include "runtime/handlers/json_text.hpp"
+#include "runtime/tasks/obd2/clearing.hpp"
+#include "runtime/tasks/obd2/diagnostic_request.hpp"
+#include "runtime/tasks/obd2/vehicle_reading.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+namespace overwatch::obd2 {
+
+namespace {
+
+namespace json = boost::json;
+using std::chrono::steady_clock;
+using vehicles::connection;
+using vehicles::session_outcome;
+
+/// `engine_rpm 800 rpm, coolant_temp 90 C`.
+std::string line_of(const json::object& values) {
+  std::string result;
+  for (const auto& [name, entry] : values) {
+    const auto* reading = entry.if_object();
+    const auto* value = reading == nullptr ? nullptr : reading->if_contains("value");
+    if (value == nullptr)
+      continue;
+    const auto* unit = reading->if_contains("unit");
+    result += (result.empty() ? "" : ", ") + std::string{name.data(), name.size()} + ' ' +
+              (value->is_string() ? std::string{value->get_string().c_str()} : json_text(*value)) +
+              (unit != nullptr && unit->is_string() ? ' ' + std::string{unit->get_string().c_str()} : std::string{});
+  }
+  return result.empty() ? "the vehicle has none of these values" : result;
+}
+
+double share_of(steady_clock::duration spent, milliseconds whole) {
+  return std::min(100.0, 100 * std::chrono::duration<double, std::milli>(spent) / std::max(whole, milliseconds{1}));
+}
+
+bus_call::work watching(const diagnostic_request& x) {
+  return [names = x.values, pace = vehicles::pace{x.every, x.lasting}](vehicles::session& with, bus_call& call) {
+    json::object newest;
+    auto begin = steady_clock::now();
+    auto how = with.watch(names, pace, [&](const json::object& values) {
+      newest = values;
+      auto text = line_of(values);
+      call.report().progress(pace.lasting ? share_of(steady_clock::now() - begin, *pace.lasting) : 0, text);
+      call.report().log(log_level::info, text, json_text(values));
+    });
+    if (!newest.empty())
+      how.result["newest"] = std::move(newest);
+    return how;
+  };
+}
+
+void tell_codes(const attempt_context& ctx, const json::object& report) {
+  for (const auto& [key, kind] : {std::pair{"diagnostic_codes", "stored"}, std::pair{"pending_codes", "pending"}}) {
+    const auto* codes = report.if_contains(key);
+    if (codes == nullptr || !codes->is_array())
+      continue;
+    for (const auto& x : codes->get_array())
+      if (auto code = text_in(x, "code"); !code.empty()) {
+        auto meaning = text_in(x, "description");
+        ctx.log(log_level::warning, std::string{kind} + ' ' + code + (meaning.empty() ? "" : ": " + meaning));
+      }
+  }
+}
+
+outcome diagnose(const attempt_context& ctx, const diagnostic_options& options, const diagnostic_target& target) {
+  auto how = read_vehicle(ctx, options, target, terms_of(ctx, target));
+  // That the ignition is off is what somebody wanted to know.
+  if (how.state == connection::no_adapter || how.state == connection::lost || how.state == connection::stopped)
+    return failed_outcome(how);
+  if (how.state == connection::connected)
+    tell_codes(ctx, how.result);
+  else
+    ctx.log(log_level::warning, how.problem);
+  return outcome::completed(json_text(how.result));
+}
+
+/// Of what has no report to tell: a vehicle that does not answer is a failure.
+outcome other_outcome(session_outcome how, const diagnostic_target& target) {
+  // What was asked for is wrong, and perhaps nobody has asked the vehicle anything.
+  if (how.state == connection::connected && !how.problem.empty() && how.result.empty())
+    return outcome::failed_for_good(how.problem);
+  complete_result(how, target);
+  return how.problem.empty() && how.state == connection::connected ? outcome::completed(json_text(how.result))
+                                                                   : failed_outcome(how);
+}
+
+} // namespace
+
+outcome run_diagnostic(const attempt_context& ctx, const diagnostic_options& options) {
+  diagnostic_request request;
+  if (auto fault = read_request(ctx.payload(), request); !fault.empty())
+    return outcome::failed_for_good(fault);
+  diagnostic_target target;
+  if (auto fault = find_target(request, options.vehicles, target); !fault.empty())
+    return outcome::failed_for_good(fault);
+  for (const auto& name : request.unknown)
+    ctx.log(log_level::warning, "payload." + name + " means nothing to this type of task");
+  switch (request.action) {
+  case diagnostic_action::diagnose:
+    return diagnose(ctx, options, target);
+  case diagnostic_action::live:
+    return other_outcome(talk(ctx, *options.adapters, terms_of(ctx, target), watching(request)), target);
+  case diagnostic_action::clear:
+    return clear_codes(ctx, options, target);
+  case diagnostic_action::raw:
+    return other_outcome(talk(ctx, *options.adapters, terms_of(ctx, target),
+                              [lines = request.lines](auto& with, auto&) { return with.raw(lines); }),
+                         target);
+  }
+  return outcome::failed_for_good("payload.action is not known");
+}
+
+void add_diagnostic_handler(handler_registry& registry, diagnostic_options options) {
+  registry.add(std::string{vehicle_task_type},
+               [options = std::move(options)](const attempt_context& ctx) { return run_diagnostic(ctx, options); },
+               {"Reads vehicles through their diagnostic sockets: codes, values, readiness. Clears codes when a person "
+                "approves it."});
+}
+
+} // namespace overwatch::obd2

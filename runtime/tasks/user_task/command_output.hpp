@@ -1,0 +1,49 @@
+#pragma once
+
+#include "actors/seams/handler.hpp"
+#include "runtime/platform/system/process.hpp"
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace overwatch {
+
+/// Turns what a command writes into the task's log and progress, and keeps the last line of each stream. Standard
+/// output is logged at level `info`, standard error at `warning`. Memory is bounded for lines of any length.
+class command_output {
+public:
+  /// `ctx` must outlive it.
+  explicit command_output(const attempt_context& ctx) : ctx_{ctx} {}
+
+  void take(process::stream from, std::string_view bytes);
+
+  /// Logs last lines that have no line end.
+  void finish();
+
+  /// The newest line of standard output that is neither blank nor a progress line, without blanks around it. Cut to
+  /// about `task_limits::result_bytes`.
+  std::string_view last_output() const { return last_output_; }
+  /// Its size in bytes before it was cut.
+  uint64_t last_output_size() const { return last_output_size_; }
+  /// The beginning of the newest such line of standard error.
+  std::string_view last_error() const { return last_error_; }
+
+private:
+  struct open_line {
+    std::string text;    // not logged yet
+    uint64_t logged = 0; // bytes in front of it
+  };
+
+  void take_part(process::stream from, std::string_view text, bool ends_line);
+  void remember(process::stream from, std::string_view text);
+
+  const attempt_context& ctx_;
+  std::array<open_line, 2> open_; // by stream
+  std::string last_output_;
+  uint64_t last_output_size_ = 0;
+  std::string last_error_;
+};
+
+} // namespace overwatch

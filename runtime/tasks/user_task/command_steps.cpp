@@ -1,0 +1,228 @@
+#include "runtime/tasks/user_task/command_steps.hpp"
+
+#include "config/text/encoding.hpp"
+#include "config/text/json.hpp"
+#include "runtime/platform/system/process_launch.hpp"
+
+#include <boost/json.hpp>
+#include <sodium.h>
+
+#include <sys/socket.h>
+
+#include <sstream>
+#include <system_error>
+#include <utility>
+
+namespace overwatch {
+
+namespace {
+
+constexpr size_t step_envelope_bytes = size_t{1} << 20; // of a message, beside its input or output
+
+// A JSON string if that is possible, so that people can read it; else {"base64": "..."}.
+std::string step_result_of(const std::string& output) {
+  std::string result;
+  if (is_utf8(output))
+    append_quoted(result, output);
+  if (!result.empty() && result.size() <= task_limits::result_bytes)
+    return result;
+  std::string text(sodium_base64_encoded_len(output.size(), sodium_base64_VARIANT_ORIGINAL), '\0');
+  sodium_bin2base64(text.data(), text.size(), reinterpret_cast<const unsigned char*>(output.data()), output.size(),
+                    sodium_base64_VARIANT_ORIGINAL);
+  text.pop_back(); // the terminator
+  return R"({"base64":")" + text + R"("})";
+}
+
+submission child_of_command(const task_spec& parent, const step_call& call, const std::string& line, size_t number) {
+  const auto subject = "--children: line " + std::to_string(number) + " of the input ";
+  if (line.size() > task_limits::payload_bytes)
+    throw attempt_failed{subject + "exceeds the " + std::to_string(task_limits::payload_bytes) + " bytes of a payload",
+                         false};
+  boost::json::value payload;
+  if (const auto error = parse_json(line, {}, payload); error || !payload.is_object())
+    throw attempt_failed{subject + "is not a JSON object" + (error ? ": " + error->message : ""), false};
+  payload.get_object()["command"] = call.command;
+  auto spec = std::make_shared<task_spec>();
+  spec->name = call.name;
+  spec->subsystem = parent.subsystem;
+  spec->importance = parent.importance;
+  spec->timeout = parent.timeout;
+  spec->retry = parent.retry;
+  spec->fairness_key = parent.fairness_key;
+  spec->placement = parent.placement;
+  return {std::move(spec), std::make_shared<const std::string>(json_of(payload))};
+}
+
+} // namespace
+
+std::string output_of_step(const std::string& result) {
+  boost::json::value value;
+  if (parse_json(result, {}, value))
+    return result;
+  if (const auto text = if_text(value))
+    return std::string{*text};
+  const auto* member = value.is_object() ? value.get_object().if_contains("base64") : nullptr;
+  const auto text = member != nullptr ? if_text(*member) : std::nullopt;
+  if (!text)
+    return result;
+  std::string bytes(text->size(), '\0');
+  size_t size = 0;
+  if (sodium_base642bin(reinterpret_cast<unsigned char*>(bytes.data()), bytes.size(), text->data(), text->size(),
+                        nullptr, &size, nullptr, sodium_base64_VARIANT_ORIGINAL) != 0)
+    return result;
+  bytes.resize(size);
+  return bytes;
+}
+
+command_steps::command_steps(durable_steps& steps, const task_spec& task, const named_command& command,
+                             const std::map<std::string, named_command>& commands, std::function<void()> kill)
+  : steps_{steps}, task_{task}, command_{command}, commands_{commands}, kill_{std::move(kill)} {
+  listener_.emplace([this](owned_fd connection, uid_t user) { accept(std::move(connection), user); });
+}
+
+void command_steps::finish() {
+  listener_.reset();
+  {
+    const std::lock_guard lock{mutex_};
+    for (const auto& x : sessions_)
+      if (x.connection)
+        ::shutdown(x.connection.get(), SHUT_RDWR); // what has arrived can still be read
+  }
+  for (const auto& x : sessions_)
+    x.done.wait();
+  sessions_.clear();
+}
+
+void command_steps::accept(owned_fd connection, uid_t user) {
+  const std::lock_guard lock{mutex_};
+  sessions_.remove_if([](const session& x) { return !x.connection; });
+  const auto refuse = [](const owned_fd& peer, const std::string& why) {
+    send_step_message(peer, encode(step_reply{step_error_status, {}, why})); // too short to block
+  };
+  if (sessions_.size() >= most_at_once) {
+    refuse(connection, "at most " + std::to_string(most_at_once) + " steps of a task can run at once");
+    return;
+  }
+  auto& x = sessions_.emplace_back();
+  x.connection = std::move(connection);
+  try {
+    x.done = std::async(std::launch::async, [this, &x, user] { serve(x, user); });
+    ++active_;
+  } catch (const std::system_error& error) {
+    refuse(x.connection, std::string{"the node cannot start a thread: "} + error.what());
+    sessions_.pop_back();
+  }
+}
+
+void command_steps::serve(session& x, uid_t user) {
+  step_reply reply{step_error_status};
+  bool held = false;
+  try {
+    const auto owner = command_.user.empty() ? std::nullopt : find_user(command_.user);
+    step_call call;
+    if (user != ::geteuid() && (!owner || owner->user != user))
+      reply.message = "user " + std::to_string(user) + " cannot use this task's steps; only its command's user can";
+    else if (!receive_step_message(x.connection, step_input_bytes + step_envelope_bytes, call))
+      reply.message = "the node cannot read the request; use the node's own version of overwatch";
+    else
+      reply = perform(x.connection, call);
+  } catch (const durable_steps::interrupted&) {
+    held = true;
+  } catch (const attempt_failed& error) {
+    reply.message = error.what();
+    if (!error.retryable())
+      failed_for_good_ = true;
+  } catch (const std::exception& error) {
+    reply.message = error.what();
+  }
+  if (!held)
+    send_step_message(x.connection, encode(reply));
+  const std::lock_guard lock{mutex_};
+  if (!held) // a held process gets no reply, so the script cannot pass this step
+    x.connection.reset();
+  interrupted_ = interrupted_ || held;
+  if (--active_ == 0 && interrupted_) {
+    killed_ = true;
+    kill_();
+  }
+}
+
+step_reply command_steps::perform(const owned_fd& connection, const step_call& call) {
+  if (call.kind == step_kind::run)
+    return run(connection, call);
+  if (command_.interrupted == "count")
+    throw attempt_failed{"this command has interrupted = count, so it cannot be suspended and started again", false};
+  if (call.kind == step_kind::child)
+    return run_children(call);
+  if (call.kind == step_kind::sleep && call.duration) {
+    steps_.sleep(call.name, *call.duration);
+    return {};
+  }
+  if (call.kind != step_kind::wait)
+    throw attempt_failed{"the node does not know this kind of step; use the node's own version of overwatch", false};
+  const auto data = steps_.wait_for_signal(call.name, call.duration);
+  if (!data)
+    return {step_timed_out_status, {}, "timed out waiting for the signal"};
+  return {0, (data->empty() ? "null" : *data) + '\n'};
+}
+
+// A command that is confined to a user must not start one with other privileges.
+void command_steps::check_command(const char* option, const std::string& name) const {
+  const auto subject = std::string{option} + ": \"" + name + "\" ";
+  const auto found = commands_.find(name);
+  if (found == commands_.end())
+    throw attempt_failed{subject + "is not a named command of this node; add it to the configuration file", false};
+  if (!command_.user.empty() && found->second.user != command_.user)
+    throw attempt_failed{subject + "must run as user \"" + command_.user + "\", like the command that names it", false};
+}
+
+step_reply command_steps::run(const owned_fd& connection, const step_call& call) {
+  bool ran = false;
+  const auto action = [&](const std::string& key) {
+    ran = true;
+    step_report report;
+    send_step_message(connection, encode(step_reply{0, {}, {}, key}));
+    if (!receive_step_message(connection, step_output_bytes + step_envelope_bytes, report))
+      throw attempt_failed{"the step was killed before its command ended"};
+    if (!report.error.empty())
+      throw attempt_failed{report.error};
+    if (report.overflowed || report.output.size() > step_output_bytes)
+      throw attempt_failed{"the output exceeds the " + std::to_string(step_output_bytes) +
+                             " bytes that a step can store; make the command write to a file or to standard error",
+                           false};
+    return step_result_of(report.output);
+  };
+  if (!call.command.empty()) {
+    check_command("--undo", call.command);
+    steps_.define_undo(call.command, {}); // only the rollback task needs the function
+  }
+  const auto result =
+    call.command.empty() ? steps_.run(call.name, action) : steps_.run(call.name, action, call.command);
+  return {0, ran ? std::string{} : output_of_step(result)};
+}
+
+step_reply command_steps::run_children(const step_call& call) {
+  check_command("--children", call.command);
+  std::vector<submission> tasks;
+  std::istringstream input{call.input};
+  size_t number = 1;
+  for (std::string line; std::getline(input, line); ++number) {
+    if (line.find_first_not_of(" \t\r") == std::string::npos)
+      continue;
+    if (tasks.size() == step_limits::steps)
+      throw attempt_failed{"--children: a task can have at most " + std::to_string(step_limits::steps) + " steps",
+                           false};
+    tasks.push_back(child_of_command(task_, call, line, number));
+  }
+  step_reply reply;
+  for (const auto& child : steps_.run_children(call.name, std::move(tasks))) {
+    const auto completed = child.status == step_status::completed;
+    reply.output += (completed && !child.result.empty() ? child.result : "null") + '\n';
+    if (!completed && std::exchange(reply.exit_status, 1) == 0)
+      reply.message = "child task " + to_string(child.child) + ' ' + std::string{name_of(child.status)} +
+                      (child.error.empty() ? "" : ": " + child.error);
+  }
+  return reply;
+}
+
+} // namespace overwatch

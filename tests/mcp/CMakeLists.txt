@@ -1,6 +1,0 @@
-overwatch_test(mcp
-  SOURCES agent_test.cpp tool_server_test.cpp ../cluster/node_client.cpp faulty_server_test.cpp
-  LINK overwatch::mcp overwatch_process_support)
-target_compile_definitions(test_mcp PRIVATE TOOL_SERVER="${CMAKE_CURRENT_SOURCE_DIR}/tool_server.py"
-  FAULTY_SERVER="${CMAKE_CURRENT_SOURCE_DIR}/faulty_server.py")
-add_dependencies(test_mcp overwatch)

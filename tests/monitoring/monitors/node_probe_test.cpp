@@ -1,0 +1,111 @@
+#include "tests/monitoring/monitors/looking.hpp"
+
+using namespace overwatch;
+using namespace overwatch::test;
+using testing::HasSubstr;
+
+namespace {
+
+/// What a node of three says of itself and the others.
+struct made_up_node {
+  made_up_node() {
+    status.node = cluster.node = "n1";
+    status.instance = "first";
+    status.ready = true;
+    status.started_at = now() - std::chrono::hours{1};
+    status.disk_free_bytes = uint64_t{5} << 30;
+    for (const auto* name : {"n1", "n2", "n3"}) {
+      cluster.nodes.emplace_back();
+      cluster.nodes.back().node = name;
+      cluster.nodes.back().up = true;
+    }
+    cluster.partitions.resize(2);
+    cluster.partitions[1].partition = 1;
+  }
+
+  probe_services services() {
+    probe_services result;
+    result.status = [this]() -> caf::expected<node_status> {
+      return answers ? caf::expected<node_status>{status} : make_error(ec::timed_out, "no answer in time");
+    };
+    result.cluster = [this]() -> caf::expected<cluster_status> { return cluster; };
+    return result;
+  }
+
+  node_status status;
+  cluster_status cluster;
+  bool answers = true;
+};
+
+} // namespace
+
+TEST(NodeProbeTest, NodesTellOfThemselves) {
+  made_up_node node;
+  node.cluster.partitions[1].committed = 50;
+  node.cluster.partitions[1].applied = 20;
+  auto probe = make(definition_of(monitor_kind::node, ""), node.services());
+  auto found = only(probe->look(usual_limit));
+  EXPECT_EQ(found.resource_id, "n1");
+  EXPECT_EQ(found.problem, "");
+  EXPECT_EQ(number(found, "up"), 1);
+  EXPECT_EQ(number(found, "lag_entries"), 30);
+  EXPECT_EQ(number(found, "data_free_mb"), 5120);
+  EXPECT_EQ(number(found, "leaderless_s"), 0);
+
+  node.status.ready = false;
+  node.status.problem = "the disk is full";
+  node.cluster.partitions[1].leaderless_since = now() - std::chrono::seconds{40};
+  found = only(probe->look(usual_limit));
+  EXPECT_EQ(found.problem, "the disk is full");
+  EXPECT_NEAR(number(found, "leaderless_s"), 40, 5);
+  node.status.started_at = now();
+  EXPECT_EQ(only(probe->look(usual_limit)).problem, "") << "it is only starting";
+}
+
+TEST(NodeProbeTest, LostNodesAreSaidByOneAlone) {
+  made_up_node node;
+  node.cluster.nodes[2].up = false;
+  node.cluster.nodes[2].problem = "connection refused";
+  auto probe = make(definition_of(monitor_kind::node, ""), node.services());
+  EXPECT_EQ(probe->look(usual_limit).size(), 1u);
+  node.cluster.partitions[1].leads = true;
+  EXPECT_EQ(probe->look(usual_limit).size(), 1u) << "any other partition does not count";
+  node.cluster.partitions[0].leads = true;
+  auto found = probe->look(usual_limit);
+  const auto* lost = find_resource(found, "n3");
+  ASSERT_NE(lost, nullptr);
+  EXPECT_EQ(number(*lost, "up"), 0);
+  EXPECT_THAT(lost->problem, HasSubstr("n3 cannot be reached: connection refused"));
+}
+
+TEST(NodeProbeTest, WrongIsTheClockThatDiffersFromMost) {
+  made_up_node node;
+  auto probe = make(definition_of(monitor_kind::node, ""), node.services());
+  node.cluster.nodes[1].clock_offset = std::chrono::seconds{-3};
+  EXPECT_EQ(number(only(probe->look(usual_limit)), "clock_offset_ms"), 0) << "that of n2";
+  node.cluster.nodes[2].clock_offset = std::chrono::seconds{-3};
+  EXPECT_EQ(number(only(probe->look(usual_limit)), "clock_offset_ms"), 3000) << "the one here";
+}
+
+TEST(NodeProbeTest, RestartsAreThoseSinceTheLastLook) {
+  made_up_node node;
+  node.status.restarts = 2;
+  auto probe = make(definition_of(monitor_kind::node, ""), node.services());
+  EXPECT_EQ(number(only(probe->look(usual_limit)), "restarts"), 0);
+  node.status.restarts = 3;
+  EXPECT_EQ(number(only(probe->look(usual_limit)), "restarts"), 1);
+  EXPECT_EQ(number(only(probe->look(usual_limit)), "restarts"), 0);
+}
+
+TEST(NodeProbeTest, SilenceIsNoData) {
+  made_up_node node;
+  auto probe = make(definition_of(monitor_kind::node, ""), node.services());
+  node.answers = false;
+  EXPECT_TRUE(probe->look(usual_limit).empty()) << "its name is not known yet";
+  node.answers = true;
+  probe->look(usual_limit);
+  node.answers = false;
+  auto found = only(probe->look(usual_limit));
+  EXPECT_TRUE(found.unreachable);
+  EXPECT_THAT(found.problem, HasSubstr("no answer in time"));
+}

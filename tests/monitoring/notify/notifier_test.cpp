@@ -1,0 +1,241 @@
+#include "runtime/monitoring/notify/alert_reminder.hpp"
+#include "runtime/monitoring/notify/node_alarms.hpp"
+#include "runtime/monitoring/notify/notifier.hpp"
+#include "tests/monitoring/notify/outside.hpp"
+#include "tests/monitoring/notify/samples.hpp"
+
+#include <caf/actor_system.hpp>
+#include <caf/actor_system_config.hpp>
+#include <caf/scoped_actor.hpp>
+#include <caf/send.hpp>
+#include <gmock/gmock.h>
+
+#include <algorithm>
+#include <atomic>
+#include <stdexcept>
+
+using namespace overwatch;
+using testing::HasSubstr;
+
+namespace {
+
+class NotifierTest : public testing::Test {
+protected:
+  void TearDown() override { caf::anon_send_exit(notifier_, caf::exit_reason::kill); }
+
+  void start(const std::string& url, const std::string& from = "degraded", std::chrono::seconds after = {}) {
+    notifier_options options;
+    options.node = "db1";
+    auto& receiver = options.receivers.receivers["ops"];
+    receiver.kind = "webhook";
+    receiver.from = from;
+    receiver.after = after;
+    receiver.url = url;
+    if (configure_)
+      configure_(receiver);
+    options.first_pause = milliseconds{10};
+    options.max_trials = 2;
+    options.clock = [this] { return time_of(seconds_); };
+    notifier_ = self_->spawn<caf::linked>(notifier, options);
+  }
+
+  /// In order: the answer to it comes after all that was said before.
+  try_receiver_reply try_receiver(const std::string& name, failure* fault = nullptr) {
+    try_receiver_reply result;
+    self_->request(notifier_, std::chrono::seconds{60}, try_receiver_request{name})
+      .receive(
+        [&](const try_receiver_reply& x) { result = x; },
+        [&](const caf::error& x) { fault ? * fault = describe(x) : throw std::runtime_error{describe(x).message}; });
+    return result;
+  }
+
+  void say(const alert_record& x) { self_->send(notifier_, urgent_alert{x}); }
+
+  caf::actor_system_config config_;
+  caf::actor_system system_{config_};
+  caf::scoped_actor self_{system_};
+  notifier_interface notifier_;
+  std::function<void(receiver_settings&)> configure_;
+  std::atomic<int64_t> seconds_{night};
+};
+
+std::vector<std::string> statuses(const std::vector<boost::json::object>& told) {
+  std::vector<std::string> result;
+  for (const auto& one : told)
+    result.push_back(boost::json::value_to<std::string>(
+      boost::json::parse(boost::json::value_to<std::string>(one.at("body"))).at("status")));
+  return result;
+}
+
+} // namespace
+
+TEST_F(NotifierTest, TrialShowsWhatTheReceiverAnswered) {
+  outside server{{"web", "--answers", "200,403", "--body", "said"}};
+  start(server.url());
+  auto good = try_receiver("ops");
+  EXPECT_TRUE(good.taken);
+  EXPECT_EQ(good.answer, "200 said");
+  auto bad = try_receiver("ops");
+  EXPECT_FALSE(bad.taken);
+  EXPECT_THAT(bad.answer, HasSubstr("it answered 403"));
+  failure fault;
+  try_receiver("pos", &fault);
+  EXPECT_EQ(fault.code, ec::not_found);
+  EXPECT_THAT(fault.message, HasSubstr("configured: ops"));
+}
+
+TEST_F(NotifierTest, UrgentAlertIsToldOnceAnHourAndWhenItIsOver) {
+  outside server{{"web", "--answers", "500,200"}};
+  start(server.url());
+  say(full_disk());
+  say(full_disk());
+  EXPECT_EQ(server.told(2).size(), 2u) << "it was tried again";
+  say(with_end(full_disk(), night + 60));
+  say(with_end(full_disk(), night + 60));
+  server.told(3);
+  seconds_ += 3'599;
+  say(full_disk());
+  say(with_end(full_disk(), night + 3'600)); // nobody was told that it was back
+  try_receiver("ops");
+  seconds_ += 1;
+  say(full_disk());
+  EXPECT_THAT(statuses(server.told(5)), testing::ElementsAre("firing", "firing", "resolved", "firing", "firing"));
+}
+
+TEST_F(NotifierTest, AlertmanagerGetsEveryRepetitionOfAnUrgentAlert) {
+  outside server{{"web"}};
+  configure_ = [](receiver_settings& x) { x.kind = "alertmanager"; };
+  start(server.url());
+  say(full_disk());
+  server.told(1);
+  seconds_ += 60;
+  say(full_disk());
+  EXPECT_EQ(server.told(2).size(), 2u);
+}
+
+TEST_F(NotifierTest, UrgentMailIsRetriedForADeferredAddressOnly) {
+  outside server{{"mail", "--defer-once", "bob@example.org"}};
+  configure_ = [](receiver_settings& x) {
+    x.kind = "email";
+    x.encryption = "none";
+    x.to = {"ann@example.org", "bob@example.org"};
+    x.monitors = {"node"};
+  };
+  start(server.url("smtp"));
+  say(full_disk());
+  EXPECT_EQ(server.told(2).at(1).at("to"), boost::json::array{"bob@example.org"});
+}
+
+TEST_F(NotifierTest, ReceiverIsToldOfWhatItWants) {
+  outside server{{"web"}};
+  start(server.url(), "critical");
+  auto mild = full_disk();
+  mild.severity = health_status::degraded;
+  say(mild);
+  try_receiver("ops");
+  EXPECT_EQ(server.told(1).size(), 1u);
+}
+
+TEST_F(NotifierTest, ReceiverOfALaterStepIsToldInItsTurn) {
+  outside server{{"web"}};
+  start(server.url(), "degraded", std::chrono::minutes{30});
+  say(full_disk());
+  say(with_end(full_disk(), night + 60)); // of which it did not hear
+  try_receiver("ops");
+  seconds_ += 1'800;
+  say(full_disk());
+  say(full_disk());
+  server.told(2);
+  say(with_end(full_disk(), night + 1'860));
+  try_receiver("ops");
+  auto told = statuses(server.told(4));
+  EXPECT_EQ(told.size(), 4u) << "two trials, the alert, and its end";
+  EXPECT_EQ(std::count(told.begin(), told.end(), "resolved"), 1);
+}
+
+TEST_F(NotifierTest, TrialsThatWaitAreBounded) {
+  outside server{{"web", "--silent"}};
+  start(server.url());
+  for (int i = 0; i < 2; ++i)
+    self_->send(notifier_, try_receiver_request{"ops"});
+  failure fault;
+  try_receiver("ops", &fault);
+  EXPECT_EQ(fault.code, ec::overloaded);
+  EXPECT_THAT(fault.message, HasSubstr("try again"));
+}
+
+TEST_F(NotifierTest, AnErrandThatThrowsIsAFailure) {
+  auto runner = self_->spawn<caf::linked>(errand_runner, std::make_shared<cancellation>());
+  for (int i = 0; i < 2; ++i)
+    self_
+      ->request(runner, std::chrono::seconds{60}, errand_request{[](const stop_signal&) -> delivery {
+                  throw std::runtime_error{"no descriptor is left"};
+                }})
+      .receive(
+        [](const errand_reply& x) {
+          EXPECT_TRUE(x.result.again);
+          EXPECT_EQ(x.result.problem, "no descriptor is left");
+        },
+        [](const caf::error& x) { ADD_FAILURE() << describe(x).message; });
+}
+
+TEST(NodeAlarmsTest, FullDiskIsSaidWhileItIsFullAndOnceItIsNot) {
+  node_alarms alarms{"db1"};
+  node_status status;
+  cluster_status cluster;
+  EXPECT_TRUE(alarms.judge(status, cluster, time_of(0)).empty());
+  status.disk = disk_state::full;
+  for (int second : {10, 20}) {
+    auto found = alarms.judge(status, cluster, time_of(second));
+    ASSERT_EQ(found.size(), 1u);
+    EXPECT_EQ(found[0].metric, "disk_full");
+    EXPECT_EQ(found[0].started_at, time_of(10));
+    EXPECT_EQ(found[0].severity, health_status::critical);
+  }
+  status.disk = disk_state::ok;
+  auto over = alarms.judge(status, cluster, time_of(30));
+  ASSERT_EQ(over.size(), 1u);
+  EXPECT_EQ(over[0].resolved_at, time_of(30));
+  EXPECT_TRUE(alarms.judge(status, cluster, time_of(40)).empty());
+}
+
+TEST(NodeAlarmsTest, MajorityIsMissedAfterAnElectionWouldHaveBeenOver) {
+  node_alarms alarms{"db1"};
+  cluster_status cluster;
+  cluster.partitions.resize(2);
+  cluster.partitions[0].leader = "db1";
+  cluster.partitions[1].leaderless_since = time_of(100);
+  cluster.nodes.resize(1);
+  cluster.nodes[0].node = "db2";
+  EXPECT_TRUE(alarms.judge({}, cluster, time_of(129)).empty());
+  auto found = alarms.judge({}, cluster, time_of(130));
+  ASSERT_EQ(found.size(), 1u);
+  EXPECT_EQ(found[0].started_at, time_of(100));
+  EXPECT_THAT(found[0].message, testing::AllOf(HasSubstr("1 of 2 partitions"), HasSubstr("db2")));
+}
+
+TEST(AlertReminderTest, RemindsOfWhatWasToldUntilFiveMinutesAfterItsEnd) {
+  receiver_rule receiver{"ops"};
+  receiver.after = std::chrono::minutes{15};
+  auto alert = full_disk();
+  auto later = time_of(night + 3'600);
+  EXPECT_FALSE(needs_reminder(alert, receiver, later)) << "nobody was told yet";
+  alert.story = {{time_of(night + 900), alert_step::told, "", {}, {}}};
+  EXPECT_TRUE(needs_reminder(alert, receiver, later));
+  EXPECT_FALSE(needs_reminder(alert, receiver, time_of(night + 60))) << "it is not its turn";
+  auto over = with_end(alert, night + 3'600);
+  EXPECT_TRUE(needs_reminder(over, receiver, time_of(night + 3'800)));
+  EXPECT_FALSE(needs_reminder(over, receiver, time_of(night + 4'000)));
+  alert.story.push_back({time_of(night + 600), alert_step::acknowledged, "", {}, {}});
+  EXPECT_FALSE(needs_reminder(alert, receiver, later)) << "somebody took care of it before its turn";
+}
+
+TEST(AlertReminderTest, ReceiverThatSelectsIsRemindedOnlyOfItsOwnAlerts) {
+  receiver_rule receiver{"dba"};
+  receiver.tags = {"db"};
+  auto alert = full_disk();
+  alert.story = {{time_of(night), alert_step::told, "ops", {}, {}}};
+  EXPECT_FALSE(needs_reminder(alert, receiver, time_of(night + 60)));
+  alert.story.push_back({time_of(night), alert_step::told, "dba", {}, {}});
+  EXPECT_TRUE(needs_reminder(alert, receiver, time_of(night + 60)));
+}

@@ -1,0 +1,269 @@
+#include "runtime/monitoring/notify/alertmanager_json.hpp"
+#include "runtime/monitoring/notify/chat_json.hpp"
+#include "runtime/monitoring/notify/mail_text.hpp"
+#include "runtime/monitoring/notify/secrets.hpp"
+#include "runtime/monitoring/notify/sentences.hpp"
+#include "tests/monitoring/notify/samples.hpp"
+
+#include <boost/json.hpp>
+
+#include <gmock/gmock.h>
+
+#include <algorithm>
+#include <sstream>
+
+using namespace overwatch;
+using testing::HasSubstr;
+using testing::Not;
+namespace json = boost::json;
+
+namespace {
+
+class InUtc : public testing::Environment {
+public:
+  void SetUp() override {
+    ::setenv("TZ", "UTC", 1);
+    ::tzset();
+  }
+};
+const auto* const in_utc = testing::AddGlobalTestEnvironment(new InUtc);
+
+std::string text_at(const json::value& x, const std::string& pointer) {
+  return std::string{json::value_to<std::string>(x.at_pointer(pointer))};
+}
+
+alert_record hostile() {
+  auto x = full_disk();
+  x.resource_id = "a\r\nBcc: x@y <!channel> *b* @everyone [c](http://d) `e` & \xFF";
+  return x;
+}
+
+} // namespace
+
+TEST(NotificationTest, PayloadIsReadAsItWasWritten) {
+  auto alert = full_disk();
+  alert.story = {{time_of(night), alert_step::raised, "raised", {}, {}},
+                 {time_of(night + 5), alert_step::repair, "clean-up", {}, {}}};
+  auto written = write_notification({"ops", "db1", {with_end(full_disk(), night + 600), alert}, "worse"});
+  alert_message read;
+  ASSERT_EQ(read_notification(written, read), "");
+  EXPECT_EQ(read.receiver, "ops");
+  EXPECT_EQ(read.reason, "worse");
+  ASSERT_EQ(read.alerts.size(), 2u);
+  const auto& x = read.alerts[0]; // what is bad stands first
+  EXPECT_EQ(x.id, alert.id);
+  EXPECT_EQ(x.severity, health_status::critical);
+  EXPECT_EQ(x.reading.value, 96.25);
+  EXPECT_EQ(x.reading.limits.critical, 95);
+  EXPECT_EQ(x.started_at, alert.started_at);
+  ASSERT_EQ(x.story.size(), 1u);
+  EXPECT_EQ(x.story[0].step, alert_step::repair);
+  EXPECT_EQ(read.alerts[1].resolved_at, time_of(night + 600));
+}
+
+TEST(NotificationTest, PayloadIsBounded) {
+  alert_message read;
+  ASSERT_EQ(read_notification(write_notification({"ops", "", std::vector<alert_record>(150, full_disk()), ""}), read),
+            "");
+  EXPECT_EQ(read.alerts.size(), max_told_alerts);
+  EXPECT_EQ(read.left_out, 50u);
+  EXPECT_THAT(text_of(read, 4'000), HasSubstr("more: overwatch alerts"));
+}
+
+TEST(NotificationTest, OtherPayloadsAreRefused) {
+  for (auto payload : {"", "[]", "{", "{}", R"({"receiver":"ops"})", R"({"receiver":5,"alerts":[{}]})"}) {
+    alert_message read;
+    EXPECT_NE(read_notification(payload, read), "") << payload;
+  }
+}
+
+TEST(SentencesTest, SayWhatWhereSinceWhenHowBadAndHowToSeeMore) {
+  auto alert = full_disk();
+  alert.story = {{{}, alert_step::repair, "clean-up", {}, {}}, {{}, alert_step::not_repaired, "still 96 %", {}, {}}};
+  auto x = message_of({alert});
+  EXPECT_EQ(title_of(x), "Critical: disk /srv on db1");
+  EXPECT_EQ(text_of(x, 4'000), "The disk is nearly full.\n"
+                               "used_percent is 96.25 %; the limit is 95 %\n"
+                               "Since 2026-12-24 03:10 UTC\n"
+                               "Tried: clean-up\n"
+                               "It did not help: still 96 %\n"
+                               "More: overwatch alerts show 01935000-0000-7000-8000-00000000002a");
+}
+
+TEST(SentencesTest, WhatIsOverSaysHowLongItWas) {
+  auto x = message_of({with_end(full_disk(), night + 840)});
+  EXPECT_EQ(title_of(x), "Resolved: disk /srv on db1");
+  EXPECT_THAT(text_of(x, 4'000), HasSubstr("It was: The disk is nearly full.\n"));
+  EXPECT_THAT(text_of(x, 4'000), HasSubstr("From 2026-12-24 03:10 UTC to 2026-12-24 03:24 UTC, 14 min"));
+}
+
+TEST(SentencesTest, SmallValuesAreNotZero) {
+  auto alert = full_disk();
+  alert.reading.value = 0.0034;
+  alert.reading.limits.critical = 0.001;
+  EXPECT_THAT(text_of(message_of({alert}), 4'000), HasSubstr("used_percent is 0.0034 %; the limit is 0.001 %"));
+  EXPECT_THAT(webhook_body(message_of({alert}), ""), HasSubstr(R"("value":"0.0034%")"));
+}
+
+TEST(SentencesTest, SeveralAlertsAreCountedInTheTitle) {
+  auto x = message_of({full_disk(), full_disk(), with_end(full_disk(), night + 60)});
+  EXPECT_EQ(title_of(x), "db1: 2 critical, 1 resolved");
+  for (size_t limit : {200, 500, 1'000}) {
+    auto text = text_of(x, limit);
+    EXPECT_LE(text.size(), limit);
+    EXPECT_THAT(text, HasSubstr("Critical: disk /srv on db1"));
+  }
+}
+
+// AlertmanagerServerTest compares it with the real one.
+TEST(AlertmanagerTest, LabelsHaveItsFingerprint) {
+  EXPECT_EQ(fingerprint_of({}), "cbf29ce484222325");
+  auto labels = labels_of(full_disk(), health_status::critical);
+  EXPECT_EQ(labels, (label_map{{"alertname", "used_percent"},
+                               {"monitor", "disks"},
+                               {"resource", "/srv"},
+                               {"resource_type", "disk"},
+                               {"severity", "critical"}}));
+  EXPECT_EQ(fingerprint_of(labels).size(), 16u);
+}
+
+TEST(AlertmanagerTest, WebhookHasAllMembersOfVersionFour) {
+  auto x = message_of({full_disk(), with_end(full_disk(), night + 600)});
+  auto body = json::parse(webhook_body(x, "http://db1:8765"));
+  std::vector<std::string> members;
+  for (const auto& member : body.as_object())
+    members.emplace_back(member.key());
+  EXPECT_THAT(members, testing::UnorderedElementsAre("receiver", "status", "alerts", "groupLabels", "commonLabels",
+                                                     "commonAnnotations", "externalURL", "version", "groupKey",
+                                                     "truncatedAlerts"));
+  EXPECT_EQ(text_at(body, "/version"), "4");
+  EXPECT_EQ(text_at(body, "/status"), "firing");
+  EXPECT_EQ(text_at(body, "/groupKey"), "{}:{group=\"db1\"}");
+  EXPECT_EQ(text_at(body, "/commonLabels/resource"), "/srv");
+  EXPECT_EQ(text_at(body, "/alerts/0/startsAt"), "2026-12-24T03:10:00.000000Z");
+  EXPECT_EQ(text_at(body, "/alerts/0/endsAt"), "0001-01-01T00:00:00Z");
+  EXPECT_EQ(text_at(body, "/alerts/1/status"), "resolved");
+  EXPECT_EQ(text_at(body, "/alerts/1/endsAt"), "2026-12-24T03:20:00.000000Z");
+}
+
+TEST(AlertmanagerTest, ApiIsToldWhenAnAlertEndsUnlessItIsSaidAgain) {
+  auto time = time_of(night + 3'600);
+  auto body = json::parse(alertmanager_body({full_disk(), with_end(full_disk(), night + 600)}, time, ""));
+  ASSERT_EQ(body.as_array().size(), 2u);
+  EXPECT_EQ(text_at(body, "/0/startsAt"), "2026-12-24T03:10:00.000000Z");
+  EXPECT_EQ(text_at(body, "/0/endsAt"), "2026-12-24T04:14:00.000000Z");
+  EXPECT_FALSE(body.at(0).as_object().contains("generatorURL"));
+  EXPECT_EQ(text_at(body, "/1/endsAt"), "2026-12-24T03:20:00.000000Z");
+  EXPECT_THAT(json::serialize(body.at(0).at("labels")), Not(HasSubstr("96")));
+}
+
+TEST(AlertmanagerTest, AnotherSeverityEndsTheAlertThatWas) {
+  auto alert = full_disk();
+  alert.story = {{time_of(night + 60), alert_step::escalated, "", {}, {}}};
+  auto soon = json::parse(alertmanager_body({alert}, time_of(night + 90), "")).as_array();
+  ASSERT_EQ(soon.size(), 4u);
+  for (size_t i = 1; i < soon.size(); ++i) {
+    EXPECT_NE(text_at(soon[i], "/labels/severity"), "critical");
+    EXPECT_EQ(text_at(soon[i], "/endsAt"), "2026-12-24T03:11:00.000000Z");
+  }
+  EXPECT_EQ(json::parse(alertmanager_body({alert}, time_of(night + 600), "")).as_array().size(), 1u);
+}
+
+TEST(ChatTest, TextOfUsersStaysText) {
+  auto x = message_of({hostile()});
+  auto slack = json::parse(slack_body(x));
+  EXPECT_THAT(text_at(slack, "/text"), HasSubstr("&lt;!channel&gt;"));
+  EXPECT_EQ(text_at(slack, "/blocks/0/text/type"), "plain_text");
+  auto discord = json::parse(discord_body(x));
+  EXPECT_THAT(text_at(discord, "/embeds/0/title"), HasSubstr("\\*b\\* \\@everyone \\[c\\]\\(http\\://d\\) \\`e\\`"));
+  EXPECT_TRUE(discord.at_pointer("/allowed_mentions/parse").as_array().empty());
+  auto teams = json::parse(teams_body(x));
+  EXPECT_EQ(text_at(teams, "/attachments/0/content/body/0/type"), "RichTextBlock");
+  EXPECT_THAT(text_at(teams, "/attachments/0/content/body/0/inlines/0/text"), HasSubstr("*b*"));
+}
+
+TEST(ChatTest, LengthsAreThoseThatAreDocumented) {
+  auto long_one = full_disk();
+  long_one.resource_id = std::string(300, '*') + "ü";
+  long_one.message = std::string(2'000, '*');
+  auto x = message_of(std::vector<alert_record>(max_told_alerts, long_one));
+  x.group = std::string(500, '_');
+  auto ntfy = json::parse(ntfy_body(x, "mine"));
+  EXPECT_EQ(text_at(ntfy, "/topic"), "mine");
+  EXPECT_EQ(ntfy.at("priority"), 5);
+  EXPECT_LE(text_at(ntfy, "/message").size(), 4'096u);
+  auto slack = json::parse(slack_body(x));
+  EXPECT_LE(text_at(slack, "/blocks/0/text/text").size(), 150u);
+  EXPECT_LE(text_at(slack, "/blocks/1/text/text").size(), 3'000u);
+  auto discord = json::parse(discord_body(x));
+  EXPECT_LE(text_at(discord, "/embeds/0/title").size(), 256u);
+  EXPECT_LE(text_at(discord, "/embeds/0/description").size(), 4'096u);
+  EXPECT_LE(teams_body(x).size(), 28'000u);
+  EXPECT_LE(teams_body(message_of(std::vector<alert_record>(max_told_alerts, full_disk()))).size(), 28'000u)
+    << "many short lines";
+}
+
+TEST(MailTest, IsPlainTextForAnyServerAndLanguage) {
+  auto alert = full_disk();
+  alert.resource_id = "Größe 磁盘 " + std::string(100, 'x');
+  alert.message = "从 From .";
+  auto text = mail_text(message_of({alert}), "overwatch@example.org", {"a@example.org", "b@example.org"});
+  std::stringstream lines{text};
+  for (std::string line; std::getline(lines, line);) {
+    ASSERT_FALSE(line.empty());
+    EXPECT_EQ(line.back(), '\r');
+    EXPECT_LE(line.size(), 79u) << line;
+    EXPECT_TRUE(std::all_of(line.begin(), line.end() - 1, [](char c) { return c >= ' ' && c < 127; })) << line;
+  }
+  EXPECT_THAT(text, HasSubstr("Date: Thu, 24 Dec 2026 03:11:30 +0000\r\n"));
+  EXPECT_THAT(text, HasSubstr("Subject: =?UTF-8?Q?Critical=3A_disk_Gr=C3=B6=C3=9Fe_"));
+  EXPECT_THAT(text, HasSubstr("Message-ID: <01935000-0000-7000-8000-000000000001@example.org>\r\n"));
+  EXPECT_THAT(text, HasSubstr("\r\n\r\n=E4=BB=8E From .\r\n"));
+}
+
+TEST(MailTest, AllThatIsSaidOfAnAlertStandsTogether) {
+  for (const auto* node : {"overwatch@db1", "overwatch@db2"})
+    EXPECT_THAT(mail_text(message_of({full_disk()}), node, {"a@example.org"}),
+                HasSubstr("\r\nReferences: <01935000-0000-7000-8000-00000000002a@overwatch>\r\n"));
+}
+
+TEST(MailTest, HeadersCannotBeMadeByNames) {
+  auto text = mail_text(message_of({hostile()}), "o@example.org", {"a@example.org"});
+  EXPECT_THAT(text, Not(HasSubstr("\nBcc")));
+}
+
+TEST(SecretsTest, AreHiddenInWhatServersRepeat) {
+  receiver_secrets x{"https://chat.example/services/T0000/verysecretpart?sig=anothersecret", "tok", "pass", {}, {}};
+  EXPECT_EQ(x.hidden_in("404 /services/T0000/verysecretpart?sig=anothersecret"), "404 ***");
+  EXPECT_EQ(x.hidden_in("no verysecretpart, no anothersecret, tok, pass"), "no ***, no ***, ***, ***");
+  EXPECT_EQ(receiver_secrets{}.hidden_in("as it is"), "as it is");
+}
+
+TEST(SentencesTest, MergedNotificationNamesItsFirstResources) {
+  auto x = message_of(std::vector(5, full_disk()));
+  for (size_t i = 1; i < x.alerts.size(); ++i)
+    x.alerts[i].resource_id = "/" + std::to_string(i / 2);
+  x.group = group_of_many;
+  EXPECT_EQ(title_of(x), "5 critical: disk /srv, disk /0, disk /1, …");
+}
+
+TEST(AlertmanagerTest, WebhookResolvesTheFingerprintOfTheEarlierSeverity) {
+  auto alert = full_disk();
+  alert_message x;
+  ASSERT_EQ(
+    read_notification(write_notification({"ops", "db1", {alert}, "", {{alert.id, health_status::degraded}}}), x), "");
+  auto body = json::parse(webhook_body(x, ""));
+  EXPECT_EQ(text_at(body, "/status"), "firing");
+  EXPECT_EQ(text_at(body, "/alerts/0/status"), "firing");
+  EXPECT_EQ(text_at(body, "/alerts/1/status"), "resolved");
+  EXPECT_EQ(text_at(body, "/alerts/1/fingerprint"), fingerprint_of(labels_of(alert, health_status::degraded)));
+}
+
+TEST(ChatTest, EscapingDoesNotCutOffTheCountOfOmittedAlerts) {
+  auto alert = full_disk();
+  alert.message = std::string(100, '<');
+  auto x = message_of(std::vector(60, alert));
+  EXPECT_THAT(text_at(json::parse(discord_body(x)), "/embeds/0/description"),
+              testing::EndsWith("more\\: overwatch alerts"));
+  EXPECT_THAT(text_at(json::parse(slack_body(x)), "/blocks/1/text/text"), testing::EndsWith("more: overwatch alerts"));
+}
