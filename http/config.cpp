@@ -1,4 +1,4 @@
-#include "config/options.hpp"
+#include "config/settings/options.hpp"
 #include "http/json_text.hpp"
 #include "http/service.hpp"
 

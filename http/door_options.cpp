@@ -1,6 +1,6 @@
 #include "http/door_options.hpp"
 
-#include "config/settings.hpp"
+#include "config/settings/settings.hpp"
 
 #include <algorithm>
 

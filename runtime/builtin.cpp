@@ -1,6 +1,6 @@
 #include "runtime/builtin.hpp"
 
-#include "config/http_addresses.hpp"
+#include "config/settings/http_addresses.hpp"
 #include "runtime/tasks/health/performance_check.hpp"
 #include "runtime/tasks/health/system_health.hpp"
 #include "runtime/monitoring/notify/receivers.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/seams/handler.hpp"
-#include "config/settings.hpp"
+#include "config/settings/settings.hpp"
 
 namespace overwatch {
 

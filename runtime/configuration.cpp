@@ -1,7 +1,7 @@
 #include "runtime/configuration.hpp"
 
 #include "actors/state/log_level_setting.hpp"
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 
 #include <unistd.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "config/loader.hpp"
-#include "config/reread.hpp"
+#include "config/settings/loader.hpp"
+#include "config/settings/reread.hpp"
 #include "runtime/cli/reload_note.hpp"
 
 #include <functional>

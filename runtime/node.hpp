@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/seams/handler.hpp"
-#include "config/loader.hpp"
+#include "config/settings/loader.hpp"
 
 namespace overwatch {
 

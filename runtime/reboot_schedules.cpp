@@ -1,8 +1,8 @@
 #include "runtime/reboot_schedules.hpp"
 
 #include "actors/automation/cron.hpp"
-#include "config/cluster_nodes.hpp"
-#include "config/log.hpp"
+#include "config/settings/cluster_nodes.hpp"
+#include "config/log/log.hpp"
 #include "config/text/text_file.hpp"
 
 #include <caf/actor_system.hpp>

@@ -12,7 +12,7 @@
 #include "actors/seams/probe.hpp"
 #include "actors/seams/rule_judge.hpp"
 #include "actors/seams/series_store.hpp"
-#include "config/settings.hpp"
+#include "config/settings/settings.hpp"
 
 namespace overwatch {
 

@@ -12,7 +12,7 @@
 #include "actors/scheduling/retention.hpp"
 #include "actors/state/access_setting.hpp"
 #include "actors/scheduling/scheduler.hpp"
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 #include "runtime/definition_checks.hpp"
 #include "runtime/monitoring/notify/alert_message.hpp"
 #include "runtime/monitoring/notify/receivers.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/root.hpp"
 
 #include "actors/execution/pool.hpp"
-#include "config/reread.hpp"
+#include "config/settings/reread.hpp"
 
 #include <caf/event_based_actor.hpp>
 

@@ -4,7 +4,7 @@
 #include "actors/events/all_stats.hpp"
 #include "actors/state/declared_types.hpp"
 #include "actors/state/submission_rules.hpp"
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 #include "messages/codec.hpp"
 
 #include <caf/event_based_actor.hpp>

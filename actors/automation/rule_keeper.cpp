@@ -2,7 +2,7 @@
 
 #include "actors/events/alert_events.hpp"
 #include "actors/events/task_events.hpp"
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 #include "messages/codec.hpp"
 #include "messages/guarded_name.hpp"
 

@@ -1,7 +1,7 @@
 #include "actors/automation/schedule_keeper.hpp"
 
 #include "actors/automation/schedule_slots.hpp"
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 #include "messages/codec.hpp"
 #include "messages/guarded_name.hpp"
 

@@ -1,6 +1,6 @@
 #include "actors/cluster/membership.hpp"
 
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>

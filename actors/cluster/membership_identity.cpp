@@ -1,6 +1,6 @@
 #include "actors/cluster/membership.hpp"
 
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 
 /// Which cluster this node is in.
 namespace overwatch {

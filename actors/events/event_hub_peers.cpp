@@ -1,6 +1,6 @@
 #include "actors/events/event_hub.hpp"
 
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 
 #include <caf/event_based_actor.hpp>
 

@@ -1,7 +1,7 @@
 #include "actors/events/task_log.hpp"
 
 #include "actors/events/task_events.hpp"
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 
 #include <cstdio>
 

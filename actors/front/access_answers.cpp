@@ -4,7 +4,7 @@
 #include "actors/seams/handler.hpp"
 #include "actors/state/access_setting.hpp"
 #include "actors/state/document_name.hpp"
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 #include "messages/codec.hpp"
 
 #include <algorithm>

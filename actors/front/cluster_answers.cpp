@@ -3,7 +3,7 @@
 #include "actors/front/gateway_requests.hpp"
 #include "actors/state/drain_setting.hpp"
 #include "actors/state/node_document.hpp"
-#include "config/cluster_nodes.hpp"
+#include "config/settings/cluster_nodes.hpp"
 #include "messages/codec.hpp"
 
 #include <algorithm>

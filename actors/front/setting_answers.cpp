@@ -8,7 +8,7 @@
 #include "actors/state/gate_setting.hpp"
 #include "actors/state/log_level_setting.hpp"
 #include "actors/state/paused_types.hpp"
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 
 #include <algorithm>
 

@@ -7,7 +7,7 @@
 #include "actors/state/format.hpp"
 #include "actors/state/node_document.hpp"
 #include "actors/state/submission_rules.hpp"
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 #include "messages/codec.hpp"
 #include "messages/guarded_name.hpp"
 

@@ -1,7 +1,7 @@
 #include "actors/health/monitor.hpp"
 
 #include "actors/health/monitor_book.hpp"
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 
 #include <caf/event_based_actor.hpp>
 

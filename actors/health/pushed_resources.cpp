@@ -2,7 +2,7 @@
 
 #include "actors/health/field_checks.hpp"
 #include "config/text/number.hpp"
-#include "config/values.hpp"
+#include "config/settings/values.hpp"
 #include "messages/codec.hpp"
 #include "messages/heartbeat.hpp"
 

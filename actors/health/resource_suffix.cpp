@@ -1,6 +1,6 @@
 #include "actors/health/resource_suffix.hpp"
 
-#include "config/glob.hpp"
+#include "config/text/glob.hpp"
 #include "config/text/address.hpp"
 #include "config/text/monitor_options.hpp"
 

@@ -1,6 +1,6 @@
 #include "actors/health/series_keeper.hpp"
 
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 #include "messages/error_code.hpp"
 #include "messages/type_ids.hpp"
 

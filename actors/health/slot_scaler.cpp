@@ -1,6 +1,6 @@
 #include "actors/health/slot_scaler.hpp"
 
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 
 #include <algorithm>
 

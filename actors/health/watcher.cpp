@@ -1,7 +1,7 @@
 #include "actors/health/watcher.hpp"
 
 #include "actors/health/monitor_book.hpp"
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 #include "messages/codec.hpp"
 
 #include <caf/send.hpp>

@@ -6,7 +6,7 @@
 #include "actors/state/gate_setting.hpp"
 #include "actors/state/paused_types.hpp"
 #include "actors/state/wait_reason.hpp"
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 #include "messages/task_rank.hpp"
 
 #include <caf/event_based_actor.hpp>

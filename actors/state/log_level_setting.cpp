@@ -1,6 +1,6 @@
 #include "actors/state/log_level_setting.hpp"
 
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 
 #include <mutex>
 #include <optional>

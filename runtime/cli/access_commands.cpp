@@ -1,6 +1,6 @@
 #include "runtime/cli/command.hpp"
 
-#include "config/duration_text.hpp"
+#include "config/text/duration_text.hpp"
 #include "config/text/json.hpp"
 #include "messages/access.hpp"
 #include "runtime/cli/access_key.hpp"

@@ -1,6 +1,6 @@
 #include "runtime/cli/command.hpp"
 
-#include "config/path_text.hpp"
+#include "config/text/path_text.hpp"
 #include "runtime/cli/backup_view.hpp"
 #include "runtime/cli/json_fields.hpp"
 #include "runtime/cli/run_task.hpp"

@@ -1,6 +1,6 @@
 #include "runtime/cli/cli.hpp"
 
-#include "config/values.hpp"
+#include "config/settings/values.hpp"
 #include "runtime/cli/command.hpp"
 #include "runtime/cli/service_url.hpp"
 #include "runtime/cli/text.hpp"

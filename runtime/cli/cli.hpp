@@ -1,6 +1,6 @@
 #pragma once
 
-#include "config/loader.hpp"
+#include "config/settings/loader.hpp"
 #include "messages/error_code.hpp"
 #include "messages/time.hpp"
 #include "runtime/cli/console.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/cli/command.hpp"
 
-#include "config/certificate_authority.hpp"
-#include "config/cluster_nodes.hpp"
+#include "config/tls/certificate_authority.hpp"
+#include "config/settings/cluster_nodes.hpp"
 #include "config/text/text_file.hpp"
 #include "runtime/cli/text.hpp"
 #include "config/text/json.hpp"

@@ -1,6 +1,6 @@
 #include "runtime/cli/command.hpp"
 
-#include "config/options.hpp"
+#include "config/settings/options.hpp"
 #include "runtime/cli/setting_options.hpp"
 #include "runtime/cli/table.hpp"
 #include "runtime/cli/text.hpp"

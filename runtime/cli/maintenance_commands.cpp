@@ -1,6 +1,6 @@
 #include "runtime/cli/command.hpp"
 
-#include "config/checks.hpp"
+#include "config/settings/checks.hpp"
 #include "runtime/cli/json_fields.hpp"
 #include "runtime/cli/maintenance_view.hpp"
 #include "runtime/cli/run_task.hpp"

@@ -1,6 +1,6 @@
 #include "runtime/cli/man_pages.hpp"
 
-#include "config/options.hpp"
+#include "config/settings/options.hpp"
 #include "runtime/cli/command.hpp"
 #include "runtime/cli/man_text.hpp"
 

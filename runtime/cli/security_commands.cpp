@@ -1,6 +1,6 @@
 #include "runtime/cli/command.hpp"
 
-#include "config/path_text.hpp"
+#include "config/text/path_text.hpp"
 #include "runtime/cli/account.hpp"
 #include "runtime/cli/arguments.hpp"
 #include "runtime/cli/json_fields.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/cli/service_url.hpp"
 
-#include "config/http_addresses.hpp"
-#include "config/loader.hpp"
+#include "config/settings/http_addresses.hpp"
+#include "config/settings/loader.hpp"
 
 #include <unistd.h>
 

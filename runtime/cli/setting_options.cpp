@@ -1,7 +1,7 @@
 #include "runtime/cli/setting_options.hpp"
 
-#include "config/log_journal.hpp"
-#include "config/options.hpp"
+#include "config/log/log_journal.hpp"
+#include "config/settings/options.hpp"
 #include "runtime/cli/text.hpp"
 
 #include <ostream>

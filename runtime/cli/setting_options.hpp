@@ -17,7 +17,7 @@ struct setting_options {
   load_result load() const;
 };
 
-/// Adds `--config-file`, `--http`, `--caf` and one flag per option of the table in `config/options.hpp`.
+/// Adds `--config-file`, `--http`, `--caf` and one flag per option of the table in `config/settings/options.hpp`.
 std::shared_ptr<setting_options> add_setting_options(CLI::App* command);
 
 /// Writes problems and warnings to standard error, one line each.

@@ -1,6 +1,6 @@
 #include "runtime/cli/command.hpp"
 
-#include "config/http_addresses.hpp"
+#include "config/settings/http_addresses.hpp"
 #include "runtime/cli/daemon.hpp"
 #include "runtime/cli/json_fields.hpp"
 #include "runtime/cli/node_process.hpp"

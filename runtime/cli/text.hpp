@@ -1,6 +1,6 @@
 #pragma once
 
-#include "config/duration_text.hpp"
+#include "config/text/duration_text.hpp"
 #include "config/text/percent.hpp"
 #include "messages/time.hpp"
 

@@ -1,6 +1,6 @@
 #include "runtime/cluster/caf_connector.hpp"
 
-#include "config/cluster_nodes.hpp"
+#include "config/settings/cluster_nodes.hpp"
 #include "runtime/cluster/tcp_probe.hpp"
 
 #include <caf/actor_registry.hpp>

@@ -1,7 +1,7 @@
 #include "runtime/cluster/caf_network.hpp"
 
 #include "actors/interfaces/wire.hpp"
-#include "config/cluster_nodes.hpp"
+#include "config/settings/cluster_nodes.hpp"
 #include "http/listener.hpp"
 #include "messages/network.hpp"
 #include "runtime/cluster/tls_errors.hpp"

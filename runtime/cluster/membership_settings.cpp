@@ -1,6 +1,6 @@
 #include "runtime/cluster/membership_settings.hpp"
 
-#include "config/cluster_nodes.hpp"
+#include "config/settings/cluster_nodes.hpp"
 
 namespace overwatch {
 

@@ -1,4 +1,4 @@
-#include "config/certificates.hpp"
+#include "config/tls/certificates.hpp"
 #include "tests/cli/command_run.hpp"
 
 #include <gmock/gmock.h>

@@ -1,7 +1,7 @@
 #include "runtime/cli/crontab/crontab.hpp"
 
 #include "actors/automation/cron.hpp"
-#include "config/loader.hpp"
+#include "config/settings/loader.hpp"
 #include "runtime/cli/crontab/crontab_files.hpp"
 #include "runtime/cli/json_fields.hpp"
 #include "tests/support/written_file.hpp"

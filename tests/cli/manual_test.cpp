@@ -1,6 +1,6 @@
 // The examples of the manual and of --help are taken as they stand there: whoever types them gets no "usage".
 
-#include "config/loader.hpp"
+#include "config/settings/loader.hpp"
 #include "config/text/vehicle_adapter.hpp"
 #include "runtime/cli/arguments.hpp"
 #include "tests/cli/command_run.hpp"

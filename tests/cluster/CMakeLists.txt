@@ -62,7 +62,7 @@ if(TARGET overwatch)
     network_fault_test.cpp
     run_record.cpp
     small_disk.cpp
-    ../config/made_certificates.cpp)
+    ../config/tls/made_certificates.cpp)
   target_link_libraries(test_cluster_faults PRIVATE overwatch_process_support overwatch::config GTest::gmock_main)
   overwatch_use_headers(test_cluster_faults overwatch_test_headers)
   add_dependencies(test_cluster_faults overwatch)
@@ -74,7 +74,7 @@ endif()
 if(TARGET overwatch_cluster)
   add_executable(link_peer link_peer.cpp)
   target_link_libraries(link_peer PRIVATE overwatch::cluster overwatch_test_support)
-  add_executable(test_links link_test.cpp reserved_port_test.cpp ../config/made_certificates.cpp)
+  add_executable(test_links link_test.cpp reserved_port_test.cpp ../config/tls/made_certificates.cpp)
   target_compile_definitions(test_links PRIVATE LINK_PEER_BINARY="$<TARGET_FILE:link_peer>")
   target_link_libraries(test_links PRIVATE overwatch_process_support overwatch::config GTest::gmock_main)
   overwatch_use_headers(test_links overwatch_test_headers)

@@ -4,7 +4,7 @@
 #include "tests/cluster/history.hpp"
 #include "tests/cluster/run_record.hpp"
 #include "tests/cluster/small_disk.hpp"
-#include "tests/config/made_certificates.hpp"
+#include "tests/config/tls/made_certificates.hpp"
 #include "tests/support/process/node_group.hpp"
 
 #include <memory>

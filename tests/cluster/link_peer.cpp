@@ -1,4 +1,4 @@
-#include "config/cluster_nodes.hpp"
+#include "config/settings/cluster_nodes.hpp"
 #include "runtime/cluster/caf_connector.hpp"
 #include "runtime/cluster/caf_network.hpp"
 #include "runtime/cluster/membership_settings.hpp"

@@ -1,4 +1,4 @@
-#include "tests/config/made_certificates.hpp"
+#include "tests/config/tls/made_certificates.hpp"
 #include "tests/support/process/eventually.hpp"
 #include "tests/support/process/http_client.hpp"
 #include "tests/support/process/reserved_port.hpp"

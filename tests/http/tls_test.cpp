@@ -1,4 +1,4 @@
-#include "config/certificate_authority.hpp"
+#include "config/tls/certificate_authority.hpp"
 #include "http/tls.hpp"
 #include "tests/http/server_fixture.hpp"
 

@@ -1,6 +1,6 @@
 #include "runtime/configuration.hpp"
 
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 #include "tests/support/process/scratch_directory.hpp"
 
 #include <gmock/gmock.h>

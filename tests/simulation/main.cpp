@@ -1,4 +1,4 @@
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 #include "tests/simulation/log_cluster.hpp"
 #include "tests/simulation/node_cluster.hpp"
 #include "tests/simulation/seeds.hpp"

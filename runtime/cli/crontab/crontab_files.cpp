@@ -1,6 +1,6 @@
 #include "runtime/cli/crontab/crontab_files.hpp"
 
-#include "config/url_host.hpp"
+#include "config/settings/url_host.hpp"
 
 #include <boost/json.hpp>
 

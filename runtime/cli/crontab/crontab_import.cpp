@@ -1,10 +1,10 @@
 #include "runtime/cli/crontab/crontab_import.hpp"
 
-#include "config/document.hpp"
+#include "config/settings/document.hpp"
 #include "config/text/encoding.hpp"
 #include "config/text/json.hpp"
 #include "config/text/text_file.hpp"
-#include "config/url_host.hpp"
+#include "config/settings/url_host.hpp"
 #include "runtime/cli/arguments.hpp"
 #include "runtime/cli/crontab/crontab_files.hpp"
 #include "runtime/cli/crontab/crontab_machine.hpp"

@@ -1,9 +1,9 @@
 #include "runtime/cli/crontab/crontab_machine.hpp"
 
-#include "config/cluster_nodes.hpp"
-#include "config/env_file.hpp"
+#include "config/settings/cluster_nodes.hpp"
+#include "config/settings/env_file.hpp"
 #include "config/text/text_file.hpp"
-#include "config/url_host.hpp"
+#include "config/settings/url_host.hpp"
 #include "runtime/cli/arguments.hpp"
 #include "runtime/cli/json_fields.hpp"
 #include "runtime/cli/node_process.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "config/loader.hpp"
+#include "config/settings/loader.hpp"
 
 #include <algorithm>
 #include <array>

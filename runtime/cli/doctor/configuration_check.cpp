@@ -1,4 +1,4 @@
-#include "config/options.hpp"
+#include "config/settings/options.hpp"
 #include "runtime/cli/doctor/certificate_options.hpp"
 #include "runtime/cli/doctor/checks.hpp"
 #include "runtime/cli/json_fields.hpp"

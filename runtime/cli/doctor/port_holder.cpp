@@ -1,6 +1,6 @@
 #include "runtime/cli/doctor/port_holder.hpp"
 
-#include "config/checks.hpp"
+#include "config/settings/checks.hpp"
 #include "runtime/platform/system/procfs.hpp"
 
 #include <arpa/inet.h>

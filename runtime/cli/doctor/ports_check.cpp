@@ -1,4 +1,4 @@
-#include "config/http_addresses.hpp"
+#include "config/settings/http_addresses.hpp"
 #include "runtime/cli/doctor/checks.hpp"
 #include "runtime/cli/doctor/port_holder.hpp"
 #include "runtime/platform/system/procfs.hpp"

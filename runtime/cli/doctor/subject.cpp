@@ -1,9 +1,9 @@
 #include "runtime/cli/doctor/subject.hpp"
 
-#include "config/cluster_nodes.hpp"
-#include "config/http_addresses.hpp"
-#include "config/checks.hpp"
-#include "config/url_host.hpp"
+#include "config/settings/cluster_nodes.hpp"
+#include "config/settings/http_addresses.hpp"
+#include "config/settings/checks.hpp"
+#include "config/settings/url_host.hpp"
 #include "runtime/cli/json_fields.hpp"
 #include "runtime/platform/system/procfs.hpp"
 

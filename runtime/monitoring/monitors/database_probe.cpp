@@ -1,4 +1,4 @@
-#include "config/glob.hpp"
+#include "config/text/glob.hpp"
 #include "config/text/address.hpp"
 #include "messages/error_code.hpp"
 #include "runtime/monitoring/monitors/kinds.hpp"

@@ -1,4 +1,4 @@
-#include "config/glob.hpp"
+#include "config/text/glob.hpp"
 #include "runtime/monitoring/monitors/host_mounts.hpp"
 #include "runtime/monitoring/monitors/kinds.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"

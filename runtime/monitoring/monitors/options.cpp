@@ -1,6 +1,6 @@
 #include "runtime/monitoring/monitors/options.hpp"
 
-#include "config/duration_text.hpp"
+#include "config/text/duration_text.hpp"
 #include "config/text/address.hpp"
 #include "config/text/monitor_options.hpp"
 #include "messages/error_code.hpp"

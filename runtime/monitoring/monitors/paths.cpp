@@ -1,6 +1,6 @@
 #include "runtime/monitoring/monitors/paths.hpp"
 
-#include "config/glob.hpp"
+#include "config/text/glob.hpp"
 #include "messages/monitor.hpp"
 
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 #include "runtime/monitoring/monitors/postgres_look.hpp"
 
-#include "config/glob.hpp"
+#include "config/text/glob.hpp"
 #include "config/text/address.hpp"
 #include "runtime/handlers/output_lines.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"

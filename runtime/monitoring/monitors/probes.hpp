@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/seams/probe.hpp"
-#include "config/settings.hpp"
+#include "config/settings/settings.hpp"
 
 #include <map>
 #include <memory>

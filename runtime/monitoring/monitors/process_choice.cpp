@@ -1,6 +1,6 @@
 #include "runtime/monitoring/monitors/process_choice.hpp"
 
-#include "config/glob.hpp"
+#include "config/text/glob.hpp"
 #include "runtime/platform/system/system_program.hpp"
 
 #include <sys/stat.h>

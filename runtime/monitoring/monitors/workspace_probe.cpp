@@ -1,4 +1,4 @@
-#include "config/glob.hpp"
+#include "config/text/glob.hpp"
 #include "runtime/monitoring/monitors/git_repository.hpp"
 #include "runtime/monitoring/monitors/kinds.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"

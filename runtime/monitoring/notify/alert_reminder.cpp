@@ -1,7 +1,7 @@
 #include "runtime/monitoring/notify/alert_reminder.hpp"
 
 #include "actors/health/alert_selection.hpp"
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 #include "runtime/monitoring/notify/alertmanager_json.hpp"
 #include "runtime/monitoring/notify/receivers.hpp"
 

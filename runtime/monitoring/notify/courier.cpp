@@ -1,6 +1,6 @@
 #include "runtime/monitoring/notify/courier.hpp"
 
-#include "config/http_addresses.hpp"
+#include "config/settings/http_addresses.hpp"
 #include "runtime/monitoring/notify/alertmanager_json.hpp"
 #include "runtime/monitoring/notify/chat_json.hpp"
 #include "runtime/monitoring/notify/local_delivery.hpp"

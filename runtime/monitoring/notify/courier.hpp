@@ -1,6 +1,6 @@
 #pragma once
 
-#include "config/settings.hpp"
+#include "config/settings/settings.hpp"
 #include "runtime/monitoring/notify/alert_message.hpp"
 #include "runtime/monitoring/notify/transfer.hpp"
 

@@ -1,6 +1,6 @@
 #include "runtime/monitoring/notify/node_watch.hpp"
 
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 #include "runtime/monitoring/notify/secrets.hpp"
 
 #include <algorithm>

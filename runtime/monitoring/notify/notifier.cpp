@@ -1,7 +1,7 @@
 #include "runtime/monitoring/notify/notifier.hpp"
 
 #include "actors/health/alert_selection.hpp"
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 #include "runtime/monitoring/notify/receivers.hpp"
 
 #include <caf/typed_response_promise.hpp>

@@ -2,7 +2,7 @@
 
 #include "actors/seams/handler.hpp"
 #include "actors/seams/notification.hpp"
-#include "config/settings.hpp"
+#include "config/settings/settings.hpp"
 
 #include <map>
 #include <string>

@@ -1,6 +1,6 @@
 #include "runtime/platform/init_system/supervised_node.hpp"
 
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 
 #include <unistd.h>
 

@@ -1,6 +1,6 @@
 #include "runtime/platform/system/process.hpp"
 
-#include "config/env_file.hpp"
+#include "config/settings/env_file.hpp"
 #include "runtime/platform/system/guard.hpp"
 #include "runtime/platform/system/keeper.hpp"
 #include "runtime/platform/system/process_launch.hpp"

@@ -1,6 +1,6 @@
 #include "runtime/tasks/backup/backup_request.hpp"
 
-#include "config/path_text.hpp"
+#include "config/text/path_text.hpp"
 #include "config/text/postgres_connection.hpp"
 #include "runtime/tasks/backup/failure.hpp"
 #include "runtime/tasks/backup/file_bytes.hpp"

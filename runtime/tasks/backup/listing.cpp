@@ -1,6 +1,6 @@
 #include "runtime/tasks/backup/listing.hpp"
 
-#include "config/path_text.hpp"
+#include "config/text/path_text.hpp"
 #include "runtime/tasks/backup/backup_results.hpp"
 #include "runtime/tasks/backup/chunk_table.hpp"
 #include "runtime/tasks/backup/tree_stream.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "config/glob.hpp"
+#include "config/text/glob.hpp"
 
 #include <string>
 #include <string_view>

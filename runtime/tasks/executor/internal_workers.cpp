@@ -1,6 +1,6 @@
 #include "runtime/tasks/executor/internal_workers.hpp"
 
-#include "config/cluster_nodes.hpp"
+#include "config/settings/cluster_nodes.hpp"
 #include "http/executor/options.hpp"
 
 #include <caf/actor_system.hpp>

@@ -1,6 +1,6 @@
 #include "runtime/tasks/maintenance/cleanup.hpp"
 
-#include "config/path_text.hpp"
+#include "config/text/path_text.hpp"
 #include "runtime/tasks/maintenance/cleanup_choice.hpp"
 #include "runtime/tasks/maintenance/details_file.hpp"
 #include "runtime/tasks/maintenance/rule_places.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "config/glob.hpp"
-#include "config/settings.hpp"
+#include "config/text/glob.hpp"
+#include "config/settings/settings.hpp"
 #include "messages/time.hpp"
 
 #include <queue>

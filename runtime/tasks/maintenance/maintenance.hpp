@@ -2,7 +2,7 @@
 
 #include "actors/seams/file_snapshots.hpp"
 #include "actors/seams/handler.hpp"
-#include "config/settings.hpp"
+#include "config/settings/settings.hpp"
 #include "runtime/storage/rocks_store.hpp"
 
 #include <memory>

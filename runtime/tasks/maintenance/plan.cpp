@@ -1,7 +1,7 @@
 #include "runtime/tasks/maintenance/plan.hpp"
 
-#include "config/checks.hpp"
-#include "config/options.hpp"
+#include "config/settings/checks.hpp"
+#include "config/settings/options.hpp"
 #include "runtime/handlers/json_text.hpp"
 
 #include <boost/json.hpp>

@@ -1,7 +1,7 @@
 #include "runtime/tasks/maintenance/rotation.hpp"
 
-#include "config/glob.hpp"
-#include "config/path_text.hpp"
+#include "config/text/glob.hpp"
+#include "config/text/path_text.hpp"
 #include "runtime/tasks/maintenance/compression.hpp"
 #include "runtime/tasks/maintenance/details_file.hpp"
 #include "runtime/tasks/maintenance/log_content.hpp"

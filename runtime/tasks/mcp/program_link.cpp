@@ -1,6 +1,6 @@
 #include "runtime/tasks/mcp/program_link.hpp"
 
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 #include "runtime/handlers/output_lines.hpp"
 #include "runtime/tasks/mcp/program_input.hpp"
 #include "runtime/tasks/mcp/rpc.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "config/settings.hpp"
+#include "config/settings/settings.hpp"
 #include "runtime/tasks/mcp/link.hpp"
 
 #include <memory>

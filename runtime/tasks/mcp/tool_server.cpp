@@ -1,7 +1,7 @@
 #include "runtime/tasks/mcp/tool_server.hpp"
 
 #include "config/text/json.hpp"
-#include "config/values.hpp"
+#include "config/settings/values.hpp"
 #include "http/mcp/message.hpp"
 #include "runtime/handlers/output_lines.hpp"
 #include "runtime/tasks/mcp/program_link.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/tasks/mcp/tool_servers.hpp"
 
-#include "config/log.hpp"
-#include "config/url_host.hpp"
+#include "config/log/log.hpp"
+#include "config/settings/url_host.hpp"
 #include "runtime/tasks/mcp/tool_server.hpp"
 #include "runtime/tasks/mcp/tool_worker.hpp"
 

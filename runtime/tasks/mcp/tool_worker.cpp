@@ -1,6 +1,6 @@
 #include "runtime/tasks/mcp/tool_worker.hpp"
 
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 
 #include <caf/scoped_actor.hpp>
 #include <caf/send.hpp>

@@ -1,6 +1,6 @@
 #include "runtime/tasks/mcp/web_link.hpp"
 
-#include "config/url_host.hpp"
+#include "config/settings/url_host.hpp"
 #include "http/door_visitor.hpp"
 #include "runtime/cli/sse_parser.hpp"
 #include "runtime/handlers/output_lines.hpp"

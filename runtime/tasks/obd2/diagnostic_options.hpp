@@ -2,7 +2,7 @@
 
 #include "runtime/tasks/obd2/buses.hpp"
 
-#include "config/settings.hpp"
+#include "config/settings/settings.hpp"
 
 #include <map>
 #include <memory>

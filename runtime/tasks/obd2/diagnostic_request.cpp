@@ -1,6 +1,6 @@
 #include "runtime/tasks/obd2/diagnostic_request.hpp"
 
-#include "config/duration_text.hpp"
+#include "config/text/duration_text.hpp"
 #include "config/text/vehicle_adapter.hpp"
 #include "runtime/handlers/json_text.hpp"
 

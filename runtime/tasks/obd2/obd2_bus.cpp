@@ -1,6 +1,6 @@
 #include "runtime/tasks/obd2/obd2_bus.hpp"
 
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 
 #include <utility>
 

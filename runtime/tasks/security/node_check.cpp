@@ -1,4 +1,4 @@
-#include "config/http_addresses.hpp"
+#include "config/settings/http_addresses.hpp"
 #include "runtime/tasks/security/certificate.hpp"
 #include "runtime/tasks/security/guard.hpp"
 #include "runtime/tasks/security/lines.hpp"

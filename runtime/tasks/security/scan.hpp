@@ -1,6 +1,6 @@
 #pragma once
 
-#include "config/settings.hpp"
+#include "config/settings/settings.hpp"
 #include "messages/time.hpp"
 #include "runtime/tasks/security/accounts.hpp"
 #include "runtime/tasks/security/finding.hpp"

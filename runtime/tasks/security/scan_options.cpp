@@ -1,6 +1,6 @@
 #include "runtime/tasks/security/scan_options.hpp"
 
-#include "config/path_text.hpp"
+#include "config/text/path_text.hpp"
 #include "runtime/handlers/json_text.hpp"
 #include "runtime/tasks/security/scan.hpp"
 

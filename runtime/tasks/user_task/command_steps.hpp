@@ -1,6 +1,6 @@
 #pragma once
 
-#include "config/settings.hpp"
+#include "config/settings/settings.hpp"
 #include "messages/durable_steps.hpp"
 #include "runtime/platform/system/step_socket.hpp"
 

@@ -1,6 +1,6 @@
 #include "actors/events/task_log.hpp"
 #include "actors/state/log_level_setting.hpp"
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,7 +1,7 @@
 #include "actors/health/health_manager.hpp"
 
 #include "actors/automation/gate_manager.hpp"
-#include "config/log.hpp"
+#include "config/log/log.hpp"
 #include "messages/codec.hpp"
 #include "messages/heartbeat.hpp"
 #include "tests/support/deterministic_node.hpp"

@@ -1,5 +1,5 @@
 #include "tests/cli/doctor/made_subject.hpp"
-#include "tests/config/made_certificates.hpp"
+#include "tests/config/tls/made_certificates.hpp"
 
 namespace overwatch::cli::doctor {
 

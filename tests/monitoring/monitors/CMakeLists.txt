@@ -15,6 +15,6 @@ overwatch_test(monitors
     task_queue_probe_test.cpp
     vehicle_probe_test.cpp
     workspace_probe_test.cpp
-    ${PROJECT_SOURCE_DIR}/tests/config/made_certificates.cpp
+    ${PROJECT_SOURCE_DIR}/tests/config/tls/made_certificates.cpp
     service_checks_test.cpp
   LINK overwatch::monitors overwatch_process_support)

@@ -1,4 +1,4 @@
-#include "config/certificate_authority.hpp"
+#include "config/tls/certificate_authority.hpp"
 #include "runtime/monitoring/monitors/http_look.hpp"
 #include "tests/monitoring/monitors/answering_server.hpp"
 #include "tests/monitoring/monitors/looking.hpp"

@@ -1,5 +1,5 @@
 #include "runtime/monitoring/monitors/http_look.hpp"
-#include "tests/config/made_certificates.hpp"
+#include "tests/config/tls/made_certificates.hpp"
 #include "tests/monitoring/monitors/answering_server.hpp"
 #include "tests/monitoring/monitors/looking.hpp"
 #include "tests/support/process/background_program.hpp"

@@ -1,4 +1,4 @@
-#include "config/certificate_authority.hpp"
+#include "config/tls/certificate_authority.hpp"
 #include "runtime/monitoring/notify/courier.hpp"
 #include "runtime/monitoring/notify/local_delivery.hpp"
 #include "runtime/monitoring/notify/receivers.hpp"

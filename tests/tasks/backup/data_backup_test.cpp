@@ -1,4 +1,4 @@
-#include "config/path_text.hpp"
+#include "config/text/path_text.hpp"
 #include "runtime/tasks/backup/data_backup.hpp"
 #include "tests/tasks/backup/backup_fixture.hpp"
 #include "tests/handlers/attempt.hpp"

@@ -1,6 +1,6 @@
 #include "runtime/tasks/maintenance/plan.hpp"
 
-#include "config/checks.hpp"
+#include "config/settings/checks.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,0 +1,165 @@
+#include "config/settings/checks.hpp"
+#include "config/text/glob.hpp"
+#include "config/text/text_file.hpp"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <climits>
+#include <cstdlib>
+
+/// What a task would stumble over can be said before: a directory that is not there, or that no root allows. These are
+/// warnings, as a directory may come and go.
+namespace overwatch {
+
+namespace {
+
+/// Without repeated slashes and one at the end.
+std::string plain(const std::string& path) {
+  std::string result;
+  for (char c : path)
+    if (c != '/' || result.empty() || result.back() != '/')
+      result += c;
+  if (result.size() > 1 && result.back() == '/')
+    result.pop_back();
+  return result;
+}
+
+bool lies_in(const std::string& path, const std::string& directory) {
+  return directory == "/" || path == directory || path.compare(0, directory.size() + 1, directory + "/") == 0;
+}
+
+bool has_dots(const std::string& path) {
+  auto closed = path + "/";
+  return closed.find("/./") != std::string::npos || closed.find("/../") != std::string::npos;
+}
+
+std::string resolved(const std::string& path) {
+  char buffer[PATH_MAX];
+  return ::realpath(path.c_str(), buffer) != nullptr ? buffer : std::string{};
+}
+
+bool is_directory(const std::string& path) {
+  struct stat st {};
+  return ::stat(path.c_str(), &st) == 0 && S_ISDIR(st.st_mode);
+}
+
+std::string wrong_directory(const std::string& path) {
+  if (path.empty() || path.front() != '/')
+    return "must be an absolute path";
+  if (path.find_first_not_of('/') == std::string::npos)
+    return "must not be the whole file system";
+  return {};
+}
+
+std::string joined(const std::vector<std::string>& texts) {
+  std::string result;
+  for (const auto& x : texts)
+    result += (result.empty() ? "" : ", ") + x;
+  return result;
+}
+
+/// Why a rule of maintenance cannot work in its directory: `useless` for ever, or as things are.
+check_finding hindrance(const std::string& given, const settings& values) {
+  const auto& roots = values.maintenance.roots;
+  auto quoted = "\"" + given + "\" ";
+  if (has_dots(given))
+    return {"", quoted + "has '.' or '..' in it, which is not followed: name the directory itself", false, true};
+  auto path = plain(given);
+  auto above = std::find_if(roots.begin(), roots.end(), [&](const auto& x) { return lies_in(path, plain(x)); });
+  if (above == roots.end())
+    return {"",
+            quoted + "lies under none of maintenance.roots (" + joined(roots) +
+              "): its tasks will fail; add the directory there",
+            false, true};
+  if (!is_directory(path))
+    return {"", quoted + "is no directory on this machine: its tasks fail until it is one", false};
+  auto root = plain(*above);
+  auto top = resolved(root);
+  if (resolved(path) != (top == "/" ? "" : top) + path.substr(root.size()))
+    return {"",
+            quoted + "goes through a symbolic link below " + root +
+              ", which is not followed: its tasks will fail; name the place that it leads to, " + resolved(path),
+            false, true};
+  if (auto own = resolved(values.node.data_dir); !own.empty() && lies_in(resolved(path), own))
+    return {"", quoted + "holds the node's own data: its tasks will fail", false, true};
+  return {};
+}
+
+template <class Rules>
+void check_rules(const std::string& section, const Rules& rules, const settings& values,
+                 std::vector<check_finding>& findings) {
+  for (const auto& [name, rule] : rules) {
+    auto at = "maintenance." + section + "." + name;
+    if (auto wrong = wrong_directory(rule.path); !wrong.empty())
+      findings.push_back({at + ".path", wrong});
+    else if (auto found = hindrance(rule.path, values); !found.message.empty() && !values.maintenance.roots.empty())
+      findings.push_back({at + ".path", found.message, false, found.useless});
+    if (auto wrong = wrong_pattern(rule.glob); !wrong.empty())
+      findings.push_back({at + ".glob", wrong});
+  }
+}
+
+void check_maintenance(const settings& values, std::vector<check_finding>& findings) {
+  const auto& x = values.maintenance;
+  for (const auto& root : x.roots)
+    if (auto wrong = wrong_directory(root); !wrong.empty())
+      findings.push_back({"maintenance.roots", "\"" + root + "\" " + wrong});
+  for (const auto& action : x.actions)
+    if (std::find(maintenance_actions.begin(), maintenance_actions.end(), action) == maintenance_actions.end())
+      findings.push_back(
+        {"maintenance.actions", "\"" + action + "\" is not an action: there are " + maintenance_action_list()});
+  check_rules("cleanup", x.cleanup, values, findings);
+  for (const auto& [name, rule] : x.cleanup)
+    if (rule.older_than.count() == 0 && rule.larger_than_mb == 0 && rule.keep_newest == 0)
+      findings.push_back(
+        {"maintenance.cleanup." + name, "would remove every file: set older-than, larger-than-mb or keep-newest"});
+  check_rules("rotate", x.rotate, values, findings);
+  if (x.roots.empty() && !(x.cleanup.empty() && x.rotate.empty()))
+    findings.push_back(
+      {"maintenance.roots", "names no directory: the rules for clean-up and rotation do nothing", false, true});
+}
+
+void check_backup(const settings& values, std::vector<check_finding>& findings) {
+  const auto& x = values.backup;
+  auto warn = [&](const char* name, const std::string& message) { findings.push_back({name, message, false}); };
+  for (const auto& pattern : x.exclude)
+    if (auto wrong = wrong_pattern(pattern); !wrong.empty())
+      findings.push_back({"backup.exclude", wrong});
+  auto has_sources = !(x.sources.empty() && x.postgresql.empty());
+  if (has_sources && x.destination.empty())
+    warn("backup.destination", "names no directory: a backup that names none itself will fail, also by schedule");
+  if (!x.destination.empty() && !has_sources)
+    warn("backup.sources", "names nothing: a backup that names no sources itself will fail, also by schedule");
+  for (const auto& source : x.sources)
+    if (source.empty() || source.front() != '/')
+      warn("backup.sources", "\"" + source + "\" is no absolute path: the node works in a directory of its own");
+  if (!x.destination.empty()) {
+    auto place = plain(x.destination);
+    if (place.front() != '/')
+      warn("backup.destination", "\"" + x.destination + "\" is no absolute path");
+    else if (!is_directory(place) && !is_directory(place.substr(0, std::max<size_t>(place.rfind('/'), 1))))
+      warn("backup.destination", "\"" + x.destination +
+                                   "\" cannot be made, as the directory above it does not exist: backups fail "
+                                   "until it does");
+  }
+  if (!x.key_file.empty() && ::access(x.key_file.c_str(), R_OK) != 0)
+    warn("backup.key-file", quoted_secret_path(x.key_file) + " cannot be read by this user: backups will fail");
+}
+
+} // namespace
+
+void check_places(const settings& values, std::vector<check_finding>& findings) {
+  check_maintenance(values, findings);
+  check_backup(values, findings);
+  for (const auto& root : values.snapshots.roots)
+    if (!is_directory(root))
+      findings.push_back({"snapshots.roots",
+                          "\"" + root +
+                            "\" is no directory on this machine: nothing in it is captured before the node "
+                            "is started with it",
+                          false});
+}
+
+} // namespace overwatch

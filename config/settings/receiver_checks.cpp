@@ -1,0 +1,167 @@
+#include "config/settings/checks.hpp"
+
+#include "config/settings/options.hpp"
+#include "config/settings/secret_file_check.hpp"
+#include "config/text/pem.hpp"
+#include "config/text/text_file.hpp"
+#include "config/settings/url_host.hpp"
+
+#include <algorithm>
+
+/// What a receiver of alerts lacks is said when the node starts, not in the night when it is needed.
+namespace overwatch {
+
+namespace {
+
+using std::string_view;
+
+bool is_any(string_view text, std::initializer_list<string_view> list) {
+  return std::find(list.begin(), list.end(), text) != list.end();
+}
+
+bool begins_with(string_view text, string_view front) { return text.substr(0, front.size()) == front; }
+
+/// Whether an option means anything for a kind.
+bool is_used(string_view option, string_view kind) {
+  if (is_any(option,
+             {"kind", "from", "after", "group-wait", "group-interval", "repeat", "monitors", "schedules", "tags"}))
+    return true;
+  if (option == "command")
+    return kind == "command";
+  if (is_any(option, {"to", "sender", "encryption"}))
+    return kind == "email";
+  if (is_any(kind, {"command", "syslog"}))
+    return false;
+  if (is_any(option, {"token", "token-file"}))
+    return is_any(kind, {"webhook", "alertmanager", "ntfy"});
+  if (is_any(option, {"user", "password", "password-file"}))
+    return is_any(kind, {"webhook", "alertmanager", "ntfy", "email"});
+  return true; // url, url-file, ca-file
+}
+
+/// ASCII with one @: what every mail server takes.
+bool is_mail_address(string_view text) {
+  auto at = text.find('@');
+  return at != string_view::npos && at > 0 && at + 1 < text.size() && text.find('@', at + 1) == string_view::npos &&
+         std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c < 127 && c != '<' && c != '>'; });
+}
+
+struct receiver_check {
+  const std::string& name;
+  const receiver_settings& receiver;
+  std::vector<check_finding>& findings;
+
+  void refuse(const char* option, std::string message) const {
+    findings.push_back({"receivers." + name + "." + option, std::move(message)});
+  }
+  void warn(const char* option, std::string message) const {
+    findings.push_back({"receivers." + name + "." + option, std::move(message), false});
+  }
+
+  void unused() const {
+    receiver_settings defaults;
+    auto copy = receiver;
+    for (const auto& option : receiver_options()) {
+      if (value_text(option.field(copy)) == value_text(option.field(defaults)))
+        continue;
+      if (!is_used(option.name, receiver.kind))
+        refuse(std::string{option.name}.c_str(), "means nothing for a receiver of kind " + receiver.kind);
+      else if (receiver.kind == "alertmanager" && is_any(option.name, {"group-wait", "group-interval", "repeat"}))
+        warn(std::string{option.name}.c_str(), "changes nothing: Alertmanager groups and repeats by itself");
+    }
+  }
+
+  void file(const char* option, const std::string& path, const std::string& instead) const {
+    if (path.empty())
+      return;
+    auto direct = std::string{option}.substr(0, std::string_view{option}.rfind('-'));
+    if (!instead.empty())
+      refuse(option, "and `" + direct + "` are both set: one of them is enough");
+    else if (auto error = direct == "ca" ? pem_file_error(path) : secret_file_error(path); !error.empty())
+      warn(option, quoted_secret_path(path) + ' ' + error + "; each message will fail");
+  }
+
+  void url() const {
+    auto mail = receiver.kind == "email";
+    if (receiver.url.empty() && receiver.url_file.empty())
+      return refuse("url", mail ? "must name the mail server: url = \"smtp://mail.example.org:587\""
+                                : "must say where the receiver is: url = \"https://...\", or url-file");
+    if (receiver.url.empty())
+      return;
+    if (mail ? !begins_with(receiver.url, "smtp://") && !begins_with(receiver.url, "smtps://")
+             : !begins_with(receiver.url, "https://") && !begins_with(receiver.url, "http://"))
+      return refuse("url", mail ? "must begin with smtp:// or smtps://" : "must begin with https:// or http://");
+    if (url_host(receiver.url).empty())
+      return refuse("url", "names no host");
+    if (auto rest = receiver.url.substr(0, receiver.url.find('?')).substr(receiver.url.find("://") + 3);
+        receiver.kind == "ntfy" && rest.find('/') >= rest.size() - 1)
+      return refuse("url", "names no topic: url = \"https://ntfy.sh/TOPIC\"");
+    if (begins_with(receiver.url, "http://") && !is_local_url(receiver.url))
+      warn("url", "has no TLS: whoever is on the way can read what is sent, and the secrets in it; use https://");
+  }
+
+  void mail() const {
+    if (receiver.to.empty())
+      refuse("to", "must name who gets the mail: to = [\"ops@example.org\"]");
+    for (const auto& address : receiver.to)
+      if (!is_mail_address(address))
+        refuse("to", "\"" + address.substr(0, 80) + "\" must be an address such as ops@example.org, without a name");
+    if (!receiver.sender.empty() && !is_mail_address(receiver.sender))
+      refuse("sender", "must be an address such as overwatch@example.org, without a name");
+    auto has_password = !(receiver.password.empty() && receiver.password_file.empty());
+    if (receiver.encryption == "none" && has_password && !is_local_url(receiver.url))
+      refuse("encryption", "must be required: else the password can be read on the way");
+  }
+
+  void patterns(const char* option, const std::vector<std::string>& list) const {
+    if (std::find(list.begin(), list.end(), "") != list.end())
+      refuse(option, "has an empty entry: remove it, or write \"*\" to match every name");
+  }
+
+  void run(const settings& values) const {
+    if (receiver.kind.empty())
+      return refuse("kind", "must say how it is told: kind = \"email\"");
+    unused();
+    patterns("monitors", receiver.monitors);
+    patterns("schedules", receiver.schedules);
+    patterns("tags", receiver.tags);
+    if (receiver.kind == "command") {
+      if (values.commands.count(receiver.command) == 0)
+        refuse("command", receiver.command.empty() ? "must name one of `commands`"
+                                                   : "\"" + receiver.command + "\" is none of `commands`");
+    } else if (receiver.kind != "syslog") {
+      url();
+    }
+    if (receiver.kind == "email")
+      mail();
+    file("url-file", receiver.url_file, receiver.url);
+    file("token-file", receiver.token_file, receiver.token);
+    file("password-file", receiver.password_file, receiver.password);
+    file("ca-file", receiver.ca_file, {});
+    if (receiver.user.empty() && !(receiver.password.empty() && receiver.password_file.empty()))
+      refuse("user", "must say whose password it is");
+  }
+};
+
+} // namespace
+
+void check_receivers(const settings& values, std::vector<check_finding>& findings) {
+  for (const auto& [name, receiver] : values.receivers)
+    receiver_check{name, receiver, findings}.run(values);
+  const auto& notify = values.notify;
+  if (!notify.heartbeat_url.empty() && !begins_with(notify.heartbeat_url, "https://") &&
+      !begins_with(notify.heartbeat_url, "http://"))
+    findings.push_back({"notify.heartbeat-url", "must begin with https:// or http://"});
+  if (!notify.public_url.empty() && !begins_with(notify.public_url, "https://") &&
+      !begins_with(notify.public_url, "http://"))
+    findings.push_back({"notify.public-url", "must begin with https:// or http://"});
+  if (!notify.heartbeat_url.empty() && !notify.heartbeat_url_file.empty())
+    findings.push_back(
+      {"notify.heartbeat-url", "is not used: notify.heartbeat-url-file is set, too; one of them is enough", false});
+  if (const auto& path = notify.heartbeat_url_file; !path.empty())
+    if (auto error = secret_file_error(path); !error.empty())
+      findings.push_back(
+        {"notify.heartbeat-url-file", quoted_secret_path(path) + ' ' + error + "; no heartbeat will be sent", false});
+}
+
+} // namespace overwatch

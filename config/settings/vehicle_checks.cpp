@@ -1,0 +1,28 @@
+#include "config/settings/checks.hpp"
+
+#include "config/settings/cluster_nodes.hpp"
+#include "config/text/vehicle_adapter.hpp"
+
+#include <map>
+
+/// Whether an adapter is there is said when somebody wants something of its vehicle.
+namespace overwatch {
+
+void check_vehicles(const settings& values, std::vector<check_finding>& findings) {
+  std::map<std::string, std::string> by_adapter;
+  for (const auto& [name, x] : values.vehicles) {
+    auto option = "vehicles." + name;
+    if (!is_node_name(name))
+      findings.push_back({option, "must have a name of letters, digits, '-', '_' and '.', of at most " +
+                                    std::to_string(max_node_name) + " bytes: it becomes a label of the node"});
+    if (auto fault = vehicles::fault_of_adapter(x.adapter); !fault.empty()) {
+      findings.push_back({option + ".adapter", "cannot be used: " + fault});
+      continue;
+    }
+    auto [first, is_new] = by_adapter.emplace(vehicles::normal_adapter(x.adapter), name);
+    if (!is_new)
+      findings.push_back({option + ".adapter", "is that of " + first->second + ": an adapter is in one vehicle"});
+  }
+}
+
+} // namespace overwatch
