@@ -2,7 +2,7 @@
 
 #include "config/settings/loader.hpp"
 #include "config/settings/reread.hpp"
-#include "runtime/cli/reload_note.hpp"
+#include "runtime/cli/client/reload_note.hpp"
 
 #include <functional>
 

@@ -2,7 +2,7 @@
 
 #include "actors/cluster/refounding.hpp"
 #include "actors/health/expected_nodes.hpp"
-#include "runtime/cli/cli.hpp"
+#include "runtime/cli/client/cli.hpp"
 #include "runtime/monitoring/health_monitor/health_monitor.hpp"
 #include "runtime/monitoring/monitors/probes.hpp"
 #include "runtime/node.hpp"

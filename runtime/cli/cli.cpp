@@ -1,9 +1,9 @@
-#include "runtime/cli/cli.hpp"
+#include "runtime/cli/client/cli.hpp"
 
 #include "config/settings/values.hpp"
-#include "runtime/cli/command.hpp"
-#include "runtime/cli/service_url.hpp"
-#include "runtime/cli/text.hpp"
+#include "runtime/cli/client/command.hpp"
+#include "runtime/cli/client/service_url.hpp"
+#include "runtime/cli/render/text.hpp"
 
 #include <cstdlib>
 #include <ostream>

@@ -1,15 +1,15 @@
 overwatch_test(cli
-  SOURCES access_commands_test.cpp alert_commands_test.cpp backup_commands_test.cpp cluster_commands_test.cpp command_run.cpp
-          completion_test.cpp config_commands_test.cpp control_commands_test.cpp create_task_test.cpp
-    gate_commands_test.cpp health_monitor_command_test.cpp import_command_test.cpp key_commands_test.cpp
-    maintenance_commands_test.cpp mcp_command_test.cpp
-          man_pages_test.cpp manual_test.cpp monitor_commands_test.cpp node_commands_test.cpp notify_commands_test.cpp
-          reload_command_test.cpp rest_client_test.cpp restore_command_test.cpp rule_commands_test.cpp schedule_commands_test.cpp
-          security_commands_test.cpp silence_commands_test.cpp
-          self_test_test.cpp sent_text_test.cpp service_url_test.cpp sse_parser_test.cpp start_stop_test.cpp stub_node.cpp table_test.cpp
-          task_commands_test.cpp task_options_test.cpp text_test.cpp usage_test.cpp vehicles_at_hand_test.cpp
-          vehicles_commands_test.cpp vehicles_record_test.cpp vehicles_values_test.cpp watch_test.cpp
-          workflow_commands_test.cpp crontab_test.cpp
+  SOURCES commands/access_commands_test.cpp commands/alert_commands_test.cpp commands/backup_commands_test.cpp commands/cluster_commands_test.cpp command_run.cpp
+          commands/completion_test.cpp commands/config_commands_test.cpp commands/control_commands_test.cpp commands/create_task_test.cpp
+    commands/gate_commands_test.cpp commands/health_monitor_command_test.cpp commands/import_command_test.cpp commands/key_commands_test.cpp
+    commands/maintenance_commands_test.cpp commands/mcp_command_test.cpp
+          commands/man_pages_test.cpp manual_test.cpp commands/monitor_commands_test.cpp commands/node_commands_test.cpp commands/notify_commands_test.cpp
+          commands/reload_command_test.cpp client/rest_client_test.cpp commands/restore_command_test.cpp commands/rule_commands_test.cpp commands/schedule_commands_test.cpp
+          commands/security_commands_test.cpp commands/silence_commands_test.cpp
+          commands/self_test_test.cpp sent_text_test.cpp client/service_url_test.cpp client/sse_parser_test.cpp commands/start_stop_test.cpp stub_node.cpp render/table_test.cpp
+          commands/task_commands_test.cpp commands/task_options_test.cpp render/text_test.cpp usage_test.cpp commands/vehicles_at_hand_test.cpp
+          commands/vehicles_commands_test.cpp commands/vehicles_record_test.cpp commands/vehicles_values_test.cpp commands/watch_test.cpp
+          commands/workflow_commands_test.cpp commands/crontab_test.cpp
   LINK overwatch::cli overwatch::actors_automation overwatch_process_support)
 target_compile_definitions(test_cli PRIVATE PROJECT_DIRECTORY="${PROJECT_SOURCE_DIR}")
 add_subdirectory(doctor)

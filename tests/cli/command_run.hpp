@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/cli/cli.hpp"
+#include "runtime/cli/client/cli.hpp"
 
 #include <map>
 #include <string>

@@ -2,7 +2,7 @@
 
 #include "config/settings/loader.hpp"
 #include "config/text/vehicle_adapter.hpp"
-#include "runtime/cli/arguments.hpp"
+#include "runtime/cli/client/arguments.hpp"
 #include "tests/cli/command_run.hpp"
 #include "tests/cli/stub_node.hpp"
 

@@ -1,4 +1,4 @@
-#include "runtime/cli/vehicles/decode.hpp"
+#include "runtime/cli/commands/vehicles/decode.hpp"
 
 #include <gtest/gtest.h>
 

@@ -2,7 +2,7 @@
 
 #include "config/text/json.hpp"
 #include "messages/error_code.hpp"
-#include "runtime/cli/text.hpp"
+#include "runtime/cli/render/text.hpp"
 #include "runtime/monitoring/health_monitor/collector.hpp"
 #include "runtime/monitoring/health_monitor/health_file.hpp"
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/seams/probe.hpp"
-#include "runtime/cli/cli.hpp"
+#include "runtime/cli/client/cli.hpp"
 
 namespace overwatch {
 

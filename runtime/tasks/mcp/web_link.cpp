@@ -2,7 +2,7 @@
 
 #include "config/settings/url_host.hpp"
 #include "http/door_visitor.hpp"
-#include "runtime/cli/sse_parser.hpp"
+#include "runtime/cli/client/sse_parser.hpp"
 #include "runtime/handlers/output_lines.hpp"
 #include "runtime/tasks/mcp/rpc.hpp"
 #include "runtime/monitoring/notify/secrets.hpp"

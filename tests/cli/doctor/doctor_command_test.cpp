@@ -1,4 +1,4 @@
-#include "runtime/cli/json_fields.hpp"
+#include "runtime/cli/render/json_fields.hpp"
 #include "tests/cli/command_run.hpp"
 #include "tests/cli/stub_node.hpp"
 #include "tests/support/process/reserved_port.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "runtime/cli/doctor/checks.hpp"
-#include "runtime/cli/json_fields.hpp"
+#include "runtime/cli/commands/doctor/checks.hpp"
+#include "runtime/cli/render/json_fields.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,5 +1,5 @@
-#include "runtime/cli/doctor/separate_look.hpp"
-#include "runtime/cli/json_fields.hpp"
+#include "runtime/cli/commands/doctor/separate_look.hpp"
+#include "runtime/cli/render/json_fields.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "runtime/cli/doctor/subject.hpp"
+#include "runtime/cli/commands/doctor/subject.hpp"
 #include "tests/support/process/scratch_directory.hpp"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "runtime/cli/graph.hpp"
+#include "runtime/cli/render/graph.hpp"
 
 #include "tests/monitoring/series/values.hpp"
 

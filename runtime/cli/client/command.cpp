@@ -1,0 +1,66 @@
+#include "runtime/cli/client/command.hpp"
+
+#include "runtime/cli/client/access_key.hpp"
+#include "runtime/cli/render/json_fields.hpp"
+#include "runtime/cli/render/text.hpp"
+
+#include <cmath>
+#include <ostream>
+
+namespace overwatch::cli {
+
+rest_client command_context::client() const {
+  return client(milliseconds{std::llround(options.timeout_seconds * 1000)});
+}
+
+rest_client command_context::client(milliseconds timeout) const {
+  return {options.url, timeout, find_access_key(options.key_file), options.ca_file};
+}
+
+void command_context::print_raw(const std::string& body) const {
+  console.out << body;
+  if (body.empty() || body.back() != '\n')
+    console.out << '\n';
+}
+
+boost::json::value content_of(const rest_reply& reply) {
+  auto content = parse_json(reply.body);
+  if (!content)
+    throw command_failure{exit_code::server, "the answer is not JSON: is there an overwatch node at this URL?"};
+  return std::move(*content);
+}
+
+void print_warnings(const console& console, const boost::json::value& content, const std::string& subject) {
+  if (!content.is_object())
+    return;
+  for (const auto& warning : list_of(content, "warnings"))
+    console.err << paint(console, colour::yellow, "warning") << ": " << printable(subject + text_of(warning)) << '\n';
+}
+
+void runs(CLI::App* command, command_context& context, std::function<exit_code()> action) {
+  command->callback([&context, action = std::move(action)] { context.action = action; });
+}
+
+CLI::Option* add_list_option(CLI::App* command, const std::string& flag, std::vector<std::string>& place,
+                             const std::string& meaning, const std::string& type) {
+  // CLI11 takes a list in brackets apart by itself, but leaves the quotes of JSON.
+  const auto unquoted = [](const std::string& text) {
+    const bool quoted = text.size() > 1 && text.front() == '"' && text.back() == '"';
+    return quoted ? text.substr(1, text.size() - 2) : text;
+  };
+  return command->add_option(flag, place, meaning)->type_name(type)->expected(1)->take_all()->transform(unquoted);
+}
+
+CLI::App* add_group(CLI::App& app, command_context& context, const char* name, const char* meaning,
+                    std::function<exit_code()> action) {
+  auto* group = app.add_subcommand(name, meaning);
+  group->require_subcommand(0, 1);
+  // Called after that of a command in the group.
+  group->callback([&context, group, action = std::move(action)] {
+    if (group->get_subcommands().empty())
+      context.action = action;
+  });
+  return group;
+}
+
+} // namespace overwatch::cli

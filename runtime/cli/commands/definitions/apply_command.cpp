@@ -1,0 +1,169 @@
+#include "runtime/cli/client/command.hpp"
+
+#include "config/text/json.hpp"
+#include "runtime/cli/client/arguments.hpp"
+#include "runtime/cli/commands/definitions/apply_plan.hpp"
+#include "runtime/cli/render/json_fields.hpp"
+#include "runtime/cli/render/text.hpp"
+
+#include <boost/json.hpp>
+
+#include <memory>
+#include <ostream>
+#include <set>
+
+/// `overwatch apply`
+namespace overwatch::cli {
+
+namespace {
+
+constexpr size_t max_definition_file_bytes = size_t{64} * 1024 * 1024;
+
+struct apply_options {
+  std::vector<std::string> files;
+  bool dry_run = false;
+  bool prune = false;
+};
+
+const char* action_of(const definition_change& x) {
+  if (!x.after)
+    return "delete";
+  return x.before ? "update" : "create";
+}
+
+// `task.timeout` -> its value as JSON
+void flatten_definition(const boost::json::object& object, const std::string& prefix,
+                        std::map<std::string, std::string>& out) {
+  for (const auto& member : object) {
+    const auto path = prefix + std::string{member.key().data(), member.key().size()};
+    if (const auto* inner = member.value().if_object(); inner != nullptr && !inner->empty())
+      flatten_definition(*inner, path + '.', out);
+    else
+      out[path] = json_of(member.value());
+  }
+}
+
+void print_definition_diff(const console& console, const definition_change& change) {
+  std::map<std::string, std::string> before;
+  std::map<std::string, std::string> after;
+  flatten_definition(change.before.value_or(boost::json::object{}), "", before);
+  flatten_definition(change.after.value_or(boost::json::object{}), "", after);
+  if (change.section == "gates" && change.body.contains("open"))
+    after["open"] = json_of(change.body.at("open"));
+  auto paths = before;
+  paths.insert(after.begin(), after.end());
+  for (const auto& [path, unused] : paths) {
+    if (before[path] == after[path])
+      continue;
+    if (!before[path].empty())
+      console.out << paint(console, colour::red, printable("  - " + path + ": " + before[path])) << '\n';
+    if (!after[path].empty())
+      console.out << paint(console, colour::green, printable("  + " + path + ": " + after[path])) << '\n';
+  }
+  if (change.before && change.sends_secret)
+    console.out << "  its secrets are sent again, because the node does not reveal the stored ones\n";
+}
+
+void print_applied(const command_context& context, const apply_plan& plan, bool dry_run) {
+  const auto& console = context.console;
+  if (context.options.json) {
+    boost::json::array changes;
+    for (const auto& x : plan.changes)
+      changes.push_back(boost::json::object{{"action", action_of(x)},
+                                            {"section", std::string{x.section}},
+                                            {"name", x.name},
+                                            {"before", x.before ? boost::json::value(*x.before) : nullptr},
+                                            {"after", x.after ? boost::json::value(*x.after) : nullptr}});
+    context.print_raw(json_of(boost::json::object{{"dry_run", dry_run},
+                                                  {"changes", std::move(changes)},
+                                                  {"unchanged", plan.unchanged},
+                                                  {"warnings", to_array(plan.warnings)}}));
+    return;
+  }
+  for (const auto& x : plan.changes) {
+    console.out << action_of(x) << (dry_run ? " " : "d ") << printable(definition_label(x.section, x.name)) << '\n';
+    if (dry_run)
+      print_definition_diff(console, x);
+  }
+  console.out << plan.changes.size() << (dry_run ? " to change, " : " changed, ") << plan.unchanged << " unchanged"
+              << (dry_run ? " (dry run)\n" : "\n");
+}
+
+// Reverts the first `count` changes, newest first. Returns a sentence about the outcome.
+std::string undo_changes(const rest_client& client, const std::vector<definition_change>& changes, size_t count) {
+  constexpr long not_found = 404;
+  std::string remaining;
+  bool node_responds = true;
+  while (count-- > 0) {
+    const auto& x = changes[count];
+    bool undone = false;
+    try {
+      if (node_responds && x.can_undo) {
+        const auto reply =
+          x.before ? client.send("PUT", x.path(), json_of(*x.before)) : client.send("DELETE", x.path());
+        undone = reply.good() || (!x.before && reply.status == not_found);
+      }
+    } catch (const command_failure&) {
+      node_responds = false;
+    }
+    if (!undone)
+      remaining += "\n  " + std::string{action_of(x)} + ' ' + printable(definition_label(x.section, x.name));
+  }
+  return remaining.empty() ? "All earlier changes were reverted."
+                           : "These changes could not be reverted; apply the file again to finish:" + remaining;
+}
+
+void send_changes(const rest_client& client, const std::vector<definition_change>& changes) {
+  for (size_t i = 0; i < changes.size(); ++i) {
+    const auto& x = changes[i];
+    try {
+      client.request(x.after ? "PUT" : "DELETE", x.path(), x.after ? json_of(x.body) : "");
+    } catch (const command_failure& failure) {
+      const bool may_be_stored = failure.code != exit_code::refused;
+      throw command_failure{failure.code, printable(definition_label(x.section, x.name)) + ": " + failure.what() +
+                                            '\n' + undo_changes(client, changes, may_be_stored ? i + 1 : i)};
+    }
+  }
+}
+
+exit_code apply_definitions(const command_context& context, const apply_options& options) {
+  const auto& console = context.console;
+  definition_files files;
+  for (const auto& file : options.files)
+    files.add(file == "-" ? "standard input" : file,
+              read_text_source(file, "FILE", max_definition_file_bytes, console.in));
+  const auto client = context.client();
+  apply_plan plan;
+  plan.errors = files.errors;
+  if (!files.sections.empty())
+    plan = plan_apply(client, files, options.prune);
+  for (const auto& warning : plan.warnings)
+    console.err << paint(console, colour::yellow, "warning") << ": " << printable(warning) << '\n';
+  for (const auto& error : plan.errors)
+    console.err << paint(console, colour::red, "error") << ": " << printable(error) << '\n';
+  if (!plan.errors.empty())
+    throw usage_failure("nothing was changed");
+  if (!options.dry_run)
+    send_changes(client, plan.changes);
+  print_applied(context, plan, options.dry_run);
+  return exit_code::good;
+}
+
+} // namespace
+
+void add_apply_command(CLI::App& app, command_context& context) {
+  auto options = std::make_shared<apply_options>();
+  auto* command = app.add_subcommand("apply", "Create or update the definitions in files");
+  command->add_option("FILE", options->files, "JSON as `overwatch export` prints it; -: standard input")
+    ->required()
+    ->type_name("FILE");
+  command->add_flag("--dry-run", options->dry_run, "Validate the files and show a diff, without changing anything");
+  command->add_flag("--prune", options->prune, "Also delete what the files' sections do not list, except built-ins");
+  command->footer("If any definition is invalid, nothing is changed and the exit code is 2.\n"
+                  "Examples:\n"
+                  "  overwatch apply --dry-run definitions.json\n"
+                  "  overwatch apply --prune schedules.json monitors.json");
+  runs(command, context, [&context, options] { return apply_definitions(context, *options); });
+}
+
+} // namespace overwatch::cli

@@ -1,0 +1,228 @@
+#include "runtime/cli/commands/definitions/apply_plan.hpp"
+
+#include "config/text/json.hpp"
+#include "runtime/cli/commands/definitions/node_definitions.hpp"
+#include "runtime/cli/render/json_fields.hpp"
+#include "runtime/cli/render/text.hpp"
+
+#include <boost/json.hpp>
+
+#include <algorithm>
+
+namespace overwatch::cli {
+
+namespace {
+
+constexpr std::string_view hidden_secret = "***";
+
+size_t count_hidden_secrets(const boost::json::object& body) {
+  const auto text = json_of(body);
+  size_t count = 0;
+  for (auto at = text.find(hidden_secret); at != std::string::npos;
+       at = text.find(hidden_secret, at + hidden_secret.size()))
+    ++count;
+  return count;
+}
+
+// The node allows one monitor for each of these. Empty: this monitor is exempt, or its target is partly hidden.
+std::string monitored_target(const boost::json::value& monitor) {
+  const auto kind = text_of(monitor, "kind");
+  const auto target = text_of(monitor, "target");
+  if (kind == "heartbeat" || kind == "custom" || target.empty() || target.find(hidden_secret) != std::string::npos)
+    return {};
+  return kind + '\n' + text_of(monitor, "node") + '\n' + target;
+}
+
+class apply_planner {
+public:
+  apply_planner(const rest_client& client, bool prune) : client_{client}, node_{client}, prune_{prune} {}
+
+  apply_plan run(const definition_files& files) {
+    plan_.errors = files.errors;
+    for (const auto section : definition_sections)
+      if (const auto found = files.sections.find(section); found != files.sections.end())
+        plan_section(section, found->second);
+    plan_.changes.insert(plan_.changes.end(), deletions_.rbegin(), deletions_.rend());
+    return std::move(plan_);
+  }
+
+private:
+  using change_map = std::map<std::string, definition_change>;
+
+  void fail(const std::string& name, const std::string& message) {
+    plan_.errors.push_back(wanted_->at(name).file + ": " + definition_label(section_, name) + ": " + message);
+  }
+
+  void plan_section(std::string_view section, const std::map<std::string, file_definition>& wanted) {
+    section_ = section;
+    wanted_ = &wanted;
+    stored_ = node_.list(section);
+    change_map changes;
+    for (const auto& [name, definition] : wanted)
+      if (auto change = plan_definition(name, definition.body))
+        changes.emplace(name, std::move(*change));
+    for (const auto& [name, stored] : stored_)
+      if (is_pruned(name))
+        deletions_.push_back({section, name, stored.body, {}, {}, false, count_hidden_secrets(stored.body) == 0});
+    if (section == "monitors")
+      return order_monitors(changes);
+    for (auto& [name, change] : changes)
+      plan_.changes.push_back(std::move(change));
+  }
+
+  bool is_pruned(const std::string& name) const {
+    const auto stored = stored_.find(name);
+    return prune_ && stored != stored_.end() && !stored->second.built_in && wanted_->count(name) == 0;
+  }
+
+  std::optional<definition_change> plan_definition(const std::string& name, const boost::json::object& body) {
+    definition_change change{section_, name, {}, {}, body};
+    if (const auto stored = stored_.find(name); stored != stored_.end())
+      change.before = stored->second.body;
+    if (section_ == "silences" && !prepare_silence(change))
+      return std::nullopt;
+    if (change.before != change.body && !validate(change))
+      return std::nullopt;
+    if (!change.after || (change.before == change.after && !change.sends_secret && !switches_gate(change))) {
+      ++plan_.unchanged;
+      return std::nullopt;
+    }
+    return change;
+  }
+
+  // False if there is nothing to do.
+  bool prepare_silence(definition_change& change) {
+    if (!change.before && silence_has_ended(change.body)) {
+      plan_.warnings.push_back(definition_label(section_, change.name) + ": it has ended, and is skipped");
+      return false;
+    }
+    // The default start is the current time, which would differ in every run.
+    if (change.before && text_of(change.body, "starts_at").empty())
+      if (const auto start = text_of(*change.before, "starts_at"); parse_api_time(start) <= now())
+        change.body["starts_at"] = start;
+    return true;
+  }
+
+  // A gate's state is not exported, but a file may set it.
+  bool switches_gate(const definition_change& change) const {
+    return section_ == "gates" && change.body.contains("open") &&
+           is_true(content_of(client_.request("GET", change.path())), "open") != is_true(change.body, "open");
+  }
+
+  // Sets `after` and what follows from it. False if the definition is invalid.
+  bool validate(definition_change& change) {
+    const auto reply = client_.send("PUT", change.path() + "?dry_run=true", json_of(change.body));
+    if (!reply.good()) {
+      add_errors(change.name, reply);
+      return false;
+    }
+    const auto record = content_of(reply);
+    for (const auto& warning : list_of(record, "warnings"))
+      plan_.warnings.push_back(definition_label(section_, change.name) + ": " + text_of(warning));
+    change.after = node_.body_of(section_, record);
+    if (section_ != "monitors")
+      return true;
+    const auto target = text_of(change.body, "target");
+    if (target.find(hidden_secret) != std::string::npos &&
+        (!change.before || target != text_of(*change.before, "target"))) {
+      fail(change.name, "/target: *** stands for a secret that this node does not have: write the secret itself");
+      return false;
+    }
+    const auto hidden = count_hidden_secrets(*change.after);
+    const auto hidden_before = change.before ? count_hidden_secrets(*change.before) : 0;
+    change.sends_secret = change.body.contains("kind") && hidden > count_hidden_secrets(change.body);
+    change.can_undo = hidden_before == 0 || (!change.sends_secret && hidden == hidden_before);
+    return true;
+  }
+
+  void add_errors(const std::string& name, const rest_reply& reply) {
+    static const std::set<long> about_content{400, 404, 405, 409, 413, 414, 422};
+    const auto content = parse_json(reply.body);
+    const auto* error = content ? find_field(*content, "error") : nullptr;
+    if (error == nullptr || about_content.count(reply.status) == 0)
+      throw failure_of(reply);
+    const auto& parts = list_of(*error, "errors");
+    if (parts.empty())
+      fail(name, text_of(*error, "message"));
+    for (const auto& part : parts)
+      if (text_of(part, "field").find("dry_run") != std::string::npos && !wanted_->at(name).body.contains("dry_run"))
+        throw command_failure{exit_code::refused, "the node cannot validate definitions: upgrade it"};
+      else
+        fail(name, text_of(part, "field") + ": " + text_of(part, "message"));
+  }
+
+  // The node validates each monitor alone, so the relations between them are checked here.
+  void order_monitors(const change_map& changes) {
+    monitors_.clear();
+    for (const auto& [name, stored] : stored_)
+      if (!is_pruned(name))
+        monitors_[name] = stored.body;
+    for (const auto& [name, definition] : *wanted_)
+      if (const auto change = changes.find(name); change != changes.end())
+        monitors_[name] = *change->second.after;
+      else
+        monitors_.emplace(name, definition.body);
+    std::multimap<std::string, std::string> by_target;
+    for (const auto& [name, monitor] : monitors_)
+      by_target.emplace(monitored_target(monitor), name);
+    by_target.erase("");
+    for (const auto& [name, definition] : *wanted_) {
+      const auto& monitor = monitors_.at(name);
+      for (const auto& entry : list_of(monitor, "depends_on"))
+        if (const auto parent = text_of(entry);
+            monitors_.count(parent) == 0 && (is_pruned(parent) || stored_.count(name) == 0 || changes.count(name) > 0))
+          fail(name, "/depends_on: there would be no monitor \"" + parent + '"');
+      for (auto [i, end] = by_target.equal_range(monitored_target(monitor)); i != end; ++i)
+        if (i->second != name && changes.count(name) > 0)
+          fail(name, "/target: monitor \"" + i->second + "\" has the same target: keep one of them");
+    }
+    // A renamed monitor has to release its target first.
+    const auto renamed = std::stable_partition(deletions_.begin(), deletions_.end(), [&](const definition_change& x) {
+      return x.section != section_ || by_target.count(monitored_target(*x.before)) == 0;
+    });
+    plan_.changes.insert(plan_.changes.end(), renamed, deletions_.end());
+    deletions_.erase(renamed, deletions_.end());
+    std::map<std::string, bool> finished;
+    for (const auto& [name, change] : changes)
+      add_after_parents(name, changes, finished);
+  }
+
+  // Depth first. `finished` is false for the monitors on the current path.
+  void add_after_parents(const std::string& name, const change_map& changes, std::map<std::string, bool>& finished) {
+    const auto monitor = monitors_.find(name);
+    if (monitor == monitors_.end())
+      return;
+    if (const auto [seen, is_new] = finished.emplace(name, false); !is_new) {
+      if (!seen->second)
+        plan_.errors.push_back(definition_label(section_, name) + ": /depends_on: it would depend on itself");
+      return;
+    }
+    for (const auto& parent : list_of(monitor->second, "depends_on"))
+      add_after_parents(text_of(parent), changes, finished);
+    finished[name] = true;
+    if (const auto change = changes.find(name); change != changes.end())
+      plan_.changes.push_back(change->second);
+  }
+
+  const rest_client& client_;
+  node_definitions node_;
+  bool prune_;
+  apply_plan plan_;
+  std::vector<definition_change> deletions_; // applied last, in reverse
+
+  // Of the section that is being planned.
+  std::string_view section_;
+  const std::map<std::string, file_definition>* wanted_ = nullptr;
+  std::map<std::string, stored_definition> stored_;
+  std::map<std::string, boost::json::value> monitors_; // as they would be afterwards
+};
+
+} // namespace
+
+std::string definition_change::path() const { return '/' + std::string{section} + '/' + percent_encode(name); }
+
+apply_plan plan_apply(const rest_client& client, const definition_files& files, bool prune) {
+  return apply_planner{client, prune}.run(files);
+}
+
+} // namespace overwatch::cli

@@ -1,0 +1,39 @@
+#pragma once
+
+#include "runtime/cli/client/command.hpp"
+
+#include <boost/json/object.hpp>
+
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+
+namespace overwatch::cli {
+
+struct stored_definition {
+  boost::json::object body; ///< a PUT of it changes nothing
+  bool built_in = false;    ///< never pruned
+};
+
+/// Reads a node's definitions in the form in which they are written. Failures throw `command_failure`.
+class node_definitions {
+public:
+  /// Reads the writable fields from the node's OpenAPI document. `client` must outlive this object.
+  explicit node_definitions(const rest_client& client);
+
+  /// By name. Silences that have ended are left out.
+  std::map<std::string, stored_definition> list(std::string_view section) const;
+
+  /// A record of the API without its name and state.
+  boost::json::object body_of(std::string_view section, const boost::json::value& record) const;
+
+private:
+  const rest_client& client_;
+  std::map<std::string_view, std::set<std::string>> writable_; // by section
+};
+
+/// Whether this silence has an absolute `ends_at` in the past.
+bool silence_has_ended(const boost::json::value& silence);
+
+} // namespace overwatch::cli

@@ -1,0 +1,75 @@
+#include "runtime/cli/commands/doctor/checks.hpp"
+#include "runtime/cli/render/json_fields.hpp"
+#include "runtime/cli/render/text.hpp"
+
+#include <algorithm>
+#include <set>
+
+/// Who is up, who leads, who is behind, and in which versions.
+namespace overwatch::cli::doctor {
+
+namespace {
+
+namespace json = boost::json;
+
+constexpr double many_entries = 10'000; // that a replica in good health is never behind
+
+void judge_nodes(const json::value& cluster, report& out) {
+  std::set<std::string> versions;
+  for (const auto& node : list_of(cluster, "nodes")) {
+    const auto name = text_of(node, "name");
+    const auto problem = text_of(node, "problem");
+    if (text_of(node, "status") != "up") {
+      out.fail(name + " is down since " + short_time(text_of(node, "since")) +
+               (problem.empty() ? "" : " (" + problem + ")") +
+               ": start it, or take it out for good with `overwatch cluster remove " + name + "`");
+      continue;
+    }
+    if (!problem.empty())
+      out.warn(name + ": " + problem);
+    if (is_true(node, "draining"))
+      out.note(name + " is drained and takes no work: `overwatch cluster resume " + name + "` ends that");
+    if (const auto version = text_of(node, "version"); !version.empty())
+      versions.insert(version);
+  }
+  std::string all;
+  for (const auto& version : versions)
+    all += (all.empty() ? "" : ", ") + version;
+  if (versions.size() > 1)
+    out.warn("the nodes have different versions (" + all + "): bring all to the newest");
+}
+
+void judge_group(const json::value& group, report& out) {
+  const auto partition = "partition " + text_of(group, "partition");
+  if (text_of(group, "leader").empty()) {
+    out.fail("nobody leads " + partition + " since " + short_time(text_of(group, "leaderless_since")) +
+             ", and its tasks stand still: more than half of its nodes must be up and reach each other");
+    return;
+  }
+  if (!is_true(group, "leads"))
+    return; // only the leader knows how far the others are
+  const auto last = number_of(group, "last_index").value_or(0);
+  for (const auto& member : list_of(group, "members"))
+    if (const auto behind = last - number_of(member, "match_index").value_or(0); behind > many_entries)
+      out.warn(text_of(member, "node") + " is " + format_count(static_cast<uint64_t>(behind)) + " entries behind in " +
+               partition + ": it catches up by itself; when the number grows, look at its disk and network");
+}
+
+} // namespace
+
+void check_cluster(const subject& x, report& out) {
+  const auto& cluster = x.answers.at("/cluster");
+  if (cluster.is_null())
+    return;
+  if (const auto waits = text_of(cluster, "waiting_for"); !waits.empty())
+    out.fail("this node is in no cluster yet, and waits for " + waits);
+  judge_nodes(cluster, out);
+  for (const auto& group : list_of(cluster, "partitions"))
+    judge_group(group, out);
+  const auto nodes = list_of(cluster, "nodes").size();
+  if (out.is_well())
+    out.good(nodes < 2 ? "a node of its own, which leads all its partitions"
+                       : "all " + format_count(nodes) + " nodes are up, and all partitions have a leader");
+}
+
+} // namespace overwatch::cli::doctor

@@ -1,0 +1,46 @@
+#include "config/settings/options.hpp"
+#include "runtime/cli/commands/doctor/certificate_options.hpp"
+#include "runtime/cli/commands/doctor/checks.hpp"
+#include "runtime/cli/render/json_fields.hpp"
+
+/// Would the node start with it, and does it run with it?
+namespace overwatch::cli::doctor {
+
+namespace {
+
+// The file may have changed since the node was started.
+void compare_with_running(const subject& x, const load_result& loaded, report& out) {
+  const auto* running = find_field(x.answers.at("/config"), "restart_settings");
+  if (running == nullptr || x.config_file.empty())
+    return;
+  for (const auto& option : options()) {
+    const auto source = loaded.sources.find(std::string{option.name});
+    const auto* value = find_field(*running, option.name);
+    const auto is_from_file =
+      source != loaded.sources.end() && source->second.compare(0, x.config_file.size() + 1, x.config_file + ":") == 0;
+    if (value == nullptr || !is_from_file || option.name == "node.data-dir" || option.name == "log.file")
+      continue;
+    if (const auto wanted = option_text(option, loaded.values); wanted != text_of(*value))
+      out.warn("`" + std::string{option.name} + "` is " + wanted + " in " + x.config_file +
+               ", but the node runs with " + text_of(*value) + ": restart it to use the file");
+  }
+}
+
+} // namespace
+
+void check_configuration(const subject& x, report& out) {
+  const auto loaded = x.load();
+  for (const auto& problem : loaded.problems)
+    if (!is_about_certificates(problem))
+      out.fail(problem.to_string());
+  for (const auto& warning : loaded.warnings)
+    if (!is_about_certificates(warning))
+      out.warn(warning.to_string());
+  compare_with_running(x, loaded, out);
+  if (!out.is_well())
+    return;
+  out.good(x.config_file.empty() ? "no file is used: defaults, and what variables and flags say"
+                                 : x.config_file + " is good");
+}
+
+} // namespace overwatch::cli::doctor

@@ -1,0 +1,129 @@
+#include "runtime/cli/views/alert_view.hpp"
+#include "runtime/cli/commands/doctor/checks.hpp"
+#include "runtime/cli/render/json_fields.hpp"
+#include "runtime/cli/render/text.hpp"
+
+#include <algorithm>
+
+/// What is on fire in the node: alerts, monitors, rules, and tasks that nobody runs.
+namespace overwatch::cli::doctor {
+
+namespace {
+
+namespace json = boost::json;
+
+constexpr size_t most_named = 5; // of a kind; the others are counted
+constexpr double long_wait_s = 600;
+constexpr double time_of_first_looks_s = 60; // before it a monitor may have seen nothing yet
+
+// Sentences of one kind: the first ones, and how many there are more.
+class sentences {
+public:
+  sentences(report& out, std::string all) : out_{out}, all_{std::move(all)} {}
+  ~sentences() {
+    if (count_ > most_named)
+      out_.warn("and " + format_count(count_ - most_named) + " more: " + all_);
+  }
+  sentences(const sentences&) = delete;
+  sentences& operator=(const sentences&) = delete;
+
+  void add(std::string text) {
+    if (++count_ <= most_named)
+      out_.warn(std::move(text));
+  }
+
+private:
+  report& out_;
+  std::string all_;
+  size_t count_ = 0;
+};
+
+void judge_alerts(const json::value& page, report& out) {
+  if (count_of(page, "open") == 0)
+    return;
+  const auto& alerts = list_of(page, "alerts");
+  const auto is_critical = [](const json::value& x) { return text_of(x, "severity") == "critical"; };
+  out.add(std::any_of(alerts.begin(), alerts.end(), is_critical) ? grade::problem : grade::warning,
+          "alerts: " + open_alerts_text(page) + "; `overwatch alerts` lists them");
+}
+
+// What a monitor measured and found bad is an alert. Here: those that see nothing.
+void judge_monitors(const json::value& monitors, report& out) {
+  sentences found{out, "`overwatch monitors` lists them"};
+  for (const auto& monitor : list_of(monitors, "monitors")) {
+    const auto name = text_of(monitor, "name");
+    if (text_of(monitor, "status") != "no_data" || is_true(monitor, "paused"))
+      continue;
+    std::string problem;
+    for (const auto& resource : list_of(monitor, "resources"))
+      if (problem.empty())
+        problem = text_of(resource, "problem");
+    found.add("the monitor " + name + " sees nothing" + (problem.empty() ? "" : " (" + problem + ")") +
+              ": `overwatch monitors test " + name + "` looks once");
+  }
+}
+
+void judge_rules(const json::value& rules, report& out) {
+  sentences found{out, "`overwatch rules` lists them"};
+  for (const auto& rule : list_of(rules, "rules"))
+    if (const auto error = text_of(rule, "error"); !error.empty())
+      found.add("the rule " + text_of(rule, "name") + " fails: " + error);
+}
+
+// True: there are tasks that nobody can run.
+bool judge_types(const json::value& pools, const json::value& stats, report& out) {
+  sentences found{out, "`overwatch pools` lists them"};
+  const auto* unfinished = find_field(stats, "by_type");
+  bool result = false;
+  for (const auto& entry : list_of(pools, "types_without_handler")) {
+    const auto type = text_of(entry);
+    const auto count = unfinished == nullptr ? 0 : count_of(*unfinished, type);
+    if (count > 0)
+      found.add("nobody serves the type " + type + " of " + counted(count, "unfinished task") +
+                ": attach a worker; `overwatch list-tasks --type " + type +
+                "` lists them, `overwatch why TASK` says more");
+    result = result || count > 0;
+  }
+  return result;
+}
+
+void judge_pools(const json::value& pools, report& out) {
+  sentences found{out, "`overwatch pools` lists them"};
+  for (const auto& pool : list_of(pools, "pools"))
+    if (const auto stuck = count_of(pool, "abandoned"); stuck > 0)
+      found.add(counted(stuck, "attempt") + " of " + text_of(pool, "task_type") + " on " + text_of(pool, "node") +
+                " had to stop and did not: a restart of that node ends them");
+}
+
+double oldest_waiting(const json::value& monitors) {
+  double result = 0;
+  for (const auto& monitor : list_of(monitors, "monitors"))
+    for (const auto& resource : list_of(monitor, "resources"))
+      for (const auto& reading : list_of(resource, "readings"))
+        if (text_of(reading, "name") == "oldest_waiting_s")
+          result = std::max(result, number_of(reading, "value").value_or(0));
+  return result;
+}
+
+} // namespace
+
+void check_work(const subject& x, report& out) {
+  if (!x.answers.good())
+    return;
+  const auto& monitors = x.answers.at("/monitors");
+  const auto& stats = x.answers.at("/stats");
+  judge_alerts(x.answers.at("/alerts?limit=100"), out);
+  if (number_of(x.answers.at("/status"), "uptime").value_or(0) > time_of_first_looks_s)
+    judge_monitors(monitors, out);
+  judge_rules(x.answers.at("/rules"), out);
+  judge_pools(x.answers.at("/pools"), out);
+  const auto is_explained = judge_types(x.answers.at("/pools"), stats, out);
+  if (const auto waits = oldest_waiting(monitors); waits > long_wait_s && !is_explained)
+    out.warn("a task has waited for a slot for " + format_duration(waits) +
+             ": `overwatch list-tasks --status queued` lists those that do, `overwatch why TASK` says for what");
+  if (out.is_well() && !stats.is_null())
+    out.good("no alert is open; " + counted(count_of(stats, "currently_running"), "task") + " running, " +
+             format_count(count_of(stats, "queue_size")) + " waiting");
+}
+
+} // namespace overwatch::cli::doctor

@@ -1,0 +1,260 @@
+#include "runtime/cli/client/command.hpp"
+
+#include "runtime/cli/client/arguments.hpp"
+#include "runtime/cli/commands/monitoring/graph_command.hpp"
+#include "runtime/cli/render/json_fields.hpp"
+#include "runtime/cli/commands/monitoring/monitor_options.hpp"
+#include "runtime/cli/views/monitor_view.hpp"
+#include "runtime/cli/render/table.hpp"
+#include "runtime/cli/render/text.hpp"
+#include "config/text/json.hpp"
+
+#include <boost/json.hpp>
+#include <memory>
+#include <ostream>
+
+/// `overwatch monitors ...`
+namespace overwatch::cli {
+
+namespace {
+
+namespace json = boost::json;
+
+constexpr milliseconds longest_look{300'000}; // the node's own limit
+
+std::string monitor_path(const std::string& name) { return "/monitors/" + percent_encode(name); }
+
+std::string note_of_monitor(const json::value& monitor) {
+  for (const auto& resource : list_of(monitor, "resources"))
+    if (text_of(resource, "status") == text_of(monitor, "status"))
+      if (const auto trouble = trouble_of(resource); !trouble.empty())
+        return trouble;
+  return {};
+}
+
+table::cell state_of_monitor(const json::value& monitor) {
+  if (is_true(monitor, "paused"))
+    return {"paused", colour::dim};
+  const auto status = text_of(monitor, "status");
+  return {status == "no_data" ? "no data" : status, colour_of_health(status)};
+}
+
+exit_code list_monitors(const command_context& context) {
+  auto reply = context.client().send("GET", "/monitors?uptime=true");
+  if (!reply.good()) // the previous release has no such parameter
+    reply = context.client().request("GET", "/monitors");
+  return answer(context, reply, [&](const json::value& content) {
+    const auto& monitors = list_of(content, "monitors");
+    const auto has_uptime = !monitors.empty() && find_field(monitors.front(), "uptime") != nullptr;
+    std::vector<table::column> columns{{"MONITOR"},
+                                       {"STATUS", false, true},
+                                       {"KIND", false, true, 2},
+                                       {"TARGET", false, false, 1},
+                                       {"RESOURCES", true, true, 3},
+                                       {"NOTE"}};
+    if (has_uptime)
+      columns.insert(columns.end() - 1, table::column{"UPTIME 1D 30D 1Y", false, true, 1});
+    table result{std::move(columns)};
+    for (const auto& monitor : monitors) {
+      std::vector<table::cell> cells{text_of(monitor, "name"),
+                                     state_of_monitor(monitor),
+                                     text_of(monitor, "kind"),
+                                     text_of(monitor, "target"),
+                                     std::to_string(list_of(monitor, "resources").size()),
+                                     note_of_monitor(monitor)};
+      if (has_uptime)
+        cells.insert(cells.end() - 1, table::cell{uptime_text(monitor)});
+      result.add(std::move(cells));
+    }
+    if (result.empty())
+      context.console.out << "no monitors\n";
+    else
+      result.print(context.console);
+  });
+}
+
+exit_code show_monitor(const command_context& context, const std::string& name) {
+  const auto reply = context.client().request("GET", monitor_path(name));
+  return answer(context, reply,
+                [&](const json::value& monitor) { print_monitor(context.console, monitor, context.client().url()); });
+}
+
+exit_code put_monitor(const command_context& context, const std::string& name, const json::object& body) {
+  const auto reply = context.client().request("PUT", monitor_path(name), json_of(body));
+  return answer(context, reply, [&](const json::value& monitor) {
+    context.console.out << printable(name) << (is_true(monitor, "paused") ? "  paused\n" : "  is looked after\n");
+  });
+}
+
+exit_code pause_monitor(const command_context& context, const std::string& name) {
+  return put_monitor(context, name, {{"paused", true}});
+}
+
+exit_code resume_monitor(const command_context& context, const std::string& name) {
+  return put_monitor(context, name, {{"paused", false}});
+}
+
+exit_code remove_monitor(const command_context& context, const std::string& name) {
+  const auto reply = context.client().request("DELETE", monitor_path(name) + query_of(account{}));
+  return answer(context, reply, [&](const json::value&) {
+    context.console.out << printable(name) << "  removed; its alerts are resolved\n";
+  });
+}
+
+// Good when all that was seen is healthy.
+exit_code show_look(const command_context& context, const rest_reply& reply, const char* nothing) {
+  const auto content = content_of(reply);
+  answer(context, reply, [&](const json::value&) {
+    const auto& resources = list_of(content, "resources");
+    if (resources.empty())
+      context.console.out << nothing << '\n';
+    else
+      print_resources(context.console, resources);
+  });
+  return text_of(content, "status") == "healthy" ? exit_code::good : exit_code::failed;
+}
+
+void add_define_command(CLI::App* monitors, command_context& context, bool is_new) {
+  struct put_options {
+    std::string name;
+    monitor_options monitor;
+    account who;
+  };
+  auto options = std::make_shared<put_options>();
+  auto* command = is_new ? monitors->add_subcommand("add", "Create or replace a monitor")
+                         : monitors->add_subcommand("set", "Change the given fields of a monitor");
+  command->add_option("NAME", options->name, "Monitor name")->required();
+  add_monitor_options(command, options->monitor, is_new);
+  if (is_new)
+    command->add_flag("--paused", options->monitor.paused, "Create it paused");
+  else
+    command->add_flag("--no-repair", options->monitor.no_repair, "Remove the automatic repair");
+  command->add_option("--by", options->who.by, "Author of the change [your login name]")->type_name("WHO");
+  command->footer(
+    is_new ? "Examples:\n"
+             "  overwatch monitors add web --kind service --target http://127.0.0.1:8080/ --every 30s \\\n"
+             "    --warning latency_ms=500 --critical latency_ms=2000 --repair restart-web\n"
+             "  overwatch monitors add api --kind service --target https://example.org/health --option json.status=ok\n"
+             "  overwatch monitors add router --kind service --target ping:192.168.1.1\n"
+             "  overwatch monitors add agents --kind agent --target \"/tmp/agent_*\"\n"
+             "  overwatch monitors add nightly --kind heartbeat --target backup --every 25h"
+           : "Examples:\n"
+             "  overwatch monitors set web --repair restart-web --repairs-per-hour 3\n"
+             "  overwatch monitors set web --warning latency_ms=2000 --hours \"mon-fri 22:00-06:00\"");
+  runs(command, context, [&context, options] {
+    auto body = body_of(options->monitor, context.console.in);
+    if (body.empty())
+      throw usage_failure("monitors set: say what is to change");
+    for (const auto& field : body_of(options->who))
+      body[field.key()] = field.value();
+    return put_monitor(context, options->name, body);
+  });
+}
+
+void add_look_command(CLI::App* monitors, command_context& context) {
+  struct test_options {
+    std::string name;
+    monitor_options monitor;
+  };
+  auto options = std::make_shared<test_options>();
+  auto* command =
+    monitors->add_subcommand("test", "Run a check once without storing it; exits 1 if a resource is not healthy");
+  command->add_option("NAME", options->name, "An existing monitor; options override its fields for this check");
+  add_monitor_options(command, options->monitor, false);
+  command->footer("Examples:\n"
+                  "  overwatch monitors test web\n"
+                  "  overwatch monitors test --kind service --target http://127.0.0.1:8080/");
+  runs(command, context, [&context, options] {
+    auto body = body_of(options->monitor, context.console.in);
+    if (options->name.empty() && options->monitor.kind.empty())
+      throw usage_failure("monitors test: name a monitor, or say with --kind what to look at");
+    if (!options->name.empty())
+      body["name"] = options->name;
+    const auto reply = context.client().request("POST", "/monitors/test", json_of(body), longest_look);
+    return show_look(context, reply, "there is nothing that fits");
+  });
+}
+
+struct push_options {
+  std::string resource, type, unit, time;
+  std::vector<std::string> values;
+  threshold_options thresholds;
+};
+
+json::array pushed_values(const push_options& options) {
+  json::object common{{"resource_id", options.resource}};
+  if (!options.type.empty())
+    common["resource_type"] = options.type;
+  if (!options.time.empty())
+    common["time"] = time_text(options.time, "--time");
+  const auto thresholds = thresholds_of(options.thresholds);
+  json::array result;
+  for (const auto& text : options.values) {
+    const auto [metric, number] = metric_value(text, "VALUE");
+    auto one = common;
+    one["name"] = metric;
+    one["value"] = number;
+    if (!options.unit.empty())
+      one["unit"] = options.unit;
+    if (const auto* limits = thresholds.if_contains(metric))
+      for (const auto& field : limits->get_object())
+        one[field.key()] = field.value();
+    result.push_back(std::move(one));
+  }
+  if (result.empty())
+    result.push_back(std::move(common)); // a sign of life
+  return result;
+}
+
+void add_push_command(CLI::App* monitors, command_context& context) {
+  auto options = std::make_shared<push_options>();
+  auto* command = monitors->add_subcommand("push", "Push metric values or a heartbeat");
+  command->add_option("RESOURCE", options->resource, "Resource name; no monitor is required")->required();
+  command->add_option("VALUE", options->values, "Metric values; omit them to send a heartbeat")->type_name("METRIC=N");
+  command->add_option("--type", options->type, "Resource type, such as heartbeat [custom]")->type_name("TEXT");
+  command->add_option("--unit", options->unit, "Unit of the values")->type_name("TEXT");
+  command->add_option("--time", options->time, "Time of the measurement [now]")->type_name("TIME");
+  add_threshold_options(command, options->thresholds);
+  command->footer("Examples:\n"
+                  "  overwatch monitors push orders waiting=12 --warning waiting=100 --critical waiting=1000\n"
+                  "  overwatch monitors push backup --type heartbeat");
+  runs(command, context, [&context, options] {
+    const auto reply = context.client().request("POST", "/monitors/values", json_of(pushed_values(*options)));
+    show_look(context, reply, "taken");
+    return exit_code::good;
+  });
+}
+
+void add_one_monitor_command(CLI::App* monitors, command_context& context, const char* name, const char* meaning,
+                             exit_code (*run)(const command_context&, const std::string&)) {
+  auto monitor = std::make_shared<std::string>();
+  auto* command = monitors->add_subcommand(name, meaning);
+  command->add_option("NAME", *monitor, "Monitor name")->required();
+  command->footer(std::string{"Example:\n  overwatch monitors "} + name + " web");
+  runs(command, context, [&context, monitor, run] { return run(context, *monitor); });
+}
+
+} // namespace
+
+void add_monitor_commands(CLI::App& app, command_context& context) {
+  const auto list = [&context] { return list_monitors(context); };
+  auto* monitors = add_group(app, context, "monitors", "Manage monitors (default: list)", list);
+  monitors->footer("Examples:\n"
+                   "  overwatch monitors\n"
+                   "  overwatch monitors add web --kind service --target http://127.0.0.1:8080/\n"
+                   "  overwatch monitors show web");
+  auto* all = monitors->add_subcommand("list", "List monitors");
+  all->footer("Example:\n  overwatch monitors list");
+  runs(all, context, list);
+  add_one_monitor_command(monitors, context, "show", "Show a monitor and its latest readings", show_monitor);
+  add_define_command(monitors, context, true);
+  add_define_command(monitors, context, false);
+  add_one_monitor_command(monitors, context, "pause", "Stop checking until `resume`", pause_monitor);
+  add_one_monitor_command(monitors, context, "resume", "Resume checking", resume_monitor);
+  add_one_monitor_command(monitors, context, "remove", "Delete a monitor and resolve its alerts", remove_monitor);
+  add_look_command(monitors, context);
+  add_push_command(monitors, context);
+  add_monitor_graph(*monitors, context);
+}
+
+} // namespace overwatch::cli

@@ -1,0 +1,68 @@
+#include "runtime/cli/client/command.hpp"
+
+#include "runtime/cli/render/json_fields.hpp"
+#include "runtime/cli/render/table.hpp"
+#include "runtime/cli/render/text.hpp"
+
+#include <memory>
+#include <ostream>
+
+/// `overwatch notify ...`
+namespace overwatch::cli {
+
+namespace {
+
+exit_code list_receivers(const command_context& context) {
+  const auto reply = context.client().request("GET", "/receivers");
+  return answer(context, reply, [&](const boost::json::value& content) {
+    table result{{{"RECEIVER"}, {"KIND", false, true}}};
+    for (const auto& receiver : list_of(content, "receivers"))
+      result.add({text_of(receiver, "name"), text_of(receiver, "kind")});
+    if (result.empty())
+      context.console.out << "nobody is told of alerts: name a receiver in the node's configuration file, such as\n"
+                             "  receivers { ops { kind = \"ntfy\", url = \"https://ntfy.sh/TOPIC\" } }\n";
+    else
+      result.print(context.console);
+  });
+}
+
+exit_code test_receiver(const command_context& context, const std::string& name) {
+  const auto reply = context.client().request("POST", "/receivers/" + percent_encode(name) + "/test");
+  const auto content = content_of(reply);
+  const bool taken = is_true(content, "taken");
+  if (context.options.json) {
+    context.print_raw(reply.body);
+  } else {
+    context.console.out << printable(name) << "  "
+                        << paint(context.console, taken ? colour::green : colour::red,
+                                 taken ? "took the message" : "did not take the message")
+                        << '\n';
+    if (const auto said = text_of(content, "answer"); !said.empty())
+      context.console.out << "  " << printable(said) << '\n';
+  }
+  return taken ? exit_code::good : exit_code::failed;
+}
+
+} // namespace
+
+void add_notify_commands(CLI::App& app, command_context& context) {
+  const auto list = [&context] { return list_receivers(context); };
+  auto* notify = add_group(app, context, "notify", "List and test notification receivers (default: list)", list);
+  notify->footer("Receivers are defined in the `receivers` section of the node's configuration file.\n"
+                 "Examples:\n"
+                 "  overwatch notify\n"
+                 "  overwatch notify test ops");
+  auto* all = notify->add_subcommand("list", "List the node's receivers and their kinds");
+  all->footer("Example:\n  overwatch notify list");
+  runs(all, context, list);
+
+  auto name = std::make_shared<std::string>();
+  auto* test = notify->add_subcommand("test", "Send a test notification and show the receiver's response");
+  test->add_option("NAME", *name, "Receiver name")->required();
+  test->footer("The test is delivered like any other notification. The exit code is 1 if it was not accepted.\n"
+               "Example:\n"
+               "  overwatch notify test ops");
+  runs(test, context, [&context, name] { return test_receiver(context, *name); });
+}
+
+} // namespace overwatch::cli

@@ -1,0 +1,161 @@
+#include "runtime/cli/client/command.hpp"
+
+#include "runtime/cli/client/account.hpp"
+#include "runtime/cli/client/arguments.hpp"
+#include "runtime/cli/render/json_fields.hpp"
+#include "runtime/cli/render/table.hpp"
+#include "runtime/cli/render/text.hpp"
+#include "runtime/cli/views/window_text.hpp"
+#include "config/text/json.hpp"
+
+#include <boost/json.hpp>
+#include <memory>
+#include <ostream>
+
+/// `overwatch silence ...`
+namespace overwatch::cli {
+
+namespace {
+
+namespace json = boost::json;
+
+// What it holds back: `monitor=web* metric=latency_ms`.
+std::string scope_of_silence(const json::value& silence) {
+  std::string result;
+  for (const auto* field : {"monitor", "resource_type", "resource_id", "metric", "node"})
+    if (const auto pattern = text_of(silence, field); !pattern.empty())
+      result += (result.empty() ? "" : " ") + std::string{field} + "=" + pattern;
+  return result.empty() ? "everything" : result;
+}
+
+std::string times_of_silence(const json::value& silence) {
+  const auto hours = windows_text(silence, "hours");
+  const auto ends = short_time(text_of(silence, "ends_at"));
+  if (hours.empty())
+    return "until " + ends;
+  return hours + " " + text_of(silence, "time_zone") + (ends.empty() ? "" : " until " + ends);
+}
+
+exit_code list_silences(const command_context& context) {
+  const auto reply = context.client().request("GET", "/silences");
+  return answer(context, reply, [&](const json::value& content) {
+    table result{{{"SILENCE"}, {"NOW", false, true}, {"OF"}, {"WHEN"}, {"BY", false, false, 1}, {"REASON"}}};
+    for (const auto& silence : list_of(content, "silences")) {
+      const bool active = is_true(silence, "active");
+      result.add({text_of(silence, "name"),
+                  {active ? "silent" : "-", active ? colour::yellow : colour::dim},
+                  scope_of_silence(silence),
+                  times_of_silence(silence),
+                  text_of(silence, "by"),
+                  text_of(silence, "reason")});
+    }
+    if (result.empty())
+      context.console.out << "nothing is silenced\n";
+    else
+      result.print(context.console);
+  });
+}
+
+struct silence_options {
+  std::string monitor, name, type, resource, metric, node, starts, lasting, until, time_zone;
+  std::vector<std::string> hours;
+  account who;
+};
+
+json::object body_of(const silence_options& options) {
+  auto body = body_of(options.who);
+  const auto add = [&](const char* field, const std::string& text) {
+    if (!text.empty())
+      body[field] = text;
+  };
+  add("monitor", options.monitor);
+  add("resource_type", options.type);
+  add("resource_id", options.resource);
+  add("metric", options.metric);
+  add("node", options.node);
+  add("time_zone", options.time_zone);
+  if (options.monitor.empty() && options.type.empty() && options.resource.empty() && options.metric.empty() &&
+      options.node.empty())
+    throw usage_failure("silence add: say what is to be silent; '*' is everything");
+  if (options.lasting.empty() && options.until.empty() && options.hours.empty())
+    throw usage_failure("silence add: --for, --until or --hours is needed: a silence that never ends is forgotten");
+  const auto begin = options.starts.empty() ? std::string{} : time_text(options.starts, "--starts");
+  add("starts_at", begin);
+  if (!options.until.empty())
+    body["ends_at"] = time_text(options.until, "--until");
+  if (!options.lasting.empty()) {
+    const milliseconds lasting{static_cast<int64_t>(seconds_of(options.lasting, "--for") * 1000)};
+    const auto from = begin.empty() ? std::optional{now()} : parse_api_time(begin);
+    if (!from)
+      throw usage_failure("--for: with this form of --starts, name the end by --until");
+    body["ends_at"] = format_time(*from + lasting);
+  }
+  json::array hours;
+  for (const auto& window : options.hours)
+    hours.push_back(window_value(window, "--hours"));
+  if (!hours.empty())
+    body["hours"] = std::move(hours);
+  return body;
+}
+
+exit_code add_silence(const command_context& context, const silence_options& options) {
+  const auto path = options.name.empty() ? "/silences" : "/silences/" + percent_encode(options.name);
+  const auto reply = context.client().request(options.name.empty() ? "POST" : "PUT", path, json_of(body_of(options)));
+  return answer(context, reply, [&](const json::value& silence) {
+    context.console.out << printable(text_of(silence, "name")) << "  holds back messages of "
+                        << printable(scope_of_silence(silence)) << ", " << printable(times_of_silence(silence)) << '\n';
+  });
+}
+
+exit_code remove_silence(const command_context& context, const std::string& name) {
+  const auto path = "/silences/" + percent_encode(name) + query_of(account{});
+  return answer(context, context.client().request("DELETE", path), [&](const json::value&) {
+    context.console.out << printable(name) << "  removed: people are told again\n";
+  });
+}
+
+void add_add_command(CLI::App* silences, command_context& context) {
+  auto options = std::make_shared<silence_options>();
+  auto* add = silences->add_subcommand("add", "Suppress alert notifications; monitors keep running");
+  add->add_option("MONITOR", options->monitor, "Monitor whose alerts to silence; * is a wildcard")
+    ->type_name("PATTERN");
+  add->add_option("--type", options->type, "Match only this resource type")->type_name("PATTERN");
+  add->add_option("--resource", options->resource, "Match only these resources")->type_name("PATTERN");
+  add->add_option("--metric", options->metric, "Match only this metric")->type_name("PATTERN");
+  add->add_option("--node", options->node, "Match only alerts from this node")->type_name("PATTERN");
+  auto* lasting = add->add_option("--for", options->lasting, "Duration of the silence")->type_name("DURATION");
+  add->add_option("--until", options->until, "End time")->type_name("TIME|+DURATION")->excludes(lasting);
+  add->add_option("--starts", options->starts, "Start time [now]")->type_name("TIME|+DURATION");
+  add_list_option(add, "--hours", options->hours, "Apply only in this recurring window; repeatable", "[DAYS] FROM-TO");
+  add->add_option("--time-zone", options->time_zone, "Time zone of --hours [UTC]")->type_name("ZONE");
+  add->add_option("--name", options->name, "Silence name; replaces an existing silence of that name [generated]")
+    ->type_name("NAME");
+  add_account_options(add, options->who, true);
+  add->footer("Examples:\n"
+              "  overwatch silence add web --for 2h --reason \"upgrade\"\n"
+              "  overwatch silence add \"*\" --name nightly --hours \"sun 02:00-04:00\" --time-zone Europe/Berlin \\\n"
+              "    --reason \"maintenance window\"");
+  runs(add, context, [&context, options] { return add_silence(context, *options); });
+}
+
+} // namespace
+
+void add_silence_commands(CLI::App& app, command_context& context) {
+  const auto list = [&context] { return list_silences(context); };
+  auto* silences =
+    add_group(app, context, "silence", "Manage silences, which suppress notifications (default: list)", list);
+  silences->footer("Examples:\n"
+                   "  overwatch silence\n"
+                   "  overwatch silence add web --for 2h --reason \"upgrade\"");
+  add_add_command(silences, context);
+  auto* all = silences->add_subcommand("list", "List silences");
+  all->footer("Example:\n  overwatch silence list");
+  runs(all, context, list);
+  auto name = std::make_shared<std::string>();
+  auto* remove = silences->add_subcommand("remove", "Remove a silence");
+  remove->add_option("NAME", *name, "Silence name")->required();
+  remove->footer("Example:\n  overwatch silence remove nightly");
+  runs(remove, context, [&context, name] { return remove_silence(context, *name); });
+}
+
+} // namespace overwatch::cli

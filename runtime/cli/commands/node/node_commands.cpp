@@ -1,0 +1,222 @@
+#include "runtime/cli/client/command.hpp"
+
+#include "runtime/cli/views/alert_view.hpp"
+#include "runtime/cli/render/json_fields.hpp"
+#include "runtime/cli/render/table.hpp"
+#include "runtime/cli/views/task_view.hpp"
+#include "runtime/cli/render/text.hpp"
+
+#include <memory>
+#include <ostream>
+
+namespace overwatch::cli {
+
+namespace {
+
+std::string duration_field(const boost::json::value& value, std::string_view name) {
+  const auto seconds = number_of(value, name);
+  return seconds ? format_duration(*seconds) : std::string{};
+}
+
+// Without the list and object members: those have lines of their own.
+void add_plain_fields(fact_list& facts, const boost::json::value& value) {
+  if (const auto* object = value.if_object())
+    for (const auto& member : *object)
+      if (!member.value().is_object() && !member.value().is_array())
+        facts.add(printable({member.key().data(), member.key().size()}), text_of(member.value()));
+}
+
+void add_scheduler_facts(fact_list& facts, const boost::json::value& scheduler) {
+  facts.add("waiting", format_count(count_of(scheduler, "queue_size")));
+  facts.add("running", format_count(count_of(scheduler, "running_tasks")));
+  facts.add("completed", format_count(count_of(scheduler, "completed_tasks")));
+  facts.add("failed", format_count(count_of(scheduler, "failed_tasks")));
+  facts.add("average time", duration_field(scheduler, "average_execution_time"));
+}
+
+void add_node_facts(fact_list& facts, const boost::json::value& node) {
+  facts.add("node", text_of(node, "name"));
+  facts.add("version", text_of(node, "version"));
+  facts.add("problem", text_of(node, "problem"), colour::red);
+  facts.add("data directory", text_of(node, "data_dir"));
+  const auto disk = text_of(node, "disk");
+  const auto free = number_of(node, "disk_free_bytes");
+  facts.add("disk", disk + (free ? ", " + format_bytes(*free) + " free" : ""),
+            disk == "ok" ? colour::plain : colour::red);
+}
+
+// One line. An older node knows of none; without a leader nobody knows them, and the status must not wait for that.
+void add_alert_fact(fact_list& facts, const command_context& context) {
+  constexpr milliseconds longest_wait{2'000};
+  constexpr long not_found = 404;
+  rest_reply reply;
+  try {
+    reply = context.client(longest_wait).send("GET", "/alerts?limit=1");
+  } catch (const command_failure&) {
+    reply.status = 0;
+  }
+  if (reply.status == not_found)
+    return;
+  if (!reply.good()) {
+    facts.add("alerts", "unknown: nobody who leads answers", colour::yellow);
+    return;
+  }
+  const auto page = content_of(reply);
+  facts.add("alerts", open_alerts_text(page), count_of(page, "open") > 0 ? colour::red : colour::green);
+}
+
+exit_code show_readiness(const command_context& context) {
+  return answer(context, context.client().request("GET", "/health/ready"),
+                [&](const boost::json::value&) { context.console.out << "ready\n"; });
+}
+
+exit_code show_status(const command_context& context) {
+  const auto client = context.client();
+  const auto reply = client.request("GET", "/status");
+  const auto status = content_of(reply);
+  const auto health = text_of(status, "health_status");
+  const auto result = health == "unhealthy" ? exit_code::failed : exit_code::good;
+  if (context.options.json) {
+    context.print_raw(reply.body);
+    return result;
+  }
+  const bool running = is_true(status, "running");
+  fact_list facts;
+  facts.add("health", health,
+            health == "healthy"    ? colour::green
+            : health == "degraded" ? colour::yellow
+                                   : colour::red);
+  add_alert_fact(facts, context);
+  facts.add("dispatch", running ? "running" : "paused: `overwatch resume` goes on",
+            running ? colour::green : colour::yellow);
+  facts.add("address", context.options.url);
+  if (text_of(status, "access") == "open")
+    facts.add("access", "open to everybody who reaches it; a first key closes it, or `overwatch access close`",
+              colour::yellow);
+  facts.add("uptime", duration_field(status, "uptime"));
+  if (const auto* node = find_field(status, "node"))
+    add_node_facts(facts, *node);
+  if (const auto* scheduler = find_field(status, "scheduler_stats"))
+    add_scheduler_facts(facts, *scheduler);
+  facts.add("last generation", short_time(text_of(status, "last_generation")));
+  facts.add("generation every", duration_field(status, "generation_interval"));
+  facts.print(context.console);
+  return result;
+}
+
+exit_code show_stats(const command_context& context) {
+  const auto reply = context.client().request("GET", "/stats");
+  if (context.options.json) {
+    context.print_raw(reply.body);
+    return exit_code::good;
+  }
+  const auto stats = content_of(reply);
+  fact_list facts;
+  add_plain_fields(facts, stats);
+  facts.print(context.console);
+  for (const auto* name : {"by_status", "by_priority", "by_type", "violations"}) {
+    const auto* counts = find_field(stats, name);
+    if (counts == nullptr || !counts->is_object() || counts->get_object().empty())
+      continue;
+    context.console.out << '\n' << paint(context.console, colour::bold, name) << '\n';
+    fact_list lines;
+    for (const auto& member : counts->get_object())
+      lines.add("  " + printable({member.key().data(), member.key().size()}), text_of(member.value()));
+    lines.print(context.console);
+  }
+  const auto& recent = list_of(stats, "recent_tasks");
+  if (!recent.empty()) {
+    context.console.out << '\n' << paint(context.console, colour::bold, "recent tasks") << '\n';
+    print_tasks(context.console, recent, now());
+  }
+  return exit_code::good;
+}
+
+// A node that does not say whether something changed is an older one.
+bool was_so(const boost::json::value& reply) {
+  return find_field(reply, "changed") != nullptr && !is_true(reply, "changed");
+}
+
+exit_code pause_dispatch(const command_context& context, bool now_too) {
+  const auto reply = context.client().request("POST", now_too ? "/stop?now=true" : "/stop", "{}");
+  return answer(context, reply, [&](const boost::json::value& content) {
+    context.console.out << (was_so(content) ? "dispatch was paused already" : "dispatch is paused")
+                        << ": no task starts until `overwatch resume`; running ones "
+                        << (now_too ? "are told to stop\n" : "end by themselves\n");
+  });
+}
+
+exit_code resume_dispatch(const command_context& context) {
+  const auto reply = context.client().request("POST", "/start", "{}");
+  return answer(context, reply, [&](const boost::json::value& content) {
+    context.console.out << (was_so(content) ? "dispatch was not paused: tasks start\n"
+                                            : "dispatch is resumed: tasks start again\n");
+  });
+}
+
+exit_code switch_task_type(const command_context& context, const std::string& task_type, bool pause) {
+  const auto path = "/task-types/" + percent_encode(task_type) + (pause ? "/pause" : "/resume");
+  return answer(context, context.client().request("POST", path, "{}"), [&](const boost::json::value&) {
+    const auto name = printable(task_type);
+    context.console.out
+      << name
+      << (pause ? " is paused: running tasks finish, and no others start until `overwatch resume --type " + name + "`\n"
+                : " is resumed\n");
+  });
+}
+
+exit_code generate_tasks(const command_context& context) {
+  const auto reply = context.client().request("POST", "/tasks/generate", "{}");
+  return answer(context, reply, [&](const boost::json::value& content) {
+    context.console.out << printable(text_of(content, "message")) << '\n';
+  });
+}
+
+exit_code show_metrics(const command_context& context) {
+  context.print_raw(context.client().request("GET", "/metrics").body);
+  return exit_code::good;
+}
+
+} // namespace
+
+void add_node_commands(CLI::App& app, command_context& context) {
+  auto ready = std::make_shared<bool>(false);
+  auto* status = app.add_subcommand("status", "Show the node's health; exit code 1 if it is unhealthy");
+  status->add_flag("--ready", *ready,
+                   "Check readiness only; exit code 5 if the node is not ready. Needs no access key");
+  status->footer("Examples:\n  overwatch status\n  overwatch status --ready && overwatch list-tasks\n"
+                 "  overwatch status --json | jq .scheduler_stats");
+  runs(status, context, [&context, ready] { return *ready ? show_readiness(context) : show_status(context); });
+
+  auto* stats = app.add_subcommand("stats", "Show task counters and the newest tasks");
+  stats->footer("Example:\n  overwatch stats --json | jq .total_failed");
+  runs(stats, context, [&context] { return show_stats(context); });
+
+  auto now_too = std::make_shared<bool>(false);
+  auto* pause = app.add_subcommand("pause", "Stop starting tasks; running tasks continue");
+  auto task_type = std::make_shared<std::string>();
+  auto* now_flag = pause->add_flag("--now", *now_too, "Also cancel running tasks");
+  auto* paused =
+    pause->add_option("--type", *task_type, "Pause only this task type")->type_name("TYPE")->excludes(now_flag);
+  pause->footer("The pause persists across restarts until `overwatch resume`.\nExample:\n  overwatch pause --now");
+  runs(pause, context, [&context, now_too, task_type, paused] {
+    return paused->count() > 0 ? switch_task_type(context, *task_type, true) : pause_dispatch(context, *now_too);
+  });
+
+  auto* resume = app.add_subcommand("resume", "Resume starting tasks after a pause");
+  auto* resumed = resume->add_option("--type", *task_type, "Resume only this task type")->type_name("TYPE");
+  resume->footer("Example:\n  overwatch resume");
+  runs(resume, context, [&context, task_type, resumed] {
+    return resumed->count() > 0 ? switch_task_type(context, *task_type, false) : resume_dispatch(context);
+  });
+
+  auto* generate = app.add_subcommand("generate", "Create the node's periodic tasks now");
+  generate->footer("Example:\n  overwatch generate");
+  runs(generate, context, [&context] { return generate_tasks(context); });
+
+  auto* metrics = app.add_subcommand("metrics", "Print the node's metrics in Prometheus text format");
+  metrics->footer("Example:\n  overwatch metrics | promtool check metrics");
+  runs(metrics, context, [&context] { return show_metrics(context); });
+}
+
+} // namespace overwatch::cli

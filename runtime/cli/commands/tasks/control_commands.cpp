@@ -1,0 +1,199 @@
+#include "runtime/cli/client/command.hpp"
+
+#include "runtime/cli/client/account.hpp"
+#include "runtime/cli/client/arguments.hpp"
+#include "runtime/cli/render/json_fields.hpp"
+#include "runtime/cli/client/short_ids.hpp"
+#include "runtime/cli/render/table.hpp"
+#include "runtime/cli/render/text.hpp"
+#include "config/text/json.hpp"
+
+#include <boost/json.hpp>
+#include <memory>
+#include <ostream>
+
+/// Commands that steer one task: approve, rollback, snapshot, patch.
+namespace overwatch::cli {
+
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::chrono::minutes longest_rollback{10}; // the node answers when all is put back
+
+std::string path_of_task(const std::string& id) { return "/tasks/" + percent_encode(id); }
+
+struct approve_options {
+  std::string id, gate;
+  account who;
+};
+
+exit_code approve_task(const command_context& context, const approve_options& options) {
+  auto body = body_of(options.who);
+  if (!options.gate.empty())
+    body["gate"] = options.gate;
+  const auto client = context.client();
+  const auto id = whole_id(client, options.id);
+  const auto reply = client.request("POST", path_of_task(id) + "/approve", json_of(body));
+  return answer(context, reply, [&](const json::value& task) {
+    const auto& approvals = list_of(task, "approvals");
+    const auto gate = approvals.empty() ? options.gate : text_of(approvals.back(), "gate");
+    const auto waits_for = text_of(task, "waits_for");
+    context.console.out << printable(id) << "  approved for gate " << printable(gate) << ", "
+                        << printable(text_of(task, "status"))
+                        << (waits_for.empty() ? "" : ", waits for " + printable(waits_for)) << '\n';
+  });
+}
+
+struct rollback_options {
+  std::string id;
+  account who;
+};
+
+// The exit code is `failed` unless all was put back.
+exit_code roll_back_task(const command_context& context, const rollback_options& options) {
+  const auto body = json_of(body_of(options.who));
+  const auto client = context.client();
+  const auto id = whole_id(client, options.id);
+  const auto reply = client.request("POST", path_of_task(id) + "/rollback", body, longest_rollback);
+  const auto task = content_of(reply);
+  const auto state = text_of(task, "rollback");
+  answer(context, reply, [&](const json::value&) {
+    const auto message = text_of(task, "rollback_message");
+    context.console.out << printable(id) << "  "
+                        << (state == "done"     ? "rolled back"
+                            : state == "failed" ? "could not be rolled back"
+                                                : "rollback " + printable(state))
+                        << (message.empty() ? "" : ": " + printable(message)) << '\n';
+  });
+  return state == "done" ? exit_code::good : exit_code::failed;
+}
+
+void print_captured(const console& console, const json::value& snapshot) {
+  table files{{{"PATH"}, {"KIND", false, true}, {"SIZE", true, true}, {"MODE", true, true}}};
+  for (const auto& file : list_of(snapshot, "files")) {
+    const auto kind = text_of(file, "kind");
+    const bool has_size = kind == "file";
+    files.add({text_of(file, "path"), kind, has_size ? format_bytes(number_of(file, "bytes").value_or(0)) : "",
+               kind == "absent" ? "" : text_of(file, "mode")});
+  }
+  if (!files.empty())
+    files.print(console);
+  table keys{{{"KEY"}, {"VERSION", true, true}, {"SIZE", true, true}}};
+  for (const auto& key : list_of(snapshot, "keys"))
+    keys.add({text_of(key, "key"), text_of(key, "version"), format_bytes(number_of(key, "bytes").value_or(0))});
+  if (!keys.empty())
+    keys.print(console);
+  if (is_true(snapshot, "truncated"))
+    console.err << "the lists are not complete; the snapshot is\n";
+}
+
+exit_code show_snapshot(const command_context& context, const std::string& id) {
+  const auto client = context.client();
+  const auto reply = client.request("GET", path_of_task(whole_id(client, id)) + "/snapshot");
+  return answer(context, reply, [&](const json::value& snapshot) {
+    fact_list facts;
+    facts.add("task", text_of(snapshot, "id"));
+    facts.add("attempt", text_of(snapshot, "attempt"));
+    facts.add("kept", is_true(snapshot, "stored") ? "yes" : "no, it is not needed any more");
+    facts.add("kept until", short_time(text_of(snapshot, "kept_until")));
+    facts.add("files", format_count(count_of(snapshot, "entries")) + ", " +
+                         format_bytes(number_of(snapshot, "bytes").value_or(0)));
+    facts.add("keys", format_count(list_of(snapshot, "keys").size()));
+    facts.add("handler", is_true(snapshot, "handler_state") ? "its own hook captured something" : "");
+    facts.print(context.console);
+    print_captured(context.console, snapshot);
+  });
+}
+
+struct patch_options {
+  std::string id, priority, at, deadline;
+  std::vector<std::string> tags;
+  bool no_tags = false;
+};
+
+json::object body_of(const patch_options& options) {
+  json::object body;
+  if (!options.priority.empty())
+    body["priority"] = priority_value(options.priority);
+  if (options.at == "now")
+    body["scheduled_at"] = nullptr;
+  else if (!options.at.empty())
+    body["scheduled_at"] = time_text(options.at, "--at");
+  if (options.deadline == "none")
+    body["deadline"] = nullptr;
+  else if (!options.deadline.empty())
+    body["deadline"] = time_text(options.deadline, "--deadline");
+  if (!options.tags.empty() || options.no_tags)
+    body["tags"] = to_array(options.tags);
+  if (body.empty())
+    throw usage_failure("nothing to change: name --priority, --at, --deadline, --tag or --no-tags");
+  return body;
+}
+
+exit_code patch_task(const command_context& context, const patch_options& options) {
+  const auto body = json_of(body_of(options));
+  const auto client = context.client();
+  const auto reply = client.request("PATCH", path_of_task(whole_id(client, options.id)), body);
+  return answer(context, reply, [&](const json::value& task) {
+    const auto deadline = short_time(text_of(task, "deadline"));
+    std::string tags;
+    for (const auto& tag : list_of(task, "tags"))
+      tags += (tags.empty() ? "" : ", ") + text_of(tag);
+    fact_list facts;
+    facts.add("id", text_of(task, "id"));
+    facts.add("status", text_of(task, "status"), colour_of_status(text_of(task, "status")));
+    facts.add("priority", text_of(task, "priority"));
+    facts.add("scheduled", short_time(text_of(task, "scheduled_at")));
+    facts.add("deadline", deadline.empty() ? "none" : deadline);
+    facts.add("tags", tags);
+    facts.print(context.console);
+  });
+}
+
+void add_patch_command(CLI::App& app, command_context& context) {
+  auto options = std::make_shared<patch_options>();
+  auto* command = app.add_subcommand("patch", "Change the priority, times or tags of an unfinished task");
+  command->add_option("TASK", options->id, "Task id")->required()->type_name("ID");
+  command->add_option("--priority", options->priority, "New priority, by name or as 0 to 4")
+    ->type_name(completable_priorities());
+  command->add_option("--at", options->at, "Earliest start time; now: immediately")->type_name("TIME|+DURATION|now");
+  command->add_option("--deadline", options->deadline, "Fail the task if it has not finished by this time")
+    ->type_name("TIME|+DURATION|none");
+  auto* tags = add_list_option(command, "--tag", options->tags, "Replace all tags; repeatable");
+  command->add_flag("--no-tags", options->no_tags, "Remove all tags")->excludes(tags);
+  command->footer("Example:\n  overwatch patch 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64 --priority high --at now");
+  runs(command, context, [&context, options] { return patch_task(context, *options); });
+}
+
+} // namespace
+
+void add_control_commands(CLI::App& app, command_context& context) {
+  add_patch_command(app, context);
+
+  auto approval = std::make_shared<approve_options>();
+  auto* approve = app.add_subcommand("approve", "Open an approval gate for one task");
+  approve->add_option("TASK", approval->id, "Task id")->required()->type_name("ID");
+  approve->add_option("--gate", approval->gate, "Gate name; required if the task has several approval gates")
+    ->type_name("NAME");
+  add_account_options(approve, approval->who, true);
+  approve->footer("Example:\n  overwatch approve 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64 --reason \"change 4711\"");
+  runs(approve, context, [&context, approval] { return approve_task(context, *approval); });
+
+  auto undo = std::make_shared<rollback_options>();
+  auto* rollback = app.add_subcommand("rollback", "Undo a completed task while its snapshot is kept");
+  rollback->add_option("TASK", undo->id, "Task id")->required()->type_name("ID");
+  add_account_options(rollback, undo->who, false);
+  rollback->footer("Waits for the rollback to finish. The exit code is 1 if anything could not be restored.\n"
+                   "Example:\n"
+                   "  overwatch rollback 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64 --reason \"wrong release\"");
+  runs(rollback, context, [&context, undo] { return roll_back_task(context, *undo); });
+
+  auto id = std::make_shared<std::string>();
+  auto* snapshot = app.add_subcommand("snapshot", "Show the snapshot captured before a task's latest attempt");
+  snapshot->add_option("TASK", *id, "Task id")->required()->type_name("ID");
+  snapshot->footer("Example:\n  overwatch snapshot 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64");
+  runs(snapshot, context, [&context, id] { return show_snapshot(context, *id); });
+}
+
+} // namespace overwatch::cli

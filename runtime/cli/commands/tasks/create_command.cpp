@@ -1,0 +1,97 @@
+#include "runtime/cli/client/command.hpp"
+
+#include "runtime/cli/client/arguments.hpp"
+#include "runtime/cli/render/json_fields.hpp"
+#include "runtime/cli/client/short_ids.hpp"
+#include "runtime/cli/commands/tasks/task_options.hpp"
+#include "runtime/cli/views/task_view.hpp"
+#include "runtime/cli/render/text.hpp"
+#include "config/text/json.hpp"
+
+#include <boost/json.hpp>
+#include <cstdlib>
+#include <memory>
+#include <ostream>
+
+namespace overwatch::cli {
+
+namespace {
+
+namespace json = boost::json;
+
+struct create_options {
+  task_options task;
+  std::string wait;
+  bool follow = false;
+};
+
+// A named command finds the id of its task in its environment: what it creates is that task's child.
+void add_origin(json::object& task) {
+  const char* parent = std::getenv("OVERWATCH_TASK_ID");
+  if (parent != nullptr && *parent != '\0')
+    task["origin"] = json::object{{"kind", "task"}, {"id", parent}};
+}
+
+exit_code create_task(const command_context& context, create_options options, bool wait) {
+  const auto client = context.client();
+  for (auto& parent : options.task.depends_on)
+    parent = whole_id(client, parent);
+  auto task = task_of(options.task, context.console.in);
+  add_origin(task);
+  std::optional<milliseconds> limit;
+  if (!options.wait.empty())
+    limit = milliseconds{static_cast<int64_t>(seconds_of(options.wait, "--wait") * 1000)};
+  auto reply = client.request("POST", "/tasks", json_of(task));
+  const auto created = content_of(reply);
+  const auto id = text_of(created, "id");
+  if (!context.options.json)
+    context.console.out << "task " << paint(context.console, colour::bold, printable(id)) << "  "
+                        << printable(text_of(created, "status"))
+                        << (reply.headers.count("overwatch-existing") > 0 ? "  (it holds this unique key)" : "") << '\n'
+                        << std::flush;
+  if (!wait && !options.follow) {
+    if (context.options.json)
+      context.print_raw(reply.body);
+    return exit_code::good;
+  }
+  reply = options.follow ? follow_task(context, client, id, limit) : wait_for_task(client, id, limit);
+  const auto ended = content_of(reply);
+  if (context.options.json)
+    context.print_raw(reply.body);
+  else
+    print_task(context.console, ended);
+  if (!is_ended(ended))
+    throw command_failure{exit_code::server, "the task has not ended in time and goes on; `overwatch why " +
+                                               printable(id) + "` says what it waits for"};
+  return outcome_of(ended);
+}
+
+} // namespace
+
+void add_create_command(CLI::App& app, command_context& context) {
+  auto options = std::make_shared<create_options>();
+  auto* command = app.add_subcommand("create-task", "Submit a task; returns once it is durable");
+  command->add_option("NAME,--name", options->task.name, "Task name")->required();
+  add_single_task_options(command, options->task);
+  add_task_options(command, options->task);
+  auto* wait =
+    command
+      ->add_option("--wait", options->wait,
+                   "Wait for the task to finish, optionally with a time limit; exit code 1 unless it completes")
+      ->type_name("[DURATION]")
+      ->expected(0, 1);
+  command->add_flag("--follow", options->follow, "Stream the task's log and progress, then print its result");
+  command->footer("Inside a named command (OVERWATCH_TASK_ID is set), the running task becomes the new task's origin.\n"
+                  "Examples:\n"
+                  "  overwatch create-task \"Check this machine\" --type system_health --priority high --wait\n"
+                  "  overwatch create-task greet --payload '{\"command\": \"hello\"}' --at +5m --max-attempts 3 \\\n"
+                  "    --backoff exponential:2s:5m\n"
+                  "  overwatch create-task report --type noop --at \"2030-12-20 10:00\"\n"
+                  "  overwatch create-task release --gate deploy --on-closed-gate wait --snapshot-key app/ \\\n"
+                  "    --keep-snapshot 1d --payload '{\"command\": \"hello\"}'\n"
+                  "  echo '{\"command\": \"hello\"}' | overwatch create-task order --payload - --unique-key order-17\n"
+                  "`hello` is a named command in the node's configuration.");
+  runs(command, context, [&context, options, wait] { return create_task(context, *options, wait->count() > 0); });
+}
+
+} // namespace overwatch::cli

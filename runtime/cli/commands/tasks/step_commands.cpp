@@ -1,0 +1,293 @@
+#include "runtime/cli/client/command.hpp"
+
+#include "config/text/bounded_json.hpp"
+#include "runtime/cli/client/arguments.hpp"
+#include "runtime/cli/render/json_fields.hpp"
+#include "runtime/cli/client/short_ids.hpp"
+#include "runtime/cli/render/text.hpp"
+#include "runtime/platform/system/pidfd.hpp"
+#include "runtime/platform/system/step_socket.hpp"
+
+#include <boost/json.hpp>
+
+#include <fcntl.h>
+#include <poll.h>
+#include <spawn.h>
+#include <sys/wait.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <climits>
+#include <cmath>
+#include <csignal>
+#include <cstdlib>
+#include <cstring>
+#include <memory>
+#include <ostream>
+
+namespace overwatch::cli {
+
+namespace {
+
+// -- signal ----------------------------------------------------------------------
+
+struct signal_arguments {
+  std::string id;
+  std::string name;
+  std::string data = "null";
+};
+
+exit_code send_task_signal(const command_context& context, const signal_arguments& arguments) {
+  if (arguments.name.empty())
+    throw usage_failure("NAME: a signal's name cannot be empty");
+  const auto data = text_argument(arguments.data, "DATA", task_limits::result_bytes, context.console.in);
+  boost::json::value parsed;
+  if (const auto error = parse_bounded_json(data, {}, parsed, user_data::whole))
+    throw usage_failure("DATA: " + error->message + R"(; JSON is expected, such as '{"ok": true}' or '"text"')");
+  const auto client = context.client();
+  const auto id = whole_id(client, arguments.id);
+  const auto path = "/tasks/" + percent_encode(id) + "/signals/" + percent_encode(arguments.name);
+  return answer(context, client.request("POST", path, data), [&](const boost::json::value& receipt) {
+    context.console.out << printable(id) << "  signal " << printable(arguments.name)
+                        << (is_true(receipt, "existing") ? " was already sent; its first data is kept\n" : " sent\n");
+  });
+}
+
+// -- step ------------------------------------------------------------------------
+
+struct step_arguments {
+  std::string name;
+  std::vector<std::string> command;
+  std::string undo;
+  std::string sleep;
+  bool waits = false;
+  std::string timeout;
+  std::string children;
+};
+
+command_failure step_failure(const std::string& message) {
+  return {static_cast<exit_code>(step_error_status), message};
+}
+
+// Standard output of a step. A reader that is slow or gone does not keep the step from being stored.
+class step_printer {
+public:
+  void add(std::string_view bytes) { text_ += bytes; }
+  const std::string& text() const { return text_; }
+  bool pending() const { return printed_ < text_.size() && error_ == 0; }
+
+  // Does not block if standard output is writable.
+  void print_some() {
+    const auto n = ::write(STDOUT_FILENO, text_.data() + printed_, std::min<size_t>(text_.size() - printed_, PIPE_BUF));
+    if (n >= 0)
+      printed_ += static_cast<size_t>(n);
+    else if (errno != EINTR && errno != EAGAIN)
+      error_ = errno;
+  }
+
+  void flush() {
+    for (pollfd out{STDOUT_FILENO, POLLOUT, 0}; pending(); print_some())
+      ::poll(&out, 1, -1);
+    text_.clear();
+    printed_ = 0;
+  }
+
+  int error() const { return error_ == EPIPE ? 0 : error_; }
+
+private:
+  std::string text_;
+  size_t printed_ = 0;
+  int error_ = 0;
+};
+
+// Until the process ends, even if one that it started keeps the pipe open. False: the output exceeded the limit.
+bool collect_step_output(const owned_fd& pipe, pid_t pid, step_printer& output) {
+  const auto process = open_process(pid);
+  std::vector<char> piece(size_t{64} << 10);
+  for (bool fits = true;;) {
+    std::array<pollfd, 3> waited{
+      {{pipe.get(), POLLIN, 0}, {process.get(), POLLIN, 0}, {output.pending() ? STDOUT_FILENO : -1, POLLOUT, 0}}};
+    if (::poll(waited.data(), waited.size(), -1) < 0)
+      continue;
+    if (waited[2].revents != 0)
+      output.print_some();
+    if (waited[0].revents == 0 && waited[1].revents == 0)
+      continue;
+    const auto n = ::read(pipe.get(), piece.data(), piece.size());
+    if (n <= 0)
+      return fits;
+    output.add({piece.data(), static_cast<size_t>(n)});
+    fits = fits && output.text().size() <= step_output_bytes;
+    if (!fits)
+      output.flush();
+  }
+}
+
+// Returns the exit status as a shell reports it.
+int run_step_command(std::vector<std::string> command, const std::string& key, step_printer& output,
+                     step_report& report) {
+  constexpr int cannot_run = 126;
+  constexpr int not_found = 127;
+  constexpr int signalled = 128;
+  ::setenv(step_key_variable, key.c_str(), 1);
+  ::unsetenv(step_address_variable); // a replay would skip nested steps
+  std::vector<char*> argv;
+  for (auto& argument : command)
+    argv.push_back(argument.data());
+  argv.push_back(nullptr);
+
+  std::array<int, 2> ends{-1, -1};
+  int error = ::pipe2(ends.data(), O_CLOEXEC) == 0 ? 0 : errno;
+  const owned_fd reading{ends[0]};
+  pid_t pid = 0;
+  if (const owned_fd writing{ends[1]}; error == 0) {
+    ::fcntl(reading.get(), F_SETFL, O_NONBLOCK);
+    posix_spawn_file_actions_t actions;
+    ::posix_spawn_file_actions_init(&actions);
+    ::posix_spawn_file_actions_adddup2(&actions, writing.get(), STDOUT_FILENO);
+    error = ::posix_spawnp(&pid, argv[0], &actions, nullptr, argv.data(), environ);
+    ::posix_spawn_file_actions_destroy(&actions);
+  }
+  std::signal(SIGPIPE, SIG_IGN);
+  const auto subject = '"' + command[0] + "\" ";
+  if (error != 0) {
+    report.error = subject + "cannot be run: " + std::strerror(error);
+    return error == ENOENT ? not_found : cannot_run;
+  }
+
+  report.overflowed = !collect_step_output(reading, pid, output);
+  int status = 0;
+  while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
+  }
+  if (WIFSIGNALED(status)) {
+    report.error = subject + "was ended by signal " + std::to_string(WTERMSIG(status));
+    return signalled + WTERMSIG(status);
+  }
+  if (WEXITSTATUS(status) != 0)
+    report.error = subject + "ended with exit status " + std::to_string(WEXITSTATUS(status));
+  else
+    report.output = output.text();
+  return WEXITSTATUS(status);
+}
+
+step_call step_call_of(const step_arguments& arguments, bool has_command) {
+  const auto duration = [](const std::string& text, const char* flag) {
+    return milliseconds{std::llround(seconds_of(text, flag) * 1000)};
+  };
+  const std::array<bool, 4> kinds{has_command, !arguments.sleep.empty(), arguments.waits, !arguments.children.empty()};
+  if (std::count(kinds.begin(), kinds.end(), true) != 1)
+    throw usage_failure("exactly one of --sleep, --wait-for-signal, --children and -- COMMAND is required");
+  if (!has_command && !arguments.undo.empty())
+    throw usage_failure("--undo: only a step with a COMMAND can have an undo");
+  if (has_command)
+    return {step_kind::run, arguments.name, arguments.undo};
+  if (!arguments.sleep.empty())
+    return {step_kind::sleep, arguments.name, {}, duration(arguments.sleep, "--sleep")};
+  if (!arguments.waits)
+    return {step_kind::child, arguments.name, arguments.children};
+  step_call call{step_kind::wait, arguments.name};
+  if (!arguments.timeout.empty())
+    call.duration = duration(arguments.timeout, "--timeout");
+  return call;
+}
+
+owned_fd connect_to_own_attempt() {
+  const char* address = std::getenv(step_address_variable);
+  if (address == nullptr && std::getenv(step_key_variable) != nullptr)
+    throw step_failure("a step cannot run inside another step or an undo");
+  if (address == nullptr)
+    throw step_failure(std::string{"`overwatch step` works only in a named command that runs as a task: "} +
+                       step_address_variable + " is not set");
+  auto connection = connect_to_attempt(address);
+  if (!connection)
+    throw step_failure(std::string{"the node is not reachable at "} + step_address_variable +
+                       "; steps must run in the node's network namespace");
+  return connection;
+}
+
+// A refusal can arrive although the message could not be sent.
+step_reply exchange_step_message(const owned_fd& connection, const std::string& message) {
+  send_step_message(connection, message);
+  step_reply reply;
+  if (!receive_step_message(connection, 2 * step_limits::total_bytes, reply))
+    throw step_failure("the attempt that started this process has ended");
+  return reply;
+}
+
+exit_code perform_step(const command_context& context, const step_arguments& arguments) {
+  // Not `arguments.command`: CLI11 splits an argument in brackets into a list.
+  const auto mark = std::find(context.arguments.begin(), context.arguments.end(), "--");
+  if (mark == context.arguments.end() && !arguments.command.empty())
+    throw usage_failure("put -- in front of the command: overwatch step NAME -- COMMAND");
+  const std::vector<std::string> command{mark == context.arguments.end() ? mark : mark + 1, context.arguments.end()};
+  auto call = step_call_of(arguments, !command.empty());
+  if (call.kind == step_kind::child && std::getenv(step_address_variable) != nullptr)
+    call.input = read_source("-", "--children", step_input_bytes, context.console.in);
+
+  const auto connection = connect_to_own_attempt();
+  auto reply = exchange_step_message(connection, encode(call));
+  step_printer output;
+  int status = 0;
+  if (!reply.key.empty()) {
+    step_report report;
+    status = run_step_command(command, reply.key, output, report);
+    reply = exchange_step_message(connection, encode(report));
+  }
+  std::signal(SIGPIPE, SIG_IGN);
+  output.add(reply.output);
+  output.flush();
+  if (status == 0)
+    status = static_cast<int>(reply.exit_status);
+  if (status != 0)
+    throw command_failure{static_cast<exit_code>(status), printable("step \"" + call.name + "\": " + reply.message)};
+  if (output.error() != 0)
+    throw step_failure(std::string{"the step's output cannot be written: "} + std::strerror(output.error()));
+  return exit_code::good;
+}
+
+constexpr const char* step_footer =
+  R"(Each attempt runs the script from the top, and a completed step prints its stored output (at most 512 KiB) without
+running. COMMAND gets OVERWATCH_IDEMPOTENCY_KEY. To suspend the task, the node kills the script.
+
+Exit codes: that of COMMAND; 1 if a child did not complete; 124 if the signal timed out; 125 if the step is refused
+or cannot be stored.
+
+Examples:
+  overwatch step charge --undo refund -- ./charge-card 42
+  overwatch step cooling-off --sleep 1h
+  overwatch step shipped --wait-for-signal --timeout 2d
+  overwatch step thumbnails --children resize < payloads.jsonl)";
+
+} // namespace
+
+void add_step_commands(CLI::App& app, command_context& context) {
+  auto sent = std::make_shared<signal_arguments>();
+  auto* signal = app.add_subcommand("signal", "Send a signal to a task that waits for it, or will");
+  signal->add_option("ID", sent->id, "Task id")->required();
+  signal->add_option("NAME", sent->name, "Signal name; the first signal with a name wins")->required();
+  signal->add_option("DATA", sent->data, "JSON of at most 1 MiB, @FILE, or - for standard input");
+  signal->footer("Example:\n  overwatch signal 019ab3d2 shipped '{\"tracking\": \"X1\"}'");
+  runs(signal, context, [&context, sent] { return send_task_signal(context, *sent); });
+
+  auto given = std::make_shared<step_arguments>();
+  auto* step = app.add_subcommand("step", "Run a durable step in the script of a named command");
+  step->add_option("NAME", given->name, "Step name; a repeated name is numbered")->required();
+  step->add_option("COMMAND", given->command, "Program and arguments to run once, after --");
+  step->add_option("--undo", given->undo, "Named command that undoes the step; its input is the step's output")
+    ->type_name("NAME");
+  step->add_option("--sleep", given->sleep, "Suspend the task for this long")->type_name("DURATION");
+  auto* waits =
+    step->add_flag("--wait-for-signal", given->waits, "Suspend the task until it has the signal NAME; print its data");
+  step->add_option("--timeout", given->timeout, "Stop waiting for the signal after this long")
+    ->type_name("DURATION")
+    ->needs(waits);
+  step
+    ->add_option("--children", given->children,
+                 "Run this named command as a child task for each JSON line of standard input; print the results")
+    ->type_name("NAME");
+  step->footer(step_footer);
+  runs(step, context, [&context, given] { return perform_step(context, *given); });
+}
+
+} // namespace overwatch::cli

@@ -1,0 +1,71 @@
+#include "runtime/cli/commands/vehicles/values_command.hpp"
+
+#include "config/text/json.hpp"
+#include "runtime/cli/render/table.hpp"
+#include "runtime/cli/render/text.hpp"
+#include "runtime/vehicles/message.hpp"
+#include "runtime/vehicles/parameters.hpp"
+#include "runtime/vehicles/readings.hpp"
+
+#include <boost/json.hpp>
+
+#include <algorithm>
+#include <memory>
+#include <ostream>
+
+namespace overwatch::cli {
+
+namespace {
+
+std::string lower_text(std::string_view text) {
+  std::string result{text};
+  std::transform(result.begin(), result.end(), result.begin(),
+                 [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 0x20) : c; });
+  return result;
+}
+
+// What people look for: each word in the name or the description.
+bool has_words(const std::string& name, std::string_view description, const std::vector<std::string>& words) {
+  const auto text = name + ' ' + lower_text(description);
+  return std::all_of(words.begin(), words.end(),
+                     [&](const auto& word) { return text.find(lower_text(word)) != std::string::npos; });
+}
+
+exit_code list_values(const command_context& context, const std::vector<std::string>& words) {
+  table shown{{{"VALUE", false, true}, {"UNIT", false, true}, {"ASKED AS", false, true, 1}, {"MEANING"}}};
+  boost::json::array all;
+  const auto add = [&](const std::string& name, std::string_view unit, const std::string& question,
+                       std::string_view description) {
+    if (!has_words(name, description, words))
+      return;
+    shown.add({name, unit, question, description});
+    all.push_back(
+      boost::json::object{{"name", name}, {"unit", unit}, {"question", question}, {"description", description}});
+  };
+  add(std::string{vehicles::battery_voltage}, "V", "ATRV", "Voltage at the diagnostic socket");
+  for (const auto& parameter : vehicles::parameter_table())
+    for (const auto& value : parameter.fields)
+      add(value.name, value.how.unit, vehicles::hex_text({0x01, parameter.id}), parameter.description);
+  if (context.options.json)
+    context.print_raw(json_of(all));
+  else if (shown.empty())
+    context.console.out << "no value has these words in its name or meaning\n";
+  else
+    shown.print(context.console);
+  return exit_code::good;
+}
+
+} // namespace
+
+void add_values_command(CLI::App* group, command_context& context) {
+  auto* command = group->add_subcommand("values", "List the value names that `live` and monitors accept");
+  auto words = std::make_shared<std::vector<std::string>>();
+  command->add_option("WORD", *words, "Filter by words in the name or description")->type_name("");
+  command->footer("No vehicle supports every value. `diagnose` shows which ones yours does.\n"
+                  "Examples:\n"
+                  "  overwatch vehicles values\n"
+                  "  overwatch vehicles values coolant");
+  runs(command, context, [&context, words] { return list_values(context, *words); });
+}
+
+} // namespace overwatch::cli

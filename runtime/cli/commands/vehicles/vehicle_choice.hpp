@@ -1,0 +1,64 @@
+#pragma once
+
+#include "runtime/cli/client/command.hpp"
+#include "runtime/cli/client/interrupt.hpp"
+#include "runtime/vehicles/session.hpp"
+
+#include <boost/json/object.hpp>
+#include <functional>
+#include <memory>
+#include <string>
+
+namespace overwatch::cli {
+
+/// Which vehicle a command is about.
+struct vehicle_choice {
+  std::string name;    ///< in the node's configuration; empty: its only one
+  std::string adapter; ///< this program opens it by itself, and needs no node; empty: the node does it
+};
+
+/// `[NAME]` and `--adapter`.
+void add_vehicle_choice(CLI::App* command, vehicle_choice& place);
+void add_adapter_option(CLI::App* command, std::string& place);
+
+/// The name of a vehicle that the node knows: `name`, or when it is empty the only one. Throws `command_failure` when
+/// there is none: a task for it would wait for ever.
+std::string find_vehicle(const command_context& context, const std::string& name);
+
+/// The payload of a task that does `action` with a vehicle of the node.
+boost::json::object payload_of(const std::string& vehicle, const char* action);
+
+/// A vehicle behind an adapter that this program opens by itself. Ctrl-C ends what is under way, and lets go of the
+/// adapter in order.
+class vehicle_at_hand {
+public:
+  /// Stands between the vehicle and who talks with it, such as to write down what is said.
+  using listener = std::function<std::unique_ptr<vehicles::channel>(std::unique_ptr<vehicles::channel>)>;
+
+  /// `adapter`: as `add_adapter_option` takes it.
+  vehicle_at_hand(
+    const command_context& context, const std::string& adapter, const listener& listens = [](auto to) { return to; });
+
+  vehicles::session& session() { return session_; }
+  const interrupt& stop() const { return stop_; }
+
+  /// A line that stays in place on a terminal; files and pipes get results only.
+  void show_progress(double percent, const std::string& text);
+
+  /// Ends that line. Before anything else is printed.
+  void end_progress();
+
+private:
+  vehicles::session_options options();
+
+  const command_context& context_;
+  interrupt stop_;
+  bool shown_ = false;
+  vehicles::vehicle_memory memory_;
+  vehicles::session session_;
+};
+
+/// The result of what was done at hand; throws what went wrong when there is none.
+boost::json::object result_at_hand(vehicles::session_outcome outcome);
+
+} // namespace overwatch::cli

@@ -1,0 +1,39 @@
+#include "runtime/cli/views/window_text.hpp"
+
+#include "runtime/cli/client/arguments.hpp"
+#include "runtime/cli/render/json_fields.hpp"
+#include "runtime/cli/render/text.hpp"
+
+#include <boost/json.hpp>
+
+namespace overwatch::cli {
+
+boost::json::object window_value(const std::string& text, const char* flag) {
+  const auto space = text.rfind(' ');
+  const auto days = space == std::string::npos ? std::string{} : text.substr(0, space);
+  const auto times = space == std::string::npos ? text : text.substr(space + 1);
+  const auto dash = times.find('-');
+  if (dash == std::string::npos || times.find(':') > dash || times.find(':', dash) == std::string::npos)
+    throw usage_failure(std::string{flag} + ": '" + printable(text) +
+                        "' is not [DAYS] FROM-TO, such as 'mon-fri 08:00-18:00'");
+  boost::json::object result{{"from", times.substr(0, dash)}, {"to", times.substr(dash + 1)}};
+  if (!days.empty())
+    result["days"] = days;
+  return result;
+}
+
+std::string window_text(const boost::json::value& window) {
+  std::string days;
+  for (const auto& day : list_of(window, "days"))
+    days += (days.empty() ? "" : ",") + text_of(day);
+  return days + " " + text_of(window, "from") + "-" + text_of(window, "to");
+}
+
+std::string windows_text(const boost::json::value& value, std::string_view name) {
+  std::string result;
+  for (const auto& window : list_of(value, name))
+    result += (result.empty() ? "" : ", ") + window_text(window);
+  return result;
+}
+
+} // namespace overwatch::cli

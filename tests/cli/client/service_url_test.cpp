@@ -1,0 +1,32 @@
+#include "runtime/cli/client/service_url.hpp"
+
+#include "tests/support/written_file.hpp"
+
+#include <gtest/gtest.h>
+
+namespace overwatch::cli {
+
+namespace {
+
+std::string url_with(const std::string& configuration) {
+  return service_url(support::written_file{configuration}.path());
+}
+
+} // namespace
+
+TEST(ServiceUrlTest, IsWhereTheConfiguredNodeListens) {
+  EXPECT_EQ(url_with("http { port = 8899 }"), "http://127.0.0.1:8899");
+  EXPECT_EQ(url_with("http { listen = [\"10.0.0.1:80\", \"[::1]:81\"] }"), "http://[::1]:81");
+  EXPECT_EQ(url_with("http { address = \"0.0.0.0\" }"), "http://127.0.0.1:8765");
+}
+
+TEST(ServiceUrlTest, IsUnknownWithoutAFixedPortOrAFile) {
+  EXPECT_EQ(url_with("http { port = 0 }"), "");
+  EXPECT_EQ(service_url("/there/is/no/file.conf"), "");
+}
+
+TEST(ServiceUrlTest, MistakesElsewhereInTheFileDoNotHideIt) {
+  EXPECT_EQ(url_with("http { port = 8899 }\nnode { nmae = \"a\" }"), "http://127.0.0.1:8899");
+}
+
+} // namespace overwatch::cli
