@@ -1,11 +1,11 @@
 overwatch_library(vehicles
-  SOURCES can_addresses.cpp can_bus.cpp can_channel.cpp can_link.cpp channel.cpp codes.cpp codes_body.cpp
-          codes_chassis.cpp codes_electric.cpp codes_engine.cpp codes_network.cpp codes_powertrain.cpp
-          codes_transmission.cpp elm_adapter.cpp elm_answer.cpp elm_channel.cpp elm_dialogue.cpp elm_frames.cpp
-          elm_protocols.cpp elm_search.cpp lines.cpp lines_bluetooth.cpp lines_serial.cpp lines_tcp.cpp memory.cpp message.cpp
-          parameters.cpp parameters_engine.cpp parameters_exhaust.cpp parameters_first.cpp parameters_propulsion.cpp
-          player.cpp player_frames.cpp player_port.cpp player_settings.cpp readings.cpp readings_codes.cpp
-          readings_information.cpp readings_readiness.cpp readings_refusal.cpp recording.cpp recording_channel.cpp
-          recording_text.cpp report.cpp session.cpp session_clear.cpp session_conversation.cpp session_raw.cpp
-          uds_channel.cpp uds_frames.cpp uds_messages.cpp
+  SOURCES adapters/can_addresses.cpp adapters/can_bus.cpp adapters/can_channel.cpp adapters/can_link.cpp adapters/channel.cpp protocol/codes.cpp tables/codes_body.cpp
+          tables/codes_chassis.cpp tables/codes_electric.cpp tables/codes_engine.cpp tables/codes_network.cpp tables/codes_powertrain.cpp
+          tables/codes_transmission.cpp adapters/elm_adapter.cpp adapters/elm_answer.cpp adapters/elm_channel.cpp adapters/elm_dialogue.cpp adapters/elm_frames.cpp
+          adapters/elm_protocols.cpp adapters/elm_search.cpp adapters/lines.cpp adapters/lines_bluetooth.cpp adapters/lines_serial.cpp adapters/lines_tcp.cpp protocol/memory.cpp protocol/message.cpp
+          tables/parameters.cpp tables/parameters_engine.cpp tables/parameters_exhaust.cpp tables/parameters_first.cpp tables/parameters_propulsion.cpp
+          adapters/player.cpp adapters/player_frames.cpp adapters/player_port.cpp adapters/player_settings.cpp protocol/readings.cpp protocol/readings_codes.cpp
+          protocol/readings_information.cpp protocol/readings_readiness.cpp protocol/readings_refusal.cpp adapters/recording.cpp adapters/recording_channel.cpp
+          adapters/recording_text.cpp protocol/report.cpp protocol/session.cpp protocol/session_clear.cpp protocol/session_conversation.cpp protocol/session_raw.cpp
+          protocol/uds_channel.cpp protocol/uds_frames.cpp protocol/uds_messages.cpp
   LINK overwatch::text dep::json)

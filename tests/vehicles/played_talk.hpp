@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/vehicles/player.hpp"
+#include "runtime/vehicles/adapters/player.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/vehicles/player_port.hpp"
+#include "runtime/vehicles/adapters/player_port.hpp"
 
 #include <gtest/gtest.h>
 

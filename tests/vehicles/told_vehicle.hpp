@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/vehicles/channel.hpp"
+#include "runtime/vehicles/protocol/channel.hpp"
 
 #include <algorithm>
 #include <map>

@@ -4,7 +4,7 @@
 #include "runtime/monitoring/monitors/metrics.hpp"
 #include "runtime/monitoring/monitors/options.hpp"
 #include "runtime/tasks/obd2/buses.hpp"
-#include "runtime/vehicles/readings.hpp"
+#include "runtime/vehicles/protocol/readings.hpp"
 
 #include <boost/json.hpp>
 

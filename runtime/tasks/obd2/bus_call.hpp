@@ -2,7 +2,7 @@
 
 #include "actors/seams/handler.hpp"
 #include "runtime/platform/system/owned_fd.hpp"
-#include "runtime/vehicles/session.hpp"
+#include "runtime/vehicles/protocol/session.hpp"
 
 #include <atomic>
 #include <condition_variable>

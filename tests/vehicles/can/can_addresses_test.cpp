@@ -1,4 +1,4 @@
-#include "runtime/vehicles/can_addresses.hpp"
+#include "runtime/vehicles/adapters/can_addresses.hpp"
 
 #include <gtest/gtest.h>
 

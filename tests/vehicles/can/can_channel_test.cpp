@@ -1,5 +1,5 @@
-#include "runtime/vehicles/can_channel.hpp"
-#include "runtime/vehicles/uds_channel.hpp"
+#include "runtime/vehicles/adapters/can_channel.hpp"
+#include "runtime/vehicles/protocol/uds_channel.hpp"
 #include "tests/vehicles/can/played_units.hpp"
 
 #include <gtest/gtest.h>

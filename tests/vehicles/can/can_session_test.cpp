@@ -1,5 +1,5 @@
-#include "runtime/vehicles/can_channel.hpp"
-#include "runtime/vehicles/session.hpp"
+#include "runtime/vehicles/adapters/can_channel.hpp"
+#include "runtime/vehicles/protocol/session.hpp"
 #include "tests/vehicles/can/played_units.hpp"
 
 #include <boost/json/serialize.hpp>

@@ -1,6 +1,6 @@
 #include "tests/vehicles/can/played_units.hpp"
 
-#include "runtime/vehicles/can_addresses.hpp"
+#include "runtime/vehicles/adapters/can_addresses.hpp"
 
 #include <linux/can.h>
 #include <linux/can/raw.h>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "runtime/platform/system/owned_fd.hpp"
-#include "runtime/vehicles/channel.hpp"
+#include "runtime/vehicles/protocol/channel.hpp"
 
 #include <atomic>
 #include <chrono>

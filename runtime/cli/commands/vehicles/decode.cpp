@@ -1,9 +1,9 @@
 #include "runtime/cli/commands/vehicles/decode.hpp"
 
 #include "config/text/json.hpp"
-#include "runtime/vehicles/elm_answer.hpp"
-#include "runtime/vehicles/message.hpp"
-#include "runtime/vehicles/readings.hpp"
+#include "runtime/vehicles/adapters/elm_answer.hpp"
+#include "runtime/vehicles/protocol/message.hpp"
+#include "runtime/vehicles/protocol/readings.hpp"
 
 #include <boost/json.hpp>
 

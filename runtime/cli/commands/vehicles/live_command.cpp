@@ -7,7 +7,7 @@
 #include "runtime/cli/render/text.hpp"
 #include "runtime/cli/commands/vehicles/live_view.hpp"
 #include "runtime/cli/commands/vehicles/vehicle_choice.hpp"
-#include "runtime/vehicles/readings.hpp"
+#include "runtime/vehicles/protocol/readings.hpp"
 
 #include <algorithm>
 #include <boost/json.hpp>

@@ -6,7 +6,7 @@
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
 #include "runtime/cli/views/report_view.hpp"
-#include "runtime/vehicles/readings.hpp"
+#include "runtime/vehicles/protocol/readings.hpp"
 
 #include <algorithm>
 #include <boost/json.hpp>

@@ -4,7 +4,7 @@
 #include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/client/interrupt.hpp"
 #include "runtime/cli/render/text.hpp"
-#include "runtime/vehicles/player_port.hpp"
+#include "runtime/vehicles/adapters/player_port.hpp"
 
 #include <boost/json.hpp>
 #include <memory>

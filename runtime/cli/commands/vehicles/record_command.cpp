@@ -5,7 +5,7 @@
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/text.hpp"
 #include "runtime/cli/commands/vehicles/vehicle_choice.hpp"
-#include "runtime/vehicles/recording_channel.hpp"
+#include "runtime/vehicles/adapters/recording_channel.hpp"
 
 #include <algorithm>
 #include <boost/json.hpp>

@@ -3,9 +3,9 @@
 #include "config/text/json.hpp"
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
-#include "runtime/vehicles/message.hpp"
-#include "runtime/vehicles/parameters.hpp"
-#include "runtime/vehicles/readings.hpp"
+#include "runtime/vehicles/protocol/message.hpp"
+#include "runtime/vehicles/tables/parameters.hpp"
+#include "runtime/vehicles/protocol/readings.hpp"
 
 #include <boost/json.hpp>
 

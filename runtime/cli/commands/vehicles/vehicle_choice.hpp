@@ -2,7 +2,7 @@
 
 #include "runtime/cli/client/command.hpp"
 #include "runtime/cli/client/interrupt.hpp"
-#include "runtime/vehicles/session.hpp"
+#include "runtime/vehicles/protocol/session.hpp"
 
 #include <boost/json/object.hpp>
 #include <functional>

@@ -1,0 +1,98 @@
+#include "runtime/vehicles/protocol/message.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+
+namespace overwatch::vehicles {
+
+namespace {
+
+/// What stands behind the service of a question and is repeated in the answer.
+struct repeated_part {
+  size_t size = 0;      ///< bytes; 0: nothing
+  bool several = false; ///< a question may have several such parts, of which a unit answers what it has
+};
+
+repeated_part repeated_of(uint8_t service) {
+  switch (service) {
+  case 0x01:
+  case 0x06:
+  case 0x09:
+    return {1, true};
+  case 0x02: // parameter and frame
+  case 0x22: // identifier
+    return {2, true};
+  case 0x05:
+  case 0x19:
+  case 0x21:
+    return {1, false};
+  default:
+    return {};
+  }
+}
+
+} // namespace
+
+bool is_answer_to(const bytes& question, const bytes& message) {
+  if (question.empty() || message.empty())
+    return false;
+  if (message[0] == refusal)
+    return message.size() > 2 && message[1] == question[0];
+  if (message[0] != question[0] + answered)
+    return false;
+  const auto part = repeated_of(question[0]);
+  if (part.size == 0 || question.size() == 1)
+    return true;
+  const auto end = part.several ? question.size() : 2;
+  for (size_t i = 1; i < end; i += part.size) {
+    const auto size = std::min(part.size, question.size() - i);
+    const auto asked = question.begin() + static_cast<std::ptrdiff_t>(i);
+    if (message.size() > size && std::equal(asked, asked + static_cast<std::ptrdiff_t>(size), message.begin() + 1))
+      return true;
+  }
+  return false;
+}
+
+bool is_pending(const bytes& message) { return message.size() >= 3 && message[0] == refusal && message[2] == 0x78; }
+
+bool only_reads(const bytes& question) {
+  // Values, frozen ones, codes, tests, what the vehicle is; identification and codes of KWP2000 and UDS.
+  constexpr std::array<uint8_t, 14> reading{0x01, 0x02, 0x03, 0x05, 0x06, 0x07, 0x09,
+                                            0x0A, 0x17, 0x18, 0x19, 0x1A, 0x21, 0x22};
+  return !question.empty() && std::find(reading.begin(), reading.end(), question[0]) != reading.end();
+}
+
+std::string hex_text(const bytes& x) {
+  constexpr std::string_view digits = "0123456789ABCDEF";
+  std::string result;
+  for (const auto byte : x) {
+    result += digits[byte >> 4];
+    result += digits[byte & 0xF];
+  }
+  return result;
+}
+
+std::optional<bytes> read_hex(std::string_view digits) {
+  if (digits.size() % 2 != 0)
+    return std::nullopt;
+  bytes result;
+  result.reserve(digits.size() / 2);
+  for (size_t i = 0; i < digits.size(); i += 2) {
+    const auto byte = read_hex_number(digits.substr(i, 2));
+    if (!byte)
+      return std::nullopt;
+    result.push_back(static_cast<uint8_t>(*byte));
+  }
+  return result;
+}
+
+std::optional<uint32_t> read_hex_number(std::string_view digits) {
+  uint32_t result = 0;
+  const auto* end = digits.data() + digits.size();
+  const auto [rest, error] = std::from_chars(digits.data(), end, result, 16);
+  const auto is_number = !digits.empty() && digits.size() <= 2 * sizeof(result) && error == std::errc{} && rest == end;
+  return is_number ? std::optional{result} : std::nullopt;
+}
+
+} // namespace overwatch::vehicles
