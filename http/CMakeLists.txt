@@ -2,32 +2,32 @@ add_subdirectory(civetweb)
 
 overwatch_library(http
   SOURCES
-    access.cpp access_secret.cpp alerts.cpp audit_log.cpp base64.cpp batch.cpp request_body.cpp bridge.cpp bulk.cpp
-    channel.cpp cluster.cpp config.cpp civetweb_workers.cpp connection_loop.cpp control.cpp door.cpp door_caller.cpp
-    door_hosts.cpp door_limits.cpp door_options.cpp door_routes.cpp door_visitor.cpp events.cpp executor/executor.cpp
-    executor/health.cpp executor/internal.cpp executor/tasks.cpp executor/worker_record.cpp executor/workers.cpp
-    foreign_object.cpp gate_windows.cpp gates.cpp heady/answers.cpp heady/desk.cpp heady/errors.cpp heady/health.cpp
-    heady/json.cpp heady/live.cpp heady/live_actions.cpp heady/live_feed.cpp heady/live_services.cpp
-    heady/live_state.cpp heady/live_tasks.cpp heady/metrics.cpp heady/monitoring.cpp heady/services.cpp heady/tasks.cpp
-    health.cpp health_summary.cpp held_connection.cpp http_metrics.cpp import/import.cpp import/executor.cpp import/heady.cpp
-    import/id.cpp import/overwatch.cpp import/reader.cpp import/store.cpp json_reader.cpp json_text.cpp keys.cpp listener.cpp
-    loop_calls.cpp mcp/mcp.cpp mcp/message.cpp mcp/tools.cpp mcp/wait.cpp metrics.cpp monitor_json.cpp monitor_limits.cpp monitors.cpp
-    open_types.cpp openapi.cpp orchestrator.cpp packing.cpp page/page.cpp pools.cpp dispatcher.cpp query.cpp rate_limits.cpp receivers.cpp
-    request_head.cpp resources.cpp response.cpp router.cpp routes.cpp rules.cpp schedules.cpp series.cpp server.cpp sessions.cpp
-    silences.cpp stats.cpp task_actions.cpp task_conditions.cpp task_control.cpp task_document.cpp task_json.cpp task_logs.cpp task_reader.cpp tasks.cpp
-    time_text.cpp tls.cpp vehicle_task.cpp vehicles.cpp websocket.cpp websocket_client.cpp workers.cpp workflow_graph.cpp workflows.cpp
-    socketio/engine.cpp socketio/engine_answers.cpp socketio/hub.cpp socketio/outgoing.cpp socketio/packet.cpp
-    socketio/random_id.cpp socketio/routes.cpp socketio/session.cpp head_reader.cpp door_guard.cpp task_types.cpp trace_context.cpp
-    definitions.cpp
-    worker_reports.cpp
-    heartbeat_ping.cpp monitor_uptime.cpp
-    steps.cpp
-    failures.cpp retries.cpp
-    preconditions.cpp
+    api/access.cpp auth/access_secret.cpp api/alerts.cpp auth/audit_log.cpp json/base64.cpp api/batch.cpp transport/request_body.cpp transport/bridge.cpp api/bulk.cpp
+    transport/channel.cpp api/cluster.cpp api/config.cpp transport/civetweb_workers.cpp transport/connection_loop.cpp api/control.cpp auth/door.cpp auth/door_caller.cpp
+    auth/door_hosts.cpp api/door_limits.cpp auth/door_options.cpp api/door_routes.cpp transport/door_visitor.cpp api/events.cpp compat/executor/executor.cpp
+    compat/executor/health.cpp compat/executor/internal.cpp compat/executor/tasks.cpp compat/executor/worker_record.cpp compat/executor/workers.cpp
+    compat/foreign_object.cpp json/gate_windows.cpp api/gates.cpp compat/heady/answers.cpp compat/heady/desk.cpp compat/heady/errors.cpp compat/heady/health.cpp
+    compat/heady/json.cpp compat/heady/live.cpp compat/heady/live_actions.cpp compat/heady/live_feed.cpp compat/heady/live_services.cpp
+    compat/heady/live_state.cpp compat/heady/live_tasks.cpp compat/heady/metrics.cpp compat/heady/monitoring.cpp compat/heady/services.cpp compat/heady/tasks.cpp
+    api/health.cpp api/health_summary.cpp transport/held_connection.cpp transport/http_metrics.cpp compat/import/import.cpp compat/import/executor.cpp compat/import/heady.cpp
+    compat/import/id.cpp compat/import/overwatch.cpp compat/import/reader.cpp compat/import/store.cpp json/json_reader.cpp json/json_text.cpp api/keys.cpp transport/listener.cpp
+    transport/loop_calls.cpp mcp/mcp.cpp mcp/message.cpp mcp/tools.cpp mcp/wait.cpp api/metrics.cpp json/monitor_json.cpp json/monitor_limits.cpp api/monitors.cpp
+    compat/open_types.cpp api/openapi.cpp compat/orchestrator.cpp transport/packing.cpp page/page.cpp api/pools.cpp dispatcher.cpp json/query.cpp auth/rate_limits.cpp api/receivers.cpp
+    transport/request_head.cpp api/resources.cpp transport/response.cpp api/router.cpp routes.cpp api/rules.cpp api/schedules.cpp api/series.cpp server.cpp auth/sessions.cpp
+    api/silences.cpp api/stats.cpp api/task_actions.cpp json/task_conditions.cpp api/task_control.cpp json/task_document.cpp json/task_json.cpp api/task_logs.cpp json/task_reader.cpp api/tasks.cpp
+    json/time_text.cpp transport/tls.cpp json/vehicle_task.cpp api/vehicles.cpp transport/websocket.cpp transport/websocket_client.cpp api/workers.cpp api/workflow_graph.cpp api/workflows.cpp
+    compat/socketio/engine.cpp compat/socketio/engine_answers.cpp compat/socketio/hub.cpp compat/socketio/outgoing.cpp compat/socketio/packet.cpp
+    compat/socketio/random_id.cpp compat/socketio/routes.cpp compat/socketio/session.cpp transport/head_reader.cpp api/door_guard.cpp api/task_types.cpp api/trace_context.cpp
+    api/definitions.cpp
+    api/worker_reports.cpp
+    api/heartbeat_ping.cpp api/monitor_uptime.cpp
+    api/steps.cpp
+    api/failures.cpp api/retries.cpp
+    api/preconditions.cpp
   LINK overwatch::config overwatch::messages overwatch::text dep::json dep::civetweb dep::zlib dep::zstd)
 target_link_libraries(overwatch_http PRIVATE dep::date dep::sodium)
 
-# The description of the API becomes part of the binary, as a string literal in http/openapi.cpp. How every route may
+# The description of the API becomes part of the binary, as a string literal in http/api/openapi.cpp. How every route may
 # refuse a request is said once, and gets to each operation here: in the words of Heady where its clients ask.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS openapi.json openapi_refusals.json)
 file(READ openapi.json openapi_json)

@@ -1,9 +1,9 @@
 #include "http/dispatcher.hpp"
 
-#include "http/door_guard.hpp"
-#include "http/heady/errors.hpp"
+#include "http/api/door_guard.hpp"
+#include "http/compat/heady/errors.hpp"
 #include "http/page/page.hpp"
-#include "http/socketio/engine.hpp"
+#include "http/compat/socketio/engine.hpp"
 
 #include <algorithm>
 

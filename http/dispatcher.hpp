@@ -1,8 +1,8 @@
 #pragma once
 
-#include "http/head_reader.hpp"
-#include "http/request_body.hpp"
-#include "http/service.hpp"
+#include "http/transport/head_reader.hpp"
+#include "http/transport/request_body.hpp"
+#include "http/api/service.hpp"
 
 #include <atomic>
 #include <chrono>

@@ -1,7 +1,7 @@
-#include "http/executor/executor.hpp"
+#include "http/compat/executor/executor.hpp"
 #include "http/mcp/mcp.hpp"
-#include "http/orchestrator.hpp"
-#include "http/service.hpp"
+#include "http/compat/orchestrator.hpp"
+#include "http/api/service.hpp"
 
 namespace overwatch::http {
 

@@ -1,11 +1,11 @@
 #include "http/server.hpp"
 
-#include "http/connection_loop.hpp"
-#include "http/heady/desk.hpp"
+#include "http/transport/connection_loop.hpp"
+#include "http/compat/heady/desk.hpp"
 #include "http/page/page.hpp"
-#include "http/service.hpp"
-#include "http/socketio/engine.hpp"
-#include "http/socketio/hub.hpp"
+#include "http/api/service.hpp"
+#include "http/compat/socketio/engine.hpp"
+#include "http/compat/socketio/hub.hpp"
 
 namespace overwatch {
 

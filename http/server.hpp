@@ -1,10 +1,10 @@
 #pragma once
 
 #include "config/settings/settings.hpp"
-#include "http/door_options.hpp"
-#include "http/heady/options.hpp"
-#include "http/socketio/engine_options.hpp"
-#include "http/executor/options.hpp"
+#include "http/auth/door_options.hpp"
+#include "http/compat/heady/options.hpp"
+#include "http/compat/socketio/engine_options.hpp"
+#include "http/compat/executor/options.hpp"
 #include "messages/access.hpp"
 #include "messages/actors.hpp"
 

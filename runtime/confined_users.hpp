@@ -1,7 +1,7 @@
 #pragma once
 
 #include "config/settings/settings.hpp"
-#include "http/door_options.hpp"
+#include "http/auth/door_options.hpp"
 
 #include <sys/types.h>
 

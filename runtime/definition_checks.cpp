@@ -7,7 +7,7 @@
 #include "actors/health/silence_book.hpp"
 #include "actors/state/declared_types.hpp"
 #include "actors/state/submission_rules.hpp"
-#include "http/task_document.hpp"
+#include "http/json/task_document.hpp"
 
 namespace overwatch {
 

@@ -2,7 +2,7 @@
 
 #include "actors/seams/probe.hpp"
 #include "actors/seams/rule_judge.hpp"
-#include "http/definition_validator.hpp"
+#include "http/api/definition_validator.hpp"
 
 #include <functional>
 #include <memory>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "http/machine_sample.hpp"
+#include "http/compat/machine_sample.hpp"
 
 #include <functional>
 #include <string>

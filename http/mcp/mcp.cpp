@@ -1,11 +1,11 @@
 #include "http/mcp/mcp.hpp"
 
 #include "config/text/percent.hpp"
-#include "http/door_guard.hpp"
+#include "http/api/door_guard.hpp"
 #include "http/mcp/message.hpp"
 #include "http/mcp/tools.hpp"
 #include "http/mcp/wait.hpp"
-#include "http/service.hpp"
+#include "http/api/service.hpp"
 
 #include <algorithm>
 

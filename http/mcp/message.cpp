@@ -1,6 +1,6 @@
 #include "http/mcp/message.hpp"
 
-#include "http/base64.hpp"
+#include "http/json/base64.hpp"
 
 #include <tuple>
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "http/json_text.hpp"
-#include "http/router.hpp"
+#include "http/json/json_text.hpp"
+#include "http/api/router.hpp"
 
 #include <array>
 #include <optional>

@@ -1,7 +1,7 @@
 #include "http/mcp/tools.hpp"
 
-#include "http/json_reader.hpp"
-#include "http/json_text.hpp"
+#include "http/json/json_reader.hpp"
+#include "http/json/json_text.hpp"
 
 #include <algorithm>
 

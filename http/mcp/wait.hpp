@@ -1,6 +1,6 @@
 #pragma once
 
-#include "http/service.hpp"
+#include "http/api/service.hpp"
 
 #include <optional>
 #include <string>

@@ -1,7 +1,7 @@
 #include "http/page/page.hpp"
 
-#include "http/door_visitor.hpp"
-#include "http/packing.hpp"
+#include "http/transport/door_visitor.hpp"
+#include "http/transport/packing.hpp"
 
 #include <algorithm>
 #include <array>

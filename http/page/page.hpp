@@ -1,6 +1,6 @@
 #pragma once
 
-#include "http/router.hpp"
+#include "http/api/router.hpp"
 
 #include <string_view>
 #include <vector>

@@ -2,7 +2,7 @@
 
 #include "actors/interfaces/wire.hpp"
 #include "config/settings/cluster_nodes.hpp"
-#include "http/listener.hpp"
+#include "http/transport/listener.hpp"
 #include "messages/network.hpp"
 #include "runtime/cluster/tls_errors.hpp"
 

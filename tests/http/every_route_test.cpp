@@ -1,4 +1,4 @@
-#include "http/router.hpp"
+#include "http/api/router.hpp"
 #include "tests/http/server_fixture.hpp"
 
 using namespace overwatch;

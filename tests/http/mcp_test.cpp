@@ -1,6 +1,6 @@
 #include "http/mcp/tools.hpp"
-#include "http/router.hpp"
-#include "http/sessions.hpp"
+#include "http/api/router.hpp"
+#include "http/auth/sessions.hpp"
 #include "tests/http/server_fixture.hpp"
 
 using namespace overwatch;

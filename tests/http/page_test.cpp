@@ -1,4 +1,4 @@
-#include "http/packing.hpp"
+#include "http/transport/packing.hpp"
 #include "tests/http/server_fixture.hpp"
 
 #include <filesystem>

@@ -1,5 +1,5 @@
-#include "http/packing.hpp"
-#include "http/request_body.hpp"
+#include "http/transport/packing.hpp"
+#include "http/transport/request_body.hpp"
 #include "tests/http/server_fixture.hpp"
 
 using namespace overwatch;

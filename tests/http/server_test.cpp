@@ -1,4 +1,4 @@
-#include "http/request_body.hpp"
+#include "http/transport/request_body.hpp"
 #include "tests/http/server_fixture.hpp"
 
 #include <gmock/gmock.h>

@@ -1,4 +1,4 @@
-#include "http/service.hpp"
+#include "http/api/service.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 #include "actors/automation/generator.hpp"
-#include "http/task_document.hpp"
+#include "http/json/task_document.hpp"
 #include "runtime/rules/default_rules.hpp"
 #include "runtime/rules/lua_rules.hpp"
 #include "tests/support/deterministic_node.hpp"

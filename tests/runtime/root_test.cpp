@@ -1,7 +1,7 @@
 #include "runtime/root.hpp"
 
 #include "actors/state/partition_state.hpp"
-#include "http/task_document.hpp"
+#include "http/json/task_document.hpp"
 #include "runtime/replication/make_raft_log.hpp"
 #include "runtime/rules/lua_rules.hpp"
 #include "runtime/snapshots/snapshot_store.hpp"

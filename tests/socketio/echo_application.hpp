@@ -1,7 +1,7 @@
 #pragma once
 
 #include "config/text/json.hpp"
-#include "http/socketio/application.hpp"
+#include "http/compat/socketio/application.hpp"
 
 #include <string>
 

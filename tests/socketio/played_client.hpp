@@ -1,7 +1,7 @@
 #pragma once
 
-#include "http/waiting_client.hpp"
-#include "http/websocket.hpp"
+#include "http/transport/waiting_client.hpp"
+#include "http/transport/websocket.hpp"
 
 #include <optional>
 #include <string>

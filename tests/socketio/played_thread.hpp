@@ -1,6 +1,6 @@
 #pragma once
 
-#include "http/connection_thread.hpp"
+#include "http/transport/connection_thread.hpp"
 
 #include <map>
 #include <utility>

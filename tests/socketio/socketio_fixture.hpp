@@ -1,7 +1,7 @@
 #pragma once
 
-#include "http/socketio/engine.hpp"
-#include "http/socketio/hub.hpp"
+#include "http/compat/socketio/engine.hpp"
+#include "http/compat/socketio/hub.hpp"
 #include "tests/socketio/echo_application.hpp"
 #include "tests/socketio/played_client.hpp"
 #include "tests/socketio/played_thread.hpp"

@@ -1,6 +1,6 @@
 #include "http/server.hpp"
-#include "http/service.hpp"
-#include "http/socketio/engine.hpp"
+#include "http/api/service.hpp"
+#include "http/compat/socketio/engine.hpp"
 #include "messages/type_ids.hpp"
 #include "tests/socketio/echo_application.hpp"
 

@@ -161,7 +161,7 @@ constexpr std::array<allowed_mark, 8> allowed_marks{{
   {"runtime/tasks/backup/sqlite_copy.cpp", "sleep_for", "two changes within a tick of the kernel's clock have one time"},
   {"tests/snapshots/mapped_file.hpp", "sleep_for", "likewise"},
   {"actors/front/task_intake.cpp", "caf::infinite", "one look at all deadlines, not an alarm for each submit"},
-  {"http/bridge.cpp", "caf::infinite", "the thread that waits for the answer has the deadline"},
+  {"http/transport/bridge.cpp", "caf::infinite", "the thread that waits for the answer has the deadline"},
   {"tests/actors", "caf::infinite", "on the test coordinator time stands still while a request is answered"},
   {"tests/support/deterministic_node.hpp", "caf::infinite", "likewise"},
 }};

@@ -1,7 +1,7 @@
 #include "runtime/tasks/executor/internal_workers.hpp"
 
 #include "config/settings/cluster_nodes.hpp"
-#include "http/executor/options.hpp"
+#include "http/compat/executor/options.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/event_based_actor.hpp>

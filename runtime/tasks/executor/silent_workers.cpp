@@ -1,6 +1,6 @@
 #include "runtime/tasks/executor/silent_workers.hpp"
 
-#include "http/executor/workers.hpp"
+#include "http/compat/executor/workers.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/event_based_actor.hpp>

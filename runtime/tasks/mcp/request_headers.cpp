@@ -1,7 +1,7 @@
 #include "runtime/tasks/mcp/request_headers.hpp"
 
 #include "config/text/json_member.hpp"
-#include "http/base64.hpp"
+#include "http/json/base64.hpp"
 
 #include <algorithm>
 #include <cctype>

@@ -1,7 +1,7 @@
 #include "runtime/tasks/mcp/web_link.hpp"
 
 #include "config/settings/url_host.hpp"
-#include "http/door_visitor.hpp"
+#include "http/transport/door_visitor.hpp"
 #include "runtime/cli/client/sse_parser.hpp"
 #include "runtime/handlers/output_lines.hpp"
 #include "runtime/tasks/mcp/rpc.hpp"

@@ -1,6 +1,6 @@
 #include "actors/events/resource_metrics.hpp"
 
-#include "http/http_metrics.hpp"
+#include "http/transport/http_metrics.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

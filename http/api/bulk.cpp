@@ -1,0 +1,401 @@
+#include "http/api/door_limits.hpp"
+#include "http/json/json_text.hpp"
+#include "http/api/retries.hpp"
+#include "http/api/service.hpp"
+#include "http/json/task_conditions.hpp"
+#include "http/json/task_reader.hpp"
+#include "messages/codec.hpp"
+#include "messages/failure_groups.hpp"
+
+#include <algorithm>
+#include <type_traits>
+#include <variant>
+
+/// One action on many tasks: on those that are named, on all that match, or on a failure group.
+namespace overwatch::http {
+
+namespace {
+
+constexpr uint32_t page_tasks = 1'000;          // looked at together
+constexpr size_t acted_on_at_once = 200;        // requests under way
+constexpr size_t max_acted_on = 10'000;         // in one request
+constexpr size_t max_counted = 100'000;         // likewise
+constexpr size_t max_named = 1'000;             // ids
+constexpr size_t shown_failures = 100;          // the others are counted
+constexpr std::chrono::seconds longest_work{5}; // then the client asks for the rest
+
+enum class bulk_action : uint8_t { cancel, retry, remove, set_priority };
+constexpr std::array<std::string_view, 4> action_names{"cancel", "retry", "delete", "priority"};
+
+struct bulk_request {
+  std::optional<bulk_action> action;
+  std::optional<task_filter> filter;
+  std::vector<task_id> ids;
+  std::optional<priority> importance;
+  std::string reason;
+  bool dry_run = false;
+  std::optional<task_id> before;
+  bool fresh = false;
+  bool force = false;
+  std::string group; // of failures; empty: any task
+};
+
+constexpr std::array<field_rule<bulk_request>, 5> group_rules{{
+  {"filter", [](const input& in, bulk_request& x) { read_conditions(in, x.filter.emplace()); }},
+  {"dry_run", [](const input& in, bulk_request& x) { read_boolean(in, x.dry_run); }},
+  {"cursor",
+   [](const input& in, bulk_request& x) {
+     if (!in.value.is_null())
+       read_id(in, x.before.emplace());
+   }},
+  {"fresh", [](const input& in, bulk_request& x) { read_boolean(in, x.fresh); }},
+  {"force", [](const input& in, bulk_request& x) { read_boolean(in, x.force); }},
+}};
+
+constexpr std::array<field_rule<bulk_request>, 9> bulk_rules{{
+  {"action",
+   [](const input& in, bulk_request& x) {
+     bulk_action value{};
+     if (read_name(in, action_names, value))
+       x.action = value;
+   }},
+  group_rules[0],
+  {"ids",
+   [](const input& in, bulk_request& x) {
+     const auto* list = in.value.if_array();
+     if (list == nullptr || list->empty() || list->size() > max_named) {
+       in.refuse("a list of 1 to " + std::to_string(max_named) + " ids");
+       return;
+     }
+     for (size_t i = 0; i < list->size(); ++i) {
+       auto at = in.at.child(i);
+       read_id({(*list)[i], at, in.errors}, x.ids.emplace_back());
+     }
+   }},
+  {"priority",
+   [](const input& in, bulk_request& x) {
+     priority value{};
+     if (read_priority(in, value))
+       x.importance = value;
+   }},
+  {"reason", [](const input& in, bulk_request& x) { read_text(in, 0, task_limits::message_bytes, x.reason); }},
+  group_rules[1],
+  group_rules[2],
+  group_rules[3],
+  group_rules[4],
+}};
+
+void check_together(const bulk_request& x, error_list& errors) {
+  place root{};
+  if (!x.action)
+    refuse_missing(root, errors, "action");
+  if (x.filter.has_value() == !x.ids.empty())
+    errors.add(root.child("filter"), "value_error", "send either filter (all that match; {} for all tasks) or ids");
+  if (x.action == bulk_action::set_priority && !x.importance)
+    refuse_missing(root, errors, "priority");
+  if (x.action && x.action != bulk_action::retry && (x.fresh || x.force))
+    errors.add(root.child(x.fresh ? "fresh" : "force"), "value_error", "only the action retry takes it; leave it out");
+}
+
+// -- which tasks ---------------------------------------------------------------
+
+bool allows(bulk_action action, task_status status) {
+  auto wants_ended = action == bulk_action::retry || action == bulk_action::remove;
+  return is_terminal(status) == wants_ended;
+}
+
+// Leaves of `wanted` (empty: all) what is in `allowed`. False: nothing.
+template <class T>
+bool narrow(std::vector<T>& wanted, const std::vector<T>& allowed) {
+  if (wanted.empty()) {
+    wanted = allowed;
+    return true;
+  }
+  auto is_other = [&](const T& x) { return std::find(allowed.begin(), allowed.end(), x) == allowed.end(); };
+  wanted.erase(std::remove_if(wanted.begin(), wanted.end(), is_other), wanted.end());
+  return !wanted.empty();
+}
+
+// Leaves out what the action or the key does not allow. False: no task is left.
+bool narrow(task_filter& filter, bulk_action action, const caller& who) {
+  std::vector<task_status> statuses;
+  for (size_t i = 0; i < task_status_names.size(); ++i)
+    if (auto status = static_cast<task_status>(i); allows(action, status))
+      statuses.push_back(status);
+  if (!narrow(filter.statuses, statuses))
+    return false;
+  if (!is_limited(who))
+    return true;
+  const auto& limits = who.key->limits;
+  return (limits.task_types.empty() || narrow(filter.task_types, limits.task_types)) &&
+         (limits.subsystem.empty() || narrow(filter.subsystems, {limits.subsystem}));
+}
+
+// -- what becomes of them ------------------------------------------------------
+
+using verdict = std::optional<problem>;
+
+struct bulk_outcome {
+  uint64_t matched = 0;
+  uint64_t done = 0;
+  uint64_t failed = 0;
+  std::optional<uint64_t> skipped = 0; // none: not counted
+  std::vector<std::pair<task_id, problem>> failures;
+  std::optional<task_id> next;
+
+  void fail(const task_id& id, problem why) {
+    ++failed;
+    if (failures.size() < shown_failures)
+      failures.emplace_back(id, std::move(why));
+  }
+};
+
+// Asks the same of many tasks. `judge` reduces an answer to its problem, or to what is needed of it; the answers
+// themselves, which may be large, are not kept.
+template <class Reply, class Item, class Ask, class Judge, class Verdict = std::invoke_result_t<Judge, const Reply&>>
+std::vector<Verdict> ask_each(service& s, const std::vector<Item>& items, Ask ask, Judge judge) {
+  using slot = reply_slot<Verdict>;
+  std::vector<Verdict> verdicts;
+  verdicts.reserve(items.size());
+  for (size_t first = 0; first < items.size(); first += acted_on_at_once) {
+    std::vector<std::shared_ptr<slot>> slots;
+    for (auto i = first; i < std::min(items.size(), first + acted_on_at_once); ++i) {
+      slots.push_back(std::make_shared<slot>());
+      s.gateway.ask_for<Reply>(ask(items[i]), [slot = slots.back(), judge](const caf::expected<Reply>& reply) {
+        slot->set(caf::expected<Verdict>{reply ? judge(*reply) : Verdict{to_problem(describe(reply.error()))}});
+      });
+    }
+    auto end = std::chrono::steady_clock::now() + s.options.request_timeout;
+    for (const auto& one : slots) {
+      auto left = std::chrono::duration_cast<milliseconds>(end - std::chrono::steady_clock::now());
+      auto answer = one->wait(std::max(left, milliseconds{0}));
+      verdicts.push_back(answer ? std::move(*answer) : Verdict{to_problem(describe(answer.error()))});
+    }
+  }
+  return verdicts;
+}
+
+std::vector<verdict> act(service& s, const request& x, const bulk_request& what, const std::vector<bulk_task>& tasks) {
+  auto accept = [](const task_record&) { return verdict{}; };
+  if (what.action == bulk_action::cancel)
+    return ask_each<task_record>(
+      s, tasks,
+      [reason = signed_reason(x.who, what.reason)](const bulk_task& task) {
+        return cancel_request{task.id, reason};
+      },
+      accept);
+  if (what.action == bulk_action::remove)
+    return ask_each<task_record>(
+      s, tasks, [](const bulk_task& task) { return remove_request{task.id}; }, accept);
+  auto patch = [&](const bulk_task& task) {
+    patch_request change;
+    change.id = task.id;
+    change.importance = what.importance;
+    return change;
+  };
+  return ask_each<task_record>(s, tasks, patch, accept);
+}
+
+// Parents first, so that the retry of a child depends on that of its parent.
+void retry_all(service& s, const request& x, const bulk_request& what, std::vector<bulk_task> tasks,
+               bulk_outcome& out) {
+  using retried = std::variant<problem, submit_receipt>;
+  uint64_t skipped = what.force ? 0 : remove_retried(tasks);
+  auto options = retry_options_of(x.who, what.fresh, what.force ? retry_mode::force : retry_mode::bulk);
+  auto ask = [&](const bulk_task& task) {
+    // Rerunning one task of a workflow reruns others, which `force` must not repeat.
+    auto request = retry_task_request{task.id, options, task.retry ? task.retry->id : task_id{}};
+    if (task.in_workflow && !task.retry)
+      request.options.mode = retry_mode::bulk;
+    return request;
+  };
+  auto judge = [](const submit_receipt& y) { return y.error ? retried{retry_problem(y.error)} : retried{y}; };
+  if (what.dry_run)
+    tasks.clear();
+  for (const auto& round : in_dependency_order(std::move(tasks))) {
+    auto results = ask_each<submit_receipt>(s, round, ask, judge);
+    for (size_t i = 0; i < round.size(); ++i) {
+      if (auto* refusal = std::get_if<problem>(&results[i]))
+        out.fail(round[i].id, std::move(*refusal));
+      else if (std::get<submit_receipt>(results[i]).existing && !round[i].in_workflow)
+        ++skipped;
+      else
+        ++out.done;
+    }
+  }
+  out.skipped = skipped;
+}
+
+void act_on(service& s, const request& x, const bulk_request& what, std::vector<bulk_task> tasks, bulk_outcome& out) {
+  out.matched += tasks.size();
+  if (what.action == bulk_action::retry) {
+    retry_all(s, x, what, std::move(tasks), out);
+    return;
+  }
+  if (what.dry_run)
+    return;
+  auto verdicts = act(s, x, what, tasks);
+  for (size_t i = 0; i < tasks.size(); ++i)
+    if (verdicts[i])
+      out.fail(tasks[i].id, std::move(*verdicts[i]));
+    else
+      ++out.done;
+}
+
+// Those that are named: each that cannot be meant is a failure.
+void act_on_named(service& s, const request& x, const bulk_request& what, bulk_outcome& out) {
+  auto judge = [action = *what.action, who = x.who](const task_record& task) -> std::variant<problem, bulk_task> {
+    if (auto refused = refuse_spec(who, task.spec))
+      return std::move(*refused);
+    if (allows(action, task.state.status))
+      return bulk_task{task.spec};
+    return problem{409,
+                   "conflict",
+                   "task " + to_string(task.spec.id) + " is " + std::string{name_of(task.state.status)} +
+                     ", which does not allow to " + std::string{action_names[static_cast<size_t>(action)]} + " it",
+                   {}};
+  };
+  auto verdicts = ask_each<task_record>(
+    s, what.ids, [](const task_id& id) { return get_request{id}; }, judge);
+  std::vector<bulk_task> allowed;
+  for (size_t i = 0; i < what.ids.size(); ++i)
+    if (auto* refusal = std::get_if<problem>(&verdicts[i]))
+      out.fail(what.ids[i], std::move(*refusal));
+    else
+      allowed.push_back(std::get<bulk_task>(std::move(verdicts[i])));
+  act_on(s, x, what, std::move(allowed), out);
+}
+
+// Counters tell how many there are, however many: if the filter asks for nothing else.
+std::optional<uint64_t> count_at_once(service& s, const task_filter& filter) {
+  auto rest = filter;
+  rest.statuses.clear();
+  rest.task_types.clear();
+  rest.priorities.clear();
+  if (encode(rest) != encode(task_filter{}))
+    return std::nullopt;
+  auto stats = s.ask<stats_reply>(stats_request{});
+  if (!stats)
+    return std::nullopt;
+  auto has = [](const auto& wanted, const auto& x) {
+    return wanted.empty() || std::find(wanted.begin(), wanted.end(), x) != wanted.end();
+  };
+  uint64_t count = 0;
+  for (const auto& x : stats->counts)
+    if (has(filter.statuses, x.status) && has(filter.task_types, x.task_type) && has(filter.priorities, x.importance))
+      count += x.count;
+  return count;
+}
+
+bool is_in_group(const task_record& task, const std::string& group) {
+  const auto& [kind, message] = task.state.error;
+  return is_open_failure(task.spec) && failure_group_id(task.spec.task_type, kind, error_pattern(message)) == group;
+}
+
+// Page by page, newest first. Retries follow at the end, when the parents among the tasks are known.
+caf::error act_on_matching(service& s, const request& x, const bulk_request& what, bulk_outcome& out) {
+  list_request list;
+  list.filter = *what.filter;
+  list.before = what.before;
+  if (!narrow(list.filter, *what.action, x.who))
+    return {};
+  const auto retries = what.action == bulk_action::retry;
+  const auto skips = retries && !what.force; // only the tasks themselves tell how many
+  if (what.dry_run && !what.before && what.group.empty())
+    if (auto count = count_at_once(s, list.filter); count && (!skips || *count > max_acted_on)) {
+      out.matched = *count;
+      if (skips)
+        out.skipped.reset();
+      return {};
+    }
+  auto most = what.dry_run ? max_counted : max_acted_on;
+  auto end = std::chrono::steady_clock::now() + longest_work;
+  std::vector<bulk_task> tasks;
+  do {
+    list.limit = static_cast<uint32_t>(std::min<uint64_t>(page_tasks, most - out.matched - tasks.size()));
+    auto page = s.ask<task_page>(list);
+    if (!page && out.matched + tasks.size() == 0)
+      return page.error();
+    out.next = list.before;
+    if (!page)
+      break; // what was done is told; the client meets the error when it goes on
+    for (const auto& task : page->tasks)
+      if (what.group.empty() || is_in_group(task, what.group))
+        tasks.emplace_back(task.spec);
+    if (!retries)
+      act_on(s, x, what, std::exchange(tasks, {}), out);
+    out.next = list.before = page->next;
+  } while (out.next && out.matched + tasks.size() < most && std::chrono::steady_clock::now() < end);
+  act_on(s, x, what, std::move(tasks), out);
+  return {};
+}
+
+response bulk_answer(const bulk_request& what, const bulk_outcome& x) {
+  response out;
+  object_writer json{out.body};
+  json.text("action", action_names[static_cast<size_t>(*what.action)])
+    .boolean("dry_run", what.dry_run)
+    .integer("matched", x.matched)
+    .integer("done", x.done)
+    .integer("failed", x.failed);
+  auto& failures = json.member("failures");
+  append_array(failures, x.failures, [&](const auto& one) {
+    object_writer failure{failures};
+    append_problem(failure.text("id", to_string(one.first)).member("error"), one.second);
+    failure.close();
+  });
+  json.text_or_null("next", x.next ? to_string(*x.next) : "");
+  json.raw("skipped", x.skipped ? std::to_string(*x.skipped) : "").close();
+  return out;
+}
+
+response run_bulk(service& s, const request& x, const bulk_request& what) {
+  auto permit = s.long_ones.enter();
+  if (!permit)
+    return too_many_long_requests();
+  bulk_outcome out;
+  if (!what.filter)
+    act_on_named(s, x, what, out);
+  else if (auto error = act_on_matching(s, x, what, out))
+    return error_response(error);
+  return bulk_answer(what, out);
+}
+
+response change_tasks(service& s, const request& x) {
+  bulk_request what;
+  if (auto error = read_body(x, bulk_rules, what, check_together))
+    return std::move(*error);
+  return run_bulk(s, x, what);
+}
+
+response retry_group(service& s, const request& x) {
+  bulk_request what;
+  what.action = bulk_action::retry;
+  what.group = x.values.front();
+  if (!is_failure_group_id(what.group))
+    return error_response(404, "not_found",
+                          "no failure group has the id \"" + what.group + "\"; an id has 20 hexadecimal digits");
+  if (!x.body.empty())
+    if (auto error = read_body(x, group_rules, what))
+      return std::move(*error);
+  auto stats = s.ask<stats_reply>(stats_request{});
+  if (!stats)
+    return error_response(stats.error());
+  std::vector<std::string> types;
+  for (const auto& count : stats->counts)
+    if (count.status == task_status::failed && may_be_in_group(count.task_type, what.group))
+      types.push_back(count.task_type);
+  auto& filter = what.filter ? *what.filter : what.filter.emplace();
+  if (types.empty() || !narrow(filter.task_types, types) || !narrow(filter.statuses, {task_status::failed}))
+    return bulk_answer(what, {});
+  return run_bulk(s, x, what);
+}
+
+} // namespace
+
+std::vector<route> bulk_routes() {
+  return {{"POST", "/api/overwatch/tasks/bulk", needs::task_operator, "", change_tasks},
+          {"POST", "/api/overwatch/failures/{group}/retry", needs::task_operator, "", retry_group}};
+}
+
+} // namespace overwatch::http

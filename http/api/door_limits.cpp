@@ -1,0 +1,110 @@
+#include "http/api/door_limits.hpp"
+
+#include "config/text/percent.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace overwatch::http {
+
+namespace {
+
+problem beyond_limits(const caller& who, std::string message) {
+  return {403, "forbidden", "the key \"" + who.key->name + "\" is only for " + std::move(message), {}};
+}
+
+// For a task whose snapshot may be restored.
+std::optional<problem> refuse_spec_or_scope(const caller& who, const task_spec& spec) {
+  if (auto refused = refuse_spec(who, spec))
+    return refused;
+  if (!is_limited(who) || (spec.snapshot.keys.empty() && spec.snapshot.files.empty()))
+    return std::nullopt;
+  return beyond_limits(who, "some tasks, and a rollback of `snapshot` changes KV keys and files that others use: leave "
+                            "`snapshot` out, or use a key without limits");
+}
+
+// Depends on the limits alone, so a key that replaces another one keeps its names.
+std::string name_prefix(const access_limits& limits) {
+  constexpr size_t max_scope_bytes = 64;
+  std::string scope;
+  for (const auto& type : std::set<std::string>{limits.task_types.begin(), limits.task_types.end()})
+    scope += (scope.empty() ? "" : "+") + percent_encode(type);
+  if (!limits.subsystem.empty())
+    scope += '@' + percent_encode(limits.subsystem);
+  return "limited:" + (scope.size() > max_scope_bytes ? hash_of_secret(scope) : scope) + ':';
+}
+
+void add_prefix(const std::string& prefix, std::string& name) {
+  if (name.empty() || name.compare(0, prefix.size(), prefix) == 0)
+    return;
+  name = prefix + (prefix.size() + name.size() > task_limits::label_bytes ? hash_of_secret(name) : name);
+}
+
+// Concurrency keys and exclusive names stay shared: tasks rely on excluding each other, whoever submitted them.
+void prefix_shared_names(const access_limits& limits, task_spec& spec) {
+  const auto prefix = name_prefix(limits);
+  for (auto* name : {&spec.unique_key, &spec.cache.key, &spec.rate.key})
+    add_prefix(prefix, *name);
+}
+
+std::optional<response> refuse_stored(service& s, const caller& who, const task_id& id,
+                                      std::optional<problem> (*check)(const caller&, const task_spec&)) {
+  if (!is_limited(who))
+    return std::nullopt;
+  auto task = s.ask<task_record>(get_request{id});
+  if (!task)
+    return error_response(task.error());
+  if (auto refused = check(who, task->spec))
+    return error_response(*refused);
+  return std::nullopt;
+}
+
+} // namespace
+
+std::optional<problem> refuse_type(const caller& who, std::string_view task_type) {
+  if (!who.key || who.key->limits.task_types.empty())
+    return std::nullopt;
+  const auto& types = who.key->limits.task_types;
+  if (std::find(types.begin(), types.end(), task_type) != types.end())
+    return std::nullopt;
+  std::string names;
+  for (const auto& name : types)
+    names += (names.empty() ? "" : ", ") + name;
+  return beyond_limits(who, "tasks of type " + names + ", not " + std::string{task_type});
+}
+
+std::optional<problem> refuse_subsystem(const caller& who, std::string_view subsystem) {
+  if (!who.key || who.key->limits.subsystem.empty() || who.key->limits.subsystem == subsystem)
+    return std::nullopt;
+  return beyond_limits(who, "tasks of the subsystem " + who.key->limits.subsystem + ", not " + std::string{subsystem});
+}
+
+std::optional<problem> refuse_spec(const caller& who, const task_spec& spec) {
+  auto out = refuse_type(who, spec.task_type);
+  return out ? out : refuse_subsystem(who, spec.subsystem);
+}
+
+std::optional<problem> limit_task(const caller& who, submission& task) {
+  if (!who.key || (!is_limited(who) && who.key->limits.fairness_key.empty()))
+    return std::nullopt;
+  if (auto refused = refuse_spec_or_scope(who, *task.spec))
+    return refused;
+  const auto& limits = who.key->limits;
+  auto spec = std::make_shared<task_spec>(*task.spec);
+  if (!limits.fairness_key.empty())
+    spec->fairness_key = limits.fairness_key;
+  if (is_limited(who))
+    prefix_shared_names(limits, *spec);
+  task.spec = std::move(spec);
+  return std::nullopt;
+}
+
+std::optional<response> refuse_task(service& s, const caller& who, const task_id& id) {
+  return refuse_stored(s, who, id, refuse_spec);
+}
+
+std::optional<response> refuse_rollback(service& s, const caller& who, const task_id& id) {
+  return refuse_stored(s, who, id, refuse_spec_or_scope);
+}
+
+} // namespace overwatch::http

@@ -1,0 +1,28 @@
+#pragma once
+
+#include "http/api/service.hpp"
+
+#include <optional>
+#include <string_view>
+
+/// What the limits of a key mean for tasks. Each function tells why not; nothing when it may be.
+namespace overwatch::http {
+
+std::optional<problem> refuse_type(const caller& who, std::string_view task_type);
+std::optional<problem> refuse_subsystem(const caller& who, std::string_view subsystem);
+
+/// Checks the type and the subsystem.
+std::optional<problem> refuse_spec(const caller& who, const task_spec& spec);
+
+/// Checks a task that is submitted through any API, and applies the key's limits to it. The task gets the key's
+/// fairness key. With a limited key it may have no snapshot scope, and its unique, cache and rate keys get a
+/// prefix (`limited:build:db`), so that it shares them only with keys of the same limits.
+std::optional<problem> limit_task(const caller& who, submission& task);
+
+/// Looks at a stored task, when the key is limited.
+std::optional<response> refuse_task(service& s, const caller& who, const task_id& id);
+
+/// Likewise for a rollback, which also changes the KV keys and files in the task's snapshot scope.
+std::optional<response> refuse_rollback(service& s, const caller& who, const task_id& id);
+
+} // namespace overwatch::http

@@ -1,0 +1,142 @@
+#include "http/api/door_guard.hpp"
+#include "http/json/json_text.hpp"
+#include "http/api/service.hpp"
+#include "http/json/task_json.hpp"
+
+#include <algorithm>
+
+/// Server-sent events: one long poll at the gateway after the other, so a slow client costs the node nothing.
+namespace overwatch::http {
+
+namespace {
+
+using clock = std::chrono::steady_clock;
+
+constexpr milliseconds max_poll{10'000};
+constexpr uint32_t events_per_write = 256;
+
+// One event: `id` is where to continue, `event` its kind, `data` JSON in one line.
+void append_message(std::string& out, const event& x, const event_position& after) {
+  auto cursor = to_string(after);
+  out.append("id: ").append(cursor).append("\nevent: ").append(name_of(x.kind)).append("\ndata: ");
+  append_event(out, x, cursor);
+  out += "\n\n";
+}
+
+// Moves the reader's position without an event, so that it can resume where nothing happened.
+void append_position(std::string& out, const event_position& next) {
+  out.append("id: ").append(to_string(next)).append("\n\n");
+}
+
+// One client's stream: polls, sends what came, and polls again when the client has taken it. All on the client's
+// thread.
+class event_feed : public std::enable_shared_from_this<event_feed> {
+public:
+  event_feed(service& s, event_request first, client_ptr client)
+    : service_{s}, request_{std::move(first)}, known_position_{request_.after.has_value()}, client_{std::move(client)} {
+  }
+
+  void start() {
+    response head;
+    head.content_type = "text/event-stream";
+    client_->open(std::move(head));
+    send("retry: 1000\n\n");
+  }
+
+private:
+  void poll() {
+    // Without a cursor the first poll only finds out where the stream is now.
+    request_.wait = known_position_ ? time_to_heartbeat() : milliseconds{0};
+    service_.ask_for<event_batch>(client_, request_, request_.wait,
+                                  [self = shared_from_this()](caf::expected<event_batch> batch) {
+                                    if (batch)
+                                      self->pass_on(*batch);
+                                    else
+                                      self->client_->end(error_event(to_problem(describe(batch.error()))));
+                                  });
+  }
+
+  void pass_on(event_batch& batch) {
+    std::string out;
+    auto& position = batch.from;
+    for (const auto& x : batch.events) {
+      position.advance(x.cursor);
+      append_message(out, x, position);
+    }
+    if (!known_position_ || (out.empty() && clock::now() >= heartbeat_due()))
+      append_position(out.append(": heartbeat\n"), batch.next);
+    known_position_ = true;
+    request_.after = std::move(batch.next);
+    if (out.empty())
+      poll();
+    else
+      send(std::move(out));
+  }
+
+  void send(std::string text) {
+    last_write_ = clock::now();
+    client_->write(std::move(text), [self = shared_from_this()] { self->poll(); });
+  }
+
+  clock::time_point heartbeat_due() const { return last_write_ + service_.options.event_heartbeat; }
+
+  milliseconds time_to_heartbeat() const {
+    auto left = std::chrono::ceil<milliseconds>(heartbeat_due() - clock::now());
+    return std::clamp(left, milliseconds{1}, max_poll);
+  }
+
+  service& service_;
+  event_request request_;
+  bool known_position_;
+  client_ptr client_;
+  clock::time_point last_write_ = clock::now();
+};
+
+void read_cursor(const request& x, event_request& out, error_list& errors) {
+  const auto* from = x.parameters.find("from");
+  auto text = !x.last_event_id.empty() ? x.last_event_id : from == nullptr ? std::string_view{} : *from;
+  if (text.empty())
+    return;
+  out.after = parse_event_position(text);
+  if (!out.after) {
+    place root{place::document::query};
+    errors.add(root.child("from"), "value_error",
+               "expected the id of an event (partition.index.number, with '-' between partitions), got \"" +
+                 std::string{text.substr(0, 80)} + "\"");
+  }
+}
+
+response events(service& s, const request& x) {
+  error_list errors;
+  event_request first;
+  first.limit = events_per_write;
+  read_cursor(x, first, errors);
+  x.parameters.read_names("kinds", event_kind_names, first.kinds, errors);
+  if (first.kinds.empty()) // also those that have to be named
+    for (size_t i = 0; i < event_kind_names.size(); ++i)
+      first.kinds.push_back(static_cast<event_kind>(i));
+  if (const auto* id = x.parameters.find("task")) {
+    first.task = parse_task_id(*id);
+    if (!first.task) {
+      place root{place::document::query};
+      errors.add(root.child("task"), "value_error", "expected the id of a task");
+    }
+  }
+  if (!errors.empty())
+    return error_response(errors);
+  auto permit = s.long_ones.enter();
+  if (!permit)
+    return too_many_long_requests();
+  response out;
+  out.later = [&s, first = std::move(first), held = std::make_shared<long_requests::permit>(std::move(*permit))](
+                const client_ptr& client) { std::make_shared<event_feed>(s, first, client)->start(); };
+  return out;
+}
+
+} // namespace
+
+std::vector<route> event_routes() {
+  return {{"GET", "/api/overwatch/events", needs::viewer, "from kinds task", events}};
+}
+
+} // namespace overwatch::http

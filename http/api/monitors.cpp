@@ -1,0 +1,436 @@
+#include "config/text/address.hpp"
+#include "http/api/definitions.hpp"
+#include "http/api/heartbeat_ping.hpp"
+#include "http/json/json_text.hpp"
+#include "http/json/monitor_json.hpp"
+#include "http/json/monitor_limits.hpp"
+#include "http/api/monitor_uptime.hpp"
+#include "http/api/service.hpp"
+#include "http/json/task_json.hpp"
+#include "http/json/task_reader.hpp"
+#include "messages/heartbeat.hpp"
+
+#include <algorithm>
+
+/// Monitors: list, get, put, delete, a look for trial, and the values that programs bring.
+namespace overwatch::http {
+
+namespace {
+
+namespace limits = task_limits;
+
+constexpr milliseconds shortest_interval{1'000};
+// Of a heartbeat. The node bounds that of the other kinds.
+constexpr milliseconds longest_interval = std::chrono::hours{24 * 32};
+constexpr milliseconds shortest_timeout{1};
+constexpr milliseconds longest_timeout = std::chrono::minutes{5};
+constexpr milliseconds longest_check_after = std::chrono::hours{24};
+constexpr int64_t most_repairs_per_hour = 60;
+constexpr size_t max_options = 64;
+constexpr size_t max_parents = 64; // monitors that one depends on
+
+struct monitor_body {
+  std::string name;
+  monitor_definition definition;
+  std::string by;
+  threshold_sides sides;
+};
+
+// Named options are changed, null removes one. Values are texts; numbers and truth values become such.
+void read_options(const input& in, std::map<std::string, std::string>& out) {
+  const auto* object = in.value.if_object();
+  if (object == nullptr || object->size() > max_options) {
+    in.refuse("an object of at most " + std::to_string(max_options) + " options");
+    return;
+  }
+  for (const auto& member : *object) {
+    const std::string name{member.key().data(), member.key().size()};
+    const auto at = in.at.child(name);
+    const input one{member.value(), at, in.errors};
+    std::string text;
+    if (one.value.is_null())
+      out.erase(name);
+    else if (one.value.is_bool() || number_of(one.value))
+      out[name] = json_of(one.value);
+    else if (read_text(one, 0, limits::message_bytes, text))
+      out[name] = std::move(text);
+  }
+}
+
+void set_repair_task(const input& in, repair_plan& x) {
+  auto task = read_template(in, now());
+  if (!task)
+    return;
+  x.task = std::move(*task);
+  x.task_json.clear();
+  append_json(x.task_json, in.value);
+}
+
+// A command that the nodes' configuration names, as a task.
+void read_repair_command(const input& in, repair_plan& x) {
+  std::string command;
+  if (!read_text(in, 1, limits::name_bytes, command))
+    return;
+  const json::value task = json::object{{"name", command}, {"payload", json::object{{"command", command}}}};
+  set_repair_task({task, in.at, in.errors}, x);
+}
+
+constexpr std::array<field_rule<repair_plan>, 4> repair_rules{{
+  {"command", read_repair_command},
+  {"task", set_repair_task},
+  {"most_per_hour",
+   [](const input& in, repair_plan& x) { read_unsigned(in, 1, most_repairs_per_hour, x.most_per_hour); }},
+  {"check_after",
+   [](const input& in, repair_plan& x) { read_duration(in, milliseconds{0}, longest_check_after, x.check_after); }},
+}};
+
+void read_repair(const input& in, repair_plan& x) {
+  if (in.value.is_null()) {
+    x = {};
+    return;
+  }
+  const auto before = in.errors.count();
+  if (!read_object(in, repair_rules, x) || in.errors.count() != before)
+    return;
+  const auto& object = in.value.get_object();
+  if (object.contains("command") && object.contains("task"))
+    in.errors.add(in.at.child("task"), "value_error", "expected command or task, and not both");
+  else if (x.task_json.empty())
+    refuse_missing(in.at, in.errors, "command");
+}
+
+constexpr std::array<field_rule<monitor_body>, 14> monitor_rules{{
+  {"name", [](const input& in, monitor_body& x) { read_text(in, 1, limits::name_bytes, x.name); }},
+  {"kind", [](const input& in, monitor_body& x) { read_name(in, monitor_kind_names, x.definition.kind); }},
+  {"description",
+   [](const input& in, monitor_body& x) { read_text(in, 0, limits::description_bytes, x.definition.description); }},
+  {"target", [](const input& in, monitor_body& x) { read_text(in, 0, limits::path_bytes, x.definition.target); }},
+  {"options", [](const input& in, monitor_body& x) { read_options(in, x.definition.options); }},
+  {"node",
+   [](const input& in, monitor_body& x) {
+     if (in.value.is_null())
+       x.definition.node.clear();
+     else
+       read_text(in, 0, limits::label_bytes, x.definition.node);
+   }},
+  {"interval", [](const input& in,
+                  monitor_body& x) { read_duration(in, shortest_interval, longest_interval, x.definition.interval); }},
+  {"timeout", [](const input& in,
+                 monitor_body& x) { read_duration(in, shortest_timeout, longest_timeout, x.definition.timeout); }},
+  {"thresholds", [](const input& in, monitor_body& x) { read_thresholds(in, x.definition.limits, x.sides); }},
+  {"time_zone",
+   [](const input& in, monitor_body& x) { read_text(in, 1, limits::label_bytes, x.definition.time_zone); }},
+  {"depends_on",
+   [](const input& in, monitor_body& x) { read_texts(in, max_parents, limits::name_bytes, x.definition.depends_on); }},
+  {"repair", [](const input& in, monitor_body& x) { read_repair(in, x.definition.repair); }},
+  {"paused", [](const input& in, monitor_body& x) { read_boolean(in, x.definition.paused); }},
+  {"by", [](const input& in, monitor_body& x) { read_text(in, 0, limits::label_bytes, x.by); }},
+}};
+
+// Which values of a metric are bad the kind knows: few days left, a long latency.
+void take_sides_of_kind(const http_options& options, monitor_body& x, error_list& errors) {
+  auto known = options.monitor_limits.find(x.definition.kind);
+  if (known == options.monitor_limits.end())
+    return;
+  for (auto& rule : x.definition.limits) {
+    auto same = std::find_if(known->second.begin(), known->second.end(),
+                             [&](const metric_rule& usual) { return usual.metric == rule.metric; });
+    if (same == known->second.end() || same->limits.side == rule.limits.side)
+      continue;
+    if (x.sides.unknown.count(rule.metric) > 0)
+      rule.limits.side = same->limits.side;
+    else if (x.sides.by_numbers.count(rule.metric) > 0)
+      errors.add(place{}.child("thresholds").child(rule.metric), "value_error",
+                 same->limits.side == comparison::above
+                   ? "high values of it are bad: critical is above the warning, and clear below it (or say bad_when)"
+                   : "low values of it are bad: critical is below the warning, and clear above it (or say bad_when)");
+  }
+}
+
+// The definition of a monitor that is stored; nothing when there is none.
+caf::expected<std::optional<monitor_definition>> stored_definition(service& s, const std::string& name) {
+  if (name.empty())
+    return std::optional<monitor_definition>{};
+  auto stored = s.ask<monitors_reply>(monitors_request{name});
+  if (!stored && describe(stored.error()).code != ec::not_found)
+    return stored.error();
+  if (!stored || stored->monitors.empty())
+    return std::optional<monitor_definition>{};
+  return std::optional{std::move(stored->monitors.front().definition)};
+}
+
+std::string text_member(const json::object* object, std::string_view name) {
+  const auto* member = object == nullptr ? nullptr : object->if_contains(name);
+  const auto text = member == nullptr ? std::nullopt : if_text(*member);
+  return text ? std::string{*text} : std::string{};
+}
+
+// What a body means: with `kind` a whole definition, else that of the stored monitor with the fields that the body
+// names. `name` is that of the path; without one the body may have it.
+std::optional<response> read_monitor(service& s, const request& x, std::string name, monitor_body& out) {
+  json::value value;
+  if (auto error = parse_bounded_json(x.body, {}, value))
+    return error_response(to_problem(*error));
+  const auto* object = value.if_object();
+  const bool in_path = !name.empty();
+  if (!in_path)
+    name = text_member(object, "name");
+  auto stored = stored_definition(s, name);
+  if (!stored)
+    return error_response(stored.error());
+  error_list errors;
+  const place root;
+  if (object != nullptr && !object->contains("kind")) {
+    if (*stored) {
+      out.definition = **stored;
+      out.definition.options = shown_options(**stored);
+    } else
+      errors.add(root.child("kind"), "missing",
+                 name.empty()
+                   ? "a monitor needs its kind"
+                   : "there is no monitor \"" + name.substr(0, limits::name_bytes) + "\"; a new one needs its kind",
+                 nullptr, {monitor_kind_names.begin(), monitor_kind_names.end()});
+  }
+  out.definition.options.erase(ping_token_option); // the health manager keeps it
+  read_object({value, root, errors}, monitor_rules, out);
+  if (in_path && !out.name.empty() && out.name != name)
+    errors.add(root.child("name"), "value_error", "the path names another monitor; leave it out");
+  take_sides_of_kind(s.options, out, errors);
+  restore_hidden_options(*stored, out.definition, errors);
+  if (!errors.empty())
+    return error_response(errors);
+  if (auto& target = out.definition.target; *stored && target == with_hidden_secrets((*stored)->target))
+    target = (*stored)->target; // as it was shown
+  return std::nullopt;
+}
+
+void append_repair(std::string& out, const repair_plan& x) {
+  if (x.task_json.empty()) {
+    out += "null";
+    return;
+  }
+  object_writer json{out};
+  json.raw("task", checked_json(x.task_json))
+    .integer("most_per_hour", x.most_per_hour)
+    .seconds("check_after", x.check_after)
+    .close();
+}
+
+// `uptime` may be null.
+void append_monitor(std::string& out, monitor_record x, const caller& who, uptime_reader* uptime) {
+  const auto ping_path = ping_path_for(x, who);
+  x.definition.options.erase(ping_token_option);
+  const auto& definition = x.definition;
+  object_writer json{out};
+  json.text("name", x.name)
+    .text("kind", name_of(definition.kind))
+    .text("description", definition.description)
+    .text("target", with_hidden_secrets(definition.target))
+    .map("options", shown_options(definition))
+    .text_or_null("node", definition.node)
+    .seconds("interval", definition.interval)
+    .seconds("timeout", definition.timeout);
+  append_thresholds(json.member("thresholds"), definition.limits);
+  json.text("time_zone", definition.time_zone).texts("depends_on", definition.depends_on);
+  append_repair(json.member("repair"), definition.repair);
+  json.boolean("paused", definition.paused)
+    .text_or_null("by", x.by)
+    .time("created_at", x.created_at == timestamp{} ? std::nullopt : std::optional{x.created_at})
+    .text("status", name_of(worst_of(x.resources)));
+  append_resources(json.member("resources"), x.resources);
+  json.text_or_null("ping_path", ping_path);
+  if (uptime != nullptr)
+    json.raw("uptime", uptime->read(x));
+  json.close();
+}
+
+// The node names the fields of its messages. Clients know those of the document that they sent.
+void rename_start(std::string& field, std::string_view of_message, std::string_view of_document) {
+  if (field.compare(0, of_message.size(), of_message) == 0)
+    field.replace(0, of_message.size(), of_document);
+}
+
+response refused_definition(const caf::error& error) {
+  auto x = describe(error);
+  rename_start(x.field, "/limits", "/thresholds");
+  return error_response(to_problem(x));
+}
+
+response monitor_response(const caf::expected<monitor_record>& monitor, const caller& who,
+                          uptime_reader* uptime = nullptr) {
+  if (!monitor)
+    return error_response(monitor.error());
+  response out;
+  append_monitor(out.body, *monitor, who, uptime);
+  out.header("ETag", entity_tag_of(*monitor));
+  return out;
+}
+
+response resources_response(const resources_state_reply& reply) {
+  response out;
+  object_writer json{out.body};
+  json.text("status", name_of(worst_of(reply.resources)));
+  append_resources(json.member("resources"), reply.resources);
+  json.close();
+  return out;
+}
+
+response list_monitors(service& s, const request& x) {
+  error_list errors;
+  bool with_uptime = false;
+  x.parameters.read_boolean("uptime", with_uptime, errors);
+  if (!errors.empty())
+    return error_response(errors);
+  auto reply = s.ask<monitors_reply>(monitors_request{});
+  if (!reply)
+    return error_response(reply.error());
+  response out;
+  object_writer json{out.body};
+  auto& list = json.member("monitors");
+  uptime_reader uptime{s};
+  append_array(list, reply->monitors,
+               [&](const monitor_record& one) { append_monitor(list, one, x.who, with_uptime ? &uptime : nullptr); });
+  json.close();
+  return out;
+}
+
+response get_monitor(service& s, const request& x) {
+  auto reply = s.ask<monitors_reply>(monitors_request{x.values.front()});
+  if (!reply)
+    return error_response(reply.error());
+  if (reply->monitors.empty())
+    return error_response(404, "not_found", "no monitor has the name \"" + x.values.front() + "\"");
+  uptime_reader uptime{s};
+  return monitor_response(std::move(reply->monitors.front()), x.who, &uptime);
+}
+
+response put_monitor(service& s, const request& x) {
+  monitor_body body;
+  if (auto error = read_monitor(s, x, x.values.front(), body))
+    return std::move(*error);
+  auto stored = put_definition(
+    s, x, put_monitor_request{x.values.front(), std::move(body.definition), author(x.who, std::move(body.by))});
+  return stored ? monitor_response(stored, x.who) : refused_definition(stored.error());
+}
+
+response remove_monitor(service& s, const request& x) {
+  return monitor_response(
+    remove_definition(s, x, remove_monitor_request{x.values.front(), author(x.who, x.parameters.text("by"))}), x.who);
+}
+
+response try_monitor(service& s, const request& x) {
+  monitor_body body;
+  if (auto error = read_monitor(s, x, {}, body))
+    return std::move(*error);
+  const auto limit = body.definition.timeout;
+  return wait_for<resources_state_reply>(
+    s, try_monitor_request{std::move(body.definition)}, limit, [](const caf::expected<resources_state_reply>& reply) {
+      return reply ? resources_response(*reply) : refused_definition(reply.error());
+    });
+}
+
+// -- values from outside ---------------------------------------------------------
+
+constexpr size_t max_pushed = 1'000;
+
+struct push_body {
+  pushed_metric metric;
+  limits_draft draft;
+  bool limited = false;
+  timestamp now;
+};
+
+constexpr std::array<field_rule<push_body>, 11> push_rules{{
+  {"resource_type",
+   [](const input& in, push_body& x) { read_text(in, 1, limits::label_bytes, x.metric.resource_type); }},
+  {"resource_id", [](const input& in, push_body& x) { read_text(in, 1, limits::label_bytes, x.metric.resource_id); }},
+  {"name", [](const input& in, push_body& x) { read_text(in, 1, limits::label_bytes, x.metric.metric); }},
+  {"value", [](const input& in, push_body& x) { read_limit(in, x.metric.value); }},
+  {"unit", [](const input& in, push_body& x) { read_text(in, 0, limits::label_bytes, x.metric.unit); }},
+  {"warning",
+   [](const input& in, push_body& x) {
+     x.limited = true;
+     read_limit(in, x.draft.limits.warning);
+   }},
+  {"critical",
+   [](const input& in, push_body& x) {
+     x.limited = true;
+     read_limit(in, x.draft.limits.critical);
+   }},
+  {"clear", [](const input& in, push_body& x) { read_limit(in, x.draft.limits.clear); }},
+  {"for", [](const input& in, push_body& x) { read_lasting(in, x.draft); }},
+  {"bad_when", [](const input& in, push_body& x) { read_bad_side(in, x.draft); }},
+  {"time", [](const input& in, push_body& x) { read_optional_time(in, x.now, x.metric.time); }},
+}};
+
+void read_pushed(const input& in, timestamp now, std::vector<pushed_metric>& out) {
+  push_body x;
+  x.now = now;
+  auto before = in.errors.count();
+  if (!read_object(in, push_rules, x) || in.errors.count() != before)
+    return;
+  if (x.metric.resource_id.empty())
+    refuse_missing(in.at, in.errors, "resource_id");
+  if (x.metric.metric.empty() && x.metric.value) // without a value it is a sign of life
+    refuse_missing(in.at, in.errors, "name");
+  if (!x.limited && (x.draft.limits.clear || x.draft.sided || x.draft.limits.lasting.count() > 0))
+    refuse_missing(in.at, in.errors, "warning");
+  settle_limits(x.draft, in.at, in.errors);
+  if (x.limited)
+    x.metric.limits = x.draft.limits;
+  out.push_back(std::move(x.metric));
+}
+
+response refused_values(const caf::error& error, bool is_list) {
+  auto x = describe(error);
+  rename_start(x.field, is_list ? "/metrics" : "/metrics/0", "");
+  if (auto last = x.field.rfind('/');
+      last != std::string::npos && x.field.compare(last, std::string::npos, "/metric") == 0)
+    x.field.replace(last, std::string::npos, "/name");
+  return error_response(to_problem(x));
+}
+
+response push_values(service& s, const request& x) {
+  json::value value;
+  if (auto error = parse_bounded_json(x.body, {}, value))
+    return error_response(to_problem(*error));
+  push_metrics_request push;
+  error_list errors;
+  const place root;
+  const input in{value, root, errors};
+  const auto* list = value.if_array();
+  if (list == nullptr)
+    read_pushed(in, now(), push.metrics);
+  else if (list->empty() || list->size() > max_pushed)
+    in.refuse("1 to " + std::to_string(max_pushed) + " values");
+  else
+    for (size_t i = 0; i < list->size(); ++i)
+      read_pushed({(*list)[i], root.child(i), errors}, now(), push.metrics);
+  if (!errors.empty())
+    return error_response(errors);
+  auto reply = s.ask<resources_state_reply>(std::move(push));
+  return reply ? resources_response(*reply) : refused_values(reply.error(), list != nullptr);
+}
+
+} // namespace
+
+std::vector<route> monitor_routes() {
+  auto ping = [](std::string_view method, std::string_view pattern) { // the audit log must not hold tokens
+    return route{method, pattern, needs::nothing, "", ping_heartbeat, body_size::usual, last_segment::one, audited::no};
+  };
+  return {
+    {"GET", "/api/overwatch/monitors", needs::viewer, "uptime", list_monitors},
+    {"GET", "/api/overwatch/monitors/{name}", needs::viewer, "", get_monitor},
+    {"PUT", "/api/overwatch/monitors/{name}", needs::operator_, "dry_run", definition_handler<put_monitor>},
+    {"DELETE", "/api/overwatch/monitors/{name}", needs::operator_, "by", remove_monitor},
+    {"POST", "/api/overwatch/monitors/test", needs::operator_, "", try_monitor},
+    {"POST", "/api/overwatch/monitors/values", needs::operator_, "", push_values, body_size::usual, last_segment::one,
+     audited::no},
+    ping("GET", "/api/overwatch/ping/{name}/{token}"),
+    ping("POST", "/api/overwatch/ping/{name}/{token}"),
+    ping("GET", "/api/overwatch/ping/{name}/{token}/{signal}"),
+    ping("POST", "/api/overwatch/ping/{name}/{token}/{signal}"),
+  };
+}
+
+} // namespace overwatch::http

@@ -1,0 +1,97 @@
+#include "http/api/retries.hpp"
+
+#include <algorithm>
+#include <unordered_map>
+#include <unordered_set>
+#include <utility>
+
+namespace overwatch::http {
+
+namespace {
+
+struct retry_body {
+  bool fresh = false;
+  bool force = false;
+};
+
+constexpr std::array<field_rule<retry_body>, 2> retry_body_rules{{
+  {"fresh", [](const input& in, retry_body& x) { read_boolean(in, x.fresh); }},
+  {"force", [](const input& in, retry_body& x) { read_boolean(in, x.force); }},
+}};
+
+} // namespace
+
+retry_options retry_options_of(const caller& who, bool fresh, retry_mode mode) {
+  return {fresh, mode, who.key ? who.key->limits : access_limits{}};
+}
+
+std::optional<response> read_retry_body(const request& x, retry_options& out) {
+  retry_body body;
+  if (!x.body.empty())
+    if (auto error = read_body(x, retry_body_rules, body))
+      return error;
+  out = retry_options_of(x.who, body.fresh, body.force ? retry_mode::force : retry_mode::single);
+  return std::nullopt;
+}
+
+problem retry_problem(const failure& x) {
+  return x.field == retry_limits_field ? problem{403, "forbidden", x.message, {}} : to_problem(x);
+}
+
+bulk_task::bulk_task(const task_spec& spec)
+  : id{spec.id}, created_at{spec.created_at}, parents{spec.workflow.is_nil() ? spec.depends_on
+                                                                             : std::vector<task_id>{}},
+    in_workflow{!spec.workflow.is_nil()}, retry{spec.further.get(retried_by)} {}
+
+size_t remove_retried(std::vector<bulk_task>& tasks) {
+  std::unordered_set<task_id> chains; // by their newest task
+  std::vector<bulk_task> kept;
+  for (auto& task : tasks) {
+    const auto& retry = task.retry;
+    auto is_covered = retry && (!is_terminal(retry->status) || retry->status == task_status::completed);
+    if (!is_covered && chains.insert(retry ? retry->id : task.id).second)
+      kept.push_back(std::move(task));
+  }
+  auto removed = tasks.size() - kept.size();
+  tasks = std::move(kept);
+  return removed;
+}
+
+std::vector<std::vector<bulk_task>> in_dependency_order(std::vector<bulk_task> tasks) {
+  std::stable_sort(tasks.begin(), tasks.end(),
+                   [](const auto& a, const auto& b) { return a.created_at < b.created_at; });
+  std::unordered_map<task_id, size_t> places; // a child may name any task of its parent's chain
+  for (size_t i = 0; i < tasks.size(); ++i) {
+    places.emplace(tasks[i].id, i);
+    if (const auto& retry = tasks[i].retry)
+      places.emplace(retry->id, i);
+  }
+  std::vector<std::vector<size_t>> children(tasks.size());
+  std::vector<size_t> waits_for(tasks.size());
+  std::vector<size_t> round;
+  for (size_t i = 0; i < tasks.size(); ++i) {
+    for (const auto& parent : tasks[i].parents)
+      if (auto found = places.find(parent); found != places.end()) {
+        children[found->second].push_back(i);
+        ++waits_for[i];
+      }
+    if (waits_for[i] == 0)
+      round.push_back(i);
+  }
+  std::vector<std::vector<bulk_task>> rounds;
+  while (!round.empty()) {
+    rounds.emplace_back();
+    for (auto i : std::exchange(round, {})) {
+      rounds.back().push_back(std::move(tasks[i]));
+      for (auto child : children[i])
+        if (--waits_for[child] == 0)
+          round.push_back(child);
+    }
+  }
+  for (size_t i = 0; i < tasks.size(); ++i) // tasks in different partitions can name each other
+    if (waits_for[i] > 0)
+      rounds.push_back({std::move(tasks[i])});
+  return rounds;
+}
+
+} // namespace overwatch::http

@@ -1,0 +1,209 @@
+#pragma once
+
+#include "http/transport/bridge.hpp"
+#include "http/transport/connection_thread.hpp"
+#include "http/auth/door.hpp"
+#include "http/transport/http_metrics.hpp"
+#include "http/api/router.hpp"
+#include "http/compat/seen_types.hpp"
+#include "http/server.hpp"
+#include "http/transport/waiting_client.hpp"
+
+#include <atomic>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace overwatch::http {
+
+namespace heady {
+struct desk; // http/heady_desk.hpp
+}
+namespace socketio {
+class engine;
+}
+
+/// Event streams and waits under way, counted and bounded.
+class long_requests {
+public:
+  explicit long_requests(size_t limit) : limit_{limit} {}
+
+  /// Leaves the count when it is destroyed.
+  class permit {
+  public:
+    explicit permit(long_requests& owner) : owner_{&owner} {}
+    permit(permit&& other) noexcept : owner_{std::exchange(other.owner_, nullptr)} {}
+    permit& operator=(permit&&) = delete;
+    ~permit() {
+      if (owner_ != nullptr)
+        owner_->count_.fetch_sub(1);
+    }
+
+  private:
+    long_requests* owner_;
+  };
+
+  /// Nothing when there are too many.
+  std::optional<permit> enter() {
+    if (count_.fetch_add(1) >= limit_) {
+      count_.fetch_sub(1);
+      return std::nullopt;
+    }
+    return permit{*this};
+  }
+
+  size_t count() const { return count_.load(); }
+
+private:
+  const size_t limit_;
+  std::atomic<size_t> count_{0};
+};
+
+/// What handlers of requests work with. Shared by all threads.
+struct service {
+  bridge& gateway;
+  const http_options& options;
+  http_metrics& metrics;
+  long_requests& long_ones;
+  door& entrance;
+  heady::desk& heady_desk;
+  std::shared_ptr<connection_thread> thread = nullptr; ///< that serves the clients whose answer comes later
+  socketio::engine* live = nullptr;                    ///< the clients of Socket.IO; null: they are not served
+  std::shared_ptr<seen_types> types = std::make_shared<seen_types>();
+
+  /// Asks the gateway, with the usual timeout.
+  template <class Reply, class Request>
+  caf::expected<Reply> ask(Request request) {
+    return gateway.ask<Reply>(std::move(request), options.request_timeout);
+  }
+
+  /// Asks it for a client that waits, and calls `then` on the thread of the client: once, with `ec::timed_out` after
+  /// `limit` and the usual timeout.
+  template <class Reply, class Request>
+  void ask_for(const client_ptr& client, Request request, milliseconds limit,
+               std::function<void(caf::expected<Reply>)> then) {
+    gateway.ask_for<Reply>(std::move(request), receiver_for<Reply>(client, limit, std::move(then)));
+  }
+
+  /// Submits a task for a client that waits; likewise.
+  void submit_for(const client_ptr& client, submission task, std::function<void(caf::expected<submit_receipt>)> then) {
+    gateway.submit_for(std::move(task), receiver_for<submit_receipt>(client, milliseconds{0}, std::move(then)));
+  }
+
+private:
+  template <class Reply>
+  std::function<void(caf::expected<Reply>)> receiver_for(const client_ptr& client, milliseconds limit,
+                                                         std::function<void(caf::expected<Reply>)> then) {
+    limit += options.request_timeout;
+    auto once = std::make_shared<std::function<void(caf::expected<Reply>)>>(std::move(then));
+    auto arrived = [once](caf::expected<Reply> reply) {
+      if (auto call = std::exchange(*once, nullptr))
+        call(std::move(reply));
+    };
+    client->remind(limit, [arrived, limit] { arrived(no_answer_within(limit)); });
+    std::weak_ptr<waiting_client> waiting = client;
+    return [waiting, arrived](caf::expected<Reply> reply) {
+      if (auto still_there = waiting.lock())
+        still_there->post([arrived, reply = std::move(reply)] { arrived(reply); });
+    };
+  }
+};
+
+inline constexpr std::string_view api_root = "/api/overwatch";
+
+/// The answer when `max_long_requests` are under way.
+response too_many_long_requests();
+
+/// The answer to a client that waits for the reply to one request: `answer_to` makes it of the reply.
+template <class Reply, class Request>
+response wait_for(service& s, Request request, milliseconds limit,
+                  std::function<response(const caf::expected<Reply>&)> answer_to) {
+  auto permit = s.long_ones.enter();
+  if (!permit)
+    return too_many_long_requests();
+  response out;
+  out.later = [&s, request = std::make_shared<Request>(std::move(request)), limit, answer_to = std::move(answer_to),
+               held = std::make_shared<long_requests::permit>(std::move(*permit))](const client_ptr& client) {
+    s.ask_for<Reply>(client, std::move(*request), limit,
+                     [client, answer_to](const caf::expected<Reply>& reply) { client->answer(answer_to(reply)); });
+  };
+  return out;
+}
+
+/// The task that the path names; nothing when the segment is no UUID.
+std::optional<task_id> id_of(const request& x);
+response no_such_task(const request& x);
+
+/// The history of a metric (`series.cpp`).
+response metric_series(service& s, const request& x);
+
+/// `?consistency=`: what a read promises. The answer to a value that is none.
+std::optional<response> read_consistency(const request& x, consistency& out);
+
+/// The whole task, or the error.
+response task_response(const caf::expected<task_record>& task);
+
+/// Reads the body, an object, by `rules`. Then, when its fields are right, `check(target, errors)` says what is wrong
+/// with them together. The answer to a body that is refused.
+template <class Target, size_t N, class Check>
+std::optional<response> read_body(const request& x, const std::array<field_rule<Target>, N>& rules, Target& target,
+                                  Check check) {
+  json::value value;
+  if (auto error = parse_bounded_json(x.body, {}, value))
+    return error_response(to_problem(*error));
+  error_list errors;
+  read_object({value, place{}, errors}, rules, target);
+  if (errors.empty())
+    check(target, errors);
+  if (errors.empty())
+    return std::nullopt;
+  return error_response(errors);
+}
+
+template <class Target, size_t N>
+std::optional<response> read_body(const request& x, const std::array<field_rule<Target>, N>& rules, Target& target) {
+  return read_body(x, rules, target, [](const Target&, error_list&) {});
+}
+
+/// The rows of each resource; `all_routes` puts them together.
+std::vector<route> task_routes();
+std::vector<route> task_action_routes();
+std::vector<route> task_log_routes();
+std::vector<route> task_control_routes();
+std::vector<route> batch_routes();
+std::vector<route> bulk_routes();
+std::vector<route> failure_routes();
+std::vector<route> import_routes();
+std::vector<route> workflow_routes();
+std::vector<route> gate_routes();
+std::vector<route> key_routes();
+std::vector<route> access_routes();
+std::vector<route> schedule_routes();
+std::vector<route> rule_routes();
+std::vector<route> worker_routes();
+std::vector<route> step_routes();
+std::vector<route> resource_routes();
+std::vector<route> cluster_routes();
+std::vector<route> control_routes();
+std::vector<route> stats_routes();
+std::vector<route> config_routes();
+std::vector<route> pool_routes();
+std::vector<route> task_type_routes();
+std::vector<route> receiver_routes();
+std::vector<route> event_routes();
+std::vector<route> metrics_routes();
+std::vector<route> health_routes();
+std::vector<route> health_summary_routes();
+std::vector<route> monitor_routes();
+std::vector<route> alert_routes();
+std::vector<route> silence_routes();
+std::vector<route> vehicle_routes();
+std::vector<route> door_routes();
+std::vector<route> openapi_routes();
+std::vector<route> heady_routes();
+std::vector<route> socketio_routes(); ///< only where something is served to its clients: not in `all_routes`
+
+/// The text of `openapi.json`.
+std::string_view openapi_document();
+
+} // namespace overwatch::http

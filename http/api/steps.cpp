@@ -1,0 +1,281 @@
+#include "http/api/door_limits.hpp"
+#include "http/json/json_text.hpp"
+#include "http/api/service.hpp"
+#include "http/json/task_json.hpp"
+#include "http/json/task_reader.hpp"
+#include "http/api/worker_reports.hpp"
+#include "messages/steps.hpp"
+
+#include <algorithm>
+#include <utility>
+
+/// Durable steps and signals.
+namespace overwatch::http {
+
+namespace {
+
+constexpr size_t max_step_items = 1'000; // attempts in one request
+
+access_limits limits_of_caller(const caller& who) { return who.key ? who.key->limits : access_limits{}; }
+
+// -- responses -------------------------------------------------------------------
+
+void append_step(std::string& out, const step_record& x) {
+  object_writer json{out};
+  json.integer("number", x.number)
+    .text("kind", name_of(x.kind))
+    .text("name", x.name)
+    .text("status", name_of(x.status))
+    .integer("attempt", x.attempt)
+    .time("started_at", x.started_at)
+    .time("finished_at", x.finished_at);
+  if (x.until)
+    json.time("until", x.until);
+  if (!x.signal.empty())
+    json.text("signal", x.signal);
+  if (!x.child.is_nil())
+    json.text("child", to_string(x.child));
+  if (!x.error.empty())
+    json.text("error", x.error);
+  if (!x.undo.empty())
+    json.text("undo", x.undo);
+  if (x.undone_at)
+    json.time("undone_at", x.undone_at);
+  json.raw("result", checked_json(x.result)).close();
+}
+
+void append_step_page(object_writer& json, const step_page& page) {
+  auto& list = json.member("steps");
+  append_array(list, page.steps, [&](const step_record& step) { append_step(list, step); });
+  if (page.scope.is_nil()) // the reply to a write
+    return;
+  json.integer("total", page.total);
+  if (!page.steps.empty() && page.steps.back().number < page.total)
+    json.integer("next", page.steps.back().number);
+  else
+    json.null("next");
+  json.text("scope", to_string(page.scope)).text_or_null("rollback_task", text_of(page.rollback_task));
+  if (!page.payload.empty())
+    json.raw("payload", checked_json(page.payload));
+}
+
+// -- workers ---------------------------------------------------------------------
+
+void read_step_duration(const input& in, step_write& x) {
+  if (milliseconds duration{0}; !in.value.is_null() && read_duration(in, {}, step_limits::duration, duration))
+    x.duration = duration;
+}
+
+constexpr std::array<field_rule<step_write>, 10> step_rules{{
+  {"kind", [](const input& in, step_write& x) { read_name(in, step_kind_names, x.kind); }},
+  {"name", [](const input& in, step_write& x) { read_text(in, 1, step_limits::name_bytes, x.name); }},
+  {"result", [](const input& in, step_write& x) { append_json(x.result, in.value); }},
+  {"error", [](const input& in, step_write& x) { read_diagnostic(in, x.error); }},
+  {"undo",
+   [](const input& in, step_write& x) {
+     if (!in.value.is_null())
+       read_text(in, 0, step_limits::name_bytes, x.undo);
+   }},
+  {"execution_time", [](const input& in, step_write& x) { read_execution_time(in, x.execution); }},
+  {"duration", read_step_duration},
+  {"signal", [](const input& in, step_write& x) { read_text(in, 1, step_limits::name_bytes, x.signal); }},
+  {"task", [](const input& in, step_write& x) { x.task = read_task(in, now()).value_or(submission{}); }},
+  {"wait", [](const input& in, step_write& x) { read_boolean(in, x.await); }},
+}};
+
+// One attempt's writes, or without any, its read.
+struct step_item {
+  write_steps_request request;
+  std::optional<uint32_t> after;
+  std::optional<problem> error;
+};
+
+void read_step_writes(const input& in, step_item& x) {
+  const auto* array = in.value.if_array();
+  if (array == nullptr || array->empty() || array->size() > step_limits::writes) {
+    in.refuse("an array of 1 to " + std::to_string(step_limits::writes) + " steps");
+    return;
+  }
+  for (size_t i = 0; i < array->size() && in.errors.empty(); ++i) {
+    auto at = in.at.child(i);
+    auto& step = x.request.steps.emplace_back();
+    if (read_object({(*array)[i], at, in.errors}, step_rules, step) && step.name.empty())
+      refuse_missing(at, in.errors, "name");
+  }
+}
+
+constexpr std::array<field_rule<step_item>, 4> step_item_rules{{
+  {"id", [](const input& in, step_item& x) { read_claimed_id(in, x.request.id); }},
+  {"token", [](const input& in, step_item& x) { read_attempt_token(in, x.request.fence); }},
+  {"steps", read_step_writes},
+  {"after", [](const input& in, step_item& x) { read_unsigned(in, 0, UINT32_MAX, x.after.emplace()); }},
+}};
+
+// Each item is validated alone, so that one handler cannot void the steps of another.
+void read_step_items(const input& in, std::vector<step_item>& items) {
+  const auto* array = in.value.if_array();
+  if (array == nullptr || array->size() > max_step_items) {
+    in.refuse("an array of at most " + std::to_string(max_step_items) + " attempts");
+    return;
+  }
+  size_t refused = 0;
+  for (size_t i = 0; i < array->size(); ++i) {
+    auto at = in.at.child(i);
+    auto errors = error_list::for_entry(refused);
+    auto& item = items.emplace_back();
+    read_object({(*array)[i], at, errors}, step_item_rules, item);
+    if (errors.empty() && item.request.id.is_nil())
+      refuse_missing(at, errors, "id");
+    if (errors.empty() && item.request.fence.attempt == 0)
+      refuse_missing(at, errors, "token");
+    if (errors.empty() && item.request.steps.empty() == !item.after)
+      errors.add(at, "value_error", "expected either steps, to write them, or after, to read them");
+    if (!errors.empty()) {
+      item.error = to_problem(errors);
+      ++refused;
+    }
+  }
+}
+
+// Collects the replies for one request, in the order of its items.
+class step_replies {
+public:
+  step_replies(client_ptr client, size_t count) : client_{std::move(client)}, items_(count), missing_{count} {}
+
+  void refuse(size_t position, const task_id& id, const problem& why) {
+    if (why.status == 503 && ++unavailable_ == items_.size()) { // so that proxies and clients try another node
+      client_->answer(error_response(why));
+      return;
+    }
+    object_writer json{items_[position]};
+    append_problem(json.text_or_null("id", text_of(id)).member("error"), why);
+    json.close();
+    count_down();
+  }
+
+  void add(size_t position, const task_id& id, const caf::expected<step_page>& page) {
+    if (!page || bytes_ > step_limits::total_bytes) {
+      refuse(position, id,
+             to_problem(page ? failure{ec::overloaded, {}, "the response is full: send this attempt again"}
+                             : describe(page.error())));
+      return;
+    }
+    object_writer json{items_[position]};
+    append_step_page(json.text("id", to_string(id)).null("error"), *page);
+    json.close();
+    bytes_ += items_[position].size();
+    count_down();
+  }
+
+private:
+  void count_down() {
+    if (--missing_ > 0)
+      return;
+    response out;
+    object_writer json{out.body};
+    auto& list = json.member("attempts");
+    append_array(list, items_, [&](const std::string& item) { list += item; });
+    json.close();
+    client_->answer(std::move(out));
+  }
+
+  client_ptr client_;
+  std::vector<std::string> items_;
+  size_t missing_;
+  size_t unavailable_ = 0;
+  size_t bytes_ = 0;
+};
+
+// Never blocks: the limits of the key travel with the requests.
+response exchange_steps(service& s, const request& x) {
+  static constexpr std::array<field_rule<std::vector<step_item>>, 1> rules{{{"attempts", read_step_items}}};
+  auto items = std::make_shared<std::vector<step_item>>();
+  auto check = [](const std::vector<step_item>& read, error_list& errors) {
+    if (read.empty())
+      refuse_missing(place{}, errors, "attempts");
+  };
+  if (auto error = read_body(x, rules, *items, check))
+    return std::move(*error);
+  for (auto& item : *items) {
+    item.request.limits = limits_of_caller(x.who);
+    item.request.worker_role = x.who.role == access_role::worker;
+    for (auto& step : item.request.steps)
+      if (step.task.spec && !item.error)
+        item.error = limit_task(x.who, step.task);
+  }
+  response out;
+  out.later = [&s, items](const client_ptr& client) {
+    auto replies = std::make_shared<step_replies>(client, items->size());
+    for (size_t i = 0; i < items->size(); ++i) {
+      auto& [message, after, error] = (*items)[i];
+      auto add = [replies, i, id = message.id](const caf::expected<step_page>& page) { replies->add(i, id, page); };
+      if (error)
+        replies->refuse(i, message.id, *error);
+      else if (after)
+        s.ask_for<step_page>(client, steps_request{message.id, *after, message.limits, message.fence}, {}, add);
+      else
+        s.ask_for<step_page>(client, std::move(message), {}, add);
+    }
+  };
+  return out;
+}
+
+// -- clients ---------------------------------------------------------------------
+
+response list_steps(service& s, const request& x) {
+  auto id = id_of(x);
+  if (!id)
+    return no_such_task(x);
+  error_list errors;
+  int64_t after = 0;
+  x.parameters.read_integer("after", 0, UINT32_MAX, after, errors);
+  if (!errors.empty())
+    return error_response(errors);
+  auto page = s.ask<step_page>(steps_request{*id, static_cast<uint32_t>(after)});
+  if (!page)
+    return error_response(page.error());
+  response out;
+  object_writer json{out.body};
+  append_step_page(json, *page);
+  json.close();
+  return out;
+}
+
+response send_signal(service& s, const request& x) {
+  auto id = id_of(x);
+  if (!id)
+    return no_such_task(x);
+  if (auto refused = refuse_task(s, x.who, *id))
+    return std::move(*refused);
+  signal_request signal{*id, x.values.back()};
+  if (!x.body.empty()) {
+    json::value data;
+    if (auto error = parse_bounded_json(x.body, {}, data, user_data::whole))
+      return error_response(to_problem(*error));
+    append_json(signal.data, data);
+  }
+  auto receipt = s.ask<signal_receipt>(std::move(signal));
+  if (!receipt)
+    return error_response(receipt.error());
+  response out;
+  object_writer{out.body}
+    .text("id", to_string(*id))
+    .text("name", x.values.back())
+    .boolean("existing", receipt->existing)
+    .text("status", name_of(receipt->status))
+    .close();
+  return out;
+}
+
+} // namespace
+
+std::vector<route> step_routes() {
+  return {
+    {"GET", "/api/overwatch/tasks/{id}/steps", needs::viewer, "after", list_steps},
+    {"POST", "/api/overwatch/tasks/{id}/signals/{name}", needs::task_operator, "", send_signal},
+    {"POST", "/api/overwatch/workers/steps", needs::worker, "", exchange_steps, body_size::usual, last_segment::one,
+     audited::no, exchange_steps},
+  };
+}
+
+} // namespace overwatch::http

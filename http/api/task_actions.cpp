@@ -1,0 +1,155 @@
+#include "http/api/door_limits.hpp"
+#include "http/json/json_text.hpp"
+#include "http/api/retries.hpp"
+#include "http/api/service.hpp"
+#include "http/json/task_json.hpp"
+
+/// What can be done with one task, and the tasks that a person starts with one call.
+namespace overwatch::http {
+
+namespace {
+
+struct cancel_body {
+  std::string reason;
+};
+
+constexpr std::array<field_rule<cancel_body>, 1> cancel_rules{{
+  {"reason", [](const input& in, cancel_body& x) { read_text(in, 0, task_limits::message_bytes, x.reason); }},
+}};
+
+response cancel_task(service& s, const request& x) {
+  auto id = id_of(x);
+  if (!id)
+    return no_such_task(x);
+  cancel_body body;
+  if (!x.body.empty())
+    if (auto error = read_body(x, cancel_rules, body))
+      return std::move(*error);
+  if (auto refused = refuse_task(s, x.who, *id))
+    return std::move(*refused);
+  return task_response(s.ask<task_record>(cancel_request{*id, signed_reason(x.who, std::move(body.reason))}));
+}
+
+response retry_task(service& s, const request& x) {
+  auto id = id_of(x);
+  if (!id)
+    return no_such_task(x);
+  retry_task_request retry{*id};
+  if (auto error = read_retry_body(x, retry.options))
+    return std::move(*error);
+  if (auto refused = refuse_task(s, x.who, *id))
+    return std::move(*refused);
+  auto receipt = s.ask<submit_receipt>(std::move(retry));
+  if (!receipt)
+    return error_response(receipt.error());
+  if (receipt->error)
+    return error_response(retry_problem(receipt->error));
+  auto task = s.ask<task_record>(get_request{receipt->id});
+  if (!receipt->existing)
+    return task_response(task);
+  if (!task && describe(task.error()).code == ec::not_found)
+    return error_response(409, "conflict",
+                          "task " + to_string(receipt->id) + ", which has been deleted, already ran in place of task " +
+                            to_string(*id) + "; use force to run it again");
+  return task_response(task).header("Overwatch-Existing", "true");
+}
+
+response task_why(service& s, const request& x) {
+  auto id = id_of(x);
+  if (!id)
+    return no_such_task(x);
+  auto why = s.ask<why_reply>(why_request{*id});
+  if (!why)
+    return error_response(why.error());
+  response out;
+  object_writer json{out.body};
+  json.text("id", to_string(why->id))
+    .text("status", name_of(why->status))
+    .text("kind", name_of(why->kind))
+    .text("sentence", why->sentence)
+    .map("data", why->data)
+    .close();
+  return out;
+}
+
+response submit_manual(service& s, const request& x, const char* name, const char* type, priority importance,
+                       const char* subsystem) {
+  auto spec = std::make_shared<task_spec>();
+  spec->name = name;
+  spec->task_type = type;
+  spec->importance = importance;
+  spec->subsystem = subsystem;
+  spec->created_at = now();
+  submission task{std::move(spec), std::make_shared<std::string>("{}")};
+  if (auto refused = limit_task(x.who, task))
+    return error_response(*refused);
+  auto receipt = s.gateway.submit(task, s.options.request_timeout);
+  if (!receipt)
+    return error_response(receipt.error());
+  return json_response(submitted_task_json(task, *receipt))
+    .header("Location", std::string{api_root} + "/tasks/" + to_string(receipt->id));
+}
+
+response health_check(service& s, const request& x) {
+  return submit_manual(s, x, "Manual Health Check", "system_health", priority::high, "core");
+}
+response performance_check(service& s, const request& x) {
+  return submit_manual(s, x, "Manual Performance Check", "performance_check", priority::high, "core");
+}
+response backup(service& s, const request& x) {
+  return submit_manual(s, x, "Manual Backup", "data_backup", priority::normal, "core");
+}
+response maintenance(service& s, const request& x) {
+  return submit_manual(s, x, "Manual Maintenance", "maintenance", priority::normal, "core");
+}
+response security_scan(service& s, const request& x) {
+  return submit_manual(s, x, "Manual Security Scan", "security_scan", priority::normal, "core");
+}
+response obd2_diagnostic(service& s, const request& x) {
+  return submit_manual(s, x, "Manual OBD2 Diagnostic", "obd2_diagnostic", priority::normal, "obd2");
+}
+
+response generate(service& s, const request&) {
+  auto status = s.ask<node_status>(status_request{});
+  if (!status)
+    return error_response(status.error());
+  if (!status->dispatching)
+    return error_response(400, "conflict", "Overwatch system is not running");
+  auto reply = s.ask<submit_reply>(generate_request{});
+  if (!reply)
+    return error_response(reply.error());
+  response out;
+  object_writer json{out.body};
+  auto& tasks = json.text("message", "Tasks generated successfully").member("tasks");
+  append_array(tasks, reply->receipts, [&](const submit_receipt& receipt) {
+    object_writer task{tasks};
+    if (receipt.error)
+      append_problem(task.member("error"), to_problem(receipt.error));
+    else
+      task.text("id", to_string(receipt.id))
+        .text("status", name_of(receipt.status))
+        .boolean("existing", receipt.existing);
+    task.close();
+  });
+  json.close();
+  return out;
+}
+
+} // namespace
+
+std::vector<route> task_action_routes() {
+  return {
+    {"POST", "/api/overwatch/tasks/{id}/cancel", needs::task_operator, "", cancel_task},
+    {"POST", "/api/overwatch/tasks/{id}/retry", needs::task_operator, "", retry_task},
+    {"GET", "/api/overwatch/tasks/{id}/why", needs::viewer, "", task_why},
+    {"POST", "/api/overwatch/tasks/generate", needs::operator_, "", generate},
+    {"POST", "/api/overwatch/tasks/health-check", needs::task_operator, "", health_check},
+    {"POST", "/api/overwatch/tasks/performance-check", needs::task_operator, "", performance_check},
+    {"POST", "/api/overwatch/tasks/backup", needs::task_operator, "", backup},
+    {"POST", "/api/overwatch/tasks/maintenance", needs::task_operator, "", maintenance},
+    {"POST", "/api/overwatch/tasks/security-scan", needs::task_operator, "", security_scan},
+    {"POST", "/api/overwatch/tasks/obd2-diagnostic", needs::task_operator, "", obd2_diagnostic},
+  };
+}
+
+} // namespace overwatch::http

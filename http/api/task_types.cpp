@@ -1,0 +1,88 @@
+#include "http/api/door_limits.hpp"
+#include "http/json/json_text.hpp"
+#include "http/api/service.hpp"
+
+#include <map>
+
+/// List, declare, pause and resume task types.
+namespace overwatch::http {
+
+namespace {
+
+struct type_totals {
+  uint64_t slots = 0;
+  uint64_t busy = 0;
+};
+
+std::string pause_setting(const std::string& task_type) { return "paused_types." + task_type; }
+
+object_writer write_task_type(std::string& out, const std::string& task_type, const settings_reply& settings) {
+  object_writer json{out};
+  json.text("task_type", task_type).boolean("paused", settings.values.count(pause_setting(task_type)) > 0);
+  return json;
+}
+
+response list_task_types(service& s, const request& /*unused*/) {
+  auto settings = s.ask<settings_reply>(settings_request{});
+  if (!settings)
+    return error_response(settings.error());
+  auto pools = s.ask<pools_reply>(pools_request{});
+  if (!pools)
+    return error_response(pools.error());
+  std::map<std::string, type_totals> types;
+  for (const auto& task_type : pools->types_without_handler)
+    types.try_emplace(task_type);
+  for (const auto& pool : pools->pools) {
+    types[pool.task_type].slots += pool.slots;
+    types[pool.task_type].busy += pool.busy;
+  }
+  response out;
+  object_writer json{out.body};
+  auto& list = json.member("task_types");
+  append_array(list, types, [&](const auto& type) {
+    write_task_type(list, type.first, *settings)
+      .integer("slots", type.second.slots)
+      .integer("busy", type.second.busy)
+      .close();
+  });
+  json.close();
+  return out;
+}
+
+response change_task_type(service& s, const request& x, const std::string& setting, const std::string& value) {
+  const auto& task_type = x.values.front();
+  if (auto refused = refuse_type(x.who, task_type))
+    return error_response(*refused);
+  auto settings = s.ask<settings_reply>(settings_request{{{setting, value}}});
+  if (!settings)
+    return error_response(settings.error());
+  response out;
+  write_task_type(out.body, task_type, *settings).close();
+  return out;
+}
+
+response declare_task_type(service& s, const request& x) {
+  return change_task_type(s, x, "task_types." + x.values.front(), "1");
+}
+
+response pause_task_type(service& s, const request& x) {
+  return change_task_type(s, x, pause_setting(x.values.front()), "1");
+}
+
+response resume_task_type(service& s, const request& x) {
+  return change_task_type(s, x, pause_setting(x.values.front()), "");
+}
+
+} // namespace
+
+// A key that is limited to a subsystem shares its types with others, so only unlimited keys pause them.
+std::vector<route> task_type_routes() {
+  return {
+    {"GET", "/api/overwatch/task-types", needs::viewer, "", list_task_types},
+    {"PUT", "/api/overwatch/task-types/{type}", needs::task_operator, "", declare_task_type},
+    {"POST", "/api/overwatch/task-types/{type}/pause", needs::operator_, "", pause_task_type},
+    {"POST", "/api/overwatch/task-types/{type}/resume", needs::operator_, "", resume_task_type},
+  };
+}
+
+} // namespace overwatch::http

@@ -1,0 +1,193 @@
+#include "http/api/door_limits.hpp"
+#include "http/json/json_text.hpp"
+#include "http/api/service.hpp"
+#include "http/json/task_conditions.hpp"
+#include "http/json/task_json.hpp"
+#include "http/json/task_reader.hpp"
+#include "http/json/time_text.hpp"
+
+#include <set>
+
+/// Create, list, get and delete tasks.
+namespace overwatch::http {
+
+namespace {
+
+constexpr std::chrono::seconds max_wait{60};
+
+std::string task_location(const task_id& id) { return std::string{api_root} + "/tasks/" + to_string(id); }
+
+// The task that a request submits, or the answer to one that is refused.
+std::optional<response> read_submission(const request& x, std::optional<submission>& out) {
+  std::optional<syntax_error> syntax;
+  error_list errors;
+  out = parse_task(x.body, now(), syntax, errors);
+  if (syntax)
+    return error_response(to_problem(*syntax));
+  if (!out)
+    return error_response(errors);
+  if (auto refused = limit_task(x.who, *out))
+    return error_response(*refused);
+  add_trace_context(x.trace, *out);
+  return std::nullopt;
+}
+
+// Whether the task is as it was sent. Else it has ended at once, with a cached result or because of a parent, or was
+// there before.
+bool is_new(const submit_receipt& x) { return !x.existing && !is_terminal(x.status); }
+
+response submitted(const submission& task, const submit_receipt& receipt) {
+  return json_response(submitted_task_json(task, receipt)).header("Location", task_location(receipt.id));
+}
+
+response found(const submit_receipt& receipt, const caf::expected<task_record>& stored) {
+  auto out = task_response(stored);
+  out.header("Location", task_location(receipt.id));
+  return receipt.existing ? out.header("Overwatch-Existing", "true") : out;
+}
+
+response create_task(service& s, const request& x) {
+  std::optional<submission> task;
+  if (auto refused = read_submission(x, task))
+    return std::move(*refused);
+  auto receipt = s.gateway.submit(*task, s.options.request_timeout);
+  if (!receipt)
+    return error_response(receipt.error());
+  return is_new(*receipt) ? submitted(*task, *receipt) : found(*receipt, s.ask<task_record>(get_request{receipt->id}));
+}
+
+response create_task_promptly(service& s, const request& x) {
+  std::optional<submission> task;
+  if (auto refused = read_submission(x, task))
+    return std::move(*refused);
+  response out;
+  out.later = [&s, task = std::move(*task)](const client_ptr& client) {
+    s.submit_for(client, task, [&s, task, client](const caf::expected<submit_receipt>& receipt) {
+      if (!receipt)
+        client->answer(error_response(receipt.error()));
+      else if (is_new(*receipt))
+        client->answer(submitted(task, *receipt));
+      else
+        s.ask_for<task_record>(
+          client, get_request{receipt->id}, milliseconds{0},
+          [client, receipt](const caf::expected<task_record>& stored) { client->answer(found(*receipt, stored)); });
+    });
+  };
+  return out;
+}
+
+// Reports those types of a filter that nobody knows: most likely they are misspelt.
+void check_types(service& s, const std::vector<std::string>& types, error_list& errors) {
+  auto reply = s.ask<pools_reply>(pools_request{});
+  if (!reply)
+    return;
+  std::set<std::string> known{reply->types_without_handler.begin(), reply->types_without_handler.end()};
+  for (const auto& pool : reply->pools)
+    known.insert(pool.task_type);
+  std::string names;
+  for (const auto& name : known)
+    names += (names.empty() ? "" : ", ") + name;
+  place root{place::document::query};
+  auto at = root.child("task_type");
+  for (const auto& type : types)
+    if (known.count(type) == 0)
+      input{json::value(type), at, errors}.refuse("one of the known task types: " + names,
+                                                  {known.begin(), known.end()});
+}
+
+response list_tasks(service& s, const request& x) {
+  error_list errors;
+  list_request list;
+  int64_t limit = list.limit;
+  x.parameters.read_integer("limit", 1, 1000, limit, errors);
+  list.limit = static_cast<uint32_t>(limit);
+  if (const auto* cursor = x.parameters.find("cursor")) {
+    list.before = parse_task_id(*cursor);
+    if (!list.before)
+      errors.add(place{place::document::query}.child("cursor"), "value_error",
+                 "expected the cursor of an earlier answer (header Overwatch-Next-Cursor)");
+  }
+  if (!read_conditions(x.parameters, list.filter, errors))
+    return error_response(errors);
+  if (auto refusal = read_consistency(x, list.level))
+    return std::move(*refusal);
+  auto page = s.ask<task_page>(list);
+  if (!page)
+    return error_response(page.error());
+  if (page->tasks.empty() && !list.before && !list.filter.task_types.empty())
+    check_types(s, list.filter.task_types, errors);
+  if (!errors.empty())
+    return error_response(errors);
+  response out;
+  append_array(out.body, page->tasks, [&](const task_record& task) { append_task(out.body, task, false); });
+  if (page->next) {
+    auto cursor = to_string(*page->next);
+    auto link = "<" + std::string{x.path} + "?" + x.parameters.with("cursor", cursor) + ">; rel=\"next\"";
+    out.header("Link", link).header("Overwatch-Next-Cursor", cursor);
+  }
+  if (page->cut_short)
+    out.header("Overwatch-Cut-Short", "true");
+  return out;
+}
+
+// `?wait=30`: answers when the task has ended, or after that many seconds with the task as it is.
+response wait_for_task(service& s, const task_id& id, milliseconds limit) {
+  return wait_for<task_record>(s, wait_request{id, limit}, limit, task_response);
+}
+
+response get_task(service& s, const request& x) {
+  auto id = id_of(x);
+  if (!id)
+    return no_such_task(x);
+  milliseconds wait{0};
+  if (const auto* text = x.parameters.find("wait")) {
+    error_list errors;
+    auto duration = parse_duration(*text);
+    if (!duration || *duration > max_wait) {
+      place root{place::document::query};
+      errors.add(root.child("wait"), "value_error", "expected seconds from 0 to 60, got \"" + *text + "\"");
+      return error_response(errors);
+    }
+    wait = *duration;
+  }
+  if (wait.count() > 0)
+    return wait_for_task(s, *id, wait);
+  get_request get{*id};
+  if (auto refusal = read_consistency(x, get.level))
+    return std::move(*refusal);
+  return task_response(s.ask<task_record>(get));
+}
+
+response remove_task(service& s, const request& x) {
+  auto id = id_of(x);
+  if (!id)
+    return no_such_task(x);
+  if (auto refused = refuse_task(s, x.who, *id))
+    return std::move(*refused);
+  return task_response(s.ask<task_record>(remove_request{*id}));
+}
+
+} // namespace
+
+response task_response(const caf::expected<task_record>& task) {
+  if (!task)
+    return error_response(task.error());
+  response out;
+  append_task(out.body, *task, true);
+  return out;
+}
+
+std::vector<route> task_routes() {
+  return {
+    {"POST", "/api/overwatch/tasks", needs::task_operator, "", create_task, body_size::usual, last_segment::one,
+     audited::no, create_task_promptly},
+    {"GET", "/api/overwatch/tasks", needs::viewer,
+     "status task_type priority tags assigned_to subsystem context.* origin origin_id workflow created_from created_to "
+     "q limit cursor consistency",
+     list_tasks},
+    {"GET", "/api/overwatch/tasks/{id}", needs::viewer, "wait consistency", get_task},
+    {"DELETE", "/api/overwatch/tasks/{id}", needs::task_operator, "", remove_task},
+  };
+}
+
+} // namespace overwatch::http

@@ -1,0 +1,308 @@
+#include "http/api/door_limits.hpp"
+#include "http/json/json_text.hpp"
+#include "http/json/monitor_json.hpp"
+#include "http/api/service.hpp"
+#include "http/json/task_json.hpp"
+#include "http/json/vehicle_task.hpp"
+#include "messages/cluster.hpp"
+#include "messages/vehicle.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+/// Vehicles: which there are, what was read of them last, and the tasks that read them or clear their codes.
+namespace overwatch::http {
+
+namespace {
+
+constexpr uint32_t most_reports = 1'000;
+
+struct known_vehicle {
+  std::string node;
+  bool present = false; ///< the node is up
+  json::object kept;    ///< its key; empty: nobody has read it
+};
+
+// What is said of the last look, whether the vehicle answered or not; and of the last report in which it did.
+constexpr std::array<std::string_view, 4> last_look{"connection_status", "timestamp", "battery_voltage", "problem"};
+constexpr std::array<std::string_view, 3> short_report{"vin", "malfunction_lamp", "diagnostic_codes"};
+
+const json::object* object_in(const json::object& x, std::string_view name) {
+  const auto* value = x.if_contains({name.data(), name.size()});
+  return value == nullptr ? nullptr : value->if_object();
+}
+
+std::string text_at(const json::object& x, std::string_view name) {
+  const auto* value = x.if_contains({name.data(), name.size()});
+  auto text = value == nullptr ? std::nullopt : if_text(*value);
+  return std::string{text.value_or(std::string_view{})};
+}
+
+json::object parse_kept(const std::string& text) {
+  json::value value;
+  if (parse_json(text, {}, value) || !value.is_object())
+    return {};
+  return std::move(value.get_object());
+}
+
+/// What is kept of one vehicle, or of as many as one answer has, by their names.
+caf::expected<std::map<std::string, json::object>> find_kept(service& s, const std::string& name) {
+  std::map<std::string, json::object> result;
+  if (!name.empty()) {
+    auto key = s.ask<key_record>(get_key_request{report_key_of_vehicle(name)});
+    if (key)
+      result.emplace(name, parse_kept(key->value));
+    else if (key.error() != ec::not_found)
+      return std::move(key.error());
+    return result;
+  }
+  list_keys_request list;
+  list.prefix = vehicle_report_prefix;
+  list.limit = most_reports;
+  auto page = s.ask<key_page>(std::move(list));
+  if (!page)
+    return std::move(page.error());
+  for (const auto& key : page->keys)
+    result.emplace(key.key.substr(vehicle_report_prefix.size()), parse_kept(key.value));
+  return result;
+}
+
+/// Those that nodes have, also nodes that are away: after a change of leader only what was read of their vehicles tells
+/// of them. `name` empty: all.
+caf::expected<std::map<std::string, known_vehicle>> find_vehicles(service& s, const std::string& name) {
+  auto nodes = s.ask<resources_reply>(resources_request{});
+  if (!nodes)
+    return std::move(nodes.error());
+  std::map<std::string, known_vehicle> result;
+  std::set<std::string> gone; // their vehicles are not those of the configuration any more
+  for (const auto& node : nodes->nodes) {
+    if (node.present)
+      gone.insert(node.node);
+    for (const auto& [label, value] : node.labels) {
+      if (label.rfind(vehicle_label_prefix, 0) != 0 || value != vehicle_label_value)
+        continue;
+      auto vehicle = label.substr(vehicle_label_prefix.size());
+      if (!name.empty() && vehicle != name)
+        continue;
+      auto& x = result[vehicle];
+      if (x.node.empty() || (node.present && !x.present)) {
+        x.node = node.node;
+        x.present = node.present;
+      }
+    }
+  }
+  auto kept = find_kept(s, name);
+  if (!kept)
+    return std::move(kept.error());
+  auto asked = false;
+  for (auto& [vehicle, what] : *kept) {
+    auto node = text_at(what, "node");
+    if (result.count(vehicle) == 0) {
+      if (node.empty() || gone.count(node) > 0)
+        continue;
+      if (!std::exchange(asked, true))
+        if (auto cluster = s.ask<cluster_status>(cluster_request{}))
+          gone.insert(cluster->removed.begin(), cluster->removed.end());
+      if (gone.count(node) > 0)
+        continue;
+      result[vehicle].node = node;
+    }
+    result[vehicle].kept = std::move(what);
+  }
+  return result;
+}
+
+response no_such_vehicle(const std::string& name) {
+  return error_response(404, "not_found",
+                        "no node has a vehicle called \"" + name +
+                          "\"; one is named in the configuration of the node with its adapter: vehicles { " +
+                          (name.empty() ? "van" : name) + " { adapter = \"tcp:192.168.0.10:35000\" } }");
+}
+
+/// Of a vehicle of this node its configuration counts, of another one what its newest report says.
+void add_place(object_writer& json, const service& s, const std::string& name, const known_vehicle& x) {
+  auto own = s.options.vehicles.find(name);
+  auto is_own = own != s.options.vehicles.end();
+  json.text("name", name)
+    .text("node", x.node)
+    .boolean("present", x.present)
+    .text_or_null("adapter", is_own ? own->second.adapter : text_at(x.kept, "adapter"))
+    .text_or_null("description", is_own ? own->second.description : text_at(x.kept, "description"));
+}
+
+template <class Names>
+void add_members(object_writer& json, const json::object* from, const Names& names) {
+  for (auto name : names)
+    if (const auto* value = from == nullptr ? nullptr : from->if_contains({name.data(), name.size()}))
+      append_json(json.member(name), *value);
+}
+
+void add_last_look(object_writer& json, const json::object& kept) {
+  const auto* silent = object_in(kept, "newest");
+  add_members(json, silent != nullptr ? silent : object_in(kept, "report"), last_look);
+}
+
+response list_vehicles(service& s, const request&) {
+  auto found = find_vehicles(s, {});
+  if (!found)
+    return error_response(found.error());
+  response out;
+  object_writer json{out.body};
+  auto& list = json.member("vehicles");
+  append_array(list, *found, [&](const auto& entry) {
+    object_writer one{list};
+    add_place(one, s, entry.first, entry.second);
+    add_last_look(one, entry.second.kept);
+    add_members(one, object_in(entry.second.kept, "report"), short_report);
+    one.close();
+  });
+  json.close();
+  return out;
+}
+
+// The vehicle itself, and its codes.
+bool is_about(const resource_state& x, const std::string& vehicle) {
+  return x.resource_type == name_of(monitor_kind::vehicle) &&
+         (x.resource_id == vehicle || x.resource_id.rfind(vehicle + '/', 0) == 0);
+}
+
+response get_vehicle(service& s, const request& x) {
+  const auto& name = x.values.front();
+  auto found = find_vehicles(s, name);
+  if (!found)
+    return error_response(found.error());
+  auto known = found->find(name);
+  if (known == found->end())
+    return no_such_vehicle(name);
+  auto monitors = s.ask<monitors_reply>(monitors_request{});
+  if (!monitors)
+    return error_response(monitors.error());
+  std::vector<resource_state> watched;
+  for (const auto& monitor : monitors->monitors)
+    std::copy_if(monitor.resources.begin(), monitor.resources.end(), std::back_inserter(watched),
+                 [&](const auto& resource) { return is_about(resource, name); });
+  response out;
+  object_writer json{out.body};
+  add_place(json, s, name, known->second);
+  const auto& kept = known->second.kept;
+  add_last_look(json, kept);
+  json.text_or_null("task", text_at(kept, "task"));
+  if (const auto* report = object_in(kept, "report"))
+    append_json(json.member("report"), *report);
+  else
+    json.null("report");
+  append_resources(json.member("watched"), watched);
+  json.close();
+  return out;
+}
+
+submission task_of(const std::string& vehicle, std::string_view action, std::string name) {
+  auto spec = std::make_shared<task_spec>();
+  spec->name = std::move(name);
+  spec->task_type = vehicle_task_type;
+  spec->subsystem = "obd2";
+  spec->created_at = now();
+  json::value payload{{"vehicle", vehicle}, {"action", json::string_view{action.data(), action.size()}}};
+  place_vehicle_task(payload, *spec);
+  return {std::move(spec), std::make_shared<std::string>(json_of(payload))};
+}
+
+/// Submits it for whoever asks. The answer is that of POST /tasks; `stored`: its id.
+response submit_vehicle_task(service& s, const caller& who, submission task, task_id* stored = nullptr) {
+  if (auto refused = limit_task(who, task))
+    return error_response(*refused);
+  auto receipt = s.gateway.submit(task, s.options.request_timeout);
+  if (!receipt)
+    return error_response(receipt.error());
+  if (stored != nullptr)
+    *stored = receipt->id;
+  return json_response(submitted_task_json(task, *receipt))
+    .header("Location", std::string{api_root} + "/tasks/" + to_string(receipt->id));
+}
+
+/// The answer when there is no such vehicle, or nobody knows.
+std::optional<response> refuse_vehicle(service& s, const std::string& name) {
+  auto found = find_vehicles(s, name);
+  if (!found)
+    return error_response(found.error());
+  return found->count(name) > 0 ? std::nullopt : std::optional{no_such_vehicle(name)};
+}
+
+response diagnose_vehicle(service& s, const request& x) {
+  const auto& name = x.values.front();
+  if (auto refused = refuse_vehicle(s, name))
+    return std::move(*refused);
+  return submit_vehicle_task(s, x.who, task_of(name, "diagnose", "Read " + name));
+}
+
+/// Declares the gate at which a person approves it, unless it is there. A gate that nobody declared is open.
+caf::error need_approval(service& s) {
+  auto gates = s.ask<gates_reply>(gates_request{});
+  if (!gates)
+    return std::move(gates.error());
+  for (const auto& gate : gates->gates)
+    if (gate.name == clear_codes_gate && gate.definition.kind == gate_kind::approval)
+      return {};
+  set_gate_request change;
+  change.name = clear_codes_gate;
+  change.definition.emplace();
+  change.definition->kind = gate_kind::approval;
+  change.definition->description = "A person has seen what a vehicle reports, and wants its codes cleared.";
+  auto gate = s.ask<gate_record>(std::move(change));
+  return gate ? caf::error{} : std::move(gate.error());
+}
+
+struct clearing_body {
+  std::string by;
+  std::string reason;
+};
+
+constexpr std::array<field_rule<clearing_body>, 2> clearing_rules{{
+  {"by", [](const input& in, clearing_body& x) { read_text(in, 0, task_limits::label_bytes, x.by); }},
+  {"reason", [](const input& in, clearing_body& x) { read_text(in, 0, task_limits::description_bytes, x.reason); }},
+}};
+
+response clear_vehicle(service& s, const request& x) {
+  const auto& name = x.values.front();
+  clearing_body body;
+  if (!x.body.empty())
+    if (auto error = read_body(x, clearing_rules, body))
+      return std::move(*error);
+  if (auto refused = refuse_vehicle(s, name))
+    return std::move(*refused);
+  auto diagnosis = task_of(name, "diagnose", "Read " + name + " before its codes are cleared");
+  if (auto refused = refuse_spec(x.who, *diagnosis.spec)) // before the gate is declared
+    return error_response(*refused);
+  if (auto error = need_approval(s))
+    return error_response(error);
+  task_id report;
+  auto reading = submit_vehicle_task(s, x.who, std::move(diagnosis), &report);
+  if (report.is_nil())
+    return reading;
+  auto clearing = task_of(name, "clear", "Clear the codes of " + name);
+  auto spec = std::make_shared<task_spec>(*clearing.spec);
+  spec->description = std::move(body.reason);
+  if (auto by = author(x.who, std::move(body.by)); !by.empty())
+    spec->context["asked_by"] = std::move(by);
+  spec->required_gates = {std::string{clear_codes_gate}};
+  spec->on_closed_gate = gate_policy::wait;
+  spec->depends_on = {report};
+  spec->retry = {5, backoff_kind::fixed, std::chrono::seconds{30}}; // until somebody has switched the ignition on
+  clearing.spec = std::move(spec);
+  return submit_vehicle_task(s, x.who, std::move(clearing));
+}
+
+} // namespace
+
+std::vector<route> vehicle_routes() {
+  return {
+    {"GET", "/api/overwatch/vehicles", needs::viewer, "", list_vehicles},
+    {"GET", "/api/overwatch/vehicles/{name}", needs::viewer, "", get_vehicle},
+    {"POST", "/api/overwatch/vehicles/{name}/diagnose", needs::task_operator, "", diagnose_vehicle},
+    {"POST", "/api/overwatch/vehicles/{name}/clear", needs::task_operator, "", clear_vehicle},
+  };
+}
+
+} // namespace overwatch::http

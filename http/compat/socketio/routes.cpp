@@ -1,0 +1,39 @@
+#include "http/api/service.hpp"
+#include "http/compat/socketio/engine.hpp"
+#include "http/compat/socketio/engine_answers.hpp"
+
+namespace overwatch::http {
+
+namespace {
+
+response ask_engine(service& s, const request& x) {
+  auto out = s.live->get(x);
+  if (!out.later)
+    return out;
+  auto permit = s.long_ones.enter();
+  if (!permit)
+    return too_many_long_requests();
+  out.later = [later = std::move(out.later), held = std::make_shared<long_requests::permit>(std::move(*permit))](
+                const client_ptr& client) { later(client); };
+  return out;
+}
+
+response tell_engine(service& s, const request& x) { return s.live->post(x); }
+
+response refuse_put(service&, const request&) { return socketio::refuse(socketio::fault::bad_method); }
+
+} // namespace
+
+// A key may come later than the first request, in what a client says of itself when it enters a namespace. Polls are
+// served promptly, so that the one that a client gave up comes before its next.
+std::vector<route> socketio_routes() {
+  constexpr auto usual = body_size::usual;
+  constexpr auto one = last_segment::one;
+  return {
+    {"GET", "/socket.io/", needs::nothing, "*", ask_engine, usual, one, audited::yes, ask_engine, false},
+    {"POST", "/socket.io/", needs::nothing, "*", tell_engine, body_size::socketio, one, audited::no, tell_engine},
+    {"PUT", "/socket.io/", needs::nothing, "*", refuse_put, usual, one, audited::no},
+  };
+}
+
+} // namespace overwatch::http

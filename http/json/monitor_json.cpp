@@ -1,0 +1,110 @@
+#include "http/json/monitor_json.hpp"
+
+#include "config/text/address.hpp"
+#include "config/text/monitor_options.hpp"
+#include "http/json/monitor_limits.hpp"
+
+#include <algorithm>
+
+namespace overwatch::http {
+
+namespace {
+
+// Ascending: what hides another one.
+int weight_of(health_status x) {
+  switch (x) {
+  case health_status::healthy:
+    return 0;
+  case health_status::degraded:
+    return 1;
+  case health_status::no_data:
+    return 2;
+  case health_status::unhealthy:
+    return 3;
+  case health_status::critical:
+    return 4;
+  }
+  return 0;
+}
+
+void append_resource(std::string& out, const resource_state& x) {
+  object_writer json{out};
+  json.text_or_null("monitor", x.monitor)
+    .text("resource_type", x.resource_type)
+    .text("resource_id", x.resource_id)
+    .text_or_null("node", x.node)
+    .text("status", name_of(x.status))
+    .text_or_null("problem", x.problem)
+    .time("checked_at", x.checked_at);
+  auto& readings = json.member("readings");
+  append_array(readings, x.readings, [&](const metric_reading& reading) { append_reading(readings, reading); });
+  json.close();
+}
+
+constexpr const char* hidden_option_value = "***";
+
+bool is_secret_header_option(const std::string& name) {
+  return name.rfind(request_header_option, 0) == 0 && !is_public_header(name.substr(request_header_option.size()));
+}
+
+std::string shown_option(const std::string& name, const std::string& value) {
+  if (is_secret_header_option(name) || (name == "body" && names_a_secret(value)))
+    return hidden_option_value;
+  return name == "database" ? with_hidden_secrets(value) : value;
+}
+
+// Scheme, host and port.
+std::string origin_of_target(const monitor_definition& x) {
+  auto url = without_secrets(x.target);
+  return url.substr(0, url.find_first_of("/?#", url.find("://") + 3));
+}
+
+} // namespace
+
+std::map<std::string, std::string> shown_options(const monitor_definition& x) {
+  std::map<std::string, std::string> result;
+  for (const auto& [name, value] : x.options)
+    if (name != resource_suffix_option)
+      result.emplace(name, shown_option(name, value));
+  return result;
+}
+
+void restore_hidden_options(const std::optional<monitor_definition>& stored, monitor_definition& x,
+                            error_list& errors) {
+  const place root;
+  const auto options = root.child("options");
+  for (auto& [name, value] : x.options) {
+    auto is_stored = stored && stored->options.count(name) > 0 && value == shown_option(name, stored->options.at(name));
+    auto is_hidden = value == hidden_option_value && (name == "body" || is_secret_header_option(name));
+    if (is_stored && (!is_hidden || origin_of_target(*stored) == origin_of_target(x)))
+      value = stored->options.at(name);
+    else if (is_hidden)
+      errors.add(options.child(name), "value_error",
+                 is_stored ? "the stored secret is not sent to another server; give its value again"
+                           : "*** stands for a stored secret, and this monitor has none; give its value");
+  }
+}
+
+void append_reading(std::string& out, const metric_reading& x) {
+  object_writer json{out};
+  json.text("name", x.metric);
+  if (x.value)
+    json.number("value", *x.value);
+  else
+    json.null("value");
+  json.text("unit", x.unit).text("status", name_of(x.status));
+  add_limits(json, x.limits);
+  json.time("time", x.time).text_or_null("note", x.note).close();
+}
+
+void append_resources(std::string& out, const std::vector<resource_state>& resources) {
+  append_array(out, resources, [&](const resource_state& x) { append_resource(out, x); });
+}
+
+health_status worst_of(const std::vector<resource_state>& resources) {
+  auto worst = std::max_element(resources.begin(), resources.end(),
+                                [](const auto& x, const auto& y) { return weight_of(x.status) < weight_of(y.status); });
+  return worst == resources.end() ? health_status::no_data : worst->status;
+}
+
+} // namespace overwatch::http

@@ -1,0 +1,161 @@
+#include "http/json/query.hpp"
+
+#include "config/text/percent.hpp"
+#include "http/json/json_text.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+namespace overwatch::http {
+
+namespace {
+
+// Calls f with each part of `text` between separators.
+template <class Function>
+void split(std::string_view text, char separator, Function f) {
+  while (!text.empty()) {
+    auto end = text.find(separator);
+    f(text.substr(0, end));
+    text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
+  }
+}
+
+bool matches(std::string_view allowed, std::string_view name) {
+  if (!allowed.empty() && allowed.back() == '*')
+    return name.size() > allowed.size() - 1 &&
+           name.substr(0, allowed.size() - 1) == allowed.substr(0, allowed.size() - 1);
+  return allowed == name;
+}
+
+// A number stays a number, so that the readers of bodies serve for parameters too.
+json::value typed(const std::string& text) {
+  int64_t number = 0;
+  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (error == std::errc{} && end == text.data() + text.size())
+    return json::value(number);
+  return json::value(text);
+}
+
+} // namespace
+
+std::optional<std::string> url_text(std::string_view encoded, bool plus_is_blank) {
+  std::string text{encoded};
+  if (plus_is_blank)
+    std::replace(text.begin(), text.end(), '+', ' ');
+  auto out = percent_decode(text);
+  return out && is_utf8(*out) ? out : std::nullopt;
+}
+
+query::query(std::string_view raw, error_list& errors) {
+  place root{place::document::query};
+  if (raw.size() > max_bytes) {
+    errors.add(root, "value_error", "expected at most " + std::to_string(max_bytes) + " bytes of parameters");
+    return;
+  }
+  split(raw, '&', [&](std::string_view part) {
+    auto equals = part.find('=');
+    auto name = url_text(part.substr(0, equals), true);
+    auto value = url_text(equals == std::string_view::npos ? "" : part.substr(equals + 1), true);
+    if (!name || !value)
+      errors.add(root, "value_error", "a query parameter is not percent-encoded UTF-8");
+    else if (parameters_.size() >= max_parameters)
+      errors.add(root.child(*name), "value_error",
+                 "expected at most " + std::to_string(max_parameters) + " parameters");
+    else if (!name->empty())
+      parameters_.emplace_back(std::move(*name), std::move(*value));
+  });
+}
+
+void query::check(std::string_view allowed, error_list& errors) const {
+  place root{place::document::query};
+  for (const auto& [name, value] : parameters_) {
+    bool known = false;
+    std::vector<std::string> names;
+    split(allowed, ' ', [&, &name = name](std::string_view pattern) {
+      known = known || matches(pattern, name);
+      names.emplace_back(pattern);
+    });
+    if (known)
+      continue;
+    if (names.empty())
+      errors.add(root.child(name), "extra_forbidden", "no query parameter is allowed here");
+    else
+      refuse_unknown(root.child(name), errors, name, std::move(names));
+  }
+}
+
+const std::string* query::find(std::string_view name) const {
+  const std::string* found = nullptr;
+  for (const auto& [key, value] : parameters_)
+    if (key == name && !value.empty())
+      found = &value;
+  return found;
+}
+
+std::string query::text(std::string_view name) const {
+  const auto* found = find(name);
+  return found == nullptr ? std::string{} : *found;
+}
+
+std::vector<std::string> query::list(std::string_view name) const {
+  std::vector<std::string> out;
+  for (const auto& [key, value] : parameters_) {
+    if (key != name)
+      continue;
+    split(value, ',', [&](std::string_view part) {
+      if (!part.empty())
+        out.emplace_back(part);
+    });
+  }
+  return out;
+}
+
+std::vector<std::pair<std::string, std::string>> query::with_prefix(std::string_view prefix) const {
+  std::vector<std::pair<std::string, std::string>> out;
+  for (const auto& [key, value] : parameters_)
+    if (key.size() > prefix.size() && key.compare(0, prefix.size(), prefix) == 0)
+      out.emplace_back(key.substr(prefix.size()), value);
+  return out;
+}
+
+std::string query::with(std::string_view name, std::string_view value) const {
+  std::string out;
+  for (const auto& [key, old] : parameters_)
+    if (key != name)
+      out += percent_encode(key) + '=' + percent_encode(old) + '&';
+  return out.append(name).append("=").append(percent_encode(value));
+}
+
+bool query::read_integer(std::string_view name, int64_t min, int64_t max, int64_t& out, error_list& errors) const {
+  const auto* text = find(name);
+  place root{place::document::query};
+  return text == nullptr || http::read_integer({typed(*text), root.child(name), errors}, min, max, out);
+}
+
+bool query::read_time(std::string_view name, std::optional<timestamp>& out, error_list& errors) const {
+  const auto* text = find(name);
+  if (text == nullptr)
+    return true;
+  place root{place::document::query};
+  timestamp time;
+  if (!http::read_time({json::value(*text), root.child(name), errors}, now(), time))
+    return false;
+  out = time;
+  return true;
+}
+
+bool query::read_boolean(std::string_view name, bool& out, error_list& errors) const {
+  const auto* text = find(name);
+  if (text == nullptr)
+    return true;
+  if (*text == "true" || *text == "1" || *text == "false" || *text == "0") {
+    out = *text == "true" || *text == "1";
+    return true;
+  }
+  place root{place::document::query};
+  auto at = root.child(name);
+  input{json::value(*text), at, errors}.refuse("true or false", {"true", "false"});
+  return false;
+}
+
+} // namespace overwatch::http

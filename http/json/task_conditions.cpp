@@ -1,0 +1,82 @@
+#include "http/json/task_conditions.hpp"
+
+#include "config/text/percent.hpp"
+
+namespace overwatch::http {
+
+namespace {
+
+// What is no value is reported. In a query an empty one means no condition; here that would mean more tasks than
+// somebody thought of.
+std::string query_of(const input& in) {
+  std::string out;
+  auto add = [&](const place& at, std::string_view name, const json::value& value) {
+    if (out.size() > query::max_bytes)
+      return;
+    if (auto text = if_text(value); text && text->find_first_not_of(',') != std::string_view::npos)
+      out += percent_encode(name) + '=' + percent_encode(*text) + '&';
+    else
+      input{value, at, in.errors}.refuse("a text, or a list of texts, that are not empty");
+  };
+  for (const auto& member : in.value.get_object()) {
+    std::string_view name{member.key().data(), member.key().size()};
+    auto at = in.at.child(name);
+    const auto* list = member.value().if_array();
+    if (list == nullptr || list->empty())
+      add(at, name, member.value());
+    else
+      for (size_t i = 0; i < list->size(); ++i)
+        add(at.child(i), name, (*list)[i]);
+  }
+  return out;
+}
+
+} // namespace
+
+bool read_conditions(const query& parameters, task_filter& filter, error_list& errors) {
+  parameters.read_names("status", task_status_names, filter.statuses, errors);
+  parameters.read_names("priority", priority_names, filter.priorities, errors);
+  filter.task_types = parameters.list("task_type");
+  filter.tags = parameters.list("tags");
+  filter.assigned_to = parameters.list("assigned_to");
+  filter.subsystems = parameters.list("subsystem");
+  for (auto& [key, value] : parameters.with_prefix("context."))
+    filter.context[key] = value;
+  std::vector<origin_kind> origins;
+  parameters.read_names("origin", origin_kind_names, origins, errors);
+  place root{place::document::query};
+  if (origins.size() > 1)
+    errors.add(root.child("origin"), "value_error", "expected one kind of origin");
+  else if (origins.size() == 1)
+    filter.origin = origins.front();
+  if (const auto* id = parameters.find("origin_id"))
+    filter.origin_id = *id;
+  if (const auto* text = parameters.find("q"))
+    filter.text = *text;
+  if (const auto* workflow = parameters.find("workflow")) {
+    filter.workflow = parse_task_id(*workflow);
+    if (!filter.workflow)
+      errors.add(root.child("workflow"), "value_error", "expected the id of a workflow");
+  }
+  parameters.read_time("created_from", filter.created_from, errors);
+  parameters.read_time("created_to", filter.created_to, errors);
+  return errors.empty();
+}
+
+bool read_conditions(const input& in, task_filter& filter) {
+  const auto* object = in.value.if_object();
+  if (object == nullptr) {
+    in.refuse("an object with the conditions that GET /tasks takes");
+    return false;
+  }
+  auto before = in.errors.count();
+  error_list wrong;
+  query conditions{query_of(in), wrong};
+  conditions.check(task_conditions, wrong);
+  read_conditions(conditions, filter, wrong);
+  for (const auto& x : wrong.errors()) // of parameters: here they are members
+    in.errors.add(in.at.child(x.field), x.kind, x.message, object->if_contains(x.field), x.allowed);
+  return in.errors.count() == before;
+}
+
+} // namespace overwatch::http

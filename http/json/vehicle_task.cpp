@@ -1,0 +1,39 @@
+#include "http/json/vehicle_task.hpp"
+
+#include "config/text/json.hpp"
+#include "config/text/vehicle_adapter.hpp"
+#include "messages/vehicle.hpp"
+
+namespace overwatch::http {
+
+namespace {
+
+std::string named_in(const boost::json::object& payload, std::string_view name) {
+  const auto* value = payload.if_contains({name.data(), name.size()});
+  auto text = value == nullptr ? std::nullopt : if_text(*value);
+  return std::string{text.value_or(std::string_view{})};
+}
+
+void hold(const std::string& what, task_spec& spec) {
+  auto name = exclusive_name_of_vehicle(what);
+  if (spec.resources.exclusive.empty() && name.size() <= task_limits::label_bytes)
+    spec.resources.exclusive.push_back(std::move(name));
+}
+
+} // namespace
+
+void place_vehicle_task(const boost::json::value& payload, task_spec& spec) {
+  const auto* object = payload.if_object();
+  if (spec.task_type != vehicle_task_type || object == nullptr)
+    return;
+  if (auto vehicle = named_in(*object, "vehicle"); !vehicle.empty()) {
+    auto label = label_of_vehicle(vehicle);
+    if (spec.placement.empty() && label.size() <= task_limits::label_bytes)
+      spec.placement.labels.emplace(std::move(label), vehicle_label_value);
+    hold(vehicle, spec);
+  } else if (auto adapter = named_in(*object, "adapter"); !adapter.empty()) {
+    hold(vehicles::normal_adapter(adapter), spec);
+  }
+}
+
+} // namespace overwatch::http
