@@ -52,12 +52,17 @@ say() {
   printf '\n== %s (%d:%02d)\n' "$1" $((SECONDS / 60)) $((SECONDS % 60))
 }
 
+# The folders with tests, such as tests/http and tests/tasks/backup. Their tests are named after the last component.
+test_folders() {
+  (cd "$root" && dirname tests/*/CMakeLists.txt tests/{platform,tasks,monitoring}/*/CMakeLists.txt)
+}
+
 # build(preset folders...): the tests of these folders and what they need, or everything without one.
 build() {
   local preset=$1 folder targets=()
   shift
   for folder in "$@"; do
-    targets+=(--target "tests/$folder/all")
+    targets+=(--target "$(test_folders | grep "/$folder\$")/all")
   done
   say "building $preset with $jobs compiler(s)"
   cmake --preset "$preset" -S "$root" >/dev/null
@@ -103,8 +108,8 @@ run_tsan() {
 # The folders whose tests the usual sanitized run does not have.
 whole_folders() {
   local path folder
-  for path in "$root"/tests/*/CMakeLists.txt; do
-    folder=$(basename -- "$(dirname -- "$path")")
+  for path in $(test_folders); do
+    folder=${path##*/}
     [[ $folder == support || " ${sanitized[*]} " == *" $folder "* ]] || printf '%s\n' "$folder"
   done
 }

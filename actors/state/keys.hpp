@@ -51,9 +51,9 @@
 /// | state | partition `S` `s` id | step_summary | step_table | the same |
 /// | state | partition `S` `r` id number | stored_step | step_table | the same |
 /// | state | partition `S` `i` id, then kind name or `c` child | step numbers | step_table | the same |
-/// | state | partition `M` `h` metric source | version, newest points | series_table | the same, runtime/monitoring/series |
-/// | state | partition `M` `b` level time metric source | points | series_table | runtime/monitoring/series |
-/// | series | `m` ... | local metric history | runtime/monitoring/series | the same |
+/// | state | partition `M` `h` metric source | version, newest points | series_table | the same, series_keeper |
+/// | state | partition `M` `b` level time metric source | points | series_table | series_keeper |
+/// | series | `m` ... | local metric history | series_keeper | the same |
 /// | series | `l` task id, attempt, slot | log_entry, before `output_format` | pool via journal | task_reader |
 ///
 /// (*) A task that reaches the store only once it has ended has its spec and payload behind its state, and no `s` key.

@@ -108,10 +108,10 @@ struct settings {
   struct {
     std::string address = "127.0.0.1";
     uint16_t port = 8765;
-    std::vector<std::string> listen; ///< ADDRESS:PORT of each, in place of the two above (`config/settings/http_addresses.hpp`)
-    std::string certificate;         ///< PEM; empty: no HTTPS
-    std::string key;                 ///< likewise
-    uint32_t threads = 256;          ///< requests served at once
+    std::vector<std::string> listen;   ///< ADDRESS:PORT of each, in place of the two above (`http_addresses.hpp`)
+    std::string certificate;           ///< PEM; empty: no HTTPS
+    std::string key;                   ///< likewise
+    uint32_t threads = 256;            ///< requests served at once
     uint32_t max_long_requests = 4096; ///< event streams and waits at once
     uint32_t max_body_mb = 64;
     std::chrono::seconds request_timeout{30};
@@ -128,9 +128,9 @@ struct settings {
   } caf;
 
   struct {
-    std::vector<std::string> nodes; ///< name=host:port, this node among them (`config/settings/cluster_nodes.hpp`); empty: alone
-    uint32_t partitions = 1;        ///< of a cluster that this node founds
-    std::string access = "closed";  ///< likewise: whether who comes from elsewhere needs a key; or `open`
+    std::vector<std::string> nodes;        ///< name=host:port, this node among them (`cluster_nodes.hpp`); empty: alone
+    uint32_t partitions = 1;               ///< of a cluster that this node founds
+    std::string access = "closed";         ///< likewise: whether who comes from elsewhere needs a key; or `open`
     std::chrono::seconds peer_timeout{3};  ///< a peer that is not heard for so long is down
     std::chrono::seconds adopt_timeout{5}; ///< attempts of a node that is away for so long are lost
     std::chrono::seconds lease{4};         ///< a pool that hears no leader for so long stops what must not run twice

@@ -158,7 +158,8 @@ struct allowed_mark {
 constexpr std::array<allowed_mark, 8> allowed_marks{{
   {"tests/bench", "sleep_for", "it measures: a load is paced by the clock"},
   {"tests/bench", "sleep_until", "likewise"},
-  {"runtime/tasks/backup/sqlite_copy.cpp", "sleep_for", "two changes within a tick of the kernel's clock have one time"},
+  {"runtime/tasks/backup/sqlite_copy.cpp", "sleep_for",
+   "two changes within a tick of the kernel's clock have one time"},
   {"tests/snapshots/mapped_file.hpp", "sleep_for", "likewise"},
   {"actors/front/task_intake.cpp", "caf::infinite", "one look at all deadlines, not an alarm for each submit"},
   {"http/transport/bridge.cpp", "caf::infinite", "the thread that waits for the answer has the deadline"},
