@@ -1,8 +1,8 @@
 #pragma once
 
-#include "config/loader.hpp"
-#include "config/reread.hpp"
-#include "runtime/cli/reload_note.hpp"
+#include "config/settings/loader.hpp"
+#include "config/settings/reread.hpp"
+#include "runtime/cli/client/reload_note.hpp"
 
 #include <functional>
 

@@ -1,8 +1,8 @@
 #include "runtime/cluster/caf_network.hpp"
 
 #include "actors/interfaces/wire.hpp"
-#include "config/cluster_nodes.hpp"
-#include "http/listener.hpp"
+#include "config/settings/cluster_nodes.hpp"
+#include "http/transport/listener.hpp"
 #include "messages/network.hpp"
 #include "runtime/cluster/tls_errors.hpp"
 
