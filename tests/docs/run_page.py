@@ -142,6 +142,7 @@ def main() -> int:
     arguments = parser.parse_args()
     if ctypes.CDLL(None, use_errno=True).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) != 0:
         raise OSError(ctypes.get_errno(), "cannot become a subreaper")
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # unwinds like Ctrl-C, so that no daemon is left
 
     page = arguments.page.read_text(encoding="utf-8")
     with contextlib.ExitStack() as stack:
