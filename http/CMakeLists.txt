@@ -12,7 +12,7 @@ overwatch_library(http
     api/health.cpp api/health_summary.cpp transport/held_connection.cpp transport/http_metrics.cpp compat/import/import.cpp compat/import/executor.cpp compat/import/heady.cpp
     compat/import/id.cpp compat/import/overwatch.cpp compat/import/reader.cpp compat/import/store.cpp json/json_reader.cpp json/json_text.cpp api/keys.cpp transport/listener.cpp
     transport/loop_calls.cpp mcp/mcp.cpp mcp/message.cpp mcp/tools.cpp mcp/wait.cpp api/metrics.cpp json/monitor_json.cpp json/monitor_limits.cpp api/monitors.cpp
-    compat/open_types.cpp api/openapi.cpp compat/orchestrator.cpp transport/packing.cpp page/page.cpp api/pools.cpp dispatcher.cpp json/query.cpp auth/rate_limits.cpp api/receivers.cpp
+    compat/open_types.cpp openapi.cpp compat/orchestrator.cpp transport/packing.cpp page/page.cpp api/pools.cpp dispatcher.cpp json/query.cpp auth/rate_limits.cpp api/receivers.cpp
     transport/request_head.cpp api/resources.cpp transport/response.cpp api/router.cpp routes.cpp api/rules.cpp api/schedules.cpp api/series.cpp server.cpp auth/sessions.cpp
     api/silences.cpp api/stats.cpp api/task_actions.cpp json/task_conditions.cpp api/task_control.cpp json/task_document.cpp json/task_json.cpp api/task_logs.cpp json/task_reader.cpp api/tasks.cpp
     json/time_text.cpp transport/tls.cpp json/vehicle_task.cpp api/vehicles.cpp transport/websocket.cpp transport/websocket_client.cpp api/workers.cpp api/workflow_graph.cpp api/workflows.cpp
@@ -27,7 +27,7 @@ overwatch_library(http
   LINK overwatch::config overwatch::messages overwatch::text dep::json dep::civetweb dep::zlib dep::zstd)
 target_link_libraries(overwatch_http PRIVATE dep::date dep::sodium)
 
-# The description of the API becomes part of the binary, as a string literal in http/api/openapi.cpp. How every route may
+# The description of the API becomes part of the binary, as a string literal in http/openapi.cpp. How every route may
 # refuse a request is said once, and gets to each operation here: in the words of Heady where its clients ask.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS openapi.json openapi_refusals.json)
 file(READ openapi.json openapi_json)
