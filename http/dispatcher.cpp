@@ -1,11 +1,10 @@
 #include "http/dispatcher.hpp"
 
 #include "http/api/door_guard.hpp"
-#include "http/compat/heady/errors.hpp"
 #include "http/page/page.hpp"
-#include "http/compat/socketio/engine.hpp"
 
 #include <algorithm>
+#include <chrono>
 
 namespace overwatch::http {
 
@@ -51,15 +50,32 @@ response allowed_methods(const std::string& allow) {
 
 } // namespace
 
-dispatcher::dispatcher(service& s, const std::vector<route>& routes)
-  : service_{s}, routes_{routes}, router_{routes}, budget_{bodies_in_memory * s.options.max_body_bytes} {
+struct dispatcher::routed_exchange final : exchange {
+  routed_exchange(dispatcher& parent, std::string_view received, const connection_ends& ends)
+    : exchange{received, ends, parent.budget_}, owner{parent} {}
+
+  std::optional<response> run() override { return owner.run(*this); }
+  bool has_admission() const override { return admission.has_value(); }
+  void expect_body() override { owner.expect_body(*this); }
+  std::function<void(int)> recorder(const response& answer) const override { return owner.recorder(*this, answer); }
+
+  dispatcher& owner;
+  std::chrono::steady_clock::time_point started = std::chrono::steady_clock::now();
+  router::result route;
+  visitor client;
+  std::optional<door::admission> admission;
+};
+
+dispatcher::dispatcher(service& s, const std::vector<route>& routes, size_t max_body_bytes, dispatch_hooks hooks)
+  : service_{s}, routes_{routes}, router_{routes},
+    max_body_bytes_{max_body_bytes}, hooks_{std::move(hooks)}, budget_{bodies_in_memory * max_body_bytes} {
   for (size_t i = 0; i < routes.size(); ++i)
     if (routes[i].prompt != nullptr)
       fast_routes_.push_back(i);
 }
 
 std::shared_ptr<exchange> dispatcher::begin(std::string_view head, const connection_ends& ends) {
-  auto x = std::make_shared<exchange>(head, ends, budget_);
+  auto x = std::make_shared<routed_exchange>(*this, head, ends);
   if (const auto& error = x->head.error()) {
     x->body.fail(*error);
     x->fast = true;
@@ -78,7 +94,7 @@ std::shared_ptr<exchange> dispatcher::begin(std::string_view head, const connect
   return x;
 }
 
-std::optional<response> dispatcher::run(exchange& x) {
+std::optional<response> dispatcher::run(routed_exchange& x) {
   try {
     return respond(x);
   } catch (const std::exception& e) {
@@ -88,10 +104,10 @@ std::optional<response> dispatcher::run(exchange& x) {
   }
 }
 
-std::optional<response> dispatcher::respond(exchange& x) {
+std::optional<response> dispatcher::respond(routed_exchange& x) {
   const auto head = x.head.fields();
   if (auto error = x.head.error()) {
-    heady::translate_error(head.method(), head.path(), true, *error);
+    hooks_.translate_error(head.method(), head.path(), true, *error);
     return error;
   }
   if (!x.admission) {
@@ -107,13 +123,13 @@ std::optional<response> dispatcher::respond(exchange& x) {
   auto out = admitted.answer  ? closed(std::move(*admitted.answer))
              : row == nullptr ? closed(refuse_path(head, x.route))
                               : handle(x, *row);
-  heady::translate_error(head.method(), head.path(), row != nullptr, out);
+  hooks_.translate_error(head.method(), head.path(), row != nullptr, out);
   out.headers += admitted.headers;
   service_.entrance.record(x.client, admitted.who, row != nullptr && row->log == audited::no, out.status);
   return out;
 }
 
-response dispatcher::handle(exchange& x, const route& row) {
+response dispatcher::handle(routed_exchange& x, const route& row) {
   if (!x.body.has_limit())
     x.body.set_limit(body_limit(x));
   std::string body;
@@ -129,31 +145,29 @@ response dispatcher::handle(exchange& x, const route& row) {
   return x.fast ? row.prompt(service_, call) : run_route(service_, row, call);
 }
 
-const route* dispatcher::route_at(const exchange& x) const {
+const route* dispatcher::route_at(const routed_exchange& x) const {
   return x.route.position == router::none ? nullptr : &routes_[x.route.position];
 }
 
-size_t dispatcher::body_limit(const exchange& x) const {
+size_t dispatcher::body_limit(const routed_exchange& x) const {
   const auto& row = *route_at(x);
-  const auto& options = service_.options;
   if (row.body == body_size::batch)
-    return options.max_body_bytes;
-  if (row.body == body_size::socketio && x.admission->who.role)
-    return std::min(options.max_body_bytes, options.socketio.max_payload);
-  return std::min(options.max_body_bytes, row.role == needs::nothing ? small_body_bytes : usual_body_bytes);
+    return max_body_bytes_;
+  if (row.body == body_size::session && x.admission->who.role)
+    return std::min(max_body_bytes_, hooks_.max_session_bytes);
+  return std::min(max_body_bytes_, row.role == needs::nothing ? small_body_bytes : usual_body_bytes);
 }
 
-// A Socket.IO client may have sent its access key in a packet, so that only its session knows of it.
-void dispatcher::expect_body(exchange& x) const {
-  const auto& options = service_.options;
+// A client may have sent its access key in an earlier message of its session, and not with this request.
+void dispatcher::expect_body(routed_exchange& x) const {
   error_list ignored; // `handle` reports them
-  bool is_authenticated = route_at(x)->body == body_size::socketio &&
-                          service_.live->is_authenticated(query{x.head.fields().query_text(), ignored}.text("sid"));
-  x.body.set_limit(is_authenticated ? std::min(options.max_body_bytes, options.socketio.max_payload) : body_limit(x));
+  bool is_authenticated = route_at(x)->body == body_size::session &&
+                          hooks_.has_authenticated_session(query{x.head.fields().query_text(), ignored});
+  x.body.set_limit(is_authenticated ? std::min(max_body_bytes_, hooks_.max_session_bytes) : body_limit(x));
 }
 
 // The duration of a wait or a stream is the client's choice, so it is not recorded.
-std::function<void(int)> dispatcher::recorder(const exchange& x, const response& answer) const {
+std::function<void(int)> dispatcher::recorder(const routed_exchange& x, const response& answer) const {
   const auto* row = route_at(x);
   bool is_timed = x.fast ? row != nullptr && row->is_timed : !answer.later;
   return [&metrics = service_.metrics, position = x.route.position, started = x.started, is_timed](int status) {

@@ -1,4 +1,4 @@
-#include "http/api/service.hpp"
+#include "http/routes.hpp"
 
 /// The description of this API.
 namespace overwatch::http {

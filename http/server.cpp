@@ -1,9 +1,12 @@
 #include "http/server.hpp"
 
 #include "http/transport/connection_loop.hpp"
-#include "http/compat/heady/desk.hpp"
+#include "http/compat/executor/executor.hpp"
+#include "http/compat/heady/errors.hpp"
+#include "http/dispatcher.hpp"
+#include "http/routes.hpp"
 #include "http/page/page.hpp"
-#include "http/api/service.hpp"
+#include "http/compat/compat_service.hpp"
 #include "http/compat/socketio/engine.hpp"
 #include "http/compat/socketio/hub.hpp"
 
@@ -40,7 +43,9 @@ class http_server::state {
 public:
   state(caf::actor_system& system, gateway_actor gateway, http_options options)
     : options_{std::move(options)}, bridge_{system, std::move(gateway), options_.max_gathered},
-      long_ones_{options_.max_long_requests}, door_{options_, bridge_}, heady_{options_.heady, bridge_} {}
+      long_ones_{options_.max_long_requests}, door_{options_, bridge_} {
+    service_.more_metrics = http::executor::metrics;
+  }
 
   caf::error listen() {
     std::vector<http::listener> listeners;
@@ -72,7 +77,7 @@ public:
     service_.thread = loop_->thread();
     serve_live_clients();
     loop_->start();
-    heady_.machine.start();
+    service_.heady_desk.machine.start();
     return {};
   }
 
@@ -80,7 +85,7 @@ public:
     if (!loop_ || std::exchange(stopped_, true))
       return;
     bridge_.stop();
-    heady_.machine.stop();
+    service_.heady_desk.machine.stop();
     loop_->thread()->post([this] { stop_live_clients(); });
     loop_->stop(max_farewell);
     stop_live_clients(); // when the thread had no time for it
@@ -90,6 +95,12 @@ public:
   uint16_t port() const { return port_; }
 
 private:
+  http::dispatch_hooks compat_hooks() {
+    return {http::heady::translate_error,
+            [this](const http::query& x) { return live_ && live_->is_authenticated(x.text("sid")); },
+            options_.socketio.max_payload};
+  }
+
   void serve_live_clients() {
     if (!options_.live)
       return;
@@ -114,9 +125,8 @@ private:
   http::http_metrics metrics_{patterns_of(routes_)};
   http::long_requests long_ones_;
   http::door door_;
-  http::heady::desk heady_;
-  http::service service_{bridge_, options_, metrics_, long_ones_, door_, heady_};
-  http::dispatcher requests_{service_, routes_};
+  http::compat_service service_{{bridge_, options_, metrics_, long_ones_, door_}, options_};
+  http::dispatcher requests_{service_, routes_, options_.max_body_bytes, compat_hooks()};
   http::civetweb_workers workers_{options_.log};
   bool stopped_ = false;
   std::unique_ptr<http::connection_loop> loop_;

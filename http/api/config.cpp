@@ -113,7 +113,7 @@ std::string_view type_of_slots(std::string_view name) {
   return name.substr(0, slots_prefix.size()) == slots_prefix ? name.substr(slots_prefix.size()) : std::string_view{};
 }
 
-void read_setting(const input& in, const std::string& name, const http_options& options, change& out) {
+void read_setting(const input& in, const std::string& name, const api_options& options, change& out) {
   for (const auto& one : live_settings)
     if (name == one.key || name == one.option)
       return read_live(in, name, std::string{one.key}, one.option, out);

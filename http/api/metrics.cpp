@@ -1,4 +1,4 @@
-#include "http/compat/executor/executor.hpp"
+#include "http/api/service.hpp"
 
 /// The node's metrics and those of HTTP, for Prometheus.
 namespace overwatch::http {
@@ -12,8 +12,8 @@ response metrics(service& s, const request& x) {
   auto families = std::move(reply->families);
   for (auto& family : s.metrics.families(s.long_ones.count()))
     families.push_back(std::move(family));
-  if (x.path == "/metrics") // where its users' Prometheus servers look
-    for (auto& family : executor::metrics(s))
+  if (x.path == "/metrics" && s.more_metrics != nullptr)
+    for (auto& family : s.more_metrics(s))
       families.push_back(std::move(family));
   response out;
   out.content_type = "text/plain; version=0.0.4; charset=utf-8";

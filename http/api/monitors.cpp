@@ -128,7 +128,7 @@ constexpr std::array<field_rule<monitor_body>, 14> monitor_rules{{
 }};
 
 // Which values of a metric are bad the kind knows: few days left, a long latency.
-void take_sides_of_kind(const http_options& options, monitor_body& x, error_list& errors) {
+void take_sides_of_kind(const api_options& options, monitor_body& x, error_list& errors) {
   auto known = options.monitor_limits.find(x.definition.kind);
   if (known == options.monitor_limits.end())
     return;

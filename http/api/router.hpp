@@ -37,7 +37,8 @@ struct request {
 
 using handler = response (*)(service&, const request&);
 
-enum class body_size : uint8_t { usual, batch, socketio };
+/// `session`: the limit depends on whether the client's session is authenticated (`dispatch_hooks`).
+enum class body_size : uint8_t { usual, batch, session };
 enum class last_segment : uint8_t { one, rest }; ///< `rest`: takes all that follows, slashes included
 enum class audited : uint8_t { yes, no };        ///< `no`: the work itself, which the tasks tell of
 
@@ -54,9 +55,6 @@ struct route {
   handler prompt = nullptr; ///< does the same and never waits, for the fast path; only with an exact pattern
   bool is_timed = true;     ///< `false`: how long an answer of `prompt` takes is the client's wish
 };
-
-/// All routes, in the order of the documentation.
-const std::vector<route>& all_routes();
 
 /// Finds routes. Paths are compared segment by segment, case-sensitively; HEAD is answered by GET.
 class router {

@@ -5,8 +5,7 @@
 #include "http/auth/door.hpp"
 #include "http/transport/http_metrics.hpp"
 #include "http/api/router.hpp"
-#include "http/compat/seen_types.hpp"
-#include "http/server.hpp"
+#include "http/api/api_options.hpp"
 #include "http/transport/waiting_client.hpp"
 
 #include <atomic>
@@ -15,13 +14,6 @@
 #include <vector>
 
 namespace overwatch::http {
-
-namespace heady {
-struct desk; // http/heady_desk.hpp
-}
-namespace socketio {
-class engine;
-}
 
 /// Event streams and waits under way, counted and bounded.
 class long_requests {
@@ -62,14 +54,13 @@ private:
 /// What handlers of requests work with. Shared by all threads.
 struct service {
   bridge& gateway;
-  const http_options& options;
+  const api_options& options;
   http_metrics& metrics;
   long_requests& long_ones;
   door& entrance;
-  heady::desk& heady_desk;
   std::shared_ptr<connection_thread> thread = nullptr; ///< that serves the clients whose answer comes later
-  socketio::engine* live = nullptr;                    ///< the clients of Socket.IO; null: they are not served
-  std::shared_ptr<seen_types> types = std::make_shared<seen_types>();
+  /// Further metric families for `/metrics`; may be null.
+  std::vector<metric_family> (*more_metrics)(service&) = nullptr;
 
   /// Asks the gateway, with the usual timeout.
   template <class Reply, class Request>
@@ -165,7 +156,10 @@ std::optional<response> read_body(const request& x, const std::array<field_rule<
   return read_body(x, rules, target, [](const Target&, error_list&) {});
 }
 
-/// The rows of each resource; `all_routes` puts them together.
+/// All routes of the native API.
+const std::vector<route>& native_routes();
+
+/// The rows of each resource; `native_routes` puts them together.
 std::vector<route> task_routes();
 std::vector<route> task_action_routes();
 std::vector<route> task_log_routes();
@@ -173,7 +167,6 @@ std::vector<route> task_control_routes();
 std::vector<route> batch_routes();
 std::vector<route> bulk_routes();
 std::vector<route> failure_routes();
-std::vector<route> import_routes();
 std::vector<route> workflow_routes();
 std::vector<route> gate_routes();
 std::vector<route> key_routes();
@@ -199,11 +192,5 @@ std::vector<route> alert_routes();
 std::vector<route> silence_routes();
 std::vector<route> vehicle_routes();
 std::vector<route> door_routes();
-std::vector<route> openapi_routes();
-std::vector<route> heady_routes();
-std::vector<route> socketio_routes(); ///< only where something is served to its clients: not in `all_routes`
-
-/// The text of `openapi.json`.
-std::string_view openapi_document();
 
 } // namespace overwatch::http

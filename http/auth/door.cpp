@@ -107,7 +107,7 @@ response refuse_role(const caller& who, needs needed) {
 
 } // namespace
 
-door::door(const http_options& options, bridge& gateway)
+door::door(const auth_options& options, bridge& gateway)
   : options_{options}, hosts_{options.door.allowed_hosts, options.door.hosts_file,
                               [&gateway] {
                                 known_hosts::names out;

@@ -8,7 +8,7 @@
 #include "http/transport/door_visitor.hpp"
 #include "http/auth/rate_limits.hpp"
 #include "http/transport/response.hpp"
-#include "http/server.hpp"
+#include "http/auth/auth_options.hpp"
 #include "http/auth/sessions.hpp"
 
 #include <atomic>
@@ -29,7 +29,7 @@ public:
   /// ones always pass: secrets are too long to be guessed, and a bad client must not lock out who shares its address.
   static constexpr uint32_t failures_per_minute = 10;
 
-  door(const http_options& options, bridge& gateway);
+  door(const auth_options& options, bridge& gateway);
 
   struct admission {
     caller who;
@@ -78,7 +78,7 @@ private:
   response refuse_secret(const std::string& address);
   void keep(const audit_log::entry& x);
 
-  const http_options& options_;
+  const auth_options& options_;
   std::vector<ip_range> proxies_;
   std::vector<std::string> origins_;
   known_hosts hosts_;

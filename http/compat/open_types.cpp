@@ -1,5 +1,7 @@
 #include "http/compat/open_types.hpp"
 
+#include "http/compat/compat_service.hpp"
+
 #include <algorithm>
 
 namespace overwatch::http {
@@ -28,7 +30,7 @@ bool is_known(service& s, const std::string& type) {
 // one is declared before.
 caf::expected<submit_receipt> submit_of_any_type(service& s, const submission& task) {
   const auto& type = task.spec->task_type;
-  if (!s.types->contains(type) && !is_known(s, type))
+  if (!compat_of(s).types.contains(type) && !is_known(s, type))
     if (auto error = declare(s, type))
       return error;
   auto receipt = s.gateway.submit(task, s.options.request_timeout);
@@ -38,7 +40,7 @@ caf::expected<submit_receipt> submit_of_any_type(service& s, const submission& t
     receipt = s.gateway.submit(task, s.options.request_timeout);
   }
   if (receipt)
-    s.types->add(type);
+    compat_of(s).types.add(type);
   return receipt;
 }
 

@@ -35,7 +35,7 @@ bool may_use(const caller& who, needs needed) {
 }
 
 const route* route_of(const mcp_tool& tool) {
-  for (const auto& x : all_routes())
+  for (const auto& x : native_routes())
     if (x.method == tool.method && x.pattern == tool.path)
       return &x;
   return nullptr;

@@ -41,7 +41,7 @@ void set_up(int fd) {
 
 class connection_loop::state : public connection_holder {
 public:
-  state(std::vector<listener> listeners, std::unique_ptr<tls_identity> identity, dispatcher& requests,
+  state(std::vector<listener> listeners, std::unique_ptr<tls_identity> identity, request_handler& requests,
         civetweb_workers& workers, http_metrics& metrics, options x)
     : options_{std::move(x)}, requests_{requests}, workers_{workers}, metrics_{metrics}, identity_{std::move(identity)},
       listeners_{std::move(listeners)}, epoll_{::epoll_create1(EPOLL_CLOEXEC)} {
@@ -318,16 +318,16 @@ private:
     }
     auto& request = *x->request;
     request.body.read(x->inbox);
-    if (x->at == stage::request && request.admission && request.body.wants_more())
+    if (x->at == stage::request && request.has_admission() && request.body.wants_more())
       expect_body(*x);
-    if (request.admission && request.body.wants_more())
+    if (request.has_admission() && request.body.wants_more())
       return false;
     dispatch(x);
     return true;
   }
 
   void expect_body(held& x) {
-    requests_.expect_body(*x.request);
+    x.request->expect_body();
     if (x.request->body.wants_more() && x.request->head.fields().expects_continue())
       x.send_continue();
     x.at = stage::body;
@@ -339,17 +339,17 @@ private:
     x->deadline = held::never;
     ++answering_;
     if (x->request->fast) {
-      resume(x, requests_.run(*x->request));
+      resume(x, x->request->run());
       return;
     }
     workers_.serve(x->request->head.text(), [this, x, request = x->request] {
-      mailbox_->put([this, x, answer = requests_.run(*request)]() mutable {
+      mailbox_->put([this, x, answer = request->run()]() mutable {
         guarded(x, [&](const held_ptr& one) { resume(one, std::move(answer)); });
       });
     });
   }
 
-  // With the result of `dispatcher::run`.
+  // With the result of `exchange::run`.
   void resume(const held_ptr& x, std::optional<response> answer) {
     if (!answer) {
       x->at = stage::body;
@@ -368,7 +368,7 @@ private:
       client.keep = request->head.fields().keeps_alive() && !stopping_;
       client.drained = x->inbox.empty();
     }
-    auto record = requests_.recorder(*request, *answer);
+    auto record = request->recorder(*answer);
     if (answer->later) {
       x->expect_answer(client, std::move(*answer), std::move(record));
       if (!x->watched)
@@ -382,7 +382,7 @@ private:
 
   // For a client whose headers were not read.
   void refuse(held& x, response answer) {
-    x.expect_answer({}, {}, [this](int status) { metrics_.finished(router::none, status, {}, false); });
+    x.expect_answer({}, {}, [this](int status) { metrics_.finished(http_metrics::no_route, status, {}, false); });
     ++answering_;
     x.answer(std::move(answer));
   }
@@ -525,7 +525,7 @@ private:
   }
 
   const options options_;
-  dispatcher& requests_;
+  request_handler& requests_;
   civetweb_workers& workers_;
   http_metrics& metrics_;
   std::unique_ptr<tls_identity> identity_;
@@ -545,7 +545,7 @@ private:
 };
 
 connection_loop::connection_loop(std::vector<listener> listeners, std::unique_ptr<tls_identity> identity,
-                                 dispatcher& requests, civetweb_workers& workers, http_metrics& metrics, options x)
+                                 request_handler& requests, civetweb_workers& workers, http_metrics& metrics, options x)
   : state_{
       std::make_unique<state>(std::move(listeners), std::move(identity), requests, workers, metrics, std::move(x))} {}
 

@@ -2,7 +2,7 @@
 
 #include "http/transport/civetweb_workers.hpp"
 #include "http/transport/connection_thread.hpp"
-#include "http/dispatcher.hpp"
+#include "http/transport/exchange.hpp"
 #include "http/transport/http_metrics.hpp"
 #include "http/transport/listener.hpp"
 #include "http/transport/tls.hpp"
@@ -34,7 +34,7 @@ public:
 
   /// With `identity`, clients from elsewhere have to speak TLS, and those on this machine may. `workers` must be
   /// stopped after this is stopped and before it is destroyed.
-  connection_loop(std::vector<listener> listeners, std::unique_ptr<tls_identity> identity, dispatcher& requests,
+  connection_loop(std::vector<listener> listeners, std::unique_ptr<tls_identity> identity, request_handler& requests,
                   civetweb_workers& workers, http_metrics& metrics, options x);
   ~connection_loop(); ///< stops
 

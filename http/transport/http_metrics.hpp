@@ -14,6 +14,8 @@ namespace overwatch::http {
 /// Counts requests by route and status, and how long they took. Thread-safe, without locks.
 class http_metrics {
 public:
+  static constexpr size_t no_route = static_cast<size_t>(-1);
+
   /// `routes`: the values of the label `route`, one per position; one for what matches none is added.
   explicit http_metrics(std::vector<std::string> routes);
 

@@ -1,5 +1,5 @@
 #include "http/mcp/tools.hpp"
-#include "http/api/router.hpp"
+#include "http/routes.hpp"
 #include "http/auth/sessions.hpp"
 #include "tests/http/server_fixture.hpp"
 

@@ -1,4 +1,4 @@
-#include "http/api/router.hpp"
+#include "http/routes.hpp"
 #include "tests/http/server_fixture.hpp"
 
 #include <set>

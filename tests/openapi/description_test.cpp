@@ -1,4 +1,4 @@
-#include "http/api/service.hpp"
+#include "http/routes.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

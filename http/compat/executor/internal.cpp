@@ -1,4 +1,5 @@
 #include "http/compat/executor/workers.hpp"
+#include "http/compat/compat_service.hpp"
 
 #include <algorithm>
 
@@ -126,7 +127,7 @@ response start(service& s, const request&) {
     if (!kept && describe(kept.error()).code != ec::not_found)
       return error_response(kept.error());
     auto wanted = kept ? number_in(kept->value) : 0;
-    auto scaled = scale_to(s, *pools, wanted > 0 ? wanted : s.options.executor.workers * pools->nodes);
+    auto scaled = scale_to(s, *pools, wanted > 0 ? wanted : compat_of(s).compat.executor.workers * pools->nodes);
     if (!scaled)
       return error_response(scaled.error());
     running = *scaled;

@@ -3,6 +3,7 @@
 #include "http/api/door_limits.hpp"
 #include "http/json/json_text.hpp"
 #include "http/compat/open_types.hpp"
+#include "http/compat/compat_service.hpp"
 #include "messages/task_rank.hpp"
 
 #include <algorithm>
@@ -94,7 +95,7 @@ response create(service& s, const request& x) {
   if (auto refused = read_object_body(x, body))
     return std::move(*refused);
   error_list errors;
-  auto task = read_submission(body.as_object(), s.options.executor, errors);
+  auto task = read_submission(body.as_object(), compat_of(s).compat.executor, errors);
   if (!task)
     return error_response(errors);
   if (auto refused = limit_task(x.who, *task))

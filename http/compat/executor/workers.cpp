@@ -2,6 +2,7 @@
 
 #include "http/api/door_limits.hpp"
 #include "http/auth/sessions.hpp"
+#include "http/compat/compat_service.hpp"
 #include "messages/front_bytes.hpp"
 
 #include <algorithm>
@@ -243,7 +244,7 @@ caf::error give_back(service& s, const worker_record& x, const std::string& reas
     return describe(task.error()).code == ec::not_found ? caf::error{} : std::move(task.error());
   if (!has_task(x, *task) || now() - task->state.started_at.value_or(timestamp{}) < age)
     return {};
-  auto lost = s.ask<task_record>(step_without(x, *task, s.options.executor.max_lost, reason));
+  auto lost = s.ask<task_record>(step_without(x, *task, compat_of(s).compat.executor.max_lost, reason));
   return lost || describe(lost.error()).code == ec::conflict ? caf::error{} : std::move(lost.error()); // it has ended
 }
 

@@ -1,13 +1,14 @@
 #include "http/compat/heady/answers.hpp"
 
 #include "http/json/json_text.hpp"
+#include "http/compat/compat_service.hpp"
 
 #include <algorithm>
 
 namespace overwatch::http::heady {
 
 std::optional<response> refuse_haste(service& s, const caller& who, purpose x) {
-  const auto& options = s.options.heady;
+  const auto& options = compat_of(s).compat.heady;
   auto limit = x == purpose::health      ? options.health_per_minute
                : x == purpose::execution ? options.executions_per_minute
                                          : options.requests_per_minute;
@@ -15,7 +16,7 @@ std::optional<response> refuse_haste(service& s, const caller& who, purpose x) {
     return std::nullopt;
   // Each purpose has a count of its own: who looks at the health often can still work.
   auto name = std::to_string(static_cast<int>(x)) + (who.key ? " key " + who.key->name : ' ' + who.address);
-  auto state = s.heady_desk.requests.take(name, limit);
+  auto state = compat_of(s).heady_desk.requests.take(name, limit);
   if (state.allowed)
     return std::nullopt;
   problem out{429, "rate_limited", "Too many requests: " + std::to_string(limit) + " a minute are allowed here", {}};

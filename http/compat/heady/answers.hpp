@@ -1,7 +1,7 @@
 #pragma once
 
 #include "http/compat/heady/desk.hpp"
-#include "http/api/service.hpp"
+#include "http/compat/compat_service.hpp"
 
 #include <condition_variable>
 #include <mutex>
@@ -33,7 +33,7 @@ response limited(service& s, const request& x) {
 /// A handler that writes: with `heady.api-key` configured, it needs that key or an access key from every client.
 template <purpose Purpose, handler Handle>
 response writing(service& s, const request& x) {
-  if (!s.options.heady.writes_need_key || x.who.key)
+  if (!compat_of(s).compat.heady.writes_need_key || x.who.key)
     return limited<Purpose, Handle>(s, x);
   if (auto refused = refuse_haste(s, x.who, Purpose))
     return std::move(*refused);

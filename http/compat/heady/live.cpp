@@ -7,7 +7,7 @@
 #include "http/compat/heady/live_services.hpp"
 #include "http/compat/heady/live_state.hpp"
 #include "http/json/json_text.hpp"
-#include "http/api/service.hpp"
+#include "http/compat/compat_service.hpp"
 
 #include <algorithm>
 #include <array>
@@ -86,7 +86,7 @@ public:
       pass_on([sample](live& self) { self.tell_metrics(sample); });
     };
     x.changed = [pass_on](const watch_terms& terms) { pass_on([terms](live& self) { self.tell_terms(terms); }); };
-    service_.heady_desk.machine.listen(std::move(x));
+    compat_of(service_).heady_desk.machine.listen(std::move(x));
   }
 
   void start(std::shared_ptr<socketio::broadcaster> all) override {
@@ -102,7 +102,7 @@ public:
       greet_soon();
     };
     feed_ = std::make_shared<live_feed>(line, std::move(to), service_.options.request_timeout,
-                                        service_.options.heady.log_entries);
+                                        compat_of(service_).compat.heady.log_entries);
     actions_ = std::make_shared<live_actions>(service_, line);
     services_ = std::make_unique<service_watch>(
       service_.gateway, between_services, [line, this](std::vector<service_status> found) {
@@ -302,7 +302,7 @@ private:
   }
 
   void greet(const std::optional<stats_reply>& stats) {
-    auto state = state_of(*feed_, *known_services_, service_.heady_desk.machine.latest(), stats);
+    auto state = state_of(*feed_, *known_services_, compat_of(service_).heady_desk.machine.latest(), stats);
     if (std::exchange(greets_all_, false)) // something was missed
       for (const auto& [topic, messages] : state)
         for (const auto& x : messages)

@@ -1,6 +1,7 @@
 #include "http/compat/heady/answers.hpp"
 #include "http/compat/heady/services.hpp"
 #include "http/json/json_text.hpp"
+#include "http/compat/compat_service.hpp"
 
 #include <algorithm>
 
@@ -19,7 +20,7 @@ constexpr uint32_t most_alerts = 1'000;
 response success() { return json_response(R"({"success":true})"); }
 
 response show_latest(service& s, const request&) {
-  auto sample = s.heady_desk.machine.latest();
+  auto sample = compat_of(s).heady_desk.machine.latest();
   if (!sample)
     return json_response(R"({"message":"No metrics available yet"})");
   response out;
@@ -38,7 +39,7 @@ response show_history(service& s, const request& x) {
   std::optional<timestamp> from;
   if (since > 0)
     from = timestamp{milliseconds{since}};
-  auto samples = s.heady_desk.machine.history(from, static_cast<size_t>(limit));
+  auto samples = compat_of(s).heady_desk.machine.history(from, static_cast<size_t>(limit));
   response out;
   object_writer json{out.body};
   auto& list = json.member("metrics");
@@ -138,7 +139,7 @@ response resolve_alert_of_heady(service& s, const request& x) {
 // -- start and stop ------------------------------------------------------------------
 
 response show_monitoring(service& s, const request&) {
-  auto terms = ask_terms(s.gateway, s.options.heady.interval, s.options.request_timeout);
+  auto terms = ask_terms(s.gateway, compat_of(s).compat.heady.interval, s.options.request_timeout);
   if (!terms)
     return error_response(terms.error());
   alerts_request newest;
@@ -152,7 +153,7 @@ response show_monitoring(service& s, const request&) {
   response out;
   object_writer{out.body}
     .boolean("isMonitoring", terms->running)
-    .integer("metricsCount", s.heady_desk.machine.count())
+    .integer("metricsCount", compat_of(s).heady_desk.machine.count())
     .integer("activeAlerts", alerts->open)
     .integer("services", services->size())
     .close();
@@ -172,7 +173,7 @@ caf::error change_monitoring(service& s, const caller& who, bool running, std::o
   auto stored = s.ask<monitor_record>(put_monitor_request{machine_monitor, std::move(x), author(who, {})});
   if (!stored)
     return std::move(stored.error());
-  s.heady_desk.machine.hurry();
+  compat_of(s).heady_desk.machine.hurry();
   return {};
 }
 
@@ -180,7 +181,7 @@ response start_monitoring(service& s, const request& x) {
   json::object body;
   if (auto refused = read_members(x, body))
     return std::move(*refused);
-  auto interval = usual_terms(s.options.heady.interval).interval;
+  auto interval = usual_terms(compat_of(s).compat.heady.interval).interval;
   if (const auto* given = find_member(body, "intervalMs")) {
     auto number = overwatch::number_of(*given);
     if (!number || !(*number > 0) || *number > static_cast<double>(longest_interval.count()))

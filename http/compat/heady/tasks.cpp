@@ -6,6 +6,7 @@
 #include "http/compat/open_types.hpp"
 #include "http/json/task_json.hpp"
 #include "http/api/totals.hpp"
+#include "http/compat/compat_service.hpp"
 #include "messages/front_bytes.hpp"
 
 #include <algorithm>
@@ -32,7 +33,7 @@ task_id id_in(const request& x) { return imported_id(x.values.front()); }
 
 // -- answers -----------------------------------------------------------------------
 
-log_request newest_lines(service& s, const task_id& id) { return {id, 0, s.options.heady.log_entries}; }
+log_request newest_lines(service& s, const task_id& id) { return {id, 0, compat_of(s).compat.heady.log_entries}; }
 
 response execution_answer(const task_record& task, const std::vector<log_entry>& logs, int status = 200) {
   response out;

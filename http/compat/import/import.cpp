@@ -2,7 +2,7 @@
 #include "http/api/door_limits.hpp"
 #include "http/compat/import/store.hpp"
 #include "http/json/json_text.hpp"
-#include "http/api/service.hpp"
+#include "http/compat/compat_service.hpp"
 
 /// Tasks of other systems.
 namespace overwatch::http {

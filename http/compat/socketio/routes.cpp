@@ -1,4 +1,4 @@
-#include "http/api/service.hpp"
+#include "http/compat/compat_service.hpp"
 #include "http/compat/socketio/engine.hpp"
 #include "http/compat/socketio/engine_answers.hpp"
 
@@ -7,7 +7,7 @@ namespace overwatch::http {
 namespace {
 
 response ask_engine(service& s, const request& x) {
-  auto out = s.live->get(x);
+  auto out = compat_of(s).live->get(x);
   if (!out.later)
     return out;
   auto permit = s.long_ones.enter();
@@ -18,7 +18,7 @@ response ask_engine(service& s, const request& x) {
   return out;
 }
 
-response tell_engine(service& s, const request& x) { return s.live->post(x); }
+response tell_engine(service& s, const request& x) { return compat_of(s).live->post(x); }
 
 response refuse_put(service&, const request&) { return socketio::refuse(socketio::fault::bad_method); }
 
@@ -31,7 +31,7 @@ std::vector<route> socketio_routes() {
   constexpr auto one = last_segment::one;
   return {
     {"GET", "/socket.io/", needs::nothing, "*", ask_engine, usual, one, audited::yes, ask_engine, false},
-    {"POST", "/socket.io/", needs::nothing, "*", tell_engine, body_size::socketio, one, audited::no, tell_engine},
+    {"POST", "/socket.io/", needs::nothing, "*", tell_engine, body_size::session, one, audited::no, tell_engine},
     {"PUT", "/socket.io/", needs::nothing, "*", refuse_put, usual, one, audited::no},
   };
 }

@@ -1,5 +1,5 @@
 #include "http/auth/door.hpp"
-#include "http/api/router.hpp"
+#include "http/routes.hpp"
 #include "messages/heartbeat.hpp"
 #include "tests/http/server_fixture.hpp"
 
