@@ -11,20 +11,9 @@ overwatch_library(http
   SOURCES dispatcher.cpp openapi.cpp routes.cpp server.cpp mcp/mcp.cpp mcp/message.cpp mcp/tools.cpp mcp/wait.cpp page/page.cpp
   LINK overwatch::http_compat)
 
-# The description of the API becomes part of the binary, as a string literal in http/openapi.cpp. How every route may
-# refuse a request is said once, and gets to each operation here: in the words of Heady where its clients ask.
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS openapi.json openapi_refusals.json)
-file(READ openapi.json openapi_json)
-file(READ openapi_refusals.json refusals)
-string(REGEX REPLACE "^{\n *|\n}\n$" "" refusals "${refusals}")
-string(REPLACE "\n  " "\n          " refusals "${refusals}")
-string(REPLACE "\"x-refusals\": \"usual\"" "${refusals}" openapi_json "${openapi_json}")
-string(REGEX REPLACE "responses/[A-Za-z]+" "responses/HeadyRefusal" refusals "${refusals}")
-string(REPLACE "\"x-refusals\": \"heady\"" "${refusals}" openapi_json "${openapi_json}")
-file(CONFIGURE OUTPUT openapi.json CONTENT "@openapi_json@" @ONLY)
-file(CONFIGURE OUTPUT openapi_text.inc CONTENT "R\"openapi(@openapi_json@)openapi\"sv\n" @ONLY)
+include(openapi/merge.cmake)
 
-# So do the files of the page, as a list in http/page/page.cpp. Type declarations are for tsc only.
+# The files of the web UI become part of the binary, as a list in page/page.cpp. Type declarations are for tsc only.
 file(GLOB_RECURSE page_files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/page/files page/files/*)
 list(FILTER page_files EXCLUDE REGEX "\\.d\\.ts$")
 set(page_list)

@@ -7,7 +7,7 @@ namespace {
 
 using namespace std::string_view_literals;
 
-// The build makes this literal of openapi.json.
+// The build makes this literal of the files in http/openapi.
 constexpr std::string_view document =
 #include "http/openapi_text.inc"
   ;
