@@ -40,26 +40,28 @@ struct bulk_request {
   std::string group; // of failures; empty: any task
 };
 
-constexpr std::array<field_rule<bulk_request>, 5> group_rules{{
-  {"filter", [](const input& in, bulk_request& x) { read_conditions(in, x.filter.emplace()); }},
-  {"dry_run", [](const input& in, bulk_request& x) { read_boolean(in, x.dry_run); }},
-  {"cursor",
-   [](const input& in, bulk_request& x) {
-     if (!in.value.is_null())
-       read_id(in, x.before.emplace());
-   }},
-  {"fresh", [](const input& in, bulk_request& x) { read_boolean(in, x.fresh); }},
-  {"force", [](const input& in, bulk_request& x) { read_boolean(in, x.force); }},
-}};
+using bulk_rule = field_rule<bulk_request>;
 
-constexpr std::array<field_rule<bulk_request>, 9> bulk_rules{{
+constexpr bulk_rule filter_rule{"filter",
+                                [](const input& in, bulk_request& x) { read_conditions(in, x.filter.emplace()); }};
+constexpr bulk_rule dry_run_rule{"dry_run", [](const input& in, bulk_request& x) { read_boolean(in, x.dry_run); }};
+constexpr bulk_rule cursor_rule{"cursor", [](const input& in, bulk_request& x) {
+                                  if (!in.value.is_null())
+                                    read_id(in, x.before.emplace());
+                                }};
+constexpr bulk_rule fresh_rule{"fresh", [](const input& in, bulk_request& x) { read_boolean(in, x.fresh); }};
+constexpr bulk_rule force_rule{"force", [](const input& in, bulk_request& x) { read_boolean(in, x.force); }};
+
+constexpr std::array<bulk_rule, 5> group_rules{{filter_rule, dry_run_rule, cursor_rule, fresh_rule, force_rule}};
+
+constexpr std::array<bulk_rule, 9> bulk_rules{{
   {"action",
    [](const input& in, bulk_request& x) {
      bulk_action value{};
      if (read_name(in, action_names, value))
        x.action = value;
    }},
-  group_rules[0],
+  filter_rule,
   {"ids",
    [](const input& in, bulk_request& x) {
      const auto* list = in.value.if_array();
@@ -79,10 +81,10 @@ constexpr std::array<field_rule<bulk_request>, 9> bulk_rules{{
        x.importance = value;
    }},
   {"reason", [](const input& in, bulk_request& x) { read_text(in, 0, task_limits::message_bytes, x.reason); }},
-  group_rules[1],
-  group_rules[2],
-  group_rules[3],
-  group_rules[4],
+  dry_run_rule,
+  cursor_rule,
+  fresh_rule,
+  force_rule,
 }};
 
 void check_together(const bulk_request& x, error_list& errors) {

@@ -87,7 +87,6 @@ constexpr std::array<field_rule<step_write>, 10> step_rules{{
 struct step_item {
   write_steps_request request;
   std::optional<uint32_t> after;
-  std::optional<problem> error;
 };
 
 void read_step_writes(const input& in, step_item& x) {
@@ -111,30 +110,15 @@ constexpr std::array<field_rule<step_item>, 4> step_item_rules{{
   {"after", [](const input& in, step_item& x) { read_unsigned(in, 0, UINT32_MAX, x.after.emplace()); }},
 }};
 
-// Each item is validated alone, so that one handler cannot void the steps of another.
-void read_step_items(const input& in, std::vector<step_item>& items) {
-  const auto* array = in.value.if_array();
-  if (array == nullptr || array->size() > max_step_items) {
-    in.refuse("an array of at most " + std::to_string(max_step_items) + " attempts");
-    return;
-  }
-  size_t refused = 0;
-  for (size_t i = 0; i < array->size(); ++i) {
-    auto at = in.at.child(i);
-    auto errors = error_list::for_entry(refused);
-    auto& item = items.emplace_back();
-    read_object({(*array)[i], at, errors}, step_item_rules, item);
-    if (errors.empty() && item.request.id.is_nil())
-      refuse_missing(at, errors, "id");
-    if (errors.empty() && item.request.fence.attempt == 0)
-      refuse_missing(at, errors, "token");
-    if (errors.empty() && item.request.steps.empty() == !item.after)
-      errors.add(at, "value_error", "expected either steps, to write them, or after, to read them");
-    if (!errors.empty()) {
-      item.error = to_problem(errors);
-      ++refused;
-    }
-  }
+listed_attempt listing_of_steps(const step_item& x) { return {x.request.id, x.request.fence, {}}; }
+
+void check_step_item(const step_item& x, const place& at, error_list& errors) {
+  if (x.request.steps.empty() == !x.after)
+    errors.add(at, "value_error", "expected either steps, to write them, or after, to read them");
+}
+
+void read_step_items(const input& in, attempt_list<step_item>& out) {
+  read_attempt_list(in, {max_step_items, listing_of_steps, check_step_item}, step_item_rules, out);
 }
 
 // Collects the replies for one request, in the order of its items.
@@ -188,28 +172,30 @@ private:
 
 // Never blocks: the limits of the key travel with the requests.
 response exchange_steps(service& s, const request& x) {
-  static constexpr std::array<field_rule<std::vector<step_item>>, 1> rules{{{"attempts", read_step_items}}};
-  auto items = std::make_shared<std::vector<step_item>>();
-  auto check = [](const std::vector<step_item>& read, error_list& errors) {
-    if (read.empty())
+  static constexpr std::array<field_rule<attempt_list<step_item>>, 1> rules{{{"attempts", read_step_items}}};
+  auto list = std::make_shared<attempt_list<step_item>>();
+  auto check = [](const attempt_list<step_item>& read, error_list& errors) {
+    if (read.items.empty())
       refuse_missing(place{}, errors, "attempts");
   };
-  if (auto error = read_body(x, rules, *items, check))
+  if (auto error = read_body(x, rules, *list, check))
     return std::move(*error);
-  for (auto& item : *items) {
+  for (size_t i = 0; i < list->items.size(); ++i) {
+    auto& item = list->items[i];
+    auto& error = list->listed[i].error;
     item.request.limits = limits_of_caller(x.who);
     item.request.worker_role = x.who.role == access_role::worker;
     for (auto& step : item.request.steps)
-      if (step.task.spec && !item.error)
-        item.error = limit_task(x.who, step.task);
+      if (step.task.spec && !error)
+        error = limit_task(x.who, step.task);
   }
   response out;
-  out.later = [&s, items](const client_ptr& client) {
-    auto replies = std::make_shared<step_replies>(client, items->size());
-    for (size_t i = 0; i < items->size(); ++i) {
-      auto& [message, after, error] = (*items)[i];
+  out.later = [&s, list](const client_ptr& client) {
+    auto replies = std::make_shared<step_replies>(client, list->items.size());
+    for (size_t i = 0; i < list->items.size(); ++i) {
+      auto& [message, after] = list->items[i];
       auto add = [replies, i, id = message.id](const caf::expected<step_page>& page) { replies->add(i, id, page); };
-      if (error)
+      if (const auto& error = list->listed[i].error)
         replies->refuse(i, message.id, *error);
       else if (after)
         s.ask_for<step_page>(client, steps_request{message.id, *after, message.limits, message.fence}, {}, add);

@@ -210,33 +210,8 @@ constexpr std::array<field_rule<worker_outcome>, 9> outcome_rules{{
   {"log", [](const input& in, worker_outcome& x) { read_reported_lines(in, x.how.lines); }},
 }};
 
-listed_attempt listing_of(const attempt_beat& x) { return {x.id, x.fence, {}}; }
-listed_attempt listing_of(const worker_outcome& x) { return {x.how.id, x.how.fence, {}}; }
-
-template <class Item, size_t N>
-void read_attempt_list(const input& in, const std::array<field_rule<Item>, N>& rules, attempt_list<Item>& out) {
-  const auto* array = in.value.if_array();
-  if (array == nullptr || array->size() > worker_limits::attempts) {
-    in.refuse("an array of at most " + std::to_string(worker_limits::attempts) + " attempts");
-    return;
-  }
-  size_t refused = 0;
-  for (size_t i = 0; i < array->size(); ++i) {
-    auto at = in.at.child(i);
-    auto errors = error_list::for_entry(refused);
-    auto& item = out.items.emplace_back();
-    auto is_object = read_object({(*array)[i], at, errors}, rules, item);
-    auto& listed = out.listed.emplace_back(listing_of(item));
-    if (is_object && listed.id.is_nil())
-      refuse_missing(at, errors, "id");
-    if (is_object && listed.fence.attempt == 0)
-      refuse_missing(at, errors, "token");
-    if (!errors.empty()) {
-      listed.error = to_problem(errors);
-      ++refused;
-    }
-  }
-}
+listed_attempt listing_of_beat(const attempt_beat& x) { return {x.id, x.fence, {}}; }
+listed_attempt listing_of_outcome(const worker_outcome& x) { return {x.how.id, x.how.fence, {}}; }
 
 } // namespace
 
@@ -278,9 +253,13 @@ void read_execution_time(const input& in, std::chrono::microseconds& out) {
     out = std::chrono::microseconds{static_cast<int64_t>(*seconds * 1e6)};
 }
 
-void read_heartbeats(const input& in, attempt_list<attempt_beat>& out) { read_attempt_list(in, beat_rules, out); }
+void read_heartbeats(const input& in, attempt_list<attempt_beat>& out) {
+  read_attempt_list(in, {worker_limits::attempts, listing_of_beat}, beat_rules, out);
+}
 
-void read_outcomes(const input& in, attempt_list<worker_outcome>& out) { read_attempt_list(in, outcome_rules, out); }
+void read_outcomes(const input& in, attempt_list<worker_outcome>& out) {
+  read_attempt_list(in, {worker_limits::attempts, listing_of_outcome}, outcome_rules, out);
+}
 
 std::optional<syntax_error> parse_worker_report(std::string_view text, json::value& out) {
   auto error = parse_bounded_json(text, {}, out);

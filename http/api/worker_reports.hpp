@@ -4,6 +4,7 @@
 #include "http/transport/response.hpp"
 #include "messages/worker.hpp"
 
+#include <array>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -39,6 +40,43 @@ struct attempt_list {
   }
 };
 
+template <class Item>
+struct attempt_list_format {
+  size_t max_items = 0;
+  listed_attempt (*listing_of)(const Item&) = nullptr;
+  void (*check)(const Item&, const place&, error_list&) = nullptr; ///< for an otherwise valid item; may be null
+};
+
+/// Reports to `in.errors` only if the value is no array, or too long. The errors of an item go to `out.listed`.
+template <class Item, size_t N>
+void read_attempt_list(const input& in, const attempt_list_format<Item>& format,
+                       const std::array<field_rule<Item>, N>& rules, attempt_list<Item>& out) {
+  const auto* array = in.value.if_array();
+  if (array == nullptr || array->size() > format.max_items) {
+    in.refuse("an array of at most " + std::to_string(format.max_items) + " attempts");
+    return;
+  }
+  size_t refused = 0;
+  for (size_t i = 0; i < array->size(); ++i) {
+    auto at = in.at.child(i);
+    auto errors = error_list::for_entry(refused);
+    auto& item = out.items.emplace_back();
+    read_object({(*array)[i], at, errors}, rules, item);
+    const bool has_valid_fields = errors.empty();
+    auto& listed = out.listed.emplace_back(format.listing_of(item));
+    if (has_valid_fields && listed.id.is_nil())
+      refuse_missing(at, errors, "id");
+    if (has_valid_fields && listed.fence.attempt == 0)
+      refuse_missing(at, errors, "token");
+    if (errors.empty() && format.check != nullptr)
+      format.check(item, at, errors);
+    if (!errors.empty()) {
+      listed.error = to_problem(errors);
+      ++refused;
+    }
+  }
+}
+
 void read_claimed_id(const input& in, task_id& out);
 void read_attempt_token(const input& in, fencing_token& out);
 
@@ -47,7 +85,6 @@ void read_attempt_token(const input& in, fencing_token& out);
 void read_diagnostic(const input& in, std::string& out);
 void read_execution_time(const input& in, std::chrono::microseconds& out);
 
-/// Reports to `in.errors` only if the value is no array, or too long.
 void read_heartbeats(const input& in, attempt_list<attempt_beat>& out);
 void read_outcomes(const input& in, attempt_list<worker_outcome>& out);
 
