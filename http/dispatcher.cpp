@@ -183,10 +183,11 @@ response dispatcher::refuse_path(const request_head& head, const router::result&
     return allowed_methods(found.allow);
   if (found.allow.empty()) {
     if (auto elsewhere = without_slash(head); !elsewhere.empty())
-      return error_response(307, "moved", "it is at " + elsewhere).header("Location", elsewhere);
+      return error_response(307, "moved", "the resource is at " + elsewhere).header("Location", elsewhere);
+    // The client libraries recognize an unknown route by this prefix.
     return error_response(404, "not_found", "nothing is at " + std::string{head.path().substr(0, shown_path_bytes)});
   }
-  auto text = std::string{head.method()} + " is not allowed here; allowed: " + found.allow + ", OPTIONS";
+  auto text = std::string{head.method()} + " is not allowed on this path; allowed: " + found.allow + ", OPTIONS";
   return error_response(405, "method_not_allowed", text).header("Allow", found.allow + ", OPTIONS");
 }
 
@@ -207,7 +208,7 @@ response dispatcher::internal_error(const request_head& head, const char* what) 
   if (const auto& log = service_.options.log)
     log(log_level::error, "http: internal error " + id + " in " + std::string{head.method()} + ' ' +
                             std::string{head.path()} + ": " + what);
-  return closed(error_response(500, "internal", "internal error " + id + "; the node's log says more"));
+  return closed(error_response(500, "internal", "internal error " + id + "; see the node log for details"));
 }
 
 } // namespace overwatch::http

@@ -143,7 +143,7 @@ response get_access_key(service& s, const request& x) {
   for (auto& key : reply->keys)
     if (key.name == x.values.front())
       return access_key_response(std::move(key));
-  return error_response(404, "not_found", "there is no access key \"" + x.values.front() + '"');
+  return error_response(404, "not_found", "access key \"" + x.values.front() + "\" does not exist");
 }
 
 response revoke_access_key(service& s, const request& x) {

@@ -71,7 +71,7 @@ response list_alerts(service& s, const request& x) {
     list.before = parse_task_id(*cursor);
     if (!list.before)
       errors.add(place{place::document::query}.child("cursor"), "value_error",
-                 "expected the id of an alert, as `next` of the page before");
+                 "expected an alert id: the `next` value of the previous page");
   }
   if (!errors.empty())
     return error_response(errors);

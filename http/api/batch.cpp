@@ -134,7 +134,7 @@ response create_tasks(service& s, const request& x) {
       return error_response(answer.error());
     reply = std::move(*answer);
     if (reply.receipts.size() != expected)
-      return error_response(500, "internal", "the runtime answered for another number of tasks than were sent");
+      return error_response(500, "internal", "the runtime returned the wrong number of receipts");
   }
   std::vector<submit_receipt> receipts(entries.size());
   size_t next = 0;
@@ -190,7 +190,7 @@ std::optional<std::vector<std::string_view>> split_batch(std::string_view body, 
       if (--depth > 0)
         break;
       if (i + 1 != text.size() || text[i] != ']') {
-        problem = "not JSON: something follows the array, or it ends with the wrong bracket";
+        problem = "not JSON: data follows the array, or its closing bracket is wrong";
         return std::nullopt;
       }
       if (auto last = trimmed(text.substr(start, i - start)); !last.empty() || !out.empty())

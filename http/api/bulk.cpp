@@ -66,7 +66,7 @@ constexpr std::array<bulk_rule, 9> bulk_rules{{
    [](const input& in, bulk_request& x) {
      const auto* list = in.value.if_array();
      if (list == nullptr || list->empty() || list->size() > max_named) {
-       in.refuse("a list of 1 to " + std::to_string(max_named) + " ids");
+       in.refuse("an array of 1 to " + std::to_string(max_named) + " ids");
        return;
      }
      for (size_t i = 0; i < list->size(); ++i) {
@@ -92,11 +92,12 @@ void check_together(const bulk_request& x, error_list& errors) {
   if (!x.action)
     refuse_missing(root, errors, "action");
   if (x.filter.has_value() == !x.ids.empty())
-    errors.add(root.child("filter"), "value_error", "send either filter (all that match; {} for all tasks) or ids");
+    errors.add(root.child("filter"), "value_error", "send either filter ({} matches all tasks) or ids");
   if (x.action == bulk_action::set_priority && !x.importance)
     refuse_missing(root, errors, "priority");
   if (x.action && x.action != bulk_action::retry && (x.fresh || x.force))
-    errors.add(root.child(x.fresh ? "fresh" : "force"), "value_error", "only the action retry takes it; leave it out");
+    errors.add(root.child(x.fresh ? "fresh" : "force"), "value_error",
+               "only the action retry takes this field; omit it");
 }
 
 // -- which tasks ---------------------------------------------------------------
@@ -254,7 +255,7 @@ void act_on_named(service& s, const request& x, const bulk_request& what, bulk_o
     return problem{409,
                    "conflict",
                    "task " + to_string(task.spec.id) + " is " + std::string{name_of(task.state.status)} +
-                     ", which does not allow to " + std::string{action_names[static_cast<size_t>(action)]} + " it",
+                     ", which does not allow the action " + std::string{action_names[static_cast<size_t>(action)]},
                    {}};
   };
   auto verdicts = ask_each<task_record>(

@@ -115,7 +115,8 @@ response transfer(service& s, const request& x) {
   if (number.empty() || number.size() > 5 || number.find_first_not_of("0123456789") != std::string::npos ||
       std::stoul(number) > UINT16_MAX)
     return error_response(404, "not_found",
-                          "\"" + number + "\" is no partition; GET /api/overwatch/cluster lists them");
+                          "\"" + number +
+                            "\" is not a partition number; GET /api/overwatch/cluster lists the partitions");
   body.partition = static_cast<partition_id>(std::stoul(number));
   auto reply = s.ask<group_status>(std::move(body));
   if (!reply)

@@ -54,7 +54,7 @@ struct change {
 void set(const input& in, const std::string& name, const std::string& key, std::string value, change& out) {
   auto [known, fresh] = out.set.emplace(key, value);
   if (!fresh && out.names.count(name) == 0 && known->second != value) {
-    in.refuse("one value: " + key + " is set under another name, too");
+    in.refuse("one value: " + key + " is also set under another name");
     return;
   }
   known->second = std::move(value);
@@ -79,7 +79,7 @@ std::optional<std::string> read_live_value(const input& in, const option& which)
       return std::nullopt;
     if (duration.count() % 1000 == 0)
       return std::to_string(duration.count() / 1000);
-    in.refuse("whole seconds");
+    in.refuse("an integer number of seconds");
     return std::nullopt;
   }
   int64_t number = 0;
@@ -96,7 +96,7 @@ void read_live(const input& in, const std::string& name, const std::string& key,
 void read_slots(const input& in, const std::string& name, change& out) {
   const auto* object = in.value.if_object();
   if (object == nullptr) {
-    in.refuse("an object of task types and numbers of slots");
+    in.refuse("an object that maps task types to slot counts");
     return;
   }
   for (const auto& member : *object) {

@@ -10,7 +10,7 @@ namespace overwatch::http {
 namespace {
 
 problem beyond_limits(const caller& who, std::string message) {
-  return {403, "forbidden", "the key \"" + who.key->name + "\" is only for " + std::move(message), {}};
+  return {403, "forbidden", "the key \"" + who.key->name + "\" is limited to " + std::move(message), {}};
 }
 
 // For a task whose snapshot may be restored.
@@ -19,8 +19,8 @@ std::optional<problem> refuse_spec_or_scope(const caller& who, const task_spec& 
     return refused;
   if (!is_limited(who) || (spec.snapshot.keys.empty() && spec.snapshot.files.empty()))
     return std::nullopt;
-  return beyond_limits(who, "some tasks, and a rollback of `snapshot` changes KV keys and files that others use: leave "
-                            "`snapshot` out, or use a key without limits");
+  return beyond_limits(who, "some tasks, and a rollback of `snapshot` changes KV keys and files that other tasks use: "
+                            "omit `snapshot`, or use a key without limits");
 }
 
 // Depends on the limits alone, so a key that replaces another one keeps its names.

@@ -17,7 +17,7 @@ constexpr std::array<field_rule<sign_in_body>, 1> sign_in_rules{{
      if (auto text = if_text(in.value))
        x.key = *text;
      else // without its value: that may be a secret
-       in.errors.add(in.at, "value_error", "expected text");
+       in.errors.add(in.at, "value_error", "expected a string");
    }},
 }};
 

@@ -101,7 +101,7 @@ void read_cursor(const request& x, event_request& out, error_list& errors) {
   if (!out.after) {
     place root{place::document::query};
     errors.add(root.child("from"), "value_error",
-               "expected the id of an event (partition.index.number, with '-' between partitions), got \"" +
+               "expected an event id (partition.index.number, with '-' between partitions), got \"" +
                  std::string{text.substr(0, 80)} + "\"");
   }
 }
@@ -119,7 +119,7 @@ response events(service& s, const request& x) {
     first.task = parse_task_id(*id);
     if (!first.task) {
       place root{place::document::query};
-      errors.add(root.child("task"), "value_error", "expected the id of a task");
+      errors.add(root.child("task"), "value_error", "expected a task id (a UUID)");
     }
   }
   if (!errors.empty())

@@ -25,7 +25,7 @@ bool read_failure_query(const query& parameters, failures_request& out, error_li
   }
   out.group = parameters.text("group");
   if (!out.group.empty() && !is_failure_group_id(out.group))
-    input{json::value(out.group), root.child("group"), errors}.refuse("the id of a group: 20 hexadecimal digits");
+    input{json::value(out.group), root.child("group"), errors}.refuse("a group id of 20 hexadecimal digits");
   if (const auto* text = parameters.find("scan_time"))
     read_duration({json::value(*text), root.child("scan_time"), errors}, milliseconds{0}, failure_limits::scan_time,
                   out.scan_time);

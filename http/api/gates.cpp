@@ -69,7 +69,7 @@ void read_condition(const input& in, gate_change_body& x) {
   if (condition.metric.empty())
     refuse_missing(in.at, in.errors, "metric");
   if (x.above.has_value() == x.below.has_value()) {
-    in.errors.add(in.at, "value_error", "expected above or below, and not both");
+    in.errors.add(in.at, "value_error", "expected exactly one of above and below");
     return;
   }
   condition.side = x.above ? comparison::above : comparison::below;
@@ -123,7 +123,7 @@ void check_field_of_kind(const gate_change_body& x, std::string_view field, gate
       refuse_missing(root, errors, field);
   } else if (defines(x, field)) {
     errors.add(root.child(field), "value_error",
-               "only gates of kind " + std::string{name_of(kind)} + " have it; leave it out or change the kind");
+               "only gates of kind " + std::string{name_of(kind)} + " have this field; omit it or change the kind");
   }
 }
 
@@ -132,7 +132,7 @@ void check_definition(const gate_change_body& x, error_list& errors) {
   if (!x.has_kind) {
     if (!x.defining.empty())
       errors.add(root.child("kind"), "missing",
-                 "the kind is needed to define a gate; without it only open, by and reason are allowed");
+                 "kind is required to define a gate; without it, only open, by and reason are allowed");
     return;
   }
   check_field_of_kind(x, "condition", gate_kind::health, true, errors);
@@ -142,7 +142,7 @@ void check_definition(const gate_change_body& x, error_list& errors) {
     errors.add(root.child("windows"), "value_error", "expected at least one window");
   if (x.open && x.definition.kind != gate_kind::manual)
     errors.add(root.child("open"), "value_error",
-               std::string{name_of(x.definition.kind)} + " gates open and close by themselves; leave it out");
+               std::string{name_of(x.definition.kind)} + " gates cannot be opened or closed manually; omit this field");
 }
 
 void append_condition(std::string& out, const metric_condition& x) {
@@ -215,7 +215,7 @@ response get_gate(service& s, const request& x) {
     if (gate.name == name)
       return gate_response(std::move(gate));
   return error_response(404, "not_found",
-                        "no gate \"" + name + "\" is declared, so it counts as open; PUT declares it");
+                        "gate \"" + name + "\" is not declared, so it is treated as open; declare it with PUT");
 }
 
 response put_gate(service& s, const request& x) {

@@ -48,7 +48,7 @@ bool read_expected(const request& x, std::optional<uint64_t>& out, error_list& e
   auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), tagged);
   if (error != std::errc{} || end != digits.data() + digits.size() || (out && *out != tagged)) {
     errors.add(place{place::document::query}.child("version"), "value_error",
-               "expected one version, as ETag shows it, in If-Match or version");
+               "expected one version, in ETag format, in either If-Match or version");
     return false;
   }
   out = tagged;
@@ -93,7 +93,7 @@ void read_value(const input& in, value_body& x, bool encoded) {
   std::string text;
   constexpr auto max_bytes = key_limits::value_bytes;
   if (x.value) {
-    in.errors.add(in.at, "value_error", "value and value_base64 are two forms of one field; send one of them");
+    in.errors.add(in.at, "value_error", "value and value_base64 are mutually exclusive; send only one of them");
     return;
   }
   if (!read_text(in, 0, encoded ? base64_size(max_bytes) : max_bytes, text))
@@ -148,8 +148,8 @@ response put_key(service& s, const request& x) {
     return std::move(*error);
   if (change.value.size() > key_limits::value_bytes)
     return error_response(413, "too_large",
-                          "a value has at most " + std::to_string(key_limits::value_bytes) + " bytes, this one has " +
-                            std::to_string(change.value.size()));
+                          "a value may have at most " + std::to_string(key_limits::value_bytes) +
+                            " bytes, but this one has " + std::to_string(change.value.size()));
   if (x.if_none_match.empty())
     return change_response(s, change.key, s.ask<key_record>(change));
   return create_key(s, x, std::move(change));

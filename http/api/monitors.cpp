@@ -94,7 +94,7 @@ void read_repair(const input& in, repair_plan& x) {
     return;
   const auto& object = in.value.get_object();
   if (object.contains("command") && object.contains("task"))
-    in.errors.add(in.at.child("task"), "value_error", "expected command or task, and not both");
+    in.errors.add(in.at.child("task"), "value_error", "expected exactly one of command and task");
   else if (x.task_json.empty())
     refuse_missing(in.at, in.errors, "command");
 }
@@ -140,10 +140,11 @@ void take_sides_of_kind(const api_options& options, monitor_body& x, error_list&
     if (x.sides.unknown.count(rule.metric) > 0)
       rule.limits.side = same->limits.side;
     else if (x.sides.by_numbers.count(rule.metric) > 0)
-      errors.add(place{}.child("thresholds").child(rule.metric), "value_error",
-                 same->limits.side == comparison::above
-                   ? "high values of it are bad: critical is above the warning, and clear below it (or say bad_when)"
-                   : "low values of it are bad: critical is below the warning, and clear above it (or say bad_when)");
+      errors.add(
+        place{}.child("thresholds").child(rule.metric), "value_error",
+        same->limits.side == comparison::above
+          ? "high values of this metric are bad: critical must be above warning, and clear below it (or set bad_when)"
+          : "low values of this metric are bad: critical must be below warning, and clear above it (or set bad_when)");
   }
 }
 
@@ -186,15 +187,15 @@ std::optional<response> read_monitor(service& s, const request& x, std::string n
       out.definition.options = shown_options(**stored);
     } else
       errors.add(root.child("kind"), "missing",
-                 name.empty()
-                   ? "a monitor needs its kind"
-                   : "there is no monitor \"" + name.substr(0, limits::name_bytes) + "\"; a new one needs its kind",
+                 name.empty() ? "a monitor requires a kind"
+                              : "monitor \"" + name.substr(0, limits::name_bytes) +
+                                  "\" does not exist; a new monitor requires a kind",
                  nullptr, {monitor_kind_names.begin(), monitor_kind_names.end()});
   }
   out.definition.options.erase(ping_token_option); // the health manager keeps it
   read_object({value, root, errors}, monitor_rules, out);
   if (in_path && !out.name.empty() && out.name != name)
-    errors.add(root.child("name"), "value_error", "the path names another monitor; leave it out");
+    errors.add(root.child("name"), "value_error", "the name differs from the one in the path; omit this field");
   take_sides_of_kind(s.options, out, errors);
   restore_hidden_options(*stored, out.definition, errors);
   if (!errors.empty())

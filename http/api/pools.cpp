@@ -70,7 +70,7 @@ response put_pool(service& s, const request& x) {
     return error_response(404, "not_found",
                           "no pool serves the task type \"" + type +
                             "\"; GET /api/overwatch/pools "
-                            "lists those that exist");
+                            "lists the pools");
   auto settings = s.ask<settings_reply>(settings_request{{{"slots." + type, std::to_string(*body.slots)}}});
   if (!settings)
     return error_response(settings.error());

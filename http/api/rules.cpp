@@ -33,7 +33,7 @@ void read_pause(const input& in, milliseconds& out) { read_duration(in, millisec
 void read_kinds(const input& in, std::vector<event_kind>& out) {
   const auto* array = in.value.if_array();
   if (array == nullptr || array->size() > event_kind_names.size()) {
-    in.refuse("an array of kinds of events", {event_kind_names.begin(), event_kind_names.end()});
+    in.refuse("an array of event kinds", {event_kind_names.begin(), event_kind_names.end()});
     return;
   }
   std::vector<event_kind> kinds(array->size());
@@ -68,7 +68,7 @@ constexpr std::array<field_rule<rule_body>, 8> rule_rules{{
 
 void check_rule(const rule_body& x, error_list& errors) {
   if (x.has_make && x.has_task)
-    errors.add(place{}.child("task"), "value_error", "expected make or task, and not both");
+    errors.add(place{}.child("task"), "value_error", "expected exactly one of make and task");
 }
 
 std::optional<response> read_rule(const request& x, rule_body& body) {
@@ -86,7 +86,7 @@ caf::expected<rule_definition> definition_of(service& s, const request& x, rule_
   rule_body changed;
   changed.definition = std::move(stored->definition);
   if (read_rule(x, changed)) // was read without fault before
-    return make_error(ec::internal, "the rule could not be read again");
+    return make_error(ec::internal, "cannot read the rule back");
   return std::move(changed.definition);
 }
 
@@ -150,7 +150,7 @@ response put_rule(service& s, const request& x) {
   if (describe(definition.error()).code != ec::not_found)
     return error_response(definition.error());
   error_list errors;
-  errors.add(place{}.child("make"), "missing", "a new rule needs make (a chunk that returns tasks) or task");
+  errors.add(place{}.child("make"), "missing", "a new rule requires make (a Lua script that returns tasks) or task");
   return error_response(errors);
 }
 

@@ -62,11 +62,11 @@ void check_schedule(const schedule_body& x, error_list& errors) {
   const auto& definition = x.definition;
   if (definition.cron.empty() == (definition.interval.count() == 0))
     errors.add(root.child("cron"), definition.cron.empty() ? "missing" : "value_error",
-               "expected cron or interval, and not both");
+               "expected exactly one of cron and interval");
   if (!x.has_task)
     refuse_missing(root, errors, "task");
   if (definition.starts_at && definition.ends_at && *definition.ends_at <= *definition.starts_at)
-    errors.add(root.child("ends_at"), "value_error", "the schedule ends before it starts; no slot would come");
+    errors.add(root.child("ends_at"), "value_error", "the schedule ends before it starts, so it would never run");
 }
 
 std::optional<run_note> run_of_slot(const schedule_slot& x) {

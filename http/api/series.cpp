@@ -39,7 +39,7 @@ void read_range(const query& parameters, series_request& out, error_list& errors
   out.from = from.value_or(out.to - usual_range);
   place root{place::document::query};
   if (errors.empty() && out.from >= out.to)
-    errors.add(root.child("from"), "value_error", "expected a time before that of to, which is now unless it is given");
+    errors.add(root.child("from"), "value_error", "expected a time before `to` (default: now)");
   if (const auto* step = parameters.find("step")) {
     const json::value value(*step);
     auto at = root.child("step");
@@ -98,7 +98,7 @@ response metric_series(service& s, const request& x) {
   if (!cluster)
     return error_response(cluster.error());
   if (cluster->partitions.empty() || cluster->partitions.front().members.empty())
-    return history_unavailable("this node has not joined its cluster yet; try again, or ask another node");
+    return history_unavailable("this node has not joined its cluster yet; try again, or use another node");
   auto unreachable = unreachable_members(*cluster, began);
   if (reply->points.empty() && !unreachable.empty())
     return history_unavailable("the reachable nodes have no points, and node " + unreachable.front() +

@@ -21,7 +21,7 @@ const std::vector<route>& native_routes() {
 
 response too_many_long_requests() {
   return error_response(503, "unavailable",
-                        "too many event streams and waits are under way (setting http.max_long_requests); try again");
+                        "too many open event streams and long polls; try again, or raise http.max-long-requests");
 }
 
 std::optional<task_id> id_of(const request& x) { return parse_task_id(x.values.front()); }

@@ -46,7 +46,7 @@ void check_silence(const silence_body& x, error_list& errors) {
   if (x.what.reason.empty())
     refuse_missing(root, errors, "reason");
   if (!x.what.ends_at && x.what.hours.empty())
-    errors.add(root.child("ends_at"), "missing", "a silence ends, or has hours in which it repeats");
+    errors.add(root.child("ends_at"), "missing", "a silence requires ends_at, or hours if it recurs");
   else if (x.what.ends_at && *x.what.ends_at <= x.what.starts_at)
     errors.add(root.child("ends_at"), "value_error", "the silence ends before it starts");
 }

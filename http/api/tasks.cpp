@@ -105,7 +105,7 @@ response list_tasks(service& s, const request& x) {
     list.before = parse_task_id(*cursor);
     if (!list.before)
       errors.add(place{place::document::query}.child("cursor"), "value_error",
-                 "expected the cursor of an earlier answer (header Overwatch-Next-Cursor)");
+                 "expected the cursor of the previous page (header Overwatch-Next-Cursor)");
   }
   if (!read_conditions(x.parameters, list.filter, errors))
     return error_response(errors);

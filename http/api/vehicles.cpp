@@ -116,8 +116,8 @@ caf::expected<std::map<std::string, known_vehicle>> find_vehicles(service& s, co
 
 response no_such_vehicle(const std::string& name) {
   return error_response(404, "not_found",
-                        "no node has a vehicle called \"" + name +
-                          "\"; one is named in the configuration of the node with its adapter: vehicles { " +
+                        "no node has a vehicle named \"" + name +
+                          "\"; add it to the configuration of the node that has its adapter: vehicles { " +
                           (name.empty() ? "van" : name) + " { adapter = \"tcp:192.168.0.10:35000\" } }");
 }
 
@@ -249,7 +249,7 @@ caf::error need_approval(service& s) {
   change.name = clear_codes_gate;
   change.definition.emplace();
   change.definition->kind = gate_kind::approval;
-  change.definition->description = "A person has seen what a vehicle reports, and wants its codes cleared.";
+  change.definition->description = "Approval to clear a vehicle's trouble codes after reviewing its report.";
   auto gate = s.ask<gate_record>(std::move(change));
   return gate ? caf::error{} : std::move(gate.error());
 }

@@ -42,7 +42,7 @@ caf::expected<std::string> worker_of(const request& x) { return worker_of(x, x.v
 void read_served_types(const input& in, attach_request& x) {
   const auto* object = in.value.if_object();
   if (!object) {
-    in.refuse("an object: task types and their slots");
+    in.refuse("an object that maps task types to slot counts");
     return;
   }
   for (const auto& member : *object) {
@@ -400,7 +400,7 @@ response finish_attempt(service& s, const request& x) {
 void read_claims(const input& in, worker_report_body& x) {
   const auto* object = in.value.if_object();
   if (!object || object->size() > worker_limits::task_types) {
-    in.refuse("an object: at most " + std::to_string(worker_limits::task_types) + " task types, each with a count");
+    in.refuse("an object that maps at most " + std::to_string(worker_limits::task_types) + " task types to counts");
     return;
   }
   for (const auto& member : *object) {

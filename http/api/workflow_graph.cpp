@@ -27,18 +27,17 @@ positions check_names(const std::vector<workflow_task>& tasks, std::vector<graph
   for (size_t i = 0; i < tasks.size(); ++i) {
     const auto& name = tasks[i].name;
     if (!is_name(name))
-      faults.push_back({i,
-                        "name",
-                        {},
-                        "expected 1 to 64 letters, digits, '_', '.' or '-' as the name of a task in a "
-                        "workflow, got " +
-                          in_quotes(name)});
+      faults.push_back(
+        {i,
+         "name",
+         {},
+         "expected 1 to 64 letters, digits, '_', '.' or '-' as the name of a workflow task, got " + in_quotes(name)});
     else if (auto [first, is_new] = out.emplace(name, i); !is_new)
       faults.push_back({i,
                         "name",
                         {},
-                        in_quotes(name) + " is the name of task " + std::to_string(first->second) +
-                          " too; names differ within a workflow"});
+                        in_quotes(name) + " is also the name of task " + std::to_string(first->second) +
+                          "; names must be unique within a workflow"});
   }
   return out;
 }
@@ -53,7 +52,7 @@ void check_parents(const std::vector<workflow_task>& tasks, const positions& by_
       if (auto parent = by_name.find(name); parent == by_name.end())
         faults.push_back({i, "depends_on", position, "no task of the workflow has the name " + in_quotes(name)});
       else if (std::exchange(last_child[parent->second], i) == i)
-        faults.push_back({i, "depends_on", position, in_quotes(name) + " is named twice"});
+        faults.push_back({i, "depends_on", position, in_quotes(name) + " is listed twice"});
     }
   }
 }
@@ -111,8 +110,8 @@ void check_cycles(const std::vector<workflow_task>& tasks, const positions& by_n
   faults.push_back({at,
                     "depends_on",
                     {},
-                    "the tasks wait for each other, each for the next: " + path_text(tasks, cycle) +
-                      "; take one of these out of depends_on"});
+                    "dependency cycle (each task depends on the next): " + path_text(tasks, cycle) +
+                      "; remove one of these from depends_on"});
 }
 
 } // namespace

@@ -167,7 +167,7 @@ response list_workflows(service& s, const request& x) {
     list.before = parse_task_id(*cursor);
     if (!list.before)
       errors.add(place{place::document::query}.child("cursor"), "value_error",
-                 "expected the field next of an earlier answer");
+                 "expected the `next` value of the previous page");
   }
   if (!errors.empty())
     return error_response(errors);

@@ -96,13 +96,15 @@ problem keys_not_current() {
 
 response refuse_role(const caller& who, needs needed) {
   if (who.confined)
-    return error_response(403, "forbidden",
-                          "this needs the role admin; a program that runs as the `user` of a command or MCP server, or "
-                          "whose user cannot be determined, has at most the role operator without an access key");
-  auto has =
-    who.key ? "the key \"" + who.key->name + "\" has the role " + std::string{name_of(who.key->role)}
-            : "programs without a key have the role " + std::string{name_of(*who.role)} + " here (http.loopback-role)";
-  return error_response(403, "forbidden", "this needs the role " + std::string{name_of(needed)} + "; " + has);
+    return error_response(
+      403, "forbidden",
+      "this request requires the role admin; a program that runs as the `user` of a command or MCP server, or "
+      "whose user cannot be determined, has at most the role operator without an access key");
+  auto has = who.key ? "the key \"" + who.key->name + "\" has the role " + std::string{name_of(who.key->role)}
+                     : "local clients without an access key have the role " + std::string{name_of(*who.role)} +
+                         " (http.loopback-role)";
+  return error_response(403, "forbidden",
+                        "this request requires the role " + std::string{name_of(needed)} + "; " + has);
 }
 
 } // namespace
@@ -167,7 +169,7 @@ door::admission door::admit(const visitor& x, needs needed) {
   else if (exceeds_limits(out.who, needed))
     out.answer = error_response(403, "forbidden",
                                 "the key \"" + out.who.key->name +
-                                  "\" is limited to some tasks, and this is about more than them");
+                                  "\" is limited to some tasks, but this request is not; use a key without limits");
   return out;
 }
 
@@ -217,8 +219,8 @@ std::optional<response> door::refuse_host(const visitor& x, bool proxied) {
   for (auto host : hosts)
     if (!host.empty() && !hosts_.know(host))
       return error_response(421, "unknown_host",
-                            "this node does not know itself as \"" + host_of(host).substr(0, 253) +
-                              "\"; if that is its name, add it to http.allowed-hosts");
+                            "unknown host name \"" + host_of(host).substr(0, 253) +
+                              "\"; if it is a name of this node, add it to http.allowed-hosts");
   return std::nullopt;
 }
 
@@ -235,8 +237,9 @@ std::optional<response> door::refuse_page(const visitor& x, bool proxied) const 
   if (!foreign)
     return std::nullopt;
   return error_response(403, "foreign_origin",
-                        "a page of " + (x.origin.empty() ? "another site" : std::string{x.origin.substr(0, 253)}) +
-                          " may not ask this node; http.allowed-origins names those that may");
+                        "cross-origin requests from " +
+                          (x.origin.empty() ? "another site" : std::string{x.origin.substr(0, 253)}) +
+                          " are not allowed; add the origin to http.allowed-origins");
 }
 
 // -- who it is -------------------------------------------------------------------
@@ -292,9 +295,9 @@ std::string door::recognize_late(caller& who, std::string_view secret) {
   if (owner.unconfirmed)
     return keys_not_current().message;
   if (!secret.empty() && !failures_.take(shared_address(who.address), failures_per_minute).allowed)
-    return "too many unknown keys came from " + who.address;
-  return secret.empty() ? "an access key is needed, as the `token` of `auth`"
-                        : "this access key is not known: it was revoked, has expired, or never was one";
+    return "too many invalid access keys from " + who.address;
+  return secret.empty() ? "an access key is required; send it as `token` in `auth`"
+                        : "invalid, expired or revoked access key";
 }
 
 std::optional<problem> door::recheck(const caller& who, intent purpose) const {
@@ -304,10 +307,10 @@ std::optional<problem> door::recheck(const caller& who, intent purpose) const {
     if (owner.unconfirmed)
       return keys_not_current();
     if (!owner.key)
-      return problem{401, "unauthorized", "the access key \"" + who.key->name + "\" was revoked, or has expired", {}};
+      return problem{401, "unauthorized", "the access key \"" + who.key->name + "\" was revoked or has expired", {}};
   } else if (who.by_open_mode) {
     if (options_.mode && options_.mode() != access_mode::open)
-      return problem{401, "unauthorized", "the cluster was closed: remote clients need an access key", {}};
+      return problem{401, "unauthorized", "authentication was enabled: remote clients need an access key", {}};
     if (purpose == intent::change && !keys_are_current()) // local reads stay available without a quorum
       return keys_not_current();
   }
@@ -326,11 +329,11 @@ std::optional<response> door::refuse_stranger(const visitor& x, const caller& wh
     return refuse_secret(who.address);
   auto peer = parse_ip(x.address);
   std::string message =
-    "this node answers only who has an access key: make one on its machine, at 127.0.0.1 or ::1 (http.listen), with "
+    "remote clients need an access key: create one on the node's machine, at 127.0.0.1 or ::1 (http.listen), with "
     "`overwatch access create NAME --role ROLE`, and send it as `Authorization: Bearer KEY`";
   if (!x.forwarded && peer && is_loopback(*peer))
-    message = "programs on this machine need an access key, too (http.loopback-role). While there is none, start the "
-              "node once with --http-loopback-role admin, and make one";
+    message = "local clients also need an access key (http.loopback-role). If none exists, start the node once with "
+              "--http-loopback-role admin and create one";
   return error_response(401, "unauthorized", std::move(message))
     .header("WWW-Authenticate", "Bearer realm=\"overwatch\"");
 }
@@ -338,9 +341,8 @@ std::optional<response> door::refuse_stranger(const visitor& x, const caller& wh
 response door::refuse_secret(const std::string& address) {
   auto failure = failures_.take(shared_address(address), failures_per_minute);
   if (!failure.allowed)
-    return error_response(too_soon("too many unknown keys came from " + address, failure.seconds_to_next));
-  return error_response(401, "unauthorized",
-                        "this access key or session is not known: it was revoked, has expired, or never was one")
+    return error_response(too_soon("too many invalid access keys from " + address, failure.seconds_to_next));
+  return error_response(401, "unauthorized", "invalid, expired or revoked access key or session")
     .header("WWW-Authenticate", "Bearer realm=\"overwatch\", error=\"invalid_token\"");
 }
 
@@ -357,7 +359,8 @@ std::optional<response> door::refuse_haste(const caller& who, std::string& heade
   headers += quota.headers;
   if (state.allowed)
     return std::nullopt;
-  return error_response(too_soon("more than " + std::to_string(limit) + " requests a minute came from " +
+  return error_response(too_soon("rate limit exceeded: more than " + std::to_string(limit) +
+                                   " requests per minute from " +
                                    (who.key ? "the key \"" + who.key->name + '"' : who.address) +
                                    (who.key && who.key->requests_per_minute > 0 ? "" : " (http.rate-limit)"),
                                  state.seconds_to_next));

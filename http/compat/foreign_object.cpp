@@ -37,7 +37,7 @@ std::string foreign_object::text(std::string_view name, size_t max_bytes) const 
   if (auto text = if_text(*value))
     return std::string{front_bytes(*text, max_bytes)};
   if (value->is_object() || value->is_array()) {
-    refuse(name, "a text");
+    refuse(name, "a string");
     return {};
   }
   return std::string{front_bytes(overwatch::json_of(*value), max_bytes)};
@@ -50,7 +50,7 @@ std::vector<std::string> foreign_object::texts(std::string_view name, size_t max
     return out;
   const auto* list = value->if_array();
   if (list == nullptr) {
-    refuse(name, "a list of texts");
+    refuse(name, "an array of strings");
     return out;
   }
   for (size_t i = 0; i < list->size() && out.size() < max_entries; ++i) {

@@ -142,7 +142,7 @@ response submit(service& s, const request& x) {
   error_list errors;
   place root;
   if (read_object({value, root, errors}, submit_rules, read) && value.as_object().if_contains("task_type") == nullptr)
-    errors.add(root.child("task_type"), "missing", "this field is needed");
+    refuse_missing(root, errors, "task_type");
   if (!errors.empty())
     return error_response(errors);
   auto task = complete(std::move(read), now());

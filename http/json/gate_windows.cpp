@@ -9,7 +9,8 @@ namespace overwatch::http {
 namespace {
 
 constexpr std::array<std::string_view, 7> day_names{"mon", "tue", "wed", "thu", "fri", "sat", "sun"};
-constexpr std::string_view expected_days = "days like \"mon\" or \"mon-fri\", of mon, tue, wed, thu, fri, sat, sun";
+constexpr std::string_view expected_days =
+  "days or ranges such as \"mon\" or \"mon-fri\" (mon, tue, wed, thu, fri, sat, sun)";
 constexpr uint16_t minutes_per_hour = 60;
 constexpr size_t max_days_text_bytes = 256;
 

@@ -154,7 +154,7 @@ bool is_json(std::string_view text) {
 bool read_text(const input& in, size_t min_bytes, size_t max_bytes, std::string& out) {
   auto text = if_text(in.value);
   if (!text || text->size() < min_bytes || text->size() > max_bytes) {
-    auto expected = "text of " + std::to_string(min_bytes) + " to " + std::to_string(max_bytes) + " bytes";
+    auto expected = "a string of " + std::to_string(min_bytes) + " to " + std::to_string(max_bytes) + " bytes";
     if (text && text->size() > max_bytes)
       in.errors.add(in.at, "value_error", "expected " + expected + ", got " + std::to_string(text->size()) + " bytes");
     else
@@ -202,7 +202,7 @@ bool read_boolean(const input& in, bool& out) {
 bool read_texts(const input& in, size_t max_entries, size_t max_bytes, std::vector<std::string>& out) {
   const auto* array = in.value.if_array();
   if (array == nullptr || array->size() > max_entries) {
-    in.refuse("an array of at most " + std::to_string(max_entries) + " texts");
+    in.refuse("an array of at most " + std::to_string(max_entries) + " strings");
     return false;
   }
   std::vector<std::string> result(array->size());
@@ -217,7 +217,7 @@ bool read_texts(const input& in, size_t max_entries, size_t max_bytes, std::vect
 bool read_text_map(const input& in, size_t max_entries, size_t max_bytes, std::map<std::string, std::string>& out) {
   const auto* object = in.value.if_object();
   if (object == nullptr || object->size() > max_entries) {
-    in.refuse("an object of at most " + std::to_string(max_entries) + " texts");
+    in.refuse("an object of at most " + std::to_string(max_entries) + " strings");
     return false;
   }
   bool ok = true;
@@ -238,7 +238,7 @@ bool read_time(const input& in, timestamp now, timestamp& out) {
   auto text = if_text(in.value);
   auto time = text ? parse_time(*text, now) : std::nullopt;
   if (!time) {
-    in.refuse("a time like \"2026-11-22T05:06:07Z\" (UTC when it has no offset) or \"+5m\"");
+    in.refuse("a time such as \"2026-11-22T05:06:07Z\" (UTC if it has no offset) or \"+5m\"");
     return false;
   }
   out = *time;
@@ -259,7 +259,7 @@ bool read_duration(const input& in, milliseconds min, milliseconds max, millisec
            seconds && *seconds >= 0 && *seconds <= std::chrono::duration<double>(max).count())
     duration = milliseconds{std::llround(*seconds * 1000)};
   if (!duration || *duration < min || *duration > max) {
-    in.refuse("seconds as a number, or text like \"30s\", \"5m\", \"2h\", \"1d\", \"250ms\"; from " +
+    in.refuse("a number of seconds, or a string such as \"30s\", \"5m\", \"2h\", \"1d\", \"250ms\"; from " +
               std::to_string(min.count()) + "ms to " + std::to_string(max.count() / 1000) + "s");
     return false;
   }
@@ -279,7 +279,7 @@ bool find_name(const input& in, const std::string_view* names, size_t count, siz
 }
 
 void refuse_missing(const place& object, error_list& errors, std::string_view name) {
-  errors.add(object.child(name), "missing", "this field is needed");
+  errors.add(object.child(name), "missing", "this field is required");
 }
 
 void refuse_unknown(const place& at, error_list& errors, std::string_view name, std::vector<std::string> allowed) {
@@ -289,7 +289,7 @@ void refuse_unknown(const place& at, error_list& errors, std::string_view name, 
   for (size_t i = 0; i < allowed.size(); ++i)
     nearest.emplace_back(distance(name.substr(0, max_compared_bytes), allowed[i]), i);
   std::sort(nearest.begin(), nearest.end());
-  std::string message = "unknown field; the nearest that are allowed: ";
+  std::string message = "unknown field; the closest allowed fields: ";
   for (size_t i = 0; i < std::min(nearest.size(), nearest_names); ++i)
     message.append(i == 0 ? "" : ", ").append(allowed[nearest[i].second]);
   errors.add(at, "extra_forbidden", std::move(message), nullptr, std::move(allowed));

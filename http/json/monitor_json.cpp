@@ -80,8 +80,8 @@ void restore_hidden_options(const std::optional<monitor_definition>& stored, mon
       value = stored->options.at(name);
     else if (is_hidden)
       errors.add(options.child(name), "value_error",
-                 is_stored ? "the stored secret is not sent to another server; give its value again"
-                           : "*** stands for a stored secret, and this monitor has none; give its value");
+                 is_stored ? "the stored secret is not sent to a different server; enter the secret again"
+                           : "*** stands for a stored secret, but this monitor has none; enter the secret");
   }
 }
 

@@ -76,7 +76,7 @@ void replace_rules(const input& in, const std::string& metric, std::vector<metri
                    threshold_sides& sides) {
   const auto& list = in.value.get_array();
   if (list.size() > max_windows) {
-    in.refuse("at most " + std::to_string(max_windows) + " thresholds of a metric");
+    in.refuse("at most " + std::to_string(max_windows) + " thresholds per metric");
     return;
   }
   remove_rules(metric, rules);
@@ -119,7 +119,8 @@ void settle_limits(limits_draft& x, const place& at, error_list& errors) {
   const auto& first = limits.warning ? limits.warning : limits.critical;
   if (!first) {
     if (limits.clear)
-      errors.add(at.child("clear"), "value_error", "there is no warning and no critical value that this could end");
+      errors.add(at.child("clear"), "value_error",
+                 "clear requires a warning or critical threshold; add one, or omit clear");
     return;
   }
   const auto lower = [&](double than) { return than < *first; };
@@ -133,10 +134,10 @@ void settle_limits(limits_draft& x, const place& at, error_list& errors) {
   const std::string why = low ? "low values are bad (bad_when)" : "high values are bad (bad_when)";
   if (graded && lower(*limits.critical) != low)
     errors.add(at.child("critical"), "value_error",
-               why + ", so it has to be " + (low ? "below" : "above") + " the warning");
+               why + ", so critical must be " + (low ? "below" : "above") + " warning");
   if (limits.clear && *limits.clear != *first && lower(*limits.clear) == low)
     errors.add(at.child("clear"), "value_error",
-               why + ", so it has to be " + (low ? "above" : "below") + " what it ends");
+               why + ", so clear must be " + (low ? "above" : "below") + " the alert threshold");
 }
 
 void read_thresholds(const input& in, std::vector<metric_rule>& rules, threshold_sides& sides) {
@@ -152,7 +153,7 @@ void read_thresholds(const input& in, std::vector<metric_rule>& rules, threshold
     const input one{member.value(), at, in.errors};
     if (metric.empty() || metric.size() > task_limits::label_bytes)
       in.errors.add(at, "value_error",
-                    "the name of a metric has 1 to " + std::to_string(task_limits::label_bytes) + " bytes");
+                    "expected a metric name of 1 to " + std::to_string(task_limits::label_bytes) + " bytes");
     else if (one.value.is_null())
       remove_rules(metric, rules);
     else if (one.value.is_array())

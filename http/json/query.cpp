@@ -78,7 +78,7 @@ void query::check(std::string_view allowed, error_list& errors) const {
     if (known)
       continue;
     if (names.empty())
-      errors.add(root.child(name), "extra_forbidden", "no query parameter is allowed here");
+      errors.add(root.child(name), "extra_forbidden", "this route takes no query parameters");
     else
       refuse_unknown(root.child(name), errors, name, std::move(names));
   }

@@ -16,7 +16,7 @@ std::string query_of(const input& in) {
     if (auto text = if_text(value); text && text->find_first_not_of(',') != std::string_view::npos)
       out += percent_encode(name) + '=' + percent_encode(*text) + '&';
     else
-      input{value, at, in.errors}.refuse("a text, or a list of texts, that are not empty");
+      input{value, at, in.errors}.refuse("a non-empty string, or an array of non-empty strings");
   };
   for (const auto& member : in.value.get_object()) {
     std::string_view name{member.key().data(), member.key().size()};
@@ -46,7 +46,7 @@ bool read_conditions(const query& parameters, task_filter& filter, error_list& e
   parameters.read_names("origin", origin_kind_names, origins, errors);
   place root{place::document::query};
   if (origins.size() > 1)
-    errors.add(root.child("origin"), "value_error", "expected one kind of origin");
+    errors.add(root.child("origin"), "value_error", "expected exactly one origin kind");
   else if (origins.size() == 1)
     filter.origin = origins.front();
   if (const auto* id = parameters.find("origin_id"))
@@ -56,7 +56,7 @@ bool read_conditions(const query& parameters, task_filter& filter, error_list& e
   if (const auto* workflow = parameters.find("workflow")) {
     filter.workflow = parse_task_id(*workflow);
     if (!filter.workflow)
-      errors.add(root.child("workflow"), "value_error", "expected the id of a workflow");
+      errors.add(root.child("workflow"), "value_error", "expected a workflow id (a UUID)");
   }
   parameters.read_time("created_from", filter.created_from, errors);
   parameters.read_time("created_to", filter.created_to, errors);
@@ -66,7 +66,7 @@ bool read_conditions(const query& parameters, task_filter& filter, error_list& e
 bool read_conditions(const input& in, task_filter& filter) {
   const auto* object = in.value.if_object();
   if (object == nullptr) {
-    in.refuse("an object with the conditions that GET /tasks takes");
+    in.refuse("an object with the filters of GET /tasks");
     return false;
   }
   auto before = in.errors.count();

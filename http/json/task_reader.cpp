@@ -31,7 +31,7 @@ void read_labels(const input& in, std::vector<std::string>& out) {
 
 void read_payload(const input& in, draft& x) {
   if (x.has_payload) {
-    in.errors.add(in.at, "value_error", "payload and metadata are two names of one field; send one of them");
+    in.errors.add(in.at, "value_error", "metadata is an alias of payload; send only one of them");
     return;
   }
   x.has_payload = true;
@@ -280,7 +280,7 @@ void read_id(const input& in, task_id& out) {
   auto text = if_text(in.value);
   auto id = text ? parse_task_id(*text) : std::nullopt;
   if (!id || id->is_nil() || *id == task_id{~0ULL, ~0ULL}) {
-    in.refuse("a UUID that is not all 0 or all f (or no id: one is made)");
+    in.refuse("a UUID that is not all 0 or all f (omit the id to generate one)");
     return;
   }
   out = *id;
@@ -305,19 +305,19 @@ std::optional<submission> read_task(const input& in, timestamp now) {
 std::optional<submission> read_template(const input& in, timestamp now) {
   auto before = in.errors.count();
   refuse_fields(in, {"id", "scheduled_at", "unique_key", "unique_for", "origin"},
-                "it is set for each task that is made from this one; leave it out");
+                "this field is set for each task that is created from the template; omit it");
   draft x;
   x.is_template = true;
   auto out = finish(in, x, now);
   if (out && out->spec->deadline && !is_relative(in.value.get_object().at("deadline")))
     in.errors.add(in.at.child("deadline"), "value_error",
-                  "one moment cannot be the deadline of every task; send a time from the start on, like \"+1h\"");
+                  "a task template cannot have an absolute deadline; send a relative time such as \"+1h\"");
   return in.errors.count() == before ? out : std::nullopt;
 }
 
 std::optional<workflow_task> read_workflow_task(const input& in, timestamp now) {
   auto before = in.errors.count();
-  refuse_fields(in, {"id"}, "the ids of a workflow's tasks are made with the workflow; leave it out");
+  refuse_fields(in, {"id"}, "the ids of a workflow's tasks are generated; omit this field");
   draft x;
   x.in_workflow = true;
   auto task = finish(in, x, now);

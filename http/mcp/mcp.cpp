@@ -14,9 +14,9 @@ namespace overwatch::http {
 namespace {
 
 constexpr std::string_view mcp_instructions =
-  "Overwatch runs tasks durably: what was submitted survives restarts, and is retried, scheduled and logged. "
-  "list_task_types says what can run; submit_task answers at once, wait_for_task with the result; why_task says what a "
-  "task waits for.";
+  "Overwatch runs tasks durably: submitted tasks survive restarts, and are scheduled, retried and logged. "
+  "list_task_types lists what can run. submit_task returns immediately, and wait_for_task returns the result. why_task "
+  "explains what a task is waiting for.";
 
 constexpr size_t most_messages = 100; // of one batch
 constexpr size_t envelope_depth = 4;  // what a message puts around a tool's arguments
@@ -42,12 +42,12 @@ const route* route_of(const mcp_tool& tool) {
 }
 
 response refuse_tool(const caller& who, const mcp_tool& tool, needs needed) {
-  auto text = std::string{tool.name} + " needs the role " + std::string{name_of(needed)};
+  auto text = std::string{tool.name} + " requires the role " + std::string{name_of(needed)};
   if (who.role)
     text += "; this client has the role " + std::string{overwatch::name_of(*who.role)};
   if (is_limited(who))
     text += ", limited to some tasks";
-  return error_response(403, "forbidden", text + ". Ask who runs the node for an access key that may do it");
+  return error_response(403, "forbidden", text + ". Ask the node's administrator for an access key that permits it");
 }
 
 // -- tools -------------------------------------------------------------------------
@@ -195,7 +195,7 @@ std::string list_tools(const caller& who, bool says_fresh) {
 }
 
 std::string unknown_tool(std::string_view name) {
-  auto text = "there is no tool \"" + std::string{name.substr(0, 100)} + "\"; there are";
+  auto text = "unknown tool \"" + std::string{name.substr(0, 100)} + "\"; available tools:";
   for (const auto& tool : mcp_tools())
     text.append(&tool == &mcp_tools().front() ? " " : ", ").append(tool.name);
   return text;
@@ -217,8 +217,8 @@ json::object arguments_of(const rpc_message& message) {
 
 std::string unknown_method(const rpc_message& message) {
   return rpc_error(message.id, rpc_code::method,
-                   "the method \"" + std::string{message.method.substr(0, 100)} +
-                     "\" is not known here: there are tools, no resources and no prompts");
+                   "unknown method \"" + std::string{message.method.substr(0, 100)} +
+                     "\": this server has tools, but no resources or prompts");
 }
 
 std::string call_named(service& s, const request& x, const rpc_message& message, std::string_view head = {}) {
@@ -270,7 +270,7 @@ std::string answer_batch_entry(service& s, const request& x, const json::value& 
 response answer_batch(service& s, const request& x, const json::array& batch) {
   if (batch.empty() || batch.size() > most_messages)
     return json_response(
-      rpc_error({}, rpc_code::request, "a batch has 1 to " + std::to_string(most_messages) + " messages"), 400);
+      rpc_error({}, rpc_code::request, "a batch must have 1 to " + std::to_string(most_messages) + " messages"), 400);
   std::string all;
   size_t calls = 0;
   for (const auto& value : batch)

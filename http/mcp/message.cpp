@@ -29,7 +29,7 @@ std::string wrong_header(const request& x, const rpc_message& message) {
                                    {"Mcp-Method", std::string{x.mcp_method}, message.method},
                                    {"Mcp-Name", header_text(x.mcp_name), tool}})
     if (sent != meant && !meant.empty())
-      return std::string{name} + (sent.empty() ? " is missing" : " says something else") + "; the message says \"" +
+      return std::string{name} + (sent.empty() ? " is missing" : " does not match") + "; the message has \"" +
              std::string{meant.substr(0, 100)} + '"';
   return {};
 }
@@ -57,10 +57,10 @@ std::string known_versions() {
 std::string read_message(const json::value& value, rpc_message& out) {
   const auto* object = value.if_object();
   if (object == nullptr)
-    return "a message is an object: {\"jsonrpc\": \"2.0\", \"id\": 1, \"method\": \"tools/list\"}";
+    return "a message must be an object such as {\"jsonrpc\": \"2.0\", \"id\": 1, \"method\": \"tools/list\"}";
   if (const auto* id = object->if_contains("id")) {
     if (!if_text(*id) && !number_of(*id))
-      return "`id` must be a text or a number";
+      return "`id` must be a string or a number";
     out.id = json_of(*id);
   }
   out.method = rpc_text(object, "method");
@@ -131,7 +131,7 @@ std::optional<response> check_message(const request& x, const rpc_message& messa
   const auto* abilities = member_of(message.meta, abilities_member);
   if (message.version.empty() || abilities == nullptr || !abilities->is_object())
     return refuse_message(message, rpc_code::parameters,
-                          "`params._meta` needs a text `" + std::string{version_member} + "` and an object `" +
+                          "`params._meta` requires a string `" + std::string{version_member} + "` and an object `" +
                             std::string{abilities_member} + '`');
   return std::nullopt;
 }

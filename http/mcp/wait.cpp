@@ -117,9 +117,10 @@ private:
       return;
     }
     if (steady::now() >= until_) {
-      finish(text_result({task_response(task).body, "It has not ended yet: call wait_for_task again, or why_task to "
-                                                    "learn what it waits for."},
-                         false));
+      finish(text_result(
+        {task_response(task).body,
+         "The task has not finished yet: call wait_for_task again, or why_task to learn what it is waiting for."},
+        false));
       return;
     }
     if (auto news = streams() ? news_of(*task) : std::string{}; !news.empty())
@@ -148,7 +149,7 @@ private:
     if (steady::now() - heard_ < service_.options.event_heartbeat)
       return {};
     heard_ = steady::now();
-    return ": it goes on\n\n";
+    return ": heartbeat\n\n";
   }
 
   void finish(const std::string& result) { finish_wait(*client_, what_, result); }

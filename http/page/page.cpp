@@ -63,7 +63,7 @@ response send_page_file(service&, const request& x) {
   auto file = std::find_if(files.begin(), files.end(), [&](const auto& f) { return f.name == x.values.front(); });
   // The addresses in the first file are right at `/` only.
   if (file == files.end() || (file->name == first_file) != (x.path == "/"))
-    return error_response(404, "not_found", "the page has no such file");
+    return error_response(404, "not_found", "the web UI has no such file");
   response out;
   out.cache = "no-cache"; // it is kept, and asked for again: after an upgrade the next look shows the new page
   out.header("ETag", "W/\"" + std::string{file->hash} + '"')

@@ -84,7 +84,7 @@ struct flight {
   void land(const submit_reply& reply) {
     for (size_t i = 0; i < promises.size(); ++i) {
       if (i >= reply.receipts.size())
-        promises[i].set(make_error(ec::internal, "the runtime answered for fewer tasks than were sent"));
+        promises[i].set(make_error(ec::internal, "the runtime returned fewer receipts than tasks were submitted"));
       else if (const auto& receipt = reply.receipts[i]; receipt.error)
         promises[i].set(make_error(receipt.error));
       else
@@ -216,8 +216,8 @@ caf::behavior carrier(caf::stateful_actor<carrier_state>* self, std::shared_ptr<
 } // namespace
 
 caf::error no_answer_within(milliseconds timeout) {
-  return make_error(ec::timed_out, "no answer within " + std::to_string(timeout.count()) +
-                                     " ms; whether it was done is unknown: ask again with the same id");
+  return make_error(ec::timed_out, "no response within " + std::to_string(timeout.count()) +
+                                     " ms; the outcome is unknown: repeat the request with the same id");
 }
 
 gateway_line::gateway_line(std::shared_ptr<bridge_queue> queue, caf::actor carrier)

@@ -70,9 +70,9 @@ public:
   reply_promise& operator=(reply_promise&&) noexcept = default;
   ~reply_promise() {
     if (slot_ != nullptr)
-      slot_->set(asked_ ? make_error(ec::timed_out, "the node stopped before it was answered; whether it was done is "
-                                                    "unknown: look, or ask again with the same id")
-                        : make_error(ec::unavailable, "the node stops; nothing was done: try again"));
+      slot_->set(asked_ ? make_error(ec::timed_out, "the node stopped before it responded; the outcome is unknown: "
+                                                    "check the state, or repeat the request with the same id")
+                        : make_error(ec::unavailable, "the node is shutting down; nothing was changed: try again"));
   }
 
   /// From now on it may be done.

@@ -71,7 +71,7 @@ private:
 
   void failed(const std::string& reason) override {
     if (options_.log)
-      options_.log(log_level::error, "http: an answer failed: " + reason);
+      options_.log(log_level::error, "http: a response failed: " + reason);
   }
 
   void watch(int fd, uint32_t events) { control(EPOLL_CTL_ADD, fd, events); }
@@ -252,7 +252,7 @@ private:
     } else if (first == first_byte_of_tls) {
       encrypt(x);
     } else if (identity_ && !x->connection.is_local()) {
-      refuse(*x, error_response(400, "malformed", "this address speaks HTTPS: use https:// in place of http://"));
+      refuse(*x, error_response(400, "malformed", "this address requires HTTPS: use https:// instead of http://"));
     } else {
       x->at = stage::request;
       read_request(x);
@@ -291,7 +291,7 @@ private:
       auto result =
         i < reads_in_a_row ? x->connection.read(buffer_.data(), buffer_.size(), size) : progress::wants_read;
       if (result == progress::failed && x->at == stage::body) {
-        x->request->body.fail(error_response(400, "malformed", "the body ended too early"));
+        x->request->body.fail(error_response(400, "malformed", "the connection closed before the body was complete"));
       } else if (result == progress::failed) {
         end(*x);
         return;

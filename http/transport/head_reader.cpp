@@ -87,9 +87,7 @@ parsed_head::parsed_head(std::string_view received, const connection_ends& ends)
 
 std::optional<response> parsed_head::parse(std::string_view received) {
   const bool too_long = received.size() > max_head_bytes;
-  auto refuse_length = [](int status) {
-    return malformed_head("the request line and the headers together may have at most 16 KiB", status);
-  };
+  auto refuse_length = [](int status) { return malformed_head("the request line and headers exceed 16 KiB", status); };
   if (too_long && received.find('\n') == std::string_view::npos)
     return refuse_length(414);
   text_.reserve(received.size());

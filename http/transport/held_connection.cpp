@@ -59,7 +59,7 @@ void held_connection::upgrade(std::string headers, std::function<void(std::strin
   if (!is_open())
     return;
   if (!drained_) {
-    answer(error_response(400, "malformed", "wait for the answer before you speak another protocol"));
+    answer(error_response(400, "malformed", "data arrived before the protocol upgrade; wait for the 101 response"));
     return;
   }
   keep_ = false;

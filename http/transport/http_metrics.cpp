@@ -120,10 +120,11 @@ void http_metrics::finished(size_t route, int status, std::chrono::nanoseconds d
 std::vector<metric_family> http_metrics::families(size_t long_requests) const {
   metric_family requests{
     "overwatch_http_requests_total", "HTTP requests by route and status.", metric_type::counter, {}};
-  metric_family durations{"overwatch_http_request_duration_seconds",
-                          "Time from the end of the request's head to its answer; without streams and waits.",
-                          metric_type::histogram,
-                          {}};
+  metric_family durations{
+    "overwatch_http_request_duration_seconds",
+    "Time from the end of the request headers to the response, excluding event streams and long polls.",
+    metric_type::histogram,
+    {}};
   for (size_t i = 0; i < routes_.size(); ++i) {
     const auto& x = *counters_[i];
     for (size_t status = 0; status < statuses; ++status)
@@ -140,7 +141,7 @@ std::vector<metric_family> http_metrics::families(size_t long_requests) const {
     std::move(requests), std::move(durations),
     gauge("overwatch_http_connections", "Open client connections.",
           static_cast<double>(connections_.load(std::memory_order_relaxed))),
-    gauge("overwatch_http_long_requests", "Event streams and waits under way.", static_cast<double>(long_requests))};
+    gauge("overwatch_http_long_requests", "Open event streams and long polls.", static_cast<double>(long_requests))};
 }
 
 std::string prometheus_text(const std::vector<metric_family>& families) {

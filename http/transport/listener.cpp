@@ -59,8 +59,7 @@ caf::expected<listener> listen_on(const std::string& address, uint16_t port) {
   }
   if (errno == EADDRINUSE)
     return make_error(ec::conflict, "cannot listen on " + where +
-                                      ": another program uses it; stop that one, or choose another port "
-                                      "(setting http.port)");
+                                      ": another program uses it; stop that program, or set http.port to a free port");
   return make_error(ec::invalid, "cannot listen on " + where + ": " + std::strerror(errno), "/http/listen");
 }
 

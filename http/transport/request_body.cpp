@@ -11,7 +11,9 @@ namespace {
 
 constexpr size_t max_chunk_line_bytes = 4096; // a size with its extensions, or a trailer field
 
-response budget_exhausted() { return error_response(503, "unavailable", "too many large bodies at once; try again"); }
+response budget_exhausted() {
+  return error_response(503, "unavailable", "too many large request bodies are in progress; try again");
+}
 
 response malformed_chunks() {
   return error_response(400, "malformed", "the chunked encoding of the body is malformed");
@@ -84,10 +86,8 @@ void body_reader::read_chunk_line(std::string_view line) {
 void body_reader::set_limit(size_t bytes) {
   limit_ = bytes;
   if (!packing_of(encoding_))
-    fail(
-      error_response(415, "invalid",
-                     "the Content-Encoding of the body is not known here; accepted are " + std::string{known_packings})
-        .header("Accept-Encoding", known_packings));
+    fail(error_response(415, "invalid", "unsupported Content-Encoding; use one of " + std::string{known_packings})
+           .header("Accept-Encoding", known_packings));
   check_limit();
 }
 
@@ -115,10 +115,10 @@ std::optional<response> body_reader::decompress() {
     return std::nullopt;
   auto size = unpacked_size(how, body_.text, limit_);
   if (!size)
-    return error_response(400, "malformed",
-                          "the body is not what its Content-Encoding says, or a part of it is missing");
+    return error_response(400, "malformed", "the body does not match its Content-Encoding, or is truncated");
   if (*size > limit_)
-    return error_response(413, "too_large", "the unpacked body is longer than " + std::to_string(limit_) + " bytes");
+    return error_response(413, "too_large",
+                          "the decompressed body is longer than " + std::to_string(limit_) + " bytes");
   if (*size > small_body_bytes && !body_.grow(*size))
     return budget_exhausted();
   body_.text = unpack(how, body_.text, *size);

@@ -73,20 +73,21 @@ std::optional<response> request_head::check() const {
     } else if (equals(name, "Transfer-Encoding")) {
       ++encodings;
       if (!equals(value, "chunked"))
-        return closed(error_response(400, "malformed", "the only Transfer-Encoding here is chunked"));
+        return closed(error_response(400, "malformed", "unsupported Transfer-Encoding; use chunked"));
     } else if (equals(name, "Host")) {
       ++hosts;
     }
   }
   if (lengths + encodings > 1)
-    return closed(error_response(400, "malformed", "the length of the body is given twice"));
+    return closed(error_response(
+      400, "malformed", "the body length is given twice; send one Content-Length or one Transfer-Encoding header"));
   bool is_1_1 = equals(info_->http_version, "1.1");
   if (hosts > 1 || (is_1_1 && hosts == 0))
-    return closed(error_response(400, "malformed", "exactly one Host header is needed"));
+    return closed(error_response(400, "malformed", "exactly one Host header is required"));
   if (encodings > 0 && !is_1_1)
-    return closed(error_response(400, "malformed", "chunks need HTTP/1.1"));
+    return closed(error_response(400, "malformed", "chunked encoding requires HTTP/1.1"));
   if (auto expect = header("Expect"); !expect.empty() && !says(expect, "100-continue"))
-    return closed(error_response(417, "invalid", "the only expectation here is 100-continue"));
+    return closed(error_response(417, "invalid", "unsupported Expect header; use 100-continue"));
   return std::nullopt;
 }
 

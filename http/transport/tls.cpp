@@ -103,9 +103,9 @@ void tls_identity::look() {
   if (!log_)
     return;
   if (context)
-    log_(log_level::info, "http: serves the new certificate of " + certificate_);
+    log_(log_level::info, "http: loaded the new certificate from " + certificate_);
   else
-    log_(log_level::warning, "http: keeps the old certificate: " + describe(context.error()).message);
+    log_(log_level::warning, "http: keeping the old certificate: " + describe(context.error()).message);
 }
 
 } // namespace overwatch::http

@@ -304,7 +304,7 @@ TEST_F(McpTest, AgentsHaveTheRightsOfTheirKey) {
     R"({"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"set_gate","arguments":{"name":"g","open":false}}})",
     headers)));
   EXPECT_TRUE(refused.failed);
-  EXPECT_THAT(refused.text, HasSubstr("needs the role operator"));
+  EXPECT_THAT(refused.text, HasSubstr("requires the role operator"));
   std::lock_guard lock{node->mutex};
   EXPECT_EQ(node->gates.count("g"), 0u);
 }

@@ -124,7 +124,7 @@ TEST_F(RoutesTest, WrongParametersAreNamed) {
   }
   auto reply = call("GET", "/tasks?statuss=queued");
   EXPECT_EQ(error_field(reply), "statuss");
-  EXPECT_THAT(reply.body, HasSubstr("nearest that are allowed: status,"));
+  EXPECT_THAT(reply.body, HasSubstr("closest allowed fields: status,"));
   EXPECT_THAT(reply.body, HasSubstr(R"("loc":["query","statuss"])"));
   EXPECT_EQ(call("GET", "/stats?x=1").status, 422);
 }

@@ -244,7 +244,7 @@ TEST_F(ServerTest, WaitsAreBounded) {
   auto refused = call("GET", "/events");
   EXPECT_EQ(refused.status, 503);
   EXPECT_EQ(refused.headers["retry-after"], "1");
-  EXPECT_THAT(refused.body, HasSubstr("max_long_requests"));
+  EXPECT_THAT(refused.body, HasSubstr("http.max-long-requests"));
 }
 
 TEST_F(ServerTest, StopAnswersThoseThatWait) {

@@ -20,7 +20,7 @@ std::optional<response> read_terms(const request& x, import_terms& out) {
   x.parameters.read_names("from", import_source_names, sources, errors);
   x.parameters.read_boolean("dry_run", out.dry_run, errors);
   if (sources.size() > 1)
-    errors.add(place{place::document::query}.child("from"), "value_error", "expected one system");
+    errors.add(place{place::document::query}.child("from"), "value_error", "expected exactly one source system");
   if (!sources.empty())
     out.from = sources.front();
   return errors.empty() ? std::nullopt : std::optional{error_response(errors)};
@@ -76,7 +76,7 @@ import_entry read_import_entry(std::string_view text, const import_terms& terms,
   auto errors = error_list::for_entry(refused_before);
   place root;
   if (!from)
-    input{value, root, errors}.refuse("a task of Heady, of a Task Executor or of Overwatch");
+    input{value, root, errors}.refuse("a task in the format of Heady, the Task Executor or Overwatch");
   else if (terms.from && terms.from != from)
     errors.add(root, "value_error",
                "expected a task of " + std::string{name_of(*terms.from)} + ", got one of " +

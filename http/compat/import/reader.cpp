@@ -45,7 +45,7 @@ void read_foreign_log(const foreign_object& x, std::vector<log_entry>& out) {
     return;
   const auto* list = value->if_array();
   if (list == nullptr) {
-    x.refuse("logs", "a list of lines");
+    x.refuse("logs", "an array of log lines");
     return;
   }
   auto at = x.in().at.child("logs");

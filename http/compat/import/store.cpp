@@ -61,7 +61,7 @@ std::optional<response> send_tasks(service& s, const std::vector<import_entry*>&
   if (!reply)
     return error_response(reply.error());
   if (reply->receipts.size() != sent.size())
-    return error_response(500, "internal", "the runtime answered for another number of tasks than were sent");
+    return error_response(500, "internal", "the runtime returned the wrong number of receipts");
   for (size_t i = 0; i < sent.size(); ++i) {
     sent[i]->known = reply->receipts[i].known;
     if (reply->receipts[i].error) {
@@ -86,8 +86,9 @@ const task_id* missing_parent(const import_entry& x, const std::set<task_id>& he
 void refuse_orphan(import_entry& x, const task_id& parent) {
   const auto& parents = x.task->task.spec->depends_on;
   auto position = std::find(parents.begin(), parents.end(), parent) - parents.begin();
-  x.refusal = to_problem(failure{ec::invalid, "/depends_on/" + std::to_string(position),
-                                 "there is no task " + to_string(parent) + ": import it before this one, or with it"});
+  x.refusal =
+    to_problem(failure{ec::invalid, "/depends_on/" + std::to_string(position),
+                       "task " + to_string(parent) + " does not exist: import it first, or in the same request"});
   x.task.reset();
 }
 

@@ -12,12 +12,12 @@ namespace {
 constexpr std::string_view websocket_version = "13";
 
 response refuse_websocket_version() {
-  auto out = error_response(426, "invalid", "the version of WebSocket that is spoken here is 13");
+  auto out = error_response(426, "invalid", "unsupported WebSocket version; use version 13");
   return out.header("Sec-WebSocket-Version", websocket_version).header("Upgrade", "websocket");
 }
 
 response refuse_crowd() {
-  return error_response(503, "unavailable", "this node has no room for more clients, or it stops; try again");
+  return error_response(503, "unavailable", "this node has too many clients or is shutting down; try again");
 }
 
 // It says the time with a fraction where others have letters, or nothing.
@@ -50,7 +50,7 @@ response engine::post(const request& x) {
     return refuse(fault::bad_method);
   if (x.body.size() > options_.max_payload)
     return error_response(413, "too_large",
-                          "a message may have " + std::to_string(options_.max_payload) + " bytes (maxPayload)");
+                          "a message may have at most " + std::to_string(options_.max_payload) + " bytes (maxPayload)");
   response out;
   out.later = [this, sid, body = x.body](const client_ptr& client) {
     if (auto found = find(sid))

@@ -114,7 +114,7 @@ TEST_F(MonitorsTest, SecretOptionsAreHiddenAndKept) {
   for (const auto& reply : {call("PUT", "/monitors/web", R"({"target":"http://127.0.0.1:2/"})"),
                             call("POST", "/monitors/test", R"({"name":"web","target":"http://127.0.0.1:2/"})")}) {
     EXPECT_EQ(reply.status, 422);
-    EXPECT_THAT(reply.body, HasSubstr("not sent to another server"));
+    EXPECT_THAT(reply.body, HasSubstr("not sent to a different server"));
   }
   put(R"({"target":"http://127.0.0.1:2/","options":{"header.X-Tenant":"other","body":null}})");
   EXPECT_EQ(stored("web").options.at("header.X-Tenant"), "other");

@@ -54,13 +54,13 @@ TEST_F(WorkflowsTest, IdMakesASubmitRepeatable) {
 TEST_F(WorkflowsTest, WrongGraphsAreNamed) {
   const std::vector<std::array<const char*, 3>> wrong{
     {R"([{"name":"a","depends_on":["b"]}])", "/tasks/0/depends_on/0", R"(no task of the workflow has the name \"b\")"},
-    {R"([{"name":"a"},{"name":"a"}])", "/tasks/1/name", R"(\"a\" is the name of task 0 too)"},
+    {R"([{"name":"a"},{"name":"a"}])", "/tasks/1/name", R"(\"a\" is also the name of task 0)"},
     {R"([{"name":"a","depends_on":["a"]}])", "/tasks/0/depends_on", "a -> a"},
     {R"([{"name":"a","depends_on":["b"]},{"name":"b","depends_on":["a"]}])", "/tasks/0/depends_on", "a -> b -> a"},
     {R"([{"name":"a b"}])", "/tasks/0/name", R"(got \"a b\")"},
     {R"([{"name":"a"},{"task_type":"noop"}])", "/tasks/1/name", "needed"},
     {R"([{"name":"a","retry":{"tries":1}}])", "/tasks/0/retry/tries", "max_attempts"},
-    {R"([{"name":"a","id":"01935000-0000-7000-8000-00000000002a"}])", "/tasks/0/id", "leave it out"},
+    {R"([{"name":"a","id":"01935000-0000-7000-8000-00000000002a"}])", "/tasks/0/id", "omit this field"},
     {R"([{"name":"a","depends_on":"b"}])", "/tasks/0/depends_on", "array"},
     {"[]", "/tasks", "1 to 1000 tasks"},
     {"{}", "/tasks", "1 to 1000 tasks"},

@@ -635,7 +635,7 @@ TEST_F(DoorTest, EachCallOfAnMcpBatchCountsAgainstTheRate) {
                                        R"(,"params":{"name":"submit_task","arguments":{"name":"n"}}})"));
   const auto replies = json_of(fetch(server->port(), "POST", "/mcp", boost::json::serialize(batch), bearer("agent")));
   ASSERT_EQ(replies.as_array().size(), 5u);
-  EXPECT_THAT(boost::json::serialize(replies.at(4)), HasSubstr("more than 2 requests a minute"));
+  EXPECT_THAT(boost::json::serialize(replies.at(4)), HasSubstr("more than 2 requests per minute"));
   const std::lock_guard lock{node->mutex};
   EXPECT_EQ(node->tasks.size(), 2u);
 }

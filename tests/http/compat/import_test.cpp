@@ -237,7 +237,7 @@ TEST_F(ImportTest, WhatIsWrongIsNamed) {
     EXPECT_EQ(answer.at("refused").as_int64(), 1) << task;
     return std::string{answer.at("tasks").at(0).at("error").at("message").as_string().c_str()};
   };
-  EXPECT_THAT(reason(R"({"error": "Unauthorized"})"), HasSubstr("a task of Heady"));
+  EXPECT_THAT(reason(R"({"error": "Unauthorized"})"), HasSubstr("a task in the format of Heady"));
   EXPECT_THAT(reason(R"({"id": "a", "task": {"type": "t"}, "status": "lost"})"), HasSubstr("/status"));
   EXPECT_THAT(reason(R"({"id": "a", "task": {"type": "t"}})"), HasSubstr("/status"));
   EXPECT_THAT(reason(R"({"task": {"type": "t"}, "status": "failed"})"), HasSubstr("/id"));
@@ -285,7 +285,7 @@ TEST_F(ImportTest, TaskWithoutItsParentIsRefusedUntilThatIsHere) {
   EXPECT_EQ(answer.at("refused").as_int64(), 1);
   auto error = answer.at("tasks").at(0).at("error");
   EXPECT_EQ(error.at("errors").at(0).at("field").as_string(), "/depends_on/0");
-  EXPECT_THAT(error.at("message").as_string().c_str(), HasSubstr("there is no task " + executor_id));
+  EXPECT_THAT(error.at("message").as_string().c_str(), HasSubstr("task " + executor_id + " does not exist"));
   import_of("[" + waiting_task(executor_id) + "]");
   EXPECT_EQ(import_of(child).at("accepted").as_int64(), 1);
 }

@@ -130,7 +130,7 @@ TEST_F(LiveClientsTest, StrangersNeedAKeyWhichMayComeInTheFirstWords) {
   require_the_key_hers();
   start();
   auto stranger = connect();
-  EXPECT_THAT(stranger->read_until("44{\"message\":\"an access key is needed"), HasSubstr("44{"));
+  EXPECT_THAT(stranger->read_until("44{\"message\":\"an access key is required"), HasSubstr("44{"));
   EXPECT_THAT(connect(R"({"token":"hers"})")->read_until("\"auth\""), HasSubstr("40{\"sid\""));
 }
 

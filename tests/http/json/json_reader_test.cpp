@@ -285,7 +285,7 @@ TEST(TaskReaderTest, NamesThePlaceTheValueAndWhatIsAllowed) {
   auto x = parse(R"({"name":"n","retry":{"max_attempts":"x"},"tags":["a",5],"timeout":"soon"})");
   EXPECT_FALSE(x.task);
   EXPECT_EQ(x.error("/retry/max_attempts"), "expected an integer from 1 to 1000, got \"x\"");
-  EXPECT_EQ(x.error("/tags/1"), "expected text of 1 to 256 bytes, got 5");
+  EXPECT_EQ(x.error("/tags/1"), "expected a string of 1 to 256 bytes, got 5");
   EXPECT_THAT(x.error("/timeout"), HasSubstr("\"30s\""));
   EXPECT_EQ(x.errors.errors()[0].location, R"(["body","retry","max_attempts"])");
   EXPECT_EQ(x.errors.errors()[0].value, "\"x\"");
@@ -293,7 +293,7 @@ TEST(TaskReaderTest, NamesThePlaceTheValueAndWhatIsAllowed) {
 
 TEST(TaskReaderTest, UnknownFieldNamesTheNearest) {
   auto x = parse(R"({"name":"n","prioritty":1})");
-  EXPECT_THAT(x.error("/prioritty"), HasSubstr("nearest that are allowed: priority,"));
+  EXPECT_THAT(x.error("/prioritty"), HasSubstr("closest allowed fields: priority,"));
   EXPECT_THAT(parse(R"({"name":"n","a/b~":1})").error("/a~1b~0"), HasSubstr("unknown field"));
 }
 
@@ -343,7 +343,7 @@ TEST(TaskReaderTest, NamesThatOverwatchTakesAreRefused) {
 
 TEST(TaskReaderTest, PayloadAndMetadataAreOneField) {
   EXPECT_EQ(*parse(R"({"name":"n","metadata":{"a":1}})").task->payload, R"({"a":1})");
-  EXPECT_THAT(parse(R"({"name":"n","metadata":{},"payload":{}})").error("/payload"), HasSubstr("two names"));
+  EXPECT_THAT(parse(R"({"name":"n","metadata":{},"payload":{}})").error("/payload"), HasSubstr("an alias of payload"));
 }
 
 TEST(TaskReaderTest, KeepsNumbersOfPayloadsAndJudgesThoseOfFields) {
