@@ -2,6 +2,7 @@
 
 #include "http/json/json_text.hpp"
 #include "http/api/service.hpp"
+#include "http/compat/executor/options.hpp"
 
 #include <array>
 #include <functional>
