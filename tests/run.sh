@@ -15,7 +15,7 @@
 #   tests/run.sh --release FILE  the same with an existing overwatch package (.deb) or binary
 #   tests/run.sh ... -- A        passes A to CTest, for example: tests/run.sh --dev -- -R SchedulerTest
 #
-# Options can be combined. The tests without sanitizers run last, so their summary is the end of the output.
+# Options can be combined. The tests without sanitizers run first, and their summary is repeated at the end.
 # A failed test is never retried. With CI=true, a missing linter fails the run, and so does a skipped test that is not in
 # tests/allowed_skips.txt.
 set -euo pipefail
@@ -65,7 +65,7 @@ build() {
     targets+=(--target "$(test_folders | grep "/$folder\$")/all")
   done
   say "building $preset with $jobs compiler(s)"
-  cmake --preset "$preset" -S "$root" >/dev/null
+  cmake --preset "$preset" -S "$root" >/dev/null || return
   cmake --build "$root/.build/$preset" -j "$jobs" "${targets[@]}"
 }
 
@@ -151,23 +151,25 @@ run_format() {
   (cd "$root" && git ls-files '*.cpp' '*.hpp' | xargs -P "$jobs" -n 200 clang-format --dry-run --Werror)
 }
 
-# Lints in the background at the lowest priority, in the processor time that the following steps leave unused.
-start_lint() {
+# start_job NAME COMMAND...: runs it in the background at the lowest priority, in the processor time that the following
+# steps leave unused. The tests of whole nodes mostly wait.
+start_job() {
   mkdir -p "$root/.build"
   set -m # a process group of its own, which can be ended as a whole
-  (cd "$root" && exec nice -n 19 tests/tidy/lint.sh) </dev/null >"$root/.build/lint.log" 2>&1 &
-  linter=$!
+  (cd "$root" && renice -n 19 -p "$BASHPID" >/dev/null && "${@:2}") </dev/null >"$root/.build/$1.log" 2>&1 &
+  background[$1]=-$!
   set +m
-  trap 'kill -- "-$linter" 2>/dev/null || true' EXIT
+  trap 'kill -- "${background[@]}" 2>/dev/null || true' EXIT
 }
 
-finish_lint() {
+# finish_job NAME: waits for it, prints its output and returns its status.
+finish_job() {
   local status=0
-  say "lint"
-  wait "$linter" || status=$?
-  trap - EXIT
-  cat "$root/.build/lint.log"
-  ((status == 0 || status == 77)) # 77: a linter is not available, and the log says which
+  say "waiting for $1"
+  wait "${background[$1]#-}" || status=$?
+  unset "background[$1]"
+  cat "$root/.build/$1.log"
+  return "$status"
 }
 
 run_tidy() {
@@ -181,7 +183,8 @@ has() {
 }
 
 main() {
-  local steps=() step folders
+  local steps=() step folders later=no log=$root/.build/tests.log
+  declare -gA background=()
   ctest_options=()
   release_file=
   while (($# > 0)); do
@@ -236,16 +239,23 @@ main() {
     export OVERWATCH_BUILD=$root/.build/once
   fi
   ! has tidy || run_tidy
-  ! has lint || start_lint
-  for step in tsan bytes asan; do
-    ! has "$step" || "run_$step"
-  done
-  ! has lint || finish_lint
-  ! has release || run_release
+  ! has lint || start_job lint tests/tidy/lint.sh
+  ! has bytes || start_job asan-build build asan "${sanitized[@]}"
   if has dev; then
-    run_tests dev
+    run_tests dev | tee "$log"
   elif has whole; then
-    run_whole
+    run_whole | tee "$log"
+  fi
+  ! has lint || finish_job lint || (($? == 77)) # 77: a linter is not available, and the log says which
+  ! has bytes || finish_job asan-build
+  for step in tsan bytes asan release; do
+    has "$step" || continue
+    "run_$step"
+    later=yes
+  done
+  if [[ $later == yes ]] && { has dev || has whole; }; then
+    say "summary of the tests without sanitizers"
+    sed -n '/% tests passed/,$p' "$log"
   fi
 }
 
