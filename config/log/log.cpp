@@ -114,7 +114,7 @@ void start_logging(const settings& values) {
   set_log_level(parse_severity(values.log.level).value_or(severity::info));
   std::atomic_store(&current, std::move(log));
   if (!failure.empty())
-    log_line(severity::error, "log", "the log file cannot be opened; the log goes to standard error",
+    log_line(severity::error, "log", "cannot open the log file; logging to standard error",
              {{"file", values.log.file}, {"reason", failure}});
 }
 

@@ -38,25 +38,24 @@ void check_listening(const settings& values, std::vector<check_finding>& finding
     if (!local)
       findings.push_back({name, "must be an IP address, for example 127.0.0.1 or ::1"});
     else if (std::find(all.begin(), x, *x) != x)
-      findings.push_back({name, "has " + x->first + " port " + std::to_string(x->second) + " twice"});
+      findings.push_back({name, "lists " + x->first + " port " + std::to_string(x->second) + " twice"});
     else if (!*local && values.http.certificate.empty())
       findings.push_back({name,
-                          "what comes to " + x->first +
-                            " is not encrypted, access keys neither: set http.certificate and http.key, or put a proxy "
-                            "with HTTPS before it",
+                          "traffic to " + x->first +
+                            " is not encrypted, including access keys: set http.certificate and http.key, or put an "
+                            "HTTPS proxy in front of the node",
                           false});
     if (values.caf.port != 0 && values.caf.port == x->second)
       findings.push_back(
-        {"caf.port", "is the port of http.port, " + std::to_string(x->second) + ": choose another one"});
+        {"caf.port", "is the same as http.port, " + std::to_string(x->second) + ": choose another port"});
   }
 }
 
 void check_http_certificate(const settings& values, std::vector<check_finding>& findings) {
   const auto& [certificate, key] = std::tie(values.http.certificate, values.http.key);
   if (certificate.empty() != key.empty())
-    findings.push_back(
-      {certificate.empty() ? "http.certificate" : "http.key",
-       "is missing: http.certificate and http.key go together (`overwatch cluster issue` makes both)"});
+    findings.push_back({certificate.empty() ? "http.certificate" : "http.key",
+                        "is missing: set both http.certificate and http.key (`overwatch cluster issue` creates them)"});
   else if (!certificate.empty())
     for (auto& x : check_certificates({certificate, key, {}}, std::chrono::system_clock::now()))
       findings.push_back({"http." + x.file, std::move(x.message), x.fatal});
@@ -67,9 +66,9 @@ void check_network(const settings& values, std::vector<check_finding>& findings)
   if (!caf)
     findings.push_back({"caf.address", "must be an IP address, for example 127.0.0.1 or ::1"});
   else if (!*caf && !has_certificate(values))
-    findings.push_back({"caf.address",
-                        "must be a loopback address (127.0.0.1 or ::1) unless cluster.certificate, cluster.key and "
-                        "cluster.ca are set: the CAF port trusts everyone who reaches it"});
+    findings.push_back(
+      {"caf.address", "must be a loopback address (127.0.0.1 or ::1) unless cluster.certificate, cluster.key and "
+                      "cluster.ca are set: without TLS, the CAF port trusts every client"});
   check_listening(values, findings);
   check_http_certificate(values, findings);
 }
@@ -96,12 +95,12 @@ void check_door(const settings& values, std::vector<check_finding>& findings) {
   for (const auto& host : values.http.allowed_hosts)
     if (!is_host(host))
       findings.push_back({"http.allowed-hosts",
-                          '"' + host + "\" fits no request: write a whole name alone, such as ops.example.org", false,
-                          true});
+                          '"' + host + "\" matches no request: write only the full host name, such as ops.example.org",
+                          false, true});
   for (const auto& origin : values.http.allowed_origins)
     if (!is_origin(origin))
-      findings.push_back({"http.allowed-origins",
-                          '"' + origin + "\" must be a site as browsers name it: https://HOST or https://HOST:PORT"});
+      findings.push_back(
+        {"http.allowed-origins", '"' + origin + "\" must be an origin: https://HOST or https://HOST:PORT"});
   for (const auto& proxy : values.http.trusted_proxies)
     if (!parse_ip_range(proxy))
       findings.push_back(
@@ -111,8 +110,8 @@ void check_door(const settings& values, std::vector<check_finding>& findings) {
 void check_slots(const settings& values, std::vector<check_finding>& findings) {
   for (const auto& [type, most] : values.tasks.most_slots)
     if (auto own = values.tasks.slots.find(type); own != values.tasks.slots.end() && own->second > most)
-      findings.push_back({"tasks.most-slots", type + " has " + std::to_string(own->second) +
-                                                " slots already (tasks.slots): give it as many here, or more"});
+      findings.push_back({"tasks.most-slots", type + " already has " + std::to_string(own->second) +
+                                                " slots in tasks.slots: set at least that many"});
 }
 
 void check_command(const std::string& name, const named_command& command, std::vector<check_finding>& findings) {
@@ -126,14 +125,13 @@ void check_command(const std::string& name, const named_command& command, std::v
   else if (program.front() != '/' && program.find('/') != std::string::npos)
     findings.push_back({at + "argv", shown + " must be an absolute path or a name without '/', looked up in PATH"});
   else if (program.front() == '/' && access(program.c_str(), X_OK) != 0)
-    findings.push_back(
-      {at + "argv", shown + " cannot be executed by this user: each task of the command will fail", false});
+    findings.push_back({at + "argv", shown + " cannot be executed by this user: the command's tasks will fail", false});
   else if (auto fault = script_fault(program); !fault.empty())
     findings.push_back({at + "argv", std::move(fault), false});
   for (auto& [variable, value] : command.environment) {
     if (!names_variable(variable))
       findings.push_back(
-        {at + "environment", "\"" + variable + "\" cannot name a variable: letters, digits and '_' are allowed"});
+        {at + "environment", "\"" + variable + "\" is not a valid variable name: use letters, digits and '_'"});
     else if (variable.compare(0, 10, "OVERWATCH_") == 0)
       findings.push_back(
         {at + "environment", "\"" + variable + "\" is set by the node: choose a name without OVERWATCH_"});
@@ -146,32 +144,34 @@ void check_command(const std::string& name, const named_command& command, std::v
     std::string error;
     read_command_environment(path, error);
     if (!error.empty())
-      findings.push_back({at + "environment-file", error + "; each task of the command will fail", false});
+      findings.push_back({at + "environment-file", error + "; the command's tasks will fail", false});
   }
   if (!command.input_text.empty() && command.input != "text")
     findings.push_back({at + "input-text", "has no effect: add input = \"text\""});
   if (!command.user.empty() && geteuid() != 0)
-    findings.push_back({at + "user", "needs a node that runs as root: each task of the command will fail", false});
+    findings.push_back({at + "user", "requires a node that runs as root: the command's tasks will fail", false});
 }
 
 void check_subsystems(const settings& values, std::vector<check_finding>& findings) {
   for (const auto& text : values.tasks.subsystems)
     if (!read_pool_subsystem(text))
       findings.push_back(
-        {"tasks.subsystems", "\"" + text.substr(0, 80) +
-                               "\" must be type=subsystem, for example user_task=billing: a task type, "
-                               "and a text of 1 to 256 bytes"});
+        {"tasks.subsystems",
+         "\"" + text.substr(0, 80) +
+           "\" must be type=subsystem, for example user_task=billing: a task type and a string of 1 to 256 bytes"});
 }
 
 void check_executor(const settings& values, std::vector<check_finding>& findings) {
   const auto& command = values.executor.command;
   if (!command.empty() && values.commands.count(command) == 0)
-    findings.push_back({"executor.command", '"' + command.substr(0, 80) +
-                                              "\" is no command of this file: commands { NAME { argv = "
-                                              "[\"/path/to/program\"] } }"});
+    findings.push_back(
+      {"executor.command",
+       '"' + command.substr(0, 80) +
+         "\" is not a named command: define it with commands { NAME { argv = [\"/path/to/program\"] } }"});
   else if (!command.empty() && values.executor.workers > values.tasks.max_concurrent_tasks)
     findings.push_back({"executor.workers",
-                        std::to_string(values.executor.workers) + " do not all work at once: this node runs at most " +
+                        std::to_string(values.executor.workers) +
+                          " workers cannot all run at once: this node runs at most " +
                           std::to_string(values.tasks.max_concurrent_tasks) + " tasks (tasks.max-concurrent-tasks)",
                         false});
 }

@@ -24,8 +24,8 @@ void check_certificate_options(const settings& values, check_findings& result) {
     return;
   for (const auto& [name, path] : files)
     if (path->empty())
-      result.push_back({name, "is missing: cluster.certificate, cluster.key and cluster.ca go together "
-                              "(`overwatch cluster issue` makes all three)"});
+      result.push_back({name, "is missing: set all of cluster.certificate, cluster.key and cluster.ca (`overwatch "
+                              "cluster issue` creates them)"});
   if (set == static_cast<long>(files.size()))
     for (auto& finding : check_certificates({x.certificate, x.key, x.ca}, std::chrono::system_clock::now()))
       result.push_back({"cluster." + finding.file, std::move(finding.message), finding.fatal});
@@ -36,15 +36,15 @@ void check_addresses(const settings& values, const std::vector<cluster_node>& no
   std::map<std::string, int> times;
   for (const auto& node : nodes) {
     if (++times[node.name] == 2)
-      result.push_back({"cluster.nodes", "names \"" + node.name + "\" twice"});
+      result.push_back({"cluster.nodes", "lists \"" + node.name + "\" twice"});
     auto [first, is_new] = names_by_address.emplace(node.address(), node.name);
     if (!is_new && first->second != node.name)
-      result.push_back(
-        {"cluster.nodes", "\"" + first->second + "\" and \"" + node.name + "\" have one address, " + node.address()});
+      result.push_back({"cluster.nodes", "\"" + first->second + "\" and \"" + node.name + "\" have the same address, " +
+                                           node.address()});
     if (!has_certificate(values) && !is_this_machine(node.host))
-      result.push_back({"cluster.nodes", "\"" + node.name + "\" is on another machine (" + node.host +
-                                           "): that needs cluster.certificate, cluster.key and cluster.ca "
-                                           "(see `overwatch cluster init-ca`)"});
+      result.push_back({"cluster.nodes",
+                        "\"" + node.name + "\" is on another machine (" + node.host +
+                          "): set cluster.certificate, cluster.key and cluster.ca (see `overwatch cluster init-ca`)"});
   }
 }
 
@@ -55,22 +55,22 @@ void check_own_node(const settings& values, const std::vector<cluster_node>& nod
     std::string all;
     for (const auto& x : nodes)
       all += (all.empty() ? "" : ", ") + x.name;
-    result.push_back({"cluster.nodes", "does not name this node, \"" + name + "\" (node.name), but " + all});
+    result.push_back({"cluster.nodes", "does not list this node, \"" + name + "\" (node.name), only " + all});
     return;
   }
   if (values.caf.port == 0) {
-    result.push_back({"caf.port", "must be a port: the other nodes reach this one there, at " + own->address()});
+    result.push_back({"caf.port", "must be set: the other nodes connect to this node at " + own->address()});
     return;
   }
   if (own->port != values.caf.port)
     result.push_back({"caf.port",
-                      "is " + std::to_string(values.caf.port) + ", but cluster.nodes sends the others to " +
-                        own->address() + ": right only if something forwards that",
+                      "is " + std::to_string(values.caf.port) + ", but cluster.nodes lists this node as " +
+                        own->address() + ": this works only with port forwarding",
                       false});
   if (!is_this_machine(own->host) && is_this_machine(values.caf.address))
     result.push_back({"caf.address",
                       "is a loopback address: nodes on other machines cannot reach this one at " + own->address() +
-                        " unless something forwards that",
+                        " without port forwarding",
                       false});
 }
 
@@ -80,9 +80,9 @@ void check_cluster(const settings& values, check_findings& result) {
   check_certificate_options(values, result);
   const auto& x = values.cluster;
   if (x.lease >= x.adopt_timeout)
-    result.push_back(
-      {"cluster.lease", "must be less than cluster.adopt-timeout (" + std::to_string(x.adopt_timeout.count()) +
-                          " s): a node has to stop what must not run twice before another one starts it"});
+    result.push_back({"cluster.lease", "must be less than cluster.adopt-timeout (" +
+                                         std::to_string(x.adopt_timeout.count()) +
+                                         " s): a node must stop exclusive attempts before another node restarts them"});
   if (values.cluster.nodes.empty())
     return;
   auto readable = true;
@@ -90,12 +90,12 @@ void check_cluster(const settings& values, check_findings& result) {
     if (!read_cluster_node(text)) {
       readable = false;
       result.push_back({"cluster.nodes", "\"" + text +
-                                           "\" must be name=host:port, for example a=10.0.0.1:7000; names "
-                                           "have letters, digits, '-', '_' and '.', at most " +
+                                           "\" must be name=host:port, for example a=10.0.0.1:7000; a name has "
+                                           "letters, digits, '-', '_' and '.', and a length of at most " +
                                            std::to_string(max_node_name)});
     }
   if (values.cluster.nodes.size() > max_cluster_nodes)
-    result.push_back({"cluster.nodes", "names more than " + std::to_string(max_cluster_nodes) + " nodes"});
+    result.push_back({"cluster.nodes", "lists more than " + std::to_string(max_cluster_nodes) + " nodes"});
   if (!readable)
     return;
   auto nodes = cluster_nodes(values);

@@ -129,7 +129,7 @@ public:
     bool implicit = open_.size() == 1 && name == top_level && (end == 0 || source_.text()[end - 1] != ']');
     frame.key_position = source_.position(implicit || found == std::string_view::npos ? end : found);
     if (implicit && !source_.starts_line(end))
-      errors.push_back({source_.position(end), "a value ends with its line: put what follows it on a line of its own"});
+      errors.push_back({source_.position(end), "unexpected text after the value: put it on a new line"});
     frame.key = std::move(name);
     value_from_ = end;
   }
@@ -151,7 +151,7 @@ public:
   void value(bool x) { add(x); }
   void value(caf::atom_value x) { add(caf::to_string(x)); }
   void value(const caf::uri&) {
-    add(config_value::unusable{"a URI in angle brackets is no value here: write text in double quotes"});
+    add(config_value::unusable{"a URI in angle brackets is not a valid value: write a string in double quotes"});
   }
   void value(caf::timespan x) {
     auto first = source_.value_start(value_from_);
@@ -200,7 +200,8 @@ private:
     auto position = bracket ? source_.position(at - 1) : open_.back().key_position;
     if (open_.size() > config_limits::depth && !too_deep_) {
       too_deep_ = true;
-      errors.push_back({position, "lists and maps may be at most " + std::to_string(config_limits::depth) + " deep"});
+      errors.push_back(
+        {position, "lists and maps can be nested at most " + std::to_string(config_limits::depth) + " levels deep"});
     }
     if (too_deep_)
       state_.i = state_.e; // ends CAF's recursion
@@ -248,26 +249,27 @@ std::string unexpected(const source_text& source, size_t offset) {
   auto before = source.before(word);
   if (!word.empty() && std::string_view{"=,["}.find(before) != std::string_view::npos) {
     if (std::isdigit(static_cast<unsigned char>(word.front())))
-      return "this is neither a number nor a duration such as 30s, 5m or 1h30m (units are ms, s, m, h, d and w): "
-             "text stands in double quotes";
-    return "this is no value: text stands in double quotes, truth values are true and false";
+      return "expected a number, or a duration such as 30s, 5m or 1h30m (units: ms, s, m, h, d, w): put strings in "
+             "double quotes";
+    return "invalid value: put strings in double quotes; booleans are true and false";
   }
   if (found == '.' || found == ':')
     return std::string{"'"} + found + "' is not expected here: write `section { option = value }`";
   if (found == '\n')
-    return "the line ends too early: a value is expected, and text does not go over lines";
+    return "unexpected end of line: a value is expected, and a string cannot span lines";
   if (std::iscntrl(static_cast<unsigned char>(found)) || static_cast<unsigned char>(found) >= 0x80)
-    return "an unprintable or non-ASCII character is not expected here: text stands in double quotes";
+    return "an unprintable or non-ASCII character is not expected here: put strings in double quotes";
   if (!word.empty())
-    return "this word is not expected here: one option a line, or a comma between two in braces";
-  return "this character is not expected here: write `option = value` or `section { ... }`, and text in double quotes";
+    return "this word is not expected here: write one option per line, or separate options in braces with commas";
+  return "this character is not expected here: write `option = value` or `section { ... }`, and put strings in double "
+         "quotes";
 }
 
 std::string syntax_message(caf::pec code, const source_text& source, size_t offset,
                            std::optional<config_position> open) {
   switch (code) {
   case caf::pec::illegal_escape_sequence:
-    return "this escape is unknown: in text there are \\n, \\r, \\t, \\\\ and \\\"";
+    return "unknown escape sequence: strings support \\n, \\r, \\t, \\\\ and \\\"";
   case caf::pec::integer_overflow:
   case caf::pec::integer_underflow:
   case caf::pec::exponent_overflow:
@@ -275,18 +277,18 @@ std::string syntax_message(caf::pec code, const source_text& source, size_t offs
   case caf::pec::timespan_overflow:
     return "the number is too large";
   case caf::pec::fractional_timespan:
-    return "a duration is a whole number with a unit: write 1500ms instead of 1.5s";
+    return "a duration is an integer with a unit: write 1500ms instead of 1.5s";
   case caf::pec::too_many_characters:
-    return "text in single quotes has at most 10 characters: use double quotes";
+    return "a string in single quotes has at most 10 characters: use double quotes";
   default:
     break;
   }
   if (offset < source.text().size())
     return unexpected(source, offset);
   if (open)
-    return "the file ends too early: what was opened in line " + std::to_string(open->line) + ", column " +
+    return "unexpected end of file: the bracket or brace at line " + std::to_string(open->line) + ", column " +
            std::to_string(open->column) + " is not closed";
-  return "the file ends too early: a value or an end of text is missing";
+  return "unexpected end of file: a value or a closing quote is missing";
 }
 
 /// A duration that CAF's parser does not know, such as 1m30s or 2d.

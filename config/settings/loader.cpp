@@ -176,16 +176,16 @@ private:
   std::string unknown_section(const std::string& name, bool is_map) const {
     if (is_section_of_caf(name))
       return "`" + name +
-             "` is a section of CAF that the node sets itself: of CAF's options only scheduler.max-threads "
-             "and scheduler.policy can be set";
+             "` is a CAF section that the node manages: the only CAF options that can be set are scheduler.max-threads "
+             "and scheduler.policy";
     if (!is_map)
       for (auto& one : options())
         if (auto dot = one.name.find('.'); one.name.substr(dot + 1) == dashed(name))
-          return "`" + name + "` stands outside of a section; did you mean `" + std::string{one.name} + "`?";
+          return "`" + name + "` is outside any section; did you mean `" + std::string{one.name} + "`?";
     std::string all;
     for (auto& known : section_names())
       all += (all.empty() ? "" : ", ") + known;
-    return or_nearest("`" + name + "` is not a section: there are " + all, name, section_names());
+    return or_nearest("`" + name + "` is not a section: expected one of " + all, name, section_names());
   }
 
   void read_option(const std::string& section, const config_entry& entry) {
@@ -206,7 +206,7 @@ private:
 
   std::string unknown_option(const std::string& section, const std::string& key) const {
     if (find_option(section + "." + dashed(key)))
-      return "`" + key + "` is not an option: names have dashes, write `" + dashed(key) + "`";
+      return "`" + key + "` is not an option: names use dashes, write `" + dashed(key) + "`";
     std::vector<std::string> names;
     for (auto& one : options()) {
       names.emplace_back(one.name);
@@ -227,7 +227,7 @@ private:
   void read_maintenance(const config_entry& rules) {
     auto* content = std::get_if<config_value::map>(&rules.value.data);
     if (content == nullptr)
-      return problem(rules.position, "`maintenance." + rules.key + "` holds rules: " + rules.key +
+      return problem(rules.position, "`maintenance." + rules.key + "` must contain rules: " + rules.key +
                                        " { name { path = \"/directory\" } }");
     auto& values = result_.values.maintenance;
     for (auto& entry : content->entries)
@@ -268,7 +268,7 @@ private:
       auto dashes = dashed(entry.key);
       if (std::find(names.begin(), names.end(), dashes) != names.end())
         return problem(entry.position,
-                       "`" + entry.key + "` is not an option: names have dashes, write `" + dashes + "`");
+                       "`" + entry.key + "` is not an option: names use dashes, write `" + dashes + "`");
       return problem(entry.position, or_nearest("`" + name + "` is not an option of a " + kind, dashes, names));
     }
     if (duplicate(name, entry))
@@ -330,7 +330,7 @@ private:
         const auto value = variable_value(one, own->second);
         if (replaced && value != replaced->text)
           result_.problems.push_back(
-            {{}, 0, 0, variable_source(variable) + ": contradicts " + replaced->name + ": set one of them"});
+            {{}, 0, 0, variable_source(variable) + ": conflicts with " + replaced->name + ": set only one of them"});
         set_text(one, value, variable_source(variable));
       } else if (replaced) {
         auto source = variable_source(replaced->name);
@@ -346,7 +346,7 @@ private:
     if (auto url = environment.find("DATABASE_URL");
         url != environment.end() && url->second.compare(0, 19, "postgresql+asyncpg:") == 0)
       result_.warnings.push_back(
-        {{}, 0, 0, "environment DATABASE_URL: is not needed: tasks are kept in node.data-dir, and nowhere else"});
+        {{}, 0, 0, "environment DATABASE_URL: is ignored: tasks are stored only in node.data-dir"});
     // Other parts and other programs have variables of this prefix, too: only likely mistakes are worth a word.
     for (auto& [variable, text] : environment)
       if (variable.compare(0, variable_prefix.size(), variable_prefix) == 0 && known.count(variable) == 0)
@@ -378,8 +378,7 @@ private:
                                     0,
                                     0,
                                     "command line " + flag_name(*known) + ": `" + name +
-                                      "` is a secret, and everybody on this machine can read command lines: name a "
-                                      "file with " +
+                                      "` is a secret, and all local users can read command lines: pass a file with " +
                                       flag_name(*known) + "-file, or set " + environment_name(*known)});
       else if (known != nullptr)
         set_text(*known, text, "command line " + flag_name(*known));
@@ -411,12 +410,12 @@ private:
   void find_data(const std::map<std::string, std::string>& environment) {
     auto found = find_default_directory(environment);
     if (found.earlier)
-      result_.warnings.push_back({{},
-                                  0,
-                                  0,
-                                  "`node.data-dir` is " + found.path +
-                                    ", where an earlier version began it. Name it with --data-dir to find it from "
-                                    "other folders, too"});
+      result_.warnings.push_back(
+        {{},
+         0,
+         0,
+         "`node.data-dir` is " + found.path +
+           ", which an earlier version created. Pass it with --data-dir to use it from other directories"});
     result_.values.node.data_dir = std::move(found.path);
   }
 

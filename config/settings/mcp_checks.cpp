@@ -31,7 +31,7 @@ struct mcp_check {
   void only_with(const std::string& owner, std::initializer_list<std::pair<const char*, bool>> options) const {
     for (const auto& [option, is_set] : options)
       if (is_set)
-        refuse(option, "means nothing without " + owner);
+        refuse(option, "has no effect without " + owner);
   }
 
   void url() const {
@@ -39,11 +39,11 @@ struct mcp_check {
     if (!has_tls && server.url.rfind("http://", 0) != 0)
       return refuse("url", "must begin with https:// or http://");
     if (url_host(server.url).empty())
-      return refuse("url", "names no host");
+      return refuse("url", "has no host name");
     if (!has_tls && !is_local_url(server.url))
-      warn("url", "has no TLS: whoever is on the way can read and change what tasks send and get; use https://");
+      warn("url", "does not use TLS, so requests and responses can be read and changed in transit: use https://");
     if (!server.token.empty() && !server.token_file.empty())
-      refuse("token-file", "and `token` are both set: one of them is enough");
+      refuse("token-file", "and `token` are both set: set only one");
     if (!server.token_file.empty())
       unusable_file("token-file", server.token_file, secret_file_error(server.token_file));
     if (!server.ca_file.empty())
@@ -61,10 +61,10 @@ struct mcp_check {
       if (!names_task_type(type))
         refuse("tools", "must name a task type for " + tool + ": 1 to 64 characters of a-z, 0-9, _, . and -");
       if (!types.insert(type).second)
-        refuse("tools", "has the task type " + type + " twice");
+        refuse("tools", "lists the task type " + type + " twice");
     }
     if (server.tools.size() > most_tools)
-      refuse("tools", "has " + std::to_string(server.tools.size()) + " entries; 64 are allowed");
+      refuse("tools", "has " + std::to_string(server.tools.size()) + " entries; the maximum is 64");
   }
 
   void run() const {
@@ -72,9 +72,8 @@ struct mcp_check {
       findings.push_back({"mcp." + name, "must have a name of 1 to 24 characters of a-z, 0-9, _, . and -: it becomes "
                                          "part of task types"});
     if (server.argv.empty() == server.url.empty())
-      return refuse("argv", server.url.empty() ? "or `url` must say what serves the tools: argv = "
-                                                 "[\"/usr/bin/program\"]"
-                                               : "and `url` are both set: a server is one or the other");
+      return refuse("argv", server.url.empty() ? "or `url` is required, for example argv = [\"/usr/bin/program\"]"
+                                               : "and `url` are both set: set only one");
     if (server.url.empty()) {
       only_with("url", {{"token", !server.token.empty()},
                         {"token-file", !server.token_file.empty()},

@@ -49,7 +49,7 @@ std::string wrong_directory(const std::string& path) {
   if (path.empty() || path.front() != '/')
     return "must be an absolute path";
   if (path.find_first_not_of('/') == std::string::npos)
-    return "must not be the whole file system";
+    return "must not be the root directory";
   return {};
 }
 
@@ -65,25 +65,25 @@ check_finding hindrance(const std::string& given, const settings& values) {
   const auto& roots = values.maintenance.roots;
   auto quoted = "\"" + given + "\" ";
   if (has_dots(given))
-    return {"", quoted + "has '.' or '..' in it, which is not followed: name the directory itself", false, true};
+    return {"", quoted + "contains '.' or '..', which are not resolved: use the directory's real path", false, true};
   auto path = plain(given);
   auto above = std::find_if(roots.begin(), roots.end(), [&](const auto& x) { return lies_in(path, plain(x)); });
   if (above == roots.end())
     return {"",
-            quoted + "lies under none of maintenance.roots (" + joined(roots) +
-              "): its tasks will fail; add the directory there",
+            quoted + "is outside maintenance.roots (" + joined(roots) +
+              "), so its tasks will fail: add the directory to that option",
             false, true};
   if (!is_directory(path))
-    return {"", quoted + "is no directory on this machine: its tasks fail until it is one", false};
+    return {"", quoted + "is not a directory on this machine: its tasks fail until it is created", false};
   auto root = plain(*above);
   auto top = resolved(root);
   if (resolved(path) != (top == "/" ? "" : top) + path.substr(root.size()))
     return {"",
-            quoted + "goes through a symbolic link below " + root +
-              ", which is not followed: its tasks will fail; name the place that it leads to, " + resolved(path),
+            quoted + "contains a symbolic link below " + root +
+              ", which is not followed, so its tasks will fail: use the real path, " + resolved(path),
             false, true};
   if (auto own = resolved(values.node.data_dir); !own.empty() && lies_in(resolved(path), own))
-    return {"", quoted + "holds the node's own data: its tasks will fail", false, true};
+    return {"", quoted + "is inside the node's data directory: its tasks will fail", false, true};
   return {};
 }
 
@@ -109,7 +109,7 @@ void check_maintenance(const settings& values, std::vector<check_finding>& findi
   for (const auto& action : x.actions)
     if (std::find(maintenance_actions.begin(), maintenance_actions.end(), action) == maintenance_actions.end())
       findings.push_back(
-        {"maintenance.actions", "\"" + action + "\" is not an action: there are " + maintenance_action_list()});
+        {"maintenance.actions", "\"" + action + "\" is not an action: expected one of " + maintenance_action_list()});
   check_rules("cleanup", x.cleanup, values, findings);
   for (const auto& [name, rule] : x.cleanup)
     if (rule.older_than.count() == 0 && rule.larger_than_mb == 0 && rule.keep_newest == 0)
@@ -117,8 +117,7 @@ void check_maintenance(const settings& values, std::vector<check_finding>& findi
         {"maintenance.cleanup." + name, "would remove every file: set older-than, larger-than-mb or keep-newest"});
   check_rules("rotate", x.rotate, values, findings);
   if (x.roots.empty() && !(x.cleanup.empty() && x.rotate.empty()))
-    findings.push_back(
-      {"maintenance.roots", "names no directory: the rules for clean-up and rotation do nothing", false, true});
+    findings.push_back({"maintenance.roots", "is empty: the cleanup and rotation rules have no effect", false, true});
 }
 
 void check_backup(const settings& values, std::vector<check_finding>& findings) {
@@ -129,20 +128,20 @@ void check_backup(const settings& values, std::vector<check_finding>& findings) 
       findings.push_back({"backup.exclude", wrong});
   auto has_sources = !(x.sources.empty() && x.postgresql.empty());
   if (has_sources && x.destination.empty())
-    warn("backup.destination", "names no directory: a backup that names none itself will fail, also by schedule");
+    warn("backup.destination", "is not set: backups without their own destination will fail, including scheduled ones");
   if (!x.destination.empty() && !has_sources)
-    warn("backup.sources", "names nothing: a backup that names no sources itself will fail, also by schedule");
+    warn("backup.sources", "is not set: backups without their own sources will fail, including scheduled ones");
   for (const auto& source : x.sources)
     if (source.empty() || source.front() != '/')
-      warn("backup.sources", "\"" + source + "\" is no absolute path: the node works in a directory of its own");
+      warn("backup.sources", "\"" + source + "\" is not an absolute path: the node has its own working directory");
   if (!x.destination.empty()) {
     auto place = plain(x.destination);
     if (place.front() != '/')
-      warn("backup.destination", "\"" + x.destination + "\" is no absolute path");
+      warn("backup.destination", "\"" + x.destination + "\" is not an absolute path");
     else if (!is_directory(place) && !is_directory(place.substr(0, std::max<size_t>(place.rfind('/'), 1))))
-      warn("backup.destination", "\"" + x.destination +
-                                   "\" cannot be made, as the directory above it does not exist: backups fail "
-                                   "until it does");
+      warn("backup.destination",
+           "\"" + x.destination +
+             "\" cannot be created because its parent directory does not exist: backups will fail until it does");
   }
   if (!x.key_file.empty() && ::access(x.key_file.c_str(), R_OK) != 0)
     warn("backup.key-file", quoted_secret_path(x.key_file) + " cannot be read by this user: backups will fail");
@@ -155,11 +154,10 @@ void check_places(const settings& values, std::vector<check_finding>& findings) 
   check_backup(values, findings);
   for (const auto& root : values.snapshots.roots)
     if (!is_directory(root))
-      findings.push_back({"snapshots.roots",
-                          "\"" + root +
-                            "\" is no directory on this machine: nothing in it is captured before the node "
-                            "is started with it",
-                          false});
+      findings.push_back(
+        {"snapshots.roots",
+         "\"" + root + "\" is not a directory on this machine: to capture its files, create it and restart the node",
+         false});
 }
 
 } // namespace overwatch

@@ -65,9 +65,9 @@ struct receiver_check {
       if (value_text(option.field(copy)) == value_text(option.field(defaults)))
         continue;
       if (!is_used(option.name, receiver.kind))
-        refuse(std::string{option.name}.c_str(), "means nothing for a receiver of kind " + receiver.kind);
+        refuse(std::string{option.name}.c_str(), "does not apply to a receiver of kind " + receiver.kind);
       else if (receiver.kind == "alertmanager" && is_any(option.name, {"group-wait", "group-interval", "repeat"}))
-        warn(std::string{option.name}.c_str(), "changes nothing: Alertmanager groups and repeats by itself");
+        warn(std::string{option.name}.c_str(), "has no effect: Alertmanager does its own grouping and repeating");
     }
   }
 
@@ -76,41 +76,42 @@ struct receiver_check {
       return;
     auto direct = std::string{option}.substr(0, std::string_view{option}.rfind('-'));
     if (!instead.empty())
-      refuse(option, "and `" + direct + "` are both set: one of them is enough");
+      refuse(option, "and `" + direct + "` are both set: set only one");
     else if (auto error = direct == "ca" ? pem_file_error(path) : secret_file_error(path); !error.empty())
-      warn(option, quoted_secret_path(path) + ' ' + error + "; each message will fail");
+      warn(option, quoted_secret_path(path) + ' ' + error + "; notifications will fail");
   }
 
   void url() const {
     auto mail = receiver.kind == "email";
     if (receiver.url.empty() && receiver.url_file.empty())
       return refuse("url", mail ? "must name the mail server: url = \"smtp://mail.example.org:587\""
-                                : "must say where the receiver is: url = \"https://...\", or url-file");
+                                : "is required: set url = \"https://...\" or url-file");
     if (receiver.url.empty())
       return;
     if (mail ? !begins_with(receiver.url, "smtp://") && !begins_with(receiver.url, "smtps://")
              : !begins_with(receiver.url, "https://") && !begins_with(receiver.url, "http://"))
       return refuse("url", mail ? "must begin with smtp:// or smtps://" : "must begin with https:// or http://");
     if (url_host(receiver.url).empty())
-      return refuse("url", "names no host");
+      return refuse("url", "has no host name");
     if (auto rest = receiver.url.substr(0, receiver.url.find('?')).substr(receiver.url.find("://") + 3);
         receiver.kind == "ntfy" && rest.find('/') >= rest.size() - 1)
-      return refuse("url", "names no topic: url = \"https://ntfy.sh/TOPIC\"");
+      return refuse("url", "has no topic: url = \"https://ntfy.sh/TOPIC\"");
     if (begins_with(receiver.url, "http://") && !is_local_url(receiver.url))
-      warn("url", "has no TLS: whoever is on the way can read what is sent, and the secrets in it; use https://");
+      warn("url", "does not use TLS, so notifications and their secrets can be read in transit: use https://");
   }
 
   void mail() const {
     if (receiver.to.empty())
-      refuse("to", "must name who gets the mail: to = [\"ops@example.org\"]");
+      refuse("to", "must list the recipients: to = [\"ops@example.org\"]");
     for (const auto& address : receiver.to)
       if (!is_mail_address(address))
-        refuse("to", "\"" + address.substr(0, 80) + "\" must be an address such as ops@example.org, without a name");
+        refuse("to",
+               "\"" + address.substr(0, 80) + "\" must be an address such as ops@example.org, without a display name");
     if (!receiver.sender.empty() && !is_mail_address(receiver.sender))
-      refuse("sender", "must be an address such as overwatch@example.org, without a name");
+      refuse("sender", "must be an address such as overwatch@example.org, without a display name");
     auto has_password = !(receiver.password.empty() && receiver.password_file.empty());
     if (receiver.encryption == "none" && has_password && !is_local_url(receiver.url))
-      refuse("encryption", "must be required: else the password can be read on the way");
+      refuse("encryption", "must be \"required\": otherwise the password is sent unencrypted");
   }
 
   void patterns(const char* option, const std::vector<std::string>& list) const {
@@ -120,15 +121,15 @@ struct receiver_check {
 
   void run(const settings& values) const {
     if (receiver.kind.empty())
-      return refuse("kind", "must say how it is told: kind = \"email\"");
+      return refuse("kind", "is required, for example kind = \"email\"");
     unused();
     patterns("monitors", receiver.monitors);
     patterns("schedules", receiver.schedules);
     patterns("tags", receiver.tags);
     if (receiver.kind == "command") {
       if (values.commands.count(receiver.command) == 0)
-        refuse("command", receiver.command.empty() ? "must name one of `commands`"
-                                                   : "\"" + receiver.command + "\" is none of `commands`");
+        refuse("command", receiver.command.empty() ? "must name a command from `commands`"
+                                                   : "\"" + receiver.command + "\" is not defined in `commands`");
     } else if (receiver.kind != "syslog") {
       url();
     }
@@ -139,7 +140,7 @@ struct receiver_check {
     file("password-file", receiver.password_file, receiver.password);
     file("ca-file", receiver.ca_file, {});
     if (receiver.user.empty() && !(receiver.password.empty() && receiver.password_file.empty()))
-      refuse("user", "must say whose password it is");
+      refuse("user", "is required when a password is set");
   }
 };
 
@@ -157,7 +158,7 @@ void check_receivers(const settings& values, std::vector<check_finding>& finding
     findings.push_back({"notify.public-url", "must begin with https:// or http://"});
   if (!notify.heartbeat_url.empty() && !notify.heartbeat_url_file.empty())
     findings.push_back(
-      {"notify.heartbeat-url", "is not used: notify.heartbeat-url-file is set, too; one of them is enough", false});
+      {"notify.heartbeat-url", "is ignored because notify.heartbeat-url-file is also set: set only one", false});
   if (const auto& path = notify.heartbeat_url_file; !path.empty())
     if (auto error = secret_file_error(path); !error.empty())
       findings.push_back(

@@ -59,8 +59,8 @@ std::optional<replaced_variable> find_replaced_variable(const option& which, con
     settings largest;
     set_option(which, largest, std::to_string(most));
     return replaced_variable{name, std::to_string(most),
-                             "`" + std::string{which.name} + "` can be " + option_text(which, largest) +
-                               " at most, which counts instead of " + variable_value(which, *found)};
+                             "`" + std::string{which.name} + "` is limited to " + option_text(which, largest) +
+                               ", which is used instead of " + variable_value(which, *found)};
   }
   return std::nullopt;
 }

@@ -53,7 +53,7 @@ config_value value_in_brackets(std::string_view text, const char* example) {
     return value_of(parsed);
   auto value = parse_value(text);
   if (std::holds_alternative<config_value::unusable>(value.data))
-    return {{}, config_value::unusable{"in brackets, texts stand in double quotes: " + std::string{example}}};
+    return {{}, config_value::unusable{"strings in brackets need double quotes: " + std::string{example}}};
   return value;
 }
 

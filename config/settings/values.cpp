@@ -43,21 +43,21 @@ std::string join(const std::vector<std::string_view>& words) {
 /// What a value is, for "must be a number, not ...".
 std::string kind_text(const config_value& value) {
   struct {
-    std::string operator()(const std::string& x) const { return "the text " + in_quotes(x); }
+    std::string operator()(const std::string& x) const { return "the string " + in_quotes(x); }
     std::string operator()(int64_t x) const { return std::to_string(x); }
-    std::string operator()(double) const { return "a number with a fraction"; }
+    std::string operator()(double) const { return "a decimal number"; }
     std::string operator()(bool x) const { return x ? "true" : "false"; }
     std::string operator()(caf::timespan) const { return "a duration"; }
     std::string operator()(const config_value::list&) const { return "a list"; }
     std::string operator()(const config_value::map&) const { return "a map in braces"; }
-    std::string operator()(const config_value::unusable& x) const { return "this: " + x.reason; }
+    std::string operator()(const config_value::unusable& x) const { return "an invalid value: " + x.reason; }
   } kind;
   return std::visit(kind, value.data);
 }
 
 std::string whole_seconds(caf::timespan span, int64_t& result) {
   if (span.count() % 1'000'000'000 != 0)
-    return "must be whole seconds";
+    return "must be a whole number of seconds";
   result = span.count() / 1'000'000'000;
   return {};
 }
@@ -157,7 +157,7 @@ struct assigner {
       if (text == nullptr)
         return "must be " + expected + "; one entry is " + entry_text(item);
       if (rules.task_types && !names_task_type(*text))
-        return in_quotes(*text) + " cannot name a task type: " + std::string{task_type_rule};
+        return in_quotes(*text) + " is not a valid task type: " + std::string{task_type_rule};
       result.push_back(*text);
     }
     *place = std::move(result);
@@ -167,7 +167,7 @@ struct assigner {
   std::string operator()(std::map<std::string, uint32_t>* place) const {
     return map(*place, [this](const config_entry& entry, uint32_t& target) {
       if (rules.task_types && !names_task_type(entry.key))
-        return in_quotes(entry.key) + " cannot name a task type: " + std::string{task_type_rule};
+        return in_quotes(entry.key) + " is not a valid task type: " + std::string{task_type_rule};
       if (number(entry.value, target).empty())
         return std::string{};
       return "must be " + expected + "; " + in_quotes(entry.key) + " has " + kind_text(entry.value);
@@ -325,20 +325,21 @@ std::string describe_values(value_ref place, const value_rules& rules) {
     std::string operator()(std::string*) const {
       return rules.allowed.empty() ? "text" : "one of " + join(rules.allowed);
     }
-    std::string operator()(uint16_t*) const { return "a whole number from " + range(); }
-    std::string operator()(uint32_t*) const { return "a whole number from " + range(); }
+    std::string operator()(uint16_t*) const { return "an integer from " + range(); }
+    std::string operator()(uint32_t*) const { return "an integer from " + range(); }
     std::string operator()(double*) const { return "a number from " + range(); }
     std::string operator()(seconds*) const {
       return "a duration from " + duration_text(seconds{rules.minimum}) + " to " +
              duration_text(seconds{rules.maximum});
     }
     std::string operator()(std::vector<std::string>*) const {
-      return rules.task_types ? "a list of task types" : rules.paths ? "a list of paths" : "a list of texts";
+      return rules.task_types ? "a list of task types" : rules.paths ? "a list of paths" : "a list of strings";
     }
     std::string operator()(std::map<std::string, uint32_t>*) const {
-      return (rules.task_types ? "task types with whole numbers from " : "names with whole numbers from ") + range();
+      return (rules.task_types ? "a map of task types to integers from " : "a map of names to integers from ") +
+             range();
     }
-    std::string operator()(std::map<std::string, std::string>*) const { return "names with texts"; }
+    std::string operator()(std::map<std::string, std::string>*) const { return "a map of names to strings"; }
   } describe{rules};
   return std::visit(describe, place);
 }

@@ -16,12 +16,13 @@ void check_vehicles(const settings& values, std::vector<check_finding>& findings
       findings.push_back({option, "must have a name of letters, digits, '-', '_' and '.', of at most " +
                                     std::to_string(max_node_name) + " bytes: it becomes a label of the node"});
     if (auto fault = vehicles::fault_of_adapter(x.adapter); !fault.empty()) {
-      findings.push_back({option + ".adapter", "cannot be used: " + fault});
+      findings.push_back({option + ".adapter", "is invalid: " + fault});
       continue;
     }
     auto [first, is_new] = by_adapter.emplace(vehicles::normal_adapter(x.adapter), name);
     if (!is_new)
-      findings.push_back({option + ".adapter", "is that of " + first->second + ": an adapter is in one vehicle"});
+      findings.push_back(
+        {option + ".adapter", "is already used by " + first->second + ": each vehicle needs its own adapter"});
   }
 }
 

@@ -113,7 +113,7 @@ std::string why_not_utf8(std::string_view text) {
   if (begins_with(text, little_endian_mark) || begins_with(text, big_endian_mark) || looks_like_utf16(text))
     return "this is UTF-16, and UTF-8 is expected";
   if (begins_with(text, gzip_mark))
-    return "this is packed by gzip: unpack it first, or name that in Content-Encoding if it is a body";
+    return "this is gzip data: decompress it first, or set Content-Encoding if it is a request body";
   auto good = utf8_size(text);
   if (good == text.size())
     return {};
@@ -133,7 +133,7 @@ std::string make_utf8(std::string& text) {
   if (little_endian || begins_with(text, big_endian_mark)) {
     auto converted = from_utf16(std::string_view{text}.substr(little_endian_mark.size()), little_endian);
     if (!converted)
-      return "this is UTF-16 with a damaged character: save it as UTF-8";
+      return "this is UTF-16 with an invalid character: save it as UTF-8";
     text = std::move(*converted);
     return {};
   }

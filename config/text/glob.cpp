@@ -190,8 +190,8 @@ std::string wrong_pattern(const std::string& pattern) {
     return "has " + std::to_string(pattern.size()) + " bytes: a pattern has at most " +
            std::to_string(max_pattern_bytes);
   return expand_braces(pattern) ? std::string{}
-                                : "\"" + pattern + "\" stands for more than " + std::to_string(max_alternatives) +
-                                    " patterns: use * or ? instead of so many braces";
+                                : "\"" + pattern + "\" expands to more than " + std::to_string(max_alternatives) +
+                                    " patterns: use * or ? instead of braces";
 }
 
 bool fits(const std::string& pattern, const std::string& text, int flags) {

@@ -96,7 +96,7 @@ std::optional<syntax_error> parse(std::string_view text, const json::storage_ptr
                                   size_t max_depth, Arguments... arguments) {
   text = without_mark(text);
   if (text.find_first_not_of(" \t\r\n") == std::string_view::npos)
-    return syntax_error{"there is no text; a JSON document is expected"};
+    return syntax_error{"the input is empty; a JSON document is expected"};
   json::parse_options options;
   options.max_depth = max_depth;
   unsigned char buffer[buffer_bytes];

@@ -38,7 +38,7 @@ std::string script_fault(const std::string& path) {
   if (end == std::string::npos || text[end - 1] != '\r')
     return {};
   return "the first line of " + shown +
-         " ends in a carriage return (a line end of Windows), which becomes a part of the " +
+         " ends in a carriage return (a Windows line ending), which becomes part of the " +
          "interpreter's name: `sed -i 's/\\r$//' " + shown + "` removes them";
 }
 

@@ -56,13 +56,13 @@ std::string read_option(std::string_view option, adapter_address& out) {
     return "has an unknown protocol; it must be " + std::string{protocol_choices};
   }
   if (out.by == medium::tcp)
-    return "may have one option: ?protocol=1 to 9";
+    return "supports only the option ?protocol=1 to 9";
   const auto serial = out.by == medium::serial;
   const std::string own = serial ? "baud" : "channel";
   const auto most = serial ? most_baud : most_channels;
   if (name == own && read_number<uint32_t>(value, 1, most, serial ? out.baud : out.channel))
     return {};
-  return "may have the options ?" + own + "=1 to " + std::to_string(most) + " and ?protocol=1 to 9, joined by &";
+  return "supports only the options ?" + own + "=1 to " + std::to_string(most) + " and ?protocol=1 to 9, joined by &";
 }
 
 // Removes `?name=value&name=value` from the end of an address.
@@ -109,7 +109,7 @@ std::string read_serial(std::string_view text, adapter_address& out) {
   if (auto fault = read_options(text, out); !fault.empty())
     return fault;
   if (text.size() < 2 || text.front() != '/')
-    return "must name the device by its whole path, such as serial:/dev/ttyUSB0";
+    return "must have the device's absolute path, such as serial:/dev/ttyUSB0";
   out.place = text;
   return {};
 }
@@ -133,7 +133,7 @@ std::string read_can(std::string_view text, adapter_address& out) {
   if (text.find('?') != std::string_view::npos)
     return "takes no options: `ip link` sets the bit rate, and both 11-bit and 29-bit addresses are tried";
   if (text.empty() || text.size() > longest_interface || text.find_first_of("/:") != std::string_view::npos)
-    return "must name an interface of `ip link`, such as can:can0";
+    return "must name a network interface that `ip link` lists, such as can:can0";
   out.place = text;
   return {};
 }
@@ -144,7 +144,7 @@ std::string read(std::string_view text, adapter_address& out) {
   if (text.size() > longest_address)
     return "has more than " + std::to_string(longest_address) + " bytes";
   if (has_blanks(text))
-    return "has a blank or a control character in it";
+    return "contains a space or a control character";
   auto colon = text.find(':');
   auto kind = text.front() == '/' ? std::string{"serial"} : lower(text.substr(0, colon));
   auto rest = text.front() == '/'               ? text

@@ -54,7 +54,7 @@ void add_extension(X509* to, X509* issuer, int which, const std::string& value) 
   X509V3_CTX context;
   X509V3_set_ctx(&context, issuer, to, nullptr, nullptr, 0);
   std::unique_ptr<X509_EXTENSION, openssl_free> x{
-    must(X509V3_EXT_conf_nid(nullptr, &context, which, value.c_str()), "an extension of the certificate")};
+    must(X509V3_EXT_conf_nid(nullptr, &context, which, value.c_str()), "creating a certificate extension")};
   must(X509_add_ext(to, x.get(), -1) == 1, "adding an extension");
 }
 
@@ -67,7 +67,7 @@ certificate_ptr begin_certificate(const std::string& name, EVP_PKEY* key, const 
   certificate_ptr x{must(X509_new(), "memory")};
   X509_set_version(x.get(), 2); // that is: version 3
   std::unique_ptr<BIGNUM, openssl_free> serial{must(BN_new(), "memory")};
-  must(BN_rand(serial.get(), serial_bits, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) == 1, "a random serial number");
+  must(BN_rand(serial.get(), serial_bits, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) == 1, "generating a serial number");
   must(BN_to_ASN1_INTEGER(serial.get(), X509_get_serialNumber(x.get())) != nullptr, "setting the serial number");
   set_time(X509_getm_notBefore(x.get()), validity.from);
   set_time(X509_getm_notAfter(x.get()), validity.until);
@@ -97,7 +97,7 @@ std::string alternative_names(const std::string& name, const std::vector<std::st
 } // namespace
 
 key_pair make_authority(const std::string& name, const certificate_validity& validity) {
-  key_ptr key{must(EVP_EC_gen(curve), "a new key")};
+  key_ptr key{must(EVP_EC_gen(curve), "generating a key")};
   auto x = begin_certificate(name, key.get(), validity);
   must(X509_set_issuer_name(x.get(), X509_get_subject_name(x.get())) == 1, "setting the issuer");
   add_extension(x.get(), x.get(), NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
@@ -113,12 +113,12 @@ key_pair issue_certificate(const key_pair& authority, const std::string& name, c
   bio_ptr key_text{must(BIO_new_mem_buf(authority.key.data(), static_cast<int>(authority.key.size())), "memory")};
   bio_ptr text{
     must(BIO_new_mem_buf(authority.certificate.data(), static_cast<int>(authority.certificate.size())), "memory")};
-  key_ptr issuer_key{must(PEM_read_bio_PrivateKey(key_text.get(), nullptr, refuse_passphrase, nullptr),
-                          "reading the key of the authority")};
-  certificate_ptr issuer{must(PEM_read_bio_X509(text.get(), nullptr, refuse_passphrase, nullptr),
-                              "reading the certificate of the authority")};
-  must(X509_check_private_key(issuer.get(), issuer_key.get()) == 1, "key and certificate of the authority");
-  key_ptr key{must(EVP_EC_gen(curve), "a new key")};
+  key_ptr issuer_key{
+    must(PEM_read_bio_PrivateKey(key_text.get(), nullptr, refuse_passphrase, nullptr), "reading the CA's private key")};
+  certificate_ptr issuer{
+    must(PEM_read_bio_X509(text.get(), nullptr, refuse_passphrase, nullptr), "reading the CA certificate")};
+  must(X509_check_private_key(issuer.get(), issuer_key.get()) == 1, "matching the CA's private key to its certificate");
+  key_ptr key{must(EVP_EC_gen(curve), "generating a key")};
   auto x = begin_certificate(name, key.get(), validity);
   must(X509_set_issuer_name(x.get(), X509_get_subject_name(issuer.get())) == 1, "setting the issuer");
   add_extension(x.get(), issuer.get(), NID_basic_constraints, "critical,CA:FALSE");

@@ -51,7 +51,7 @@ certificate_ptr read_certificate(const std::string& file, const std::string& pat
   if (!in)
     return nullptr;
   certificate_ptr x{PEM_read_bio_X509(in.get(), nullptr, no_passphrase, nullptr)};
-  check_pem(file, path, x ? "" : "holds no certificate in PEM form", result);
+  check_pem(file, path, x ? "" : "contains no PEM certificate", result);
   return x;
 }
 
@@ -60,10 +60,10 @@ key_ptr read_key(const std::string& path, findings& result) {
   if (!in)
     return nullptr;
   key_ptr x{PEM_read_bio_PrivateKey(in.get(), nullptr, no_passphrase, nullptr)};
-  check_pem("key", path, x ? "" : "holds no private key in PEM form without a passphrase", result);
+  check_pem("key", path, x ? "" : "contains no PEM private key without a passphrase", result);
   struct stat status {};
   if (::stat(path.c_str(), &status) == 0 && (status.st_mode & (S_IRWXG | S_IRWXO)) != 0)
-    result.push_back({"key", "\"" + path + "\" is open to others than its owner: chmod 600 closes it", false});
+    result.push_back({"key", "\"" + path + "\" is accessible to other users: run chmod 600 on it", false});
   return x;
 }
 
@@ -83,7 +83,7 @@ void check_time(const std::string& file, const std::string& path, X509* x, std::
   if (ASN1_TIME_cmp_time_t(X509_get0_notBefore(x), at) > 0)
     result.push_back({file, "\"" + path + "\" is not valid before " + time_text(X509_get0_notBefore(x))});
   if (ASN1_TIME_cmp_time_t(end, at) <= 0)
-    result.push_back({file, "\"" + path + "\" has expired on " + time_text(end) + ": issue a new one"});
+    result.push_back({file, "\"" + path + "\" expired on " + time_text(end) + ": issue a new one"});
   else if (ASN1_TIME_cmp_time_t(end, soon) <= 0)
     result.push_back({file, "\"" + path + "\" expires on " + time_text(end) + ": issue a new one", false});
 }
@@ -152,7 +152,7 @@ std::vector<certificate_finding> check_certificates(const certificate_files& fil
   if (ca)
     check_time("ca", files.ca, ca.get(), now, result);
   if (certificate && key && X509_check_private_key(certificate.get(), key.get()) != 1)
-    result.push_back({"key", "\"" + files.key + "\" is not the key of \"" + files.certificate + "\""});
+    result.push_back({"key", "\"" + files.key + "\" is not the private key of \"" + files.certificate + "\""});
   if (certificate && ca)
     if (auto why = why_not_issued(certificate.get(), ca.get()); !why.empty())
       result.push_back({"certificate", "\"" + files.certificate + "\" was not issued by \"" + files.ca + "\": " + why});

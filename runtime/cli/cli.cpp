@@ -159,7 +159,7 @@ std::string explain(const CLI::App* app, const CLI::Error& error) {
   std::string command = "overwatch";
   for (const auto* at = app; !at->get_subcommands().empty(); command += " " + at->get_name())
     at = at->get_subcommands().front();
-  return result + "  `" + command + " --help` says what it takes\n";
+  return result + "  `" + command + " --help` shows its usage\n";
 }
 
 int fail(const console& console, const command_failure& failure) {
@@ -199,7 +199,7 @@ int run_cli(int argc, const char* const* argv, const cli_hooks& hooks, cli::cons
   try {
     const auto code = context.action();
     if (!console.out.flush())
-      throw command_failure{exit_code::failed, "the output cannot be written: is the disk full?"};
+      throw command_failure{exit_code::failed, "cannot write the output: is the disk full?"};
     return static_cast<int>(code);
   } catch (const command_failure& failure) {
     return fail(console, failure);

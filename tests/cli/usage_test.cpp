@@ -176,8 +176,9 @@ TEST(UsageTest, WrongCommandLinesAreRefused) {
 }
 
 TEST(UsageTest, AWrongPriorityListsTheRightOnes) {
-  EXPECT_EQ(run_command({"create-task", "x", "--priority", "soon"}).err,
-            "overwatch: --priority: 'soon' is none of critical (0), high (1), normal (2), low (3), background (4)\n");
+  EXPECT_EQ(
+    run_command({"create-task", "x", "--priority", "soon"}).err,
+    "overwatch: --priority: 'soon' is not one of critical (0), high (1), normal (2), low (3), background (4)\n");
 }
 
 TEST(UsageTest, AMistypedCommandGetsASuggestion) {
@@ -185,7 +186,7 @@ TEST(UsageTest, AMistypedCommandGetsASuggestion) {
   EXPECT_EQ(run.code, 2);
   EXPECT_THAT(run.err, HasSubstr("did you mean `overwatch list-tasks`?"));
   EXPECT_EQ(run_command({"create-task"}).err,
-            "overwatch: --name is required\n  `overwatch create-task --help` says what it takes\n");
+            "overwatch: --name is required\n  `overwatch create-task --help` shows its usage\n");
 }
 
 TEST(UsageTest, VersionIsTold) {

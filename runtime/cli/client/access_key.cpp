@@ -31,7 +31,8 @@ std::string checked_secret(std::string_view content, const std::string& source) 
   std::string text{trim_whitespace(content)};
   const auto fits = [](char c) { return c > ' ' && c < 0x7F; };
   if (text.empty() || text.size() > max_secret_bytes || !std::all_of(text.begin(), text.end(), fits))
-    throw usage_failure(source + " has no access key: that is one word, as `overwatch access create` prints it");
+    throw usage_failure(source +
+                        " does not contain an access key: expected one word, as printed by `overwatch access create`");
   return text;
 }
 
@@ -45,7 +46,7 @@ std::string read_secret(const std::string& file) {
 
 command_failure cannot_keep(const std::string& file) {
   return {exit_code::failed, "'" + printable(file) + "' cannot be written: " + std::strerror(errno) +
-                               "; the new key is lost: revoke it, and make another one"};
+                               "; the new access key is lost: revoke it and create another"};
 }
 
 } // namespace
@@ -71,9 +72,9 @@ void check_no_own_key() {
   const auto file = own_key_file();
   std::error_code fault;
   if (file.empty())
-    throw usage_failure("--keep: neither XDG_CONFIG_HOME nor HOME says where your configuration is");
+    throw usage_failure("--keep: cannot find your configuration directory: set XDG_CONFIG_HOME or HOME");
   if (fs::exists(file, fault))
-    throw usage_failure("--keep: '" + printable(file) + "' has a key already: move it away first");
+    throw usage_failure("--keep: '" + printable(file) + "' already contains an access key: move that file first");
 }
 
 void keep_own_key(const std::string& secret) {

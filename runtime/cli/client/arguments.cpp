@@ -41,7 +41,7 @@ double seconds_of(const std::string& text, const char* flag) {
   const auto duration = parse_duration(text);
   if (!duration)
     throw usage_failure(std::string{flag} + ": '" + printable(text) +
-                        "' is no duration such as 500ms, 30s, 5m or 1h30m");
+                        "' is not a duration such as 500ms, 30s, 5m or 1h30m");
   return static_cast<double>(duration->count()) / 1000;
 }
 
@@ -52,7 +52,7 @@ std::string time_text(const std::string& text, const char* flag) {
   auto time = parse_time(text, now());
   if (!time)
     throw usage_failure(std::string{flag} + ": '" + printable(text) +
-                        "' is no time such as \"2026-11-22 08:00\", and no delay such as +5m");
+                        "' is not a time such as \"2026-11-22 08:00\" or a delay such as +5m");
   return std::move(*time);
 }
 
@@ -61,7 +61,7 @@ boost::json::value priority_value(const std::string& text) {
     return boost::json::value(std::string{name_of(*named)});
   if (text.size() == 1 && text[0] >= '0' && static_cast<size_t>(text[0] - '0') < priority_names.size())
     return boost::json::value(std::string{priority_names[static_cast<size_t>(text[0] - '0')]});
-  throw usage_failure("--priority: '" + printable(text) + "' is none of " + names_of_priorities());
+  throw usage_failure("--priority: '" + printable(text) + "' is not one of " + names_of_priorities());
 }
 
 std::string completable_priorities() {

@@ -26,7 +26,7 @@ void command_context::print_raw(const std::string& body) const {
 boost::json::value content_of(const rest_reply& reply) {
   auto content = parse_json(reply.body);
   if (!content)
-    throw command_failure{exit_code::server, "the answer is not JSON: is there an overwatch node at this URL?"};
+    throw command_failure{exit_code::server, "the response is not JSON: is there an overwatch node at this URL?"};
   return std::move(*content);
 }
 

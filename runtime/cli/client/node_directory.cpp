@@ -24,7 +24,7 @@ std::string find_data_dir(const command_context& context, const node_choice& cho
   const auto directory = node == nullptr ? std::string{} : text_of(*node, "data_dir");
   if (directory.empty())
     throw command_failure{exit_code::failed,
-                          "the node at " + context.options.url + " does not name its data directory: use --data-dir"};
+                          "the node at " + context.options.url + " does not report its data directory: use --data-dir"};
   return directory;
 }
 
@@ -44,20 +44,20 @@ chosen_node find_node(const command_context& context, const node_choice& choice)
   const auto file = pid_file_of(data_dir);
   const auto pid = read_pid_file(file);
   if (!pid)
-    throw command_failure{exit_code::unreachable, "no node runs here with the data directory " + printable(data_dir) +
-                                                    ": " + printable(file) +
-                                                    " names no process. Name another with --data-dir or --url"};
+    throw command_failure{exit_code::unreachable, "no local node is running with the data directory " +
+                                                    printable(data_dir) + ": " + printable(file) +
+                                                    " has no process id. Select another node with --data-dir or --url"};
   return {data_dir, *pid};
 }
 
 command_failure not_a_node(const chosen_node& node) {
-  return {exit_code::failed, printable(pid_file_of(node.data_dir)) + " is out of date: process " +
-                               std::to_string(node.pid) + " is another program and was left alone"};
+  return {exit_code::failed, printable(pid_file_of(node.data_dir)) + " is stale: process " + std::to_string(node.pid) +
+                               " is another program and was not signalled"};
 }
 
 command_failure not_running(const chosen_node& node) {
   return {exit_code::unreachable, "the node is not running: " + printable(pid_file_of(node.data_dir)) +
-                                    " names process " + std::to_string(node.pid) + ", which has ended"};
+                                    " names process " + std::to_string(node.pid) + ", which has exited"};
 }
 
 } // namespace overwatch::cli

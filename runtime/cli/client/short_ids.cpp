@@ -78,10 +78,9 @@ std::string whole_id(const rest_client& client, const std::string& text, const s
                    printable(either_of(one, "name", "message"));
   }
   if (found.empty())
-    throw command_failure{exit_code::refused, "none of the " + collection + " has an id that begins with " + text};
+    throw command_failure{exit_code::refused, "none of the " + collection + " has an id that starts with " + text};
   if (found.size() > 1)
-    throw command_failure{exit_code::usage,
-                          "several ids begin with " + text + ": name more of the one you mean" + lines};
+    throw command_failure{exit_code::usage, "several ids start with " + text + ": use a longer prefix" + lines};
   return found.front();
 }
 

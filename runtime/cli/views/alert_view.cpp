@@ -32,7 +32,7 @@ std::string standing_of(const boost::json::value& alert) {
   if (const auto who = text_of(alert, "acknowledged_by"); result == "acknowledged" && !who.empty())
     result += " by " + who;
   if (const auto holder = text_of(alert, "held_by"); !holder.empty() && result != "resolved")
-    result += ", held by " + holder;
+    result += ", suppressed by " + holder;
   if (is_true(alert, "no_data"))
     result += ", no data";
   if (is_true(alert, "flapping"))
@@ -60,7 +60,7 @@ void print_repair_task(const command_context& context, const rest_client& client
   const auto reply = client.send("GET", path);
   out.out << indent << "task " << printable(id);
   if (!reply.good()) {
-    out.out << (reply.status == 404 ? "  is not kept any more\n" : "  cannot be read now\n");
+    out.out << (reply.status == 404 ? "  is no longer stored\n" : "  cannot be read now\n");
     return;
   }
   const auto task = content_of(reply);
@@ -83,7 +83,7 @@ void print_facts(const console& console, const boost::json::value& alert) {
   const auto severity = text_of(alert, "severity");
   fact_list facts;
   facts.add("alert", text_of(alert, "id"));
-  facts.add("what", text_of(alert, "message"), colour_of_health(severity));
+  facts.add("message", text_of(alert, "message"), colour_of_health(severity));
   facts.add("severity", severity, colour_of_health(severity));
   facts.add("state", standing_of(alert));
   facts.add("monitor", text_of(alert, "monitor"));
@@ -91,13 +91,13 @@ void print_facts(const console& console, const boost::json::value& alert) {
   if (const auto* reading = find_field(alert, "reading"); reading != nullptr && reading->is_object()) {
     const auto warning = text_of(*reading, "warning");
     const auto critical = text_of(*reading, "critical");
-    facts.add("newest value", reading_text(*reading) + (warning.empty() ? "" : ", warning from " + warning) +
-                                (critical.empty() ? "" : ", critical from " + critical));
+    facts.add("latest value", reading_text(*reading) + (warning.empty() ? "" : ", warning at " + warning) +
+                                (critical.empty() ? "" : ", critical at " + critical));
   }
   facts.add("node", text_of(alert, "node"));
   facts.add("since", short_time(text_of(alert, "started_at")));
   facts.add("resolved", short_time(text_of(alert, "resolved_at")));
-  facts.add("lasted", text_of(alert, "resolved_at").empty() ? "" : lasted(alert, now()));
+  facts.add("duration", text_of(alert, "resolved_at").empty() ? "" : lasted(alert, now()));
   facts.print(console);
 }
 
@@ -146,8 +146,8 @@ std::string open_alerts_text(const boost::json::value& page) {
   const auto open = count_of(page, "open");
   const auto& alerts = list_of(page, "alerts");
   if (open == 0 || alerts.empty())
-    return "none is open";
-  return format_count(open) + " open; the newest: " + text_of(alerts.front(), "message");
+    return "none open";
+  return format_count(open) + " open; newest: " + text_of(alerts.front(), "message");
 }
 
 } // namespace overwatch::cli

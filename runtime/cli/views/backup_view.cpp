@@ -26,7 +26,7 @@ std::string flaws_of(const json::value& backup) {
     if (const auto count = count_of(backup, name); count > 0)
       result += (result.empty() ? "" : ", ") + std::to_string(count) + " " + name;
   if (find_field(backup, "read_bytes") != nullptr && count_of(backup, "files") + count_of(backup, "others") == 0)
-    result += result.empty() ? "nothing in it" : ", nothing in it";
+    result += result.empty() ? "empty" : ", empty";
   return is_true(backup, "damaged") ? "damaged" : result;
 }
 
@@ -60,7 +60,7 @@ void print_backups(const console& console, const json::value& result) {
   else
     rows.print(console);
   if (find_field(result, "repository_bytes") != nullptr)
-    console.out << format_count(count_of(result, "total")) << " in all, " << bytes_of(result, "repository_bytes")
+    console.out << format_count(count_of(result, "total")) << " total, " << bytes_of(result, "repository_bytes")
                 << " stored\n";
 }
 
@@ -83,7 +83,7 @@ void print_entries(const console& console, const json::value& result) {
 // `11 (10 unchanged)`
 std::string files_of(const json::value& result) {
   auto text = format_count(count_of(result, "files"));
-  for (const auto& [field, note] : {std::pair{"unchanged_files", "unchanged"}, {"already_there", "were there already"}})
+  for (const auto& [field, note] : {std::pair{"unchanged_files", "unchanged"}, {"already_there", "already present"}})
     if (const auto count = count_of(result, field); count > 0)
       text += " (" + format_count(count) + " " + note + ")";
   return text;
@@ -92,12 +92,12 @@ std::string files_of(const json::value& result) {
 void add_created(fact_list& facts, const json::value& result) {
   facts.add("size", bytes_of(result, "bytes"));
   facts.add("new", bytes_of(result, "new_bytes") + ", stored in " + bytes_of(result, "stored_bytes"));
-  facts.add("read back", is_true(result, "verified") ? "every checksum holds" : "");
+  facts.add("verified", is_true(result, "verified") ? "all checksums match" : "");
 }
 
 void add_verified(fact_list& facts, const json::value& result) {
   const bool whole = is_true(result, "whole");
-  facts.add("result", whole ? "whole: every checksum holds" : "DAMAGED: --mend saves what is whole",
+  facts.add("result", whole ? "intact: all checksums match" : "DAMAGED: --mend salvages the intact data",
             whole ? colour::green : colour::red);
   for (const char* what : {"backups", "files", "packs", "chunks"}) {
     const auto damaged = count_of(result, std::string{"damaged_"} + what);
@@ -145,7 +145,7 @@ void print_problems(const console& console, const json::value& result) {
   const auto report = text_of(*problems, "report");
   if (total > std::min(shown, most))
     console.out << "and " << format_count(total - std::min(shown, most)) << " more"
-                << (report.empty() ? "" : "; all of them: ") << printable(report) << '\n';
+                << (report.empty() ? "" : "; full list: ") << printable(report) << '\n';
 }
 
 } // namespace
@@ -167,7 +167,7 @@ bool print_backup(const console& console, const json::value& result) {
   if (action == "verify")
     add_verified(facts, result);
   facts.add("backup", text_of(result, "backup"));
-  facts.add("flaws", flaws_of(result), colour::yellow);
+  facts.add("problems", flaws_of(result), colour::yellow);
   facts.add("repository", text_of(result, "destination"));
   facts.add("target", text_of(result, "target"));
   if (action == "restore" && is_true(result, "dry_run"))

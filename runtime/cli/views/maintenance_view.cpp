@@ -28,11 +28,12 @@ std::string remark_on(const json::value& action) {
   if (name == "compact" && find_field(*details, "before_bytes") != nullptr)
     return "store " + size_of(*details, "before_bytes");
   if (name == "updates" && find_field(*details, "upgradable") != nullptr)
-    return text_of(*details, "upgradable") + " packages, " + text_of(*details, "security") + " for security; lists " +
-           format_duration(number_of(*details, "lists_age_s").value_or(0)) + " old";
+    return text_of(*details, "upgradable") + " packages, " + text_of(*details, "security") +
+           " security updates; package lists " + format_duration(number_of(*details, "lists_age_s").value_or(0)) +
+           " old";
   if (name == "disk_health" && find_field(*details, "disks") != nullptr)
     return std::to_string(list_of(*details, "disks").size()) + " disks, " + text_of(*details, "in_trouble") +
-           " in trouble";
+           " with problems";
   if (name == "trim" && find_field(*details, "file_systems") != nullptr)
     return std::to_string(list_of(*details, "file_systems").size()) + " file systems, " +
            size_of(*details, "trimmed_bytes") + " trimmed";
@@ -97,7 +98,7 @@ bool print_maintenance(const console& console, const json::value& result) {
   print_plan(console, result);
   print_left(console, result);
   if (const auto report = text_of(result, "report"); !report.empty())
-    console.out << "\nall of it: " << printable(report) << " (" << text_of(result, "report_lines") << " lines)\n";
+    console.out << "\nfull report: " << printable(report) << " (" << text_of(result, "report_lines") << " lines)\n";
   return true;
 }
 

@@ -30,9 +30,9 @@ std::string threshold_text(const std::string& metric, const boost::json::value& 
     if (const auto limit = text_of(threshold, field); !limit.empty())
       add(std::string{field} + " " + limit);
   if (result.empty())
-    return metric + ": never bad";
+    return metric + ": no threshold";
   if (text_of(threshold, "bad_when") == "low")
-    add("low is bad");
+    add("alerts on low values");
   if (const auto clear = text_of(threshold, "clear"); !clear.empty())
     add("clears at " + clear);
   if (const auto lasting = number_of(threshold, "for").value_or(0); lasting > 0)
@@ -63,7 +63,7 @@ std::string repair_text(const boost::json::value& monitor) {
   const auto* payload = find_field(*task, "payload");
   const auto command = payload == nullptr ? std::string{} : text_of(*payload, "command");
   return (command.empty() ? "task " + text_of(*task, "name") : command) + ", at most " +
-         text_of(*repair, "most_per_hour") + " an hour, checked after " +
+         text_of(*repair, "most_per_hour") + " per hour, checked after " +
          format_duration(number_of(*repair, "check_after").value_or(0));
 }
 
@@ -174,9 +174,9 @@ void print_monitor(const console& console, const boost::json::value& monitor, co
   if (is_true(monitor, "paused"))
     facts.add("status", "paused", colour::yellow);
   else
-    facts.add("status", resources.empty() ? "nobody has looked yet" : status_text(monitor),
+    facts.add("status", resources.empty() ? "not checked yet" : status_text(monitor),
               colour_of_health(text_of(monitor, "status")));
-  facts.add("looks every", format_duration(number_of(monitor, "interval").value_or(0)));
+  facts.add("check every", format_duration(number_of(monitor, "interval").value_or(0)));
   if (const auto uptime = uptime_text(monitor); !uptime.empty())
     facts.add("uptime", uptime + " (day, month, year)");
   if (const auto path = text_of(monitor, "ping_path"); !path.empty())

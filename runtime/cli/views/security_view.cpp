@@ -35,9 +35,9 @@ std::string counted(const json::value& counts) {
 std::string changed(const json::value& difference) {
   const auto with = text_of(difference, "compared_with");
   if (with.empty())
-    return "this is the first scan of its kind";
-  return format_count(count_of(difference, "new")) + " new, " + format_count(count_of(difference, "gone")) + " gone, " +
-         format_count(count_of(difference, "same")) + " as before (task " + with + ")";
+    return "no earlier scan to compare with";
+  return format_count(count_of(difference, "new")) + " new, " + format_count(count_of(difference, "gone")) +
+         " resolved, " + format_count(count_of(difference, "same")) + " unchanged (task " + with + ")";
 }
 
 std::string looked_at(const json::value& counters) {
@@ -61,7 +61,7 @@ void print_findings(const console& console, const json::value& result) {
               text_of(one, "detail")});
   }
   if (rows.empty())
-    console.out << "nothing was found\n";
+    console.out << "no findings\n";
   else
     rows.print(console);
   if (const auto more = count_of(result, "findings_left_out"); more > 0)
@@ -81,7 +81,7 @@ void print_remedies(const console& console, const json::value& result) {
     facts.add("  " + rule, text_of(*one, "mend") + " -- " + text_of(*one, "why"));
   if (rules.empty())
     return;
-  console.out << paint(console, colour::bold, "to mend") << '\n';
+  console.out << paint(console, colour::bold, "remediation") << '\n';
   facts.print(console);
 }
 
@@ -110,15 +110,15 @@ bool print_security(const console& console, const json::value& result) {
   facts.add("score", text_of(*score) + " of 100", shade);
   facts.add("findings", counted(*counts));
   if (const auto* difference = find_field(result, "difference"); difference != nullptr)
-    facts.add("since the last", changed(*difference));
+    facts.add("changes", changed(*difference));
   if (const auto* counters = find_field(result, "looked_at"); counters != nullptr)
-    facts.add("looked at", looked_at(*counters));
+    facts.add("scanned", looked_at(*counters));
   facts.add("report", text_of(result, "report"));
   facts.print(console);
   print_findings(console, result);
   print_remedies(console, result);
   print_list(console, result, "suppressed", "suppressed", "id", "reason");
-  print_list(console, result, "not_looked_at", "not looked at", "what", "why");
+  print_list(console, result, "not_looked_at", "not scanned", "what", "why");
   return true;
 }
 

@@ -94,9 +94,9 @@ std::string asked_of(const boost::json::value& task) {
   if (const auto memory = count_of(*asked, "memory_mb"); memory > 0)
     add(format_bytes(static_cast<double>(memory) * 1024 * 1024) + " memory");
   if (const auto io = number_of(*asked, "io").value_or(0); io > 0)
-    add(text_of(*asked, "io") + " of input and output");
+    add(text_of(*asked, "io") + " of I/O capacity");
   if (const auto names = joined(*asked, "exclusive"); !names.empty())
-    add("alone with " + names);
+    add("exclusive " + names);
   return result;
 }
 
@@ -108,7 +108,7 @@ std::string usage_of(const boost::json::value& task) {
   const auto seconds = bytes("cpu_seconds");
   if (seconds == 0 && bytes("peak_memory_bytes") == 0)
     return {};
-  return format_duration(seconds) + " CPU, " + format_bytes(bytes("peak_memory_bytes")) + " memory at its peak, " +
+  return format_duration(seconds) + " CPU, " + format_bytes(bytes("peak_memory_bytes")) + " peak memory, " +
          format_bytes(bytes("read_bytes")) + " read, " + format_bytes(bytes("written_bytes")) + " written";
 }
 
@@ -157,7 +157,7 @@ void add_control_facts(fact_list& facts, const boost::json::value& task) {
   facts.add("rate", limited(task, "rate", "limit"));
   facts.add("fairness key", text_of(task, "fairness_key"));
   facts.add("cache", limited(task, "cache", "ttl"));
-  facts.add("runs only on", placement_of(task));
+  facts.add("placement", placement_of(task));
   facts.add("cached from", text_of(task, "cached_from"));
   facts.add("snapshot of", scope_of(task));
   facts.add("snapshot until", short_time(text_of(task, "snapshot_until")));
@@ -320,7 +320,7 @@ void print_task(const console& console, const boost::json::value& task) {
   facts.add("took", took(task));
   facts.add("node", text_of(task, "node"));
   facts.add("worker", text_of(task, "worker"));
-  facts.add("asked for", asked_of(task));
+  facts.add("requested", asked_of(task));
   facts.add("used", usage_of(task));
   facts.print(console);
   print_attempts(console, task);

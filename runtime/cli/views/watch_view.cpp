@@ -112,7 +112,7 @@ std::vector<std::string> watch_screen(const console& console, size_t rows, const
   lines.push_back(
     paint(console, colour::bold,
           cut("overwatch " + node + "  " + dispatch_text(sample) + "  up " + (uptime ? format_duration(*uptime) : "-") +
-                "  " + clock_text(sample.time) + "  Ctrl-C ends",
+                "  " + clock_text(sample.time) + "  Ctrl-C to quit",
               width)));
   if (sample.problem.empty())
     lines.push_back(cut("queued " + format_count(count.queued) + "   running " + format_count(count.running) +

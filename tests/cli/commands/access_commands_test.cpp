@@ -59,7 +59,7 @@ TEST_F(AccessCommandsTest, KeysAreListed) {
   node.on("GET /access", {200, R"({"mode":"closed","keys":[)" + ci + "}]}"});
   const auto shown = run({"access"});
   EXPECT_EQ(shown.code, 0) << shown.err;
-  EXPECT_EQ(shown.out, "closed: who comes from another machine needs a key\n"
+  EXPECT_EQ(shown.out, "closed: remote clients need an access key\n"
                        "KEY  ROLE      TASKS               EXPIRES  MADE                     BY\n"
                        "ci   operator  build, test in lab  never    2026-11-22 05:06:16 UTC  ann\n");
   EXPECT_EQ(run({"access", "list"}).out, shown.out);
@@ -67,7 +67,7 @@ TEST_F(AccessCommandsTest, KeysAreListed) {
 
 TEST_F(AccessCommandsTest, AnOpenClusterIsSaidToBe) {
   node.on("GET /access", {200, R"({"mode":"open","keys":[]})"});
-  EXPECT_THAT(run({"access"}).out, HasSubstr("open: whoever reaches a node may do everything"));
+  EXPECT_THAT(run({"access"}).out, HasSubstr("open: authentication is disabled"));
 }
 
 TEST_F(AccessCommandsTest, ASecretGoesAloneToStandardOutput) {
@@ -128,9 +128,9 @@ TEST_F(AccessCommandsTest, WhatIsNoKeyIsNeitherSentNorShown) {
 
 TEST_F(AccessCommandsTest, KeysAreRevokedAndTheClusterOpened) {
   node.on("DELETE /access/keys/a%20b?by=ann", {200, ci + "}"});
-  EXPECT_EQ(run({"access", "revoke", "a b", "--by", "ann"}).out, "a b  revoked: it counts on no node any more\n");
+  EXPECT_EQ(run({"access", "revoke", "a b", "--by", "ann"}).out, "a b  revoked on all nodes\n");
   node.on("PUT /access", {200, R"({"mode":"closed","keys":[]})"});
-  EXPECT_EQ(run({"access", "close", "--by", "ann"}).out, "closed: who comes from another machine needs a key\n");
+  EXPECT_EQ(run({"access", "close", "--by", "ann"}).out, "closed: remote clients need an access key\n");
   EXPECT_EQ(boost::json::parse(node.last("PUT /access").body), boost::json::parse(R"({"by":"ann","mode":"closed"})"));
   run({"access", "open"});
   EXPECT_THAT(node.last("PUT /access").body, HasSubstr(R"("mode":"open")"));

@@ -41,8 +41,8 @@ TEST(AlertsTest, AreListedAndNoneIsSaid) {
   EXPECT_EQ(run.out,
             "ID                                    SEVERITY  STATE     SINCE                    LASTED  WHAT\n" + id +
               "  critical  resolved  2026-11-22 05:06:00 UTC  1m 00s  web: latency_ms is 1500 ms \\x1b[2J\n"
-              "there are more: --limit shows them\n");
-  EXPECT_EQ(run_command({"alerts", "list", "--url", node.url()}).out, "no alert is open\n");
+              "more alerts match: raise --limit to see them\n");
+  EXPECT_EQ(run_command({"alerts", "list", "--url", node.url()}).out, "no open alerts\n");
 }
 
 TEST(AlertsTest, HistoryHasThoseThatAreOver) {
@@ -50,7 +50,7 @@ TEST(AlertsTest, HistoryHasThoseThatAreOver) {
   node.on("GET /alerts?state=open,acknowledged,resolved&limit=5&monitor=web%2A",
           {200, R"({"alerts":[],"next":null,"open":0})"});
   EXPECT_EQ(run_command({"alerts", "history", "--limit", "5", "--monitor", "web*", "--url", node.url()}).out,
-            "there was no alert\n");
+            "no alerts\n");
 }
 
 TEST(AlertsTest, OneTellsItsStory) {
@@ -62,8 +62,8 @@ TEST(AlertsTest, OneTellsItsStory) {
   node.on("GET /tasks/" + task + "/logs", {200, R"({"entries":[{"message":"started \u001b"}]})"});
   const auto run = run_command({"alerts", "show", id, "--url", node.url()});
   EXPECT_EQ(run.code, 0) << run.err;
-  EXPECT_THAT(run.out, HasSubstr("newest value  latency_ms 40 ms, warning from 500, critical from 1000\n"));
-  EXPECT_THAT(run.out, HasSubstr("lasted        1m 00s\n"));
+  EXPECT_THAT(run.out, HasSubstr("latest value  latency_ms 40 ms, warning at 500, critical at 1000\n"));
+  EXPECT_THAT(run.out, HasSubstr("duration      1m 00s\n"));
   EXPECT_THAT(run.out, HasSubstr("\n\n2026-11-22 05:06:00 UTC  raised        latency_ms is 1500 ms\n"
                                  "2026-11-22 05:06:01 UTC  repair        restart-web\n"
                                  "                         task " +
@@ -80,7 +80,7 @@ TEST(AlertsTest, AStoryOutlivesItsTasks) {
   node.on("GET /alerts/" + id, {200, story});
   const auto run = run_command({"alerts", "show", id, "--url", node.url()});
   EXPECT_EQ(run.code, 0) << run.err;
-  EXPECT_THAT(run.out, HasSubstr("task " + task + "  is not kept any more\n"));
+  EXPECT_THAT(run.out, HasSubstr("task " + task + "  is no longer stored\n"));
   node.on("GET /tasks/" + task, {503, "{}"});
   EXPECT_THAT(run_command({"alerts", "show", id, "--url", node.url()}).out,
               HasSubstr("task " + task + "  cannot be read now\n"));
@@ -113,9 +113,9 @@ TEST(AlertsTest, StatusHasThemInOneLine) {
   node.on("GET /alerts?limit=1", {200, R"({"alerts":[)" + slow_web + R"(}],"next":null,"open":2})"});
   const auto unknown = run_command({"status", "--url", node.url()});
   EXPECT_EQ(unknown.code, 0);
-  EXPECT_THAT(unknown.out, HasSubstr("  unknown: nobody who leads answers\n"));
+  EXPECT_THAT(unknown.out, HasSubstr("  unknown: the leader is not responding\n"));
   EXPECT_THAT(run_command({"status", "--url", node.url()}).out,
-              HasSubstr("  2 open; the newest: web: latency_ms is 1500 ms \\x1b[2J\n"));
+              HasSubstr("  2 open; newest: web: latency_ms is 1500 ms \\x1b[2J\n"));
 }
 
 } // namespace overwatch::cli

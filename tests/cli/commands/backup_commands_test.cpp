@@ -56,7 +56,7 @@ TEST(BackupCommandTest, CreateNamesWhatToTakeAndShowsWhatCameOfIt) {
   EXPECT_THAT(run.out, HasSubstr("files       3\n"));
   EXPECT_THAT(run.out, HasSubstr("1.0 MiB\n"));
   EXPECT_THAT(run.out, HasSubstr("unreadable  /srv/\\x1b[2J  Permission denied\n"));
-  EXPECT_THAT(run.out, HasSubstr("and 1 more; all of them: /mnt/b/reports/x\n"));
+  EXPECT_THAT(run.out, HasSubstr("and 1 more; full list: /mnt/b/reports/x\n"));
 }
 
 TEST(BackupCommandTest, ListIsATable) {

@@ -73,7 +73,7 @@ TEST_F(ClusterCommandsTest, ValidityEndsAsAskedFor) {
   run_command({"cluster", "issue", directory, "a", "--days", "100"});
   EXPECT_THAT(findings("a", 60), IsEmpty());
   ASSERT_EQ(findings("a", 101).size(), 1U);
-  EXPECT_THAT(findings("a", 101)[0].message, HasSubstr("has expired"));
+  EXPECT_THAT(findings("a", 101)[0].message, HasSubstr("expired on"));
 }
 
 TEST_F(ClusterCommandsTest, NothingIsOverwrittenUnasked) {
@@ -83,7 +83,7 @@ TEST_F(ClusterCommandsTest, NothingIsOverwrittenUnasked) {
   auto certificate = content("a.crt");
   auto again = run_command({"cluster", "init-ca", directory});
   EXPECT_EQ(again.code, 1);
-  EXPECT_THAT(again.err, HasSubstr("is there already"));
+  EXPECT_THAT(again.err, HasSubstr("already exists"));
   EXPECT_EQ(run_command({"cluster", "issue", directory, "a"}).code, 1);
   EXPECT_EQ(content("ca.key"), authority);
   EXPECT_EQ(content("a.crt"), certificate);
@@ -103,7 +103,7 @@ TEST_F(ClusterCommandsTest, DamagedAuthorityIsTold) {
   std::ofstream{path("ca.key")} << "no key";
   auto run = run_command({"cluster", "issue", directory, "a"});
   EXPECT_EQ(run.code, 1);
-  EXPECT_THAT(run.err, HasSubstr("reading the key of the authority"));
+  EXPECT_THAT(run.err, HasSubstr("reading the CA's private key"));
 }
 
 TEST_F(ClusterCommandsTest, NamesThatLeaveTheDirectoryAreRefused) {

@@ -31,7 +31,7 @@ TEST(ConfigCheckTest, AGoodFileIsGood) {
   const config_file file{"http { port = 9000 }\n"};
   const auto run = run_command({"config", "check", file.path});
   EXPECT_EQ(run.code, 0) << run.err;
-  EXPECT_EQ(run.out, file.path + " is good\n");
+  EXPECT_EQ(run.out, file.path + " is valid\n");
 }
 
 TEST(ConfigCheckTest, AWrongValueIsNamedWithItsLine) {
@@ -52,7 +52,7 @@ TEST(ConfigCheckTest, ARuleThatCanNeverWorkIsNotGood) {
   const auto run = run_command({"config", "check", file.path});
   EXPECT_NE(run.code, 0);
   EXPECT_EQ(run.out, "");
-  EXPECT_THAT(run.err, HasSubstr("lies under none of maintenance.roots (/srv)"));
+  EXPECT_THAT(run.err, HasSubstr("is outside maintenance.roots (/srv)"));
 }
 
 TEST(ConfigShowTest, SaysWhereEachSettingComesFrom) {

@@ -67,13 +67,13 @@ TEST(SnapshotTest, PrintsWhatWasCaptured) {
   const auto run = run_command({"snapshot", "t1", "--url", node.url()});
   EXPECT_EQ(run.code, 0);
   EXPECT_EQ(run.out, "task        t1\nattempt     2\nkept        yes\nkept until  2026-11-23 05:06:16 UTC\n"
-                     "files       2, 1.5 KiB\nkeys        1\nhandler     its own hook captured something\n"
+                     "files       2, 1.5 KiB\nkeys        1\nhandler     captured its own state\n"
                      "PATH    KIND       SIZE  MODE\n"
                      "/srv/a  file    1.5 KiB  0640\n"
                      "/srv/b  absent\n"
                      "KEY       VERSION  SIZE\n"
                      "app/mode       17   4 B\n");
-  EXPECT_THAT(run.err, HasSubstr("not complete"));
+  EXPECT_THAT(run.err, HasSubstr("the lists are truncated"));
 }
 
 TEST(PatchTest, SendsOnlyWhatChanges) {

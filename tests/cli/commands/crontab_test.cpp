@@ -166,7 +166,7 @@ TEST(CrontabTest, EachBadLineIsNamedWithItsReason) {
          {"60 * * * * x", "minute \"60\": expected numbers from 0 to 59"},
          {"0 22-2 * * * x", "runs backwards"},
          {"5/10 * * * * x", "such as 5-59/10"},
-         {"*/0 * * * * x", "a step is a number from 1"},
+         {"*/0 * * * * x", "a step must be at least 1"},
          {"1,,2 * * * * x", "minute"},
          {"0 0 L * * x", "day of month"},
          {"0 0 * * 5#2 x", "day of week"},

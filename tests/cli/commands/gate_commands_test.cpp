@@ -45,7 +45,7 @@ TEST(GatesTest, AreListed) {
 TEST(GatesTest, NoneIsSaid) {
   stub_node node;
   node.on("GET /gates", {200, R"({"gates":[]})"});
-  EXPECT_EQ(run_command({"gates", "--url", node.url()}).out, "no gates are declared: all count as open\n");
+  EXPECT_EQ(run_command({"gates", "--url", node.url()}).out, "no gates are declared; undeclared gates are open\n");
   EXPECT_EQ(run_command({"gates", "--json", "--url", node.url()}).out, "{\"gates\":[]}\n");
 }
 
@@ -60,9 +60,9 @@ TEST(GatesTest, ShowSaysWhatOpensIt) {
             "gate    deploy\nkind    manual\nstate   closed\nsince   2026-11-22 05:06:16 UTC\nby      ann\n"
             "reason  bad \\x1b[2J\n");
   EXPECT_THAT(run_command({"gates", "show", "calm", "--url", node.url()}).out,
-              HasSubstr("closes while  cpu_percent is at or above 90 for 30.0 s; opens again below 85\n"));
+              HasSubstr("closes while  cpu_percent is at or above 90 for 30.0 s; reopens below 85\n"));
   EXPECT_THAT(run_command({"gates", "show", "night", "--url", node.url()}).out,
-              HasSubstr("open in    mon,tue 22:00-06:00\ntime zone  Europe/Berlin\n"));
+              HasSubstr("window     mon,tue 22:00-06:00\ntime zone  Europe/Berlin\n"));
 }
 
 TEST(GatesTest, HistoryIsATable) {
@@ -99,7 +99,8 @@ TEST(GatesTest, SetDefinesEachKind) {
 TEST(GatesTest, DeleteSaysWhatFollows) {
   stub_node node;
   node.on("DELETE /gates/a%2Fb", {200, deploy});
-  EXPECT_EQ(run_command({"gates", "delete", "a/b", "--url", node.url()}).out, "a/b  deleted: it counts as open\n");
+  EXPECT_EQ(run_command({"gates", "delete", "a/b", "--url", node.url()}).out,
+            "a/b  deleted: it is now treated as open\n");
 }
 
 TEST(GatesTest, AGateMayHaveTheNameOfACommand) {

@@ -300,17 +300,17 @@ TEST_F(ImportCommandTest, WhatIsNoTableOfTasksIsNamed) {
   EXPECT_THAT(error_of("PK\x03\x04"), HasSubstr("save its sheets as CSV"));
   EXPECT_THAT(error_of("PGDMP"), HasSubstr("pg_restore -f"));
   const std::string dump = "--\n-- PostgreSQL database dump\n--\n";
-  EXPECT_THAT(error_of(dump), HasSubstr("no rows of the tables tasks"));
-  EXPECT_THAT(error_of(dump + "INSERT INTO public.tasks VALUES ('a');\n"), HasSubstr("line 4: the rows are written"));
+  EXPECT_THAT(error_of(dump), HasSubstr("no rows for the tables tasks"));
+  EXPECT_THAT(error_of(dump + "INSERT INTO public.tasks VALUES ('a');\n"), HasSubstr("line 4: the dump uses INSERT"));
   EXPECT_THAT(error_of(dump + "COPY public.tasks (id, problem_id) FROM stdin;\n" + first_id + "\tp\n"),
-              HasSubstr("line 6: the file ends in the middle of a table"));
-  EXPECT_THAT(error_of(""), HasSubstr("there are no tasks"));
-  EXPECT_THAT(error_of(columns + row_of(first_id, "\"{\"\"a")), HasSubstr("line 2: a quote is opened here"));
-  EXPECT_THAT(error_of(columns + row_of(first_id, "{a}")), HasSubstr("line 2: the column parameters is no JSON"));
+              HasSubstr("line 6: the file is truncated in the middle of a table"));
+  EXPECT_THAT(error_of(""), HasSubstr("the files contain no tasks"));
+  EXPECT_THAT(error_of(columns + row_of(first_id, "\"{\"\"a")), HasSubstr("line 2: a quote opened here"));
+  EXPECT_THAT(error_of(columns + row_of(first_id, "{a}")), HasSubstr("line 2: the column parameters is not JSON"));
   EXPECT_THAT(error_of(columns + first_id + ",p,failed,{},,,,01/02/2025 10:00,,,\n"),
               HasSubstr("the column created_at has '01/02/2025 10:00'"));
   EXPECT_THAT(error_of(columns + first_id + ",p\xE4,failed,{},,,,,,,\n"), HasSubstr("Windows-1252"));
-  EXPECT_THAT(error_of(R"({"tasks":[{"id":"a")"), HasSubstr("was not saved whole"));
+  EXPECT_THAT(error_of(R"({"tasks":[{"id":"a")"), HasSubstr("is truncated"));
   EXPECT_EQ(run({(folder_ / "missing").string()}).code, 2);
   EXPECT_EQ(run({folder_.string()}).code, 2);
 }
@@ -321,7 +321,8 @@ TEST_F(ImportCommandTest, ATableThatEndsAnywhereInARowIsRefused) {
   const auto front = columns + row_of(first_id);
   for (size_t size = 1; size < row.size(); ++size)
     EXPECT_EQ(run({file("x", front + row.substr(0, size))}).code, 2) << row.substr(0, size);
-  EXPECT_THAT(run({file("x", front + second_id + ",pod-1\n")}).err, HasSubstr("line 3: the file ends in the middle"));
+  EXPECT_THAT(run({file("x", front + second_id + ",pod-1\n")}).err,
+              HasSubstr("line 3: the file is truncated in the middle"));
   EXPECT_THAT(run({file("x", "--\nCOPY tasks (id, problem_id, status) FROM stdin;\na\tb\n\\.\n")}).err,
               HasSubstr("line 3: this row has fewer values"));
   EXPECT_TRUE(node_.requests().empty());
@@ -361,7 +362,7 @@ TEST_F(ImportCommandTest, LogLinesThatAreNotImportedAreReported) {
   const auto tasks = file("tasks.csv", columns + row_of(first_id));
   const auto logs = file("logs.csv", "task_id,message\n" + first_id + ",a\n" + first_id + ",b\n" + second_id + ",c\n");
   const auto done = run({tasks, logs});
-  EXPECT_THAT(done.out, HasSubstr("skipped  2 log lines: an import does not change a task that is here already"));
+  EXPECT_THAT(done.out, HasSubstr("skipped  2 log lines: an import does not change an existing task"));
   EXPECT_THAT(done.out, HasSubstr("skipped  1 log line: the task is in none of the files"));
   EXPECT_EQ(json::parse(run({"--json", "--dry-run", tasks, logs}).out).at("skipped_log_lines"),
             json::parse(R"({"task_exists":2,"task_missing":1,"over_limit":0})"));

@@ -84,7 +84,7 @@ TEST(KeysTest, ListIsATable) {
     run_command({"keys", "list", "--limit", "2", "--prefix", "app/", "--after", "app/a", "--url", node.url()});
   EXPECT_EQ(run.out, "KEY       VERSION  CHANGED                  VALUE\n"
                      "app/mode       17  2026-11-22 05:06:16 UTC  blue\n"
-                     "app/raw        18  2026-11-22 05:06:17 UTC  (bytes: overwatch keys get)\n");
+                     "app/raw        18  2026-11-22 05:06:17 UTC  (binary: use overwatch keys get)\n");
   EXPECT_EQ(run.err, "more: --after app/raw\n");
 }
 

@@ -46,7 +46,7 @@ TEST(MaintenanceCommandTest, SubmitsFollowsAndShowsATable) {
                                  "compact  done           0      0 B     0  store 2.0 MiB, now 1.0 MiB\n"
                                  "trim     skipped        0      0 B     1\n"));
   EXPECT_THAT(run.out, HasSubstr("cleanup  /srv/\\x1b[2J and 1 more  a symbolic link\n"));
-  EXPECT_THAT(run.out, HasSubstr("all of it: /data/node.maintenance/m1.jsonl (4 lines)\n"));
+  EXPECT_THAT(run.out, HasSubstr("full report: /data/node.maintenance/m1.jsonl (4 lines)\n"));
 }
 
 TEST(MaintenanceCommandTest, NamesTheActionsThatWereAskedFor) {

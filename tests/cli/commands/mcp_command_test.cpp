@@ -48,7 +48,7 @@ TEST(McpCommandTest, AnAgentThatIsGoneIsNotOutlived) {
   const auto run = run_agent(
     node.url(), R"({"jsonrpc":"2.0","id":5,"method":"tools/call","params":{"name":"wait_for_task","arguments":{}}})");
   EXPECT_LT(std::chrono::steady_clock::now() - begin, std::chrono::seconds{20}) << "it would wait for ten minutes";
-  EXPECT_THAT(run.out, AllOf(HasSubstr(R"("id":5,"error")"), HasSubstr("the input has ended")));
+  EXPECT_THAT(run.out, AllOf(HasSubstr(R"("id":5,"error")"), HasSubstr("standard input closed")));
 }
 
 TEST(McpCommandTest, FailuresAreAnswers) {

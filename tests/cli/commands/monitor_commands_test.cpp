@@ -32,7 +32,7 @@ boost::json::value put_of_web(std::vector<std::string> arguments) {
   arguments.insert(arguments.end(), {"--by", "ann", "--url", node.url()});
   const auto run = run_command(arguments);
   EXPECT_EQ(run.code, 0) << run.err;
-  EXPECT_EQ(run.out, "web  is looked after\n");
+  EXPECT_EQ(run.out, "web  active\n");
   return boost::json::parse(node.last("PUT /monitors/web").body);
 }
 
@@ -67,7 +67,7 @@ TEST(MonitorsTest, ShowSaysWhatIsBadAndWhatIsDone) {
   const auto run = run_command({"monitors", "show", "web", "--url", node.url()});
   EXPECT_THAT(run.out, HasSubstr("threshold    latency_ms: warning 2000; mon 22:00-06:00\n"));
   EXPECT_THAT(run.out, HasSubstr("threshold    latency_ms: warning 500, critical 1000, clears at 300, after 1m 00s\n"));
-  EXPECT_THAT(run.out, HasSubstr("repair       restart-web, at most 3 an hour, checked after 30.0 s\n"));
+  EXPECT_THAT(run.out, HasSubstr("repair       restart-web, at most 3 per hour, checked after 30.0 s\n"));
   EXPECT_THAT(run.out, HasSubstr("latency_ms  1500 ms  critical"));
   EXPECT_THAT(run.out, HasSubstr("bad \\x1b[2J"));
 }
@@ -136,7 +136,7 @@ TEST(MonitorsTest, PauseResumeAndRemove) {
   node.on("PUT /monitors/web", {200, R"({"paused":false})"});
   EXPECT_EQ(run_command({"monitors", "pause", "web", "--url", node.url()}).out, "web  paused\n");
   EXPECT_EQ(node.last("PUT /monitors/web").body, R"({"paused":true})");
-  EXPECT_EQ(run_command({"monitors", "resume", "web", "--url", node.url()}).out, "web  is looked after\n");
+  EXPECT_EQ(run_command({"monitors", "resume", "web", "--url", node.url()}).out, "web  active\n");
   EXPECT_EQ(run_command({"monitors", "remove", "web", "--url", node.url()}).code, 4);
   EXPECT_THAT(node.last("DELETE /monitors/web").target, HasSubstr("?by="));
 }
@@ -146,7 +146,7 @@ TEST(MonitorsTest, AGraphSaysWhyMonitorsCannotBeRead) {
   node.on("GET /monitors", {401, R"({"error":{"message":"an access key is needed"}})"});
   const auto run = run_command({"monitors", "graph", "system", "cpu_percent", "--url", node.url()});
   EXPECT_NE(run.code, 0);
-  EXPECT_THAT(run.err, testing::Not(HasSubstr("no monitor reads")));
+  EXPECT_THAT(run.err, testing::Not(HasSubstr("no monitor reports")));
 }
 
 TEST(MonitorsTest, ATrialFailsWhenSomethingIsWrong) {

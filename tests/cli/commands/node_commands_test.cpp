@@ -61,9 +61,10 @@ TEST(DispatchTest, PauseAndResumeUseStopAndStart) {
   node.on("POST /stop?now=true", {200, R"({"message":"stopped"})"}); // of an earlier version
   node.on("POST /start", {200, R"({"message":"starting","changed":true})"});
   EXPECT_EQ(run_command({"pause", "--url", node.url()}).out,
-            "dispatch is paused: no task starts until `overwatch resume`; running ones end by themselves\n");
-  EXPECT_THAT(run_command({"pause", "--url", node.url()}).out, HasSubstr("dispatch was paused already: "));
-  EXPECT_THAT(run_command({"pause", "--now", "--url", node.url()}).out, HasSubstr("running ones are told to stop\n"));
+            "dispatch is paused: no task starts until `overwatch resume`; running tasks continue\n");
+  EXPECT_THAT(run_command({"pause", "--url", node.url()}).out, HasSubstr("dispatch was already paused: "));
+  EXPECT_THAT(run_command({"pause", "--now", "--url", node.url()}).out,
+              HasSubstr("running tasks are being cancelled\n"));
   EXPECT_EQ(run_command({"resume", "--url", node.url()}).out, "dispatch is resumed: tasks start again\n");
   EXPECT_EQ(run_command({"resume", "--json", "--url", node.url()}).out,
             "{\"message\":\"starting\",\"changed\":true}\n");
@@ -94,7 +95,7 @@ TEST(PoolsTest, PrintsSlotsAndWhatIsMissing) {
     "waiting":3,"abandoned":2,"started":1000}],"types_without_handler":["data_backup"],"max_concurrent_tasks":10})"});
   const auto run = run_command({"pools", "--url", node.url()});
   EXPECT_THAT(run.out, HasSubstr("noop      4  1 +2 stuck        3    1,000  n1    Does nothing\n"));
-  EXPECT_THAT(run.out, HasSubstr("types without a handler here     data_backup\n"));
+  EXPECT_THAT(run.out, HasSubstr("types without a handler here  data_backup\n"));
 }
 
 TEST(PoolsTest, SetSlotsPutsTheNumber) {

@@ -32,10 +32,10 @@ TEST(NotifyTest, TrialShowsTheAnswerAndWhetherItWasTaken) {
           {200, R"({"receiver":"ops","taken":false,"answer":"it answered 403: \u001b[2J"})"});
   const auto good = run_command({"notify", "test", "my pager", "--url", node.url()});
   EXPECT_EQ(good.code, 0);
-  EXPECT_EQ(good.out, "my pager  took the message\n  200 ok\n");
+  EXPECT_EQ(good.out, "my pager  accepted the test notification\n  200 ok\n");
   const auto bad = run_command({"notify", "test", "ops", "--url", node.url()});
   EXPECT_EQ(bad.code, 1);
-  EXPECT_EQ(bad.out, "ops  did not take the message\n  it answered 403: \\x1b[2J\n");
+  EXPECT_EQ(bad.out, "ops  did not accept the test notification\n  it answered 403: \\x1b[2J\n");
 }
 
 TEST(NotifyTest, EachCommandHasHelpWithAnExample) {

@@ -78,7 +78,7 @@ TEST_F(ReloadTest, ErrorsAreShownAndTheCodeIsTwo) {
   EXPECT_EQ(run.code, 2);
   EXPECT_EQ(run.out, "");
   EXPECT_EQ(run.err, "error: node.conf:3:1: `x` is wrong\n"
-                     "nothing was changed: the node goes on with the settings it has\n");
+                     "nothing was changed: the node keeps its current settings\n");
 }
 
 TEST_F(ReloadTest, WhoWouldEndOfTheSignalDoesNotGetIt) {

@@ -34,7 +34,7 @@ TEST(RestoreCommandTest, SaysWhatWasRestoredAndHowToGoOn) {
   auto run = run_command({"restore", "--from", "/backups", "--backup", "3", "--data-dir", "/new"}, with_backups());
   EXPECT_EQ(run.code, 0) << run.err;
   EXPECT_EQ(run.out,
-            "restored backup 3 of node n\\x1b[2J, made 2026-11-18 11:06:40 UTC (1.0 MiB), every checksum held\n"
+            "restored backup 3 of node n\\x1b[2J, created 2026-11-18 11:06:40 UTC (1.0 MiB), all checksums verified\n"
             "  overwatch start --data-dir /new\n");
 }
 
@@ -49,7 +49,7 @@ TEST(RestoreCommandTest, BeginsANewClusterWhenItIsTold) {
   auto run = run_command({"restore", "--from", "/backups", "--backup", "3", "--data-dir", "/first", "--new-cluster"},
                          with_backups());
   EXPECT_EQ(run.code, 0) << run.err;
-  EXPECT_THAT(run.out, HasSubstr("the first node of a new cluster"));
+  EXPECT_THAT(run.out, HasSubstr("bootstraps a new cluster"));
 }
 
 TEST(RestoreCommandTest, ListsWhatThereIs) {

@@ -49,7 +49,7 @@ TEST(RulesTest, ShowHasTheChunks) {
   stub_node node;
   node.on("GET /rules/hot", {200, hot});
   const auto run = run_command({"rules", "show", "hot", "--url", node.url()});
-  EXPECT_THAT(run.out, HasSubstr("for            1m 00s\ncooldown       10m 00s\njudged on      task_failed\n"));
+  EXPECT_THAT(run.out, HasSubstr("for            1m 00s\ncooldown       10m 00s\nevaluated on   task_failed\n"));
   EXPECT_THAT(run.out, HasSubstr("newest tasks   t1, t2\ncondition\n  local x = 1\n  return x > 0 -- \\x1b[2J\n"
                                  "task\n  {\n    \"name\": \"look\"\n  }\n"));
 }
@@ -81,7 +81,7 @@ TEST(RulesTest, TestShowsWhatItWouldDo) {
     "tasks":[{"name":"look"}],"error":null,"printed":["a\u001b[2J","b"]})"});
   const auto run = run_command({"rules", "test", "r", "--url", node.url()});
   EXPECT_EQ(run.code, 0) << run.err;
-  EXPECT_EQ(run.out, "holds       yes\nwould fire  no\nwhy         It fired a minute ago.\ntasks       1\n"
+  EXPECT_EQ(run.out, "condition   met\nwould fire  no\nwhy         It fired a minute ago.\ntasks       1\n"
                      "task\n  {\n    \"name\": \"look\"\n  }\nprinted\n  a\\x1b[2J\n  b\n");
   EXPECT_EQ(node.last("POST ").body, "");
 }

@@ -50,12 +50,12 @@ TEST(SchedulesTest, ShowHasTheNewestSlots) {
   stub_node node;
   node.on("GET /schedules/nightly", {200, nightly});
   const auto run = run_command({"schedules", "show", "nightly", "--url", node.url()});
-  EXPECT_THAT(run.out, HasSubstr("slots that wait  1\n"));
-  EXPECT_THAT(run.out, HasSubstr("task             {\"name\":\"n\"}\n\n"
+  EXPECT_THAT(run.out, HasSubstr("queued runs  1\n"));
+  EXPECT_THAT(run.out, HasSubstr("task         {\"name\":\"n\"}\n\n"
                                  "SLOT                     OUTCOME    DURATION  TASK  NOTE\n"
-                                 "2026-11-22 02:00:00 UTC  submitted            t1    by hand\n"
+                                 "2026-11-22 02:00:00 UTC  submitted            t1    manual\n"
                                  "2026-11-21 03:00:00 UTC  failed       1.50 s  t0    exit status 1\n"
-                                 "2026-11-21 02:00:00 UTC  missed                     3 slots, no node ran\n"));
+                                 "2026-11-21 02:00:00 UTC  missed                     3 runs, no node ran\n"));
 }
 
 TEST(SchedulesTest, SetSendsScheduleAndTask) {
@@ -120,7 +120,8 @@ TEST(SchedulesTest, NextListsTimes) {
   node.on("GET /schedules/e/next?count=10", {200, R"({"name":"e","slots":[]})"});
   EXPECT_EQ(run_command({"schedules", "next", "n", "--count", "2", "--url", node.url()}).out,
             "2026-11-23 02:00:00 UTC\n2026-11-24 02:00:00 UTC\n");
-  EXPECT_EQ(run_command({"schedules", "next", "e", "--url", node.url()}).out, "no slot comes: it has ended\n");
+  EXPECT_EQ(run_command({"schedules", "next", "e", "--url", node.url()}).out,
+            "no upcoming runs: the schedule has ended\n");
 }
 
 } // namespace overwatch::cli

@@ -48,9 +48,9 @@ TEST(SecurityTest, AScanShowsWhatItFoundAndHowToMendIt) {
   stub_node node;
   const auto run = scan(node, one_high);
   EXPECT_EQ(run.code, 1) << run.err;
-  EXPECT_THAT(run.out, HasSubstr("score           80 of 100\n"));
+  EXPECT_THAT(run.out, testing::ContainsRegex("score +80 of 100\n"));
   EXPECT_THAT(run.out, HasSubstr("1 high, 0 medium, 0 low, 1 info; 1 suppressed\n"));
-  EXPECT_THAT(run.out, HasSubstr("1 new, 2 gone, 1 as before (task t0 of yesterday)\n"));
+  EXPECT_THAT(run.out, HasSubstr("1 new, 2 resolved, 1 unchanged (task t0 of yesterday)\n"));
   EXPECT_THAT(run.out, HasSubstr("1,234 files in 5 directories, 2.0 KiB compared, in 2.00 s\n"));
   EXPECT_THAT(run.out,
               HasSubstr("high      world-writable-file:/etc/a\\x1b[2J  Everybody may change it (new)  mode 0666\n"));
@@ -100,7 +100,7 @@ TEST(SecurityTest, AloneItShowsTheNewestScan) {
   const char* newest = "GET /tasks?task_type=security_scan&status=completed&limit=1";
   stub_node fresh;
   fresh.on(newest, {200, R"({"tasks":[]})"});
-  EXPECT_THAT(run_command({"security", "--url", fresh.url()}).out, HasSubstr("there was no scan yet"));
+  EXPECT_THAT(run_command({"security", "--url", fresh.url()}).out, HasSubstr("no scan has run yet"));
   stub_node node;
   node.on(newest, {200, R"({"tasks":[{"id":"t1"}]})"});
   node.on("GET /tasks/t1", {200, one_high});
@@ -126,22 +126,22 @@ TEST(SecurityTest, SuppressionsAreChangedWithoutLosingOthers) {
 
 TEST(SecurityTest, SuppressionsAreListedWithTheirEnd) {
   stub_node node;
-  EXPECT_EQ(run_command({"--url", node.url(), "security", "suppressions"}).out, "nothing is suppressed\n");
+  EXPECT_EQ(run_command({"--url", node.url(), "security", "suppressions"}).out, "no suppressions\n");
   node.on("GET /keys/security%2Fsuppressions",
           {200, key_with(R"({"a":{"reason":"r","by":"ann","until":null},"b":{"reason":"s","until":1000000000}})", 7)});
   const auto run = run_command({"--url", node.url(), "security", "suppressions"});
-  EXPECT_THAT(run.out, HasSubstr("a        for ever"));
-  EXPECT_THAT(run.out, HasSubstr("b        2001-09-09 01:46:40 UTC (expired: it counts again)"));
+  EXPECT_THAT(run.out, HasSubstr("a        permanent"));
+  EXPECT_THAT(run.out, HasSubstr("b        2001-09-09 01:46:40 UTC (expired)"));
 }
 
 TEST(SecurityTest, UnsuppressSaysWhenThereWasNothing) {
   stub_node node;
   node.on("GET /keys/security%2Fsuppressions", {200, key_with(R"({"a":{"reason":"r","until":null}})", 7)});
   node.on("PUT /keys/security%2Fsuppressions?version=7", {200, key_with("", 8)});
-  EXPECT_EQ(run_command({"--url", node.url(), "security", "unsuppress", "a"}).out, "a  counts again\n");
+  EXPECT_EQ(run_command({"--url", node.url(), "security", "unsuppress", "a"}).out, "a  is no longer suppressed\n");
   const auto run = run_command({"--url", node.url(), "security", "unsuppress", "z"});
   EXPECT_EQ(run.code, 4);
-  EXPECT_THAT(run.err, HasSubstr("nothing suppresses z"));
+  EXPECT_THAT(run.err, HasSubstr("no suppression matches z"));
   EXPECT_THAT(run_command({"--url", node.url(), "security", "suppress", "z"}).code, 2) << "a reason is needed";
 }
 

@@ -64,10 +64,10 @@ TEST(SelfTestTest, EachFaultFailsItsCheck) {
   const auto run = run_command({"test", "--limit", "1ms", "--url", node.url()});
   EXPECT_EQ(run.code, 1);
   EXPECT_THAT(run.out, HasSubstr("/health/ready answers 503"));
-  EXPECT_THAT(run.out, HasSubstr("`overwatch resume` goes on"));
-  EXPECT_THAT(run.out, HasSubstr("it is queued after 1 ms at most: Dispatch is stopped."));
-  EXPECT_THAT(run.out, HasSubstr("it names 'pause' instead of time"));
-  EXPECT_THAT(run.out, HasSubstr("the answer is 200"));
+  EXPECT_THAT(run.out, HasSubstr("run `overwatch resume`"));
+  EXPECT_THAT(run.out, HasSubstr("the task is queued after at most 1 ms: Dispatch is stopped."));
+  EXPECT_THAT(run.out, HasSubstr("the reason is 'pause' instead of 'time'"));
+  EXPECT_THAT(run.out, HasSubstr("the response is HTTP 200"));
   EXPECT_THAT(run.out, HasSubstr("the node refused: it has not ended"));
   EXPECT_THAT(run.out, HasSubstr("10 of 12 checks failed"));
 }

@@ -24,7 +24,7 @@ TEST(SilenceTest, AreListed) {
   EXPECT_EQ(run_command({"silence", "--url", node.url()}).out,
             "SILENCE  NOW  OF                            WHEN                           BY   REASON\n"
             "nightly  -    monitor=* metric=cpu_percent  sun 02:00-04:00 Europe/Berlin  ann  window \\x1b\n");
-  EXPECT_EQ(run_command({"silence", "list", "--url", node.url()}).out, "nothing is silenced\n");
+  EXPECT_EQ(run_command({"silence", "list", "--url", node.url()}).out, "no silences\n");
 }
 
 TEST(SilenceTest, GetANameOrHaveOne) {
@@ -34,7 +34,8 @@ TEST(SilenceTest, GetANameOrHaveOne) {
   const auto run = run_command({"silence", "add", "web", "--for", "2h", "--starts", "2026-12-20 10:00", "--reason",
                                 "upgrade", "--by", "ann", "--url", node.url()});
   EXPECT_EQ(run.code, 0) << run.err;
-  EXPECT_THAT(run.out, HasSubstr("nightly  holds back messages of monitor=* metric=cpu_percent, sun 02:00-04:00"));
+  EXPECT_THAT(run.out,
+              HasSubstr("nightly  suppresses notifications for monitor=* metric=cpu_percent, sun 02:00-04:00"));
   const auto sent = boost::json::parse(node.last("POST /silences").body);
   EXPECT_EQ(sent.at("monitor").as_string(), "web");
   EXPECT_EQ(sent.at("reason").as_string(), "upgrade");

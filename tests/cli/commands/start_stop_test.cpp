@@ -119,7 +119,7 @@ TEST_F(StartTest, ADaemonThatDiesIsReportedWithItsLog) {
     run_command({"start", "--daemon", "--data-dir", directory_, "--http", "127.0.0.1:" + port.text()}, options);
   EXPECT_EQ(run.code, 1);
   EXPECT_EQ(run.out, "");
-  EXPECT_THAT(run.err, HasSubstr("the node ended while it started"));
+  EXPECT_THAT(run.err, HasSubstr("the node exited during startup"));
   EXPECT_THAT(run.err, HasSubstr("the port is taken"));
 }
 
@@ -185,7 +185,7 @@ TEST_F(StartTest, ANodeOfAnotherDirectoryIsNotTakenForOurs) {
     {"start", "--daemon", "--data-dir", directory_, "--http", "127.0.0.1:" + std::to_string(other.port())}, options);
   watcher.join();
   EXPECT_EQ(run.code, 1);
-  EXPECT_THAT(run.err, HasSubstr("the node ended while it started"));
+  EXPECT_THAT(run.err, HasSubstr("the node exited during startup"));
 }
 
 TEST_F(StartTest, ADaemonNeedsAPort) {
@@ -198,14 +198,14 @@ TEST_F(StopTest, AProgramThatIsNoNodeIsLeftAlone) {
   write_pid(getpid());
   const auto run = run_command({"stop", "--data-dir", directory_});
   EXPECT_EQ(run.code, 1);
-  EXPECT_THAT(run.err, HasSubstr("was left alone"));
+  EXPECT_THAT(run.err, HasSubstr("was not signalled"));
 }
 
 TEST_F(StopTest, TheNodeAtTheUrlNamesItsDirectory) {
   write_pid(getpid());
   stub_node node;
   node.on("GET /status", {200, R"({"node":{"data_dir":")" + directory_ + R"("}})"});
-  EXPECT_THAT(run_command({"stop", "--url", node.url()}).err, HasSubstr(directory_ + "/node.pid is out of date"));
+  EXPECT_THAT(run_command({"stop", "--url", node.url()}).err, HasSubstr(directory_ + "/node.pid is stale"));
 }
 
 TEST_F(StopTest, ANodeThatDoesNotEndIsReported) {
@@ -226,7 +226,7 @@ TEST_F(StopTest, ANodeThatDoesNotEndIsReported) {
   const auto run = run_command({"stop", "--data-dir", directory_, "--limit", "1500ms"});
   EXPECT_EQ(run.code, 5);
   EXPECT_THAT(run.err, HasSubstr("waiting for process " + std::to_string(node->pid())));
-  EXPECT_THAT(run.err, HasSubstr("still runs after 1500ms"));
+  EXPECT_THAT(run.err, HasSubstr("is still shutting down after 1500ms"));
   kill(node->pid(), SIGKILL);
   EXPECT_TRUE(node->ended_within(milliseconds{5000}));
 }

@@ -73,7 +73,7 @@ TEST(ListTasksTest, PrintsATable) {
   EXPECT_THAT(run.out, HasSubstr("019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64  completed  high      noop       first "));
   EXPECT_THAT(run.out, HasSubstr("  12 ms\n"));
   EXPECT_THAT(run.out, HasSubstr("evil \\x1b[2J"));
-  EXPECT_EQ(run.err, "the node searched for too long and stopped before the limit\nmore: --cursor c2\n");
+  EXPECT_EQ(run.err, "the search reached its time limit, so the list may be incomplete\nmore: --cursor c2\n");
 }
 
 TEST(ListTasksTest, NotesStandBesideWhatHasThem) {
@@ -144,8 +144,8 @@ TEST(ShowTest, PrintsWhatControlsATask) {
     "approved        eyes by ann: seen (2026-11-22 05:06:16 UTC)\nworkflow        w1\n"
     "parents left    2\nconcurrency     db: 2\nrate            mail: 10 in 1m 00s\nfairness key    user:1\n"
     "cache           report: 1h 00m\ncached from     t0\nsnapshot of     keys app/; files /srv/a, /srv/b\n"
-    "snapshot until  2026-11-23 05:06:16 UTC\nasked for       0.5 of the cores, 512 MiB memory, alone with can0\n"
-    "used            1.50 s CPU, 1.0 MiB memory at its peak, 0 B read, 2.0 KiB written\n");
+    "snapshot until  2026-11-23 05:06:16 UTC\nrequested       0.5 of the cores, 512 MiB memory, exclusive can0\n"
+    "used            1.50 s CPU, 1.0 MiB peak memory, 0 B read, 2.0 KiB written\n");
 }
 
 TEST(ShowTest, PrintsTheAttemptsOfATaskThatWasTriedAgain) {
@@ -206,7 +206,7 @@ TEST(ShowTest, TheFrontOfAnIdIsEnough) {
   node.on("GET /tasks?cursor=feedffff-ffff-ffff-ffff-ffffffffffff&limit=11", {200, "[]"});
   const auto none = run_command({"cancel", "feed", "--url", node.url()});
   EXPECT_EQ(none.code, 4);
-  EXPECT_THAT(none.err, HasSubstr("none of the tasks has an id that begins with feed"));
+  EXPECT_THAT(none.err, HasSubstr("none of the tasks has an id that starts with feed"));
 }
 
 TEST(ShowTest, AnIdCannotLeaveItsPlaceInTheUrl) {
@@ -247,7 +247,7 @@ TEST(CancelTest, GoesOnAfterARefusal) {
   node.on("POST /tasks/t3/cancel", {200, R"({"status":"running"})"});
   const auto run = run_command({"cancel", "t1", "t2", "t3", "--reason", "wrong \"input\"", "--url", node.url()});
   EXPECT_EQ(run.code, 4);
-  EXPECT_EQ(run.out, "t1  cancelled\nt3  running, told to stop\n");
+  EXPECT_EQ(run.out, "t1  cancelled\nt3  running, cancelling\n");
   EXPECT_EQ(run.err, "overwatch: t2: the node refused: it is completed\n");
   EXPECT_EQ(node.last("POST /tasks/t3").body, R"({"reason":"wrong \"input\""})");
 }

@@ -69,7 +69,7 @@ TEST(WatchTest, CountersOfAnotherNodeGiveNoRate) {
 TEST(WatchTest, TheScreenShowsWhatRunsAndWhatEnded) {
   const auto lines = screen(120, 20);
   ASSERT_EQ(lines.size(), 8u);
-  EXPECT_EQ(lines[0], "overwatch n1  dispatching  up 1h 05m  05:06:12 UTC  Ctrl-C ends");
+  EXPECT_EQ(lines[0], "overwatch n1  dispatching  up 1h 05m  05:06:12 UTC  Ctrl-C to quit");
   EXPECT_EQ(lines[3], "running");
   EXPECT_EQ(lines[4], "resize              [##########----------]  50 %    12.0 s  evil \\x1b[2J: half");
   EXPECT_EQ(lines[7], "failed      noop                  500 ms  n: boom");

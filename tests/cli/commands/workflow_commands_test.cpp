@@ -127,7 +127,7 @@ TEST(WorkflowTest, CancelSaysHowFarItIs) {
   stub_node node;
   node.on("POST /workflows/w1/cancel", {200, running});
   EXPECT_EQ(run_command({"workflow", "cancel", "w1", "--reason", "wrong", "--url", node.url()}).out,
-            "w1  running, its tasks are told to stop\n");
+            "w1  running, cancelling its tasks\n");
   EXPECT_EQ(node.last("POST ").body, R"({"reason":"wrong"})");
 }
 

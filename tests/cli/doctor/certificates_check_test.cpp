@@ -25,13 +25,13 @@ subject with_certificate(const std::string& certificate, const std::string& key,
 TEST(DoctorCertificatesTest, JudgesNamesAndEnds) {
   const test::made_certificates made;
   EXPECT_THAT(found_by(check_certificates, with_certificate(made.path("a.crt"), made.path("a.key"), "localhost:8765")),
-              ElementsAre(StartsWith("good: `http.certificate` is for a, 127.0.0.1, localhost, and good until ")));
+              ElementsAre(StartsWith("good: `http.certificate` is valid for a, 127.0.0.1, localhost until ")));
   EXPECT_THAT(found_by(check_certificates, with_certificate(made.path("a.crt"), made.path("a.key"), "ops.example.org")),
-              ElementsAre(HasSubstr("and not for ops.example.org")));
+              ElementsAre(HasSubstr("but not for ops.example.org")));
   EXPECT_THAT(found_by(check_certificates, with_certificate(made.path("soon.crt"), made.path("soon.key"), "")),
               ElementsAre(AllOf(StartsWith("warning: "), HasSubstr("expires on"))));
   EXPECT_THAT(found_by(check_certificates, with_certificate(made.path("a.crt"), made.path("b.key"), "")),
-              ElementsAre(AllOf(StartsWith("problem: "), HasSubstr("is not the key of"))));
+              ElementsAre(AllOf(StartsWith("problem: "), HasSubstr("is not the private key of"))));
 }
 
 TEST(DoctorCertificatesTest, ToldOnce) {

@@ -21,15 +21,14 @@ TEST(DoctorClockTest, ASlowAnswerIsNoWrongClock) {
   EXPECT_THAT(found_by(check_clock, x), ElementsAre(StartsWith("good: ")));
   x.answers.clock_doubt = 0.1;
   EXPECT_THAT(found_by(check_clock, x),
-              ElementsAre(StartsWith("warning: the clock of the node is 2.00 s ahead of the one here")));
+              ElementsAre(StartsWith("warning: the node's clock is 2.00 s ahead of this machine's")));
 }
 
 TEST(DoctorClockTest, SaysWhenNothingSetsIt) {
   auto x = answering({});
   x.here = true;
   x.clock_synchronised = false;
-  EXPECT_THAT(found_by(check_clock, x),
-              ElementsAre(StartsWith("warning: the clock of this machine is not synchronised")));
+  EXPECT_THAT(found_by(check_clock, x), ElementsAre(StartsWith("warning: this machine's clock is not synchronised")));
   x.clock_synchronised = true;
   EXPECT_THAT(found_by(check_clock, x), ElementsAre("good: synchronised"));
 }

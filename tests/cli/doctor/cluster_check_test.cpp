@@ -23,16 +23,16 @@ TEST(DoctorClusterTest, SaysWhoIsDownBehindAndOld) {
     {"partition":1,"leader":null,"leaderless_since":"2026-01-01T00:00:00Z"}]})"}});
   EXPECT_THAT(found_by(check_cluster, x),
               ElementsAre(StartsWith("note: b is drained"),
-                          AllOf(StartsWith("problem: c is down since "), HasSubstr("(refused): start it")),
-                          StartsWith("warning: the nodes have different versions (1, 2)"),
+                          AllOf(StartsWith("problem: c has been down since "), HasSubstr("(refused): start it")),
+                          StartsWith("warning: the nodes run different versions (1, 2)"),
                           StartsWith("warning: b is 49,992 entries behind in partition 0"),
-                          StartsWith("problem: nobody leads partition 1 since ")));
+                          StartsWith("problem: no leader for partition 1 since ")));
 }
 
 TEST(DoctorClusterTest, SaysWhomANewOneWaitsFor) {
   const auto x = answering({{"/cluster", R"({"node":"a","waiting_for":"b and c","nodes":[]})"}});
   EXPECT_THAT(found_by(check_cluster, x),
-              ElementsAre("problem: this node is in no cluster yet, and waits for b and c"));
+              ElementsAre("problem: this node has not joined a cluster yet and is waiting for b and c"));
 }
 
 TEST(DoctorClusterTest, IsSilentWithoutAnAnswer) { EXPECT_THAT(found_by(check_cluster, answering({})), IsEmpty()); }

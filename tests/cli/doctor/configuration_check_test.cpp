@@ -27,14 +27,15 @@ TEST(DoctorConfigurationTest, ANodeMayRunWithAnEarlierFile) {
   const support::written_file file{"http {\n  port = 9000\n  threads = 64\n}\n"};
   auto x = with_file(file.path());
   x.answers.by_path["/config"] = parse_json(R"({"restart_settings":{"http.port":"8765","http.threads":"64"}})").value();
-  EXPECT_THAT(found_by(check_configuration, x), ElementsAre(HasSubstr("`http.port` is 9000 in " + file.path() +
-                                                                      ", but the node runs with 8765: restart it")));
+  EXPECT_THAT(found_by(check_configuration, x),
+              ElementsAre(HasSubstr("`http.port` is 9000 in " + file.path() +
+                                    ", but the node runs with 8765: restart the node")));
 }
 
 TEST(DoctorConfigurationTest, NamesAGoodFile) {
   const support::written_file file{"http {\n  port = 9000\n}\n"};
-  EXPECT_THAT(found_by(check_configuration, with_file(file.path())), ElementsAre("good: " + file.path() + " is good"));
-  EXPECT_THAT(found_by(check_configuration, with_file("")), ElementsAre(StartsWith("good: no file is used")));
+  EXPECT_THAT(found_by(check_configuration, with_file(file.path())), ElementsAre("good: " + file.path() + " is valid"));
+  EXPECT_THAT(found_by(check_configuration, with_file("")), ElementsAre(StartsWith("good: no configuration file")));
 }
 
 } // namespace overwatch::cli::doctor

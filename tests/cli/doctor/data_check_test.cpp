@@ -36,7 +36,8 @@ TEST(DoctorDataTest, SaysHowMuchRoomIsThere) {
   x.config.values.storage.min_free_mb = 0;
   EXPECT_THAT(found_by(check_data, x), ElementsAre(StartsWith("good: " + place.path() + " (ext4) has ")));
   x.config.values.storage.min_free_mb = 4'000'000'000;
-  EXPECT_THAT(found_by(check_data, x), ElementsAre(HasSubstr("no task is taken (storage.min-free-mb): make room")));
+  EXPECT_THAT(found_by(check_data, x),
+              ElementsAre(HasSubstr("rejects new tasks (storage.min-free-mb): free disk space")));
 }
 
 TEST(DoctorDataTest, SaysWhatTheFileSystemIsNotGoodFor) {
@@ -47,10 +48,10 @@ TEST(DoctorDataTest, SaysWhatTheFileSystemIsNotGoodFor) {
     x.config.values.storage.min_free_mb = 0;
     return found_by(check_data, x);
   };
-  EXPECT_THAT(found("tmpfs"), ElementsAre(HasSubstr("lies in memory")));
+  EXPECT_THAT(found("tmpfs"), ElementsAre(HasSubstr("is in memory")));
   EXPECT_THAT(found("overlay"), ElementsAre(HasSubstr("mount a volume there")));
-  EXPECT_THAT(found("nfs4"), ElementsAre(HasSubstr("lies on a file server (nfs4)")));
-  EXPECT_THAT(found("ext4", "ro"), ElementsAre(HasSubstr("nobody can write to")));
+  EXPECT_THAT(found("nfs4"), ElementsAre(HasSubstr("is on a network file system (nfs4)")));
+  EXPECT_THAT(found("ext4", "ro"), ElementsAre(HasSubstr("read-only file system")));
 }
 
 TEST(DoctorDataTest, SaysWhoElseCanReadIt) {
@@ -62,7 +63,7 @@ TEST(DoctorDataTest, SaysWhoElseCanReadIt) {
 TEST(DoctorDataTest, AMissingDirectoryIsMadeLater) {
   const support::scratch_directory place;
   EXPECT_THAT(found_by(check_data, planned_in(place.path() + "/a/b")),
-              Contains("note: " + place.path() + "/a/b is made by the first start"));
+              Contains("note: " + place.path() + "/a/b will be created at the first start"));
   EXPECT_FALSE(fs::exists(place.path() + "/a"));
 }
 

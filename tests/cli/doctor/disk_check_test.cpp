@@ -11,7 +11,7 @@ using testing::IsEmpty;
 
 TEST(DoctorDiskTest, MeasuresAndLeavesNothing) {
   const support::scratch_directory place;
-  EXPECT_THAT(found_by(check_disk, planned_in(place.path())), ElementsAre(HasSubstr("a synced write takes ")));
+  EXPECT_THAT(found_by(check_disk, planned_in(place.path())), ElementsAre(HasSubstr("fsync takes ")));
   EXPECT_TRUE(std::filesystem::is_empty(place.path()));
 }
 

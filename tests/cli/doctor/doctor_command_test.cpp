@@ -26,8 +26,8 @@ TEST(DoctorCommandTest, ANodeElsewhereIsAskedAlone) {
   node.on("GET /health", {200, health});
   const auto run = run_command({"doctor", "--url", node.url()});
   EXPECT_EQ(run.code, 0) << run.out << run.err;
-  EXPECT_THAT(run.out, AllOf(HasSubstr("n1 answers at " + node.url()), HasSubstr("run `overwatch doctor` there, too"),
-                             HasSubstr("\nall is well\n"), Not(HasSubstr("disk: "))));
+  EXPECT_THAT(run.out, AllOf(HasSubstr("n1 responds at " + node.url()), HasSubstr("also run `overwatch doctor` there"),
+                             HasSubstr("\nno problems found\n"), Not(HasSubstr("disk: "))));
   for (const auto& request : node.requests())
     EXPECT_EQ(request.method, "GET");
 }
@@ -69,8 +69,8 @@ TEST(DoctorCommandTest, AnotherNodeAtItsAddressIsNotTakenForIt) {
   const auto run =
     run_command({"doctor", "--data-dir", place.path(), "--http", "127.0.0.1:" + std::to_string(other.port())});
   EXPECT_EQ(run.code, 3) << run.out;
-  EXPECT_THAT(run.out,
-              AllOf(HasSubstr("and no node runs with the data directory " + place.path()), HasSubstr("is taken by ")));
+  EXPECT_THAT(run.out, AllOf(HasSubstr("and no node is running with the data directory " + place.path()),
+                             HasSubstr("is in use by ")));
 }
 
 TEST(DoctorCommandTest, AWrongConfigurationComesFirst) {

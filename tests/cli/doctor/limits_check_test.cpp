@@ -69,7 +69,7 @@ TEST_F(DoctorLimitsTest, AGroupThatIsNearlyFullIsTold) {
   write("groups/system/overwatch/memory.max", "1073741824\n");
   write("groups/system/overwatch/memory.current", "1063741824\n");
   EXPECT_THAT(found_by(check_limits, x_), ElementsAre(StartsWith("good: "), StartsWith("warning: 950 of the 1,000"),
-                                                      HasSubstr("the kernel ends it at the limit")));
+                                                      HasSubstr("the kernel kills the node at the limit")));
 }
 
 TEST_F(DoctorLimitsTest, SystemdSetsThoseOfAServiceThatDoesNotRun) {

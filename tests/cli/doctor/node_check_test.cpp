@@ -20,7 +20,7 @@ std::string health(const std::string& more) {
 
 TEST(DoctorNodeTest, ANodeThatIsWellIsDescribed) {
   EXPECT_THAT(found_by(check_node, answering({{"/health", health("")}})),
-              ElementsAre("good: n1 answers at http://n1:8765, version " OVERWATCH_VERSION));
+              ElementsAre("good: n1 responds at http://n1:8765, version " OVERWATCH_VERSION));
 }
 
 TEST(DoctorNodeTest, SaysWhatIsOddAboutIt) {
@@ -29,7 +29,7 @@ TEST(DoctorNodeTest, SaysWhatIsOddAboutIt) {
                {"/status", R"({"access":"open"})"}});
   EXPECT_THAT(found_by(check_node, x),
               ElementsAre(StartsWith("good: "), StartsWith("warning: the node is version 0.0.9, this program "),
-                          HasSubstr("`overwatch resume` goes on"), HasSubstr("2 times"),
+                          HasSubstr("run `overwatch resume`"), HasSubstr("2 times"),
                           HasSubstr("`overwatch access close`")));
 }
 
@@ -41,7 +41,7 @@ TEST(DoctorNodeTest, AProblemIsToldInItsOwnWords) {
 TEST(DoctorNodeTest, ANodeThatDoesNotRunIsStarted) {
   const support::scratch_directory place;
   EXPECT_THAT(found_by(check_node, planned_in(place.path())),
-              ElementsAre(AllOf(HasSubstr("and no node runs with the data directory " + place.path()),
+              ElementsAre(AllOf(HasSubstr("and no node is running with the data directory " + place.path()),
                                 HasSubstr("`overwatch start --daemon`"))));
 }
 
@@ -50,19 +50,19 @@ TEST(DoctorNodeTest, TheLogSaysWhyItEnded) {
   std::ofstream{place.path() + "/node.log"}
     << "{\"level\":\"info\"}\noverwatch: cannot listen on 127.0.0.1 port 1: why\n";
   EXPECT_THAT(found_by(check_node, planned_in(place.path())),
-              ElementsAre(HasSubstr("The last one ended so: cannot listen on 127.0.0.1 port 1: why")));
+              ElementsAre(HasSubstr("The last node exited with: cannot listen on 127.0.0.1 port 1: why")));
   std::ofstream{place.path() + "/node.log", std::ios::app} << "{\"message\":\"stopped\"}\n"; // of a later one
-  EXPECT_THAT(found_by(check_node, planned_in(place.path())), ElementsAre(HasSubstr("starts one")));
+  EXPECT_THAT(found_by(check_node, planned_in(place.path())), ElementsAre(HasSubstr("start one with")));
 }
 
 TEST(DoctorNodeTest, OneThatRunsAndIsSilentIsNamed) {
   auto x = planned_in("/nonexistent/data");
   x.process = ::getpid();
   EXPECT_THAT(found_by(check_node, x), ElementsAre(AllOf(HasSubstr("process " + std::to_string(::getpid())),
-                                                         HasSubstr("it starts, stops, or"))));
+                                                         HasSubstr("it is starting, stopping or"))));
   x.answers.code = exit_code::refused;
   x.answers.problem = "a key is needed";
-  EXPECT_THAT(found_by(check_node, x), ElementsAre(HasSubstr("does not answer as it should: a key is needed")));
+  EXPECT_THAT(found_by(check_node, x), ElementsAre(HasSubstr("does not respond correctly: a key is needed")));
 }
 
 } // namespace overwatch::cli::doctor

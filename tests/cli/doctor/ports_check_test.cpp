@@ -22,7 +22,7 @@ TEST(DoctorPortsTest, NamesWhoHasThePort) {
   const stub_node other;
   EXPECT_THAT(
     found_by(check_ports, at_port(other.port())),
-    ElementsAre(testing::AllOf(StartsWith("problem: 127.0.0.1:" + std::to_string(other.port()) + " is taken by "),
+    ElementsAre(testing::AllOf(StartsWith("problem: 127.0.0.1:" + std::to_string(other.port()) + " is in use by "),
                                HasSubstr("(process " + std::to_string(::getpid()) + ")"))));
 }
 
@@ -31,7 +31,7 @@ TEST(DoctorPortsTest, ItsOwnPortIsGood) {
   auto x = at_port(own.port());
   x.process = ::getpid();
   EXPECT_THAT(found_by(check_ports, x),
-              ElementsAre("good: the node listens at 127.0.0.1:" + std::to_string(own.port())));
+              ElementsAre("good: the node is listening on 127.0.0.1:" + std::to_string(own.port())));
 }
 
 TEST(DoctorPortsTest, AFreePortCanBeUsed) {
@@ -40,7 +40,7 @@ TEST(DoctorPortsTest, AFreePortCanBeUsed) {
               ElementsAre("good: 127.0.0.1:" + free.text() + " can be used"));
   auto x = at_port(free.number());
   x.process = ::getpid();
-  EXPECT_THAT(found_by(check_ports, x), ElementsAre(HasSubstr("does not listen at 127.0.0.1:" + free.text())));
+  EXPECT_THAT(found_by(check_ports, x), ElementsAre(HasSubstr("is not listening on 127.0.0.1:" + free.text())));
 }
 
 TEST(DoctorPortsTest, AnAddressThatIsNotHereIsToldAndNotUsed) {

@@ -13,12 +13,12 @@ TEST(DoctorSecretsTest, SaysWhichFileIsOpen) {
   const support::written_file token{"secret"};
   auto x = planned_in("/nonexistent/data");
   x.config.values.receivers["ops"].token_file = token.path();
-  EXPECT_THAT(found_by(check_secrets, x), ElementsAre("good: only their owner can read the files with secrets"));
+  EXPECT_THAT(found_by(check_secrets, x), ElementsAre("good: secret files are readable only by their owner"));
   std::filesystem::permissions(token.path(), std::filesystem::perms::others_read, std::filesystem::perm_options::add);
   EXPECT_THAT(found_by(check_secrets, x),
               ElementsAre("warning: " + token.path() +
-                          " (receivers.ops.token-file) is open to others than its owner: `chmod 600 " + token.path() +
-                          "` closes it"));
+                          " (receivers.ops.token-file) is accessible to other users: run `chmod 600 " + token.path() +
+                          "`"));
 }
 
 } // namespace overwatch::cli::doctor

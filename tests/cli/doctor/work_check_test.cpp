@@ -20,25 +20,27 @@ TEST(DoctorWorkTest, SaysWhatIsOnFire) {
      R"({"types_without_handler":["resize","idle"],"pools":[{"task_type":"user_task","node":"a","abandoned":2}]})"},
     {"/stats", R"({"by_type":{"resize":3,"user_task":1}})"},
   });
-  EXPECT_THAT(found_by(check_work, x),
-              ElementsAre(AllOf(StartsWith("problem: "), HasSubstr("2 open; the newest: disk is 91 %")),
-                          StartsWith("warning: the monitor db sees nothing (connection refused)"),
-                          StartsWith("warning: the rule bad fails: line 1: no"),
-                          StartsWith("warning: 2 attempts of user_task on a"),
-                          StartsWith("warning: nobody serves the type resize of 3 unfinished tasks: attach a worker")));
+  EXPECT_THAT(
+    found_by(check_work, x),
+    ElementsAre(
+      AllOf(StartsWith("problem: "), HasSubstr("2 open; newest: disk is 91 %")),
+      StartsWith("warning: monitor db has no data (connection refused)"),
+      StartsWith("warning: rule bad fails: line 1: no"), StartsWith("warning: 2 attempts of user_task on a"),
+      StartsWith("warning: no handler or worker for type resize, which has 3 unfinished tasks: attach a worker")));
 }
 
 TEST(DoctorWorkTest, ALongWaitIsTold) {
   const auto x = answering({{"/monitors", R"({"monitors":[{"name":"task_queue","status":"healthy",
     "resources":[{"readings":[{"name":"oldest_waiting_s","value":7200}]}]}]})"}});
-  EXPECT_THAT(found_by(check_work, x), ElementsAre(StartsWith("warning: a task has waited for a slot for 2h 00m")));
+  EXPECT_THAT(found_by(check_work, x),
+              ElementsAre(StartsWith("warning: a task has been waiting for a slot for 2h 00m")));
 }
 
 TEST(DoctorWorkTest, AMonitorMaySeeNothingAtFirst) {
   const auto x = answering({{"/status", R"({"uptime":5})"},
                             {"/monitors", R"({"monitors":[{"name":"db","status":"no_data"}]})"},
                             {"/stats", R"({"queue_size":4,"currently_running":1})"}});
-  EXPECT_THAT(found_by(check_work, x), ElementsAre("good: no alert is open; 1 task running, 4 waiting"));
+  EXPECT_THAT(found_by(check_work, x), ElementsAre("good: no open alerts; 1 task running, 4 waiting"));
 }
 
 TEST(DoctorWorkTest, OfManyTheFirstAreNamed) {

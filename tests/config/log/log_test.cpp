@@ -134,7 +134,7 @@ TEST_F(LogTest, AFileThatCannotBeOpenedLeavesStandardError) {
   log_line(severity::info, "a", "still there");
   stop_logging();
   auto text = testing::internal::GetCapturedStderr();
-  EXPECT_THAT(text, HasSubstr("the log file cannot be opened"));
+  EXPECT_THAT(text, HasSubstr("cannot open the log file"));
   EXPECT_THAT(text, HasSubstr("still there"));
 }
 

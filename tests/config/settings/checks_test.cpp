@@ -106,14 +106,14 @@ TEST(ChecksTest, PlacesWhereRulesCannotWorkAreSaid) {
     return result;
   };
   EXPECT_EQ(said(top + "/allowed//data"), "");
-  EXPECT_THAT(said(top + "/outside"), HasSubstr("lies under none of maintenance.roots (" + top + "/allowed/)"));
-  EXPECT_THAT(said(top + "/allowed2"), HasSubstr("lies under none"));
-  EXPECT_THAT(said(top + "/allowed/none"), HasSubstr("is no directory on this machine"));
-  EXPECT_THAT(said(top + "/allowed/link"), HasSubstr("goes through a symbolic link"));
+  EXPECT_THAT(said(top + "/outside"), HasSubstr("is outside maintenance.roots (" + top + "/allowed/)"));
+  EXPECT_THAT(said(top + "/allowed2"), HasSubstr("is outside"));
+  EXPECT_THAT(said(top + "/allowed/none"), HasSubstr("is not a directory on this machine"));
+  EXPECT_THAT(said(top + "/allowed/link"), HasSubstr("contains a symbolic link"));
   EXPECT_THAT(said(top + "/allowed/../outside"), HasSubstr("'.' or '..'"));
   EXPECT_THAT(said(top + "/allowed/data", "{1..9999}"), HasSubstr("maintenance.cleanup.x.glob error"));
   values.node.data_dir = top + "/allowed/data";
-  EXPECT_THAT(said(top + "/allowed/data"), HasSubstr("the node's own data"));
+  EXPECT_THAT(said(top + "/allowed/data"), HasSubstr("the node's data directory"));
   fs::remove_all(top);
 }
 

@@ -83,7 +83,7 @@ TEST(ClusterChecksTest, ThreeNodesOnOneMachinePass) {
 TEST(ClusterChecksTest, OwnNameMustBeAmongThem) {
   auto values = three_nodes();
   values.node.name = "d";
-  EXPECT_THAT(findings_of(values), ElementsAre(HasSubstr("cluster.nodes does not name this node, \"d\"")));
+  EXPECT_THAT(findings_of(values), ElementsAre(HasSubstr("cluster.nodes does not list this node, \"d\"")));
 }
 
 TEST(ClusterChecksTest, NamesAndAddressesAreUnique) {
@@ -91,7 +91,7 @@ TEST(ClusterChecksTest, NamesAndAddressesAreUnique) {
   values.cluster.nodes.push_back("b=127.0.0.1:7009");
   EXPECT_THAT(findings_of(values), ElementsAre(HasSubstr("names \"b\" twice")));
   values.cluster.nodes.back() = "d=127.0.0.1:7002";
-  EXPECT_THAT(findings_of(values), ElementsAre(HasSubstr("\"b\" and \"d\" have one address")));
+  EXPECT_THAT(findings_of(values), ElementsAre(HasSubstr("\"b\" and \"d\" have the same address")));
 }
 
 TEST(ClusterChecksTest, UnreadableEntriesAreNamed) {
@@ -103,7 +103,7 @@ TEST(ClusterChecksTest, UnreadableEntriesAreNamed) {
 TEST(ClusterChecksTest, PeersNeedAPort) {
   auto values = three_nodes();
   values.caf.port = 0;
-  EXPECT_THAT(findings_of(values), ElementsAre(HasSubstr("caf.port must be a port")));
+  EXPECT_THAT(findings_of(values), ElementsAre(HasSubstr("caf.port must be set")));
 }
 
 TEST(ClusterChecksTest, AnotherPortThanThePeersUseIsAWarning) {
@@ -185,14 +185,14 @@ TEST_F(ClusterCertificatesTest, MustBeReadable) {
   EXPECT_THAT(findings_of(values), ElementsAre(HasSubstr("cluster.ca \"" + values.cluster.ca + "\" cannot be read")));
   values.cluster.ca = files.path("text.crt");
   std::ofstream{values.cluster.ca} << "certainly not";
-  EXPECT_THAT(findings_of(values), ElementsAre(HasSubstr("holds no certificate")));
+  EXPECT_THAT(findings_of(values), ElementsAre(HasSubstr("contains no PEM certificate")));
   std::ofstream{values.cluster.ca} << "-----BEGIN CERTIFICATE-----\nMIIB";
   EXPECT_THAT(findings_of(values), ElementsAre(HasSubstr("it is truncated")));
 }
 
 TEST_F(ClusterCertificatesTest, KeyMustFit) {
   values.cluster.key = files.path("b.key");
-  EXPECT_THAT(findings_of(values), ElementsAre(HasSubstr("is not the key of")));
+  EXPECT_THAT(findings_of(values), ElementsAre(HasSubstr("is not the private key of")));
 }
 
 TEST_F(ClusterCertificatesTest, MustComeFromTheAuthority) {
@@ -202,7 +202,7 @@ TEST_F(ClusterCertificatesTest, MustComeFromTheAuthority) {
 
 TEST_F(ClusterCertificatesTest, ExpiredAndFutureOnesAreRefused) {
   use("expired");
-  EXPECT_THAT(findings_of(values), ElementsAre(HasSubstr("has expired on")));
+  EXPECT_THAT(findings_of(values), ElementsAre(HasSubstr("expired on")));
   use("future");
   EXPECT_THAT(findings_of(values), ElementsAre(HasSubstr("is not valid before")));
 }

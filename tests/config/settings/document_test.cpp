@@ -129,13 +129,13 @@ TEST(DocumentTest, DurationsAreReadAsPeopleWriteThem) {
 TEST(DocumentTest, SyntaxErrorsSayWhereAndWhat) {
   std::vector<syntax_case> cases{
     {"http { level = info }", 1, 16, "double quotes"},
-    {"http {\n  wait = 5x\n}", 2, 11, "neither a number nor a duration such as 30s"},
-    {"http {\n  wait = 1.5us\n}", 2, 13, "a whole number with a unit"},
+    {"http {\n  wait = 5x\n}", 2, 11, "expected a number, or a duration such as 30s"},
+    {"http {\n  wait = 1.5us\n}", 2, 13, "an integer with a unit"},
     {"http.port = 3", 1, 5, "section { option = value }"},
-    {"http {\n port = 1\n", 3, 1, "opened in line 1, column 6 is not closed"},
-    {"http { port = 1 level = 2 }", 1, 17, "a comma between two"},
-    {"port = 1 level = 2", 1, 10, "a line of its own"},
-    {"text = \"\\q\"", 1, 10, "escape is unknown"},
+    {"http {\n port = 1\n", 3, 1, "brace at line 1, column 6 is not closed"},
+    {"http { port = 1 level = 2 }", 1, 17, "one option per line"},
+    {"port = 1 level = 2", 1, 10, "on a new line"},
+    {"text = \"\\q\"", 1, 10, "unknown escape"},
     {"number = 99999999999999999999", 1, 28, "too large"},
     {std::string{"a = 1\nb\0 = 2", 13}, 2, 2, "NUL byte"},
   };

@@ -72,7 +72,7 @@ TEST_F(LoaderTest, TheDefaultDataDirectoryIsTheSameInEveryFolder) {
   EXPECT_EQ(std::filesystem::path{found.values.node.data_dir},
             std::filesystem::canonical(directory_) / "overwatch-data");
   ASSERT_EQ(found.warnings.size(), 1u);
-  EXPECT_THAT(found.warnings[0].message, HasSubstr("where an earlier version began it"));
+  EXPECT_THAT(found.warnings[0].message, HasSubstr("which an earlier version created"));
 }
 
 TEST_F(LoaderTest, LaterSourcesWin) {
@@ -122,21 +122,22 @@ TEST_F(LoaderTest, EveryProblemOfAFileIsReportedWithItsPlace) {
                         "task-types = [\"a\", 3]\n"
                         "max-lost = true\n"
                         "retention = \"x\"\n");
-  EXPECT_THAT(found,
-              ElementsAre("2:10: `http.port` must be a whole number from 0 to 65535, not 70000",
-                          "3:3: `http.thread` is not an option; did you mean `http.threads`?",
-                          "4:3: `max_body_mb` is not an option: names have dashes, write `max-body-mb`",
-                          "5:13: `http.threads` must be a whole number from 4 to 4096, not the text \"x\"",
-                          "6:3: `http.threads` is set twice: first in line 5",
-                          "7:21: `http.request-timeout` must be whole seconds: a duration from 1s to 1h",
-                          "9:1: `htp` is not a section: there are commands, receivers, mcp, vehicles, node, http, caf, "
-                          "cluster, scheduler, log, tasks, storage, resources, workers, snapshots, rules, maintenance, "
-                          "backup, security, notify, monitors, heady, executor; did you mean `http`?",
-                          "10:1: `port` stands outside of a section; did you mean `http.port`?",
-                          "12:7: `tasks.slots` must be task types with whole numbers from 1 to 65536; \"noop\" has 0",
-                          "13:14: `tasks.task-types` must be a list of task types; one entry is 3",
-                          "14:12: `tasks.max-lost` must be a whole number from 1 to 100, not true",
-                          "15:13: `tasks.retention` must be a duration from 0s to 87600h, not the text \"x\""));
+  EXPECT_THAT(
+    found,
+    ElementsAre("2:10: `http.port` must be an integer from 0 to 65535, not 70000",
+                "3:3: `http.thread` is not an option; did you mean `http.threads`?",
+                "4:3: `max_body_mb` is not an option: names use dashes, write `max-body-mb`",
+                "5:13: `http.threads` must be an integer from 4 to 4096, not the string \"x\"",
+                "6:3: `http.threads` is set twice: first in line 5",
+                "7:21: `http.request-timeout` must be a whole number of seconds: a duration from 1s to 1h",
+                "9:1: `htp` is not a section: expected one of commands, receivers, mcp, vehicles, node, http, caf, "
+                "cluster, scheduler, log, tasks, storage, resources, workers, snapshots, rules, maintenance, "
+                "backup, security, notify, monitors, heady, executor; did you mean `http`?",
+                "10:1: `port` is outside any section; did you mean `http.port`?",
+                "12:7: `tasks.slots` must be a map of task types to integers from 1 to 65536; \"noop\" has 0",
+                "13:14: `tasks.task-types` must be a list of task types; one entry is 3",
+                "14:12: `tasks.max-lost` must be an integer from 1 to 100, not true",
+                "15:13: `tasks.retention` must be a duration from 0s to 87600h, not the string \"x\""));
 }
 
 TEST_F(LoaderTest, DurationsMayStandInQuotes) {
@@ -158,7 +159,8 @@ TEST_F(LoaderTest, AnOptionSetInTwoOpeningsOfItsSectionIsADuplicate) {
 }
 
 TEST_F(LoaderTest, SectionsOfCafAreRefusedWithTheReason) {
-  EXPECT_THAT(problems("middleman { heartbeat-interval = 1s }"), ElementsAre(HasSubstr("only scheduler.max-threads")));
+  EXPECT_THAT(problems("middleman { heartbeat-interval = 1s }"),
+              ElementsAre(HasSubstr("are scheduler.max-threads and")));
   EXPECT_THAT(problems("scheduler { max-threads = 2, policy = 'sharing' }"), IsEmpty());
 }
 
@@ -184,8 +186,8 @@ TEST_F(LoaderTest, ProblemsOfCommandsHaveTheirPlace) {
                        "  e { argv = [\"true\"], colour = 1 }\n"
                        "}\n"),
               ElementsAre(HasSubstr("4:3: `commands.c` must be a command"),
-                          HasSubstr("5:14: `commands.d.argv` must be a list of texts"),
-                          HasSubstr("5:25: `cpu_seconds` is not an option: names have dashes, write `cpu-seconds`"),
+                          HasSubstr("5:14: `commands.d.argv` must be a list of strings"),
+                          HasSubstr("5:25: `cpu_seconds` is not an option: names use dashes, write `cpu-seconds`"),
                           "7:3: `commands.e` is set twice: first in line 6",
                           HasSubstr("2:3: `commands.a.argv` must name a program"),
                           HasSubstr("3:14: `commands.b.argv` \"x/y\" must be an absolute path"),
@@ -206,11 +208,11 @@ TEST_F(LoaderTest, ProblemsOfVariablesAndFlagsNameThem) {
   std::vector<std::string> found;
   for (auto& one : result.problems)
     found.push_back(one.to_string());
-  EXPECT_THAT(found, ElementsAre("environment OVERWATCH_HTTP_THREADS: `http.threads` must be a whole number from 4 to "
-                                 "4096, not the text \"huge\"",
+  EXPECT_THAT(found, ElementsAre("environment OVERWATCH_HTTP_THREADS: `http.threads` must be an integer from 4 to "
+                                 "4096, not the string \"huge\"",
                                  "command line: `http.prt` is not an option",
                                  "command line --log-level: `log.level` must be one of trace, debug, info, warning, "
-                                 "error, not the text \"loud\""));
+                                 "error, not the string \"loud\""));
 }
 
 TEST_F(LoaderTest, OnlyLikelyMistakesInVariablesAreWarnedOf) {
@@ -272,8 +274,9 @@ TEST_F(LoaderTest, OtherSystemsMayAskForMoreThanThereIs) {
   EXPECT_EQ(result.values.heady.task_log, 100u);
   EXPECT_EQ(result.values.tasks.cleanup_interval, std::chrono::hours{24});
   ASSERT_EQ(result.warnings.size(), 2u);
-  EXPECT_EQ(result.warnings[0].to_string(), "environment TASK_CLEANUP_INTERVAL_MS: `tasks.cleanup-interval` can be 24h "
-                                            "at most, which counts instead of 604800000");
+  EXPECT_EQ(result.warnings[0].to_string(),
+            "environment TASK_CLEANUP_INTERVAL_MS: `tasks.cleanup-interval` is limited to 24h"
+            ", which is used instead of 604800000");
   EXPECT_FALSE(load_settings("", {{"OVERWATCH_HEADY_TASK_LOG", "500"}}, {}).ok());
   EXPECT_FALSE(load_settings("", {{"OVERWATCH_MAX_CONCURRENT_TASKS", "70000"}}, {}).ok());
   EXPECT_FALSE(load_settings("", {{"TASK_LOG_MAX_SIZE", "many"}}, {}).ok());
@@ -315,7 +318,7 @@ TEST_F(LoaderTest, CrossChecksPointAtTheValueThatBreaksThem) {
   auto open = load("http { address = \"0.0.0.0\" }");
   EXPECT_TRUE(open.ok());
   ASSERT_EQ(open.warnings.size(), 1u);
-  EXPECT_THAT(open.warnings[0].to_string(), HasSubstr(":1:18: `http.address` what comes to 0.0.0.0 is not encrypted"));
+  EXPECT_THAT(open.warnings[0].to_string(), HasSubstr(":1:18: `http.address` traffic to 0.0.0.0 is not encrypted"));
 }
 
 TEST_F(LoaderTest, MaintenanceRulesHaveNames) {
@@ -331,23 +334,23 @@ TEST_F(LoaderTest, MaintenanceRulesHaveNames) {
 }
 
 TEST_F(LoaderTest, MaintenanceRulesThatWouldDoHarmAreRefused) {
-  EXPECT_THAT(
-    problems("maintenance {\n"
-             "  roots = [\"/\"]\n"
-             "  actions = [\"polish\"]\n"
-             "  cleanup {\n"
-             "    all { path = \"/srv\" }\n"
-             "    near { path = \"srv\", keep-newest = 1 }\n"
-             "    odd { path = \"/srv\", keep_newest = 1, older-than = 1h }\n"
-             "  }\n"
-             "  rotate { log = 3 }\n"
-             "}\n"),
-    UnorderedElementsAre(HasSubstr("2:11: `maintenance.roots` \"/\" must not be the whole file system"),
-                         HasSubstr("3:13: `maintenance.actions` \"polish\" is not an action: there are retention"),
-                         HasSubstr("5:5: `maintenance.cleanup.all` would remove every file"),
-                         HasSubstr("6:19: `maintenance.cleanup.near.path` must be an absolute path"),
-                         HasSubstr("7:26: `keep_newest` is not an option: names have dashes"),
-                         HasSubstr("9:12: `maintenance.rotate.log` must be a rule")));
+  EXPECT_THAT(problems("maintenance {\n"
+                       "  roots = [\"/\"]\n"
+                       "  actions = [\"polish\"]\n"
+                       "  cleanup {\n"
+                       "    all { path = \"/srv\" }\n"
+                       "    near { path = \"srv\", keep-newest = 1 }\n"
+                       "    odd { path = \"/srv\", keep_newest = 1, older-than = 1h }\n"
+                       "  }\n"
+                       "  rotate { log = 3 }\n"
+                       "}\n"),
+              UnorderedElementsAre(
+                HasSubstr("2:11: `maintenance.roots` \"/\" must not be the root directory"),
+                HasSubstr("3:13: `maintenance.actions` \"polish\" is not an action: expected one of retention"),
+                HasSubstr("5:5: `maintenance.cleanup.all` would remove every file"),
+                HasSubstr("6:19: `maintenance.cleanup.near.path` must be an absolute path"),
+                HasSubstr("7:26: `keep_newest` is not an option: names use dashes"),
+                HasSubstr("9:12: `maintenance.rotate.log` must be a rule")));
 }
 
 TEST_F(LoaderTest, ConfDIsReadAfterTheFileAndBeforeTheEnvironment) {

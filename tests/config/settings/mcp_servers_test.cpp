@@ -42,8 +42,8 @@ TEST(McpServersTest, WhatIsWrongIsSaidWithItsLine) {
                   "  d { url = \"ftp://x\" }\n"
                   "  e { argv = [\"/bin/cat\"], tools = { a = \"No Type\" } }\n"
                   "  Files { argv = [\"/bin/cat\"] }\n"),
-    UnorderedElementsAre(HasSubstr("2: `mcp.a.argv` or `url` must say"), HasSubstr("3: `mcp.b.argv` and `url`"),
-                         HasSubstr("4: `mcp.c.token` means nothing"), HasSubstr("5: `mcp.d.url` must begin"),
+    UnorderedElementsAre(HasSubstr("2: `mcp.a.argv` or `url` is required"), HasSubstr("3: `mcp.b.argv` and `url`"),
+                         HasSubstr("4: `mcp.c.token` has no effect"), HasSubstr("5: `mcp.d.url` must begin"),
                          HasSubstr("6: `mcp.e.tools` must name a task type"), HasSubstr("7: `mcp.Files` must have")));
 }
 

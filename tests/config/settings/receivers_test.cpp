@@ -42,30 +42,29 @@ TEST(ReceiversTest, AreNamedInTheFile) {
 }
 
 TEST(ReceiversTest, WhatIsMissingIsSaidWithItsLine) {
-  EXPECT_THAT(problems("receivers {\n"
-                       "  a { from = \"critical\" }\n"
-                       "  b { kind = \"email\", url = \"smtp://m\" }\n"
-                       "  c { kind = \"webhook\" }\n"
-                       "  d { kind = \"command\", command = \"none\" }\n"
-                       "  e { kind = \"slack\", url = \"ftp://x\" }\n"
-                       "  f { kind = \"syslog\", to = [\"a@b\"] }\n"
-                       "  g { kind = \"email\", url = \"smtp://m\", to = [\"Ann <a@b>\"] }\n"
-                       "  h { kind = \"fax\" }\n"
-                       "}\n"),
-              ElementsAre(HasSubstr("9: `receivers.h.kind` must be one of webhook"),
-                          HasSubstr("2: `receivers.a.kind` must say how it is told"),
-                          HasSubstr("3: `receivers.b.to` must name who gets the mail"),
-                          HasSubstr("4: `receivers.c.url` must say where"),
-                          HasSubstr("5: `receivers.d.command` \"none\" is none of `commands`"),
-                          HasSubstr("6: `receivers.e.url` must begin with https://"),
-                          HasSubstr("7: `receivers.f.to` means nothing"),
-                          HasSubstr("8: `receivers.g.to` \"Ann <a@b>\" must be an address")));
+  EXPECT_THAT(
+    problems("receivers {\n"
+             "  a { from = \"critical\" }\n"
+             "  b { kind = \"email\", url = \"smtp://m\" }\n"
+             "  c { kind = \"webhook\" }\n"
+             "  d { kind = \"command\", command = \"none\" }\n"
+             "  e { kind = \"slack\", url = \"ftp://x\" }\n"
+             "  f { kind = \"syslog\", to = [\"a@b\"] }\n"
+             "  g { kind = \"email\", url = \"smtp://m\", to = [\"Ann <a@b>\"] }\n"
+             "  h { kind = \"fax\" }\n"
+             "}\n"),
+    ElementsAre(
+      HasSubstr("9: `receivers.h.kind` must be one of webhook"), HasSubstr("2: `receivers.a.kind` is required"),
+      HasSubstr("3: `receivers.b.to` must list the recipients"), HasSubstr("4: `receivers.c.url` is required"),
+      HasSubstr("5: `receivers.d.command` \"none\" is not defined in `commands`"),
+      HasSubstr("6: `receivers.e.url` must begin with https://"), HasSubstr("7: `receivers.f.to` does not apply"),
+      HasSubstr("8: `receivers.g.to` \"Ann <a@b>\" must be an address")));
 }
 
 TEST(ReceiversTest, AddressOfNtfyHasItsTopic) {
   for (const auto* url : {"https://ntfy.sh", "https://ntfy.sh/"})
     EXPECT_THAT(problems(std::string{"receivers { a { kind = \"ntfy\", url = \""} + url + "\" } }"),
-                ElementsAre(HasSubstr("names no topic")));
+                ElementsAre(HasSubstr("has no topic")));
   EXPECT_TRUE(problems("receivers { a { kind = \"ntfy\", url = \"https://ntfy.sh/mine\" } }").empty());
 }
 
@@ -74,7 +73,7 @@ TEST(ReceiversTest, WhatChangesNothingIsSaid) {
                      "notify { heartbeat-url = \"https://example.org\", heartbeat-url-file = \"/dev/null\" }\n");
   EXPECT_TRUE(result.ok());
   ASSERT_EQ(result.warnings.size(), 2u);
-  EXPECT_THAT(result.warnings[0].message, HasSubstr("`receivers.a.repeat` changes nothing"));
+  EXPECT_THAT(result.warnings[0].message, HasSubstr("`receivers.a.repeat` has no effect"));
   EXPECT_THAT(result.warnings[1].message, HasSubstr("`notify.heartbeat-url` is not used"));
 }
 

@@ -12,9 +12,9 @@ constexpr int64_t hour = 3600;
 
 TEST(ValuesTest, ARefusedValueChangesNothing) {
   uint16_t port = 7;
-  EXPECT_EQ(assign_text(&port, {1, 65535, {}, false}, "65536"), "must be a whole number from 1 to 65535, not 65536");
+  EXPECT_EQ(assign_text(&port, {1, 65535, {}, false}, "65536"), "must be an integer from 1 to 65535, not 65536");
   EXPECT_EQ(assign_text(&port, {1, 65535, {}, false}, "8080x"),
-            "must be a whole number from 1 to 65535, not the text \"8080x\"");
+            "must be an integer from 1 to 65535, not the string \"8080x\"");
   EXPECT_EQ(port, 7);
   EXPECT_EQ(assign_text(&port, {1, 65535, {}, false}, " 8080 "), "");
   EXPECT_EQ(port, 8080);
@@ -28,7 +28,8 @@ TEST(ValuesTest, ADurationIsANumberOfSecondsOrHasAUnit) {
     EXPECT_EQ(wait.count(), seconds) << text;
   }
   EXPECT_EQ(assign_text(&wait, {0, hour, {}, false}, "2h"), "must be a duration from 0s to 1h");
-  EXPECT_EQ(assign_text(&wait, {0, hour, {}, false}, "250ms"), "must be whole seconds: a duration from 0s to 1h");
+  EXPECT_EQ(assign_text(&wait, {0, hour, {}, false}, "250ms"),
+            "must be a whole number of seconds: a duration from 0s to 1h");
   EXPECT_EQ(assign_text(&wait, {0, hour, {}, false}, "-1"), "must be a duration from 0s to 1h");
 }
 
@@ -37,7 +38,7 @@ TEST(ValuesTest, ChoicesIgnoreCase) {
   value_rules rules{0, 0, {"info", "warning"}, false};
   EXPECT_EQ(assign_text(&level, rules, "WARNING"), "");
   EXPECT_EQ(level, "warning");
-  EXPECT_EQ(assign_text(&level, rules, "loud"), "must be one of info, warning, not the text \"loud\"");
+  EXPECT_EQ(assign_text(&level, rules, "loud"), "must be one of info, warning, not the string \"loud\"");
 }
 
 TEST(ValuesTest, AChoiceOfTrueAndFalseNeedsNoQuotes) {

@@ -39,8 +39,8 @@ TEST(VehiclesTest, WhatIsWrongIsSaidWithItsLine) {
                                .problems)
     problems.push_back(std::to_string(problem.line) + ": " + problem.message);
   EXPECT_THAT(problems, UnorderedElementsAre(
-                          HasSubstr("2: `vehicles.a.adapter` cannot be used"), HasSubstr("3: `vehicles.b.adapter`"),
-                          HasSubstr("5: `vehicles.d.adapter` is that of c"),
+                          HasSubstr("2: `vehicles.a.adapter` is invalid"), HasSubstr("3: `vehicles.b.adapter`"),
+                          HasSubstr("5: `vehicles.d.adapter` is already used by c"),
                           HasSubstr("6: `vehicles.e.least-volts` must be a number from 0 to 60"),
-                          HasSubstr("7: `vehicles.f.least-volts` must be a number from 0 to 60, not the text")));
+                          HasSubstr("7: `vehicles.f.least-volts` must be a number from 0 to 60, not the string")));
 }

@@ -38,8 +38,8 @@ TEST(EncodingTest, NamesOtherEncodings) {
   auto reason = [](std::string text) { return make_utf8(text); };
   EXPECT_THAT(reason(utf16(u"{\"a\": 1}", true)), HasSubstr("UTF-16"));
   EXPECT_THAT(reason(utf16(u"{\"a\": 1}", false)), HasSubstr("UTF-16"));
-  EXPECT_THAT(reason(utf16(u"\uFEFF\xD83D", true)), HasSubstr("damaged"));
-  EXPECT_THAT(reason("\xFF\xFE{"), HasSubstr("damaged"));
+  EXPECT_THAT(reason(utf16(u"\uFEFF\xD83D", true)), HasSubstr("invalid character"));
+  EXPECT_THAT(reason("\xFF\xFE{"), HasSubstr("invalid character"));
   EXPECT_THAT(reason("\x1F\x8B\x08"), HasSubstr("gzip"));
   EXPECT_THAT(reason("{\n \"Gr\xFC\xDF"
                      "e\"}"),

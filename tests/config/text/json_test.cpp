@@ -87,7 +87,7 @@ TEST(JsonTest, TakesAByteOrderMarkAndNamesOtherEncodings) {
 TEST(JsonTest, SaysWhereTheSyntaxIsWrong) {
   EXPECT_THAT(refusal("{\"a\":\n  oops}"), HasSubstr("line 2, column 3"));
   EXPECT_THAT(refusal("[1] x"), HasSubstr("extra data"));
-  EXPECT_THAT(refusal(" \r\n"), HasSubstr("there is no text"));
+  EXPECT_THAT(refusal(" \r\n"), HasSubstr("the input is empty"));
   EXPECT_EQ(refusal(std::string(32, '[') + std::string(32, ']')), "");
   EXPECT_THAT(refusal(std::string(33, '[') + std::string(33, ']')), HasSubstr("deeper than 32"));
   for (const auto* wrong : {"[1,]", "{\"a\":01}", "[NaN]", "[.5]", "[+1]", "[1.]", "\"\\ud800\"", "[1", "\"a\nb\""})

@@ -42,7 +42,7 @@ exit_code list_gates(const command_context& context) {
       result.add({text_of(gate, "name"), gate_state_of(gate), text_of(gate, "kind"), short_time(text_of(gate, "since")),
                   text_of(gate, "by"), text_of(gate, "reason")});
     if (result.empty())
-      context.console.out << "no gates are declared: all count as open\n";
+      context.console.out << "no gates are declared; undeclared gates are open\n";
     else
       result.print(context.console);
   });
@@ -59,7 +59,7 @@ std::string condition_of(const json::value& gate) {
                                        threshold, number_of(*condition, "margin").value_or(0)});
   const auto lasting = number_of(*condition, "for").value_or(0);
   return text_of(*condition, "metric") + " is at or " + (above ? "above " : "below ") +
-         text_of(json::value(threshold)) + (lasting > 0 ? " for " + format_duration(lasting) : "") + "; opens again " +
+         text_of(json::value(threshold)) + (lasting > 0 ? " for " + format_duration(lasting) : "") + "; reopens " +
          (above ? "below " : "above ") + text_of(json::value(above ? threshold - margin : threshold + margin));
 }
 
@@ -69,12 +69,12 @@ void print_gate(const console& console, const json::value& gate) {
   fact_list facts;
   facts.add("gate", text_of(gate, "name"));
   facts.add("kind", kind);
-  facts.add("state", kind == "approval" ? "opens for each task that `overwatch approve` names" : state.text,
+  facts.add("state", kind == "approval" ? "opens for each task approved with `overwatch approve`" : state.text,
             state.shade);
   facts.add("description", text_of(gate, "description"));
   facts.add("closes while", condition_of(gate));
   for (const auto& window : list_of(gate, "windows"))
-    facts.add("open in", window_text(window));
+    facts.add("window", window_text(window));
   facts.add("time zone", kind == "window" ? text_of(gate, "time_zone") : "");
   facts.add("since", short_time(text_of(gate, "since")));
   facts.add("by", text_of(gate, "by"));
@@ -117,7 +117,7 @@ exit_code put_gate(const command_context& context, const std::string& name, cons
 exit_code remove_gate(const command_context& context, const std::string& name) {
   const auto reply = context.client().request("DELETE", gate_path(name));
   return answer(context, reply, [&](const json::value&) {
-    context.console.out << printable(name) << "  deleted: it counts as open\n";
+    context.console.out << printable(name) << "  deleted: it is now treated as open\n";
   });
 }
 

@@ -88,12 +88,12 @@ void print_rule(const console& console, const json::value& rule) {
   facts.add("state", state.text, state.shade);
   facts.add("error", text_of(rule, "error"), colour::red);
   facts.add("failed", short_time(text_of(rule, "failed_at")));
-  facts.add("built in", is_true(rule, "built_in") ? "yes: it can be switched off, not deleted" : "");
+  facts.add("built in", is_true(rule, "built_in") ? "yes: it can be disabled but not deleted" : "");
   facts.add("for", duration_of(rule, "for"));
   facts.add("cooldown", duration_of(rule, "cooldown"));
-  facts.add("judged on", joined_field(rule, "on"));
-  facts.add("judged", short_time(text_of(rule, "judged_at")));
-  facts.add("holds since", short_time(text_of(rule, "holds_since")));
+  facts.add("evaluated on", joined_field(rule, "on"));
+  facts.add("evaluated", short_time(text_of(rule, "judged_at")));
+  facts.add("met since", short_time(text_of(rule, "holds_since")));
   facts.add("fired", format_count(count_of(rule, "fired")) + " times");
   facts.add("last fired", short_time(text_of(rule, "fired_at")));
   facts.add("tasks created", format_count(count_of(rule, "created")));
@@ -151,7 +151,7 @@ json::object definition_of(const rule_options& options, std::istream& in) {
     body["make"] = text_argument(options.make, "--make", max_chunk_bytes, in);
   if (!options.task_file.empty())
     body["task"] = object_argument(read_text_source(options.task_file, "--task", max_task_bytes, in), "--task",
-                                   R"(, such as {"name": "look", "task_type": "system_health"})");
+                                   R"(, such as {"name": "check", "task_type": "system_health"})");
   if (!options.holds_for.empty())
     body["for"] = seconds_of(options.holds_for, "--for");
   if (!options.cooldown.empty())
@@ -166,7 +166,7 @@ json::object definition_of(const rule_options& options, std::istream& in) {
 exit_code set_rule(const command_context& context, const rule_options& options) {
   const auto body = definition_of(options, context.console.in);
   if (body.empty())
-    throw usage_failure("rules set: name --file, or what to change, such as --cooldown 10m");
+    throw usage_failure("rules set: pass --file, or an option to change, such as --cooldown 10m");
   return put_rule(context, options.name, body);
 }
 
@@ -174,7 +174,7 @@ exit_code set_rule(const command_context& context, const rule_options& options) 
 exit_code test_rule(const command_context& context, const rule_options& options) {
   const auto body = definition_of(options, context.console.in);
   if (options.name.empty() && body.empty())
-    throw usage_failure("rules test: name a stored rule, or a definition with --file or --condition and --make");
+    throw usage_failure("rules test: name a stored rule, or define one with --file, or with --condition and --make");
   const auto path = options.name.empty() ? "/rules/test" : rule_path(options.name) + "/test";
   const auto reply = context.client().request("POST", path, body.empty() ? std::string{} : json_of(body));
   const auto trial = content_of(reply);
@@ -182,7 +182,7 @@ exit_code test_rule(const command_context& context, const rule_options& options)
   answer(context, reply, [&](const json::value&) {
     const auto& tasks = list_of(trial, "tasks");
     fact_list facts;
-    facts.add("holds", is_true(trial, "holds") ? "yes" : "no");
+    facts.add("condition", is_true(trial, "holds") ? "met" : "not met");
     facts.add("would fire", is_true(trial, "would_fire") ? "yes" : "no");
     facts.add("why", text_of(trial, "why"));
     facts.add("error", error, colour::red);

@@ -95,9 +95,9 @@ void print_history(const console& console, const json::value& schedule) {
     const auto count = count_of(slot, "count");
     auto note = text_of(slot, "note") + text_of(slot, "error");
     if (count > 1)
-      note = std::to_string(count) + " slots" + (note.empty() ? "" : ", " + note);
+      note = std::to_string(count) + " runs" + (note.empty() ? "" : ", " + note);
     if (is_true(slot, "by_hand"))
-      note = "by hand" + (note.empty() ? "" : ", " + note);
+      note = "manual" + (note.empty() ? "" : ", " + note);
     result.add({short_time(text_of(slot, "time")), outcome_of_slot(slot), duration_of_slot(slot), tasks[i], note});
   }
   if (result.empty())
@@ -115,11 +115,11 @@ void print_schedule(const console& console, const json::value& schedule) {
   facts.add("when", when_of(schedule));
   facts.add("time zone", text_of(schedule, "time_zone"));
   facts.add("next", next.text, next.shade);
-  facts.add("missed slots", text_of(schedule, "missed"));
+  facts.add("missed runs", text_of(schedule, "missed"));
   facts.add("overlap", text_of(schedule, "overlap"));
   facts.add("starts", short_time(text_of(schedule, "starts_at")));
   facts.add("ends", short_time(text_of(schedule, "ends_at")));
-  facts.add("slots that wait", queued == 0 ? "" : std::to_string(queued));
+  facts.add("queued runs", queued == 0 ? "" : std::to_string(queued));
   facts.add("last task", text_of(schedule, "last_task"));
   facts.add("created", short_time(text_of(schedule, "created_at")));
   if (const auto* task = find_field(schedule, "task"); task != nullptr)
@@ -180,7 +180,7 @@ exit_code show_slots(const command_context& context, const std::string& name, ui
     for (const auto& slot : list_of(content, "slots"))
       context.console.out << printable(short_time(text_of(slot))) << '\n';
     if (list_of(content, "slots").empty())
-      context.console.out << "no slot comes: it has ended\n";
+      context.console.out << "no upcoming runs: the schedule has ended\n";
   });
 }
 
@@ -207,7 +207,7 @@ json::object template_of(const schedule_options& options, std::istream& in) {
 
 json::object body_of(const schedule_options& options, std::istream& in) {
   if (options.cron.empty() == options.every.empty())
-    throw usage_failure("schedules set: --cron or --every is needed, and not both");
+    throw usage_failure("schedules set: pass exactly one of --cron and --every");
   json::object body;
   const auto add = [&](const char* field, const std::string& text) {
     if (!text.empty())

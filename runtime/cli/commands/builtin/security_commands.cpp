@@ -91,7 +91,7 @@ exit_code show_last(const command_context& context) {
   const auto content = content_of(reply);
   const auto& tasks = list_of(content, "tasks");
   if (tasks.empty()) {
-    context.console.out << "there was no scan yet: overwatch security scan\n";
+    context.console.out << "no scan has run yet: run `overwatch security scan`\n";
     return exit_code::good;
   }
   const auto whole = context.client().request("GET", "/tasks/" + percent_encode(text_of(tasks.front(), "id")));
@@ -118,8 +118,8 @@ stored_suppressions read_suppressions(const rest_client& client) {
   const auto key = content_of(reply);
   const auto value = parse_json(text_of(key, "value"));
   if (!value || !value->is_object())
-    throw command_failure{exit_code::failed, "the key security/suppressions is no JSON object; `overwatch keys delete "
-                                             "security/suppressions` begins anew"};
+    throw command_failure{exit_code::failed, "the KV key security/suppressions is not a JSON object: reset it with "
+                                             "`overwatch keys delete security/suppressions`"};
   result.all = value->get_object();
   result.version = text_of(key, "version");
   return result;
@@ -152,9 +152,9 @@ int64_t end_of(const std::string& duration) {
 std::string end_text(const json::value& suppression) {
   const auto until = number_of(suppression, "until");
   if (!until)
-    return "for ever";
+    return "permanent";
   const auto end = timestamp{std::chrono::seconds{static_cast<int64_t>(*until)}};
-  return local_time(end) + (end <= now() ? " (expired: it counts again)" : "");
+  return local_time(end) + (end <= now() ? " (expired)" : "");
 }
 
 exit_code suppress(const command_context& context, const suppression_options& options) {
@@ -173,8 +173,8 @@ exit_code unsuppress(const command_context& context, const std::string& id) {
   change_suppressions(context, [&](json::object& all) { known = all.erase(id) > 0; });
   if (!known)
     throw command_failure{exit_code::refused,
-                          "nothing suppresses " + printable(id) + "; `overwatch security suppressions` lists what is"};
-  context.console.out << printable(id) << "  counts again\n";
+                          "no suppression matches " + printable(id) + "; `overwatch security suppressions` lists them"};
+  context.console.out << printable(id) << "  is no longer suppressed\n";
   return exit_code::good;
 }
 
@@ -188,7 +188,7 @@ exit_code list_suppressions(const command_context& context) {
   for (const auto& [id, entry] : stored.all)
     rows.add({std::string{id}, end_text(entry), text_of(entry, "by"), text_of(entry, "reason")});
   if (rows.empty())
-    context.console.out << "nothing is suppressed\n";
+    context.console.out << "no suppressions\n";
   else
     rows.print(context.console);
   return exit_code::good;

@@ -264,10 +264,11 @@ void add_crontab_options(CLI::App* command, crontab_options& options) {
   const auto add_flag = [&](const char* flag, bool& place, const char* help) {
     return command->add_flag(flag, place, help)->group(crontab_option_group);
   };
-  auto* user = add("--user", options.user, "NAME", "It is this user's crontab [the current user]");
-  add_flag("--system", options.system, "Its lines name a user, as in /etc/crontab [detected]")->excludes(user);
+  auto* user = add("--user", options.user, "NAME", "User who owns the crontab [the current user]");
+  add_flag("--system", options.system, "System crontab: each line names a user, as in /etc/crontab [detected]")
+    ->excludes(user);
   add("--name", options.name, "NAME", "Name of the files and prefix of the schedules [the file's name]");
-  add("--time-zone", options.time_zone, "ZONE", "Of lines without CRON_TZ [TZ, or this machine's]");
+  add("--time-zone", options.time_zone, "ZONE", "Time zone of lines without CRON_TZ [TZ, or this machine's]");
   add("--smtp", options.smtp_url, "URL", "Mail server for MAILTO")->capture_default_str();
   add("--config-file", options.config_file, "FILE", "Write to the conf.d of this configuration [the running node's]");
   add("--output", options.output, "DIR", "Write to this directory instead");

@@ -131,7 +131,7 @@ private:
     if (low > high)
       fail("the range runs backwards, so cron never matches it: write two ranges with a comma between");
     else if (step == 0)
-      fail("a step is a number from 1");
+      fail("a step must be at least 1");
     else if (slash != std::string::npos && dash == std::string::npos && ends != "*")
       fail("a step needs * or a range, such as " + result + '-' + std::to_string(field.high) + text.substr(slash));
     if (!result_.error.empty())

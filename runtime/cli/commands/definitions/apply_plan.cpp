@@ -93,7 +93,7 @@ private:
   // False if there is nothing to do.
   bool prepare_silence(definition_change& change) {
     if (!change.before && silence_has_ended(change.body)) {
-      plan_.warnings.push_back(definition_label(section_, change.name) + ": it has ended, and is skipped");
+      plan_.warnings.push_back(definition_label(section_, change.name) + ": skipped because it has ended");
       return false;
     }
     // The default start is the current time, which would differ in every run.
@@ -125,7 +125,8 @@ private:
     const auto target = text_of(change.body, "target");
     if (target.find(hidden_secret) != std::string::npos &&
         (!change.before || target != text_of(*change.before, "target"))) {
-      fail(change.name, "/target: *** stands for a secret that this node does not have: write the secret itself");
+      fail(change.name,
+           "/target: *** is a placeholder for a secret that this node does not have: write the secret itself");
       return false;
     }
     const auto hidden = count_hidden_secrets(*change.after);

@@ -39,7 +39,8 @@ exit_code export_definitions(const command_context& context, const std::vector<s
 void add_export_command(CLI::App& app, command_context& context) {
   auto sections = std::make_shared<std::vector<std::string>>();
   auto* command = app.add_subcommand("export", "Print schedules, monitors, rules, gates and silences as JSON");
-  command->add_option("SECTION", *sections, "Only these [all]")->check(CLI::IsMember(texts_of(definition_sections)));
+  command->add_option("SECTION", *sections, "Export only these sections [all]")
+    ->check(CLI::IsMember(texts_of(definition_sections)));
   command->footer("`overwatch apply` reads the output. Secrets in monitors are replaced by ***.\n"
                   "Examples:\n"
                   "  overwatch export > definitions.json\n"

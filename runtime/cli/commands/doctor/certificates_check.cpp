@@ -35,10 +35,11 @@ void describe_certificate(const std::string& option, const std::string& path, co
     return;
   for (const auto& host : used)
     if (!is_certificate_for(path, host))
-      out.warn("`" + option + "` is for " + listed(content->hosts) + " and not for " + host +
-               ", so clients that go there refuse it: issue one with that name (`overwatch cluster issue`)");
+      out.warn(
+        "`" + option + "` is valid for " + listed(content->hosts) + " but not for " + host +
+        ", so clients that use that name reject it: issue a certificate that includes it (`overwatch cluster issue`)");
   if (out.is_well())
-    out.good("`" + option + "` is for " + listed(content->hosts) + ", and good until " +
+    out.good("`" + option + "` is valid for " + listed(content->hosts) + " until " +
              short_time(format_time(std::chrono::time_point_cast<std::chrono::microseconds>(content->end))));
 }
 

@@ -13,7 +13,7 @@ namespace {
 constexpr double doubtful_offset_s = 0.5;
 constexpr double wrong_offset_s = 5;
 
-constexpr const char* way_out = ": set the clocks by NTP (`timedatectl` says whether one is)";
+constexpr const char* way_out = ": synchronise the clocks with NTP (`timedatectl` shows the status)";
 
 void judge_offset(const std::string& whose, const std::string& of_whom, double ahead_s, double doubt_s, report& out) {
   const auto least = std::abs(ahead_s) - doubt_s;
@@ -29,7 +29,7 @@ void judge_offset(const std::string& whose, const std::string& of_whom, double a
 void check_clock(const subject& x, report& out) {
   const auto& answers = x.answers;
   if (answers.clock_ahead && !x.here)
-    judge_offset("the clock of the node", "the one here", *answers.clock_ahead, answers.clock_doubt, out);
+    judge_offset("the node's clock", "this machine's", *answers.clock_ahead, answers.clock_doubt, out);
   const auto& cluster = answers.at("/cluster");
   const auto self = text_of(cluster, "node");
   for (const auto& node : list_of(cluster, "nodes"))
@@ -37,12 +37,11 @@ void check_clock(const subject& x, report& out) {
       judge_offset("the clock of " + text_of(node, "name"), "that of " + self,
                    number_of(node, "clock_offset_ms").value_or(0) / 1'000, 0, out);
   if (x.here && x.clock_synchronised && !*x.clock_synchronised)
-    out.warn(
-      "the clock of this machine is not synchronised, and drifts: install chrony, or `timedatectl set-ntp true`");
+    out.warn("this machine's clock is not synchronised: install chrony, or run `timedatectl set-ntp true`");
   if (out.is_well())
-    out.good(!x.here                                ? "the clock of the node is that of this machine"
+    out.good(!x.here                                ? "the node's clock matches this machine's"
              : x.clock_synchronised.value_or(false) ? "synchronised"
-                                                    : "the machine does not say whether it is synchronised");
+                                                    : "the synchronisation status is unknown");
 }
 
 } // namespace overwatch::cli::doctor

@@ -20,15 +20,15 @@ void judge_nodes(const json::value& cluster, report& out) {
     const auto name = text_of(node, "name");
     const auto problem = text_of(node, "problem");
     if (text_of(node, "status") != "up") {
-      out.fail(name + " is down since " + short_time(text_of(node, "since")) +
+      out.fail(name + " has been down since " + short_time(text_of(node, "since")) +
                (problem.empty() ? "" : " (" + problem + ")") +
-               ": start it, or take it out for good with `overwatch cluster remove " + name + "`");
+               ": start it, or remove it permanently with `overwatch cluster remove " + name + "`");
       continue;
     }
     if (!problem.empty())
       out.warn(name + ": " + problem);
     if (is_true(node, "draining"))
-      out.note(name + " is drained and takes no work: `overwatch cluster resume " + name + "` ends that");
+      out.note(name + " is drained and starts no tasks: run `overwatch cluster resume " + name + "` to undo that");
     if (const auto version = text_of(node, "version"); !version.empty())
       versions.insert(version);
   }
@@ -36,14 +36,14 @@ void judge_nodes(const json::value& cluster, report& out) {
   for (const auto& version : versions)
     all += (all.empty() ? "" : ", ") + version;
   if (versions.size() > 1)
-    out.warn("the nodes have different versions (" + all + "): bring all to the newest");
+    out.warn("the nodes run different versions (" + all + "): upgrade all to the newest");
 }
 
 void judge_group(const json::value& group, report& out) {
   const auto partition = "partition " + text_of(group, "partition");
   if (text_of(group, "leader").empty()) {
-    out.fail("nobody leads " + partition + " since " + short_time(text_of(group, "leaderless_since")) +
-             ", and its tasks stand still: more than half of its nodes must be up and reach each other");
+    out.fail("no leader for " + partition + " since " + short_time(text_of(group, "leaderless_since")) +
+             ", so its tasks cannot progress: a quorum (more than half of its nodes) must be up and connected");
     return;
   }
   if (!is_true(group, "leads"))
@@ -51,8 +51,9 @@ void judge_group(const json::value& group, report& out) {
   const auto last = number_of(group, "last_index").value_or(0);
   for (const auto& member : list_of(group, "members"))
     if (const auto behind = last - number_of(member, "match_index").value_or(0); behind > many_entries)
-      out.warn(text_of(member, "node") + " is " + format_count(static_cast<uint64_t>(behind)) + " entries behind in " +
-               partition + ": it catches up by itself; when the number grows, look at its disk and network");
+      out.warn(text_of(member, "node") + " is " + format_count(static_cast<uint64_t>(behind)) +
+               " Raft log entries behind in " + partition +
+               ": it catches up automatically; if the lag grows, check its disk and network");
 }
 
 } // namespace
@@ -62,13 +63,13 @@ void check_cluster(const subject& x, report& out) {
   if (cluster.is_null())
     return;
   if (const auto waits = text_of(cluster, "waiting_for"); !waits.empty())
-    out.fail("this node is in no cluster yet, and waits for " + waits);
+    out.fail("this node has not joined a cluster yet and is waiting for " + waits);
   judge_nodes(cluster, out);
   for (const auto& group : list_of(cluster, "partitions"))
     judge_group(group, out);
   const auto nodes = list_of(cluster, "nodes").size();
   if (out.is_well())
-    out.good(nodes < 2 ? "a node of its own, which leads all its partitions"
+    out.good(nodes < 2 ? "single node; it leads all partitions"
                        : "all " + format_count(nodes) + " nodes are up, and all partitions have a leader");
 }
 

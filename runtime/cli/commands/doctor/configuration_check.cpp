@@ -22,7 +22,7 @@ void compare_with_running(const subject& x, const load_result& loaded, report& o
       continue;
     if (const auto wanted = option_text(option, loaded.values); wanted != text_of(*value))
       out.warn("`" + std::string{option.name} + "` is " + wanted + " in " + x.config_file +
-               ", but the node runs with " + text_of(*value) + ": restart it to use the file");
+               ", but the node runs with " + text_of(*value) + ": restart the node to apply the file");
   }
 }
 
@@ -39,8 +39,8 @@ void check_configuration(const subject& x, report& out) {
   compare_with_running(x, loaded, out);
   if (!out.is_well())
     return;
-  out.good(x.config_file.empty() ? "no file is used: defaults, and what variables and flags say"
-                                 : x.config_file + " is good");
+  out.good(x.config_file.empty() ? "no configuration file: using defaults, environment variables and flags"
+                                 : x.config_file + " is valid");
 }
 
 } // namespace overwatch::cli::doctor

@@ -36,22 +36,22 @@ void judge_rights(const subject& x, const fs::path& directory, report& out) {
     const auto reason = errno;
     const auto above = nearest_existing(directory);
     if (reason != ENOENT)
-      out.fail(directory.string() + " cannot be looked at by " + who + ": " + std::strerror(reason));
+      out.fail(directory.string() + " cannot be accessed by " + who + ": " + std::strerror(reason));
     else if (::access(above.c_str(), W_OK | X_OK) != 0)
-      out.fail(directory.string() + " is missing, and " + who + " cannot make it in " + above.string() +
-               ": `install -d -m 700 -o " + who + " " + directory.string() + "` as root does");
+      out.fail(directory.string() + " is missing, and " + who + " cannot create it in " + above.string() +
+               ": run `install -d -m 700 -o " + who + " " + directory.string() + "` as root");
     else
-      out.note(directory.string() + " is made by the first start");
+      out.note(directory.string() + " will be created at the first start");
     return;
   }
   if (!S_ISDIR(status.st_mode))
-    out.fail(directory.string() + " is no directory: choose another one with --data-dir");
+    out.fail(directory.string() + " is not a directory: choose another path with --data-dir");
   else if (::access(directory.c_str(), R_OK | W_OK | X_OK) != 0)
-    out.fail(who + " cannot use " + directory.string() + " (" + std::strerror(errno) + "): `chown -R " + who + " " +
-             directory.string() + "` as root gives it to " + who);
+    out.fail(who + " cannot use " + directory.string() + " (" + std::strerror(errno) + "): run `chown -R " + who + " " +
+             directory.string() + "` as root to transfer it to " + who);
   else if ((status.st_mode & (S_IRWXG | S_IRWXO)) != 0)
-    out.warn("others than " + who + " can look into " + directory.string() + ", where all tasks are: `chmod 700 " +
-             directory.string() + "` closes it");
+    out.warn("users other than " + who + " can access " + directory.string() +
+             ", which contains all tasks: run `chmod 700 " + directory.string() + "`");
 }
 
 void judge_format(const subject& x, const fs::path& directory, report& out) {
@@ -80,28 +80,28 @@ bool is_remote(const procfs::mount& mount) {
 
 void judge_file_system(const procfs::mount& mount, const std::string& place, report& out) {
   if (mount.read_only || became_read_only(mount))
-    out.fail(place + " lies on a file system that nobody can write to (" + mount.point +
-             "): `dmesg` says whether its disk failed");
+    out.fail(place + " is on a read-only file system (" + mount.point + "): check `dmesg` for disk errors");
   else if (mount.type == "tmpfs" || mount.type == "ramfs")
-    out.warn(place + " lies in memory (" + mount.type + "), and is gone when the machine starts again: choose a disk");
+    out.warn(place + " is in memory (" + mount.type + ") and is lost on reboot: use a disk");
   else if (mount.type == "overlay")
-    out.warn(place + " lies in the container's own layer, and goes with the container: mount a volume there");
+    out.warn(place + " is in the container's writable layer and is lost with the container: mount a volume there");
   else if (is_remote(mount))
-    out.warn(place + " lies on a file server (" + mount.type +
-             "), which locks and syncs in its own way: choose a disk of this machine");
+    out.warn(place + " is on a network file system (" + mount.type +
+             "), where locking and fsync may be unreliable: use a local disk");
 }
 
 void judge_room(const subject& x, const filesystem_usage& usage, const std::string& place, report& out) {
   const auto least = x.config.values.storage.min_free_mb * mebibyte;
-  const auto free = format_bytes(static_cast<double>(usage.free_bytes)) + " are free for " + place;
+  const auto free = format_bytes(static_cast<double>(usage.free_bytes)) + " free for " + place;
   if (usage.free_bytes < least)
-    out.fail(free + ", and below " + format_bytes(static_cast<double>(least)) +
-             " no task is taken (storage.min-free-mb): make room");
+    out.fail(free + "; below " + format_bytes(static_cast<double>(least)) +
+             " the node rejects new tasks (storage.min-free-mb): free disk space");
   else if (usage.free_bytes < little_room * least)
-    out.warn(free + ": make room before new tasks are refused, at " + format_bytes(static_cast<double>(least)));
+    out.warn(free + ": free disk space, because the node rejects new tasks below " +
+             format_bytes(static_cast<double>(least)));
   if (usage.inodes > 0 && usage.free_inodes < few_inodes)
-    out.fail("the file system of " + place + " takes only " + format_count(usage.free_inodes) +
-             " more files (inodes): remove some");
+    out.fail("the file system of " + place + " has only " + format_count(usage.free_inodes) +
+             " free inodes: delete files");
 }
 
 } // namespace

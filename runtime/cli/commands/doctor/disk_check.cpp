@@ -51,22 +51,22 @@ void check_disk(const subject& x, report& out) {
     return; // there is nothing to measure before the first start
   const auto file = open_nameless_file(directory);
   if (!file) {
-    out.note("synced writes were not measured in " + directory + ": " + std::strerror(errno));
+    out.note("fsync latency was not measured in " + directory + ": " + std::strerror(errno));
     return;
   }
   const auto times = time_writes(file.get());
   if (times.empty()) {
-    out.fail("nothing can be written in " + directory + ": " + std::strerror(errno));
+    out.fail("cannot write to " + directory + ": " + std::strerror(errno));
     return;
   }
   const auto typical = times[times.size() / 2];
-  const auto text = "a synced write takes " + format_duration(typical) + ", the slowest of " +
-                    std::to_string(times.size()) + " took " + format_duration(times.back());
+  const auto text = "fsync takes " + format_duration(typical) + ", the slowest of " + std::to_string(times.size()) +
+                    " took " + format_duration(times.back());
   if (typical < slow_write_s)
     out.good(text);
   else
-    out.warn(text + ", and every acknowledged task waits for one: choose a faster disk, or find out what keeps it busy "
-                    "(`iostat -x 1`)");
+    out.warn(text +
+             ", and every submit waits for an fsync: use a faster disk, or find what keeps it busy (`iostat -x 1`)");
 }
 
 } // namespace overwatch::cli::doctor

@@ -36,19 +36,17 @@ bool can_look(const check& x, const subject& node) {
 finding what_was_left_out(const subject& x) {
   if (!x.here)
     return {grade::note, "machine",
-            "files, ports and limits are seen on the machine of the node alone: run "
-            "`overwatch doctor` there, too"};
+            "files, ports and limits can be checked only on the node's machine: also run `overwatch doctor` there"};
   return {grade::note, "machine",
-          "the node belongs to " + x.owner.name +
-            ", and its files to him alone: `sudo overwatch "
-            "doctor` looks at those, too"};
+          "the node runs as " + x.owner.name +
+            ", and only that user can read its files: run `sudo overwatch doctor` to check them"};
 }
 
 std::vector<finding> run_check(const check& one, const subject& x) {
   report out{one.name};
   const auto is_for_other = one.needs == sight::owner && ::geteuid() == 0 && x.owner.user != 0;
   if (is_for_other && !become(x.owner))
-    out.note("this cannot be looked at with the rights of " + x.owner.name);
+    out.note("cannot run this check as " + x.owner.name);
   else
     one.look(x, out);
   return out.findings();
@@ -60,8 +58,8 @@ std::vector<finding> awaited(const check& one, separate_look& look, steady::time
   auto found = content ? findings_in(*content) : std::nullopt;
   return found ? std::move(*found)
                : std::vector<finding>{{grade::problem, one.name,
-                                       "the look at it does not end: a disk or a file server hangs (`dmesg` may say "
-                                       "which), or the machine is short of memory"}};
+                                       "the check timed out: a disk or file server is not responding (see `dmesg`), or "
+                                       "the machine is low on memory"}};
 }
 
 std::vector<finding> examine(const subject& x) {
@@ -114,7 +112,7 @@ void print(const console& console, const std::vector<finding>& findings) {
   const auto problems = count_of_grade(findings, grade::problem);
   const auto warnings = count_of_grade(findings, grade::warning);
   console.out << '\n'
-              << (problems + warnings == 0 ? "all is well"
+              << (problems + warnings == 0 ? "no problems found"
                                            : counted(problems, "problem") + ", " + counted(warnings, "warning"))
               << '\n';
 }
@@ -131,8 +129,8 @@ exit_code run_doctor(const command_context& context, const setting_options& give
   const auto result = whole.await(steady::now() + longest_examination);
   const auto findings = result ? findings_in(list_of(*result, "findings")) : std::nullopt;
   if (!findings)
-    throw command_failure{exit_code::failed, "the examination does not end: a disk or a file server that the settings "
-                                             "name hangs (`dmesg` may say which), or the machine is short of memory"};
+    throw command_failure{exit_code::failed, "the diagnosis timed out: a disk or file server named in the settings is "
+                                             "not responding (see `dmesg`), or the machine is low on memory"};
   const auto code = static_cast<exit_code>(count_of(*result, "code"));
   if (context.options.json)
     context.print_raw(json_of(json::object{{"ok", code == exit_code::good}, {"findings", to_json(*findings)}}));

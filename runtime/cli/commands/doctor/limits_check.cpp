@@ -39,7 +39,7 @@ limit limit_named(const std::string& limits, const std::string& name) {
 
 std::string raise_text(const subject& x, const char* of_service, const char* of_container, const char* of_shell) {
   return x.is_service ? std::string{"raise "} + of_service + " in a drop-in of overwatch.service"
-                      : std::string{"raise it with `"} + of_shell + "`, for a container with " + of_container;
+                      : std::string{"raise it with `"} + of_shell + "`, or for a container with " + of_container;
 }
 
 void judge_files(const subject& x, const std::string& limits, report& out) {
@@ -48,7 +48,7 @@ void judge_files(const subject& x, const std::string& limits, report& out) {
   const auto& http = x.config.values.http;
   const auto needed = http.threads + http.max_long_requests + files_of_the_store;
   if (most < needed)
-    out.warn("the node may open " + format_count(most) + " files, and needs up to " + format_count(needed) +
+    out.warn("the node may open " + format_count(most) + " files but needs up to " + format_count(needed) +
              " (http.max-long-requests): " + raise_text(x, "LimitNOFILE", "--ulimit nofile", "ulimit -n"));
   else if (most != no_limit)
     out.good(format_count(most) + " open files");
@@ -82,11 +82,11 @@ void judge_threads(const subject& x, const std::string& limits, uint64_t of_grou
   const auto needed = x.config.values.http.threads + other_threads;
   const auto way_out = raise_text(x, "TasksMax", "--pids-limit", "ulimit -u");
   if (most < needed)
-    out.warn("the node may run " + format_count(most) + " threads and processes, and needs up to " +
+    out.warn("the node may run " + format_count(most) + " threads and processes but needs up to " +
              format_count(needed) + " (http.threads): " + way_out);
   else if (of_group != no_limit && static_cast<double>(used) * 100 > static_cast<double>(of_group) * nearly_all)
     out.warn(format_count(used) + " of the " + format_count(of_group) +
-             " threads and processes that its group may have are there: " + way_out);
+             " threads and processes allowed in its cgroup are in use: " + way_out);
   else if (most != no_limit)
     out.good(format_count(most) + " threads and processes");
 }
@@ -99,12 +99,11 @@ void judge_memory(const subject& x, const cgroup_limits& group, report& out) {
   const auto most = format_bytes(static_cast<double>(*group.memory_limit));
   const auto used = share_of_limit(group).value_or(0);
   if (*group.memory_limit < needed)
-    out.warn("the node may use " + most + " of memory (" + group.memory_from + "), and needs about " +
-             format_bytes(static_cast<double>(needed)) + ": raise that, or lower storage.cache-mb");
+    out.warn("the node may use " + most + " of memory (" + group.memory_from + ") but needs about " +
+             format_bytes(static_cast<double>(needed)) + ": raise the limit, or lower storage.cache-mb");
   else if (x.process && used > nearly_all)
-    out.warn(format_bytes(static_cast<double>(group.memory_used)) + " of the " + most +
-             " of memory that the node may use are taken (" + group.memory_from +
-             "), and the kernel ends it at the limit: raise that, or run fewer tasks at once");
+    out.warn(format_bytes(static_cast<double>(group.memory_used)) + " of the " + most + " memory limit is in use (" +
+             group.memory_from + "), and the kernel kills the node at the limit: raise it, or run fewer tasks at once");
   else
     out.good(most + " of memory");
 }

@@ -38,7 +38,7 @@ rest_reply get(const rest_client& client, const std::string& path) {
   } catch (const command_failure& failure) {
     if (failure.code != exit_code::server)
       throw;
-    throw command_failure{exit_code::server, client.url() + " takes the question, and does not answer in time"};
+    throw command_failure{exit_code::server, client.url() + " accepted the request but did not respond in time"};
   }
 }
 
@@ -50,7 +50,7 @@ void ask(const rest_client& client, const std::string& path, node_answers& answe
     return; // an earlier version, a key that may not see it, or nobody leads: then /health says so
   auto content = parse_json(reply.body);
   if (!content)
-    throw command_failure{exit_code::server, "what answers is no overwatch node"};
+    throw command_failure{exit_code::server, "the server at this URL is not an overwatch node"};
   answers.by_path[path] = std::move(*content);
 }
 

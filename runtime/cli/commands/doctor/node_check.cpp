@@ -33,24 +33,24 @@ std::string last_words(const subject& x) {
 void explain_silence(const subject& x, report& out) {
   if (x.process) {
     const auto stat = procfs::read_process_stat(*x.process);
-    const auto node = x.process_text() + " has the data directory " + x.data_directory();
+    const auto node = x.process_text() + " uses the data directory " + x.data_directory();
     if (stat && stat->state == stopped_by_signal)
-      out.fail(node + ", and was stopped by a signal: `kill -CONT " + std::to_string(*x.process) + "` lets it go on");
+      out.fail(node + " but was stopped by a signal: run `kill -CONT " + std::to_string(*x.process) + "` to resume it");
     else if (x.answers.code == exit_code::unreachable)
-      out.fail(node + ", and nobody answers at " + x.answers.url +
-               ": it starts, stops, or listens elsewhere; its log says more");
+      out.fail(node + " but does not respond at " + x.answers.url +
+               ": it is starting, stopping or listening on another address; see the node log");
     else
-      out.fail(node + ", and does not answer as it should: " + x.answers.problem);
+      out.fail(node + " but does not respond correctly: " + x.answers.problem);
   } else if (!x.here || x.answers.code != exit_code::unreachable) {
     out.fail(x.answers.problem);
   } else {
     const auto reason = last_words(x);
     const std::string start =
-      x.is_service ? "`systemctl start overwatch` starts it" : "`overwatch start --daemon` starts one";
-    const std::string log = x.is_service ? "; `journalctl -u overwatch -n 20` says why it ended" : "";
-    const auto there = x.answers.other_directory.empty() ? "nobody answers at " + x.answers.url : x.answers.problem;
-    out.fail(there + ", and no node runs with the data directory " + x.data_directory() +
-             (reason.empty() ? ": " + start + log : ". The last one ended so: " + reason));
+      x.is_service ? "start it with `systemctl start overwatch`" : "start one with `overwatch start --daemon`";
+    const std::string log = x.is_service ? "; `journalctl -u overwatch -n 20` shows why it exited" : "";
+    const auto there = x.answers.other_directory.empty() ? "no response at " + x.answers.url : x.answers.problem;
+    out.fail(there + ", and no node is running with the data directory " + x.data_directory() +
+             (reason.empty() ? ": " + start + log : ". The last node exited with: " + reason));
   }
 }
 
@@ -61,25 +61,25 @@ void compare_versions(const subject& x, const std::string& version, report& out)
               : std::string{};
   constexpr std::string_view replaced = " (deleted)";
   if (version != OVERWATCH_VERSION)
-    out.warn("the node is version " + version + ", this program " OVERWATCH_VERSION ": " +
-             (x.here ? "restart the node to run what is installed" : "install the same on both"));
+    out.warn("the node is version " + version + ", but this program is " OVERWATCH_VERSION ": " +
+             (x.here ? "restart the node to run the installed version" : "install the same version on both machines"));
   else if (program.size() > replaced.size() &&
            program.compare(program.size() - replaced.size(), replaced.size(), replaced) == 0)
-    out.warn("the program was replaced since the node started: restart the node to run the new one");
+    out.warn("the program was replaced after the node started: restart the node to run the new one");
 }
 
 void judge_state(const boost::json::value& health, report& out) {
   if (const auto problem = text_of(health, "problem"); !problem.empty())
     out.fail(problem);
   else if (!is_true(health, "ready"))
-    out.fail("it is not ready yet: its log says what it waits for");
+    out.fail("the node is not ready yet: the node log shows what it is waiting for");
   if (is_true(health, "stopping"))
-    out.note("it is stopping: running tasks may end first");
+    out.note("the node is shutting down: running tasks may finish first");
   else if (is_true(health, "ready") && !is_true(health, "dispatching"))
-    out.warn("no task starts, as dispatch is paused: `overwatch resume` goes on");
+    out.warn("dispatch is paused, so no task starts: run `overwatch resume`");
   if (const auto restarts = count_of(health, "restarts"); restarts > 0)
-    out.warn("a part of it failed and was started again, " + counted(restarts, "time") +
-             " since it runs: its log says why");
+    out.warn("a component failed and was restarted " + counted(restarts, "time") +
+             " since the node started: see the node log");
 }
 
 } // namespace
@@ -91,15 +91,16 @@ void check_node(const subject& x, report& out) {
   const auto started = parse_api_time(text_of(health, "started_at"));
   const auto uptime = started ? std::chrono::duration<double>(now() - *started).count() : 0;
   const auto version = text_of(health, "version");
-  out.good(text_of(health, "node") + " answers at " + x.answers.url + ", version " + version +
+  out.good(text_of(health, "node") + " responds at " + x.answers.url + ", version " + version +
            (x.process ? ", " + x.process_text() : "") + (uptime > 0 ? ", up for " + format_duration(uptime) : ""));
   if (!x.answers.missing.empty())
-    out.fail("it does not answer GET " + x.answers.missing +
-             " in time: it is overloaded, or nobody leads; what follows may lack something");
+    out.fail("GET " + x.answers.missing +
+             " timed out: the node is overloaded or has no leader, so the following results may be incomplete");
   compare_versions(x, version, out);
   judge_state(health, out);
   if (text_of(x.answers.at("/status"), "access") == "open")
-    out.warn("who reaches it may do everything: `overwatch access close` asks strangers for a key");
+    out.warn("authentication is disabled, so every client has full access: run `overwatch access close` to require an "
+             "access key");
 }
 
 } // namespace overwatch::cli::doctor

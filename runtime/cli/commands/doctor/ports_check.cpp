@@ -32,7 +32,7 @@ std::vector<place> places_of(const settings& values) {
 std::string describe_holder(const security::listening_socket& socket, std::optional<pid_t> holder) {
   const auto stat = holder ? procfs::read_process_stat(*holder) : std::nullopt;
   return stat ? stat->name + " (process " + std::to_string(*holder) + ")"
-              : "a program of user " + std::to_string(socket.uid) + " (root sees which)";
+              : "a process of user " + std::to_string(socket.uid) + " (run as root to identify it)";
 }
 
 // Below it, ports need a right that the service does not have.
@@ -54,23 +54,23 @@ void check_ports(const subject& x, report& out) {
     const auto is_own =
       x.process && listener != nullptr && (holder ? *holder == *x.process : listener->uid == x.owner.user);
     if (listener != nullptr && !is_own)
-      out.fail(place.text() + " is taken by " + describe_holder(*listener, holder) +
-               ": stop that one, or choose another port (" + place.option + ")");
+      out.fail(place.text() + " is in use by " + describe_holder(*listener, holder) +
+               ": stop that process, or choose another port (" + place.option + ")");
     else if (x.process && listener == nullptr)
-      out.fail(x.process_text() + " does not listen at " + place.text() +
+      out.fail(x.process_text() + " is not listening on " + place.text() +
                ": it is starting, or was started with another configuration");
     else if (!x.process && !is_address_of_this_machine(place.address))
       out.fail("no interface of this machine has the address " + place.address + ": correct " + place.option +
                ", or bring the interface up");
     else if (!x.process && x.owner.user != 0 && place.port < first_free_port(x.root))
-      out.warn("port " + std::to_string(place.port) + " needs rights that " + x.owner.name +
-               " may not have: choose one above 1023 (" + place.option +
-               "), with a proxy or a forwarded port before it");
+      out.warn("port " + std::to_string(place.port) + " needs privileges that " + x.owner.name +
+               " may not have: choose a port above 1023 (" + place.option +
+               "), and put a proxy or port forwarding in front of it");
     else
       well += (well.empty() ? "" : ", ") + place.text();
   }
   if (!well.empty())
-    out.good(x.process ? "the node listens at " + well : well + " can be used");
+    out.good(x.process ? "the node is listening on " + well : well + " can be used");
 }
 
 } // namespace overwatch::cli::doctor

@@ -17,7 +17,7 @@ std::vector<secret_file> secret_files(const settings& x) {
   std::vector<secret_file> result{{"backup.key-file", x.backup.key_file},
                                   {"heady.api-key-file", x.heady.api_key_file},
                                   {"notify.heartbeat-url-file", x.notify.heartbeat_url_file},
-                                  {"the access key of this command", own_key_file()}};
+                                  {"this command's access key", own_key_file()}};
   for (const auto& [name, receiver] : x.receivers) {
     const auto at = "receivers." + name + ".";
     result.push_back({at + "url-file", receiver.url_file});
@@ -40,10 +40,10 @@ void check_secrets(const subject& x, report& out) {
     if ((status.st_mode & (S_IRWXG | S_IRWXO)) == 0)
       ++closed;
     else
-      out.warn(path + " (" + option + ") is open to others than its owner: `chmod 600 " + path + "` closes it");
+      out.warn(path + " (" + option + ") is accessible to other users: run `chmod 600 " + path + "`");
   }
   if (closed > 0 && out.is_well())
-    out.good("only their owner can read the files with secrets");
+    out.good("secret files are readable only by their owner");
 }
 
 } // namespace overwatch::cli::doctor

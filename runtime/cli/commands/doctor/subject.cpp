@@ -158,7 +158,7 @@ void drop_answers_of_another(subject& x) {
   x.answers.url = url;
   x.answers.code = exit_code::unreachable;
   x.answers.other_directory = directory;
-  x.answers.problem = "at " + url + " answers another node, that of " + directory;
+  x.answers.problem = "the node at " + url + " is a different node, with the data directory " + directory;
 }
 
 bool is_synchronised(const timex& clock, int state) { return state != TIME_ERROR && (clock.status & STA_UNSYNC) == 0; }

@@ -58,8 +58,8 @@ void judge_monitors(const json::value& monitors, report& out) {
     for (const auto& resource : list_of(monitor, "resources"))
       if (problem.empty())
         problem = text_of(resource, "problem");
-    found.add("the monitor " + name + " sees nothing" + (problem.empty() ? "" : " (" + problem + ")") +
-              ": `overwatch monitors test " + name + "` looks once");
+    found.add("monitor " + name + " has no data" + (problem.empty() ? "" : " (" + problem + ")") +
+              ": run `overwatch monitors test " + name + "` to check it once");
   }
 }
 
@@ -67,7 +67,7 @@ void judge_rules(const json::value& rules, report& out) {
   sentences found{out, "`overwatch rules` lists them"};
   for (const auto& rule : list_of(rules, "rules"))
     if (const auto error = text_of(rule, "error"); !error.empty())
-      found.add("the rule " + text_of(rule, "name") + " fails: " + error);
+      found.add("rule " + text_of(rule, "name") + " fails: " + error);
 }
 
 // True: there are tasks that nobody can run.
@@ -79,9 +79,9 @@ bool judge_types(const json::value& pools, const json::value& stats, report& out
     const auto type = text_of(entry);
     const auto count = unfinished == nullptr ? 0 : count_of(*unfinished, type);
     if (count > 0)
-      found.add("nobody serves the type " + type + " of " + counted(count, "unfinished task") +
+      found.add("no handler or worker for type " + type + ", which has " + counted(count, "unfinished task") +
                 ": attach a worker; `overwatch list-tasks --type " + type +
-                "` lists them, `overwatch why TASK` says more");
+                "` lists them, and `overwatch why TASK` has details");
     result = result || count > 0;
   }
   return result;
@@ -92,7 +92,7 @@ void judge_pools(const json::value& pools, report& out) {
   for (const auto& pool : list_of(pools, "pools"))
     if (const auto stuck = count_of(pool, "abandoned"); stuck > 0)
       found.add(counted(stuck, "attempt") + " of " + text_of(pool, "task_type") + " on " + text_of(pool, "node") +
-                " had to stop and did not: a restart of that node ends them");
+                " did not stop when cancelled: restart that node");
 }
 
 double oldest_waiting(const json::value& monitors) {
@@ -119,10 +119,10 @@ void check_work(const subject& x, report& out) {
   judge_pools(x.answers.at("/pools"), out);
   const auto is_explained = judge_types(x.answers.at("/pools"), stats, out);
   if (const auto waits = oldest_waiting(monitors); waits > long_wait_s && !is_explained)
-    out.warn("a task has waited for a slot for " + format_duration(waits) +
-             ": `overwatch list-tasks --status queued` lists those that do, `overwatch why TASK` says for what");
+    out.warn("a task has been waiting for a slot for " + format_duration(waits) +
+             ": `overwatch list-tasks --status queued` lists waiting tasks, and `overwatch why TASK` shows the reason");
   if (out.is_well() && !stats.is_null())
-    out.good("no alert is open; " + counted(count_of(stats, "currently_running"), "task") + " running, " +
+    out.good("no open alerts; " + counted(count_of(stats, "currently_running"), "task") + " running, " +
              format_count(count_of(stats, "queue_size")) + " waiting");
 }
 

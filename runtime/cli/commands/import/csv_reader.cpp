@@ -14,7 +14,7 @@ void read_quoted(import_file& in, std::string& out) {
   while (true) {
     const int c = in.get();
     if (c == import_file::at_end)
-      in.fail(line, "a quote is opened here and never closed: was the file saved whole?");
+      in.fail(line, "a quote opened here is never closed: is the file truncated?");
     if (c == '"' && in.peek() != '"')
       return;
     if (c == '"')

@@ -7,9 +7,8 @@ namespace overwatch::cli {
 namespace {
 
 constexpr size_t rows_before_names = 20; // titles and notes that people put there
-constexpr const char* truncated_row =
-  "the file ends in the middle of this row: it was not saved whole. If the row is complete, give it a cell for each "
-  "column and a line ending";
+constexpr const char* truncated_row = "the file is truncated in the middle of this row. If the row is complete, give "
+                                      "it a cell for each column and a line ending";
 
 struct table_layout {
   char separator;
@@ -32,7 +31,7 @@ table_layout find_layout(import_file& in) {
         return {separator, before + 1, std::move(*table)};
     }
   }
-  in.fail(1, "neither JSON nor a table with the columns id and problem_id (tasks), or task_id and message (task_logs)");
+  in.fail(1, "expected JSON, or a table with the columns id and problem_id (tasks) or task_id and message (task_logs)");
 }
 
 } // namespace

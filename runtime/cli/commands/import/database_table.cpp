@@ -105,16 +105,15 @@ std::string value_of(const database_column& column, const csv_cell& cell, const 
   if (column.kind == column_kind::json) {
     boost::json::value value;
     if (const auto error = overwatch::parse_json(text, {}, value, max_json_depth))
-      in.fail(line, "the column " + std::string{column.name} + " is no JSON (" + error->message +
-                      "): spreadsheets cut values after 32,767 characters, so use the file as the database saved it");
+      in.fail(line, "the column " + std::string{column.name} + " is not JSON (" + error->message +
+                      "): spreadsheets truncate values at 32,767 characters, so use the original database export");
     return json_of(value);
   }
   if (column.kind == column_kind::time) {
     const auto time = read_database_time(cell.text);
     if (!time)
       in.fail(line, "the column " + std::string{column.name} + " has '" + printable(cut(cell.text, max_shown)) +
-                      "', where a time such as 2025-09-20 10:12:13+00 is expected: use the file as the database "
-                      "saved it");
+                      "', but a time such as 2025-09-20 10:12:13+00 is expected: use the original database export");
     append_quoted(result, format_time(*time));
     return result;
   }

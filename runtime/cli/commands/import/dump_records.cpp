@@ -48,7 +48,7 @@ bool read_copied_row(import_file& in, std::vector<csv_cell>& row) {
     const int c = in.get();
     auto& cell = row.back();
     if (c == import_file::at_end)
-      in.fail(line, "the file ends in the middle of a table: it was not saved whole");
+      in.fail(line, "the file is truncated in the middle of a table");
     if (c == '\t') {
       row.push_back({{}, true});
     } else if (c == '\\') {
@@ -90,14 +90,14 @@ void read_dump_records(import_file& in, const record_taker& take) {
       if (!table || (row.size() == 1 && trimmed_cell(row[0].text).empty()))
         continue;
       if (table->lacks_cells(row))
-        in.fail(line, "this row has fewer values than there are columns: it was not saved whole, or lost its tabs");
+        in.fail(line, "this row has fewer values than there are columns: it is truncated, or its tabs were lost");
       take(table->record_of(row, in, line));
     }
   }
   if (!has_table && first_insert > 0)
-    in.fail(first_insert, "the rows are written as INSERT: use pg_dump without --inserts and --column-inserts");
+    in.fail(first_insert, "the dump uses INSERT statements: run pg_dump without --inserts and --column-inserts");
   if (!has_table)
-    in.fail(1, "this dump has no rows of the tables tasks and task_logs");
+    in.fail(1, "this dump has no rows for the tables tasks and task_logs");
 }
 
 } // namespace overwatch::cli

@@ -100,7 +100,7 @@ private:
           shown_task task{number, place_of(record, *file)};
           add(std::move(record), std::move(task), how, report);
         }
-        show_progress(how.store ? "imported" : "looked at", before + file->position());
+        show_progress(how.store ? "imported" : "checked", before + file->position());
       });
       before += file->size();
     }
@@ -141,7 +141,7 @@ private:
     for (size_t repeats = 0;; ++repeats) {
       if (stop_.requested())
         throw command_failure{exit_code::failed,
-                              "interrupted: the same command goes on where it stopped, as tasks are imported once"};
+                              "interrupted: run the same command again to continue; imported tasks are skipped"};
       auto reply = client_.send("POST", path, body_, longest_request);
       if (reply.good())
         return reply;
@@ -195,8 +195,8 @@ exit_code import_tasks(const command_context& context, const import_options& opt
   if (plan.tasks() == 0)
     throw command_failure{
       exit_code::usage,
-      "there are no tasks in what was named" +
-        std::string{run.lines() > 0 ? ", only lines of logs: name the file with their tasks, too" : ""}};
+      "the files contain no tasks" +
+        std::string{run.lines() > 0 ? ", only log lines: also pass the file that contains their tasks" : ""}};
   const auto outcome = plan.refused() > 0 ? exit_code::failed : exit_code::good;
   if (options.dry_run && context.options.json) {
     print_json(context, plan, true);
@@ -229,20 +229,19 @@ void add_import_command(CLI::App& app, command_context& context) {
     app.add_subcommand("import", "Import a crontab, or tasks from Heady, a Task Executor or another Overwatch");
   command
     ->add_option("FILE", options->files,
-                 "A crontab; or answers of their APIs, as curl saved them, a dump by pg_dump, or the tables tasks and "
-                 "task_logs as CSV; -: "
+                 "A crontab, saved API responses, a pg_dump file, or the tables tasks and task_logs as CSV; - reads "
                  "standard input")
     ->required();
   command
-    ->add_option("--from", options->from, "crontab; or take only tasks of this system, else each tells by its fields")
+    ->add_option("--from", options->from, "crontab, or the only system to import tasks from [detected for each task]")
     ->type_name("SYSTEM")
     ->check(CLI::IsMember({"heady", "executor", "overwatch", "crontab"}));
-  command->add_flag("--dry-run", options->dry_run, "Say what would be done, and do nothing");
+  command->add_flag("--dry-run", options->dry_run, "Only report what would be imported");
   auto crontab = std::make_shared<crontab_options>();
   add_crontab_options(command, *crontab);
   command->footer(
-    "What had ended is here with its outcome and log; what had not runs here. A task that is here already\n"
-    "is left alone, so a command can be repeated.\n"
+    "Finished tasks are imported with their outcome and log. Unfinished tasks run here. Existing tasks are\n"
+    "skipped, so the command is idempotent.\n"
     "Examples:\n"
     "  curl -s http://old:4100/api/tasks > heady.json\n"
     "  overwatch import --dry-run heady.json\n"

@@ -26,9 +26,9 @@ struct known_archive {
 };
 
 const std::array<known_archive, 3> archives{
-  {{{"\x1F\x8B", 2}, "is packed by gzip: unpack it first (gunzip)"},
-   {{"PK\x03\x04", 4}, "is a workbook or a zip archive: save its sheets as CSV, or unpack it"},
-   {{"PGDMP", 5}, "is an archive of pg_dump: make text of it first (pg_restore -f tasks.sql FILE)"}}};
+  {{{"\x1F\x8B", 2}, "is compressed with gzip: decompress it first (gunzip)"},
+   {{"PK\x03\x04", 4}, "is a workbook or a zip archive: save its sheets as CSV, or extract it"},
+   {{"PGDMP", 5}, "is a pg_dump archive: convert it to SQL first (pg_restore -f tasks.sql FILE)"}}};
 
 bool begins_so(std::string_view text, std::string_view front) { return text.substr(0, front.size()) == front; }
 
@@ -47,15 +47,15 @@ file_ptr temporary_file() {
     unlink(path.c_str());
   file_ptr result{handle < 0 ? nullptr : fdopen(handle, "w+b")};
   if (!result)
-    throw command_failure{exit_code::failed, "a temporary file cannot be made at " + printable(path) + ": " +
-                                               std::strerror(errno) + "; TMPDIR may name another directory"};
+    throw command_failure{exit_code::failed, "cannot create a temporary file at " + printable(path) + ": " +
+                                               std::strerror(errno) + "; set TMPDIR to use another directory"};
   return result;
 }
 
 void write_all(std::FILE* file, std::string_view text) {
   if (std::fwrite(text.data(), 1, text.size(), file) != text.size())
-    throw command_failure{exit_code::failed, std::string{"a temporary file cannot be written: "} +
-                                               std::strerror(errno) + "; TMPDIR may name another directory"};
+    throw command_failure{exit_code::failed, std::string{"cannot write a temporary file: "} + std::strerror(errno) +
+                                               "; set TMPDIR to use another directory"};
 }
 
 import_file::import_file(const std::string& name, std::istream& standard_input)
@@ -163,7 +163,7 @@ void import_file::convert_utf16() {
     write_all(converted.get(), piece);
   }
   if (!held.empty())
-    throw usage_failure("the file '" + name_ + "' ends in the middle of a character: was it saved whole?");
+    throw usage_failure("the file '" + name_ + "' ends in the middle of a character: is it truncated?");
   file_ = std::move(converted);
   rewind();
 }

@@ -78,9 +78,9 @@ void import_report::print(const console& console) const {
       console.out << paint(console, colour::yellow, "skipped") << "  " << format_count(lines)
                   << (lines == 1 ? " log line: " : " log lines: ") << reason << '\n';
   };
-  print_skipped(lines_of_existing_, "an import does not change a task that is here already. If the task lacks its log, "
-                                    "delete the task and import it again together with its log");
-  print_skipped(lines_without_task_, "the task is in none of the files. Name tasks and logs in one command");
+  print_skipped(lines_of_existing_, "an import does not change an existing task. To add a missing log, delete the task "
+                                    "and import it again with its log");
+  print_skipped(lines_without_task_, "the task is in none of the files. Pass tasks and logs in one command");
   print_skipped(lines_over_limit_,
                 "only the newest " + std::to_string(log_shelf::lines_kept) + " lines of a task are imported");
 }

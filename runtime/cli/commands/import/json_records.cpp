@@ -87,7 +87,7 @@ private:
 
   [[noreturn]] void fail_syntax() const {
     if (in_at_end())
-      in_.fail(in_.line(), "the file ends in the middle of a record: it was not saved whole");
+      in_.fail(in_.line(), "the file is truncated in the middle of a record");
     in_.fail(in_.line(), "this is not JSON");
   }
 
@@ -264,7 +264,7 @@ private:
     if (first != '{' && first != '[')
       return copy_word(out);
     if (depth == deepest_value)
-      in_.fail(in_.line(), "this is nested too deep");
+      in_.fail(in_.line(), "the JSON is nested too deeply");
     const int last = first == '{' ? '}' : ']';
     out += static_cast<char>(in_.get());
     for (skip_blanks(); in_.peek() != last; skip_blanks()) {

@@ -32,7 +32,7 @@ uint64_t hash_of(std::string_view task) {
 
 void read_from(std::FILE* file, uint64_t position, void* to, size_t bytes) {
   if (pread(fileno(file), to, bytes, static_cast<off_t>(position)) != static_cast<ssize_t>(bytes))
-    throw command_failure{exit_code::failed, "a temporary file cannot be read"};
+    throw command_failure{exit_code::failed, "cannot read a temporary file"};
 }
 
 } // namespace

@@ -48,7 +48,7 @@ exit_code list_alerts(const command_context& context, const std::string& query, 
     else
       print_alerts(context.console, alerts, now());
     if (!text_of(page, "next").empty())
-      context.console.out << "there are more: --limit shows them\n";
+      context.console.out << "more alerts match: raise --limit to see them\n";
   });
 }
 
@@ -114,7 +114,7 @@ void add_change_command(CLI::App* alerts, command_context& context, const char* 
 } // namespace
 
 void add_alert_commands(CLI::App& app, command_context& context) {
-  constexpr const char* none_open = "no alert is open";
+  constexpr const char* none_open = "no open alerts";
   auto* alerts = add_group(app, context, "alerts", "Manage alerts (default: list)",
                            [&context] { return list_alerts(context, alert_query(alert_filter{}), none_open); });
   alerts->footer("Examples:\n"
@@ -142,7 +142,7 @@ void add_alert_commands(CLI::App& app, command_context& context) {
   add_filter_options(history, *past);
   history->footer("Example:\n  overwatch alerts history --monitor web --limit 20");
   runs(history, context, [&context, past] {
-    return list_alerts(context, std::string{all_states} + "&" + alert_query(*past), "there was no alert");
+    return list_alerts(context, std::string{all_states} + "&" + alert_query(*past), "no alerts");
   });
 }
 

@@ -58,10 +58,11 @@ watched choose_watched(const command_context& context, const graph_options& opti
   if (found.empty()) {
     const auto slash = options.resource.find('/');
     if (slash == std::string::npos || slash == 0)
-      throw command_failure{exit_code::refused, "no monitor reads " + printable(options.metric) + " of \"" +
-                                                  printable(options.resource) +
-                                                  "\"\n  `overwatch monitors show NAME` lists what there is; a "
-                                                  "resource without a monitor is named TYPE/ID"};
+      throw command_failure{
+        exit_code::refused,
+        "no monitor reports " + printable(options.metric) + " of \"" + printable(options.resource) +
+          "\"\n"
+          "  `overwatch monitors show NAME` lists resources and metrics; name a resource without a monitor as TYPE/ID"};
     return {options.resource, {}};
   }
   std::string names;
@@ -104,9 +105,9 @@ void print_summary(const console& console, const json::value& content, const jso
   console.out << '\n';
   if (const auto full = parse_api_time(text_of(content, "full_at")))
     console.out << paint(console, colour::yellow,
-                         "used up in " +
+                         "projected to run out in " +
                            format_duration(std::max(0.0, std::chrono::duration<double>(*full - shown.to).count())) +
-                           " if it goes on so")
+                           " at this rate")
                 << " (" << short_time(text_of(content, "full_at")) << ")\n";
 }
 
@@ -127,7 +128,7 @@ exit_code show_graph(const command_context& context, const graph_options& option
     const auto shown = graph_of(content, chosen.reading);
     console.out << paint(console, colour::bold, printable(chosen.resource) + " " + printable(options.metric)) << '\n';
     if (shown.points.empty()) {
-      console.out << "nothing is known of it in this time\n";
+      console.out << "no data in this time range\n";
       return;
     }
     for (const auto& line : draw(shown, space)) {

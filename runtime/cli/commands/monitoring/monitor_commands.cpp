@@ -82,7 +82,7 @@ exit_code show_monitor(const command_context& context, const std::string& name) 
 exit_code put_monitor(const command_context& context, const std::string& name, const json::object& body) {
   const auto reply = context.client().request("PUT", monitor_path(name), json_of(body));
   return answer(context, reply, [&](const json::value& monitor) {
-    context.console.out << printable(name) << (is_true(monitor, "paused") ? "  paused\n" : "  is looked after\n");
+    context.console.out << printable(name) << (is_true(monitor, "paused") ? "  paused\n" : "  active\n");
   });
 }
 
@@ -144,7 +144,7 @@ void add_define_command(CLI::App* monitors, command_context& context, bool is_ne
   runs(command, context, [&context, options] {
     auto body = body_of(options->monitor, context.console.in);
     if (body.empty())
-      throw usage_failure("monitors set: say what is to change");
+      throw usage_failure("monitors set: pass an option to change, such as --every 30s");
     for (const auto& field : body_of(options->who))
       body[field.key()] = field.value();
     return put_monitor(context, options->name, body);
@@ -167,11 +167,11 @@ void add_look_command(CLI::App* monitors, command_context& context) {
   runs(command, context, [&context, options] {
     auto body = body_of(options->monitor, context.console.in);
     if (options->name.empty() && options->monitor.kind.empty())
-      throw usage_failure("monitors test: name a monitor, or say with --kind what to look at");
+      throw usage_failure("monitors test: name a monitor, or define one with --kind");
     if (!options->name.empty())
       body["name"] = options->name;
     const auto reply = context.client().request("POST", "/monitors/test", json_of(body), longest_look);
-    return show_look(context, reply, "there is nothing that fits");
+    return show_look(context, reply, "no resource matches the target");
   });
 }
 

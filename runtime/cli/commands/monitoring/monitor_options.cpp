@@ -52,7 +52,7 @@ std::pair<std::string, double> metric_value(const std::string& text, const char*
   double number = 0;
   const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
   if (error != std::errc{} || end != value.data() + value.size() || !std::isfinite(number))
-    throw usage_failure(std::string{flag} + ": '" + printable(value) + "' is no number");
+    throw usage_failure(std::string{flag} + ": '" + printable(value) + "' is not a number");
   return {metric, number};
 }
 
@@ -76,7 +76,7 @@ void add_monitor_options(CLI::App* command, monitor_options& place, bool kind_ne
   command->add_option("--every", place.every, "Check interval, 1s to 1d [10s]")->type_name("DURATION");
   command->add_option("--timeout", place.timeout, "Timeout of one check [5s]")->type_name("DURATION");
   add_list_option(command, "--option", place.options, "Option of the monitor kind; repeatable", "KEY=VALUE");
-  add_list_option(command, "--tag", place.tags, "A tag by which receivers select alerts; may be repeated", "TAG");
+  add_list_option(command, "--tag", place.tags, "Tag by which receivers select alerts; repeatable", "TAG");
   command->add_option("--failures", place.failures, "Consecutive failed checks before an alert [1]")->type_name("N");
   add_threshold_options(command, place.thresholds);
   add_list_option(command, "--hours", place.thresholds.hours, "Apply the given thresholds only in this time window",
@@ -153,7 +153,7 @@ boost::json::object body_of(const monitor_options& options, std::istream& standa
     body["options"] = std::move(of_kind);
   auto thresholds = thresholds_of(options.thresholds);
   if (!options.thresholds.hours.empty() && thresholds.empty())
-    throw usage_failure("--hours: name the thresholds that count then, with --warning or --critical");
+    throw usage_failure("--hours: also pass the thresholds for this window, with --warning or --critical");
   for (const auto& metric : options.usual)
     thresholds[metric] = nullptr;
   if (!thresholds.empty())

@@ -19,8 +19,9 @@ exit_code list_receivers(const command_context& context) {
     for (const auto& receiver : list_of(content, "receivers"))
       result.add({text_of(receiver, "name"), text_of(receiver, "kind")});
     if (result.empty())
-      context.console.out << "nobody is told of alerts: name a receiver in the node's configuration file, such as\n"
-                             "  receivers { ops { kind = \"ntfy\", url = \"https://ntfy.sh/TOPIC\" } }\n";
+      context.console.out
+        << "no receivers, so alerts send no notifications: define one in the node's configuration file, such as\n"
+           "  receivers { ops { kind = \"ntfy\", url = \"https://ntfy.sh/TOPIC\" } }\n";
     else
       result.print(context.console);
   });
@@ -35,7 +36,7 @@ exit_code test_receiver(const command_context& context, const std::string& name)
   } else {
     context.console.out << printable(name) << "  "
                         << paint(context.console, taken ? colour::green : colour::red,
-                                 taken ? "took the message" : "did not take the message")
+                                 taken ? "accepted the test notification" : "did not accept the test notification")
                         << '\n';
     if (const auto said = text_of(content, "answer"); !said.empty())
       context.console.out << "  " << printable(said) << '\n';

@@ -50,7 +50,7 @@ exit_code list_silences(const command_context& context) {
                   text_of(silence, "reason")});
     }
     if (result.empty())
-      context.console.out << "nothing is silenced\n";
+      context.console.out << "no silences\n";
     else
       result.print(context.console);
   });
@@ -76,9 +76,9 @@ json::object body_of(const silence_options& options) {
   add("time_zone", options.time_zone);
   if (options.monitor.empty() && options.type.empty() && options.resource.empty() && options.metric.empty() &&
       options.node.empty())
-    throw usage_failure("silence add: say what is to be silent; '*' is everything");
+    throw usage_failure("silence add: name a monitor or pass a filter; '*' matches all");
   if (options.lasting.empty() && options.until.empty() && options.hours.empty())
-    throw usage_failure("silence add: --for, --until or --hours is needed: a silence that never ends is forgotten");
+    throw usage_failure("silence add: --for, --until or --hours is required: a silence cannot be permanent");
   const auto begin = options.starts.empty() ? std::string{} : time_text(options.starts, "--starts");
   add("starts_at", begin);
   if (!options.until.empty())
@@ -87,7 +87,7 @@ json::object body_of(const silence_options& options) {
     const milliseconds lasting{static_cast<int64_t>(seconds_of(options.lasting, "--for") * 1000)};
     const auto from = begin.empty() ? std::optional{now()} : parse_api_time(begin);
     if (!from)
-      throw usage_failure("--for: with this form of --starts, name the end by --until");
+      throw usage_failure("--for: cannot be used with this form of --starts; use --until");
     body["ends_at"] = format_time(*from + lasting);
   }
   json::array hours;
@@ -102,7 +102,7 @@ exit_code add_silence(const command_context& context, const silence_options& opt
   const auto path = options.name.empty() ? "/silences" : "/silences/" + percent_encode(options.name);
   const auto reply = context.client().request(options.name.empty() ? "POST" : "PUT", path, json_of(body_of(options)));
   return answer(context, reply, [&](const json::value& silence) {
-    context.console.out << printable(text_of(silence, "name")) << "  holds back messages of "
+    context.console.out << printable(text_of(silence, "name")) << "  suppresses notifications for "
                         << printable(scope_of_silence(silence)) << ", " << printable(times_of_silence(silence)) << '\n';
   });
 }
@@ -110,7 +110,7 @@ exit_code add_silence(const command_context& context, const silence_options& opt
 exit_code remove_silence(const command_context& context, const std::string& name) {
   const auto path = "/silences/" + percent_encode(name) + query_of(account{});
   return answer(context, context.client().request("DELETE", path), [&](const json::value&) {
-    context.console.out << printable(name) << "  removed: people are told again\n";
+    context.console.out << printable(name) << "  removed: notifications resume\n";
   });
 }
 

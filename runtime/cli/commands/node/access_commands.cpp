@@ -38,11 +38,10 @@ std::string scope_of_key(const json::value& key) {
 
 void print_mode(const console& console, const json::value& access) {
   const bool open = text_of(access, "mode") == "open";
-  console.out
-    << paint(console, open ? colour::yellow : colour::green, open ? "open" : "closed")
-    << (open ? ": whoever reaches a node may do everything; a first key closes the cluster, or `overwatch access "
-               "close`\n"
-             : ": who comes from another machine needs a key\n");
+  console.out << paint(console, open ? colour::yellow : colour::green, open ? "open" : "closed")
+              << (open ? ": authentication is disabled, so every client has full access; create an access key or run "
+                         "`overwatch access close`\n"
+                       : ": remote clients need an access key\n");
 }
 
 exit_code list_access(const command_context& context) {
@@ -66,7 +65,7 @@ exit_code list_access(const command_context& context) {
                 text_of(key, "by")});
     }
     if (keys.empty())
-      context.console.out << "there are no keys\n";
+      context.console.out << "no access keys\n";
     else
       keys.print(context.console);
   });
@@ -106,13 +105,14 @@ exit_code create_key(const command_context& context, const key_options& options)
   auto& console = context.console;
   if (options.keep) {
     keep_own_key(text_of(content_of(reply), "secret"));
-    console.err << "the key is in " << printable(own_key_file()) << ": the commands of this user send it\n";
+    console.err << "the access key is saved in " << printable(own_key_file())
+                << ": this user's commands send it automatically\n";
     return exit_code::good;
   }
   return answer(context, reply, [&](const json::value& key) {
     console.out << printable(text_of(key, "secret")) << std::endl;
-    console.err << "this is the only time that the key is shown. Programs send it as `Authorization: Bearer KEY`, "
-                   "`overwatch` takes it from --key-file or OVERWATCH_KEY\n";
+    console.err << "the access key is shown only once. Programs send it as `Authorization: Bearer KEY`; `overwatch` "
+                   "reads it from --key-file or OVERWATCH_KEY\n";
   });
 }
 
@@ -147,9 +147,8 @@ void add_create_key_command(CLI::App* access, command_context& context) {
 
 exit_code revoke_key(const command_context& context, const std::string& name, const std::string& by) {
   const auto path = "/access/keys/" + percent_encode(name) + query_of(account{{}, by});
-  return answer(context, context.client().request("DELETE", path), [&](const json::value&) {
-    context.console.out << printable(name) << "  revoked: it counts on no node any more\n";
-  });
+  return answer(context, context.client().request("DELETE", path),
+                [&](const json::value&) { context.console.out << printable(name) << "  revoked on all nodes\n"; });
 }
 
 void add_revoke_command(CLI::App* access, command_context& context) {
@@ -177,7 +176,7 @@ exit_code show_log(const command_context& context, uint32_t limit) {
                   text_of(one, "method") + ' ' + text_of(one, "path")});
     }
     if (result.empty())
-      context.console.out << "nothing was changed or refused yet\n";
+      context.console.out << "the audit log is empty\n";
     else
       result.print(context.console);
   });

@@ -70,7 +70,7 @@ std::string read_file(const fs::path& path) {
 
 void refuse_existing(const fs::path& path, const char* way_out) {
   if (fs::exists(path))
-    throw command_failure{exit_code::failed, printable(path.string()) + " is there already: " + way_out};
+    throw command_failure{exit_code::failed, printable(path.string()) + " already exists: " + way_out};
 }
 
 // Clocks of machines differ: what was made now must be valid on all of them.
@@ -83,7 +83,7 @@ key_pair made(const std::function<key_pair()>& make) {
   try {
     return make();
   } catch (const certificate_failure& failure) {
-    throw command_failure{exit_code::failed, std::string{"cannot make the certificate: "} + failure.what()};
+    throw command_failure{exit_code::failed, std::string{"cannot create the certificate: "} + failure.what()};
   }
 }
 
@@ -92,11 +92,11 @@ exit_code make_ca(const command_context& context, const certificate_options& opt
   const auto certificate = directory / "ca.crt";
   const auto key = directory / "ca.key";
   for (const auto& path : {certificate, key})
-    refuse_existing(path, "a cluster has one authority. Choose another directory for another cluster");
+    refuse_existing(path, "a cluster has one CA. Use another directory for another cluster");
   std::error_code fault;
   fs::create_directories(directory, fault);
   if (fault)
-    throw command_failure{exit_code::failed, "cannot make " + printable(directory.string()) + ": " + fault.message()};
+    throw command_failure{exit_code::failed, "cannot create " + printable(directory.string()) + ": " + fault.message()};
   const auto pair = made([&] { return make_authority(options.name, validity_of(options.days)); });
   write_file(key, pair.key, secret);
   write_file(certificate, pair.certificate, open_to_all);
@@ -105,9 +105,9 @@ exit_code make_ca(const command_context& context, const certificate_options& opt
     return exit_code::good;
   }
   auto shown = printable(directory.string());
-  context.console.out << "made the authority of a cluster in " << shown << "\n\n"
-                      << "  ca.crt  goes to every node\n"
-                      << "  ca.key  stays here: whoever has it can let nodes and programs into the cluster\n\n"
+  context.console.out << "created the cluster's certificate authority (CA) in " << shown << "\n\n"
+                      << "  ca.crt  copy it to every node\n"
+                      << "  ca.key  keep it private: it can admit any node or program to the cluster\n\n"
                       << "next, for each node:\n"
                       << "  overwatch cluster issue " << shown << " NAME --host ADDRESS\n";
   return exit_code::good;
@@ -119,8 +119,8 @@ void print_next_steps(const command_context& context, const certificate_options&
                       << "next, on the machine of " << name << ":\n"
                       << "  copy " << name << ".crt, " << name << ".key and ca.crt from "
                       << printable(options.directory) << " to it, for example to /etc/overwatch,\n"
-                      << "  readable by the user of the node only: chmod 600 " << name << ".key\n\n"
-                      << "and in its config file:\n"
+                      << "  and restrict the private key to the node's user: chmod 600 " << name << ".key\n\n"
+                      << "then add to its configuration file:\n"
                       << "  node { name = \"" << name << "\" }\n"
                       << "  cluster {\n"
                       << "    certificate = \"/etc/overwatch/" << name << ".crt\"\n"
@@ -131,22 +131,22 @@ void print_next_steps(const command_context& context, const certificate_options&
 
 exit_code issue(const command_context& context, const certificate_options& options) {
   if (!is_node_name(options.name) || options.name == "ca")
-    throw command_failure{exit_code::usage, "\"" + printable(options.name) +
-                                              "\" cannot name a node: letters, digits, "
-                                              "'-', '_' and '.' are allowed, at most " +
-                                              std::to_string(max_node_name) + ", and not \"ca\""};
+    throw command_failure{exit_code::usage,
+                          "\"" + printable(options.name) +
+                            "\" is not a valid node name: use letters, digits, '-', '_' and '.', at most " +
+                            std::to_string(max_node_name) + " characters, and not \"ca\""};
   for (const auto& host : options.hosts)
     if (host.empty() || host.find_first_of(",;= \t\n") != std::string::npos)
-      throw command_failure{exit_code::usage, "\"" + printable(host) + "\" is neither an IP address nor a host's name"};
+      throw command_failure{exit_code::usage, "\"" + printable(host) + "\" is not an IP address or host name"};
   const fs::path directory{options.directory};
   const auto certificate = directory / (options.name + ".crt");
   const auto key = directory / (options.name + ".key");
   if (!options.replace)
     for (const auto& path : {certificate, key})
-      refuse_existing(path, "--replace makes a new one");
+      refuse_existing(path, "pass --replace to renew it");
   if (!fs::exists(directory / "ca.key"))
-    throw command_failure{exit_code::failed, "there is no authority in " + printable(directory.string()) +
-                                               ": `overwatch cluster init-ca` makes one"};
+    throw command_failure{exit_code::failed, "there is no CA in " + printable(directory.string()) +
+                                               ": create one with `overwatch cluster init-ca`"};
   const key_pair authority{read_file(directory / "ca.key"), read_file(directory / "ca.crt")};
   const auto pair =
     made([&] { return issue_certificate(authority, options.name, options.hosts, validity_of(options.days)); });

@@ -54,7 +54,7 @@ void print_nodes(const command_context& context, const json::value& cluster) {
                text_of(node, "problem")});
   }
   nodes.print(context.console);
-  context.console.out << "* answered this command\n";
+  context.console.out << "* the queried node\n";
 }
 
 // `a (leads), b, c (learns, 120 behind)`
@@ -100,7 +100,7 @@ void print_partitions(const command_context& context, const json::value& cluster
 void print_cluster(const command_context& context, const json::value& cluster) {
   const auto waits = text_of(cluster, "waiting_for");
   if (!waits.empty())
-    context.console.out << "this node is in no cluster yet: " << waits << "\n\n";
+    context.console.out << "this node has not joined a cluster yet: " << waits << "\n\n";
   print_nodes(context, cluster);
   context.console.out << '\n';
   print_partitions(context, cluster);
@@ -108,7 +108,7 @@ void print_cluster(const command_context& context, const json::value& cluster) {
   for (const auto& node : list_of(cluster, "removed"))
     removed += (removed.empty() ? "" : ", ") + text_of(node);
   if (!removed.empty())
-    context.console.out << "\nremoved, and refused until added again: " << removed << '\n';
+    context.console.out << "\nremoved, and rejected until added again: " << removed << '\n';
 }
 
 exit_code show(const command_context& context) {
@@ -126,8 +126,9 @@ exit_code transfer(const command_context& context, const node_options& x) {
   const auto path = "/cluster/partitions/" + std::to_string(x.partition) + "/transfer";
   const auto reply = context.client().request("POST", path, body);
   return answer(context, reply, [&](const json::value&) {
-    context.console.out << "partition " << x.partition << " goes to " << (x.node.empty() ? "another node" : x.node)
-                        << "; `overwatch cluster status` shows when it is there\n";
+    context.console.out << "transferring the leadership of partition " << x.partition << " to "
+                        << (x.node.empty() ? "another node" : x.node)
+                        << "; `overwatch cluster status` shows the result\n";
   });
 }
 

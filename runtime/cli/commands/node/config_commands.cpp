@@ -34,7 +34,7 @@ exit_code check_file(const command_context& context, const std::string& file) {
   else
     report(context.console, loaded);
   if (good && !context.options.json)
-    context.console.out << printable(file) << " is good\n";
+    context.console.out << printable(file) << " is valid\n";
   return good ? exit_code::good : exit_code::usage;
 }
 
@@ -69,13 +69,13 @@ exit_code show_settings(const command_context& context, const setting_options& g
       std::string names;
       for (const auto& [name, receiver] : loaded.values.receivers)
         names += (names.empty() ? "" : ", ") + name + " (" + receiver.kind + ")";
-      context.console.out << "receivers of alerts: " << printable(names) << '\n';
+      context.console.out << "receivers: " << printable(names) << '\n';
     }
     if (!loaded.values.mcp.empty()) {
       std::string names;
       for (const auto& [name, server] : loaded.values.mcp)
         names += (names.empty() ? "" : ", ") + name;
-      context.console.out << "servers whose tools run tasks: " << printable(names) << '\n';
+      context.console.out << "MCP servers: " << printable(names) << '\n';
     }
     if (!loaded.values.vehicles.empty()) {
       std::string names;

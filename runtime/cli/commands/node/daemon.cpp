@@ -54,7 +54,7 @@ std::unique_ptr<background_process> start_in_background(const std::string& outpu
   }
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0) {
-    problem = std::string{"no pipe: "} + std::strerror(errno);
+    problem = std::string{"cannot create a pipe: "} + std::strerror(errno);
     close(output);
     return nullptr;
   }
@@ -70,7 +70,7 @@ std::unique_ptr<background_process> start_in_background(const std::string& outpu
   if (between > 0)
     waitpid(between, nullptr, 0);
   if (!started) {
-    problem = std::string{"no process can be started: "} + std::strerror(errno);
+    problem = std::string{"cannot start a process: "} + std::strerror(errno);
     close(ends[0]);
     return nullptr;
   }

@@ -72,7 +72,7 @@ private:
     if (line.find_first_not_of(" \t\r") == std::string::npos)
       return;
     if (line.size() > longest_message) {
-      write(error_message({}, "a message may have 8 MiB"));
+      write(error_message({}, "the message exceeds the limit of 8 MiB"));
       return;
     }
     const auto content = parse_json(line);
@@ -90,7 +90,7 @@ private:
       [](const call& x) { return x.done.wait_for(std::chrono::seconds{0}) == std::future_status::ready; });
     const auto name = id == nullptr ? std::string{} : json_of(*id);
     if (calls_.size() >= most_calls) {
-      write(error_message(name, std::to_string(most_calls) + " requests are under way: wait for one of them"));
+      write(error_message(name, std::to_string(most_calls) + " requests are in flight: wait for one to finish"));
       return;
     }
     auto& one = calls_.emplace_back();
@@ -152,12 +152,13 @@ private:
     if (answered)
       return;
     if (one.late && !parse_json(whole))
-      throw command_failure{exit_code::failed, "the input has ended before the task: ask again for its end"};
+      throw command_failure{exit_code::failed,
+                            "standard input closed before the task finished: request its result again"};
     if (one.cancelled && !one.late)
       return;
     if (!reply.good() && reply.body.rfind(R"({"jsonrpc")", 0) != 0)
       throw reply.status == 404 ? command_failure{exit_code::refused, "the node at " + context_.options.url +
-                                                                        " is of a version without MCP: upgrade it"}
+                                                                        " does not support MCP: upgrade it"}
                                 : failure_of(reply);
     whole += reply.body;
     if (!relay(whole) && (one.is_request || !whole.empty()))

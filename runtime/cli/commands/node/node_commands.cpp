@@ -58,7 +58,7 @@ void add_alert_fact(fact_list& facts, const command_context& context) {
   if (reply.status == not_found)
     return;
   if (!reply.good()) {
-    facts.add("alerts", "unknown: nobody who leads answers", colour::yellow);
+    facts.add("alerts", "unknown: the leader is not responding", colour::yellow);
     return;
   }
   const auto page = content_of(reply);
@@ -87,11 +87,11 @@ exit_code show_status(const command_context& context) {
             : health == "degraded" ? colour::yellow
                                    : colour::red);
   add_alert_fact(facts, context);
-  facts.add("dispatch", running ? "running" : "paused: `overwatch resume` goes on",
+  facts.add("dispatch", running ? "running" : "paused: run `overwatch resume` to continue",
             running ? colour::green : colour::yellow);
   facts.add("address", context.options.url);
   if (text_of(status, "access") == "open")
-    facts.add("access", "open to everybody who reaches it; a first key closes it, or `overwatch access close`",
+    facts.add("access", "open: authentication is disabled; create an access key or run `overwatch access close`",
               colour::yellow);
   facts.add("uptime", duration_field(status, "uptime"));
   if (const auto* node = find_field(status, "node"))
@@ -140,17 +140,16 @@ bool was_so(const boost::json::value& reply) {
 exit_code pause_dispatch(const command_context& context, bool now_too) {
   const auto reply = context.client().request("POST", now_too ? "/stop?now=true" : "/stop", "{}");
   return answer(context, reply, [&](const boost::json::value& content) {
-    context.console.out << (was_so(content) ? "dispatch was paused already" : "dispatch is paused")
-                        << ": no task starts until `overwatch resume`; running ones "
-                        << (now_too ? "are told to stop\n" : "end by themselves\n");
+    context.console.out << (was_so(content) ? "dispatch was already paused" : "dispatch is paused")
+                        << ": no task starts until `overwatch resume`; running tasks "
+                        << (now_too ? "are being cancelled\n" : "continue\n");
   });
 }
 
 exit_code resume_dispatch(const command_context& context) {
   const auto reply = context.client().request("POST", "/start", "{}");
   return answer(context, reply, [&](const boost::json::value& content) {
-    context.console.out << (was_so(content) ? "dispatch was not paused: tasks start\n"
-                                            : "dispatch is resumed: tasks start again\n");
+    context.console.out << (was_so(content) ? "dispatch was not paused\n" : "dispatch is resumed: tasks start again\n");
   });
 }
 

@@ -29,7 +29,7 @@ void tell(const chosen_node& node) {
     throw not_a_node(node);
   case stop_result::not_allowed:
     throw command_failure{exit_code::failed, "process " + std::to_string(node.pid) +
-                                               " belongs to another user: do this as that user or as root"};
+                                               " belongs to another user: run this command as that user or as root"};
   default:
     throw not_running(node);
   }
@@ -44,8 +44,8 @@ reload_note await_note(const chosen_node& node, const reload_note& before) {
     poll(nullptr, 0, pause_ms);
   }
   throw command_failure{exit_code::server, "process " + std::to_string(node.pid) +
-                                             " has not read its configuration after " + format_duration(limit.count()) +
-                                             ": look at its log"};
+                                             " has not reloaded its configuration after " +
+                                             format_duration(limit.count()) + ": see the node log"};
 }
 
 boost::json::array as_json(const std::vector<std::string>& texts) {
@@ -67,7 +67,7 @@ void show(const command_context& context, const reload_note& x) {
   for (const auto& warning : x.warnings)
     console.err << paint(console, colour::yellow, "warning") << ": " << printable(warning) << '\n';
   if (!x.problems.empty()) {
-    console.err << "nothing was changed: the node goes on with the settings it has\n";
+    console.err << "nothing was changed: the node keeps its current settings\n";
     return;
   }
   for (const auto& name : x.changed)
@@ -75,17 +75,17 @@ void show(const command_context& context, const reload_note& x) {
   for (const auto& name : x.need_restart)
     console.out << "needs restart  " << printable(name) << '\n';
   if (x.changed.empty() && x.need_restart.empty())
-    console.out << "nothing is new\n";
+    console.out << "no changes\n";
 }
 
 exit_code reload(const command_context& context, const node_choice& choice) {
   const auto node = find_node(context, choice);
   const auto before = find_reload_note(node.data_dir);
   if (!before || before->pid != node.pid) // to others the signal says: end
-    throw command_failure{exit_code::failed,
-                          "process " + std::to_string(node.pid) +
-                            " cannot read its configuration again, because it runs on a terminal or is "
-                            "of an earlier version: restart it"};
+    throw command_failure{
+      exit_code::failed,
+      "process " + std::to_string(node.pid) +
+        " cannot reload its configuration, because it runs on a terminal or is an older version: restart it"};
   tell(node);
   const auto note = await_note(node, *before);
   show(context, note);

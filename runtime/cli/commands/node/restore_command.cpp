@@ -78,7 +78,7 @@ exit_code restore_node(const command_context& context, const restore_options& op
   if (options.list)
     return list_backups(context, options.from);
   if (options.data_dir.empty())
-    throw command_failure{exit_code::usage, "--data-dir is needed: the empty directory that the node shall run on"};
+    throw command_failure{exit_code::usage, "--data-dir is required: an empty directory to restore into"};
   const auto target = std::filesystem::absolute(options.data_dir).lexically_normal().string();
   const auto restored = context.hooks.restore_node_backup(options.from, options.backup, target, options.new_cluster);
   if (!restored)
@@ -88,11 +88,11 @@ exit_code restore_node(const command_context& context, const restore_options& op
     context.print_raw(json_of(to_json(*restored)));
     return exit_code::good;
   }
-  context.console.out << "restored backup " << restored->id << " of node " << printable(restored->node) << ", made "
+  context.console.out << "restored backup " << restored->id << " of node " << printable(restored->node) << ", created "
                       << local_time(restored->time) << " (" << format_bytes(static_cast<double>(restored->bytes))
-                      << "), every checksum held\n  overwatch start --data-dir " << printable(target) << '\n';
+                      << "), all checksums verified\n  overwatch start --data-dir " << printable(target) << '\n';
   if (options.new_cluster)
-    context.console.out << "it is the first node of a new cluster: the others begin with empty directories\n";
+    context.console.out << "this node bootstraps a new cluster: start the other nodes with empty data directories\n";
   return exit_code::good;
 }
 

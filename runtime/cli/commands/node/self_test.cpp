@@ -30,15 +30,15 @@ public:
   exit_code run() {
     check("the node is alive and ready", [&] { return node_is_ready(); });
     check("dispatch is running", [&] { return dispatch_runs(); });
-    check("a task runs to its end", [&] { return task_completes("noop"); });
+    check("a task completes", [&] { return task_completes("noop"); });
     check("a system_health task completes with a result", [&] { return task_completes("system_health"); });
     check("its log can be read", [&] { return log_is_readable(); });
     check("the same unique key returns the same task", [&] { return unique_key_holds(); });
-    check("why says what a scheduled task waits for", [&] { return why_says_time(); });
+    check("`why` explains what a scheduled task waits for", [&] { return why_says_time(); });
     check("a waiting task can be cancelled", [&] { return cancel_works(); });
-    check("bad input is refused with 422 and the field", [&] { return bad_input_is_refused(); });
-    check("an unknown task is a 404", [&] { return unknown_task_is_not_found(); });
-    check("a page of another site can change nothing", [&] { return foreign_page_is_refused(); });
+    check("invalid input is rejected with 422 and the field name", [&] { return bad_input_is_refused(); });
+    check("an unknown task returns 404", [&] { return unknown_task_is_not_found(); });
+    check("a cross-origin request is rejected", [&] { return foreign_page_is_refused(); });
     check("finished tasks can be deleted", [&] { return tasks_are_deleted(); });
     return verdict();
   }
@@ -75,7 +75,7 @@ private:
     if (context_.options.json)
       context_.print_raw(json_of(json::object{{"passed", failed_ == 0}, {"checks", report_}}));
     else if (failed_ == 0)
-      context_.console.out << "all " << checks_ << " checks passed: this node does its work\n";
+      context_.console.out << "all " << checks_ << " checks passed\n";
     else
       context_.console.out << failed_ << " of " << checks_ << " checks failed\n";
     return failed_ == 0 ? exit_code::good : exit_code::failed;
@@ -92,13 +92,13 @@ private:
   std::string node_is_ready() {
     for (const auto* path : {"/health/live", "/health/ready"})
       if (const auto reply = client_.send("GET", path); !reply.good())
-        return std::string{path} + " answers " + std::to_string(reply.status) + ": " + reply.body;
+        return std::string{path} + " returns " + std::to_string(reply.status) + ": " + reply.body;
     return {};
   }
 
   std::string dispatch_runs() {
     const auto status = content_of(client_.request("GET", "/status"));
-    return is_true(status, "running") ? "" : "it is paused, so no task will run: `overwatch resume` goes on";
+    return is_true(status, "running") ? "" : "dispatch is paused, so no task will run: run `overwatch resume`";
   }
 
   std::string task_completes(const char* type) {
@@ -106,14 +106,15 @@ private:
     const auto id = text_of(created, "id");
     const auto ended = content_of(wait_for_task(client_, id, limit_));
     if (const auto status = text_of(ended, "status"); status != "completed")
-      return "it is " + status + " after " + format_duration(static_cast<double>(limit_.count()) / 1000) +
-             " at most: " +
+      return "the task is " + status + " after at most " + format_duration(static_cast<double>(limit_.count()) / 1000) +
+             ": " +
              text_of(is_ended(ended) ? ended : content_of(client_.request("GET", "/tasks/" + id + "/why")),
                      is_ended(ended) ? "error_message" : "sentence");
     completed_ = id;
     const auto* result = find_field(ended, "result");
-    return std::string_view{type} == "system_health" && (result == nullptr || !result->is_object()) ? "it has no result"
-                                                                                                    : "";
+    return std::string_view{type} == "system_health" && (result == nullptr || !result->is_object())
+             ? "the task has no result"
+             : "";
   }
 
   std::string log_is_readable() {
@@ -121,7 +122,7 @@ private:
       return "no task completed";
     const auto log = content_of(client_.request("GET", "/tasks/" + completed_ + "/logs"));
     const auto* entries = log.is_array() ? &log : find_field(log, "entries");
-    return entries != nullptr && entries->is_array() ? "" : "the answer is no list of entries";
+    return entries != nullptr && entries->is_array() ? "" : "the response is not a list of entries";
   }
 
   std::string unique_key_holds() {
@@ -129,43 +130,43 @@ private:
     const auto first = text_of(submit(task), "id");
     const auto second = text_of(submit(task), "id");
     waiting_ = first;
-    return first == second ? "" : "two tasks were made: " + first + " and " + second;
+    return first == second ? "" : "two tasks were created: " + first + " and " + second;
   }
 
   std::string why_says_time() {
     if (waiting_.empty())
-      return "no task waits";
+      return "no task is waiting";
     const auto why = content_of(client_.request("GET", "/tasks/" + waiting_ + "/why"));
     if (text_of(why, "kind") != "time")
-      return "it names '" + text_of(why, "kind") + "' instead of time";
-    return text_of(why, "sentence").empty() ? "it has no sentence" : "";
+      return "the reason is '" + text_of(why, "kind") + "' instead of 'time'";
+    return text_of(why, "sentence").empty() ? "the response has no explanation" : "";
   }
 
   std::string cancel_works() {
     if (waiting_.empty())
-      return "no task waits";
+      return "no task is waiting";
     const auto task =
       content_of(client_.request("POST", "/tasks/" + waiting_ + "/cancel", R"({"reason":"self-test"})"));
-    return text_of(task, "status") == "cancelled" ? "" : "it is " + text_of(task, "status");
+    return text_of(task, "status") == "cancelled" ? "" : "the task is " + text_of(task, "status");
   }
 
   std::string bad_input_is_refused() {
     const auto reply = client_.send("POST", "/tasks", R"({"name":"self-test","priority":"soon"})");
     if (reply.status != 422)
-      return "the answer is " + std::to_string(reply.status);
-    return reply.body.find("priority") == std::string::npos ? "the answer does not name the field priority" : "";
+      return "the response is HTTP " + std::to_string(reply.status);
+    return reply.body.find("priority") == std::string::npos ? "the response does not name the field priority" : "";
   }
 
   std::string unknown_task_is_not_found() {
     const auto reply = client_.send("GET", std::string{"/tasks/"} + no_task);
-    return reply.status == 404 ? "" : "the answer is " + std::to_string(reply.status);
+    return reply.status == 404 ? "" : "the response is HTTP " + std::to_string(reply.status);
   }
 
   // As a browser would ask for a page that its user visits.
   std::string foreign_page_is_refused() {
     const auto reply = client_.send("DELETE", std::string{"/tasks/"} + no_task, {}, {}, rest_client::json_type,
                                     "Origin: http://overwatch-self-test.invalid");
-    return reply.status == 403 ? "" : "the answer is " + std::to_string(reply.status);
+    return reply.status == 403 ? "" : "the response is HTTP " + std::to_string(reply.status);
   }
 
   std::string tasks_are_deleted() {
@@ -173,7 +174,7 @@ private:
       client_.request("DELETE", "/tasks/" + id);
     for (const auto& id : created_)
       if (const auto status = client_.send("GET", "/tasks/" + id).status; status != 404)
-        return id + " still answers " + std::to_string(status);
+        return id + " still returns " + std::to_string(status);
     return {};
   }
 
@@ -203,7 +204,7 @@ void add_self_test_command(CLI::App& app, command_context& context) {
   runs(command, context, [&context, limit] {
     const auto duration = parse_duration(*limit);
     if (!duration)
-      throw command_failure{exit_code::usage, "--limit: '" + printable(*limit) + "' is no duration such as 30s"};
+      throw command_failure{exit_code::usage, "--limit: '" + printable(*limit) + "' is not a duration such as 30s"};
     return self_test{context, *duration}.run();
   });
 }

@@ -61,19 +61,20 @@ public:
     while (!is_ready(node.pid())) {
       const auto passed = steady::now() - begin;
       if (const auto waits_for = passed < others_limit ? std::string{} : others_it_waits_for(); !waits_for.empty()) {
-        context_.console.err << "note: it is not ready yet and waits for " << printable(waits_for) << '\n';
+        context_.console.err << "note: the node is not ready yet and is waiting for " << printable(waits_for) << '\n';
         break;
       }
       if (node.ended_within(probe_pause))
-        throw command_failure{exit_code::failed, "the node ended while it started" + reason()};
+        throw command_failure{exit_code::failed, "the node exited during startup" + reason()};
       if (passed >= start_limit)
         throw command_failure{exit_code::server, "the node (" + process + ") is not ready after " +
-                                                   format_duration(start_limit.count()) + " and goes on starting" +
+                                                   format_duration(start_limit.count()) + " and is still starting" +
                                                    reason()};
     }
-    context_.console.out << "overwatch runs in the background as " << process << "\n  API   " << local_api_url(values_)
-                         << "/api/overwatch\n  data  " << values_.node.data_dir << "\n  log   " << values_.log.file
-                         << "\n  stop  overwatch stop --data-dir " << values_.node.data_dir << '\n';
+    context_.console.out << "overwatch is running in the background as " << process << "\n  API   "
+                         << local_api_url(values_) << "/api/overwatch\n  data  " << values_.node.data_dir
+                         << "\n  log   " << values_.log.file << "\n  stop  overwatch stop --data-dir "
+                         << values_.node.data_dir << '\n';
     return exit_code::good;
   }
 
@@ -103,10 +104,10 @@ private:
     const auto disk = health ? text_of(*health, "disk") : std::string{};
     if (!disk.empty() && disk != "ok")
       throw command_failure{exit_code::server,
-                            "the node runs as process " + std::to_string(pid) + ", but the disk of " +
+                            "the node is running as process " + std::to_string(pid) + ", but the disk of " +
                               values_.node.data_dir + " is nearly full: " + free_space(values_.node.data_dir) +
-                              " are free, and storage.min-free-mb is " + std::to_string(values_.storage.min_free_mb) +
-                              ". It takes new tasks as soon as there is more room"};
+                              " free, and storage.min-free-mb is " + std::to_string(values_.storage.min_free_mb) +
+                              ". The node accepts new tasks again when there is enough disk space"};
   }
 
   // Of a cluster that is founded when all its first nodes are up.
@@ -130,7 +131,7 @@ private:
     if (!lines.empty())
       return ". The end of " + values_.log.file + ":" + lines;
     return " and wrote nothing to " + values_.log.file + " (" + free_space(values_.node.data_dir) +
-           " are free on the disk of " + values_.node.data_dir + ")";
+           " free on the disk of " + values_.node.data_dir + ")";
   }
 
   const command_context& context_;
@@ -143,13 +144,13 @@ exit_code start_daemon(const command_context& context, load_result loaded) {
   auto& values = loaded.values;
   if (values.http.port == 0)
     throw command_failure{exit_code::usage,
-                          "--daemon needs a fixed port: with http.port 0 nobody learns where the node listens"};
+                          "--daemon needs a fixed port: with http.port 0, the node's address would be unknown"};
   std::error_code error;
   if (std::filesystem::create_directories(values.node.data_dir, error)) // as the node itself would make it
     std::filesystem::permissions(values.node.data_dir, std::filesystem::perms::owner_all, error);
   if (error)
     throw command_failure{exit_code::failed,
-                          "the data directory " + values.node.data_dir + " cannot be made: " + error.message()};
+                          "the data directory " + values.node.data_dir + " cannot be created: " + error.message()};
   context.console.out.flush();
   const auto log_size = std::filesystem::file_size(values.log.file, error);
   const auto log_begin = error ? 0 : static_cast<std::streamoff>(log_size);

@@ -20,7 +20,7 @@ exit_code stop_node(const command_context& context, const stop_options& options)
   const auto limit = parse_duration(options.limit);
   if (!limit)
     throw command_failure{exit_code::usage,
-                          "--limit: '" + printable(options.limit) + "' is no duration such as 30s or 2m"};
+                          "--limit: '" + printable(options.limit) + "' is not a duration such as 30s or 2m"};
   const auto node = find_node(context, options.which);
   const auto result = stop_process(node.pid, *limit, [&](milliseconds passed) {
     context.console.err << "waiting for process " << node.pid << " to drain its tasks, "
@@ -40,9 +40,8 @@ exit_code stop_node(const command_context& context, const stop_options& options)
   case stop_result::still_running:
     break;
   }
-  throw command_failure{exit_code::server, process + " still runs after " + options.limit +
-                                             " and was told to stop; wait "
-                                             "longer with --limit, or look at its log"};
+  throw command_failure{exit_code::server, process + " is still shutting down after " + options.limit +
+                                             ": wait longer with --limit, or see the node log"};
 }
 
 } // namespace

@@ -85,7 +85,7 @@ void print_captured(const console& console, const json::value& snapshot) {
   if (!keys.empty())
     keys.print(console);
   if (is_true(snapshot, "truncated"))
-    console.err << "the lists are not complete; the snapshot is\n";
+    console.err << "the lists are truncated; the snapshot itself is complete\n";
 }
 
 exit_code show_snapshot(const command_context& context, const std::string& id) {
@@ -95,12 +95,12 @@ exit_code show_snapshot(const command_context& context, const std::string& id) {
     fact_list facts;
     facts.add("task", text_of(snapshot, "id"));
     facts.add("attempt", text_of(snapshot, "attempt"));
-    facts.add("kept", is_true(snapshot, "stored") ? "yes" : "no, it is not needed any more");
+    facts.add("kept", is_true(snapshot, "stored") ? "yes" : "no, it is no longer needed");
     facts.add("kept until", short_time(text_of(snapshot, "kept_until")));
     facts.add("files", format_count(count_of(snapshot, "entries")) + ", " +
                          format_bytes(number_of(snapshot, "bytes").value_or(0)));
     facts.add("keys", format_count(list_of(snapshot, "keys").size()));
-    facts.add("handler", is_true(snapshot, "handler_state") ? "its own hook captured something" : "");
+    facts.add("handler", is_true(snapshot, "handler_state") ? "captured its own state" : "");
     facts.print(context.console);
     print_captured(context.console, snapshot);
   });
@@ -127,7 +127,7 @@ json::object body_of(const patch_options& options) {
   if (!options.tags.empty() || options.no_tags)
     body["tags"] = to_array(options.tags);
   if (body.empty())
-    throw usage_failure("nothing to change: name --priority, --at, --deadline, --tag or --no-tags");
+    throw usage_failure("nothing to change: pass --priority, --at, --deadline, --tag or --no-tags");
   return body;
 }
 

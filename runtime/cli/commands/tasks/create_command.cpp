@@ -61,8 +61,8 @@ exit_code create_task(const command_context& context, create_options options, bo
   else
     print_task(context.console, ended);
   if (!is_ended(ended))
-    throw command_failure{exit_code::server, "the task has not ended in time and goes on; `overwatch why " +
-                                               printable(id) + "` says what it waits for"};
+    throw command_failure{exit_code::server, "the wait timed out and the task continues; `overwatch why " +
+                                               printable(id) + "` shows what it is waiting for"};
   return outcome_of(ended);
 }
 

@@ -86,8 +86,9 @@ public:
         return exit_code::good;
       if (++reconnects_ > most_reconnects)
         throw last_failure_.value_or(
-          command_failure{exit_code::server, "the event stream ended again and again; see the node's log"});
-      context_.console.err << "the stream ended; going on from " << (from_.empty() ? "now" : printable(from_)) << '\n';
+          command_failure{exit_code::server, "the event stream keeps disconnecting; see the node log"});
+      context_.console.err << "the stream disconnected; resuming from " << (from_.empty() ? "now" : printable(from_))
+                           << '\n';
       if (stop_.wait_for(reconnect_pause))
         return exit_code::good;
     }
@@ -99,7 +100,7 @@ private:
   bool take(const sse_event& event) {
     if (event.name == "error") {
       const auto content = parse_json(event.data);
-      context_.console.err << "the node says: " << printable(content ? text_of(*content, "message") : event.data)
+      context_.console.err << "the node reports: " << printable(content ? text_of(*content, "message") : event.data)
                            << '\n';
       return true;
     }

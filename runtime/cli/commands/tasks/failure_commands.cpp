@@ -130,7 +130,7 @@ exit_code retry_failure_group(const command_context& context, const group_retry_
     context.console.out << (options.dry_run ? "would retry " : "retried ")
                         << format_count(options.dry_run ? sums["matched"] - sums["skipped"] : sums["done"]) << " of "
                         << format_count(sums["matched"]) << " tasks; skipped " << format_count(sums["skipped"])
-                        << " that were retried already\n";
+                        << " that were already retried\n";
     for (const auto& one : failures)
       if (const auto* error = find_field(one, "error"))
         context.console.err << "overwatch: " << printable(text_of(one, "id")) << ": "
@@ -164,7 +164,7 @@ void add_failure_commands(CLI::App& app, command_context& context) {
   retry->add_option("GROUP", options->group, "Group id")->required();
   retry->add_option("--since", options->since, since_meaning)->type_name("DURATION");
   retry->add_flag("--dry-run", options->dry_run, "Count the tasks without retrying them");
-  options->flags.add_to(retry, "Also retry tasks whose retry is under way");
+  options->flags.add_to(retry, "Also retry tasks whose retry is in progress");
   retry->footer("Example:\n  overwatch failures retry 9f2c41d07be35a10c4d2");
   runs(retry, context, [&context, list, options] {
     if (!list->types.empty() || !list->text.empty() || !list->since.empty())

@@ -50,7 +50,7 @@ struct put_options {
 
 exit_code put_key(const command_context& context, const put_options& options, bool has_value) {
   if (has_value == !options.file.empty())
-    throw usage_failure("keys put: a VALUE or --file is needed, and not both");
+    throw usage_failure("keys put: pass exactly one of VALUE and --file");
   auto& in = context.console.in;
   const auto value = !options.file.empty()  ? read_source(options.file, "--file", key_limits::value_bytes, in)
                      : options.value == "-" ? read_source("-", "VALUE", key_limits::value_bytes, in)
@@ -81,7 +81,7 @@ struct key_list_options {
 
 std::string shown_value(const boost::json::value& key) {
   const auto* value = find_field(key, "value");
-  return value == nullptr ? "(bytes: overwatch keys get)" : text_of(*value);
+  return value == nullptr ? "(binary: use overwatch keys get)" : text_of(*value);
 }
 
 exit_code list_keys(const command_context& context, const key_list_options& options) {

@@ -37,7 +37,7 @@ std::string past_time_text(const std::string& text, const char* flag) {
   if (const auto ago = parse_duration(std::string_view{text}.substr(1)))
     return format_time(now() - *ago);
   throw usage_failure(std::string{flag} + ": '" + printable(text) +
-                      "' is no time such as \"2026-11-22 08:00\", and no age such as -1h");
+                      "' is not a time such as \"2026-11-22 08:00\" or an age such as -1h");
 }
 
 std::string query_of(const list_options& options) {
@@ -79,7 +79,7 @@ exit_code list_tasks(const command_context& context, list_options options) {
   const auto content = content_of(reply);
   print_tasks(context.console, list_of(content, "tasks"), now());
   if (reply.headers.count("overwatch-cut-short") > 0)
-    context.console.err << "the node searched for too long and stopped before the limit\n";
+    context.console.err << "the search reached its time limit, so the list may be incomplete\n";
   if (const auto next = reply.headers.find("overwatch-next-cursor"); next != reply.headers.end())
     context.console.err << "more: --cursor " << printable(next->second) << '\n';
   return exit_code::good;

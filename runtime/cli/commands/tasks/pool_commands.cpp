@@ -44,7 +44,7 @@ exit_code show_pools(const command_context& context) {
   }
   pools.print(context.console);
   fact_list facts;
-  facts.add("running at once, over all types", text_of(content, "max_concurrent_tasks"));
+  facts.add("maximum concurrent tasks", text_of(content, "max_concurrent_tasks"));
   std::string without;
   if (const auto* types = find_field(content, "types_without_handler"); types != nullptr && types->is_array())
     for (const auto& type : types->get_array())

@@ -161,7 +161,7 @@ int run_step_command(std::vector<std::string> command, const std::string& key, s
   while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
   }
   if (WIFSIGNALED(status)) {
-    report.error = subject + "was ended by signal " + std::to_string(WTERMSIG(status));
+    report.error = subject + "was killed by signal " + std::to_string(WTERMSIG(status));
     return signalled + WTERMSIG(status);
   }
   if (WEXITSTATUS(status) != 0)

@@ -101,7 +101,7 @@ exit_code cancel_tasks(const command_context& context, const std::vector<std::st
     body["reason"] = reason;
   return for_each_task(context, ids, "POST", "/cancel", json_of(body), [](const rest_reply& reply) {
     const auto status = text_of(content_of(reply), "status");
-    return status == "cancelled" ? status : printable(status) + ", told to stop";
+    return status == "cancelled" ? status : printable(status) + ", cancelling";
   });
 }
 
@@ -137,7 +137,7 @@ void add_retry_command(CLI::App& app, command_context& context) {
   auto flags = std::make_shared<retry_flags>();
   auto* command = app.add_subcommand("retry", "Resubmit a finished task as a new task");
   command->add_option("ID", *id, "Task id")->required();
-  flags->add_to(command, "Retry even if a retry is under way or has completed");
+  flags->add_to(command, "Retry even if a retry is in progress or has completed");
   command->footer("A failed task of a workflow runs again in its workflow, followed by the tasks after it.\n"
                   "Example:\n  overwatch retry 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64");
   runs(command, context, [&context, id, flags] { return retry_task(context, *id, *flags); });

@@ -171,7 +171,7 @@ json::object rate_value(const std::string& text) {
   const auto* const end = count.data() + count.size();
   const auto read = std::from_chars(count.data(), end, limit);
   if (read.ec != std::errc{} || read.ptr != end || limit == 0 || limit > task_limits::max_rate)
-    throw usage_failure("--rate: '" + printable(count) + "' is no number from 1 to " +
+    throw usage_failure("--rate: '" + printable(count) + "' is not an integer from 1 to " +
                         std::to_string(task_limits::max_rate) + " in " + form);
   json::object result{{"key", key}, {"limit", limit}};
   if (slash != std::string::npos)
@@ -183,7 +183,7 @@ void add_limits(json::object& task, const task_options& options) {
   add_resources(task, options);
   add_placement(task, options);
   if (options.concurrency_limit && options.concurrency_key.empty())
-    throw usage_failure("--concurrency-limit: it needs --concurrency-key, which says what is limited");
+    throw usage_failure("--concurrency-limit: requires --concurrency-key");
   if (!options.concurrency_key.empty())
     task["concurrency"] =
       json::object{{"key", options.concurrency_key}, {"limit", options.concurrency_limit.value_or(1)}};

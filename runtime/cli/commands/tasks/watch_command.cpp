@@ -47,7 +47,7 @@ exit_code watch(command_context& context, const watch_options& options) {
   const auto interval = parse_duration(options.interval);
   if (!interval || *interval < shortest_interval || *interval > std::chrono::hours{24})
     throw command_failure{exit_code::usage,
-                          "--interval: '" + printable(options.interval) + "' is no duration from 200ms to 24h"};
+                          "--interval: '" + printable(options.interval) + "' is not a duration from 200ms to 24h"};
   const auto client = context.client();
   auto sample = take_sample(client);
   auto before = sample;

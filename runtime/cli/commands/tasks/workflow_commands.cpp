@@ -54,8 +54,9 @@ exit_code start_workflow(const command_context& context, const std::string& path
   if (!wait)
     return exit_code::good;
   if (!is_finished(workflow))
-    throw command_failure{exit_code::server, "the workflow has not finished and goes on; `overwatch workflow show " +
-                                               printable(id) + "` says how far it is"};
+    throw command_failure{exit_code::server,
+                          "the wait timed out and the workflow continues; `overwatch workflow show " + printable(id) +
+                            "` shows its progress"};
   return result_of(workflow);
 }
 
@@ -81,8 +82,7 @@ exit_code cancel_workflow(const command_context& context, const std::string& tex
   return answer(context, reply, [&](const json::value& workflow) {
     const auto status = text_of(workflow, "status");
     context.console.out << printable(id) << "  "
-                        << (is_finished(workflow) ? printable(status)
-                                                  : printable(status) + ", its tasks are told to stop")
+                        << (is_finished(workflow) ? printable(status) : printable(status) + ", cancelling its tasks")
                         << '\n';
   });
 }
