@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(overwatch VERSION 0.1.0 LANGUAGES C CXX)
+project(overwatch VERSION 0.2.0 LANGUAGES C CXX)
 
 # Who gets this project by FetchContent wants to attach to a node, not to build one.
 option(OVERWATCH_NODE "Build the node; without it only overwatch::client, which needs nothing but CAF" ${PROJECT_IS_TOP_LEVEL})
@@ -8,7 +8,7 @@ list(APPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/config/cmake)
 include(GNUInstallDirs)
 include(overwatch_options)
 include(overwatch-caf)
-if(overwatch_caf_problem)
+if(overwatch_caf_problem AND NOT OVERWATCH_NODE) # a node reports it with its other dependencies
   message(FATAL_ERROR "${overwatch_caf_problem}")
 endif()
 
