@@ -1,4 +1,5 @@
 overwatch_library(text OWN_HEADERS LOOPS
-  SOURCES address.cpp encoding.cpp ip_address.cpp json.cpp number.cpp percent.cpp script.cpp vehicle_adapter.cpp
-    text_file.cpp pem.cpp bounded_json.cpp postgres_connection.cpp run_note.cpp
+  SOURCES
+    address.cpp bounded_json.cpp duration_text.cpp encoding.cpp glob.cpp ip_address.cpp json.cpp number.cpp
+    path_text.cpp pem.cpp percent.cpp postgres_connection.cpp run_note.cpp script.cpp text_file.cpp vehicle_adapter.cpp
   LINK dep::json)

@@ -194,9 +194,42 @@ std::string wrong_pattern(const std::string& pattern) {
                                     " patterns: use * or ? instead of braces";
 }
 
-bool fits(const std::string& pattern, const std::string& text, int flags) {
-  utf8_text guard;
+bool fits(const std::string& pattern, const std::string& text, int flags, pattern_unit unit) {
+  std::optional<utf8_text> guard;
+  if (unit == pattern_unit::character)
+    guard.emplace();
   return ::fnmatch(pattern.c_str(), text.c_str(), flags) == 0;
+}
+
+// On a mismatch, the latest `*` takes one more byte and the rest of the pattern is tried again.
+bool fits_wildcards(std::string_view pattern, std::string_view text, pattern_unit unit) {
+  constexpr auto none = std::string_view::npos;
+  size_t in_pattern = 0;
+  size_t in_text = 0;
+  size_t after_star = none;
+  size_t star_end = 0;
+  while (in_text < text.size()) {
+    const bool has_more = in_pattern < pattern.size();
+    if (has_more && pattern[in_pattern] == '*') {
+      after_star = ++in_pattern;
+      star_end = in_text;
+    } else if (has_more && pattern[in_pattern] == '?') {
+      ++in_pattern;
+      ++in_text;
+      while (unit == pattern_unit::character && in_text < text.size() &&
+             (static_cast<unsigned char>(text[in_text]) & 0xC0) == 0x80) // a UTF-8 continuation byte
+        ++in_text;
+    } else if (has_more && pattern[in_pattern] == text[in_text]) {
+      ++in_pattern;
+      ++in_text;
+    } else if (after_star != none) {
+      in_pattern = after_star;
+      in_text = ++star_end;
+    } else {
+      return false;
+    }
+  }
+  return pattern.find_first_not_of('*', in_pattern) == none;
 }
 
 std::vector<std::string> find_paths(const std::string& pattern) {
