@@ -2,6 +2,7 @@
 
 #include "config/settings/values.hpp"
 #include "runtime/cli/client/command.hpp"
+#include "runtime/cli/commands/command_tree.hpp"
 #include "runtime/cli/client/service_url.hpp"
 #include "runtime/cli/render/text.hpp"
 

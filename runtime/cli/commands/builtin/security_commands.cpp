@@ -1,4 +1,5 @@
 #include "runtime/cli/client/command.hpp"
+#include "runtime/cli/commands/command_tree.hpp"
 
 #include "config/text/path_text.hpp"
 #include "runtime/cli/client/account.hpp"

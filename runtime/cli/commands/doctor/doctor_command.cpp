@@ -1,5 +1,6 @@
 #include "config/text/json.hpp"
 #include "runtime/cli/client/command.hpp"
+#include "runtime/cli/commands/command_tree.hpp"
 #include "runtime/cli/commands/doctor/checks.hpp"
 #include "runtime/cli/commands/doctor/separate_look.hpp"
 #include "runtime/cli/render/json_fields.hpp"

@@ -1,5 +1,6 @@
 #include "runtime/cli/views/alert_view.hpp"
 #include "runtime/cli/client/command.hpp"
+#include "runtime/cli/commands/command_tree.hpp"
 
 #include "messages/alert.hpp"
 #include "runtime/cli/client/account.hpp"

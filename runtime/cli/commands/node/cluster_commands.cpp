@@ -1,4 +1,5 @@
 #include "runtime/cli/client/command.hpp"
+#include "runtime/cli/commands/command_tree.hpp"
 
 #include "config/tls/certificate_authority.hpp"
 #include "config/settings/cluster_nodes.hpp"

@@ -1,6 +1,7 @@
 #include "runtime/cli/commands/node/completion.hpp"
 
 #include "runtime/cli/client/command.hpp"
+#include "runtime/cli/commands/command_tree.hpp"
 
 #include <algorithm>
 #include <memory>

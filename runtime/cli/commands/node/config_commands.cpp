@@ -1,4 +1,5 @@
 #include "runtime/cli/client/command.hpp"
+#include "runtime/cli/commands/command_tree.hpp"
 
 #include "config/settings/options.hpp"
 #include "runtime/cli/client/setting_options.hpp"

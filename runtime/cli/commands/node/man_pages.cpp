@@ -2,6 +2,7 @@
 
 #include "config/settings/options.hpp"
 #include "runtime/cli/client/command.hpp"
+#include "runtime/cli/commands/command_tree.hpp"
 #include "runtime/cli/render/man_text.hpp"
 
 #include <algorithm>

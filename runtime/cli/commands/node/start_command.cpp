@@ -1,4 +1,5 @@
 #include "runtime/cli/client/command.hpp"
+#include "runtime/cli/commands/command_tree.hpp"
 
 #include "config/settings/http_addresses.hpp"
 #include "runtime/cli/commands/node/daemon.hpp"

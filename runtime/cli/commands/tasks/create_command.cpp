@@ -1,4 +1,5 @@
 #include "runtime/cli/client/command.hpp"
+#include "runtime/cli/commands/command_tree.hpp"
 
 #include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/render/json_fields.hpp"

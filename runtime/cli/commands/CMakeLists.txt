@@ -1,0 +1,37 @@
+overwatch_library(cli_commands
+  SOURCES
+    tasks/control_commands.cpp tasks/create_command.cpp tasks/events_command.cpp tasks/failure_commands.cpp
+    tasks/key_commands.cpp tasks/list_command.cpp tasks/pool_commands.cpp tasks/step_commands.cpp
+    tasks/task_commands.cpp tasks/task_options.cpp tasks/watch_command.cpp tasks/workflow_commands.cpp
+    automation/gate_commands.cpp automation/rule_commands.cpp automation/schedule_commands.cpp
+    monitoring/alert_commands.cpp monitoring/graph_command.cpp monitoring/health_monitor_command.cpp
+    monitoring/monitor_commands.cpp monitoring/monitor_options.cpp monitoring/notify_commands.cpp
+    monitoring/silence_commands.cpp
+    builtin/backup_commands.cpp builtin/maintenance_commands.cpp builtin/security_commands.cpp
+    node/access_commands.cpp node/cluster_commands.cpp node/cluster_node_commands.cpp node/completion.cpp
+    node/config_commands.cpp node/daemon.cpp node/man_pages.cpp node/mcp_command.cpp node/node_commands.cpp
+    node/reload_command.cpp node/restore_command.cpp node/self_test.cpp node/start_command.cpp node/stop_command.cpp
+    definitions/apply_command.cpp definitions/apply_plan.cpp definitions/definition_file.cpp
+    definitions/export_command.cpp definitions/node_definitions.cpp
+    doctor/account.cpp doctor/certificates_check.cpp doctor/clock_check.cpp doctor/cluster_check.cpp
+    doctor/configuration_check.cpp doctor/data_check.cpp doctor/disk_check.cpp doctor/doctor_command.cpp
+    doctor/limits_check.cpp doctor/node_answers.cpp doctor/node_check.cpp doctor/port_holder.cpp doctor/ports_check.cpp
+    doctor/report.cpp doctor/secrets_check.cpp doctor/separate_look.cpp doctor/subject.cpp doctor/work_check.cpp
+    import/csv_reader.cpp import/csv_records.cpp import/database_table.cpp import/dump_records.cpp
+    import/import_command.cpp import/import_file.cpp import/import_report.cpp import/json_records.cpp
+    import/log_shelf.cpp
+    crontab/crontab.cpp crontab/crontab_files.cpp crontab/crontab_import.cpp crontab/crontab_machine.cpp
+    crontab/crontab_times.cpp
+    vehicles/clear_command.cpp vehicles/decode.cpp vehicles/decode_command.cpp vehicles/decode_lines.cpp
+    vehicles/diagnose_command.cpp vehicles/live_command.cpp vehicles/live_view.cpp vehicles/play_command.cpp
+    vehicles/raw_command.cpp vehicles/record_command.cpp vehicles/values_command.cpp vehicles/vehicle_choice.cpp
+    vehicles/vehicle_commands.cpp
+  LINK overwatch::cli_views overwatch::cli_client overwatch::init_system overwatch::security overwatch::system
+       overwatch::vehicles)
+target_link_libraries(overwatch_cli_commands PRIVATE dep::date)
+
+# Each unit compiles CLI11 again, so these units take a quarter more files than those of other libraries.
+if(CMAKE_UNITY_BUILD_BATCH_SIZE)
+  math(EXPR batch_size "${CMAKE_UNITY_BUILD_BATCH_SIZE} * 5 / 4")
+  set_target_properties(overwatch_cli_commands PROPERTIES UNITY_BUILD_BATCH_SIZE ${batch_size})
+endif()
