@@ -40,7 +40,7 @@ TEST(RulesTest, AreListed) {
   node.on("GET /rules", {200, R"({"rules":[)" + hot + "," + broken + "," + off + "]}"});
   EXPECT_EQ(run_command({"rules", "list", "--url", node.url()}).out,
             "RULE  STATE  FIRED  TASKS  LAST FIRED               DESCRIPTION OR ERROR\n"
-            "hot   holds  1,234      2  2026-11-22 05:07:16 UTC  too hot\n"
+            "hot   met    1,234      2  2026-11-22 05:07:16 UTC  too hot\n"
             "x     error      0      0                           condition: line 1\n"
             "y     off        0      0                           d\n");
 }

@@ -63,7 +63,7 @@ TEST(SelfTestTest, EachFaultFailsItsCheck) {
   node.on("DELETE /tasks/t1", {409, R"({"error":{"message":"it has not ended"}})"});
   const auto run = run_command({"test", "--limit", "1ms", "--url", node.url()});
   EXPECT_EQ(run.code, 1);
-  EXPECT_THAT(run.out, HasSubstr("/health/ready answers 503"));
+  EXPECT_THAT(run.out, HasSubstr("/health/ready returns 503"));
   EXPECT_THAT(run.out, HasSubstr("run `overwatch resume`"));
   EXPECT_THAT(run.out, HasSubstr("the task is queued after at most 1 ms: Dispatch is stopped."));
   EXPECT_THAT(run.out, HasSubstr("the reason is 'pause' instead of 'time'"));

@@ -25,7 +25,7 @@ TEST(DoctorClusterTest, SaysWhoIsDownBehindAndOld) {
               ElementsAre(StartsWith("note: b is drained"),
                           AllOf(StartsWith("problem: c has been down since "), HasSubstr("(refused): start it")),
                           StartsWith("warning: the nodes run different versions (1, 2)"),
-                          StartsWith("warning: b is 49,992 entries behind in partition 0"),
+                          StartsWith("warning: b is 49,992 Raft log entries behind in partition 0"),
                           StartsWith("problem: no leader for partition 1 since ")));
 }
 

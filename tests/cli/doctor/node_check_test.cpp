@@ -28,7 +28,7 @@ TEST(DoctorNodeTest, SaysWhatIsOddAboutIt) {
     answering({{"/health", R"({"node":"n1","version":"0.0.9","ready":true,"dispatching":false,"restarts":2})"},
                {"/status", R"({"access":"open"})"}});
   EXPECT_THAT(found_by(check_node, x),
-              ElementsAre(StartsWith("good: "), StartsWith("warning: the node is version 0.0.9, this program "),
+              ElementsAre(StartsWith("good: "), StartsWith("warning: the node is version 0.0.9, but this program is "),
                           HasSubstr("run `overwatch resume`"), HasSubstr("2 times"),
                           HasSubstr("`overwatch access close`")));
 }

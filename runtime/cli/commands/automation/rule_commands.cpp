@@ -29,7 +29,7 @@ table::cell rule_state_of(const json::value& rule) {
     return {"off", colour::dim};
   if (!text_of(rule, "error").empty())
     return {"error", colour::red};
-  return {text_of(rule, "holds_since").empty() ? "on" : "holds", colour::green};
+  return {text_of(rule, "holds_since").empty() ? "on" : "met", colour::green};
 }
 
 exit_code list_rules(const command_context& context) {

@@ -92,7 +92,7 @@ void judge_pools(const json::value& pools, report& out) {
   for (const auto& pool : list_of(pools, "pools"))
     if (const auto stuck = count_of(pool, "abandoned"); stuck > 0)
       found.add(counted(stuck, "attempt") + " of " + text_of(pool, "task_type") + " on " + text_of(pool, "node") +
-                " did not stop when cancelled: restart that node");
+                " did not stop on request: restart that node");
 }
 
 double oldest_waiting(const json::value& monitors) {

@@ -221,7 +221,7 @@ void add_push_command(CLI::App* monitors, command_context& context) {
                   "  overwatch monitors push backup --type heartbeat");
   runs(command, context, [&context, options] {
     const auto reply = context.client().request("POST", "/monitors/values", json_of(pushed_values(*options)));
-    show_look(context, reply, "taken");
+    show_look(context, reply, "accepted");
     return exit_code::good;
   });
 }

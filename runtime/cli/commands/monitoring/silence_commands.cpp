@@ -44,7 +44,7 @@ exit_code list_silences(const command_context& context) {
     for (const auto& silence : list_of(content, "silences")) {
       const bool active = is_true(silence, "active");
       result.add({text_of(silence, "name"),
-                  {active ? "silent" : "-", active ? colour::yellow : colour::dim},
+                  {active ? "active" : "-", active ? colour::yellow : colour::dim},
                   scope_of_silence(silence),
                   times_of_silence(silence),
                   text_of(silence, "by"),

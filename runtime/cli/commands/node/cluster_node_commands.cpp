@@ -64,9 +64,9 @@ std::string members_of(const json::value& group) {
   std::string result;
   for (const auto& member : list_of(group, "members")) {
     const auto node = text_of(member, "node");
-    std::string note = node == text_of(group, "leader") ? "leads" : "";
+    std::string note = node == text_of(group, "leader") ? "leader" : "";
     if (text_of(member, "role") == "learner")
-      note = "learns";
+      note = "learner";
     if (is_true(group, "leads")) {
       const auto behind = last - number_of(member, "match_index").value_or(0);
       if (behind > 0 && node != text_of(group, "leader"))

@@ -106,7 +106,7 @@ exit_code show_resources(const command_context& context) {
     const auto state = [](const boost::json::value& node) {
       if (is_true(node, "draining"))
         return "draining";
-      return find_field(node, "present") == nullptr || is_true(node, "present") ? "" : "away";
+      return find_field(node, "present") == nullptr || is_true(node, "present") ? "" : "unreachable";
     };
     const auto percent = [](double share) { return std::to_string(std::llround(share * 100)) + " %"; };
     const auto memory = [](double mb) { return format_bytes(mb * 1024 * 1024); };
