@@ -1,4 +1,5 @@
 #include "runtime/cli/client/command.hpp"
+#include "runtime/cli/commands/command_tree.hpp"
 
 #include "config/text/bounded_json.hpp"
 #include "runtime/cli/client/arguments.hpp"
@@ -161,7 +162,7 @@ int run_step_command(std::vector<std::string> command, const std::string& key, s
   while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
   }
   if (WIFSIGNALED(status)) {
-    report.error = subject + "was ended by signal " + std::to_string(WTERMSIG(status));
+    report.error = subject + "was killed by signal " + std::to_string(WTERMSIG(status));
     return signalled + WTERMSIG(status);
   }
   if (WEXITSTATUS(status) != 0)
