@@ -77,8 +77,7 @@ private:
   failure check_task(const submission& task, const live_settings& live) const {
     auto types = declared_types(live);
     types.insert(options_.task_types.begin(), options_.task_types.end());
-    auto fault = check_submission(task, types);
-    return fault ? fault : check_scope(task.spec->snapshot, options_.snapshot_roots);
+    return check_submission(task, types, options_.snapshot_roots);
   }
 
   definition_check_options options_;

@@ -138,35 +138,29 @@ caf::result<gates_reply> gate_manager_state::list() {
 }
 
 caf::result<gate_record> gate_manager_state::change(set_gate_request x) {
-  const auto guard = definition_guard::take_from(x.name);
-  auto name = x.name;
-  return enqueue(name, [this, guard, x = std::move(x)](gate_promise promise) {
-    if (auto fault = guard.check(gate_record_in(gates_, x.name)))
-      promise.deliver(make_error(fault));
-    else
-      change_now(x, std::move(promise));
-  });
+  return enqueue(std::move(x), &gate_manager_state::change_now);
 }
 
 caf::result<gate_record> gate_manager_state::remove(const remove_gate_request& x) {
-  auto name = x.name;
-  const auto guard = definition_guard::take_from(name);
-  return enqueue(name, [this, guard, name](gate_promise promise) {
-    if (auto fault = guard.check(gate_record_in(gates_, name)))
-      promise.deliver(make_error(fault));
-    else
-      remove_now(name, std::move(promise));
-  });
+  return enqueue(x, &gate_manager_state::remove_now);
 }
 
-caf::result<gate_record> gate_manager_state::enqueue(const std::string& name,
-                                                     std::function<void(gate_promise)> change) {
+template <class Request>
+caf::result<gate_record> gate_manager_state::enqueue(Request x,
+                                                     void (gate_manager_state::*change)(const Request&, gate_promise)) {
   auto too_many = make_error(ec::overloaded, "too many changes of gates wait already; try again");
   if (until_loaded_.size() >= max_waiting_gate_changes)
     return too_many;
   auto promise = self_->make_response_promise<gate_record>();
-  when_loaded([this, name, change = std::move(change), promise, too_many]() mutable {
-    if (!changes_.when_idle(name, [change = std::move(change), promise] { change(promise); }))
+  const auto guard = definition_guard::take_from(x.name);
+  auto work = [this, x, guard, change, promise]() mutable {
+    if (auto fault = guard.check(gate_record_in(gates_, x.name)))
+      promise.deliver(make_error(fault));
+    else
+      (this->*change)(x, promise);
+  };
+  when_loaded([this, name = x.name, work, promise, too_many]() mutable {
+    if (!changes_.when_idle(name, std::move(work)))
       promise.deliver(std::move(too_many));
   });
   return promise;
@@ -194,7 +188,8 @@ void gate_manager_state::change_now(const set_gate_request& x, gate_promise prom
   }
 }
 
-void gate_manager_state::remove_now(const std::string& name, gate_promise promise) {
+void gate_manager_state::remove_now(const remove_gate_request& x, gate_promise promise) {
+  const auto& name = x.name;
   auto found = gates_.find(name);
   if (found == gates_.end()) {
     promise.deliver(no_such_gate(name));

@@ -68,9 +68,10 @@ private:
   void load();
   void load_gates();
   void when_loaded(std::function<void()> what);
-  caf::result<gate_record> enqueue(const std::string& name, std::function<void(gate_promise)> change);
+  template <class Request>
+  caf::result<gate_record> enqueue(Request x, void (gate_manager_state::*change)(const Request&, gate_promise));
   void change_now(const set_gate_request& x, gate_promise promise);
-  void remove_now(const std::string& name, gate_promise promise);
+  void remove_now(const remove_gate_request& x, gate_promise promise);
   void store(const std::string& name, std::optional<gate_record> record, std::function<void(const caf::error&)> done,
              std::optional<std::set<std::string>> closed_on = std::nullopt);
   void answer(gate_promise promise, gate_record record);

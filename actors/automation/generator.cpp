@@ -232,8 +232,7 @@ void generator_state::applied(const applied_entry& entry) {
 }
 
 failure generator_state::check_task(const submission& x) const {
-  auto fault = check_submission(x, types_);
-  return fault ? fault : check_scope(x.spec->snapshot, options_.snapshot_roots);
+  return check_submission(x, types_, options_.snapshot_roots);
 }
 
 void generator_state::declare_types(const std::set<std::string>& declared) {

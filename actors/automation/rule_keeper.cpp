@@ -340,18 +340,30 @@ caf::expected<rule_record> rule_keeper::find(const std::string& name) const {
   return *record;
 }
 
-void rule_keeper::put(const put_rule_request& x, record_answer done) {
-  if (auto fault = cannot_wait())
+template <class Request>
+void rule_keeper::enqueue(Request x, void (rule_keeper::*change)(const Request&, const record_answer&),
+                          record_answer done) {
+  if (auto fault = cannot_wait()) {
     done(make_error(fault));
-  else
-    run([this, x, done = std::move(done)] { put_now(x, done); });
+    return;
+  }
+  const auto guard = definition_guard::take_from(x.name);
+  run([this, x = std::move(x), guard, change, done = std::move(done)] {
+    if (auto fault = guard.check(book_.find(x.name))) {
+      done(make_error(fault));
+      end_turn();
+    } else {
+      (this->*change)(x, done);
+    }
+  });
+}
+
+void rule_keeper::put(const put_rule_request& x, record_answer done) {
+  enqueue(x, &rule_keeper::put_now, std::move(done));
 }
 
 void rule_keeper::put_now(const put_rule_request& x, const record_answer& done) {
-  auto name = x.name;
-  const auto guard = definition_guard::take_from(name);
-  const auto conflict = guard.check(book_.find(name));
-  auto record = conflict ? caf::expected<rule_record>{make_error(conflict)} : book_.put(name, x.definition);
+  auto record = book_.put(x.name, x.definition);
   if (!record) {
     done(std::move(record.error()));
     end_turn();
@@ -377,17 +389,12 @@ void rule_keeper::put_now(const put_rule_request& x, const record_answer& done) 
 }
 
 void rule_keeper::remove(const remove_rule_request& x, record_answer done) {
-  if (auto fault = cannot_wait())
-    done(make_error(fault));
-  else
-    run([this, name = x.name, done = std::move(done)] { remove_now(name, done); });
+  enqueue(x, &rule_keeper::remove_now, std::move(done));
 }
 
-void rule_keeper::remove_now(const std::string& guarded_name, const record_answer& done) {
-  auto name = guarded_name;
-  const auto guard = definition_guard::take_from(name);
-  const auto conflict = guard.check(book_.find(name));
-  auto record = conflict ? caf::expected<rule_record>{make_error(conflict)} : book_.remove(name);
+void rule_keeper::remove_now(const remove_rule_request& request, const record_answer& done) {
+  const auto& name = request.name;
+  auto record = book_.remove(name);
   if (!record) {
     done(std::move(record.error()));
     end_turn();

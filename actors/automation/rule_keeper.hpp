@@ -82,8 +82,10 @@ private:
   void note_error(const std::string& rule, const std::string& error, timestamp time);
   void store(const rule_record& x, std::function<void(const failure&)> then);
 
+  template <class Request>
+  void enqueue(Request x, void (rule_keeper::*change)(const Request&, const record_answer&), record_answer done);
   void put_now(const put_rule_request& x, const record_answer& done);
-  void remove_now(const std::string& guarded_name, const record_answer& done);
+  void remove_now(const remove_rule_request& request, const record_answer& done);
   void test_now(const test_rule_request& x, const std::function<void(caf::expected<test_rule_reply>)>& done);
 
   rule_links links_;

@@ -93,9 +93,7 @@ void rule_worker_state::read_tasks(const judge_request& x, judge_reply& reply) {
 
 // Who made it is the rule, whatever the template says.
 failure rule_worker_state::accept(submission& task, const std::string& rule) const {
-  if (auto fault = check_submission(task, options_.task_types))
-    return fault;
-  if (auto fault = check_scope(task.spec->snapshot, options_.snapshot_roots))
+  if (auto fault = check_submission(task, options_.task_types, options_.snapshot_roots))
     return fault;
   if (!task.spec->id.is_nil())
     return {ec::invalid, "/id", "a rule's task gets a new id each time; leave it out"};

@@ -211,48 +211,45 @@ void schedule_keeper::put(const put_schedule_request& x, answer done) {
       return;
     }
   }
-  auto name = x.name;
-  const auto guard = definition_guard::take_from(name);
-  auto make = [this, name, guard, definition = x.definition]() -> caf::expected<schedule_change> {
-    if (auto fault = guard.check(book_.find(name)))
-      return make_error(fault);
+  auto make = [this, definition = x.definition](const std::string& name) {
     return book_.put(name, definition, links_.clock());
   };
-  change(name, std::move(make), std::move(done));
+  change(x.name, std::move(make), std::move(done));
 }
 
 void schedule_keeper::remove(const remove_schedule_request& x, answer done) {
-  auto name = x.name;
-  const auto guard = definition_guard::take_from(name);
-  auto make = [this, name, guard]() -> caf::expected<schedule_change> {
-    if (auto fault = guard.check(book_.find(name)))
-      return make_error(fault);
-    return book_.remove(name);
-  };
-  change(name, std::move(make), std::move(done));
+  change(
+    x.name, [this](const std::string& name) { return book_.remove(name); }, std::move(done));
 }
 
 void schedule_keeper::control(const control_schedule_request& x, answer done) {
-  auto make = [this, x] {
-    switch (x.action) {
+  auto make = [this, action = x.action](const std::string& name) {
+    switch (action) {
     case schedule_action::pause:
-      return book_.pause(x.name);
+      return book_.pause(name);
     case schedule_action::resume:
-      return book_.resume(x.name, links_.clock());
+      return book_.resume(name, links_.clock());
     default:
-      return book_.run_now(x.name, links_.clock());
+      return book_.run_now(name, links_.clock());
     }
   };
   change(x.name, make, std::move(done));
 }
 
 // While a slot of the schedule is on its way into the log, the client's change waits for it.
-void schedule_keeper::change(const std::string& name, make_change make, answer done) {
+void schedule_keeper::change(std::string name, make_change make, answer done) {
   if (auto fault = not_loaded()) {
     done(make_error(fault));
     return;
   }
-  if (!changes_.when_idle(name, [this, name, make = std::move(make), done] { change_now(name, make, done); }))
+  const auto guard = definition_guard::take_from(name);
+  auto work = [this, name, guard, make = std::move(make), done] {
+    if (auto fault = guard.check(book_.find(name)))
+      done(make_error(fault));
+    else
+      change_now(name, make, done);
+  };
+  if (!changes_.when_idle(name, std::move(work)))
     done(make_error(ec::overloaded, "too many requests wait for schedules; try again in a moment"));
 }
 
@@ -260,7 +257,7 @@ void schedule_keeper::change_now(const std::string& name, const make_change& mak
   schedule_record before;
   if (const auto* known = book_.find(name))
     before = *known;
-  auto change = make();
+  auto change = make(name);
   if (!change) {
     done(change.error());
     return;

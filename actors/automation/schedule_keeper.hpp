@@ -52,7 +52,7 @@ public:
   void control(const control_schedule_request& x, answer done);
 
 private:
-  using make_change = std::function<caf::expected<schedule_change>()>;
+  using make_change = std::function<caf::expected<schedule_change>(const std::string& name)>;
 
   failure not_loaded() const;
   void read_on();
@@ -62,7 +62,7 @@ private:
   void look_at_clock();
   void sleep();
   void propose(schedule_change change, std::function<void(const failure&)> done);
-  void change(const std::string& name, make_change make, answer done);
+  void change(std::string name, make_change make, answer done);
   void change_now(const std::string& name, const make_change& make, const answer& done);
 
   schedule_links links_;

@@ -88,6 +88,14 @@ caf::result<output_page> partition_answers::output(const output_request& x) {
   return promise;
 }
 
+template <class Request, class Reply, class Then>
+void partition_answers::search(const Request& x, Then then, caf::typed_response_promise<Reply> promise) {
+  auto read = [this, x, then, promise](uint64_t) { gateway_.ask(gateway_.links.reader, x, then, promise); };
+  gateway_.when_current(
+    x.level, [this, read, promise]() mutable { gateway_.ask(gateway_.links.replica, flush_request{}, read, promise); },
+    promise);
+}
+
 caf::result<task_page> partition_answers::list(const list_request& x) {
   if (x.limit < 1 || x.limit > max_list)
     return make_error(ec::invalid, std::to_string(x.limit) + " is not between 1 and 1000", "/limit");
@@ -100,13 +108,7 @@ caf::result<task_page> partition_answers::list(const list_request& x) {
     else
       deliver(page);
   };
-  auto search = [this, promise, x, add_progress](uint64_t) {
-    gateway_.ask(gateway_.links.reader, x, add_progress, promise);
-  };
-  gateway_.when_current(
-    x.level,
-    [this, promise, search]() mutable { gateway_.ask(gateway_.links.replica, flush_request{}, search, promise); },
-    promise);
+  search(x, add_progress, promise);
   return promise;
 }
 
@@ -116,15 +118,8 @@ caf::result<failure_page> partition_answers::failures(const failures_request& x)
   if (auto fault = check_text("/text", x.text, failure_limits::text_bytes))
     return make_error(fault);
   auto promise = gateway_.self->make_response_promise<failure_page>();
-  auto search = [this, promise, x](uint64_t) {
-    gateway_.ask(
-      gateway_.links.reader, x, [promise = promise](failure_page& page) mutable { promise.deliver(std::move(page)); },
-      promise);
-  };
-  gateway_.when_current(
-    x.level,
-    [this, promise, search]() mutable { gateway_.ask(gateway_.links.replica, flush_request{}, search, promise); },
-    promise);
+  search(
+    x, [promise](failure_page& page) mutable { promise.deliver(std::move(page)); }, promise);
   return promise;
 }
 

@@ -27,6 +27,10 @@ public:
   caf::result<statuses_reply> statuses(const statuses_request& x);
 
 private:
+  /// Flushes the replica, so that the store is current, and passes the reader's response to `then`.
+  template <class Request, class Reply, class Then>
+  void search(const Request& x, Then then, caf::typed_response_promise<Reply> promise);
+
   gateway_context& gateway_;
 };
 

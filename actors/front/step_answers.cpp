@@ -169,9 +169,7 @@ void step_answers::prepare_children(const request_ptr& x, const task_record& par
     auto& [spec, payload] = x->steps[i].task;
     if (!spec)
       continue;
-    auto fault = check_submission(x->steps[i].task, gateway_.types);
-    if (!fault)
-      fault = check_scope(spec->snapshot, gateway_.options.snapshot_roots);
+    auto fault = check_submission(x->steps[i].task, gateway_.types, gateway_.options.snapshot_roots);
     if (!fault && x->worker_role)
       fault = check_worker_child(*spec, x->limits, gateway_.options.handled_types);
     if (fault) {

@@ -80,8 +80,8 @@ failure task_import::check(const imported_task& x) const {
   if (auto fault = check_outcome(x))
     return fault;
   // Nobody has to run what has ended.
-  auto fault = ended ? check_submission(x.task, {type}) : check_submission(x.task, gateway_.types);
-  return fault ? fault : check_scope(x.task.spec->snapshot, gateway_.options.snapshot_roots);
+  const auto& roots = gateway_.options.snapshot_roots;
+  return ended ? check_submission(x.task, {type}, roots) : check_submission(x.task, gateway_.types, roots);
 }
 
 caf::result<import_reply> task_import::import(import_request& x) {

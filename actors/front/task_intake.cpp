@@ -100,10 +100,7 @@ void task_intake::store(submit_request& x, submit_promise promise, const receipt
       reply.receipts[i] = there->second;
       continue;
     }
-    auto fault = check_submission(task, gateway_.types);
-    if (!fault)
-      fault = check_scope(task.spec->snapshot, gateway_.options.snapshot_roots);
-    if (fault) {
+    if (auto fault = check_submission(task, gateway_.types, gateway_.options.snapshot_roots)) {
       reply.receipts[i].error = std::move(fault);
       continue;
     }

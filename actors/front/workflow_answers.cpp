@@ -43,8 +43,7 @@ failure check_compensating_task(const submission& x) {
 } // namespace
 
 failure workflow_answers::check_task(const submission& x) const {
-  auto fault = check_submission(x, gateway_.types);
-  return fault ? fault : check_scope(x.spec->snapshot, gateway_.options.snapshot_roots);
+  return check_submission(x, gateway_.types, gateway_.options.snapshot_roots);
 }
 
 failure workflow_answers::check_step(submission x) const {

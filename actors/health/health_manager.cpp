@@ -187,8 +187,7 @@ void health_manager_state::learn(const std::map<std::string, std::string>& setti
 failure health_manager_state::check_task(const submission& x) const {
   auto types = options_.task_types;
   types.insert(declared_types_.begin(), declared_types_.end());
-  auto fault = check_submission(x, types);
-  return fault ? fault : check_scope(x.spec->snapshot, options_.snapshot_roots);
+  return check_submission(x, types, options_.snapshot_roots);
 }
 
 failure health_manager_state::not_loaded() const {
@@ -226,13 +225,21 @@ void health_manager_state::applied(const applied_entry& entry) {
 
 // -- monitors and silences ---------------------------------------------------------
 
-template <class Reply>
-caf::result<Reply> health_manager_state::enqueue(document_changes& changes, const std::string& name,
-                                                 change_of<Reply> change) {
+template <class Reply, class Request, class Change>
+caf::result<Reply> health_manager_state::enqueue(Request x, Change change) {
   if (auto fault = not_loaded())
     return make_error(fault);
+  constexpr bool is_monitor = std::is_same_v<Reply, monitor_record>;
   auto promise = self_->make_response_promise<Reply>();
-  if (!changes.when_idle(name, [change = std::move(change), promise] { change(promise); }))
+  const auto guard = definition_guard::take_from(x.name);
+  auto work = [this, x, guard, change, promise]() mutable {
+    if (auto fault = is_monitor ? guard.check(book_->monitors().find(x.name))
+                                : guard.check(book_->silences().find(x.name, options_.clock())))
+      promise.deliver(make_error(fault));
+    else
+      change(x, promise);
+  };
+  if (!(is_monitor ? monitor_changes_ : silence_changes_)->when_idle(x.name, std::move(work)))
     promise.deliver(make_error(ec::overloaded, "too many changes wait already; try again"));
   return promise;
 }
@@ -277,13 +284,7 @@ void health_manager_state::add_missing_ping_tokens() {
 }
 
 caf::result<monitor_record> health_manager_state::put(const put_monitor_request& request) {
-  auto x = request;
-  const auto guard = definition_guard::take_from(x.name);
-  return enqueue<monitor_record>(*monitor_changes_, x.name, [this, x, guard](auto promise) {
-    if (auto fault = guard.check(book_->monitors().find(x.name))) {
-      promise.deliver(make_error(fault));
-      return;
-    }
+  return enqueue<monitor_record>(request, [this](const auto& x, auto promise) {
     auto document = document_of(x);
     if (!document) {
       promise.deliver(std::move(document.error()));
@@ -304,13 +305,7 @@ caf::result<monitor_record> health_manager_state::put(const put_monitor_request&
 }
 
 caf::result<monitor_record> health_manager_state::remove(const remove_monitor_request& request) {
-  auto x = request;
-  const auto guard = definition_guard::take_from(x.name);
-  return enqueue<monitor_record>(*monitor_changes_, x.name, [this, x, guard](auto promise) {
-    if (auto fault = guard.check(book_->monitors().find(x.name))) {
-      promise.deliver(make_error(fault));
-      return;
-    }
+  return enqueue<monitor_record>(request, [this](const auto& x, auto promise) {
     auto left = book_->monitors().check_removal(x, options_.clock());
     if (!left) {
       promise.deliver(std::move(left.error()));
@@ -336,15 +331,10 @@ caf::result<silences_reply> health_manager_state::silences() {
   return silences_reply{book_->silences().list(options_.clock())};
 }
 
-caf::result<silence_record> health_manager_state::put(put_silence_request x) {
-  const auto guard = definition_guard::take_from(x.name);
-  if (x.name.empty())
-    x.name = to_string(ids_.next(options_.clock(), control_partition));
-  return enqueue<silence_record>(*silence_changes_, x.name, [this, x, guard](auto promise) {
-    if (auto fault = guard.check(book_->silences().find(x.name, options_.clock()))) {
-      promise.deliver(make_error(fault));
-      return;
-    }
+caf::result<silence_record> health_manager_state::put(put_silence_request request) {
+  if (request.name.empty() || request.name.find(guard_separator) == 0)
+    request.name.insert(0, to_string(ids_.next(options_.clock(), control_partition)));
+  return enqueue<silence_record>(request, [this](const auto& x, auto promise) {
     auto record = book_->silences().check(x, options_.clock());
     if (!record) {
       promise.deliver(std::move(record.error()));
@@ -364,13 +354,7 @@ caf::result<silence_record> health_manager_state::put(put_silence_request x) {
 }
 
 caf::result<silence_record> health_manager_state::remove(const remove_silence_request& request) {
-  auto x = request;
-  const auto guard = definition_guard::take_from(x.name);
-  return enqueue<silence_record>(*silence_changes_, x.name, [this, x, guard](auto promise) {
-    if (auto fault = guard.check(book_->silences().find(x.name, options_.clock()))) {
-      promise.deliver(make_error(fault));
-      return;
-    }
+  return enqueue<silence_record>(request, [this](const auto& x, auto promise) {
     auto before = book_->silences().find(x.name, options_.clock());
     if (!before) {
       promise.deliver(make_error(ec::not_found, "there is no silence \"" + x.name.substr(0, 256) + '"', "/name"));

@@ -48,7 +48,7 @@ public:
   caf::result<alert_record> alert(const alert_request& x);
   caf::result<alert_record> change(const change_alert_request& x);
   caf::result<silences_reply> silences();
-  caf::result<silence_record> put(put_silence_request x);
+  caf::result<silence_record> put(put_silence_request request);
   caf::result<silence_record> remove(const remove_silence_request& request);
   void applied(const applied_entry& entry);
   void tick(uint64_t generation);
@@ -56,8 +56,6 @@ public:
 private:
   using alert_promise = caf::typed_response_promise<alert_record>;
   using push_promise = caf::typed_response_promise<resources_state_reply>;
-  template <class Reply>
-  using change_of = std::function<void(caf::typed_response_promise<Reply>)>;
 
   document_changes make_changes(document_kind kind);
   void load();
@@ -69,8 +67,9 @@ private:
   failure check_task(const submission& x) const;
   failure not_loaded() const;
 
-  template <class Reply>
-  caf::result<Reply> enqueue(document_changes& changes, const std::string& name, change_of<Reply> change);
+  /// Calls `change(x, promise)` when the monitor or silence is idle and the condition in `x.name`, if any, is met.
+  template <class Reply, class Request, class Change>
+  caf::result<Reply> enqueue(Request x, Change change);
   caf::expected<monitor_document> document_of(put_monitor_request x);
   void add_missing_ping_tokens();
   void store_nodes();

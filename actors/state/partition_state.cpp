@@ -136,12 +136,12 @@ void partition_state::settle_ended(applied_entry& out) {
   while (!ended_.empty()) {
     auto [id, status] = ended_.front();
     ended_.pop_front();
-    settle_links(id, out);
-    auto* task = lookup(id);
-    if (task && !task->spec->workflow.is_nil())
-      member_ended(*task->spec, status, out);
-    if (task)
+    if (auto* task = lookup(id)) {
+      settle_links(*task, out);
+      if (!task->spec->workflow.is_nil())
+        member_ended(*task->spec, status, out);
       settle_steps(*task, out);
+    }
     settle_children(id, status, out);
   }
 }

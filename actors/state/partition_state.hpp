@@ -374,7 +374,7 @@ private:
   void release_unique_key(const task_spec& original);
   command_result retry_alone(entry& source, const retry_command& x, applied_entry& out);
   command_result add_retry(entry& source, task_spec spec, bool keep_steps, applied_entry& out);
-  void settle_links(const task_id& id, applied_entry& out);
+  void settle_links(const entry& task, applied_entry& out);
   failure plan_rerun(const workflow_record& record, const workflow_member& member, const planned_ids& ids,
                      task_spec& spec);
   failure rerun(workflow_state& workflow, const task_id& only, const task_id& seed, const retry_options& options,

@@ -153,18 +153,18 @@ command_result partition_state::add_retry(entry& source, task_spec spec, bool ke
 }
 
 // The task has ended.
-void partition_state::settle_links(const task_id& id, applied_entry& out) {
-  const auto* task = format_ >= retry_format ? lookup(id) : nullptr;
-  if (task == nullptr || task->spec->further.empty())
+void partition_state::settle_links(const entry& task, applied_entry& out) {
+  if (format_ < retry_format || task.spec->further.empty())
     return;
-  const auto status = task->state.status;
-  for (const auto& ancestor_id : task->spec->further.get(retry_ancestors).value_or(std::vector<task_id>{})) {
+  const auto id = task.spec->id;
+  const auto status = task.state.status;
+  for (const auto& ancestor_id : task.spec->further.get(retry_ancestors).value_or(std::vector<task_id>{})) {
     auto* ancestor = lookup(ancestor_id);
     auto link = ancestor != nullptr ? ancestor->spec->further.get(retried_by) : std::nullopt;
     if (link && link->id == id)
       edit_spec(*ancestor).further.set(retried_by, {id, status, link->superseded || status == task_status::failed});
   }
-  end_compensation(*task, out);
+  end_compensation(task, out);
 }
 
 // -- workflows -----------------------------------------------------------------

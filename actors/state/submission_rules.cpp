@@ -221,7 +221,11 @@ failure check_step_writer(const task_spec& spec, const task_state& state, const 
   return {};
 }
 
-failure check_scope(const snapshot_scope& x, const std::vector<std::string>& roots) {
+failure check_submission(const submission& task, const std::set<std::string>& types,
+                         const std::vector<std::string>& roots) {
+  if (auto fault = check_submission(task, types))
+    return fault;
+  const auto& x = task.spec->snapshot;
   std::string allowed;
   for (const auto& root : roots)
     allowed += (allowed.empty() ? "" : ", ") + root;

@@ -14,9 +14,10 @@ namespace overwatch {
 /// are the task types that are known here.
 failure check_submission(const submission& x, const std::set<std::string>& types);
 
-/// The same for its snapshot scope: paths must be absolute, without `.` and `..`, and lie under one of `roots`. Links
-/// are looked at when it is captured.
-failure check_scope(const snapshot_scope& x, const std::vector<std::string>& roots);
+/// The same, and for its snapshot scope: paths must be absolute, without `.` and `..`, and lie under one of `roots`.
+/// Links are looked at when it is captured.
+failure check_submission(const submission& x, const std::set<std::string>& types,
+                         const std::vector<std::string>& roots);
 
 /// Why the caller may not use the steps of this task as the attempt with this token.
 failure check_step_writer(const task_spec& spec, const task_state& state, const fencing_token& fence,
