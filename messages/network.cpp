@@ -1,3 +1,6 @@
+// The only code that relies on how CAF 0.17.6 works at run time: its module slots, node ids and BASP broker. CAF has no
+// public API for any of it. `tests/messages/network_test.cpp` fails when one of these assumptions breaks.
+
 #include "messages/network.hpp"
 
 #include <caf/actor_cast.hpp>
@@ -25,12 +28,25 @@ namespace {
 constexpr std::chrono::milliseconds heartbeat{500};
 constexpr std::chrono::seconds silence{2}; // then a connection ends
 constexpr std::chrono::milliseconds listen_interval{200};
+constexpr uint32_t pid_limit = 1U << 22; // PID_MAX_LIMIT of Linux
+
+caf::actor basp_broker_of(caf::actor_system& system) {
+  return system.middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP"));
+}
 
 caf::node_id random_id() {
   std::random_device random;
   caf::node_id::default_data::host_id_type host;
   std::generate(host.begin(), host.end(), [&] { return static_cast<uint8_t>(random()); });
-  return caf::make_node_id(std::max(random(), 1U), host);
+  return caf::make_node_id(random() | pid_limit, host);
+}
+
+/// Whether the peer has completed its handshake with CAF's default id, which holds a real process id. Such a program
+/// did not call `load_network`, and by default CAF sends no heartbeats.
+bool is_plain_program(const caf::node_id& peer) {
+  using default_id = caf::node_id::default_data;
+  return peer && peer->implementation_id() == default_id::class_id &&
+         static_cast<const default_id&>(*peer).process_id() < pid_limit;
 }
 
 /// Stands behind the network module, in the place of one that nobody loads: CAF has set the id when this one is
@@ -70,7 +86,7 @@ public:
 private:
   /// On the thread of the connections.
   void listen() {
-    auto handle = system_.middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP"));
+    auto handle = basp_broker_of(system_);
     auto& broker = *static_cast<caf::io::basp_broker*>(caf::actor_cast<caf::abstract_actor*>(handle));
     auto now = system_.clock().now();
     std::set<caf::node_id> senders;
@@ -81,8 +97,11 @@ private:
         continue;
       std::chrono::milliseconds silent{info.tcpi_last_data_recv};
       x.last_seen = std::max(x.last_seen, now - silent);
+      auto peer = broker.instance.tbl().lookup_direct(connection);
+      if (is_plain_program(peer)) // alive while its kernel acknowledges our heartbeats
+        x.last_seen = std::max(x.last_seen, now - std::chrono::milliseconds{info.tcpi_last_ack_recv});
       if (x.cstate == caf::io::basp::await_payload && silent < heartbeat)
-        senders.insert(broker.instance.tbl().lookup_direct(connection));
+        senders.insert(std::move(peer));
     }
     std::lock_guard lock{mutex_};
     senders_ = std::move(senders);
@@ -107,6 +126,12 @@ void load_network(caf::actor_system_config& config) {
 bool is_receiving(caf::actor_system& system, const caf::node_id& from) {
   return system.has_opencl_manager() &&
          reinterpret_cast<const network_supplement&>(system.opencl_manager()).is_receiving(from);
+}
+
+std::pair<caf::actor, caf::message> registry_request(caf::actor_system& system, const caf::node_id& node,
+                                                     caf::atom_value name) {
+  return {basp_broker_of(system), caf::make_message(caf::forward_atom::value, node, caf::atom("ConfigServ"),
+                                                    caf::make_message(caf::get_atom::value, name))};
 }
 
 } // namespace overwatch

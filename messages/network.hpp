@@ -1,19 +1,27 @@
 #pragma once
 
+#include <caf/atom.hpp>
 #include <caf/fwd.hpp>
+
+#include <utility>
 
 namespace overwatch {
 
-/// Loads CAF's network module, for nodes and for programs that attach, with two things that it lacks:
+/// Loads CAF's network module, for nodes and for programs that attach, with three things that it lacks:
 /// - Each actor system gets a random id. CAF makes it of the machine and the process id, which two systems can share
 ///   (in one program, or as process 1 of two containers): they would get each other's answers.
-/// - A peer is alive while bytes of it come. For CAF it is silent until a whole message is there, so one that took
-/// longer
-///   than a connection may be silent never came.
+/// - A peer is alive while its bytes arrive. CAF counts only complete messages, so it would close the connection during
+///   one that takes longer than the timeout.
+/// - A program that loads CAF's own module instead needs no heartbeats: its TCP acknowledgements count.
 void load_network(caf::actor_system_config& config);
 
 /// Whether a part of a large message has just come from there, and the rest is on its way: what was sent behind it
 /// waits. Thread-safe; false without the module.
 bool is_receiving(caf::actor_system& system, const caf::node_id& from);
+
+/// The receiver and the request that look up `name` in the registry of a connected node. The response is a
+/// `caf::strong_actor_ptr`, null if there is no such actor. CAF's own `remote_lookup` blocks for up to five minutes.
+std::pair<caf::actor, caf::message> registry_request(caf::actor_system& system, const caf::node_id& node,
+                                                     caf::atom_value name);
 
 } // namespace overwatch

@@ -1,11 +1,11 @@
 #include "runtime/cluster/caf_connector.hpp"
 
 #include "config/settings/cluster_nodes.hpp"
+#include "messages/network.hpp"
 #include "runtime/cluster/tcp_probe.hpp"
 
 #include <caf/actor_registry.hpp>
 #include <caf/event_based_actor.hpp>
-#include <caf/io/basp_broker.hpp>
 #include <caf/io/middleman.hpp>
 #include <caf/openssl/manager.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -49,11 +49,10 @@ void find_membership(connector_actor::pointer self, connector_options options, d
     found(self->system().registry().get(membership_name));
     return;
   }
-  auto broker = self->system().middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP"));
-  self
-    ->request(broker, options.connect_limit, caf::forward_atom::value, there, caf::atom("ConfigServ"),
-              caf::make_message(caf::get_atom::value, membership_name))
-    .then(found, [=](const caf::error&) mutable { x.fail("the node at " + x.address + " does not answer"); });
+  auto [broker, request] = registry_request(self->system(), there, membership_name);
+  self->request(broker, options.connect_limit, std::move(request)).then(found, [=](const caf::error&) mutable {
+    x.fail("the node at " + x.address + " does not answer");
+  });
 }
 
 void connect(connector_actor::pointer self, connector_options options, dial x, const std::string& host, uint16_t port) {

@@ -1,0 +1,9 @@
+# A standalone program that links only the message types of the installed package:
+#   cmake -B build -DCMAKE_PREFIX_PATH=<where overwatch is installed> && cmake --build build
+cmake_minimum_required(VERSION 3.25)
+project(plain_actor CXX)
+
+find_package(overwatch 0.1 REQUIRED)
+
+add_executable(plain_actor main.cpp)
+target_link_libraries(plain_actor PRIVATE overwatch::messages)
