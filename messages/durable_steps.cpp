@@ -34,7 +34,7 @@ std::string text_of_step_error(const std::exception_ptr& error) {
     const std::string text = known.what();
     return text.empty() ? "an exception without a message" : std::string{front_bytes(text, task_limits::message_bytes)};
   } catch (...) {
-    return "an exception that is no std::exception";
+    return "an exception that is not a std::exception";
   }
 }
 

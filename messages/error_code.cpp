@@ -55,13 +55,13 @@ failure describe(const caf::error& error) {
     return result;
   }
   if (error == caf::sec::request_timeout)
-    return {ec::timed_out, {}, "no answer in time; whether it was done is unknown: ask again with the same id"};
+    return {ec::timed_out, {}, "the request timed out; the outcome is unknown: retry with the same id"};
   if (error == caf::sec::request_receiver_down || error.category() == caf::atom("exit"))
     return {ec::timed_out,
             {},
-            "the component that answers this has stopped; whether it was done is unknown: look, or ask "
-            "again with the same id"};
-  return {ec::internal, {}, "unexpected error of the messaging layer, code " + std::to_string(error.code())};
+            "the component that handles this request stopped; the outcome is unknown: check the result, or retry with "
+            "the same id"};
+  return {ec::internal, {}, "unexpected error in the messaging layer, code " + std::to_string(error.code())};
 }
 
 } // namespace overwatch

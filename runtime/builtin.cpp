@@ -19,26 +19,26 @@ std::string address_of_api(const settings& config) {
 
 void add_builtin_handlers(handler_registry& registry, const settings& config) {
   handler_options immediate;
-  immediate.description = "Does nothing, at once: shows what the path of a task costs.";
+  immediate.description = "Completes immediately; measures the overhead of a task.";
   immediate.blocking = false;
   registry.add(
     "noop", [](const attempt_context&) { return outcome::completed(); }, immediate);
   registry.add("system_health", run_system_health,
                {"Checks CPU, load, memory, file systems and pressure of this machine against thresholds."});
   registry.add("performance_check", run_performance_check,
-               {"Watches CPU, disks, network and processes of this machine for some seconds and gives it a score."});
+               {"Samples CPU, disks, network and processes of this machine for a few seconds and computes a score."});
   registry.add("user_task",
                [commands = config.commands, api = address_of_api(config)](const attempt_context& ctx) {
                  return run_user_task(ctx, commands, api);
                },
-               {"Runs a command that the configuration of this node names."});
+               {"Runs a named command from this node's configuration."});
   if (auto solver = config.commands.find(config.executor.command); solver != config.commands.end())
     registry.add(
       "problem",
       [name = solver->first, commands = config.commands, api = address_of_api(config)](const attempt_context& ctx) {
         return run_named_command(ctx, name, commands.at(name), api, commands);
       },
-      {"Solves problems of the Task Executor's clients with the command " + solver->first + "."});
+      {"Solves problems from Task Executor clients with the command " + solver->first + "."});
   add_notification_handler(registry, config);
 }
 

@@ -57,7 +57,7 @@ void configuration::read_again() {
     log_line(severity::error, "config", problem.to_string());
   }
   if (!loaded.ok()) {
-    log_line(severity::error, "config", "the configuration has errors; the node goes on with the one it has");
+    log_line(severity::error, "config", "the configuration has errors; keeping the current configuration");
     return;
   }
   auto taken = take_over(current_, loaded.values);
@@ -77,18 +77,18 @@ void configuration::read_again() {
   }
   if (!taken.changed.empty())
     use_(taken);
-  log_line(severity::info, "config", "the configuration was read again", {{"changed", listed(note_.changed)}});
+  log_line(severity::info, "config", "configuration reloaded", {{"changed", listed(note_.changed)}});
   if (!note_.need_restart.empty())
-    log_line(severity::warning, "config", "some settings stay as they were until the node is restarted",
+    log_line(severity::warning, "config", "some settings take effect only after a restart",
              {{"settings", listed(note_.need_restart)}});
 }
 
 std::string describe(const cli::reload_note& x) {
   if (!x.problems.empty())
-    return "goes on with its earlier configuration: " + x.problems.front();
+    return "keeps its previous configuration: " + x.problems.front();
   if (!x.need_restart.empty())
     return "needs a restart for " + listed(x.need_restart);
-  return "read its configuration again";
+  return "reloaded its configuration";
 }
 
 } // namespace overwatch

@@ -92,7 +92,7 @@ std::shared_ptr<const http::definition_validator> make_definition_validator(defi
 failure why_not_looked_at(const probe_registry& probes, const monitor_definition& x, const std::string& node) {
   auto how = probes.find(x.kind);
   if (how == probes.end())
-    return {ec::invalid, "/kind", "nothing here can look at monitors of kind " + std::string{name_of(x.kind)}};
+    return {ec::invalid, "/kind", "this node does not support monitors of kind " + std::string{name_of(x.kind)}};
   auto made = how->second.make(x, {});
   auto fault = made ? failure{} : describe(made.error());
   auto is_of_another = !x.node.empty() && x.node != node && fault.field == "/options/command";

@@ -91,14 +91,14 @@ public:
         std::find_if(std::begin(shorthands), std::end(shorthands), [&](const auto& x) { return x.first == words[0]; });
       if (i == std::end(shorthands))
         return fault("\"" + words[0] +
-                     "\" is not known; there are @yearly, @annually, @monthly, @weekly, @daily, "
+                     "\" is not a known shorthand; use one of @yearly, @annually, @monthly, @weekly, @daily, "
                      "@midnight, @hourly and @reboot");
       words = words_of(i->second);
     }
     if (words.size() != 5 && words.size() != 6)
-      return fault("has " + std::to_string(words.size()) +
-                   " fields; it takes 5 (minute hour day month weekday) or 6 (second "
-                   "first), as \"30 4 * * mon-fri\"");
+      return fault(
+        "has " + std::to_string(words.size()) +
+        " fields; expected 5 (minute hour day month weekday) or 6 (second first), such as \"30 4 * * mon-fri\"");
     size_t next = 0;
     read_field(second_rule, words.size() == 6 ? words[next++] : "0", result_.seconds_);
     read_field(minute_rule, words[next++], result_.minutes_);
@@ -116,7 +116,7 @@ public:
     if (!fault_.empty())
       return fault(fault_);
     if (!result_.ever_comes())
-      return fault("\"" + text + "\" never comes: no month that it names has such a day");
+      return fault("\"" + text + "\" never matches: none of its months has that day");
     return result_;
   }
 
@@ -169,7 +169,7 @@ private:
     auto low = rule.low;
     auto high = &rule == &weekday_rule ? 6 : rule.high;
     if (range == "?" && &rule != &day_rule && &rule != &weekday_rule) {
-      refuse(rule, "? stands only for days and weekdays; write *");
+      refuse(rule, "? is valid only for the day and weekday; use *");
     } else if (range != "*" && range != "?") {
       auto dash = range.find('-');
       low = value(rule, range.substr(0, dash));
@@ -183,7 +183,7 @@ private:
     if (low < 0 || high < 0 || step < 0)
       return;
     if (low > high)
-      refuse(rule, '"' + range + "\" runs backwards; write it as two ranges with a comma between");
+      refuse(rule, '"' + range + "\" is a descending range; split it into two comma-separated ranges");
     for (auto i = low; i <= high; i += step)
       mask |= uint64_t{1} << i;
   }
@@ -202,7 +202,7 @@ private:
     if (result >= low && result <= high)
       return result;
     refuse(rule, '"' + text + "\" is not a number from " + std::to_string(low) + " to " + std::to_string(high) +
-                   (rule.value_names.empty() ? "" : " or a name of three letters"));
+                   (rule.value_names.empty() ? "" : " or a three-letter name"));
     return -1;
   }
 

@@ -126,7 +126,7 @@ void gate_manager_state::applied(const applied_entry& entry) {
 
 caf::result<gates_reply> gate_manager_state::list() {
   if (until_loaded_.size() >= max_waiting_gate_changes)
-    return make_error(ec::overloaded, "the gates are still being read; try again");
+    return make_error(ec::overloaded, "gates are still loading; try again");
   auto promise = self_->make_response_promise<gates_reply>();
   when_loaded([this, promise]() mutable {
     gates_reply reply;
@@ -148,7 +148,7 @@ caf::result<gate_record> gate_manager_state::remove(const remove_gate_request& x
 template <class Request>
 caf::result<gate_record> gate_manager_state::enqueue(Request x,
                                                      void (gate_manager_state::*change)(const Request&, gate_promise)) {
-  auto too_many = make_error(ec::overloaded, "too many changes of gates wait already; try again");
+  auto too_many = make_error(ec::overloaded, "too many gate changes are pending; try again");
   if (until_loaded_.size() >= max_waiting_gate_changes)
     return too_many;
   auto promise = self_->make_response_promise<gate_record>();
@@ -169,8 +169,8 @@ caf::result<gate_record> gate_manager_state::enqueue(Request x,
 void gate_manager_state::change_now(const set_gate_request& x, gate_promise promise) {
   const auto* present = gate_record_in(gates_, x.name);
   if (present == nullptr && gates_.size() + creating_ >= max_gates) {
-    promise.deliver(
-      make_error(ec::invalid, "there are " + std::to_string(max_gates) + " gates already; remove one first", "/name"));
+    promise.deliver(make_error(
+      ec::invalid, "the limit of " + std::to_string(max_gates) + " gates is reached; remove one first", "/name"));
     return;
   }
   auto changed = changed_gate(present, x, options_.clock());
@@ -301,7 +301,7 @@ void gate_manager_state::judge_windows() {
       x.next_edge = next_change(windows, *x.zone, now).value_or(timestamp::max());
     }
     if (x.in_window != x.record.open && !changes_.busy(name))
-      switch_to(x, x.in_window, x.in_window ? "a window begins" : "its windows are over");
+      switch_to(x, x.in_window, x.in_window ? "a time window started" : "the time window ended");
   }
 }
 

@@ -30,15 +30,14 @@ failure check_condition(const metric_condition& x) {
     for (auto name : names)
       known += (known.empty() ? "" : ", ") + std::string{name};
     return {ec::invalid, "/closes_while/metric",
-            '"' + x.metric.substr(0, task_limits::type_bytes) +
-              "\" is not a metric that a gate can look at; there are: " + known};
+            '"' + x.metric.substr(0, task_limits::type_bytes) + "\" is not a gate metric; use one of: " + known};
   }
   if (!std::isfinite(x.threshold))
     return {ec::invalid, "/closes_while/threshold", "is not a number"};
   if (auto why = why_always_reached(x); !why.empty() && !is_of_resource) // which may be below 0
     return {ec::invalid, "/closes_while/threshold", std::string{why}};
   if (!std::isfinite(x.margin) || x.margin < 0)
-    return {ec::invalid, "/closes_while/margin", "must be a number that is not below 0"};
+    return {ec::invalid, "/closes_while/margin", "must be a non-negative number"};
   if (x.lasting < milliseconds{0} || x.lasting > max_lasting)
     return {ec::invalid, "/closes_while/lasting", "must be from 0 to 1 day"};
   return {};
@@ -112,12 +111,11 @@ caf::expected<gate_record> changed_gate(const gate_record* present, const set_ga
     result.definition = *request.definition;
   auto kind = result.definition.kind;
   if (request.open && kind == gate_kind::approval)
-    return make_error(ec::invalid, "a gate of kind approval is opened for one task at a time, by approving the task",
-                      "/open");
+    return make_error(ec::invalid, "a gate of kind approval cannot be opened; approve each task instead", "/open");
   if (request.open && kind != gate_kind::manual)
     return make_error(ec::invalid,
                       "a gate of kind " + std::string{name_of(kind)} +
-                        " opens and closes by itself; declare it as manual to switch it by hand",
+                        " opens and closes automatically; change its kind to manual to switch it",
                       "/open");
   auto open = request.open.value_or(open_after(result, kind != before.kind, now));
   auto same = present && open == result.open && encode(before) == encode(result.definition);

@@ -187,7 +187,7 @@ void generator_state::take_document(document_kind kind, const document& x) {
   else if (kind == document_kind::schedule && decode(*x.value, schedule))
     schedules_->load(std::move(schedule));
   else
-    log_line(severity::error, "generator", "a stored document cannot be read and is left out", {{"name", x.name}});
+    log_line(severity::error, "generator", "skipped an unreadable stored document", {{"name", x.name}});
 }
 
 void generator_state::go() {

@@ -38,10 +38,10 @@ failure check_events(const std::vector<event_kind>& kinds) {
   for (size_t i = 0; i < kinds.size(); ++i) {
     auto field = "/on/" + std::to_string(i);
     if (static_cast<size_t>(kinds[i]) >= event_kind_names.size() || !can_trigger_rules(kinds[i]))
-      return {ec::invalid, field, "no rule can be judged for this event: it is not in the log"};
+      return {ec::invalid, field, "this event cannot trigger a rule, because it is not in the Raft log"};
     if (std::find(kinds.begin(), kinds.begin() + static_cast<std::ptrdiff_t>(i), kinds[i]) !=
         kinds.begin() + static_cast<std::ptrdiff_t>(i))
-      return {ec::invalid, field, std::string{name_of(kinds[i])} + " is named twice"};
+      return {ec::invalid, field, std::string{name_of(kinds[i])} + " is listed twice"};
   }
   return {};
 }
@@ -49,7 +49,7 @@ failure check_events(const std::vector<event_kind>& kinds) {
 failure check_definition(const rule_definition& x) {
   if (x.make.empty() && x.task_json.empty())
     return {ec::invalid, "/task",
-            "is missing: a rule needs `task` (a task as POST /tasks takes it) or `make` (Lua that returns tasks)"};
+            "is missing: a rule needs `task` (a task in the format of POST /tasks) or `make` (Lua that returns tasks)"};
   if (!x.make.empty() && !x.task_json.empty())
     return {ec::invalid, "/make", "a rule has `task` or `make`, not both"};
   if (x.description.size() > task_limits::description_bytes)
@@ -75,8 +75,8 @@ failure check_unchanged(const rule_definition& shipped, const rule_definition& x
   if (field == nullptr)
     return {};
   return {ec::invalid, field,
-          "cannot change: the rule is built in. Its `enabled`, `for` and `cooldown` can; "
-          "or switch it off and put a rule of another name"};
+          "cannot be changed in a built-in rule; only `enabled`, `for` and `cooldown` can. Disable the rule and create "
+          "one with another name"};
 }
 
 } // namespace
@@ -88,16 +88,17 @@ bool can_trigger_rules(event_kind kind) {
 rule_decision decide_rule(const rule_record& rule, bool holds, timestamp now) {
   const auto& definition = rule.definition;
   if (!definition.enabled)
-    return {false, "the rule is switched off"};
+    return {false, "the rule is disabled"};
   if (!holds)
-    return {false, "its condition does not hold"};
+    return {false, "the condition is not met"};
   if (auto lasted = since(rule.holds_since, now); lasted < definition.holds_for)
-    return {false, "its condition has held for " + seconds_text(lasted) + "; it fires after " +
+    return {false, "the condition has been met for " + seconds_text(lasted) + "; the rule fires after " +
                      seconds_text(definition.holds_for)};
   if (rule.fired_at)
     if (auto passed = since(rule.fired_at, now); passed < definition.cooldown)
-      return {false, "it fired " + seconds_text(passed) + " ago; its cooldown is " + seconds_text(definition.cooldown)};
-  return {true, definition.condition.empty() ? "it has no condition" : "its condition holds"};
+      return {false,
+              "the rule fired " + seconds_text(passed) + " ago; its cooldown is " + seconds_text(definition.cooldown)};
+  return {true, definition.condition.empty() ? "the rule has no condition" : "the condition is met"};
 }
 
 void rule_book::ship(rule_record x) {
@@ -137,7 +138,8 @@ caf::expected<rule_record> rule_book::put(const std::string& name, rule_definiti
     result.error.clear();
     result.failed_at.reset();
   } else if (rules_.size() >= max_rules) {
-    return make_error(ec::overloaded, "there are " + std::to_string(max_rules) + " rules already; remove one first");
+    return make_error(ec::overloaded,
+                      "the limit of " + std::to_string(max_rules) + " rules is reached; remove one first");
   }
   if (result.built_in) {
     if (auto fault = check_unchanged(result.definition, definition))
@@ -163,7 +165,7 @@ caf::expected<rule_record> rule_book::remove(const std::string& name) const {
     return make_error(ec::not_found, "there is no rule \"" + name + "\"");
   if (known->built_in)
     return make_error(ec::conflict,
-                      "the rule \"" + name + "\" is built in: it can be switched off (`enabled` false), not removed");
+                      "the rule \"" + name + "\" is built in: it cannot be removed; set `enabled` to false instead");
   return *known;
 }
 

@@ -69,7 +69,7 @@ void rule_keeper::take(const std::string& name, const std::string* value) {
 failure rule_keeper::not_loaded() const {
   if (loaded_)
     return {};
-  return {ec::unavailable, {}, "the rules are being loaded; try again in a moment"};
+  return {ec::unavailable, {}, "rules are still loading; try again in a moment"};
 }
 
 // -- one thing at a time -------------------------------------------------------
@@ -184,7 +184,7 @@ void rule_keeper::begin(judgement x) {
     links_.judge(judge_request_of(*rule, std::move(inputs)), [this, x, time](caf::expected<judge_reply> reply) {
       if (!reply) {
         reply = judge_reply{};
-        reply->error = "was not judged within a minute";
+        reply->error = "evaluation timed out after 1 min";
       }
       judged(x, time, *reply);
     });
@@ -222,12 +222,12 @@ void rule_keeper::judged(const judgement& x, timestamp time, judge_reply& reply)
   auto fires = reply.decision.fires;
   if (fires && x.event && !book_.count_event_firing(x.rule, time)) {
     fires = false;
-    reply.error = "events make it fire more than " + std::to_string(max_event_firings) +
-                  " times a minute; give it a cooldown or a narrower condition";
+    reply.error = "events fire the rule more than " + std::to_string(max_event_firings) +
+                  " times per minute; add a cooldown or narrow the condition";
   }
   auto is_new = book_.judged(x.rule, reply.holds, reply.error, time);
   if (is_new && !reply.error.empty())
-    log_line(severity::warning, "generator", "a rule has an error", {{"rule", x.rule}, {"error", reply.error}});
+    log_line(severity::warning, "generator", "rule failed", {{"rule", x.rule}, {"error", reply.error}});
   if (fires)
     fire(x, std::move(reply.tasks), time);
   else if (is_new)
@@ -260,7 +260,7 @@ void rule_keeper::fire(const judgement& x, std::vector<submission> tasks, timest
                        if (!round->fault)
                          round->fault = fault;
                      if (fault.code != ec::timed_out) // else it may fire all the same
-                       note_error(x.rule, "its tasks could not be stored: " + fault.message, time);
+                       note_error(x.rule, "cannot store the rule's tasks: " + fault.message, time);
                      finish(x);
                    });
 }
@@ -286,7 +286,7 @@ void rule_keeper::fired(const judgement& x, const std::vector<task_id>& ids, con
       round->reply.receipts.push_back(
         {result.error ? task_id{} : result.id, result.status, result.existing, result.error});
   }
-  log_line(severity::debug, "generator", "a rule fired", {{"rule", x.rule}, {"created", created.size()}});
+  log_line(severity::debug, "generator", "rule fired", {{"rule", x.rule}, {"created", created.size()}});
   book_.stored(after_firing(x, created, time));
   note_error(x.rule, error, time);
   if (created.size() == ids.size() && error.empty())
@@ -306,7 +306,7 @@ void rule_keeper::note_error(const std::string& rule, const std::string& error, 
   if (record == nullptr)
     return;
   if (book_.judged(rule, record->holds_since.has_value(), error, time) && !error.empty())
-    log_line(severity::warning, "generator", "a rule has an error", {{"rule", rule}, {"error", error}});
+    log_line(severity::warning, "generator", "rule failed", {{"rule", rule}, {"error", error}});
 }
 
 void rule_keeper::store(const rule_record& x, std::function<void(const failure&)> then) {
@@ -322,7 +322,7 @@ failure rule_keeper::cannot_wait() const {
     return fault;
   if (requests_.size() < max_waiting_requests)
     return {};
-  return {ec::overloaded, {}, "too many requests wait for the rules; try again in a moment"};
+  return {ec::overloaded, {}, "too many rule requests are pending; try again in a moment"};
 }
 
 caf::expected<rules_reply> rule_keeper::list() const {

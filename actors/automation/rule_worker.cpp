@@ -35,9 +35,9 @@ judge_reply rule_worker_state::judge(judge_request& x) {
     reply.error = thrown.what();
   }
   if (!reply.error.empty())
-    reply.decision = {false, "it has an error"};
+    reply.decision = {false, "evaluation failed"};
   else if (reply.decision.fires && reply.tasks.empty())
-    reply.decision = {false, "it makes no task now"};
+    reply.decision = {false, "the rule returned no tasks"};
   if (!reply.error.empty())
     reply.tasks.clear();
   return reply;
@@ -64,7 +64,7 @@ void rule_worker_state::judge_native(const judge_request& x, judge_reply& reply)
   reply.holds = !reply.tasks.empty();
   reply.decision = decide_rule(x.rule, reply.holds, x.inputs.now);
   if (reply.tasks.size() > max_tasks_per_firing) {
-    reply.error = "makes " + std::to_string(reply.tasks.size()) + " tasks; at most " +
+    reply.error = "the rule returned " + std::to_string(reply.tasks.size()) + " tasks; at most " +
                   std::to_string(max_tasks_per_firing) + " are allowed";
     return;
   }
@@ -96,7 +96,7 @@ failure rule_worker_state::accept(submission& task, const std::string& rule) con
   if (auto fault = check_submission(task, options_.task_types, options_.snapshot_roots))
     return fault;
   if (!task.spec->id.is_nil())
-    return {ec::invalid, "/id", "a rule's task gets a new id each time; leave it out"};
+    return {ec::invalid, "/id", "a rule's task gets a new id each time; omit this field"};
   auto spec = std::make_shared<task_spec>(*task.spec);
   spec->origin = {origin_kind::rule, rule};
   task.spec = std::move(spec);

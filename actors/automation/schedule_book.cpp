@@ -34,7 +34,7 @@ size_t slots_of_policy(missed_policy x) { return x == missed_policy::all ? max_m
 caf::expected<schedule_definition> checked(schedule_definition definition, timestamp now) {
   auto& task = definition.task;
   if (!task.spec || !task.payload)
-    return make_error(ec::invalid, "is missing: give the task that is submitted at each slot", "/task");
+    return make_error(ec::invalid, "is missing: specify the task to submit on each run", "/task");
   if (task.spec->deadline && *task.spec->deadline <= now)
     return make_error(ec::invalid, "is in the past", "/task/deadline");
   auto spec = std::make_shared<task_spec>(*task.spec);
@@ -145,7 +145,7 @@ caf::expected<schedule_book::entry*> schedule_book::idle(const std::string& name
   if (i == entries_.end())
     return make_error(ec::not_found, "there is no schedule \"" + name.substr(0, max_schedule_name_bytes) + '"');
   if (i->second->under_way)
-    return make_error(ec::conflict, "schedule \"" + name + "\" is just being changed; try again");
+    return make_error(ec::conflict, "schedule \"" + name + "\" has a change in progress; try again");
   return i->second.get();
 }
 
@@ -169,7 +169,7 @@ caf::expected<schedule_change> schedule_book::put(const std::string& name, sched
   auto present = entries_.find(name) != entries_.end();
   if (!present && entries_.size() >= max_schedules)
     return make_error(ec::invalid,
-                      "there are " + std::to_string(max_schedules) + " schedules already; remove one first");
+                      "the limit of " + std::to_string(max_schedules) + " schedules is reached; remove one first");
   schedule_record record;
   if (present) {
     auto found = idle(name);
@@ -302,8 +302,9 @@ schedule_change schedule_book::take(entry& x, timestamp now) {
       note_slot(record, {slot, slot_outcome::waiting, false, {}, 1, {}});
       record.queued.push_back(slot);
     } else if (waits) {
-      note_slot(record,
-                {slot, slot_outcome::skipped, false, {}, 1, std::to_string(max_queued_slots) + " slots wait already"});
+      note_slot(
+        record,
+        {slot, slot_outcome::skipped, false, {}, 1, std::to_string(max_queued_slots) + " runs are already queued"});
     } else if (definition.overlap == overlap_policy::skip && unfinished) {
       note_slot(record, {slot, slot_outcome::skipped, false, {}, 1, {}});
     } else {

@@ -75,7 +75,7 @@ void schedule_keeper::load(schedule_record x, bool last_task_unfinished) {
   for (const auto& id : unrecorded_runs(x)) // they may have ended while no generator ran
     run_ended(name, id);
   if (auto fault = book_.load(std::move(x), last_task_unfinished))
-    log_line(severity::error, "generator", "a stored schedule cannot be used any more",
+    log_line(severity::error, "generator", "stored schedule is no longer valid",
              {{"schedule", name}, {"reason", fault.message}});
 }
 
@@ -91,7 +91,7 @@ void schedule_keeper::take(const std::string& name, const std::string* value) {
 failure schedule_keeper::not_loaded() const {
   if (loaded_)
     return {};
-  return {ec::unavailable, {}, "the schedules are being loaded; try again in a moment"};
+  return {ec::unavailable, {}, "schedules are still loading; try again in a moment"};
 }
 
 // -- slots ---------------------------------------------------------------------
@@ -168,7 +168,7 @@ void schedule_keeper::propose(schedule_change change, std::function<void(const f
                        return;
                      }
                      auto fault = describe(x.error());
-                     log_line(severity::debug, "generator", "a change of a schedule could not be stored",
+                     log_line(severity::debug, "generator", "cannot store a schedule change",
                               {{"schedule", change.name}, {"reason", fault.message}});
                      book_.failed(change, links_.clock());
                      done(fault);
@@ -250,7 +250,7 @@ void schedule_keeper::change(std::string name, make_change make, answer done) {
       change_now(name, make, done);
   };
   if (!changes_.when_idle(name, std::move(work)))
-    done(make_error(ec::overloaded, "too many requests wait for schedules; try again in a moment"));
+    done(make_error(ec::overloaded, "too many schedule requests are pending; try again in a moment"));
 }
 
 void schedule_keeper::change_now(const std::string& name, const make_change& make, const answer& done) {

@@ -22,7 +22,7 @@ caf::expected<slot_series> slot_series::make(const schedule_definition& x, times
   if (x.cron.empty() == (x.interval == milliseconds{0}))
     return make_error(
       ec::invalid,
-      x.cron.empty() ? "a schedule needs `cron` or `interval`" : "give either `cron` or `interval`, not both", "/cron");
+      x.cron.empty() ? "a schedule needs `cron` or `interval`" : "set either `cron` or `interval`, not both", "/cron");
   if (x.ends_at && *x.ends_at <= x.starts_at.value_or(timestamp::min()))
     return make_error(ec::invalid, "must be after `starts_at`", "/ends_at");
   slot_series result;

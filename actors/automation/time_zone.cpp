@@ -75,8 +75,8 @@ caf::expected<time_zone> time_zone::find(const std::string& name) {
         std::string{"the machine's time zone database (package tzdata) cannot be read: "} + fault.what(), "/time_zone");
     }
     return make_error(ec::invalid,
-                      '"' + name.substr(0, max_shown_bytes) + "\" is not a time zone that this machine knows; " +
-                        (like.empty() ? "give an IANA name, as Europe/Berlin or UTC" : "did you mean " + like + '?'),
+                      '"' + name.substr(0, max_shown_bytes) + "\" is not a known time zone; " +
+                        (like.empty() ? "use an IANA name such as Europe/Berlin or UTC" : "did you mean " + like + '?'),
                       "/time_zone");
   }
 }

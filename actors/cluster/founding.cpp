@@ -29,7 +29,7 @@ founding_decision decide_founding(const founding_view& view) {
       continue;
     if (member && member->cluster != peer.cluster)
       return wait_for(member->node + " and " + peer.node +
-                      " to be in one cluster: now they are in two, and this node cannot choose");
+                      " to be in the same cluster: they belong to different clusters, so this node cannot join either");
     member = &peer;
   }
   if (member)
@@ -37,8 +37,9 @@ founding_decision decide_founding(const founding_view& view) {
   if (view.nodes.empty())
     return {kind::found, 0, 0, {}};
   if (view.nodes.front() != view.node)
-    return wait_for(view.nodes.front() + ", the first of cluster.nodes, to found the cluster, or for any node of a "
-                                         "cluster that exists");
+    return wait_for(
+      view.nodes.front() +
+      ", the first entry of cluster.nodes, to bootstrap the cluster, or for any member of an existing cluster");
   std::vector<std::string> missing;
   for (const auto& name : view.nodes) {
     auto is_up = [&](const auto& peer) { return peer.node == name; };
@@ -47,8 +48,9 @@ founding_decision decide_founding(const founding_view& view) {
   }
   if (missing.empty())
     return {kind::found, 0, 0, {}};
-  return wait_for(joined(missing) + ": this node is the first of cluster.nodes and in no cluster, and it founds one "
-                                    "only when all nodes are up");
+  return wait_for(
+    joined(missing) +
+    ": this node is the first entry of cluster.nodes, and bootstraps the cluster only when all nodes are up");
 }
 
 } // namespace overwatch

@@ -28,7 +28,7 @@ caf::error write_identity(store& db, const node_identity& x) {
   batch.put(key_space::log, keys::node_identity(), encode_identity(x));
   if (db.write(batch, true) == store::write_result::done)
     return {};
-  return make_error(ec::no_space, "there is no space on the disk to store who this node is: make room");
+  return make_error(ec::no_space, "cannot store the node identity because the disk is full: free some space");
 }
 
 } // namespace
@@ -67,8 +67,8 @@ caf::expected<node_identity> open_identity(store& db, bool alone, uint32_t parti
   if (stored) {
     auto known = decode_identity(*stored);
     if (!known)
-      return make_error(ec::internal, "the store does not say who this node is in a way that this program understands: "
-                                      "was it written by a newer version?");
+      return make_error(ec::internal,
+                        "cannot read the node identity in the store; a newer version may have written it");
     if (known->settled() || !alone)
       return *known;
     x = *known;
@@ -99,15 +99,16 @@ caf::error check_name(const store& db, const node_identity& identity, const std:
       others += (others.empty() ? "" : ", ") + node_of(x);
   if (before.empty() || before == node || (others.empty() && identity.founder))
     return {};
-  auto way_out = others.empty() ? "restore a backup of it under the new name (`overwatch restore`)"
-                                : "start \"" + node +
-                                    "\" on an empty data directory, and let the others forget the old name "
-                                    "(`overwatch cluster remove " +
-                                    before + "`)";
-  return make_error(
-    ec::conflict, "the data directory belongs to the node \"" + before + "\"" +
-                    (others.empty() ? "" : " of a cluster with " + others) + ", and this node is called \"" + node +
-                    "\" (node.name, or else the name of the machine): call it \"" + before + "\" again, or " + way_out);
+  auto way_out =
+    others.empty()
+      ? "restore a backup of it under the new name (`overwatch restore`)"
+      : "start \"" + node +
+          "\" with an empty data directory, and remove the old name from the cluster (`overwatch cluster remove " +
+          before + "`)";
+  return make_error(ec::conflict,
+                    "the data directory belongs to node \"" + before + "\"" +
+                      (others.empty() ? "" : " in a cluster with " + others) + ", but this node is named \"" + node +
+                      "\" (node.name, or the hostname by default): name it \"" + before + "\" again, or " + way_out);
 }
 
 identity_keeper_actor::behavior_type identity_keeper(identity_keeper_actor::pointer, store* db) {

@@ -74,7 +74,7 @@ void link_state::tick() {
   }
   if (silent_ >= options_.silent_pings) {
     auto silence = silent_ * options_.ping_interval;
-    lose("nothing was heard of it for " + std::to_string(silence.count()) + " ms");
+    lose("no heartbeat for " + std::to_string(silence.count()) + " ms");
     return;
   }
   send_batch({});

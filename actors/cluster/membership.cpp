@@ -78,8 +78,8 @@ void membership_state::answered(const std::string& node, uint64_t number, uint64
   auto* x = dialled(node, number);
   if (!x)
     return;
-  auto refusal = theirs.node != node ? "at " + x->address + " answers the node \"" + theirs.node + "\", not \"" + node +
-                                         "\": see cluster.nodes"
+  auto refusal = theirs.node != node ? "the node at " + x->address + " is \"" + theirs.node + "\", not \"" + node +
+                                         "\": check cluster.nodes"
                                      : judge(theirs);
   if (refusal.empty())
     begin_session(*x, std::move(theirs), session);
@@ -94,7 +94,7 @@ void membership_state::dial_failed(const std::string& node, uint64_t number, con
   ++x->failures;
   // Once per reason: a node may be away for days. `overloaded`: it dials this node at the same moment.
   if (why.code != ec::overloaded && std::exchange(x->problem, why.message) != why.message)
-    log_line(why.code == ec::conflict ? severity::error : severity::warning, "membership", "no link to a node",
+    log_line(why.code == ec::conflict ? severity::error : severity::warning, "membership", "cannot connect to peer",
              {{"peer", node}, {"address", x->address}, {"reason", why.message}});
   schedule_dial(node, redial_delay(x->failures, std::generate_canonical<double, 32>(random_)));
 }
@@ -137,16 +137,16 @@ std::string membership_state::judge(const hello& theirs) const {
 caf::result<hello> membership_state::greeted(hello& x) {
   if (auto refusal = judge(x); !refusal.empty()) {
     if (refusals_.size() < max_refusals && refusals_.insert(refusal).second)
-      log_line(severity::error, "membership", "refused a node", {{"peer", x.node}, {"reason", refusal}});
+      log_line(severity::error, "membership", "rejected peer", {{"peer", x.node}, {"reason", refusal}});
     return make_error(ec::conflict, refusal);
   }
   if (x.session == 0 || !x.link || !x.membership)
-    return make_error(ec::invalid, "this hello names no session, link or membership");
+    return make_error(ec::invalid, "the handshake has no session, link or membership");
   auto& known = peer_named(x.node);
   // Both greet at the same moment: the name that sorts first goes on.
   if (known.greeting && options_.node < x.node)
-    return make_error(ec::overloaded, "this node is being dialled by the one that it dials");
-  end_session(x.node, "it was started again, or lost the connection");
+    return make_error(ec::overloaded, "both nodes are connecting to each other at the same time");
+  end_session(x.node, "the peer restarted or lost the connection");
   auto session = x.session;
   begin_session(known, std::move(x), session);
   known.told = revision_;
@@ -156,7 +156,7 @@ caf::result<hello> membership_state::greeted(hello& x) {
 caf::result<hello> membership_state::news(hello& x) {
   auto i = peers_.find(x.node);
   if (i == peers_.end() || i->second.session == 0 || i->second.session != x.session)
-    return make_error(ec::not_found, "this session is over");
+    return make_error(ec::not_found, "the session has ended");
   auto node = x.node;
   auto session = x.session;
   if (auto refusal = judge(x); !refusal.empty()) {
@@ -229,7 +229,7 @@ void membership_state::session_ended(const std::string& node, const std::string&
   x.problem = reason;
   if (std::exchange(x.up, false)) {
     x.since = options_.clock();
-    log_line(severity::warning, "membership", "a node is down", {{"peer", node}, {"reason", reason}});
+    log_line(severity::warning, "membership", "peer is down", {{"peer", node}, {"reason", reason}});
     report(x);
   } else {
     ++x.failures;
@@ -252,7 +252,7 @@ void membership_state::link_changed(const link_report& change) {
   x.since = options_.clock();
   x.failures = 0;
   x.problem.clear();
-  log_line(severity::info, "membership", "a node is up",
+  log_line(severity::info, "membership", "peer is up",
            {{"peer", change.node}, {"address", x.theirs.address}, {"version", x.theirs.version}});
   report(x);
   tell_news(change.node);

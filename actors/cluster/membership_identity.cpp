@@ -57,7 +57,7 @@ void membership_state::settled(const node_identity& x) {
   identity_ = x;
   waiting_for_.clear();
   ++revision_;
-  log_line(severity::info, "membership", x.founder ? "founded a cluster" : "joined a cluster",
+  log_line(severity::info, "membership", x.founder ? "bootstrapped a cluster" : "joined a cluster",
            {{"cluster", x.cluster}, {"partitions", x.partitions}, {"member", x.member}});
   self_->send(listener_, identity_report{identity_, {}});
   for (const auto& [node, peer] : peers_)
@@ -67,7 +67,7 @@ void membership_state::settled(const node_identity& x) {
 void membership_state::wait_for(const std::string& reason) {
   if (std::exchange(waiting_for_, reason) == reason)
     return;
-  log_line(severity::info, "membership", "in no cluster yet", {{"waits_for", reason}});
+  log_line(severity::info, "membership", "not in a cluster yet", {{"waits_for", reason}});
   self_->send(listener_, identity_report{identity_, reason});
 }
 

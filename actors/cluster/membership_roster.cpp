@@ -54,7 +54,7 @@ void membership_state::change_roster(const node_roster& x) {
     ++revision_;
   for (const auto& [node, peer] : peers_) {
     if (removed_.count(node) > 0)
-      end_session(node, "it was removed from the cluster");
+      end_session(node, "the peer was removed from the cluster");
     else if (peer.session != 0 && peer.theirs.format < format_)
       end_session(node, judge(peer.theirs)); // it came while the others agreed on it
     else if (before.count(node) > 0)

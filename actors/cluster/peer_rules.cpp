@@ -17,29 +17,29 @@ std::string versions_differ(const hello& theirs, const hello_view& view) {
   if (fits(theirs))
     return {};
   auto too_old = theirs.protocol < oldest_protocol ? theirs.node : view.node;
-  return quoted(theirs.node) + " (Overwatch " + theirs.version + ") speaks versions " + std::to_string(theirs.oldest) +
-         " to " + std::to_string(theirs.protocol) + " of the protocol between nodes, " + quoted(view.node) +
-         " versions " + std::to_string(oldest_protocol) + " to " + std::to_string(protocol_version) + ": " +
-         quoted(too_old) + " is too old, upgrade it. Adjacent versions work together: one version after the other";
+  return quoted(theirs.node) + " (Overwatch " + theirs.version + ") supports versions " +
+         std::to_string(theirs.oldest) + " to " + std::to_string(theirs.protocol) + " of the cluster protocol, " +
+         quoted(view.node) + " versions " + std::to_string(oldest_protocol) + " to " +
+         std::to_string(protocol_version) + ": " + quoted(too_old) +
+         " is too old; upgrade it. Only adjacent releases are compatible, so upgrade one release at a time";
 }
 
 std::string too_old_for_the_log(const hello& theirs, const hello_view& view) {
   if (theirs.format >= view.format)
     return {};
-  return quoted(theirs.node) + " (Overwatch " + theirs.version + ") knows format " + std::to_string(theirs.format) +
-         " of the log, and the cluster has format " + std::to_string(view.format) +
-         " since all its nodes knew that: upgrade " + quoted(theirs.node) + ", then it is let in";
+  return quoted(theirs.node) + " (Overwatch " + theirs.version + ") supports data format " +
+         std::to_string(theirs.format) + ", but the cluster uses format " + std::to_string(view.format) + ": upgrade " +
+         quoted(theirs.node) + " so that it can join";
 }
 
 std::string same_as_this(const hello& theirs, const hello_view& view) {
   if (theirs.instance == view.instance)
     return quoted(theirs.node) + " at " + theirs.address + " and " + quoted(view.node) +
-           " are the same process: is its "
-           "address in cluster.nodes twice? Containers with equal hardware addresses and process ids look the same, "
-           "too";
+           " are the same process: check whether cluster.nodes lists its address twice, or two containers share a MAC "
+           "address and process id";
   if (theirs.node == view.node)
-    return "two nodes are called " + quoted(view.node) + ", one of them at " + theirs.address +
-           ": give each a node.name of its own";
+    return "two nodes are named " + quoted(view.node) + ", one of them at " + theirs.address +
+           ": give each a unique node.name";
   if (theirs.member == view.identity.member)
     return quoted(theirs.node) + " and " + quoted(view.node) +
            " have the same member id: one data directory is a copy "
@@ -52,19 +52,19 @@ std::string other_cluster(const hello& theirs, const hello_view& view) {
   if (!own.settled() || theirs.cluster == 0)
     return {};
   if (theirs.cluster != own.cluster)
-    return quoted(theirs.node) + " belongs to another cluster than " + quoted(view.node) +
-           ": a node joins with an empty data directory";
+    return quoted(theirs.node) + " belongs to a different cluster than " + quoted(view.node) +
+           ": start it with an empty data directory to join";
   if (theirs.partitions != own.partitions)
     return quoted(theirs.node) + " has " + std::to_string(theirs.partitions) + " partitions, " + quoted(view.node) +
-           " " + std::to_string(own.partitions) + ", in one cluster: the data directory of one of them is damaged";
+           " " + std::to_string(own.partitions) + ", in the same cluster: one of their data directories is corrupt";
   return {};
 }
 
 std::string same_as_another(const hello& theirs, const hello_view& view) {
   for (const auto& peer : view.up) {
     if (peer.node == theirs.node && peer.instance != theirs.instance)
-      return "two nodes are called " + quoted(theirs.node) + ", at " + peer.address + " and " + theirs.address +
-             ": give each a node.name of its own";
+      return "two nodes are named " + quoted(theirs.node) + ", at " + peer.address + " and " + theirs.address +
+             ": give each a unique node.name";
     if (peer.node != theirs.node && (peer.instance == theirs.instance || peer.member == theirs.member))
       return quoted(theirs.node) + " and " + quoted(peer.node) +
              " have the same identity: one data directory is a copy "
@@ -80,15 +80,13 @@ std::string why_refused(const hello& theirs, const hello_view& view) {
     if (auto reason = rule(theirs, view); !reason.empty())
       return reason;
   if (view.removed)
-    return quoted(theirs.node) + " was removed from the cluster: `overwatch cluster add " + theirs.node + " " +
-           theirs.address + "` lets it in again";
+    return quoted(theirs.node) + " was removed from the cluster: run `overwatch cluster add " + theirs.node + " " +
+           theirs.address + "` to add it again";
   // One of its cluster was let in by somebody; this node may be behind, and need just that one to be told so.
   auto of_own_cluster = view.identity.settled() && theirs.cluster == view.identity.cluster;
   if (!view.known && !of_own_cluster)
     return quoted(theirs.node) + " is not in cluster.nodes of " + quoted(view.node) +
-           ", and was not added: "
-           "`overwatch cluster add " +
-           theirs.node + " " + theirs.address + "` does that";
+           " and has not been added: run `overwatch cluster add " + theirs.node + " " + theirs.address + "`";
   return same_as_another(theirs, view);
 }
 

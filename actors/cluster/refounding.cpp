@@ -17,7 +17,7 @@ namespace {
 constexpr size_t flush_tasks = 16'384; // as a replica does
 constexpr size_t flush_bytes = 32ULL << 20;
 
-caf::error no_space() { return make_error(ec::no_space, "the disk is full: make room"); }
+caf::error no_space() { return make_error(ec::no_space, "the disk is full: free some space"); }
 
 caf::error flush(store& db, partition_state& machine) {
   write_batch batch;
@@ -32,11 +32,11 @@ caf::error flush(store& db, partition_state& machine) {
 caf::error catch_up(store& db, partition_id partition, partition_state& machine) {
   return each_entry(db, partition, machine.applied() + 1, [&](const log_append& x) -> caf::error {
     if (x.index != machine.applied() + 1)
-      return unreadable(partition, "entries are missing");
+      return unreadable(partition, "Raft log entries are missing");
     if (x.kind == entry_kind::command) {
       command_batch batch;
       if (!decode_batch(x.bytes, batch))
-        return unreadable(partition, "an entry");
+        return unreadable(partition, "a Raft log entry is unreadable");
       machine.apply(batch, x.index);
     } else {
       machine.skip(x.index);
@@ -76,7 +76,7 @@ void requeue_running(const store& db, partition_id partition, partition_state& m
       finish.id = task->spec.id;
       finish.fence = task->state.fence;
       finish.kind = violation::lost;
-      finish.message = "it was running on node " + task->state.node + " when the restored backup was made";
+      finish.message = "the task was running on node " + task->state.node + " when the restored backup was made";
       finish.requeue = true;
       out.emplace_back(std::move(finish));
     }
@@ -91,14 +91,13 @@ caf::error refound_partition(store& db, partition_id partition, const node_ident
     return log.error();
   partition_state machine{db, partition, before.partitions};
   if (log->last == 0 && machine.applied() == 0)
-    return before.founder
-             ? caf::error{} // it has not begun, and will begin with this member
-             : make_error(ec::not_found, "the node did not have all of its cluster yet when the backup was "
-                                         "made: take a later one, or one of another node");
+    return before.founder ? caf::error{} // it has not begun, and will begin with this member
+                          : make_error(ec::not_found, "the node had not finished joining its cluster when the backup "
+                                                      "was made: use a later backup, or one from another node");
   if (auto error = catch_up(db, partition, machine))
     return error;
   if (machine.applied() < log->last)
-    return unreadable(partition, "its state is older than its log");
+    return unreadable(partition, "its state is older than its Raft log");
   if (auto error = flush(db, machine))
     return error;
   auto next = machine.applied() + 1;
@@ -132,11 +131,10 @@ caf::error is_of_member(const node_identity& identity, const std::vector<log_mem
   if (others.empty())
     return {};
   return make_error(ec::conflict,
-                    "nothing was restored: the backup is of " + own + ", which was in one cluster with " + others +
-                      ". While that cluster lives, or can be started again, a copy of one of its "
-                      "nodes could undo what the others have acknowledged since: start the node on an empty "
-                      "data directory instead, and the others fill it. To make a new cluster of the backup, "
-                      "beside the old one or because that is gone, add --new-cluster");
+                    "nothing was restored: the backup is from " + own + ", which was in a cluster with " + others +
+                      ". Restoring one member could undo writes that the cluster has acknowledged since. If that "
+                      "cluster still exists, start the node with an empty data directory instead, and it receives the "
+                      "data from its peers. To create a new cluster from the backup, add --new-cluster");
 }
 
 } // namespace
@@ -147,9 +145,7 @@ caf::expected<node_identity> refound(store& db, const refounding_options& option
   if (stored) {
     auto known = decode_identity(*stored);
     if (!known)
-      return make_error(ec::invalid,
-                        "the store does not say who its node is in a way that this program understands: was "
-                        "it written by a newer version?");
+      return make_error(ec::invalid, "cannot read the node identity in the store; a newer version may have written it");
     before = *known;
   }
   if (!options.of_member) {

@@ -125,8 +125,8 @@ void event_hub_state::add_gaps(reader& x, event_batch& out) const {
     gap.kind = event_kind::gap;
     gap.time = now();
     gap.cursor = cursor;
-    gap.message = "events of partition " + std::to_string(cursor.partition) +
-                  " before this one are no longer kept: look at the tasks again";
+    gap.message = "earlier events of partition " + std::to_string(cursor.partition) +
+                  " are no longer retained: read the tasks again";
     x.request.after->advance(cursor);
     out.events.push_back(std::move(gap));
   }
@@ -157,7 +157,7 @@ bool event_hub_state::fill(reader& x, event_batch& out) const {
 
 caf::result<event_batch> event_hub_state::read(event_request& x) {
   if (x.after && !x.after->valid())
-    return make_error(ec::invalid, "the partitions of a position ascend", "/after");
+    return make_error(ec::invalid, "the cursor's partitions must be in ascending order", "/after");
   note_interest(x);
   if (!x.after)
     x.after.emplace();
@@ -175,7 +175,7 @@ caf::result<event_batch> event_hub_state::read(event_request& x) {
     return batch;
   }
   if (readers_.size() >= options_.max_waiting_readers)
-    return make_error(ec::overloaded, "too many readers wait for events; ask again in a second");
+    return make_error(ec::overloaded, "too many clients are waiting for events; try again in a second");
   one.promise = self_->make_response_promise<event_batch>();
   one.until = self_->clock().now() + wait;
   auto promise = one.promise;

@@ -62,7 +62,7 @@ void event_hub_state::renew_interest() {
 
 void event_hub_state::add_batch(live_batch& x) {
   if (x.dropped > 0)
-    log_line(severity::warning, "event_hub", "progress and log events of another node were too many to be passed on",
+    log_line(severity::warning, "event_hub", "dropped progress and log events from a peer: too many events",
              {{"dropped", x.dropped}});
   for (auto& one : x.events)
     if (auto cursor = one.cursor; events_.has_begun(cursor.partition))

@@ -65,7 +65,7 @@ metric_family violation_family(std::string name, std::string help, const metrics
 }
 
 metric_family rollback_family(const metrics_state& state) {
-  auto family = make_family("rollback_operations_total", "Rollbacks that ended.", metric_type::counter);
+  auto family = make_family("rollback_operations_total", "Finished rollbacks.", metric_type::counter);
   family.samples.push_back({{{"outcome", "done"}}, static_cast<double>(state.rollbacks_done), {}});
   family.samples.push_back({{{"outcome", "failed"}}, static_cast<double>(state.rollbacks_failed), {}});
   return family;
@@ -77,7 +77,7 @@ metric_family queue_depth_family(const std::vector<task_count>& counts) {
   for (const auto& x : counts)
     if (!is_terminal(x.status) && x.status != task_status::running)
       depths[static_cast<size_t>(x.importance)] += x.count;
-  auto family = make_family("task_queue_depth", "Tasks that wait to run.", metric_type::gauge);
+  auto family = make_family("task_queue_depth", "Tasks waiting to run.", metric_type::gauge);
   for (size_t i = 0; i < depths.size(); ++i)
     family.samples.push_back({{{"priority", std::string{priority_names[i]}}}, static_cast<double>(depths[i]), {}});
   return family;
@@ -125,37 +125,37 @@ std::vector<metric_family> families_of(const stats_reply& stats) {
   };
   counter("overwatch_tasks_submitted_total", "Tasks accepted.", stats.submitted);
   counter("overwatch_tasks_completed_total", "Tasks that completed.", stats.completed);
-  counter("overwatch_tasks_failed_total", "Tasks that failed for good.", stats.failed);
+  counter("overwatch_tasks_failed_total", "Tasks that failed permanently.", stats.failed);
   counter("overwatch_tasks_cancelled_total", "Tasks that were cancelled.", stats.cancelled);
   counter("overwatch_attempts_total", "Attempts started.", stats.attempts);
-  counter("overwatch_retries_total", "Attempts that ended with a violation that is retried.", stats.retries);
+  counter("overwatch_retries_total", "Failed attempts that are retried.", stats.retries);
   result.push_back(queue_depth_family(stats.counts));
-  counter("overwatch_log_applied_index", "Newest applied entry of the log.", stats.applied);
+  counter("overwatch_log_applied_index", "Index of the last applied Raft log entry.", stats.applied);
   result.back().type = metric_type::gauge;
   return result;
 }
 
 std::vector<metric_family> families_of(const journal_stats& stats) {
-  auto sync = make_family("overwatch_journal_sync_seconds", "Time to make a batch durable.", metric_type::histogram);
+  auto sync = make_family("overwatch_journal_sync_seconds", "Time to sync a batch to disk.", metric_type::histogram);
   sync.samples.push_back({{}, 0, stats.sync_seconds});
   std::vector<metric_family> result{std::move(sync)};
   result.push_back(single("overwatch_journal_writes_total", "Batches written to the store.", metric_type::counter,
                           static_cast<double>(stats.writes)));
-  result.push_back(single("overwatch_journal_entries_total", "Log entries written.", metric_type::counter,
+  result.push_back(single("overwatch_journal_entries_total", "Raft log entries written.", metric_type::counter,
                           static_cast<double>(stats.entries)));
-  result.push_back(single("overwatch_journal_written_bytes_total", "Bytes given to the store.", metric_type::counter,
+  result.push_back(single("overwatch_journal_written_bytes_total", "Bytes written to the store.", metric_type::counter,
                           static_cast<double>(stats.bytes)));
-  result.push_back(single("overwatch_disk_free_bytes", "Space left where the store is.", metric_type::gauge,
+  result.push_back(single("overwatch_disk_free_bytes", "Free space on the store's file system.", metric_type::gauge,
                           static_cast<double>(stats.disk.free_bytes)));
   return result;
 }
 
 std::vector<metric_family> families_of(const std::vector<pool_status>& pools) {
-  auto slots = make_family("overwatch_pool_slots", "Attempts that a pool may run at once.", metric_type::gauge);
-  auto busy = make_family("overwatch_pool_busy", "Attempts that a pool runs.", metric_type::gauge);
+  auto slots = make_family("overwatch_pool_slots", "Maximum concurrent attempts of a pool.", metric_type::gauge);
+  auto busy = make_family("overwatch_pool_busy", "Attempts running in a pool.", metric_type::gauge);
   auto waiting =
-    make_family("overwatch_pool_waiting", "Attempts that a pool was given and has not begun.", metric_type::gauge);
-  auto abandoned = make_family("overwatch_pool_abandoned", "Handlers that ignored a stop.", metric_type::gauge);
+    make_family("overwatch_pool_waiting", "Attempts assigned to a pool and not yet started.", metric_type::gauge);
+  auto abandoned = make_family("overwatch_pool_abandoned", "Handlers that ignored a stop request.", metric_type::gauge);
   for (const auto& x : pools) {
     std::map<std::string, std::string> labels{{"task_type", x.task_type}};
     slots.samples.push_back({labels, static_cast<double>(x.slots), {}});
@@ -172,7 +172,7 @@ std::vector<metric_family> process_families() {
   auto cpu = static_cast<double>(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
              static_cast<double>(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) * 1e-6;
   return {single("process_cpu_seconds_total", "CPU time of the node.", metric_type::counter, cpu),
-          single("process_resident_memory_bytes", "Memory of the node.", metric_type::gauge, resident_bytes()),
+          single("process_resident_memory_bytes", "Resident memory of the node.", metric_type::gauge, resident_bytes()),
           single("process_open_fds", "Open file descriptors of the node.", metric_type::gauge, open_files())};
 }
 
@@ -184,17 +184,16 @@ metrics_actor::behavior_type metrics(metrics_actor::stateful_pointer<metrics_sta
       using by_type = metrics_state::by_type;
       metrics_reply reply;
       reply.families.push_back(histogram_family("overwatch_task_start_latency_seconds",
-                                                "From eligible to the call of the handler.", state,
+                                                "Time from a task becoming eligible to the handler call.", state,
                                                 &by_type::start_latency));
       reply.families.push_back(
-        histogram_family("task_execution_latency_seconds", "Time in the handler.", state, &by_type::execution));
+        histogram_family("task_execution_latency_seconds", "Handler execution time.", state, &by_type::execution));
       reply.families.push_back(histogram_family(
-        "execution_jitter_seconds", "From scheduled_at to the call of the handler.", state, &by_type::jitter));
+        "execution_jitter_seconds", "Time from scheduled_at to the handler call.", state, &by_type::jitter));
       reply.families.push_back(
-        violation_family("task_failures_total", "Tasks that failed for good.", state.failures, "type", "reason"));
-      reply.families.push_back(violation_family("overwatch_violations_total",
-                                                "Violations, also those that were retried.", state.violations,
-                                                "task_type", "kind"));
+        violation_family("task_failures_total", "Tasks that failed permanently.", state.failures, "type", "reason"));
+      reply.families.push_back(violation_family("overwatch_violations_total", "Violations, including retried ones.",
+                                                state.violations, "task_type", "kind"));
       reply.families.push_back(rollback_family(state));
       return reply;
     },

@@ -159,7 +159,7 @@ std::map<std::string, std::string> labels_of(const resource_state& x) {
 
 std::vector<metric_family> families_of(const std::vector<resource_state>& resources) {
   metric_family statuses{
-    "overwatch_resource_status", "1 for the status that a monitored resource has.", metric_type::gauge, {}};
+    "overwatch_resource_status", "1 for the current status of a monitored resource.", metric_type::gauge, {}};
   std::map<std::string, metric_family> families;
   std::map<std::string, std::set<std::map<std::string, std::string>>> taken; // two samples alike make a scrape fail
   auto add = [&](const std::string& name, std::map<std::string, std::string> labels, double value,
@@ -173,7 +173,7 @@ std::vector<metric_family> families_of(const std::vector<resource_state>& resour
     auto& family = families[name];
     if (family.name.empty()) {
       family.name = name;
-      family.help = "What monitors read as " + x.metric + ".";
+      family.help = "Latest monitored value of " + x.metric + ".";
     }
     family.samples.push_back({std::move(labels), value, {}});
   };

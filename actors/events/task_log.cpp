@@ -18,13 +18,13 @@ std::string_view sentence_of(const task_change& change) {
   case change_kind::started:
     return "attempt started";
   case change_kind::cancelling:
-    return "attempt told to stop";
+    return "attempt cancelling";
   case change_kind::retrying:
     return "attempt failed and will be retried";
   case change_kind::removed:
     return "task deleted";
   case change_kind::parked:
-    return "task waits";
+    return "task waiting";
   case change_kind::patched:
     return "task changed";
   case change_kind::approved:

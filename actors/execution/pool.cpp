@@ -59,7 +59,7 @@ void pool_state::take(assignment&& what) {
     for (const auto& older : waiting_.take([&](const assignment& x) { return x.task.spec->id == id; }))
       conclude(sent_back(older));
   if (captures(*what.task.spec) && !options_.snapshotter) {
-    auto refused = never_began(what, "its snapshot could not be captured: this node captures no files");
+    auto refused = never_began(what, "cannot capture the snapshot: file snapshots are not available on this node");
     refused.retryable = false;
     conclude(std::move(refused));
     return;
@@ -249,12 +249,12 @@ attempt_outcome pool_state::outcome_of(const attempt& x, const outcome& how) con
     break;
   case cancellation::cause::timeout:
     result.kind = violation::timeout;
-    result.message = "it took longer than its timeout of " + std::to_string(x.what.task.spec->timeout.count()) + " ms";
+    result.message = "timed out after " + std::to_string(x.what.task.spec->timeout.count()) + " ms";
     break;
   case cancellation::cause::deadline:
     result.kind = violation::timeout;
     result.retryable = false;
-    result.message = "its deadline passed while it ran";
+    result.message = "the deadline passed while the task was running";
     break;
   case cancellation::cause::shutdown:
     result.requeue = true;
@@ -342,7 +342,7 @@ void pool_state::worker_down(const caf::actor_addr& source) {
   }
   outcome lost;
   lost.kind = violation::lost;
-  lost.message = "its worker failed";
+  lost.message = "the worker failed";
   for (const auto& id : i->second.tasks)
     if (auto found = running_.find(id); found != running_.end() && found->second.worker == i->first) {
       conclude_with_output(outcome_of(found->second, lost), found->second.report);

@@ -37,11 +37,11 @@ void pool_state::captured(const task_id& id, const fencing_token& fence, const f
     start_waiting();
     return;
   }
-  auto outcome = never_began(x.what, "its snapshot could not be captured: " + error.message);
+  auto outcome = never_began(x.what, "cannot capture the snapshot: " + error.message);
   outcome.retryable = retryable;
   outcome.requeue = x.stop == cancellation::cause::shutdown;
   if (x.stop == cancellation::cause::cancelled)
-    outcome.message = "it was cancelled while its snapshot was captured";
+    outcome.message = "cancelled during snapshot capture";
   conclude(std::move(outcome));
   send_outcomes();
   start_waiting();

@@ -37,7 +37,7 @@ void pool_state::pass_report(attempt& x, std::map<partition_id, progress_batch>&
     log_entry note;
     note.time = options_.clock();
     note.level = log_level::warning;
-    note.message = std::to_string(content.dropped) + " lines came too fast for live events; the task's log has them";
+    note.message = std::to_string(content.dropped) + " lines exceeded the live event rate; read them in the task log";
     content.lines.insert(content.lines.begin(), std::move(note));
     x.lines += content.dropped - 1; // the note takes the number of the last of them
   }
@@ -84,7 +84,7 @@ void pool_state::ask_to_stop(attempt& x, cancellation::cause why) {
 // Of an attempt whose handler was not called.
 void pool_state::stop_early(const assignment& what, cancellation::cause why) {
   conclude(why == cancellation::cause::shutdown ? sent_back(what)
-                                                : never_began(what, "it was cancelled before its handler was called"));
+                                                : never_began(what, "cancelled before the handler started"));
 }
 
 void pool_state::stop(const stop_attempt& x) {
@@ -158,8 +158,8 @@ void pool_state::abandon(attempt& x) {
   worker.abandoned = true;
   outcome ignored;
   ignored.kind = violation::exception;
-  ignored.message = "it was told to stop and did not within " + std::to_string(options_.stop_grace.count() / 1000) +
-                    " s; its handler may still be running";
+  ignored.message = "the handler did not stop within " + std::to_string(options_.stop_grace.count() / 1000) +
+                    " s and may still be running";
   auto result = outcome_of(x, ignored);
   result.execution = std::max(std::chrono::microseconds{0}, options_.clock() - x.began);
   conclude_with_output(std::move(result), x.report);
@@ -192,7 +192,7 @@ void pool_state::watch_waiting() {
     return deadline && *deadline <= time;
   };
   for (const auto& what : waiting_.take(is_late)) {
-    auto late = never_began(what, "its deadline passed while it waited for a slot");
+    auto late = never_began(what, "the deadline passed while the task was waiting for a slot");
     late.kind = violation::timeout;
     late.retryable = false;
     conclude(std::move(late));
@@ -234,7 +234,7 @@ void pool_state::tick(uint64_t generation) {
 
 caf::result<drain_reply> pool_state::drain(const drain_request& x) {
   if (drain_.promise)
-    return make_error(ec::conflict, "the pool drains already");
+    return make_error(ec::conflict, "the pool is already draining");
   auto promise = self_->make_response_promise<drain_reply>();
   drain_.promise = promise;
   drain_.until = self_->clock().now() + x.limit;
@@ -273,7 +273,7 @@ void pool_state::finish_drain() {
 std::string describe_subsystems(const std::vector<std::string>& subsystems) {
   std::string result;
   for (const auto& subsystem : subsystems)
-    result += (result.empty() ? " (only tasks of the subsystems " : ", ") + subsystem;
+    result += (result.empty() ? " (only subsystems " : ", ") + subsystem;
   return result.empty() ? result : result + ')';
 }
 

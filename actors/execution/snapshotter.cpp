@@ -88,7 +88,7 @@ failure call_hook(const std::string& which, const std::string& task_type, Call c
   } catch (const std::exception& error) {
     return hook_failed(which, task_type, error.what());
   } catch (...) {
-    return hook_failed(which, task_type, "it threw something that is no std::exception");
+    return hook_failed(which, task_type, "it threw an exception that is not a std::exception");
   }
   return {};
 }
@@ -109,10 +109,11 @@ failure take_hook_state(const capture_request& x, const snapshotter_options& opt
 failure restore_hook_state(const std::string& bytes, const snapshotter_options& options) {
   hook_record record;
   if (!decode(bytes, record))
-    return {ec::internal, "", "what the snapshot hook returned is damaged"};
+    return {ec::internal, "", "the data from the snapshot hook is corrupt"};
   auto hooks = options.hooks.find(record.spec.task_type);
   if (hooks == options.hooks.end())
-    return hook_failed("restore", record.spec.task_type, "this program has none; it had one when the task began");
+    return hook_failed("restore", record.spec.task_type,
+                       "the hook was registered when the task started, but is no longer");
   return call_hook("restore", record.spec.task_type, [&] {
     if (hooks->second.restore)
       hooks->second.restore(record.spec, record.payload, record.state);
@@ -165,7 +166,7 @@ snapshot_files run_describe(file_snapshots& files, const describe_snapshot& x, s
   snapshot_files result;
   auto all = captures_of(files, x.id);
   if (all.empty()) {
-    error = {ec::not_found, "", "nothing is captured for task '" + to_string(x.id) + "' on this node"};
+    error = {ec::not_found, "", "there is no snapshot of task '" + to_string(x.id) + "' on this node"};
     return result;
   }
   auto found = files.describe(all.back().name, max_shown);
@@ -256,7 +257,8 @@ caf::result<Reply> snapshotter_state::ask(lane where, bool is_capture, const tas
 void snapshotter_state::add(entry&& x) {
   if (waiting_.size() >= options_->max_waiting) {
     if (x.what->refuse)
-      x.what->refuse({ec::overloaded, "", "too many snapshot operations wait on this node; try again in a second"});
+      x.what->refuse(
+        {ec::overloaded, "", "too many snapshot operations are pending on this node; try again in a second"});
     return;
   }
   waiting_.push_back(std::move(x));
@@ -303,7 +305,7 @@ void snapshotter_state::finish(uint64_t number, const failure& late) {
   running_.erase(found);
   *x.stop = true; // one that did not come back ends before it touches anything more
   if (late && x.what->refuse)
-    x.what->refuse({late.code, "", "the snapshot operation did not come back: " + late.message});
+    x.what->refuse({late.code, "", "the snapshot operation did not finish: " + late.message});
   else if (!late && x.what->reply)
     x.what->reply();
   start_waiting();
@@ -325,7 +327,7 @@ void snapshotter_state::stop(const stop_capture& x) {
   auto is_meant = [&](const entry& y) { return y.is_capture && y.id == x.id; };
   for (auto& y : waiting_)
     if (is_meant(y))
-      y.what->refuse({ec::unavailable, "", "the capture was told to stop before it began"});
+      y.what->refuse({ec::unavailable, "", "the capture was cancelled before it started"});
   waiting_.erase(std::remove_if(waiting_.begin(), waiting_.end(), is_meant), waiting_.end());
 }
 

@@ -12,14 +12,14 @@ outcome run_handler(const handler_function& run, const attempt_context& context)
   try {
     result = run(context);
   } catch (const std::exception& error) {
-    result = outcome::failed(std::string{"the handler threw: "} + error.what());
+    result = outcome::failed(std::string{"the handler threw an exception: "} + error.what());
   } catch (...) {
-    result = outcome::failed("the handler threw something that is no std::exception");
+    result = outcome::failed("the handler threw an exception that is not a std::exception");
   }
   if (result.result.size() > task_limits::result_bytes)
     return outcome::failed_for_good("the result has " + std::to_string(result.result.size()) + " bytes; at most " +
                                     std::to_string(task_limits::result_bytes) +
-                                    " are kept: store it elsewhere and return where it is");
+                                    " are allowed: store it elsewhere and return its location");
   if (result.message.size() > task_limits::message_bytes)
     result.message.resize(task_limits::message_bytes);
   return result;

@@ -28,7 +28,7 @@ failure check_session_text(const std::string& field, const std::string& text, si
 failure check_subsystems(const std::vector<std::string>& subsystems) {
   if (subsystems.size() > limits::subsystems)
     return {ec::invalid, "/subsystems",
-            std::to_string(subsystems.size()) + " subsystems; a worker names at most " +
+            std::to_string(subsystems.size()) + " subsystems; a worker can list at most " +
               std::to_string(limits::subsystems) + ", or none to serve all"};
   for (size_t i = 0; i < subsystems.size(); ++i)
     if (auto fault = check_session_text("/subsystems/" + std::to_string(i), subsystems[i], 1, task_limits::label_bytes))
@@ -65,12 +65,12 @@ failure check_registration(const register_worker_request& x) {
   for (const auto& type : x.types) {
     auto field = "/types/" + type.task_type.substr(0, task_limits::type_bytes);
     if (!is_task_type(type.task_type))
-      return {ec::invalid, field, "is no task type: 1 to 64 characters of a-z, 0-9, '_', '.', '-' are allowed"};
+      return {ec::invalid, field, "is not a valid task type: use 1 to 64 characters of a-z, 0-9, '_', '.', '-'"};
     if (type.slots < 1 || type.slots > limits::slots)
       return {ec::invalid, field,
               std::to_string(type.slots) + " slots; 1 to " + std::to_string(limits::slots) + " are allowed"};
     if (!seen.insert(type.task_type).second)
-      return {ec::invalid, field, "is there twice"};
+      return {ec::invalid, field, "is listed twice"};
   }
   return {};
 }
@@ -78,12 +78,12 @@ failure check_registration(const register_worker_request& x) {
 } // namespace
 
 caf::error worker_sessions_state::refuse_stopping() {
-  return make_error(ec::unavailable, "this node is stopping; register at another one or when it is back");
+  return make_error(ec::unavailable, "this node is stopping; register at another node, or try again after the restart");
 }
 
 caf::error worker_sessions_state::refuse_unknown(const std::string& id) {
   return make_error(ec::not_found,
-                    "no worker \"" + id.substr(0, 256) + "\" is attached here (any more); register again");
+                    "no worker \"" + id.substr(0, 256) + "\" is registered at this node; register again");
 }
 
 caf::error worker_sessions_state::refuse_drained() const {
@@ -230,7 +230,7 @@ void worker_sessions_state::close(const std::string& id) {
   drop_claims(session, refuse_unknown(id));
   while (!session.attempts.empty())
     give_up(session, attempt_name{*session.attempts.begin()}, violation::lost,
-            "its worker " + session.what.name + " (" + id + ") said nothing for " +
+            "worker " + session.what.name + " (" + id + ") sent no heartbeat for " +
               std::to_string(session.lease.count() / 1000) + " s or lost its connection");
   give_back_all(session);
   for (auto& [type, served] : session.services)

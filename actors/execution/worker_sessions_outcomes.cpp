@@ -14,8 +14,7 @@ failure outcome_not_wanted(const task_id& id) {
   return {ec::conflict,
           {},
           "this attempt of task " + to_string(id) +
-            " had ended before: its lease, a limit of time or a cancel "
-            "was faster; its outcome is not wanted any more"};
+            " has already ended (lease expired, timed out or cancelled); the outcome was discarded"};
 }
 
 namespace {
@@ -24,9 +23,8 @@ constexpr size_t max_remembered = 10'000;               // outcomes that a finis
 constexpr auto ask_log_after = std::chrono::seconds{5}; // without word from the pool
 
 failure not_known(const task_id& id) {
-  return {ec::unavailable,
-          {},
-          "whether the outcome of task " + to_string(id) + " is durable is not known yet; send it again"};
+  return {
+    ec::unavailable, {}, "the outcome of task " + to_string(id) + " is not yet confirmed as durable; send it again"};
 }
 
 // Whether a task, as the log has it, ended its attempt the way its worker says. Only the worker that held the fencing
@@ -52,7 +50,8 @@ failure judge(const task_record& task, const worker_outcome& x) {
 
 // Nobody has claimed it: it goes back to the queue, and this start does not count as a failure.
 attempts_done::item worker_sessions_state::unclaimed(const attempt_context& x) const {
-  return {x.task().id, outcome::handed_back("no worker had taken it yet"), options_.pool.clock(), {}, x.fence()};
+  return {
+    x.task().id, outcome::handed_back("no worker had claimed the attempt yet"), options_.pool.clock(), {}, x.fence()};
 }
 
 void worker_sessions_state::give_back_all(session& x) {
@@ -104,11 +103,11 @@ outcome worker_sessions_state::outcome_of(worker_outcome& x) {
   how.message.resize(front_bytes(how.message, task_limits::message_bytes).size());
   auto result = outcome::failed(how.message, std::exchange(how.result, {}));
   if (x.released) {
-    result = outcome::handed_back(how.message.empty() ? "its worker handed it back" : how.message);
+    result = outcome::handed_back(how.message.empty() ? "the worker released the attempt" : how.message);
   } else if (result.result.size() > task_limits::result_bytes) {
     result = outcome::failed_for_good("the result has " + std::to_string(result.result.size()) + " bytes; at most " +
                                       std::to_string(task_limits::result_bytes) +
-                                      " are kept: store it elsewhere and return where it is");
+                                      " are allowed: store it elsewhere and return its location");
   } else if (how.completed) {
     result = outcome::completed(std::move(result.result));
   } else {
@@ -247,11 +246,11 @@ void worker_sessions_state::watch_attempts(session& x, time_point time) {
     if (held.stop_by <= time)
       give_up(x, which,
               held.context->stop_cause() == cancellation::cause::shutdown ? violation::lost : violation::exception,
-              "it was told to stop and did not within " + std::to_string(worker_limits::stop_grace.count() / 1000) +
-                " s; its handler may still be running");
+              "the handler did not stop within " + std::to_string(worker_limits::stop_grace.count() / 1000) +
+                " s and may still be running");
     else if (held.until <= time)
       give_up(x, which, violation::lost,
-              "its worker " + x.what.name + " (" + x.id + ") said nothing of it for " +
+              "worker " + x.what.name + " (" + x.id + ") sent no heartbeat for this attempt for " +
                 std::to_string(x.lease.count() / 1000) + " s");
   }
 }

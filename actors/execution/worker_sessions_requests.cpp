@@ -35,7 +35,7 @@ caf::error check_request_size(const sync_request& x) {
     return {};
   return make_error(ec::too_large,
                     std::to_string(count) + " attempts in one request; at most " +
-                      std::to_string(worker_limits::attempts) + " are allowed: send several",
+                      std::to_string(worker_limits::attempts) + " are allowed: split the request",
                     "/attempts");
 }
 
@@ -125,19 +125,19 @@ caf::error worker_sessions_state::check_claims(const exchange& x) {
     auto may_be_added = session->resumed && is_task_type(type) && session->services.size() < worker_limits::task_types;
     if (!is_served && !may_be_added)
       return make_error(ec::invalid,
-                        "this worker did not register for \"" + type + "\"; say for which of its task types it claims",
+                        "this worker did not register for \"" + type + "\"; claim one of its registered task types",
                         x.is_sync ? field : "/task_type");
     if (limit < 1 || limit > worker_limits::claim)
       return make_error(ec::invalid,
                         std::to_string(limit) + " is not between 1 and " + std::to_string(worker_limits::claim),
                         x.is_sync ? field : "/limit");
     if (type.empty() && request.claims.size() > 1)
-      return make_error(ec::invalid, "name the task type of each claim", field);
+      return make_error(ec::invalid, "set the task type of each claim", field);
   }
   if (request.wait.count() < 0 || request.wait > worker_limits::wait)
     return make_error(ec::invalid, std::to_string(request.wait.count()) + " ms is not between 0 and 60 s", "/wait");
   if (session->leaving)
-    return make_error(ec::conflict, "this worker has left; register again");
+    return make_error(ec::conflict, "this worker has deregistered; register again");
   if (no_partition_has_leader())
     return refuse_leaderless();
   return {};

@@ -23,18 +23,18 @@ failure check_key(const access_key& x, timestamp now) {
   if (auto fault = check_document_name(x.name, max_access_name_bytes))
     return fault;
   if (static_cast<size_t>(x.role) >= access_role_names.size())
-    return {ec::invalid, "/role", "is none of viewer, worker, operator and admin"};
+    return {ec::invalid, "/role", "must be viewer, worker, operator or admin"};
   if (!is_hash(x.hash))
-    return {ec::invalid, "/hash", "is not the SHA-256 of a secret, as 64 small hexadecimal digits"};
+    return {ec::invalid, "/hash", "must be the SHA-256 of the secret, as 64 lowercase hexadecimal digits"};
   if (x.expires_at && *x.expires_at <= now)
-    return {ec::invalid, "/expires_at", "has passed already"};
+    return {ec::invalid, "/expires_at", "is in the past"};
   if (x.limits.task_types.size() > max_access_task_types)
-    return {ec::invalid, "/task_types", "names more than " + std::to_string(max_access_task_types) + " types"};
+    return {ec::invalid, "/task_types", "has more than " + std::to_string(max_access_task_types) + " types"};
   for (size_t i = 0; i < x.limits.task_types.size(); ++i)
     if (!is_task_type(x.limits.task_types[i]))
       return {ec::invalid, "/task_types/" + std::to_string(i),
               '"' + x.limits.task_types[i].substr(0, 64) +
-                "\" is no task type: 1 to 64 characters of a-z, 0-9, '_', '.', '-' are allowed"};
+                "\" is not a valid task type: use 1 to 64 characters of a-z, 0-9, '_', '.', '-'"};
   return {};
 }
 
@@ -92,15 +92,15 @@ caf::result<access_key> access_answers::create(create_access_key_request& x) {
 void access_answers::add(access_key key, const access_reply& present, caf::typed_response_promise<access_key> promise) {
   auto is_it = [&](const access_key& x) { return x.name == key.name; };
   if (std::any_of(present.keys.begin(), present.keys.end(), is_it)) {
-    promise.deliver(make_error(
-      ec::conflict, "there is an access key \"" + key.name + "\" already: revoke it first, or choose another name",
-      "/name"));
+    promise.deliver(
+      make_error(ec::conflict,
+                 "access key \"" + key.name + "\" already exists: revoke it first, or choose another name", "/name"));
     return;
   }
   if (present.keys.size() >= max_access_keys) {
-    promise.deliver(
-      make_error(ec::invalid,
-                 "there are " + std::to_string(max_access_keys) + " access keys already: revoke some first", "/name"));
+    promise.deliver(make_error(
+      ec::invalid, "the limit of " + std::to_string(max_access_keys) + " access keys is reached; revoke one first",
+      "/name"));
     return;
   }
   propose_request change;
@@ -113,7 +113,7 @@ void access_answers::add(access_key key, const access_reply& present, caf::typed
       promise.deliver(make_error(fault));
       return;
     }
-    log_line(severity::info, "access", "an access key was made",
+    log_line(severity::info, "access", "access key created",
              {{"key", answer.name}, {"role", name_of(answer.role)}, {"by", answer.by}});
     promise.deliver(std::move(answer));
   };
@@ -129,7 +129,7 @@ caf::result<access_key> access_answers::revoke(const revoke_access_key_request& 
     gateway_.change(
       put_command{document_kind::access, present.name, {}, {}},
       [promise, by, answer = without_hash(std::move(key))](const command_result&) mutable {
-        log_line(severity::info, "access", "an access key was revoked", {{"key", answer.name}, {"by", by}});
+        log_line(severity::info, "access", "access key revoked", {{"key", answer.name}, {"by", by}});
         promise.deliver(std::move(answer));
       },
       promise);
@@ -140,7 +140,7 @@ caf::result<access_key> access_answers::revoke(const revoke_access_key_request& 
 
 caf::result<access_reply> access_answers::set_mode(const set_access_mode_request& x) {
   if (static_cast<size_t>(x.mode) >= access_mode_names.size())
-    return make_error(ec::invalid, "is neither open nor closed", "/mode");
+    return make_error(ec::invalid, "must be open or closed", "/mode");
   auto promise = gateway_.self->make_response_promise<access_reply>();
   auto answer = [promise](access_reply all) mutable {
     for (auto& key : all.keys)
@@ -149,7 +149,7 @@ caf::result<access_reply> access_answers::set_mode(const set_access_mode_request
   };
   auto stored = [this, promise, answer, x](const command_result&) {
     log_line(severity::info, "access",
-             x.mode == access_mode::open ? "the cluster was opened" : "the cluster was closed", {{"by", x.by}});
+             x.mode == access_mode::open ? "authentication disabled" : "authentication enabled", {{"by", x.by}});
     with_all(answer, promise);
   };
   gateway_.change(mode_command(x.mode), stored, promise);

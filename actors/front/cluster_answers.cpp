@@ -134,12 +134,12 @@ cluster_answers::change_member(std::function<caf::expected<command>(const group_
 
 caf::result<cluster_status> cluster_answers::add(const add_node_request& x) {
   if (!is_node_name(x.node))
-    return make_error(ec::invalid, shown(x.node) + " is no name of a node: 1 to 64 letters, digits, '-', '_' or '.'",
-                      "/node");
+    return make_error(
+      ec::invalid, shown(x.node) + " is not a valid node name: use 1 to 64 letters, digits, '-', '_' or '.'", "/node");
   if (!read_node_address(x.address))
     return make_error(ec::invalid,
-                      shown(x.address) + " is no address: give host:port, as the node's caf.address and caf.port "
-                                         "have it",
+                      shown(x.address) +
+                        " is not a valid address: use host:port, from the node's caf.address and caf.port",
                       "/address");
   auto promise = gateway_.self->make_response_promise<cluster_status>();
   store(put_command{document_kind::node, x.node, encode(node_document{x.address, false}), {}}, promise);
@@ -151,7 +151,7 @@ caf::result<cluster_status> cluster_answers::remove(const remove_node_request& x
     if (auto fault = no_such_node(group, x.node))
       return make_error(fault);
     if (group.members.size() <= 1)
-      return make_error(ec::conflict, shown(x.node) + " is the only node: nothing would be left", "/node");
+      return make_error(ec::conflict, shown(x.node) + " is the only node and cannot be removed", "/node");
     return command{put_command{document_kind::node, x.node, encode(node_document{{}, true}), {}}};
   });
 }

@@ -21,9 +21,9 @@ bool ends_attempt(const drive_request& x) { return x.step != drive_step::start &
 
 failure check_step(const drive_request& x) {
   if (x.step > drive_step::lose)
-    return {ec::invalid, "/step", "is none of start, progress, complete, fail, lose"};
+    return {ec::invalid, "/step", "is not one of start, progress, complete, fail, lose"};
   if (x.percent && !std::isfinite(*x.percent))
-    return {ec::invalid, "/percent", "is no number from 0 to 100"};
+    return {ec::invalid, "/percent", "must be a number from 0 to 100"};
   for (const auto& [field, text, limit] : {std::tuple{"/driver", &x.driver, driver_bytes},
                                            {"/message", &x.message, task_limits::message_bytes},
                                            {"/result", &x.result, task_limits::result_bytes}})
@@ -32,7 +32,7 @@ failure check_step(const drive_request& x) {
   if (x.lines.size() > attempt_report::max_lines)
     return {ec::invalid, "/lines",
             "has " + std::to_string(x.lines.size()) + " lines; at most " + std::to_string(attempt_report::max_lines) +
-              " are allowed at once"};
+              " are allowed per request"};
   for (size_t i = 0; i < x.lines.size(); ++i)
     for (const auto* text : {&x.lines[i].message, &x.lines[i].data})
       if (auto fault = check_text("/lines/" + std::to_string(i), *text, task_limits::message_bytes))

@@ -26,7 +26,7 @@ inline caf::error blame_full_disk(const gateway_context& gateway, caf::error err
   if (gateway.disk.state != disk_state::full || error != caf::sec::request_timeout)
     return error;
   return make_error(ec::no_space, "the disk of node " + gateway.options.status.node +
-                                    " is full: free some space. A requested change may still take effect then");
+                                    " is full: free some space. The requested change may still take effect afterwards");
 }
 
 template <class Reply, class Handle, class Request, class Then>
@@ -86,7 +86,7 @@ void gateway_context::propose(std::vector<command> commands, Then then, caf::typ
   // The remaining space is for revocations, deletions and the outcomes of running tasks.
   if (disk.state == disk_state::full && std::any_of(commands.begin(), commands.end(), stores_user_value)) {
     promise.deliver(make_error(ec::no_space, "the disk of node " + options.status.node +
-                                               " is full: values are refused until there is space again"));
+                                               " is full: writes are rejected until space is freed"));
     return;
   }
   ask(links.scheduler, propose_request{std::move(commands)}, then, promise);

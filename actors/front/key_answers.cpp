@@ -11,7 +11,8 @@ constexpr uint32_t max_listed_keys = 1'000;
 failure check_key_name(const std::string& key) {
   if (key.empty() || key.size() > key_limits::key_bytes)
     return {ec::invalid, "/key",
-            "a key has 1 to " + std::to_string(key_limits::key_bytes) + " bytes, not " + std::to_string(key.size())};
+            "a key must have 1 to " + std::to_string(key_limits::key_bytes) + " bytes, not " +
+              std::to_string(key.size())};
   return {};
 }
 
@@ -37,7 +38,7 @@ caf::result<key_record> key_answers::put(put_key_request& x) {
     return make_error(fault);
   if (x.value.size() > key_limits::value_bytes)
     return make_error(ec::too_large,
-                      "a value has at most " + std::to_string(key_limits::value_bytes) + " bytes, not " +
+                      "a value can have at most " + std::to_string(key_limits::value_bytes) + " bytes, not " +
                         std::to_string(x.value.size()),
                       "/value");
   if (auto fault = intake_.cannot_take(1, x.value.size()))

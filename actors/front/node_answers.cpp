@@ -51,11 +51,11 @@ caf::result<node_status> node_answers::status() {
       status.problem = "the node is stopping";
     else if (group.leader.empty())
       status.problem =
-        "partition " + std::to_string(group.partition) + " has no leader: a majority of its nodes has to be up";
+        "partition " + std::to_string(group.partition) + " has no leader: a majority of its nodes must be up";
     else if (!scheduler.leads && !follows)
-      status.problem = "the node recovers its tasks";
+      status.problem = "the node is recovering its tasks";
     else if (status.disk != disk_state::ok)
-      status.problem = "the disk is nearly full; new tasks are refused";
+      status.problem = "the disk is nearly full; new tasks are rejected";
     gateway_.ask(
       gateway_.links.journal, journal_stats_request{},
       [promise, status](const journal_stats& journal) mutable {
@@ -189,7 +189,7 @@ caf::result<metrics_reply> node_answers::metrics() {
                         with_stats(reply, *stats);
                       else
                         promise.deliver(
-                          make_error(ec::timed_out, "a partition of this node did not say its counters in time"));
+                          make_error(ec::timed_out, "a partition of this node did not report its counters in time"));
                     });
     },
     promise);

@@ -16,9 +16,9 @@ constexpr size_t reason_bytes = 4096;
 
 failure check_words(const std::string& by, const std::string& reason) {
   if (by.empty() || by.size() > person_bytes)
-    return {ec::invalid, "/by", "say who you are, in 1 to 256 bytes"};
+    return {ec::invalid, "/by", "must name who makes the request, in 1 to 256 bytes"};
   if (reason.empty() || reason.size() > reason_bytes)
-    return {ec::invalid, "/reason", "say why, in 1 to 4096 bytes"};
+    return {ec::invalid, "/reason", "must give a reason, in 1 to 4096 bytes"};
   return {};
 }
 
@@ -140,7 +140,7 @@ caf::result<task_record> partition_answers::approve(const approve_request& x) {
     if (wanted.size() != 1) {
       promise.deliver(make_error(ec::invalid,
                                  "the task requires " + std::to_string(wanted.size()) +
-                                   " gates that people approve: name the one that you mean",
+                                   " approval gates: specify the gate to approve",
                                  "/gate"));
       return;
     }

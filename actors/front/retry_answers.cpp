@@ -27,7 +27,7 @@ void retry_answers::retry(const retry_task_request& x, task_record& task, receip
   if (!is_terminal(task.state.status)) {
     promise.deliver(make_error(ec::conflict,
                                "task " + to_string(x.id) + " is " + std::string{name_of(task.state.status)} +
-                                 "; only a finished task is submitted again",
+                                 "; only a finished task can be retried",
                                "/status"));
     return;
   }

@@ -44,9 +44,11 @@ void router_state::set_peer(const peer_report& x) {
                  [&](const auto& one) { return one->node == x.node; });
     for (const auto& one : lost) {
       ++one->attempt;
-      not_done(one, make_error(ec::timed_out, "the connection to node " + x.node +
-                                                " was lost before it answered; "
-                                                "whether it was done is unknown: look, or ask again with the same id"));
+      not_done(
+        one, make_error(
+               ec::timed_out,
+               "the connection to node " + x.node +
+                 " was lost before it responded; the outcome is unknown: check the result, or retry with the same id"));
     }
   }
   tick();
@@ -90,9 +92,9 @@ caf::error router_state::no_leader(partition_id partition) const {
       "partition " + std::to_string(partition) + " has had no leader for " + std::to_string(time.count()) + " s";
   }
   message +=
-    ": a majority of its nodes has to be up and in touch. From here: " + up +
-    (up.find(',') == std::string::npos ? " is up" : " are up") + (down.empty() ? "" : ", not " + down) +
-    ". What was acknowledged is safe; /api/overwatch/tasks?consistency=local has what this node knows, perhaps old";
+    ": a majority of its nodes must be up and reachable. Seen from this node: " + up +
+    (up.find(',') == std::string::npos ? " is up" : " are up") + (down.empty() ? "" : "; unreachable: " + down) +
+    ". Acknowledged data is safe; /api/overwatch/tasks?consistency=local returns this node's copy, which may be stale";
   return make_error(ec::unavailable, message);
 }
 
@@ -113,8 +115,8 @@ void router_state::go(const operation_ptr& x) {
     return;
   }
   if (auto peer = peers_.find(node); peer != peers_.end() && peer->second.protocol < x->protocol) {
-    fail(x,
-         make_error(ec::unavailable, "node " + node + " leads what this is about, and is too old for it: upgrade it"));
+    fail(x, make_error(ec::unavailable,
+                       "node " + node + " leads the partition and is too old for this request: upgrade it"));
     return;
   }
   x->node = node;
@@ -146,10 +148,9 @@ void router_state::not_done(const operation_ptr& x, caf::error why) {
 void router_state::fail(const operation_ptr& x, caf::error why) {
   operations_.erase(x);
   if (auto now = describe(why); x->what != effect::none && x->unclear && now.code != ec::timed_out)
-    why =
-      make_error(ec::timed_out, "an earlier leader was asked and did not answer; whether it was done is unknown: look, "
-                                "or ask again with the same id. Now " +
-                                  now.message);
+    why = make_error(ec::timed_out, "a previous leader did not respond; the outcome is unknown: check the result, or "
+                                    "retry with the same id. Last error: " +
+                                      now.message);
   x->fail(std::move(why));
 }
 

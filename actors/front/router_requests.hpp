@@ -16,12 +16,12 @@ namespace overwatch {
 template <class Reply, class Request>
 void router_state::ask_leader(operation_ptr x, std::shared_ptr<Request> request, taker<Reply> done, failer fail) {
   if (partitions_ == 0) {
-    fail(make_error(ec::not_leader, "this node is not ready yet: it recovers, or waits for other nodes; try again in a "
-                                    "moment"));
+    fail(make_error(ec::not_leader,
+                    "this node is not ready yet: it is recovering or waiting for other nodes; try again in a moment"));
     return;
   }
   if (operations_.size() >= options_.max_requests) {
-    fail(make_error(ec::overloaded, "too many requests wait for other nodes; try again in a second"));
+    fail(make_error(ec::overloaded, "too many requests are waiting for other nodes; try again in a second"));
     return;
   }
   x->fail = std::move(fail);
@@ -157,8 +157,7 @@ caf::result<Reply> router_state::to_worker(Request& x) {
     [node, ask_here, refuse](const cluster_status& found) {
       const auto& members = found.partitions.front().members;
       if (std::any_of(members.begin(), members.end(), [&](const auto& member) { return member.node == node; }))
-        refuse(
-          make_error(ec::unavailable, "node " + node + " is not in touch; try again, or register at another node"));
+        refuse(make_error(ec::unavailable, "node " + node + " is unreachable; try again, or register at another node"));
       else
         ask_here();
     },
@@ -192,7 +191,7 @@ void router_state::gather(partition_id partition, std::shared_ptr<Request> reque
     if (answers->any)
       done(answers->all);
     else if (describe(answers->why).code == ec::not_found) // who has it does not answer, and the others lag
-      fail(make_error(ec::unavailable, "the nodes that have it are not in touch; try again in a moment"));
+      fail(make_error(ec::unavailable, "the nodes that have this data are unreachable; try again in a moment"));
     else
       fail(std::move(answers->why));
   };

@@ -61,7 +61,7 @@ caf::result<series_reply> router_state::series(const series_request& x) {
   auto ask = [&](const std::string& node, uint32_t protocol) {
     auto to = gateway_of(node, control_partition);
     if (!to) {
-      responses->failures[node] = "it is starting";
+      responses->failures[node] = "the node is starting";
       return;
     }
     ++responses->pending;

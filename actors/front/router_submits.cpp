@@ -149,7 +149,7 @@ caf::result<node_status> router_state::status(status_request& x) {
         if (auto partition = any_without_leader(); status.ready && partition) {
           status.ready = false;
           status.problem =
-            "partition " + std::to_string(*partition) + " has no leader: a majority of its nodes has to be up";
+            "partition " + std::to_string(*partition) + " has no leader: a majority of its nodes must be up";
         }
         promise.deliver(std::move(status));
       },

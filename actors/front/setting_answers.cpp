@@ -49,7 +49,7 @@ failure setting_answers::check(const std::string& key, const std::string& value)
   if (key == log_level_setting) {
     if (value.empty() || parse_severity(value))
       return {};
-    return {ec::invalid, '/' + key, "\"" + value.substr(0, 64) + "\" is none of trace, debug, info, warning, error"};
+    return {ec::invalid, '/' + key, "\"" + value.substr(0, 64) + "\" is not one of trace, debug, info, warning, error"};
   }
   static constexpr rule rules[] = {{"max_concurrent_tasks", 1, 1'000'000},
                                    {"generation_interval", 0, 31'536'000},
@@ -71,25 +71,23 @@ failure setting_answers::check(const std::string& key, const std::string& value)
     if (rule.key == task_types_setting && !is_task_type(type))
       return {ec::invalid, '/' + key,
               "\"" + type.substr(0, 64) +
-                "\" is no task type: 1 to 64 characters of a-z, 0-9, '_', "
-                "'.', '-' are allowed"};
+                "\" is not a valid task type: use 1 to 64 characters of a-z, 0-9, '_', '.', '-'"};
     if (rule.key == task_types_setting && !value.empty() && gateway_.types.count(type) == 0 &&
         gateway_.types.size() >= max_task_types)
       return {ec::too_large, '/' + key,
-              std::to_string(max_task_types) + " task types are known, and no more are taken: clear task_types.<task "
-                                               "type> of those that nobody needs"};
+              std::to_string(max_task_types) +
+                " task types are declared, which is the limit: clear task_types.<task type> for unused ones"};
     auto digits = !value.empty() && value.size() <= 10 && value.find_first_not_of("0123456789") == std::string::npos;
     auto number = digits ? std::stoull(value) : 0;
     if (value.empty() || (digits && number >= rule.low && number <= rule.high))
       return {}; // an empty one clears the setting
     return {ec::invalid, '/' + key,
-            "\"" + value.substr(0, 64) + "\" is not a whole number from " + std::to_string(rule.low) + " to " +
+            "\"" + value.substr(0, 64) + "\" is not an integer from " + std::to_string(rule.low) + " to " +
               std::to_string(rule.high)};
   }
-  return {
-    ec::invalid, '/' + key,
-    "is not a setting that can change while the node runs; those are: max_concurrent_tasks, "
-    "generation_interval, retention, log.level, slots.<task type>, task_types.<task type>, paused_types.<task type>"};
+  return {ec::invalid, '/' + key,
+          "is not a live setting; use one of: max_concurrent_tasks, generation_interval, retention, log.level, "
+          "slots.<task type>, task_types.<task type>, paused_types.<task type>"};
 }
 
 caf::result<settings_reply> setting_answers::settings(const settings_request& x) {

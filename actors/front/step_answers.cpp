@@ -17,25 +17,25 @@ namespace {
 
 failure check_step_name(const std::string& name) {
   if (name.empty())
-    return {ec::invalid, "/name", "is empty: give it a name of 1 to 256 bytes"};
+    return {ec::invalid, "/name", "is empty: use a name of 1 to 256 bytes"};
   return check_text("/name", name, step_limits::name_bytes);
 }
 
 failure check_step_write(const step_write& x) {
   if (x.kind == step_kind::signal || x.kind > step_kind::undo)
-    return {ec::invalid, "/kind", "is none of run, sleep, wait, child, undo"};
+    return {ec::invalid, "/kind", "is not one of run, sleep, wait, child, undo"};
   if (x.kind == step_kind::sleep && !x.duration)
-    return {ec::invalid, "/duration", "is missing: a sleep needs one"};
+    return {ec::invalid, "/duration", "is missing: a sleep step needs a duration"};
   if (x.duration && (x.duration->count() < 0 || *x.duration > step_limits::duration))
     return {ec::invalid, "/duration", std::to_string(x.duration->count()) + " ms is not between 0 and 10 years"};
   if (x.result.size() > task_limits::result_bytes)
     return {ec::too_large, "/result",
             "the result has " + std::to_string(x.result.size()) + " bytes; a step stores at most " +
-              std::to_string(task_limits::result_bytes) + ": keep it elsewhere and return where it is"};
+              std::to_string(task_limits::result_bytes) + ": keep it elsewhere and return its location"};
   if (x.task.spec && (x.kind != step_kind::child || !x.task.payload))
-    return {ec::invalid, "/task", "belongs to a step of kind child, and needs a payload"};
+    return {ec::invalid, "/task", "is valid only for a step of kind child, and needs a payload"};
   if (x.task.spec && !x.task.spec->id.is_nil())
-    return {ec::invalid, "/task/id", "the step's name identifies a child: leave the id out"};
+    return {ec::invalid, "/task/id", "the step's name identifies a child: omit the id"};
   for (auto fault : {check_step_name(x.name), check_text("/signal", x.signal, step_limits::name_bytes),
                      check_text("/undo", x.undo, step_limits::name_bytes)})
     if (fault)
@@ -49,7 +49,7 @@ failure check_worker_child(const task_spec& x, const access_limits& limits, cons
     return {ec::invalid, "/task_type",
             "tasks of type " + x.task_type + " run inside the nodes: to submit one, the worker's key must list it"};
   if (!x.snapshot.keys.empty() || !x.snapshot.files.empty())
-    return {ec::invalid, "/snapshot", "a key with the role worker cannot submit a snapshot scope: leave it out"};
+    return {ec::invalid, "/snapshot", "a key with the role worker cannot submit a snapshot scope: omit this field"};
   return {};
 }
 

@@ -19,9 +19,9 @@ failure check_outcome(const imported_task& x) {
   const auto& state = x.state;
   if (static_cast<size_t>(state.status) >= task_status_names.size() ||
       static_cast<size_t>(state.error.kind) >= violation_names.size())
-    return {ec::invalid, "/status", "is no status, or not one that this version knows"};
+    return {ec::invalid, "/status", "is not a known status"};
   if (!std::isfinite(state.percent))
-    return {ec::invalid, "/progress", "is no number from 0 to 100"};
+    return {ec::invalid, "/progress", "must be a number from 0 to 100"};
   for (const auto& [field, text, limit] : {std::tuple{"/message", &state.message, task_limits::message_bytes},
                                            {"/error", &state.error.message, task_limits::message_bytes},
                                            {"/reason", &state.cancel_reason, task_limits::message_bytes},
@@ -32,7 +32,7 @@ failure check_outcome(const imported_task& x) {
   if (x.log.size() > keys::log_slots)
     return {ec::invalid, "/log",
             "has " + std::to_string(x.log.size()) + " lines; at most " + std::to_string(keys::log_slots) +
-              " are kept: bring the newest ones"};
+              " are stored: send the newest ones"};
   if (auto bytes = size_of_log(x.log); bytes > log_bytes)
     return {ec::invalid, "/log",
             "has " + std::to_string(bytes) + " bytes; at most " + std::to_string(log_bytes) + " are allowed"};
@@ -70,13 +70,13 @@ task_state state_of(const imported_task& x, timestamp now) {
 
 failure task_import::check(const imported_task& x) const {
   if (!x.task.spec || x.task.spec->id.is_nil())
-    return {ec::invalid, "/id", "is missing: derive one from the old id, so that this can be done again"};
+    return {ec::invalid, "/id", "is missing: derive one from the old id, so that the import is idempotent"};
   const auto& type = x.task.spec->task_type;
   auto ended = is_terminal(x.state.status);
   if (ended && !is_task_type(type))
     return {ec::invalid, "/task_type",
             "\"" + type.substr(0, task_limits::type_bytes) +
-              "\" is no task type: 1 to 64 characters of a-z, 0-9, '_', '.', '-' are allowed"};
+              "\" is not a valid task type: use 1 to 64 characters of a-z, 0-9, '_', '.', '-'"};
   if (auto fault = check_outcome(x))
     return fault;
   // Nobody has to run what has ended.
@@ -87,7 +87,7 @@ failure task_import::check(const imported_task& x) const {
 caf::result<import_reply> task_import::import(import_request& x) {
   if (x.tasks.empty() || x.tasks.size() > max_imported_tasks)
     return make_error(ec::invalid,
-                      std::to_string(x.tasks.size()) + " tasks; one request brings 1 to " +
+                      std::to_string(x.tasks.size()) + " tasks; one request takes 1 to " +
                         std::to_string(max_imported_tasks),
                       "/tasks");
   auto promise = gateway_.self->make_response_promise<import_reply>();

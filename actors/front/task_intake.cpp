@@ -11,7 +11,7 @@ namespace overwatch {
 
 failure task_intake::cannot_take(size_t tasks, size_t bytes) const {
   if (gateway_.leaving)
-    return {ec::not_leader, {}, "this node is stopping; ask another one or try again when it is back"};
+    return {ec::not_leader, {}, "this node is stopping; use another node, or try again after the restart"};
   if (!gateway_.links.scheduler)
     return node_not_ready();
   if (gateway_.disk.state != disk_state::ok)
@@ -19,22 +19,22 @@ failure task_intake::cannot_take(size_t tasks, size_t bytes) const {
             {},
             "the disk of node " + gateway_.options.status.node + " is nearly full (" +
               std::to_string(gateway_.disk.free_bytes >> 20) +
-              " MiB left): no task is lost, but new ones are refused until there is space again"};
+              " MiB left): stored tasks are safe, but new ones are rejected until space is freed"};
   if (tasks > max_submit_tasks)
     return {ec::too_large,
             {},
             std::to_string(tasks) + " tasks in one request; at most " + std::to_string(max_submit_tasks) +
-              " are allowed: send several"};
+              " are allowed: split the request"};
   if (tasks > gateway_.options.max_tasks_in_flight)
     return {ec::overloaded,
             {},
-            std::to_string(tasks) + " tasks in one request, and at most " +
+            std::to_string(tasks) + " tasks in one request; at most " +
               std::to_string(gateway_.options.max_tasks_in_flight) +
-              " may be on their way to the disk: send fewer at once, or raise tasks.max-in-flight-tasks"};
+              " can be in flight: send fewer at once, or raise tasks.max-in-flight-tasks"};
   // A request that is large by itself would never pass otherwise.
   if (tasks_in_flight_ + tasks > gateway_.options.max_tasks_in_flight ||
       (tasks_in_flight_ > 0 && bytes_in_flight_ + bytes > gateway_.options.max_bytes_in_flight))
-    return {ec::overloaded, {}, "too many tasks are on their way to the disk; try again in a second"};
+    return {ec::overloaded, {}, "too many tasks are waiting to be written to disk; try again in a second"};
   return {};
 }
 
@@ -150,8 +150,8 @@ void task_intake::end_overdue() {
   auto time = gateway_.self->clock().now();
   for (; !flights_.empty() && (flights_.front()->ended || flights_.front()->until <= time); flights_.pop_front())
     flights_.front()->end(gateway_.disk.state != disk_state::ok
-                            ? make_error(ec::no_space, "the disk became full while the task was written; whether it "
-                                                       "was stored is unknown: submit it again with the same id")
+                            ? make_error(ec::no_space, "the disk became full while the task was being written; it may "
+                                                       "or may not be stored: submit it again with the same id")
                             : caf::make_error(caf::sec::request_timeout));
   watches_ = !flights_.empty();
   if (watches_)
@@ -193,7 +193,7 @@ void task_intake::allow_any_ids(std::function<void()> then, submit_promise promi
       if (any_ids_)
         then();
       else
-        promise.deliver(make_error(ec::unavailable, upgrade_first(scheduler.behind) + ", or leave the id out", "/id"));
+        promise.deliver(make_error(ec::unavailable, upgrade_first(scheduler.behind) + ", or omit the id", "/id"));
     },
     promise);
 }

@@ -36,7 +36,7 @@ failure check_compensating_task(const submission& x) {
                                                                     {"/cache", !spec.cache.key.empty()}};
   for (const auto& [field, is_set] : refused)
     if (is_set)
-      return {ec::invalid, field, "a compensating task always runs when its step is undone: leave this field out"};
+      return {ec::invalid, field, "a compensating task always runs when its step is undone: omit this field"};
   return {};
 }
 
@@ -51,7 +51,7 @@ failure workflow_answers::check_step(submission x) const {
   if (auto fault = check_task(x); fault || !undo)
     return fault;
   if (x.spec->keep_snapshot.count() > 0)
-    return {ec::invalid, "/keep_snapshot", "the compensating task undoes this task, not its snapshot: leave one out"};
+    return {ec::invalid, "/keep_snapshot", "cannot be combined with a compensating task: omit one of them"};
   auto fault = check_task(*undo);
   if (!fault)
     fault = check_compensating_task(*undo);

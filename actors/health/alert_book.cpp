@@ -145,7 +145,7 @@ void alert_book::see(const resource_state& x, const resource_terms& terms, times
       continue;
     auto reading = record.reading;
     reading.status = health_status::no_data;
-    auto sentence = lost || wrong ? sentence_of(x) : "the newest check has no value of " + record.metric;
+    auto sentence = lost || wrong ? sentence_of(x) : "the latest check has no value for " + record.metric;
     judge({x, terms, std::move(reading), std::move(sentence)}, now);
   }
   metric_reading whole;
@@ -263,7 +263,7 @@ void alert_book::follow(kept_alert& alert, const sight& x, timestamp now) {
   }
   set_severity(alert, x, now);
   if (status == health_status::healthy && !record.flapping && !alert.repair_under_way(now))
-    end(edit(id), now, x.reading.value ? sentence_of(x.resource, x.reading) : "all is well again");
+    end(edit(id), now, x.reading.value ? sentence_of(x.resource, x.reading) : "recovered");
 }
 
 void alert_book::set_severity(kept_alert& alert, const sight& x, timestamp now) {
@@ -273,7 +273,7 @@ void alert_book::set_severity(kept_alert& alert, const sight& x, timestamp now) 
     edit(id);
     record.flapping = true;
     record.changed_at = now;
-    alert.tell(alert_step::flapping, now, "it comes and goes");
+    alert.tell(alert_step::flapping, now, "the alert repeatedly fires and resolves");
   }
   auto next = severity_of(x.reading.status);
   if (next == health_status::healthy || next == record.severity)
@@ -354,7 +354,7 @@ void alert_book::forget(const std::string& type, const std::string& id, const st
 void alert_book::settle(const task_id& id, timestamp now) {
   const auto* x = find(id);
   if (x && x->is_open() && x->seen == health_status::healthy && !x->record.flapping && !x->repair_under_way(now))
-    end(edit(id), now, "all is well again");
+    end(edit(id), now, "recovered");
 }
 
 void alert_book::look(timestamp now) {
@@ -368,7 +368,7 @@ void alert_book::look(timestamp now) {
         edit(id);
         x.record.flapping = false;
         x.record.changed_at = now;
-        x.tell(alert_step::steady, now, "it has been steady for a while");
+        x.tell(alert_step::steady, now, "the alert is no longer flapping");
       }
     }
     settle(id, now);
@@ -426,7 +426,7 @@ caf::expected<alert_record> alert_book::change(const change_alert_request& x, ti
   if (!found)
     return no_such_alert(x.id);
   if (!found->is_open())
-    return make_error(ec::conflict, "alert " + to_string(x.id) + " is over already", "/id");
+    return make_error(ec::conflict, "alert " + to_string(x.id) + " is already resolved", "/id");
   auto& alert = edit(x.id);
   if (x.action == alert_action::acknowledge) {
     alert.record.state = alert_state::acknowledged;

@@ -27,7 +27,7 @@ std::string sentence_of(const resource_state& resource, const metric_reading& x)
   auto what = x.metric + " of " + title_of(resource.resource_type, resource.resource_id);
   auto note = x.note.empty() ? "" : ": " + x.note;
   if (!x.value || x.status == health_status::no_data)
-    return "no data of " + what + note;
+    return "no data for " + what + note;
   auto limit = x.status == health_status::critical   ? x.limits.critical
                : x.status == health_status::degraded ? x.limits.warning
                                                      : std::nullopt;
@@ -36,14 +36,14 @@ std::string sentence_of(const resource_state& resource, const metric_reading& x)
   if (limit && (above ? *x.value >= *limit : *x.value <= *limit))
     beyond = (above ? ", at or above " : ", at or below ") + with_unit(*limit, x.unit);
   else if (limit) // it came back, and not far enough
-    beyond = (above ? ", not clearly below " : ", not clearly above ") + with_unit(*limit, x.unit);
+    beyond = (above ? ", not yet far enough below " : ", not yet far enough above ") + with_unit(*limit, x.unit);
   return what + " is " + with_unit(*x.value, x.unit) + beyond + note;
 }
 
 std::string sentence_of(const resource_state& x) {
   auto what = title_of(x.resource_type, x.resource_id);
   if (x.status == health_status::no_data)
-    return "no data of " + what + (x.problem.empty() ? "" : ": " + x.problem);
+    return "no data for " + what + (x.problem.empty() ? "" : ": " + x.problem);
   if (x.problem.rfind(x.resource_id + ':', 0) == 0) // it names itself
     return x.resource_type + ' ' + x.problem;
   return what + (x.problem.empty() ? " is " + std::string{name_of(x.status)} : ": " + x.problem);

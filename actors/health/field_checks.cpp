@@ -30,11 +30,11 @@ failure check_limits(const std::string& field, const metric_limits& x) {
     if (value && !std::isfinite(*value))
       return wrong(part, "is not a number");
   if (x.warning && x.critical && (above ? *x.critical < *x.warning : *x.critical > *x.warning))
-    return wrong("/critical", above ? "is below the warning, though high values are the bad ones"
-                                    : "is above the warning, though low values are the bad ones");
+    return wrong("/critical", above ? "must not be below the warning threshold when alerting on high values"
+                                    : "must not be above the warning threshold when alerting on low values");
   auto first = x.warning ? x.warning : x.critical;
   if (x.clear && first && (above ? *x.clear > *first : *x.clear < *first))
-    return wrong("/clear", "is among the bad values: it would be over and bad at once");
+    return wrong("/clear", "is inside the alerting range: use a value on the healthy side of the threshold");
   if (x.lasting < milliseconds{0} || x.lasting > std::chrono::hours{24})
     return wrong("/for", "must be from 0 to 1 day");
   return {};

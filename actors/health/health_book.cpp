@@ -92,7 +92,7 @@ watch_orders health_book::hear(const watch_report& x, timestamp now) {
         has_blind_sibling(known->state))
       resources_.miss(key, now); // no check found that it is gone
     else
-      forget(key, title_of(key.first, key.second) + " is not there any more", now);
+      forget(key, title_of(key.first, key.second) + " no longer exists", now);
   }
   if (x.all)
     resources_.miss_others(x, now);
@@ -170,7 +170,7 @@ void health_book::advance_pushed(timestamp now) {
     for (const auto& key : *removed) {
       updated_.insert(key);
       if (!is_checked(key))
-        forget(key, "its monitor was changed or removed", now); // expired ones have no open alert
+        forget(key, "the monitor was changed or removed", now); // expired ones have no open alert
     }
   for (const auto& x : changes.changed)
     take_pushed(x, now);
@@ -303,7 +303,7 @@ void health_book::review_resources(timestamp now) {
   for (const auto& key : resources_.lost(now, waits)) {
     const auto& [type, id] = key;
     if (!alerts_.has_open(type, id) || is_gone(resources_.find(type, id)->state, now))
-      forget(key, title_of(type, id) + " is not there any more", now);
+      forget(key, title_of(type, id) + " no longer exists", now);
     else
       alerts_.lose_data(type, id, title_of(type, id) + " is not being checked", now);
   }
@@ -336,9 +336,9 @@ void health_book::monitor_changed(const std::string& name, const std::optional<m
   if (!monitor || monitor->paused)
     for (const auto& key : resources_.of_monitor(name)) {
       if (monitor)
-        alerts_.lose_data(key.first, key.second, "its monitor is paused", now);
+        alerts_.lose_data(key.first, key.second, "the monitor is paused", now);
       else
-        forget(key, "its monitor was removed", now);
+        forget(key, "the monitor was removed", now);
     }
   if (was_pushed)
     advance_pushed(now);

@@ -37,7 +37,7 @@ void log_changes(const alert_news& news) {
   const auto& x = news.alert;
   auto is_bad = x.state != alert_state::resolved && x.severity >= health_status::unhealthy;
   for (const auto& line : news.lines)
-    log_line(is_bad ? severity::warning : severity::info, "health_manager", "an alert changed",
+    log_line(is_bad ? severity::warning : severity::info, "health_manager", "alert changed",
              {{"alert", to_string(x.id)},
               {"step", name_of(line.step)},
               {"severity", name_of(x.severity)},
@@ -157,7 +157,7 @@ void health_manager_state::take(document_kind kind, const std::string& name, con
       book_->monitor_changed(name, x, options_.clock());
   }
   if (!readable)
-    log_line(severity::error, "health_manager", "a stored document cannot be read and is left out", {{"name", name}});
+    log_line(severity::error, "health_manager", "skipped an unreadable stored document", {{"name", name}});
 }
 
 /// Those that ended while nobody led.
@@ -172,7 +172,7 @@ void health_manager_state::ask_for_tasks() {
         },
         [this, id](const caf::error& error) {
           if (describe(error).code == ec::not_found)
-            book_->task_ended(id, false, "its task was removed", options_.clock());
+            book_->task_ended(id, false, "the repair task was deleted", options_.clock());
         });
 }
 
@@ -193,7 +193,7 @@ failure health_manager_state::check_task(const submission& x) const {
 failure health_manager_state::not_loaded() const {
   if (loaded_)
     return {};
-  return {ec::unavailable, {}, "monitors and alerts are being loaded; try again in a moment"};
+  return {ec::unavailable, {}, "monitors and alerts are still loading; try again in a moment"};
 }
 
 // -- what is applied ---------------------------------------------------------------
@@ -240,7 +240,7 @@ caf::result<Reply> health_manager_state::enqueue(Request x, Change change) {
       change(x, promise);
   };
   if (!(is_monitor ? monitor_changes_ : silence_changes_)->when_idle(x.name, std::move(work)))
-    promise.deliver(make_error(ec::overloaded, "too many changes wait already; try again"));
+    promise.deliver(make_error(ec::overloaded, "too many changes are pending; try again"));
   return promise;
 }
 
@@ -563,10 +563,11 @@ void health_manager_state::written(const document_changes::results& x) {
     }
   for (const auto& id : done.rollbacks)
     self_
-      ->request(scheduler_, options_.request_timeout, rollback_request{id, "health_manager", "the repair did not help"})
+      ->request(scheduler_, options_.request_timeout,
+                rollback_request{id, "health_manager", "the repair did not resolve the alert"})
       .then([](const task_record&) {},
             [id](const caf::error& why) {
-              log_line(severity::warning, "health_manager", "what a repair changed cannot be put back",
+              log_line(severity::warning, "health_manager", "cannot roll back a repair",
                        {{"task", to_string(id)}, {"reason", describe(why).message}});
             });
   look();

@@ -79,7 +79,7 @@ bool judged_resource::read(const probe_finding::value& x, const metric_limits& l
   const auto before = one.judged;
   one.reading.limits = limits;
   if (!x.number || !std::isfinite(*x.number)) {
-    lack(one, x.number ? "it is no finite number" : x.note, at);
+    lack(one, x.number ? "the value is not a finite number" : x.note, at);
     if (!is_unconfirmed()) // else the failure would raise an alert early, as "no data"
       one.reading.status = one.judged.miss();
     return !one.judged.is_equivalent(before);

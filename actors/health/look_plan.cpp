@@ -93,12 +93,12 @@ void look_plan::look_again(const std::string& monitor, time_point time) {
 look_plan::miss look_plan::missed(const std::string& monitor, const entry& x, time_point now) const {
   auto thread = looked_at_.find(x.what);
   if (thread == looked_at_.end())
-    return {monitor, "no thread is free to look: " + std::to_string(running_.size()) + " looks do not return", false};
+    return {monitor, "no probe thread is free: " + std::to_string(running_.size()) + " checks are hanging", false};
   auto since = running_.at(thread->second).since;
   if (now - since < x.limit)
-    return {monitor, "too many monitors look at the same thing", false};
+    return {monitor, "too many monitors check the same target", false};
   auto seconds = std::chrono::duration_cast<std::chrono::seconds>(now - since);
-  return {monitor, "no answer for " + std::to_string(seconds.count()) + " s", true};
+  return {monitor, "no response for " + std::to_string(seconds.count()) + " s", true};
 }
 
 look_plan::step look_plan::next_step(time_point now) {

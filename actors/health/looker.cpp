@@ -12,9 +12,9 @@ looker_actor::behavior_type looker(looker_actor::pointer self, size_t number, lo
       try {
         result.findings = x.what->look(x.limit);
       } catch (const std::exception& thrown) {
-        result.fault = std::string{"the look failed: "} + thrown.what();
+        result.fault = std::string{"the check failed: "} + thrown.what();
       } catch (...) {
-        result.fault = "the look failed with something that is no std::exception";
+        result.fault = "the check threw an exception that is not a std::exception";
       }
       self->send(x.listener, std::move(result));
       self->send(owner, look_ended{number});

@@ -31,8 +31,8 @@ bool has_backlog(const receiver_rule& to, const std::vector<const kept_alert*>& 
 } // namespace
 
 std::string_view message_plan::text_of(cause x) {
-  constexpr std::array<std::string_view, 6> texts{"a person is needed", "it got worse", "new",
-                                                  "it comes and goes",  "it is over",   "still open"};
+  constexpr std::array<std::string_view, 6> texts{"needs attention", "severity increased", "new",
+                                                  "flapping",        "resolved",           "still open"};
   return texts[static_cast<size_t>(x)];
 }
 

@@ -70,7 +70,7 @@ void monitor_state::take(look_result& x) {
   }
   auto at = time();
   if (x.findings.size() > max_resources_of_monitor) {
-    log_line(severity::warning, "monitor", "finds too many resources; the last ones are not looked at",
+    log_line(severity::warning, "monitor", "monitor found too many resources; the excess is not checked",
              {{"monitor", terms_.record.name}, {"found", x.findings.size()}, {"limit", max_resources_of_monitor}});
     x.findings.resize(max_resources_of_monitor);
   }

@@ -55,7 +55,7 @@ failure check_rules(const monitor_definition& x) {
 
 failure check_options(const monitor_definition& x) {
   if (static_cast<size_t>(x.kind) >= monitor_kind_names.size())
-    return wrong_field("/kind", "is not known");
+    return wrong_field("/kind", "is not a known monitor kind");
   if (x.description.size() > task_limits::description_bytes)
     return wrong_field("/description", "has more than " + std::to_string(task_limits::description_bytes) + " bytes");
   if (x.target.size() > max_target_bytes)
@@ -128,7 +128,8 @@ caf::expected<monitor_document> monitor_book::check(const put_monitor_request& x
     auto field = "/depends_on/" + std::to_string(i);
     if (parents[i] == x.name || leads_to(parents[i], x.name))
       return make_error(ec::invalid,
-                        "monitor \"" + parents[i] + "\" depends on this one: each would keep the other silent", field);
+                        "monitor \"" + parents[i] + "\" depends on this monitor, which would create a dependency cycle",
+                        field);
     if (!find(parents[i]))
       return make_error(ec::invalid, "there is no monitor \"" + parents[i] + '"', field);
   }
@@ -144,14 +145,15 @@ caf::expected<monitor_document> monitor_book::check(const put_monitor_request& x
   }
   if (auto other = same_thing(x); !other.empty())
     return make_error(ec::invalid,
-                      "monitor \"" + other + "\" looks at it already, and a resource has one monitor: change that one",
+                      "monitor \"" + other +
+                        "\" already checks this target, and a resource can have only one monitor: edit that monitor",
                       "/target");
   if (auto fault = checks_.definition ? checks_.definition(definition) : failure{})
     return make_error(fault);
   auto known = monitors_.find(x.name);
   if (known == monitors_.end() && monitors_.size() >= max_monitors)
-    return make_error(ec::invalid, "there are " + std::to_string(max_monitors) + " monitors already; remove one first",
-                      "/name");
+    return make_error(
+      ec::invalid, "the limit of " + std::to_string(max_monitors) + " monitors is reached; remove one first", "/name");
   auto created =
     known != monitors_.end() && known->second.what.created_at != timestamp{} ? known->second.what.created_at : now;
   auto stored = with_resource_suffix(*this, x.name, definition);

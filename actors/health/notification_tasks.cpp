@@ -25,7 +25,7 @@ submission notification_tasks::make(const message_plan::message& x, alert_book& 
   auto key = "notification:" + cut(what.receiver, 128);
   auto& first = alerts.edit(x.alerts.front());
   spec->id = ids_(now);
-  spec->name = cut("tell " + what.receiver + ": " + what.reason, task_limits::name_bytes);
+  spec->name = cut("Notify " + what.receiver + ": " + what.reason, task_limits::name_bytes);
   spec->task_type = notification_type;
   spec->importance = priority::critical;
   spec->created_at = now;

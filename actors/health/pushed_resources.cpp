@@ -195,7 +195,7 @@ pushed_resources::key pushed_resources::key_of(const pushed_metric& x) const {
 
 caf::error pushed_resources::check(const std::vector<pushed_metric>& metrics) const {
   if (metrics.empty() || metrics.size() > max_pushed_metrics)
-    return make_error(ec::invalid, "give 1 to " + std::to_string(max_pushed_metrics) + " metrics", "/metrics");
+    return make_error(ec::invalid, "must have 1 to " + std::to_string(max_pushed_metrics) + " metrics", "/metrics");
   std::set<key> fresh;
   std::map<key, std::set<std::string>> names;
   for (size_t i = 0; i < metrics.size(); ++i) {
@@ -229,11 +229,11 @@ caf::error pushed_resources::check(const std::vector<pushed_metric>& metrics) co
     auto& new_ones = names[where];
     new_ones.insert(x.metric);
     if (present + new_ones.size() > max_metrics_of_resource)
-      return fail("metric", "a resource has at most " + std::to_string(max_metrics_of_resource) + " metrics");
+      return fail("metric", "a resource can have at most " + std::to_string(max_metrics_of_resource) + " metrics");
   }
   if (resources_.size() + fresh.size() > max_pushed_resources)
-    return make_error(ec::overloaded, "programs report " + std::to_string(resources_.size()) +
-                                        " resources already; what they do not speak of is forgotten after a day");
+    return make_error(ec::overloaded, "the limit of " + std::to_string(resources_.size()) +
+                                        " pushed resources is reached; a resource expires after a day without reports");
   return {};
 }
 
@@ -382,7 +382,7 @@ pushed_resources::changes pushed_resources::pass_time(timestamp now,
     if (own != nullptr && must_report(own->record) && !x.missed && !x.paused) {
       x.missed = true;
       auto interval = std::chrono::duration_cast<std::chrono::seconds>(own->record.definition.interval);
-      x.judged.answer("it has to report every " + duration_text(interval) + ", and did not", on_wall_clock(now));
+      x.judged.answer("missed report: expected every " + duration_text(interval), on_wall_clock(now));
       result.changed.push_back(x.judged.state());
       essential_.insert(name);
       schedule(name, x);

@@ -66,13 +66,15 @@ void repairs::judge(alert_book& alerts, const task_id& id, const repair_plan& pl
   auto& alert = alerts.edit(id);
   alert.memory.repairs.back().judged = true;
   if (x.seen == health_status::healthy) {
-    alert.tell(alert_step::repaired, now, "all is well after it", {}, last.task);
+    alert.tell(alert_step::repaired, now, "the resource recovered after the repair", {}, last.task);
     alerts.settle(id, now);
     return;
   }
   auto can_undo = last.completed && (!plan.task.spec->snapshot.keys.empty() || !plan.task.spec->snapshot.files.empty());
   alert.tell(alert_step::not_repaired, now,
-             can_undo ? "it did not help: what it changed is put back" : "it did not help", {}, last.task);
+             can_undo ? "the repair did not resolve the alert; rolling back its changes"
+                      : "the repair did not resolve the alert",
+             {}, last.task);
   if (can_undo)
     out.rollbacks.push_back(last.task);
 }
@@ -121,7 +123,7 @@ void repairs::begin(alert_book& alerts, const task_id& id, const monitor_definit
     alert.record.changed_at = now;
     alert.tell(alert_step::gave_up, now,
                std::to_string(lately.size()) + (lately.size() == 1 ? " repair" : " repairs") +
-                 " within an hour did not help for good: a person is needed");
+                 " within an hour did not fix the problem; manual action is needed");
     return;
   }
   auto& past = memory.repairs;

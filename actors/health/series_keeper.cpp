@@ -38,7 +38,7 @@ void run_series_step(series_keeper_pointer self) {
         schedule_series_step(self, step.more);
       },
       [self, more = step.more](const caf::error& why) {
-        log_line(severity::info, "series", "metric history is not replicated yet; it is kept and sent again",
+        log_line(severity::info, "series", "metric history is not replicated yet; it is kept and will be resent",
                  {{"reason", describe(why).message}});
         self->state.failed = true;
         schedule_series_step(self, more);

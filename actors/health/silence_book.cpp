@@ -14,7 +14,7 @@ caf::expected<silence_record> silence_book::check(const put_silence_request& x, 
   if (auto fault = check_document_name(x.name, max_health_name_bytes))
     return make_error(fault);
   if (what.reason.empty())
-    return refuse("/reason", "is missing: say why nobody shall hear of it");
+    return refuse("/reason", "is missing: give a reason for the silence");
   if (what.reason.size() > max_silence_reason_bytes)
     return refuse("/reason", "has more than " + std::to_string(max_silence_reason_bytes) + " bytes");
   const std::pair<const char*, const std::string*> patterns[] = {{"/monitor", &what.monitor},
@@ -27,17 +27,17 @@ caf::expected<silence_record> silence_book::check(const put_silence_request& x, 
     if (text->size() > max_target_bytes)
       return refuse(field, "has more than " + std::to_string(max_target_bytes) + " bytes");
   if (!what.ends_at && what.hours.empty())
-    return refuse("/ends_at", "is missing: a silence ends, or has hours in which it repeats");
+    return refuse("/ends_at", "is missing: a silence needs an end time or recurring hours");
   if (what.ends_at && *what.ends_at <= now)
-    return refuse("/ends_at", "is over already");
+    return refuse("/ends_at", "is in the past");
   if (what.ends_at && *what.ends_at <= what.starts_at)
-    return refuse("/ends_at", "is not after starts_at");
+    return refuse("/ends_at", "must be after starts_at");
   if (auto fault = check_hours("/hours", what.hours))
     return make_error(fault);
   if (auto zone = time_zone::find(what.time_zone); !zone)
     return make_error(ec::invalid, describe(zone.error()).message, "/time_zone");
   if (silences_.count(x.name) == 0 && silences_.size() >= max_silences)
-    return refuse("/name", "there are " + std::to_string(max_silences) + " silences already; remove one first");
+    return refuse("/name", "the limit of " + std::to_string(max_silences) + " silences is reached; remove one first");
   silence_record result{x.name, what, false};
   if (result.what.starts_at == timestamp{})
     result.what.starts_at = now;

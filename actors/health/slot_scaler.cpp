@@ -70,7 +70,7 @@ void slot_scaler_state::scale(const scaled_pool& x, health_status machine) {
         auto next = next_slots(x.range, now, machine);
         if (next == now.slots)
           return;
-        log_line(severity::info, "slot_scaler", "a pool has another number of slots",
+        log_line(severity::info, "slot_scaler", "pool resized",
                  {{"task_type", now.task_type}, {"slots", next}, {"before", now.slots}, {"machine", name_of(machine)}});
         self_->send(x.pool, caf::update_atom::value, next);
       },

@@ -14,7 +14,7 @@ void say_that_node_is_unknown(monitor_record& x, const std::set<std::string>& no
     add_name(known, node);
   auto& state = x.resources.emplace_back(unseen_resource(x, x.definition.node));
   state.checked_at = x.created_at;
-  state.problem = "no node \"" + x.definition.node + "\" has reported yet; these have: " + known;
+  state.problem = "no node \"" + x.definition.node + "\" has reported yet; known nodes: " + known;
 }
 
 void say_what_has_no_value(resource_state& x, const std::vector<metric_rule>& limits) {
@@ -31,7 +31,7 @@ void say_what_has_no_value(resource_state& x, const std::vector<metric_rule>& li
     reading.status = health_status::no_data;
     reading.limits = rule.limits;
     reading.time = x.checked_at;
-    reading.note = "it has a threshold, and no value; there are: " + known;
+    reading.note = "the metric has a threshold but no value; available metrics: " + known;
   }
 }
 

@@ -68,7 +68,8 @@ look_time watcher_state::time() const { return {options_.clock(), self_->clock()
 caf::expected<monitor_terms> watcher_state::make_terms(const monitor_record& record) const {
   auto kind = record.definition.kind;
   if (!options_.probes || options_.probes->count(kind) == 0)
-    return make_error(ec::invalid, "this node cannot look at monitors of kind " + std::string{name_of(kind)}, "/kind");
+    return make_error(ec::invalid, "this node does not support monitors of kind " + std::string{name_of(kind)},
+                      "/kind");
   const auto& how = options_.probes->at(kind);
   try {
     auto made = how.make(record.definition, options_.services);
@@ -76,7 +77,7 @@ caf::expected<monitor_terms> watcher_state::make_terms(const monitor_record& rec
       return std::move(made.error());
     return monitor_terms{record, how.limits, std::shared_ptr<probe>{std::move(*made)}, false};
   } catch (const std::exception& thrown) { // one monitor must not end the others
-    return make_error(ec::invalid, std::string{"the monitor cannot be made: "} + thrown.what());
+    return make_error(ec::invalid, std::string{"cannot create the monitor: "} + thrown.what());
   }
 }
 
@@ -156,7 +157,7 @@ void watcher_state::child_down(const caf::exit_msg& x) {
     }
   for (auto& [monitor, own] : monitors_)
     if (own.actor && own.actor.address() == x.source) {
-      log_line(severity::error, "watcher", "a monitor failed; it is started again",
+      log_line(severity::error, "watcher", "monitor failed; restarting it",
                {{"monitor", monitor}, {"reason", self_->system().render(x.reason)}});
       own.actor = nullptr;
       start(own);
@@ -227,9 +228,9 @@ void watcher_state::take(monitor_news& x) {
 
 caf::result<resources_state_reply> watcher_state::look_once(const try_monitor_request& x) {
   if (is_pushed(x.definition))
-    return make_error(ec::invalid, "there is nothing to look at: programs push the values of this monitor", "/kind");
+    return make_error(ec::invalid, "this monitor receives pushed values, so it has no check to test", "/kind");
   if (trials_.size() >= options_.max_trials)
-    return make_error(ec::overloaded, "too many monitors are being tried already; try again");
+    return make_error(ec::overloaded, "too many monitor tests are running; try again");
   monitor_record record;
   record.name = "trial " + std::to_string(++next_trial_) + '\n'; // as no other monitor is called
   record.definition = x.definition;
@@ -362,8 +363,8 @@ void watcher_state::write_history_soon() {
   if (writes_ > 0) {
     if (samples_.size() > max_waiting_samples) {
       samples_.clear();
-      log_line(severity::warning, "watcher", "values of metrics are missing in their history",
-               {{"reason", "its disk does not answer"}});
+      log_line(severity::warning, "watcher", "samples are missing from the metric history",
+               {{"reason", "the disk is not responding"}});
     }
   } else if (samples_.size() >= history_batch) {
     write_history();
@@ -400,8 +401,7 @@ void watcher_state::write_history() {
         if (x.problem.empty() || self_->clock().now() < warn_at_)
           return;
         warn_at_ = self_->clock().now() + options_.report_interval;
-        log_line(severity::warning, "watcher", "values of metrics are missing in their history",
-                 {{"reason", x.problem}});
+        log_line(severity::warning, "watcher", "samples are missing from the metric history", {{"reason", x.problem}});
       },
       [written](const caf::error&) { written(); });
 }

@@ -15,10 +15,10 @@ caf::error not_everywhere(const std::vector<partition_id>& partitions) {
   for (auto x : partitions)
     list += (list.empty() ? "" : ", ") + std::to_string(x);
   auto several = partitions.size() > 1;
-  return make_error(ec::unavailable, std::string{"it is stored, but partition"} + (several ? "s " : " ") + list +
-                                       (several ? " do" : " does") +
-                                       " not have it yet: nothing has to be done, it "
-                                       "follows by itself once a majority of the nodes there is in touch");
+  return make_error(
+    ec::unavailable,
+    std::string{"the change is stored, but partition"} + (several ? "s " : " ") + list + (several ? " do" : " does") +
+      " not have it yet: no action is needed; it is replicated once a majority of the nodes is reachable");
 }
 
 } // namespace
@@ -122,7 +122,7 @@ std::vector<partition_id> mirror_state::without(uint64_t position) const {
 caf::result<uint64_t> mirror_state::settle() {
   if (waiting_.size() >= options_.max_settles)
     return make_error(ec::overloaded,
-                      "too many changes are on their way to the other partitions; try again in a second");
+                      "too many changes are being replicated to other partitions; try again in a second");
   auto promise = self_->make_response_promise<uint64_t>();
   auto until = self_->clock().now() + options_.settle_limit;
   // Its answer comes behind all entries that were applied before: then the mark is not older than what is asked for.

@@ -264,7 +264,7 @@ void replica_group::restart_machine(replica_pointer self) {
   auto& state = self->state;
   state.machine = std::make_unique<partition_state>(*state.links.db, state.options.partition, state.options.partitions);
   for (auto& [id, wait] : std::exchange(state.waits, {}))
-    wait.promise.deliver(make_error(ec::not_leader, "this node was far behind the others; ask again"));
+    wait.promise.deliver(make_error(ec::not_leader, "this node fell behind and installed a Raft snapshot; try again"));
   state.log->installed();
   follow_settings(self);
   tell_position(self);

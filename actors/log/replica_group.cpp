@@ -316,14 +316,14 @@ caf::result<group_status> transfer(replica_pointer self, const transfer_request&
                       "node \"" + low_node + "\" cannot lead while its disk is nearly full: free some space there",
                       "/node");
   if (answer == log_answer::bad_member)
-    return make_error(ec::not_found, "node \"" + x.node + "\" has no vote in partition " + std::to_string(x.partition),
-                      "/node");
+    return make_error(ec::not_found,
+                      "node \"" + x.node + "\" is not a voter in partition " + std::to_string(x.partition), "/node");
   if (answer != log_answer::accepted)
-    return make_error(ec::conflict,
-                      "node \"" + x.node +
-                        "\" is not ready to lead: it has to catch up, or another change "
-                        "of the group is under way; try again",
-                      "/node");
+    return make_error(
+      ec::conflict,
+      "node \"" + x.node +
+        "\" is not ready to lead: it is still catching up, or another membership change is in progress; try again",
+      "/node");
   return status(self);
 }
 

@@ -112,7 +112,7 @@ caf::result<task_record> wait_for(replica_pointer self, const wait_request& x) {
   if (is_terminal(record->state.status) || x.limit.count() <= 0)
     return std::move(*record);
   if (state.waits.size() >= state.options.max_waits)
-    return make_error(ec::overloaded, "too many clients wait for tasks; ask again in a second");
+    return make_error(ec::overloaded, "too many clients are waiting for tasks; try again in a second");
   auto promise = self->make_response_promise<task_record>();
   state.waits.emplace(x.id, replica_state::wait{promise, self->clock().now() + x.limit});
   keep_ticking(self);
@@ -134,7 +134,7 @@ void answer_waits(replica_pointer self, const applied_entry& entry) {
       if (record)
         i->second.promise.deliver(*record);
       else
-        i->second.promise.deliver(make_error(ec::not_found, "the task was deleted while you waited for it", "/id"));
+        i->second.promise.deliver(make_error(ec::not_found, "the task was deleted during the wait", "/id"));
     waits.erase(first, last);
   }
 }

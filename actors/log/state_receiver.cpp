@@ -31,14 +31,14 @@ void fail(receiver_pointer self, std::string reason) {
 // Empty, or why the row cannot be.
 std::string stage_row(state_receiver_state& state, std::string_view key, std::string_view value) {
   if (key < state.range.first || key >= state.range.last || (state.keys > 0 && key <= state.last_key))
-    return "a key came that is not of this state or out of order";
+    return "received a key that is out of range or out of order";
   if (key == keys::meta(state.offer.partition)) {
     if (position_of(value) != state.offer.applied)
-      return "the state has another position than was offered";
+      return "the Raft snapshot's index differs from the offered one";
     state.found_position = true;
   }
   if (state.staged->add(key_space::state, key, value) == store_result::no_space)
-    return "the disk is too full for it";
+    return "not enough disk space for the Raft snapshot";
   state.last_key = key;
   ++state.keys;
   state.bytes += key.size() + value.size();
@@ -51,15 +51,15 @@ std::string stage_chunk(state_receiver_state& state, const state_chunk& chunk) {
   std::string_view value;
   while (!rest.empty()) {
     if (!take_row(rest, key, value))
-      return "a chunk is not readable";
+      return "a chunk is unreadable";
     if (auto problem = stage_row(state, key, value); !problem.empty())
       return problem;
   }
   if (!chunk.end)
     return {};
   if (!state.found_position)
-    return "the state came without its position";
-  return state.staged->close() == store_result::done ? "" : "the disk is too full for it";
+    return "the Raft snapshot has no index";
+  return state.staged->close() == store_result::done ? "" : "not enough disk space for the Raft snapshot";
 }
 
 bool is_intact(const state_receiver_state& state, const state_chunk& x, uint64_t number) {
@@ -75,7 +75,7 @@ void take(receiver_pointer self, uint64_t number, state_chunk& chunk) {
     return;
   if (!is_intact(state, chunk, number)) {
     if (++state.damaged > state.options.max_damaged)
-      fail(self, "chunks come damaged");
+      fail(self, "too many corrupt chunks");
     return; // the next tick asks again
   }
   state.arrived.emplace(number, std::move(chunk));
@@ -122,7 +122,7 @@ void pull(receiver_pointer self) {
           state.asked.erase(number);
           state.chunk_timeout = std::min(2 * state.chunk_timeout, state.options.longest_timeout);
           if (!state.complete && state.staged && describe(error).code == ec::not_found)
-            fail(self, "its sender has ended the transfer");
+            fail(self, "the sender ended the transfer");
         });
   }
 }
@@ -139,7 +139,7 @@ void install(receiver_pointer self) {
 void look(receiver_pointer self) {
   auto& state = self->state;
   if (!state.complete && self->clock().now() - state.newest_chunk >= state.options.stall_limit) {
-    fail(self, "nothing came of it for " + std::to_string(state.options.stall_limit.count()) + " s");
+    fail(self, "no data received for " + std::to_string(state.options.stall_limit.count()) + " s");
     return;
   }
   if (!state.complete && state.bytes != state.told_bytes)

@@ -26,8 +26,8 @@ void keep_ticking(shipper_pointer self) {
 caf::result<transfer_opened> open(shipper_pointer self, const open_transfer& x) {
   auto& state = self->state;
   if (state.transfers.size() >= state.options.max_transfers)
-    return make_error(ec::overloaded, "this node ships " + std::to_string(state.transfers.size()) +
-                                        " states already; ask again when one of them has arrived");
+    return make_error(ec::overloaded, "this node is already sending " + std::to_string(state.transfers.size()) +
+                                        " Raft snapshots; try again when one has finished");
   transfer fresh;
   fresh.partition = x.partition;
   fresh.to = x.to;
@@ -36,7 +36,8 @@ caf::result<transfer_opened> open(shipper_pointer self, const open_transfer& x) 
   auto meta = fresh.view->get(key_space::state, keys::meta(x.partition));
   auto applied = meta ? position_of(*meta) : std::nullopt;
   if (!applied || *applied == 0)
-    return make_error(ec::unavailable, "there is no state of partition " + std::to_string(x.partition) + " yet");
+    return make_error(ec::unavailable,
+                      "there is no Raft snapshot of partition " + std::to_string(x.partition) + " yet");
   fresh.first_keys.push_back(fresh.range.first);
   fresh.opened = fresh.used = self->clock().now();
   auto id = ++state.newest;
@@ -63,7 +64,7 @@ caf::result<state_chunk> read_chunk(shipper_pointer self, const chunk_request& x
   auto& state = self->state;
   auto i = state.transfers.find(x.transfer);
   if (i == state.transfers.end())
-    return make_error(ec::not_found, "there is no such transfer of a state any more");
+    return make_error(ec::not_found, "the Raft snapshot transfer no longer exists");
   auto& from = i->second;
   from.used = self->clock().now();
   if (x.number >= from.first_keys.size() + state.options.max_ahead)

@@ -17,11 +17,11 @@ caf::expected<stored_log> read_log(const store& db, partition_id partition) {
   log_hard_state hard_state;
   if (auto record = db.get(key_space::log, keys::hard_state(partition)))
     if (!decode_hard_state(*record, hard_state))
-      return unreadable(partition, "its term");
+      return unreadable(partition, "its Raft term is unreadable");
   log_snapshot snapshot;
   if (auto record = db.get(key_space::log, keys::log_snapshot(partition)))
     if (!decode_snapshot(*record, snapshot))
-      return unreadable(partition, "its position");
+      return unreadable(partition, "its Raft log position is unreadable");
   result.term = std::max(hard_state.term, snapshot.term);
   result.last = snapshot.index;
   result.members = snapshot.configuration.members;
@@ -30,7 +30,7 @@ caf::expected<stored_log> read_log(const store& db, partition_id partition) {
     result.last = std::max(result.last, x.index);
     if (x.kind == entry_kind::configuration && x.index > snapshot.configuration.index)
       if (!decode_members(x.bytes, result.members))
-        return unreadable(partition, "its members");
+        return unreadable(partition, "its member list is unreadable");
     return {};
   });
   if (error)

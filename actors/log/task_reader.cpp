@@ -79,7 +79,7 @@ caf::result<failure_page> list_failures(reader_pointer self, const failures_requ
   constexpr size_t max_searches = 64;
   auto& state = self->state;
   if (state.failure_searches.size() >= max_searches)
-    return make_error(ec::overloaded, "too many searches for failures are under way; try again in a second");
+    return make_error(ec::overloaded, "too many failure searches are in progress; try again in a second");
   auto promise = self->make_response_promise<failure_page>();
   auto until = std::chrono::steady_clock::now() + x.scan_time;
   state.failure_searches.push_back(

@@ -87,7 +87,7 @@ attempts::outcomes attempts::begin(const task_change& change) {
   }
   auto& running = running_[id] = {slot.pool, slot.demand, change.spec, change.state};
   if (!slot.pool)
-    return {lost_attempt(running, "its pool failed before it began")};
+    return {lost_attempt(running, "the pool failed before the attempt started")};
   running.mark = talk_.assign(
     *slot.pool, {{change.spec, change.payload}, change.state.fence, *change.state.started_at, change.parents});
   return {};
@@ -188,7 +188,7 @@ std::vector<cancel_command> attempts::follow(const document_change& change) {
     const auto& required = running.spec->required_gates;
     if (running.spec->cancel_on_gate_close && !running.finishing &&
         std::find(required.begin(), required.end(), change.name) != required.end())
-      result.push_back({id, "its gate " + change.name + " closed"});
+      result.push_back({id, "gate " + change.name + " closed"});
   }
   return result;
 }
@@ -199,7 +199,7 @@ std::vector<cancel_command> attempts::close_gate_on(const std::string& gate, con
     const auto& required = running.spec->required_gates;
     if (running.spec->cancel_on_gate_close && !running.finishing && nodes.count(running.state.node) > 0 &&
         std::find(required.begin(), required.end(), gate) != required.end())
-      result.push_back({id, "its gate " + gate + " closed on node " + running.state.node});
+      result.push_back({id, "gate " + gate + " closed on node " + running.state.node});
   }
   return result;
 }
@@ -270,9 +270,9 @@ attempts::outcomes attempts::agree(fleet::pool& pool, const pool_offer& x) {
     if (!earlier && running.held_until)
       leave_pool(running, *running.held_until);
     else if (!earlier)
-      gone.push_back(sent_back(running, "its pool was not told of it"));
+      gone.push_back(sent_back(running, "the pool did not receive the assignment"));
     else if (!failover_terms_of(pool.name))
-      gone.push_back(lost_attempt(running, "the node stopped while the task ran"));
+      gone.push_back(lost_attempt(running, "the node stopped while the task was running"));
   }
   return gone;
 }
@@ -383,7 +383,7 @@ attempts::outcomes attempts::remove(fleet::pool& pool, time_point now) {
       continue;
     if (talk_.is_here(pool) && !failover_terms_of(pool.name)) {
       nodes_.give_back(*std::exchange(running.pool, nullptr), running.demand);
-      lost.push_back(lost_attempt(running, "the pool that ran it failed"));
+      lost.push_back(lost_attempt(running, "the pool failed while the task was running"));
     } else {
       leave_pool(running, now + patience_for(running));
     }
@@ -433,7 +433,7 @@ const attempts::attempt& attempts::end(attempt_outcome& x, bool cancelled) {
   auto& running = running_.at(x.id);
   if (x.kind == violation::none && (cancelled || running.state.cancel_requested)) {
     x.kind = violation::exception;
-    x.message = "it was cancelled before its handler had completed";
+    x.message = "cancelled before the handler completed";
     x.result = nullptr;
     x.retryable = false;
     running.overruled = true;
@@ -477,8 +477,8 @@ finish_command attempts::finish(const attempt_outcome& x, rollback_status rollba
   if (clean)
     command.retry_at = decision.retry_at;
   if (decision.kind == violation::poison)
-    command.message = "its attempts were lost " + std::to_string(running.state.lost_in_a_row + 1) +
-                      " times in a row; the last time: " + x.message;
+    command.message = "attempts were lost " + std::to_string(running.state.lost_in_a_row + 1) +
+                      " times in a row; last error: " + x.message;
   return command;
 }
 

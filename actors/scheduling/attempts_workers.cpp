@@ -22,9 +22,8 @@ void fail_by_limit(attempt_outcome& x, const task_spec& spec, std::optional<stop
   x.kind = violation::timeout;
   x.requeue = false;
   x.retryable = x.retryable && reason == stop_reason::timeout;
-  x.message = reason == stop_reason::timeout
-                ? "it took longer than its timeout of " + std::to_string(spec.timeout.count()) + " ms"
-                : "its deadline passed while it ran";
+  x.message = reason == stop_reason::timeout ? "timed out after " + std::to_string(spec.timeout.count()) + " ms"
+                                             : "the deadline passed while the task was running";
 }
 
 } // namespace
@@ -48,9 +47,10 @@ attempt_outcome attempts::outcome_of_absence(const attempt& x) {
   result.id = x.spec->id;
   result.fence = x.state.fence;
   result.kind = violation::lost;
-  result.message = failover_terms_of(x.state.worker) ? "its worker " + x.state.worker + " lost its session on node " +
-                                                         x.state.node + " and did not renew its lease at any node"
-                                                     : "node " + x.state.node + " went away while the task ran there";
+  result.message = failover_terms_of(x.state.worker)
+                     ? "worker " + x.state.worker + " lost its session on node " + x.state.node +
+                         " and did not renew its lease at any node"
+                     : "node " + x.state.node + " became unreachable while the task was running";
   fail_by_limit(result, *x.spec, x.stop);
   return result;
 }

@@ -13,7 +13,7 @@ namespace {
 constexpr auto keep_after_failure = std::chrono::seconds{86'400};
 
 std::string describe_counts(const restore_counts& x) {
-  return std::to_string(x.rewritten) + " rewritten, " + std::to_string(x.recreated) + " made again, " +
+  return std::to_string(x.rewritten) + " rewritten, " + std::to_string(x.recreated) + " recreated, " +
          std::to_string(x.removed) + " removed, " + std::to_string(x.unchanged) + " unchanged";
 }
 
@@ -42,13 +42,13 @@ void captured_files::ask(const task_id& id, restoration& x) {
         i->second.request == number)
       i->second.request = 0; // it is asked again when the node is back
     else if (!reply)
-      end(id, number, rollback_status::failed, "the snapshotter did not answer: " + describe(reply.error()).message);
+      end(id, number, rollback_status::failed, "the snapshotter did not respond: " + describe(reply.error()).message);
     else if (reply->error)
       end(id, number, rollback_status::failed, reply->error.message);
     else if (reply->found)
       end(id, number, rollback_status::done, describe_counts(reply->counts));
     else
-      end(id, number, rollback_status::none, "nothing was captured: its handler was not called");
+      end(id, number, rollback_status::none, "no snapshot was captured: the handler did not start");
   });
 }
 
@@ -77,7 +77,7 @@ void captured_files::look() {
       late.push_back(id);
   for (const auto& id : late)
     end(id, 0, rollback_status::failed,
-        "node " + restoring_.at(id).node + ", which ran it and has its snapshot, did not come back within " +
+        "node " + restoring_.at(id).node + ", which has the snapshot, did not reconnect within " +
           std::to_string(options_.restore_limit.count()) + " s");
 }
 

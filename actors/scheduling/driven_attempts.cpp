@@ -49,9 +49,8 @@ std::vector<attempt_outcome> driven_attempts::take_late() {
     outcome.fence = x.fence;
     outcome.kind = violation::timeout;
     outcome.retryable = !x.spec->deadline || *x.spec->deadline > time;
-    outcome.message = outcome.retryable
-                        ? "it took longer than its timeout of " + std::to_string(x.spec->timeout.count()) + " ms"
-                        : "its deadline passed while it ran";
+    outcome.message = outcome.retryable ? "timed out after " + std::to_string(x.spec->timeout.count()) + " ms"
+                                        : "the deadline passed while the task was running";
     outcome.started_at = x.started_at;
     outcome.execution = corrections_.age(x.started_at, time);
     late.push_back(std::move(outcome));

@@ -39,13 +39,13 @@ why_reply explain_room(const task_record& record, const scheduler_view& by) {
     most = std::max(most, pool->machine().memory_mb);
   reply.data["memory_mb"] = std::to_string(most);
   if (spec.resources.memory_mb > most)
-    reply.sentence = "It asks for " + std::to_string(spec.resources.memory_mb) +
-                     " MiB of memory; no node has more than " + std::to_string(most) +
-                     ": it will not run before one has.";
+    reply.sentence = "The task requests " + std::to_string(spec.resources.memory_mb) +
+                     " MiB of memory, but no node has more than " + std::to_string(most) +
+                     " MiB. It cannot start until a larger node is available.";
   else if (reply.data.count("reserved_for"))
-    reply.sentence = "The next resources are kept for a larger task that has waited for long.";
+    reply.sentence = "Resources are reserved for a larger task that has waited a long time.";
   else
-    reply.sentence = "The resources that it asks for are taken by running tasks.";
+    reply.sentence = "The requested resources are in use by running tasks.";
   return reply;
 }
 
@@ -78,19 +78,19 @@ why_reply explain_placement(const task_record& record, const scheduler_view& by)
   auto served = "serves " + record.spec.task_type;
   if (!drained.empty()) {
     reply.data["draining"] = drained;
-    reply.sentence = "Where it may run is drained: nothing starts on " + drained + '.';
+    reply.sentence = "All eligible nodes are drained: " + drained + '.';
   } else if (auto vehicle = missing_vehicle(record.spec); !vehicle.empty()) {
-    reply.sentence = "No node that is up has the vehicle " + vehicle +
-                     ": that with its adapter is away, or no configuration names it, as vehicles { " + vehicle +
-                     " { adapter = \"tcp:192.168.0.10:35000\" } } does.";
+    reply.sentence = "No available node has the vehicle " + vehicle +
+                     ". Its node is unreachable, or the vehicle is not configured. Example: vehicles { " + vehicle +
+                     " { adapter = \"tcp:192.168.0.10:35000\" } }";
   } else if (where.node.empty()) {
-    reply.sentence = "It waits for a node with the labels " + labels + " that " + served + "; none is there.";
+    reply.sentence = "Waiting for a node with the labels " + labels + " that " + served + "; none is available.";
   } else if (labels.empty()) {
-    reply.sentence = "It may only run on node " + where.node + ", which is not there or does not " + "serve " +
+    reply.sentence = "The task can run only on node " + where.node + ", which is unavailable or does not " + "serve " +
                      record.spec.task_type + '.';
   } else {
-    reply.sentence = "It may only run on node " + where.node + " with the labels " + labels + "; no such node that " +
-                     served + " is there.";
+    reply.sentence = "The task can run only on node " + where.node + " with the labels " + labels +
+                     "; no such node that " + served + " is available.";
   }
   return reply;
 }
@@ -109,7 +109,7 @@ why_reply explain_subsystem(const task_record& record, const scheduler_view& by)
     names += " and " + std::to_string(served.size() - shown) + " more";
   reply.data = {{"task_type", spec.task_type}, {"subsystem", spec.subsystem}, {"served", names}};
   reply.sentence = "No live worker of " + spec.task_type + " serves the subsystem " + spec.subsystem +
-                   " yet. Those that are there serve only: " + names + '.';
+                   " yet. The live workers serve only: " + names + '.';
   return reply;
 }
 
@@ -133,23 +133,21 @@ why_reply explain_slots(const task_record& record, const scheduler_view& by,
   reply.data["slots"] = std::to_string(slots);
   reply.data["busy"] = std::to_string(busy);
   reply.data["ahead"] = std::to_string(ahead);
-  auto queue = std::to_string(ahead) + (ahead == 1 ? " task is" : " tasks are") + " before it.";
+  auto queue = std::to_string(ahead) + (ahead == 1 ? " task is" : " tasks are") + " ahead of it.";
   auto say_share = [&](uint32_t own, const std::string& what) {
     reply.data["share"] = std::to_string(own);
-    reply.sentence = "The share of its partition, " + std::to_string(own) + " of " + what +
-                     ", is used up; other partitions "
-                     "have the rest; " +
-                     queue;
+    reply.sentence = "The partition's share, " + std::to_string(own) + " of " + what +
+                     ", is in use; other partitions have the rest; " + queue;
     return reply;
   };
   if (slots == 0) {
-    reply.sentence = "No worker takes tasks of " + spec.task_type + " now: there are no slots for them; " + queue;
+    reply.sentence = "No worker is claiming tasks of type " + spec.task_type + ", so there are no slots; " + queue;
     return reply;
   }
   if (busy >= share) {
     if (share < slots)
       return say_share(share, "the " + std::to_string(slots) + " slots of " + spec.task_type);
-    reply.sentence = "All " + std::to_string(slots) + " slots of " + spec.task_type + " are taken; " + queue;
+    reply.sentence = "All " + std::to_string(slots) + " slots of " + spec.task_type + " are busy; " + queue;
     return reply;
   }
   if (std::none_of(usable.begin(), usable.end(),
@@ -159,22 +157,22 @@ why_reply explain_slots(const task_record& record, const scheduler_view& by,
     key.demand.isolated = isolation::alone;
   if (std::none_of(usable.begin(), usable.end(), [&](const auto* pool) { return fleet::has_room(*pool, key); })) {
     reply.sentence = by.running.is_suspect(key.losses)
-                       ? "Its attempts were lost repeatedly, so it waits for an idle worker and runs there alone."
-                       : "Its workers are reserved for tasks that were lost repeatedly and run alone.";
+                       ? "The task's attempts were lost repeatedly, so it is waiting for an idle worker to run alone."
+                       : "The workers are reserved for tasks that were lost repeatedly and must run alone.";
     return reply;
   }
   for (const auto* pool : usable) {
     if (by.nodes.is_at_node_limit(*pool))
       continue;
     reply.kind = wait_kind::turn;
-    reply.sentence = "It starts as soon as it is its turn; " + queue;
+    reply.sentence = "The task is queued; " + queue;
     return reply;
   }
   const auto& node = *usable.front()->host;
   reply.data["limit"] = std::to_string(node.shared ? node.all : by.nodes.limit_of(node));
   if (node.shared && node.share < node.all)
     return say_share(node.share, "the " + reply.data["limit"] + " tasks that the node runs at once");
-  reply.sentence = "The node runs as many tasks as max-concurrent-tasks allows (" + reply.data["limit"] + "); " + queue;
+  reply.sentence = "The node has reached max-concurrent-tasks (" + reply.data["limit"] + "); " + queue;
   return reply;
 }
 
@@ -192,20 +190,19 @@ why_reply explain_queue(const task_record& record, const scheduler_view& by) {
     reply.data["seconds"] = std::to_string(std::max(0.0, left));
     if (state.status == task_status::retrying)
       return say(wait_kind::backoff, "Attempt " + std::to_string(state.fence.attempt) + " failed (" +
-                                       state.error.message +
-                                       "); it waits for its backoff to pass before it is tried again.");
-    return say(wait_kind::time, "It is scheduled for later: its time has not come yet.");
+                                       state.error.message + "); the task is retried after its backoff.");
+    return say(wait_kind::time, "The task is scheduled for later.");
   }
   switch (holds_up(by.still, spec.task_type) ? by.still : standstill::none) {
   case standstill::none:
     break;
   case standstill::leaving:
-    return say(wait_kind::pause, "The node is stopping; it runs after the restart.");
+    return say(wait_kind::pause, "The node is stopping; the task runs after the restart.");
   case standstill::stopped:
     return say(wait_kind::pause,
                "Dispatch is stopped: resume it with `overwatch resume` or POST /api/overwatch/start.");
   case standstill::disk_full:
-    return say(wait_kind::disk, "The node's disk is full; tasks start again when there is space.");
+    return say(wait_kind::disk, "The node's disk is full; tasks start again when space is freed.");
   }
   if (by.nodes.is_paused(spec.task_type)) {
     reply.data["task_type"] = spec.task_type;
@@ -217,10 +214,10 @@ why_reply explain_queue(const task_record& record, const scheduler_view& by) {
     return explain_placement(record, by);
   if (pools.empty()) {
     reply.data["task_type"] = spec.task_type;
-    auto way_out = spec.task_type == vehicle_task_type
-                     ? " A node does once its configuration has a vehicle: vehicles { van { adapter = "
-                       "\"tcp:192.168.0.10:35000\" } }."
-                     : "";
+    auto way_out =
+      spec.task_type == vehicle_task_type
+        ? " Add a vehicle to a node's configuration: vehicles { van { adapter = \"tcp:192.168.0.10:35000\" } }."
+        : "";
     return say(wait_kind::handler_missing, "No live worker serves the task type " + spec.task_type + " yet." + way_out);
   }
   if (!by.nodes.serves(spec.task_type, spec.subsystem))
@@ -236,7 +233,7 @@ why_reply explain_queue(const task_record& record, const scheduler_view& by) {
                                           host.work.closed_gates.count(gate_nodes_setting(gate)) > 0 &&
                                           allows(spec.placement, host.name, host.labels)) {
         reply.data = {{"gate", gate}, {"node", host.name}};
-        return say(wait_kind::gate, "It waits for the gate " + gate + ", which is closed on node " + host.name + '.');
+        return say(wait_kind::gate, "Waiting for gate " + gate + ", which is closed on node " + host.name + '.');
       }
   if (usable.empty())
     return explain_placement(record, by);
@@ -262,14 +259,14 @@ why_reply explain_suspension(const task_record& record, const scheduler_view& by
   if (wait_reason::is(reason, wait_reason::sleep)) {
     reply.kind = wait_kind::time;
     reply.data["step"] = wait_reason::name_of(reason, wait_reason::sleep);
-    reply.sentence = "It sleeps in step \"" + reply.data["step"] + "\" for another " + rounded_duration(left) + '.';
+    reply.sentence = "Sleeping in step \"" + reply.data["step"] + "\" for another " + rounded_duration(left) + '.';
     return reply;
   }
   if (wait_reason::is(reason, wait_reason::signal)) {
     reply.data["signal"] = wait_reason::name_of(reason, wait_reason::signal);
-    reply.sentence = "It waits for the signal \"" + reply.data["signal"] + '"';
+    reply.sentence = "Waiting for signal \"" + reply.data["signal"] + '"';
   } else {
-    reply.sentence = "It waits for its children";
+    reply.sentence = "Waiting for child tasks";
   }
   reply.sentence += state.due ? ", for at most another " + rounded_duration(left) + '.' : ".";
   return reply;
@@ -282,12 +279,12 @@ why_reply explain_wait(const task_record& record, const scheduler_view& by) {
   const auto& reason = state.waits_for;
   if (reason == wait_reason::parents) {
     reply.data["unfinished"] = std::to_string(state.parents_left);
-    reply.sentence = "It waits for " + std::to_string(state.parents_left) + " of the " +
-                     std::to_string(spec.depends_on.size()) + " tasks that it depends on.";
+    reply.sentence = "Waiting for " + std::to_string(state.parents_left) + " of " +
+                     std::to_string(spec.depends_on.size()) + " dependencies.";
     auto elsewhere = watched_parents(spec, by.parents);
     if (!elsewhere.empty()) {
       reply.data["elsewhere"] = elsewhere;
-      reply.sentence += " In other partitions it waits for: " + elsewhere + '.';
+      reply.sentence += " Dependencies in other partitions: " + elsewhere + '.';
     }
     return reply;
   }
@@ -298,13 +295,12 @@ why_reply explain_wait(const task_record& record, const scheduler_view& by) {
     const char* after;
   };
   static constexpr form forms[] = {
-    {wait_reason::gate, wait_kind::gate, "It waits for the gate ", ", which is closed."},
-    {wait_reason::concurrency, wait_kind::concurrency, "As many tasks as are allowed run with the concurrency key ",
-     "."},
+    {wait_reason::gate, wait_kind::gate, "Waiting for gate ", ", which is closed."},
+    {wait_reason::concurrency, wait_kind::concurrency, "The concurrency limit is reached for key ", "."},
     {wait_reason::exclusive, wait_kind::exclusive, "Another running task holds ", "."},
-    {wait_reason::rate, wait_kind::rate, "As many tasks as are allowed were started lately with the rate key ", "."},
+    {wait_reason::rate, wait_kind::rate, "The rate limit is reached for key ", "."},
     {wait_reason::snapshot, wait_kind::snapshot,
-     "A task that runs or is rolled back has an overlapping snapshot: ", "."},
+     "A task that is running or rolling back has an overlapping snapshot: ", "."},
   };
   for (const auto& x : forms) {
     if (!wait_reason::is(reason, x.word))
@@ -335,29 +331,29 @@ why_reply explain_run(const task_record& record, const scheduler_view& by) {
     reply.kind = wait_kind::node;
     reply.data["node"] = restore->node;
     reply.data["seconds"] = seconds_until(restore->give_up_at);
-    reply.sentence = "Its " + attempt + " has failed; what it changed is put back when node " + restore->node +
-                     ", where it ran, is there again. If it stays away for " + reply.data["seconds"] +
-                     " s more, the rollback has failed.";
+    reply.sentence = "The task's " + attempt + " failed; its changes are rolled back when node " + restore->node +
+                     ", where it ran, reconnects. The rollback fails if the node stays unreachable for another " +
+                     reply.data["seconds"] + " s.";
   } else if (state.rollback == rollback_status::running) {
     reply.kind = wait_kind::rollback;
-    reply.sentence = "Its " + attempt + " has failed; what it changed is being put back.";
+    reply.sentence = "The task's " + attempt + " failed; its changes are being rolled back.";
   } else if (running && running->is_away() && failover_terms_of(state.worker)) {
     reply.data["worker"] = state.worker;
     reply.data["seconds"] = seconds_until(running->lost_at.value_or(by.steady_now));
-    reply.sentence = "Its " + attempt + " runs at worker " + state.worker + ", whose session on node " + state.node +
-                     " has ended. It is lost unless a heartbeat reaches any node within " + reply.data["seconds"] +
-                     " s.";
+    reply.sentence = "The task's " + attempt + " is running on worker " + state.worker + ", whose session on node " +
+                     state.node + " has ended. The attempt is lost unless a heartbeat reaches any node within " +
+                     reply.data["seconds"] + " s.";
   } else if (running && running->is_away()) {
     reply.kind = wait_kind::node;
     reply.data["node"] = state.node;
-    reply.sentence =
-      "Its " + attempt + " runs on node " + state.node + ", which is not there right now; it is taken for lost soon.";
+    reply.sentence = "The task's " + attempt + " is running on node " + state.node +
+                     ", which is unreachable; the attempt will soon be marked as lost.";
   } else if (is_driven(state)) {
     reply.data["driver"] = state.worker;
-    reply.sentence = "It is running: " + attempt + ", which " + (state.worker.empty() ? "a client" : state.worker) +
-                     " drives from outside.";
+    reply.sentence =
+      "Running: " + attempt + ", driven externally by " + (state.worker.empty() ? "a client" : state.worker) + ".";
   } else {
-    reply.sentence = "It is running: " + attempt + " on node " + state.node + ".";
+    reply.sentence = "Running: " + attempt + " on node " + state.node + ".";
   }
   return reply;
 }
@@ -368,7 +364,7 @@ why_reply explain(const task_record& record, const scheduler_view& by) {
   const auto& state = record.state;
   if (is_terminal(state.status)) {
     why_reply reply{record.spec.id, state.status, wait_kind::nothing, {}, {}};
-    reply.sentence = "It has ended: " + std::string{name_of(state.status)} + ".";
+    reply.sentence = "The task has ended: " + std::string{name_of(state.status)} + ".";
     return reply;
   }
   if (state.status == task_status::running)
@@ -382,9 +378,10 @@ why_reply explain_wait_in_pool(const task_record& task, uint32_t waiting) {
   const auto& state = task.state;
   why_reply reply{task.spec.id, state.status, wait_kind::slot, {}, {}};
   reply.data = {{"node", state.node}, {"waiting", std::to_string(waiting)}};
-  reply.sentence = "Attempt " + std::to_string(state.fence.attempt) + " was given to the pool " + state.worker +
-                   " of node " + state.node + " and has not begun: " + std::to_string(waiting) +
-                   (waiting == 1 ? " attempt waits" : " attempts wait") + " there for a slot or for leave to begin.";
+  reply.sentence = "Attempt " + std::to_string(state.fence.attempt) + " is assigned to pool " + state.worker +
+                   " on node " + state.node + " and has not started: " + std::to_string(waiting) +
+                   (waiting == 1 ? " attempt is" : " attempts are") +
+                   " waiting there for a slot or for permission to start.";
   return reply;
 }
 

@@ -134,10 +134,10 @@ void proposals::give_up() {
   for (auto& [number, x] : in_flight_)
     fail(x, {ec::timed_out,
              {},
-             "this node stopped leading the partition before it was done; whether it was is "
-             "unknown: look, or ask again with the same id"});
+             "this node lost the partition's leadership during the request; the outcome is unknown: check the result, "
+             "or retry with the same id"});
   for (auto& x : gathered_)
-    fail(x, {ec::not_leader, {}, "the partition has no leader here right now; try again"});
+    fail(x, {ec::not_leader, {}, "this node is not the partition's leader; try again"});
   in_flight_.clear();
   gathered_.clear();
 }

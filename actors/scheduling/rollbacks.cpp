@@ -21,7 +21,7 @@ bool has_scope(const task_spec& x) { return !x.snapshot.files.empty() || !x.snap
 // -- one task ------------------------------------------------------------------
 
 void rollbacks::ask(const rollback_request& x, answer done) {
-  proposals_.add(begin_rollback(x.id, "asked for by " + x.by + ": " + x.reason),
+  proposals_.add(begin_rollback(x.id, "requested by " + x.by + ": " + x.reason),
                  [this, done = std::move(done), id = x.id](const caf::expected<propose_reply>& reply) {
                    if (!reply)
                      done(reply.error());
@@ -52,12 +52,12 @@ void rollbacks::undo(const task_id& id) {
     if (!task)
       return; // the next leader does it
     if (task->spec.snapshot.files.empty()) {
-      proposals_.add(rollback_command{id, rollback_status::done, "the keys of its scope are as they were before it"});
+      proposals_.add(rollback_command{id, rollback_status::done, "the KV keys in the snapshot scope were restored"});
       return;
     }
     files_.restore(id, task->state.node, [this, id](rollback_status status, std::string message) {
       if (status == rollback_status::none)
-        message = "its snapshot is not there any more";
+        message = "the snapshot no longer exists";
       auto done = status == rollback_status::done;
       proposals_.add(rollback_command{id, done ? rollback_status::done : rollback_status::failed, std::move(message)});
     });
@@ -118,7 +118,7 @@ void rollbacks::go_on(const task_id& workflow) {
     run_compensating_task(id);
     return;
   }
-  proposals_.add(begin_rollback(id, "its workflow failed"), [this, id](const caf::expected<propose_reply>& reply) {
+  proposals_.add(begin_rollback(id, "the workflow failed"), [this, id](const caf::expected<propose_reply>& reply) {
     if (reply && reply->results.front().error) // its scope is taken, or the time of its snapshot has passed
       member_ended(id, false);
   });
@@ -148,7 +148,7 @@ void rollbacks::member_ended(const task_id& id, bool done) {
 void rollbacks::give_up() {
   for (const auto& [id, waiting] : std::exchange(waiting_, {}))
     for (const auto& done : waiting)
-      done(make_error(ec::not_leader, "the partition has no leader here right now; try again"));
+      done(make_error(ec::not_leader, "this node is not the partition's leader; try again"));
 }
 
 } // namespace overwatch

@@ -196,9 +196,9 @@ caf::result<propose_reply> scheduler_state::propose(propose_request& x) {
 // node does not know it.
 void scheduler_state::enter(propose_request&& x, propose_promise promise) {
   if (!lead_ || leaving_) {
-    promise.deliver(make_error(ec::not_leader, leaving_
-                                                 ? "this node is stopping; ask another one or try again when it is back"
-                                                 : "this node is not ready yet; try again in a moment"));
+    promise.deliver(
+      make_error(ec::not_leader, leaving_ ? "this node is stopping; use another node, or try again after the restart"
+                                          : "this node is not ready yet; try again in a moment"));
     return;
   }
   auto needed = first_format;
@@ -254,7 +254,7 @@ void scheduler_state::cancel_running() {
   if (!lead_)
     return;
   for (const auto& id : lead_->running.ids())
-    lead_->entries.add(cancel_command{id, "dispatch was stopped with all running tasks"});
+    lead_->entries.add(cancel_command{id, "dispatch was stopped and all running tasks were cancelled"});
 }
 
 scheduler_status scheduler_state::status() const {
@@ -512,11 +512,11 @@ void scheduler_state::miss_deadline(const task_id& id) {
     const auto& spec = record.spec;
     violate_command missed{id, violation::rejected, {}};
     if (record.state.fence.attempt > 0 || fleet_.serves(spec.task_type, spec.subsystem))
-      missed = {id, violation::timeout, "its deadline passed before an attempt could end it"};
+      missed = {id, violation::timeout, "the deadline passed before an attempt completed"};
     else if (fleet_.pools_of(spec.task_type).empty())
-      missed.message = "its deadline passed and no worker ever served its type";
+      missed.message = "the deadline passed and no worker served the task type";
     else
-      missed.message = "its deadline passed and no worker served its subsystem " + spec.subsystem;
+      missed.message = "the deadline passed and no worker served the subsystem " + spec.subsystem;
     lead_->entries.add(std::move(missed));
   });
 }

@@ -27,7 +27,7 @@ void set_timer(int timer_fd, std::chrono::nanoseconds left) {
 
 [[noreturn]] void fail_without_descriptor() {
   throw std::system_error{errno, std::generic_category(),
-                          "no event descriptor for an attempt (raise the limit of open files)"};
+                          "cannot create an eventfd for an attempt (raise the open file limit)"};
 }
 
 } // namespace

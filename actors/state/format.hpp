@@ -46,7 +46,7 @@ inline uint32_t format_of(const std::map<std::string, std::string>& settings) {
 /// Why what needs a newer format is refused; `behind`: the nodes that do not know it.
 inline std::string upgrade_first(const std::vector<std::string>& behind) {
   if (behind.empty())
-    return "the cluster just learns what this needs; try again in a moment";
+    return "the cluster is still enabling this feature; try again in a moment";
   std::string list;
   for (const auto& node : behind)
     list += (list.empty() ? "" : ", ") + node;

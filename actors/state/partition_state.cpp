@@ -227,9 +227,9 @@ command_result partition_state::add_task(const submission& submitted, bool check
   if (!broken.is_nil()) {
     say(change_kind::created, task, task_status::pending, out);
     if (spec.on_dependency_failure == dependency_policy::cancel)
-      cancel(task, "task " + to_string(broken) + " that it depends on did not complete", out);
+      cancel(task, "dependency " + to_string(broken) + " did not complete", out);
     else
-      fail(task, violation::dependency, "task " + to_string(broken) + " that it depends on did not complete", out);
+      fail(task, violation::dependency, "dependency " + to_string(broken) + " did not complete", out);
     return accepted(spec.id, task.state.status);
   }
   if (!task.state.due && task.state.parents_left == 0)
@@ -244,13 +244,13 @@ command_result partition_state::run(const start_command& x, applied_entry& out) 
     return refused(x.id, no_such_task(x.id));
   auto& state = task->state;
   if (state.status != task_status::queued || !state.waits_for.empty())
-    return refused(x.id, wrong_status(x.id, state.status, "only tasks in the queue start"));
+    return refused(x.id, wrong_status(x.id, state.status, "only a queued task can start"));
   if (const auto* gate = closed_gate(*task); gate && task->spec->on_closed_gate == gate_policy::fail) {
     fail(*task, violation::gate, "gate " + *gate + " is closed", out);
-    return refused(x.id, wrong_status(x.id, state.status, "its gate " + *gate + " is closed"));
+    return refused(x.id, wrong_status(x.id, state.status, "gate " + *gate + " is closed"));
   }
   if (auto reason = blocked_by(*task); !reason.empty()) {
-    auto fault = wrong_status(x.id, state.status, "it waits for " + reason);
+    auto fault = wrong_status(x.id, state.status, "it is waiting for " + reason);
     park(*task, std::move(reason), out);
     touch(*task);
     say(change_kind::parked, *task, task_status::queued, out);
@@ -320,8 +320,7 @@ command_result partition_state::run(const finish_command& x, applied_entry& out)
     return refused(x.id, no_such_task(x.id));
   auto& state = task->state;
   if (state.status != task_status::running || state.fence != x.fence)
-    return refused(x.id,
-                   wrong_status(x.id, state.status, "the outcome of an attempt that is not its newest is not taken"));
+    return refused(x.id, wrong_status(x.id, state.status, "only the latest attempt can report an outcome"));
   if (x.started_at) {
     state.started_at = x.started_at;
     state.execution = x.execution;
@@ -399,7 +398,7 @@ command_result partition_state::run(const violate_command& x, applied_entry& out
     return refused(x.id, no_such_task(x.id));
   auto status = task->state.status;
   if (is_terminal(status) || status == task_status::running)
-    return refused(x.id, wrong_status(x.id, status, "only a task that waits can fail without an attempt"));
+    return refused(x.id, wrong_status(x.id, status, "only a waiting task can fail without an attempt"));
   fail(*task, x.kind, x.message, out);
   return accepted(x.id, task->state.status);
 }
@@ -419,10 +418,10 @@ command_result partition_state::run(const promote_command& x, applied_entry& out
   auto waits =
     before == task_status::pending || before == task_status::retrying || (before == task_status::queued && parked);
   if (!waits)
-    return refused(x.id, wrong_status(x.id, before, "only tasks that wait become queued"));
+    return refused(x.id, wrong_status(x.id, before, "only a waiting task can be queued"));
   if (state.due && *state.due > totals_.last_time) { // it has another time now, which is watched anew
     say(change_kind::parked, *task, before, out);
-    return refused(x.id, wrong_status(x.id, before, "its time has not come"));
+    return refused(x.id, wrong_status(x.id, before, "it is not due yet"));
   }
   if (wait_reason::suspends(state.waits_for)) {
     update_suspension(*task, out);
@@ -434,7 +433,7 @@ command_result partition_state::run(const promote_command& x, applied_entry& out
       say(change_kind::parked, *task, before, out);
       say_rate_wait(*task, reason, out);
       wake_others(*task->spec, out); // it may have been let go for another reason that it had before
-      return refused(x.id, wrong_status(x.id, before, "it still waits for " + reason));
+      return refused(x.id, wrong_status(x.id, before, "it is still waiting for " + reason));
     }
   }
   state.due.reset();

@@ -36,17 +36,17 @@ command_result partition_state::run(const put_command& x, applied_entry& out) {
     return result;
   };
   if (x.expected && *x.expected != version)
-    return refuse(ec::conflict, "/version",
-                  before
-                    ? describe(x.kind, x.name) + " has version " + std::to_string(version) + ", not " +
-                        std::to_string(*x.expected)
-                    : describe(x.kind, x.name) + " is not there, so it has no version " + std::to_string(*x.expected));
+    return refuse(
+      ec::conflict, "/version",
+      before
+        ? describe(x.kind, x.name) + " has version " + std::to_string(version) + ", not " + std::to_string(*x.expected)
+        : describe(x.kind, x.name) + " does not exist, so it has no version " + std::to_string(*x.expected));
   if (!x.value && !before)
     return refuse(ec::not_found, "/name", "there is no " + describe(x.kind, x.name));
   auto grows = x.value ? x.name.size() + x.value->size() : 0;
   if (x.kind == document_kind::key && documents_.key_bytes() + grows > key_limits::total_bytes)
     return refuse(ec::too_large, "/value",
-                  "all keys and values together have at most " + std::to_string(key_limits::total_bytes >> 20) +
+                  "all KV keys and values together are limited to " + std::to_string(key_limits::total_bytes >> 20) +
                     " MiB: remove some first");
   result.version = ++totals_.last_version;
   auto value = x.value ? std::make_shared<const std::string>(*x.value) : nullptr;
@@ -149,16 +149,16 @@ command_result partition_state::run(const rollback_command& x, applied_entry& ou
   auto runs = state.rollback == rollback_status::running;
   auto begins = x.status == rollback_status::running;
   if (state.status == task_status::running ? !begins : state.status != task_status::completed)
-    return refused(x.id, wrong_status(x.id, state.status, "only a completed task is rolled back on request"));
+    return refused(x.id, wrong_status(x.id, state.status, "only a completed task can be rolled back"));
   if (begins == runs)
-    return refused(
-      x.id, wrong_status(x.id, state.status, runs ? "it is being rolled back already" : "its rollback did not begin"));
+    return refused(x.id, wrong_status(x.id, state.status,
+                                      runs ? "it is already being rolled back" : "its rollback has not started"));
   if (state.status == task_status::completed) {
     const auto spec = task->spec;
     if (begins && !keeps_snapshot(state))
       return refused(x.id, {ec::conflict, "/id",
                             "no snapshot of task " + to_string(x.id) +
-                              " is kept: submit tasks that you may want to undo with keep_snapshot"});
+                              " is kept: submit a task with keep_snapshot to allow a rollback"});
     auto scopes = scopes_of(spec->snapshot);
     for (const auto& scope : scopes)
       if (const auto* other = begins ? scopes_.overlap(scope) : nullptr)
@@ -196,7 +196,7 @@ command_result partition_state::run(const patch_command& x, applied_entry& out) 
     return refused(x.id, wrong_status(x.id, before, "only an unfinished task can be changed"));
   if (x.scheduled_at && (state.fence.attempt > 0 || before == task_status::running))
     return refused(x.id, {ec::conflict, "/scheduled_at",
-                          "task " + to_string(x.id) + " has started: when it starts cannot change any more"});
+                          "task " + to_string(x.id) + " has already started, so its start time cannot be changed"});
   auto spec = std::make_shared<task_spec>(*task->spec);
   if (x.importance)
     spec->importance = *x.importance;
@@ -254,10 +254,10 @@ command_result partition_state::run(const approve_command& x, applied_entry& out
   const auto& required = task->spec->required_gates;
   if (std::find(required.begin(), required.end(), x.consent.gate) == required.end())
     return refused(x.id,
-                   {ec::invalid, "/gate", "task " + to_string(x.id) + " does not require a gate " + x.consent.gate});
+                   {ec::invalid, "/gate", "task " + to_string(x.id) + " does not require gate " + x.consent.gate});
   if (state.approvals.size() >= task_limits::approvals)
-    return refused(
-      x.id, {ec::invalid, "/gate", "the task has " + std::to_string(task_limits::approvals) + " approvals already"});
+    return refused(x.id, {ec::invalid, "/gate",
+                          "the task has " + std::to_string(task_limits::approvals) + " approvals, which is the limit"});
   state.approvals.push_back(x.consent);
   state.approvals.back().time = totals_.last_time;
   touch(*task);

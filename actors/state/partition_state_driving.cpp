@@ -21,16 +21,17 @@ failure partition_state::begin_driven(entry& x, const std::string& driver, appli
   const auto& id = x.spec->id;
   if (!x.spec->snapshot.files.empty())
     return {ec::conflict, "/id",
-            "task " + to_string(id) + " has files in its snapshot, which only the node of a worker can capture"};
+            "task " + to_string(id) +
+              " has files in its snapshot, which are captured only for tasks that run on a worker"};
   if (state.parents_left > 0)
-    return wrong_status(id, state.status, "it waits for tasks that it depends on");
+    return wrong_status(id, state.status, "it is waiting for its dependencies");
   if (const auto* gate = closed_gate(x); gate && x.spec->on_closed_gate == gate_policy::fail) {
     auto closed = "gate " + *gate + " is closed";
     fail(x, violation::gate, closed, out);
     return wrong_status(id, state.status, closed);
   }
   if (auto reason = blocked_by(x); !reason.empty())
-    return wrong_status(id, state.status, "it waits for " + reason);
+    return wrong_status(id, state.status, "it is waiting for " + reason);
   set_waits(x, {});
   state.due.reset();
   if (!state.queued_at)
@@ -43,11 +44,11 @@ failure partition_state::take_over(entry& x, const drive_command& how, applied_e
   auto& state = x.state;
   const auto& id = x.spec->id;
   if (how.step != drive_step::start || how.fence != state.fence)
-    return of_another(id, "worker " + state.worker + " on node " + state.node + " has it");
+    return of_another(id, "worker " + state.worker + " on node " + state.node + " is executing it");
   if (state.cancel_requested)
     return of_another(id, "it was cancelled");
   if (!x.spec->snapshot.files.empty())
-    return of_another(id, "its files were captured on node " + state.node + ", which has to put them back");
+    return of_another(id, "its files were captured on node " + state.node + ", which must restore them");
   remember_attempt(x, task_status::running, {}, 0);
   state.fence = {totals_.epoch, state.fence.attempt + 1};
   state.node.clear();
@@ -69,12 +70,12 @@ command_result partition_state::drive(const drive_command& x, applied_entry& out
     return refused(x.id, no_such_task(x.id));
   auto& state = task->state;
   if (is_terminal(state.status))
-    return refused(x.id, wrong_status(x.id, state.status, "a finished task does not change any more"));
+    return refused(x.id, wrong_status(x.id, state.status, "a finished task cannot be changed"));
   if (x.fence != fencing_token{} && x.fence != state.fence)
-    return refused(x.id, wrong_status(x.id, state.status, "the attempt that is meant is not its newest"));
+    return refused(x.id, wrong_status(x.id, state.status, "the token does not belong to its latest attempt"));
   if (state.status != task_status::running) {
     if (x.step == drive_step::progress || x.step == drive_step::lose)
-      return refused(x.id, wrong_status(x.id, state.status, "say that it runs before you say how it goes on"));
+      return refused(x.id, wrong_status(x.id, state.status, "start it before you report progress"));
     if (auto fault = begin_driven(*task, x.driver, out))
       return refused(x.id, std::move(fault));
   } else if (!is_driven(state)) {

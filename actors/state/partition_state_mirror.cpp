@@ -39,12 +39,12 @@ control_state partition_state::mirrored() const {
 command_result partition_state::run(const mirror_command& x, applied_entry& out) {
   auto refuse = [](ec code, const char* message) { return refused({}, {code, {}, message}); };
   if (partition_ == control_partition)
-    return refuse(ec::invalid, "the control partition mirrors no other");
+    return refuse(ec::invalid, "the control partition cannot mirror another partition");
   auto& has = totals_.mirrored;
   if (!(has < x.mark))
     return {}; // said before, or by a leader of before
   if (x.since && (has.epoch != x.mark.epoch || has.position < *x.since))
-    return refuse(ec::conflict, "what the control partition said before has not come here");
+    return refuse(ec::conflict, "earlier changes from the control partition have not arrived yet");
   has = x.mark;
   if (!x.since) {
     std::set<std::pair<mirrored_kind, std::string>> present;

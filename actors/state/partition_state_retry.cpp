@@ -60,7 +60,7 @@ command_result partition_state::run(const retry_command& x, applied_entry& out) 
   if (source == nullptr)
     return refused(x.id, no_such_task(x.id));
   if (!is_terminal(source->state.status))
-    return refused(x.id, wrong_status(x.id, source->state.status, "only a finished task is submitted again"));
+    return refused(x.id, wrong_status(x.id, source->state.status, "only a finished task can be retried"));
   const auto mode = x.options.mode;
   // The newest retry that failed has the most finished steps, so that one is copied.
   while (auto link = source->spec->further.get(retried_by)) {

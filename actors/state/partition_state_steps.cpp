@@ -18,7 +18,8 @@ constexpr retry_policy undo_retry{10, backoff_kind::exponential};
 failure check_undo_permission(const write_steps_request& x, const task_spec& spec, const step_write& step) {
   if (step.undo.empty() || !x.worker_role || !x.limits.task_types.empty() || spec.task_type != "user_task")
     return {};
-  return {ec::invalid, "/undo", "it names a command of the node: the worker's key must list the type user_task"};
+  return {ec::invalid, "/undo",
+          "the undo is a named command of the node: the worker's key must list the type user_task"};
 }
 
 std::string why_child_ended(const task_state& x) {

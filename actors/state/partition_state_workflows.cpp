@@ -104,18 +104,17 @@ command_result partition_state::run(const workflow_command& x, applied_entry& ou
       return refused(id, {ec::conflict, "/tasks/" + std::to_string(i) + field, std::move(message)});
     };
     if (lookup(spec.id))
-      return refuse("/id", "there is a task " + to_string(spec.id) + " already");
+      return refuse("/id", "task " + to_string(spec.id) + " already exists");
     for (const auto& parent : spec.depends_on)
       if (!members.count(parent) && !is_remote(parent) && !lookup(parent))
-        return refuse("/depends_on", "there is no task " + to_string(parent) + ": nothing of the workflow was stored");
+        return refuse("/depends_on", "there is no task " + to_string(parent) + ": the workflow was not stored");
     members.insert(spec.id);
     if (spec.unique_key.empty())
       continue;
     const auto* holder = unique_.find(spec.unique_key);
     if ((holder && (!holder->until || *holder->until > lived())) ||
         std::count(unique_keys.begin(), unique_keys.end(), spec.unique_key) > 0)
-      return refuse("/unique_key",
-                    "the unique key " + spec.unique_key + " is taken: nothing of the workflow was stored");
+      return refuse("/unique_key", "the unique key " + spec.unique_key + " is in use: the workflow was not stored");
     unique_keys.push_back(spec.unique_key);
   }
   auto size = static_cast<uint32_t>(x.tasks.size());
@@ -184,7 +183,7 @@ void partition_state::member_ended(const task_spec& spec, task_status status, ap
   if (status == task_status::failed && record.failed_task.empty()) {
     record.failed_task = member->name;
     if (record.compensation == compensation_status::ready)
-      cancel_members(record, "task " + member->name + " of its workflow failed", out);
+      cancel_members(record, "task " + member->name + " of the workflow failed", out);
   }
   if (workflow->unfinished > 0)
     return;

@@ -32,7 +32,7 @@ std::string step_child_key(const task_id& id, const task_id& child) { return ste
 
 std::string over_step_bytes(size_t bytes) {
   return std::to_string(bytes) + " more bytes exceed the " + std::to_string(step_limits::total_bytes >> 20) +
-         " MiB that the steps of one task can store: keep large values elsewhere and return where they are";
+         " MiB that the steps of one task can store: keep large values elsewhere and return their location";
 }
 
 void end_step(step_record& x, step_status status, timestamp time) {
@@ -186,7 +186,7 @@ failure step_table::await(const task_id& id, uint32_t attempt, uint32_t number, 
   if (all.waits.size() >= step_limits::waits)
     return {ec::too_large, "/name",
             "an attempt can wait for " + std::to_string(step_limits::waits) +
-              " sleeps and signals at once: wait for them in turn, or in child tasks"};
+              " sleeps and signals at once: wait for them sequentially, or in child tasks"};
   all.waits.push_back(number);
   return {};
 }

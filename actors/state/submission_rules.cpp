@@ -74,7 +74,7 @@ failure check_resources(const resource_request& resources) {
 // What is part of a key in the store ends at a byte 0.
 failure check_key(std::string_view field, const std::string& text) {
   if (text.find('\0') != std::string::npos)
-    return {ec::invalid, std::string{field}, "has a byte 0 in it: use text"};
+    return {ec::invalid, std::string{field}, "contains a NUL byte: remove it"};
   return check_text(field, text, limits::label_bytes);
 }
 
@@ -90,7 +90,7 @@ failure check_placement(const task_placement& placement) {
   for (const auto& [name, value] : placement.labels)
     if (name.empty() || name.size() > limits::label_bytes || value.size() > limits::label_bytes)
       return {ec::invalid, "/placement/labels/" + name.substr(0, 64),
-              "a label has a name of 1 to 256 bytes and a value of at most 256"};
+              "a label needs a name of 1 to 256 bytes and a value of at most 256 bytes"};
   return check_text("/placement/node", placement.node, limits::label_bytes);
 }
 
@@ -103,7 +103,7 @@ failure check_named(std::string_view field, Enum x, const std::array<std::string
   for (const auto& name : names)
     known += (known.empty() ? "" : ", ") + std::string{name};
   return {ec::invalid, std::string{field},
-          "number " + std::to_string(static_cast<size_t>(x)) + " is none of: " + known};
+          "number " + std::to_string(static_cast<size_t>(x)) + " is not one of: " + known};
 }
 
 failure check_control(const task_spec& spec) {
@@ -163,7 +163,7 @@ failure unknown_type(const std::string& task_type, const std::set<std::string>& 
   if (shown < types.size())
     known += " and " + std::to_string(types.size() - shown) + " more";
   return {ec::unknown_type, "/task_type",
-          "\"" + task_type.substr(0, limits::type_bytes) + "\" is not a known task type; known are: " + known +
+          "\"" + task_type.substr(0, limits::type_bytes) + "\" is not a known task type; known types: " + known +
             ". Declare others with tasks.task-types in the config"};
 }
 
@@ -188,7 +188,7 @@ failure check_submission(const submission& x, const std::set<std::string>& types
   if (spec.depends_on.size() > limits::workflow_tasks)
     return {ec::invalid, "/depends_on",
             "has " + std::to_string(spec.depends_on.size()) + " tasks; at most " +
-              std::to_string(limits::workflow_tasks) + " are allowed: let a task between them wait for a part"};
+              std::to_string(limits::workflow_tasks) + " are allowed: group them behind intermediate tasks"};
   for (const auto& fault :
        {check_named("/priority", spec.importance, priority_names),
         check_named("/on_closed_gate", spec.on_closed_gate, gate_policy_names),
@@ -233,12 +233,12 @@ failure check_submission(const submission& task, const std::set<std::string>& ty
     const auto& path = x.files[i];
     auto field = "/snapshot/files/" + std::to_string(i);
     if (path.size() > limits::path_bytes || path.find('\0') != std::string::npos)
-      return {ec::invalid, field, "is no path of at most " + std::to_string(limits::path_bytes) + " bytes"};
+      return {ec::invalid, field, "must be a path of at most " + std::to_string(limits::path_bytes) + " bytes"};
     if (path.empty() || path.front() != '/' || has_dots(path))
-      return {ec::invalid, field, "\"" + path + "\" is not absolute, or has `.` or `..` in it: write the whole path"};
+      return {ec::invalid, field, "\"" + path + "\" must be an absolute path without `.` or `..`"};
     if (std::none_of(roots.begin(), roots.end(), [&](const auto& root) { return lies_under(path, root); }))
       return {ec::invalid, field,
-              "\"" + path + "\" does not lie under a root that this node allows (snapshots.roots: " +
+              "\"" + path + "\" is outside the allowed snapshot roots (snapshots.roots: " +
                 (allowed.empty() ? "none" : allowed) + "); add one in the node's configuration"};
   }
   return {};

@@ -46,9 +46,10 @@ caf::expected<std::vector<size_t>> order_of_tasks(const std::vector<workflow_tas
     const auto& name = tasks[i].name;
     if (!is_name(name))
       return fault(i, "/name",
-                   "\"" + name.substr(0, name_bytes) + "\" is no name: 1 to 64 of letters, digits, _ . and -");
+                   "\"" + name.substr(0, name_bytes) +
+                     "\" is not a valid name: use 1 to 64 letters, digits, _ . and -");
     if (!places.emplace(name, i).second)
-      return fault(i, "/name", "\"" + name + "\" is the name of two tasks: names are unique within a workflow");
+      return fault(i, "/name", "\"" + name + "\" is the name of two tasks: names must be unique within a workflow");
   }
   std::vector<std::set<size_t>> parents(tasks.size());
   std::vector<std::vector<size_t>> children(tasks.size());
@@ -58,7 +59,7 @@ caf::expected<std::vector<size_t>> order_of_tasks(const std::vector<workflow_tas
       if (found == places.end())
         return fault(i, "/depends_on",
                      "\"" + tasks[i].name + "\" depends on \"" + parent.substr(0, name_bytes) +
-                       "\", which is no task of this workflow");
+                       "\", which is not a task of this workflow");
       if (parents[i].insert(found->second).second)
         children[found->second].push_back(i);
     }
@@ -82,8 +83,7 @@ caf::expected<std::vector<size_t>> order_of_tasks(const std::vector<workflow_tas
   if (order.size() == tasks.size())
     return order;
   auto first = static_cast<size_t>(std::find(placed.begin(), placed.end(), false) - placed.begin());
-  return fault(first, "/depends_on",
-               "the tasks depend on each other in a circle: " + find_cycle(tasks, places, placed, first));
+  return fault(first, "/depends_on", "the tasks form a dependency cycle: " + find_cycle(tasks, places, placed, first));
 }
 
 } // namespace overwatch

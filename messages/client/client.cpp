@@ -50,13 +50,13 @@ std::string host_and_process() {
 client_options checked(client_options options) {
   auto tls = !options.certificate.empty();
   if (options.addresses.empty())
-    throw client_error{{ec::invalid, "/addresses", "give the address of a node: host:port of its CAF port"}};
+    throw client_error{{ec::invalid, "/addresses", "is empty: specify a node's CAF address as host:port"}};
   for (const auto& address : options.addresses)
     if (address.find(':') == std::string::npos)
       throw client_error{{ec::invalid, "/addresses", "\"" + address + "\" is not host:port"}};
   if (tls != !options.key.empty() || tls != !options.ca.empty())
     throw client_error{
-      {ec::invalid, "/certificate", "mutual TLS needs certificate, key and ca: give all three or none"}};
+      {ec::invalid, "/certificate", "mutual TLS needs certificate, key and ca: set all three or none"}};
   if (options.name.empty())
     options.name = host_and_process();
   return options;

@@ -65,8 +65,7 @@ failure connection_state::end_of(const call& x, failure why) {
   auto refused =
     why.code == ec::not_leader || why.code == ec::overloaded || why.code == ec::no_space || why.code == ec::unavailable;
   if (x.unclear && refused)
-    why = {
-      ec::timed_out, {}, "an earlier try got no answer; whether it was done is unknown. The last one: " + why.message};
+    why = {ec::timed_out, {}, "an earlier try got no response, so the outcome is unknown. Last error: " + why.message};
   return why;
 }
 
@@ -204,7 +203,7 @@ void connection_state::lost(const caf::actor_addr& gateway) {
     x.under_way = false;
     x.unclear = true;
     x.next_try = {};
-    x.last = {ec::timed_out, {}, "the connection was lost; whether it was done is unknown"};
+    x.last = {ec::timed_out, {}, "the connection was lost; the outcome is unknown"};
     if (!x.repeatable)
       unknown.push_back(id);
   }

@@ -36,7 +36,7 @@ public:
     auto& x = calls_[id];
     x.repeatable = repeatable;
     x.until = self_->clock().now() + timeout;
-    x.last = {ec::timed_out, {}, "no node answered within " + std::to_string(timeout.count()) + " ms"};
+    x.last = {ec::timed_out, {}, "no node responded within " + std::to_string(timeout.count()) + " ms"};
     x.fail = [done](const failure& why) { done(make_error(why)); };
     x.start = [this, id, timeout, request = std::move(request), done](uint64_t connection) {
       self_->request(gateway_, timeout, request)

@@ -46,9 +46,9 @@ std::optional<worker_outcome> run(const remote_handler& handler, remote_attempt&
     how.message = error.what();
     how.retryable = error.retryable();
   } catch (const std::exception& error) {
-    how.message = std::string{"the handler threw: "} + error.what();
+    how.message = std::string{"the handler threw an exception: "} + error.what();
   } catch (...) {
-    how.message = "the handler threw something that is no std::exception";
+    how.message = "the handler threw an exception that is not a std::exception";
   }
   auto spent = std::chrono::steady_clock::now() - begin;
   how.execution = std::max(std::chrono::microseconds{1}, std::chrono::duration_cast<std::chrono::microseconds>(spent));

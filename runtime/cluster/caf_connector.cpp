@@ -51,7 +51,7 @@ void find_membership(connector_actor::pointer self, connector_options options, d
   }
   auto [broker, request] = registry_request(self->system(), there, membership_name);
   self->request(broker, options.connect_limit, std::move(request)).then(found, [=](const caf::error&) mutable {
-    x.fail("the node at " + x.address + " does not answer");
+    x.fail("the node at " + x.address + " does not respond");
   });
 }
 
@@ -62,8 +62,8 @@ void connect(connector_actor::pointer self, connector_options options, dial x, c
     .then([=](const caf::node_id& there, const caf::strong_actor_ptr&,
               const std::set<std::string>&) { find_membership(self, options, x, there); },
           [=](const caf::error&) mutable {
-            x.fail("something listens at " + x.address + ", but it does not greet as a node" +
-                   (options.tls ? ": is its certificate of the same authority?" : " (without TLS)"));
+            x.fail("a service is listening at " + x.address + ", but the node handshake failed" +
+                   (options.tls ? ": check that its certificate is from the same CA" : " (without TLS)"));
           });
 }
 

@@ -30,7 +30,8 @@ namespace {
 
 caf::error no_port(const settings& config) {
   return make_error(ec::conflict, "cannot listen for CAF on " + config.caf.address + ":" +
-                                    std::to_string(config.caf.port) + ": is the port taken? Choose another with --caf");
+                                    std::to_string(config.caf.port) +
+                                    ": the port may be in use; choose another with --caf");
 }
 
 } // namespace

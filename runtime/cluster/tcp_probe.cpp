@@ -66,7 +66,7 @@ caf::expected<std::string> probe_tcp(const std::string& host, uint16_t port, mil
   addrinfo* found = nullptr;
   auto fault = ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found);
   if (fault != 0)
-    return make_error(ec::unavailable, "the address of " + host + " is not known: " + ::gai_strerror(fault));
+    return make_error(ec::unavailable, "cannot resolve " + host + ": " + ::gai_strerror(fault));
   std::unique_ptr<addrinfo, frees> addresses{found};
   auto last = EADDRNOTAVAIL;
   for (const auto* x = addresses.get(); x; x = x->ai_next) {
@@ -77,7 +77,7 @@ caf::expected<std::string> probe_tcp(const std::string& host, uint16_t port, mil
       return text_of(*x);
   }
   return make_error(ec::unavailable,
-                    "no connection to " + host + " port " + std::to_string(port) + ": " + std::strerror(last));
+                    "cannot connect to " + host + " port " + std::to_string(port) + ": " + std::strerror(last));
 }
 
 } // namespace overwatch

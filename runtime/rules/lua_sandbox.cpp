@@ -144,7 +144,7 @@ void load_chunk(lua_State* lua, const chunk_run& x) {
 // Makes a text of what was thrown, while the place is still known.
 int on_error(lua_State* lua) {
   if (lua_type(lua, 1) != LUA_TSTRING) {
-    auto text = place_of(lua) + "a " + luaL_typename(lua, 1) + " was thrown, which has no text";
+    auto text = place_of(lua) + "a " + luaL_typename(lua, 1) + " was raised as an error, without a message";
     if (lua_isnumber(lua, 1) != 0)
       text = place_of(lua) + lua_tostring(lua, 1);
     lua_pushlstring(lua, text.data(), text.size());
@@ -180,7 +180,7 @@ int run_protected(lua_State* lua) {
 std::string run_in(lua_machine& machine, chunk_run& x) {
   auto* lua = machine.lua();
   if (lua == nullptr)
-    return "there is no memory to run it";
+    return "not enough memory to run the script";
   lua_pushcfunction(lua, run_protected);
   lua_pushlightuserdata(lua, &x);
   auto status = lua_pcall(lua, 1, 0, 0);
@@ -191,7 +191,7 @@ std::string run_in(lua_machine& machine, chunk_run& x) {
   size_t size = 0;
   const auto* text = lua_type(lua, -1) == LUA_TSTRING ? lua_tolstring(lua, -1, &size) : nullptr;
   if (text == nullptr)
-    return x.name + ": failed without a text";
+    return x.name + ": failed without an error message";
   auto message = valid_utf8({text, size}, machine.limits.line_bytes);
   return message.rfind(x.name + ':', 0) == 0 ? message : x.name + ": " + message; // the line is lost in a tail call
 }

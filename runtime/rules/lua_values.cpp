@@ -61,7 +61,7 @@ private:
     const auto* text = lua_tolstring(lua_, index, &size);
     bytes_ += size;
     if (bytes_ > limits_.result_bytes)
-      refuse("the result has more than " + std::to_string(limits_.result_bytes) + " bytes of text");
+      refuse("the result has more than " + std::to_string(limits_.result_bytes) + " bytes of strings");
     return {text, size};
   }
 
@@ -71,7 +71,7 @@ private:
       refuse("the table contains itself");
     if (open_.size() >= max_depth)
       refuse("tables are nested more than " + std::to_string(max_depth) + " deep");
-    luaL_checkstack(lua_, stack_per_level, "the result is nested too deep");
+    luaL_checkstack(lua_, stack_per_level, "the result is nested too deeply");
     open_.push_back(identity);
     auto size = lua_rawlen(lua_, index);
     auto result = size > 0 || is_array(index) ? read_list(index, size) : read_object(index);
@@ -93,15 +93,15 @@ private:
     for (lua_pushnil(lua_); lua_next(lua_, index) != 0; lua_pop(lua_, 1)) {
       ++keys;
       if (lua_isinteger(lua_, -2) == 0)
-        refuse("the table has positions and other keys; it must be a list or an object");
+        refuse("the table mixes integer and other keys; it must be a list or an object");
     }
     if (keys != size)
-      refuse("the list has holes; write null where a place is empty");
+      refuse("the list has holes; use null for empty elements");
     auto result = script_value::make(kind::list);
     for (size_t i = 1; i <= size; ++i) {
       lua_rawgeti(lua_, index, static_cast<lua_Integer>(i));
       if (lua_isnil(lua_, -1))
-        refuse("the list has holes; write null where a place is empty");
+        refuse("the list has holes; use null for empty elements");
       path_.push_back(std::to_string(i - 1));
       result.items.push_back(read(lua_gettop(lua_)));
       path_.pop_back();
@@ -115,7 +115,7 @@ private:
     for (lua_pushnil(lua_); lua_next(lua_, index) != 0; lua_pop(lua_, 1)) {
       if (lua_type(lua_, -2) != LUA_TSTRING)
         refuse(std::string{"a key is a "} + luaL_typename(lua_, -2) +
-               "; it must be text, or a list's positions from 1");
+               "; it must be a string, or a list index starting at 1");
       auto key = read_text(lua_gettop(lua_) - 1);
       path_.push_back(key);
       result.fields[std::move(key)] = read(lua_gettop(lua_));
@@ -136,7 +136,7 @@ private:
 } // namespace
 
 void push_value(lua_State* lua, const script_value& x) {
-  luaL_checkstack(lua, stack_per_level, "the inputs are nested too deep");
+  luaL_checkstack(lua, stack_per_level, "the inputs are nested too deeply");
   switch (x.is) {
   case kind::null:
     lua_pushnil(lua);

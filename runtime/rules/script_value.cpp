@@ -61,7 +61,7 @@ std::string append(std::string& out, const script_value& x, const std::string& p
     break;
   case kind::text:
     if (!is_utf8(x.text))
-      return (place.empty() ? "/" : place) + ": the text is not UTF-8";
+      return (place.empty() ? "/" : place) + ": the string is not UTF-8";
     append_text(out, x.text);
     break;
   case kind::list:
