@@ -59,8 +59,8 @@ failure describe(const caf::error& error) {
   if (error == caf::sec::request_receiver_down || error.category() == caf::atom("exit"))
     return {ec::timed_out,
             {},
-            "the component that handles this request stopped; the outcome is unknown: check the result, or retry with "
-            "the same id"};
+            "the component that handles this request has stopped; the outcome is unknown: check the result, or retry "
+            "with the same id"};
   return {ec::internal, {}, "unexpected error in the messaging layer, code " + std::to_string(error.code())};
 }
 

@@ -150,8 +150,8 @@ void task_intake::end_overdue() {
   auto time = gateway_.self->clock().now();
   for (; !flights_.empty() && (flights_.front()->ended || flights_.front()->until <= time); flights_.pop_front())
     flights_.front()->end(gateway_.disk.state != disk_state::ok
-                            ? make_error(ec::no_space, "the disk became full while the task was being written; it may "
-                                                       "or may not be stored: submit it again with the same id")
+                            ? make_error(ec::no_space, "the disk became full while the task was being written; the "
+                                                       "outcome is unknown: submit it again with the same id")
                             : caf::make_error(caf::sec::request_timeout));
   watches_ = !flights_.empty();
   if (watches_)

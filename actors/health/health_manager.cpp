@@ -37,7 +37,7 @@ void log_changes(const alert_news& news) {
   const auto& x = news.alert;
   auto is_bad = x.state != alert_state::resolved && x.severity >= health_status::unhealthy;
   for (const auto& line : news.lines)
-    log_line(is_bad ? severity::warning : severity::info, "health_manager", "alert changed",
+    log_line(is_bad ? severity::warning : severity::info, "health_manager", "an alert changed",
              {{"alert", to_string(x.id)},
               {"step", name_of(line.step)},
               {"severity", name_of(x.severity)},

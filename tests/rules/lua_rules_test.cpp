@@ -85,7 +85,7 @@ TEST(LuaRulesTest, WhatIsNoTaskIsRefused) {
   EXPECT_EQ(make("return 5").error, "make: must return a task as a table, or a list of them");
   EXPECT_EQ(make("return {{name = 'a'}, 5}").error, "make: task 2: must be a table with the fields of a task");
   EXPECT_THAT(make("return {{name = 'a'}, 5}").tasks, IsEmpty()) << "all or none";
-  EXPECT_EQ(make("return {name = '\\255'}").error, "make: task 1: /name: the text is not UTF-8");
+  EXPECT_EQ(make("return {name = '\\255'}").error, "make: task 1: /name: the string is not UTF-8");
   EXPECT_EQ(make("local t = {} for i = 1, 101 do t[i] = {name = 'x'} end return t").error,
             "make: returned 101 tasks; at most 100 are allowed");
   EXPECT_THAT(make("print('hello') error('no')").printed, ElementsAre("hello"));

@@ -54,8 +54,8 @@ TEST(LuaSandboxTest, ExpressionNeedsNoReturn) {
 TEST(LuaSandboxTest, ErrorsHaveNameAndLine) {
   EXPECT_EQ(error_of("local x = nil\nreturn x.y"), "make:2: attempt to index a nil value (local 'x')");
   EXPECT_EQ(error_of("\n\nerror('no')"), "make:3: no");
-  EXPECT_EQ(error_of("\nerror({code = 5})"), "make:2: a table was thrown, which has no text");
-  EXPECT_EQ(error_of("error(nil)"), "make:1: a nil was thrown, which has no text");
+  EXPECT_EQ(error_of("\nerror({code = 5})"), "make:2: a table was raised as an error, without a message");
+  EXPECT_EQ(error_of("error(nil)"), "make:1: a nil was raised as an error, without a message");
   EXPECT_EQ(error_of("error(42, 0)"), "make:1: 42");
   EXPECT_THAT(error_of("return ("), StartsWith("make:1: "));
   EXPECT_EQ(error_of("local s = 'x'\nreturn (s:gsub('(', ''))"), "make:2: unfinished capture");
@@ -214,8 +214,8 @@ TEST(LuaSandboxTest, ResultsThatCannotBeStoredAreRefusedWithTheirPlace) {
   EXPECT_EQ(error_of("local t = {payload = {}} t.payload.me = t return t"),
             "make: /payload/me: the table contains itself");
   EXPECT_EQ(error_of("return {payload = {1, 2, x = 3}}"),
-            "make: /payload: the table has positions and other keys; it must be a list or an object");
-  EXPECT_EQ(error_of("return {1, nil, 3}"), "make: the list has holes; write null where a place is empty");
+            "make: /payload: the table mixes integer and other keys; it must be a list or an object");
+  EXPECT_EQ(error_of("return {1, nil, 3}"), "make: the list has holes; use null for empty elements");
   EXPECT_EQ(error_of("return {a = {0/0}}"), "make: /a/0: the number is not finite");
   EXPECT_EQ(error_of("return {a = math.huge}"), "make: /a: the number is not finite");
   EXPECT_EQ(error_of("return {f = print}"), "make: /f: a function cannot be part of a task");
@@ -223,7 +223,7 @@ TEST(LuaSandboxTest, ResultsThatCannotBeStoredAreRefusedWithTheirPlace) {
   EXPECT_THAT(error_of("local t = {} for i = 1, 100 do t = {t} end return t"), HasSubstr("nested more than 64 deep"));
   EXPECT_THAT(error_of("local t = {} for i = 1, 60 do t = {t, t} end return t"), HasSubstr("more than 100000 values"));
   EXPECT_THAT(error_of("local s, t = ('x'):rep(1e6), {} for i = 1, 10 do t[i] = s end return t"),
-              HasSubstr("bytes of text"));
+              HasSubstr("bytes of strings"));
 }
 
 TEST(LuaSandboxTest, MetamethodsDoNotRunWhenTheResultIsRead) {

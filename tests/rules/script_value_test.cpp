@@ -42,7 +42,7 @@ TEST(ScriptValueTest, TextIsEscaped) {
 }
 
 TEST(ScriptValueTest, TextThatIsNotUtf8IsRefusedWithItsPlace) {
-  EXPECT_EQ(json(object({{"payload", list({"ok", "\xFF"})}})), "/payload/1: the text is not UTF-8");
+  EXPECT_EQ(json(object({{"payload", list({"ok", "\xFF"})}})), "/payload/1: the string is not UTF-8");
   EXPECT_EQ(json(object({{"\xFF", true}})), "/: a key is not UTF-8");
 }
 

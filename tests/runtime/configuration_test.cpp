@@ -57,7 +57,7 @@ TEST_F(ConfigurationTest, ErrorsChangeNothing) {
   next.problems.push_back({"node.conf", 3, 1, "`x` is wrong"});
   const auto& note = tested.reread();
   EXPECT_THAT(note.problems, ElementsAre("node.conf:3:1: `x` is wrong"));
-  EXPECT_EQ(describe(note), "goes on with its earlier configuration: node.conf:3:1: `x` is wrong");
+  EXPECT_EQ(describe(note), "keeps its previous configuration: node.conf:3:1: `x` is wrong");
   EXPECT_TRUE(used.empty());
   EXPECT_EQ(tested.current().tasks.retention, first.values.tasks.retention);
 }

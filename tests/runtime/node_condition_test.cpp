@@ -23,7 +23,7 @@ TEST(NodeConditionTest, IsReadyWhenItServes) {
   status.ready = true;
   const auto found = judge_readiness(status, {}, 0ms, "http://127.0.0.1:8765");
   EXPECT_TRUE(found.ready);
-  EXPECT_EQ(found.status, "serves http://127.0.0.1:8765");
+  EXPECT_EQ(found.status, "serving http://127.0.0.1:8765");
 }
 
 TEST(NodeConditionTest, ANodeAloneIsWaitedForWhileItReadsItsTasks) {
@@ -36,10 +36,10 @@ TEST(NodeConditionTest, NobodyWaitsForOtherNodesForLong) {
   EXPECT_FALSE(judge_readiness(status, cluster_of(3, ""), 1s, "").ready);
   const auto found = judge_readiness(status, cluster_of(3, ""), 5s, "");
   EXPECT_TRUE(found.ready);
-  EXPECT_EQ(found.status, "listens, and waits for other nodes: partition 0 has no leader");
+  EXPECT_EQ(found.status, "listening; waiting for other nodes: partition 0 has no leader");
   auto founding = cluster_of(1, "");
   founding.waiting_for = "n2 and n3";
-  EXPECT_EQ(judge_readiness(status, founding, 5s, "").status, "listens, and waits for other nodes: n2 and n3");
+  EXPECT_EQ(judge_readiness(status, founding, 5s, "").status, "listening; waiting for other nodes: n2 and n3");
 }
 
 TEST(NodeConditionTest, AFullDiskIsNothingToWaitFor) {

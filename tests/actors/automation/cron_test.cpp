@@ -73,19 +73,19 @@ TEST(CronTest, FaultNamesTheFieldAndWhatItTakes) {
     {"61 * * * *", "/cron field \"minute\": \"61\" is not a number from 0 to 59"},
     {"* 24 * * *", "/cron field \"hour\": \"24\" is not a number from 0 to 23"},
     {"* * 0 * *", "/cron field \"day\": \"0\" is not a number from 1 to 31"},
-    {"* * * foo *", "/cron field \"month\": \"foo\" is not a number from 1 to 12 or a name of three letters"},
-    {"* * * * 8", "/cron field \"weekday\": \"8\" is not a number from 0 to 7 or a name of three letters"},
+    {"* * * foo *", "/cron field \"month\": \"foo\" is not a number from 1 to 12 or a three-letter name"},
+    {"* * * * 8", "/cron field \"weekday\": \"8\" is not a number from 0 to 7 or a three-letter name"},
     {"60 * * * * *", "/cron field \"second\": \"60\" is not a number from 0 to 59"},
-    {"5-1 * * * *", "/cron field \"minute\": \"5-1\" runs backwards; write it as two ranges with a comma between"},
+    {"5-1 * * * *", "/cron field \"minute\": \"5-1\" is a descending range; split it into two comma-separated ranges"},
     {"*/0 * * * *", "/cron field \"minute\": \"0\" is not a number from 1 to 59"},
     {"*/90 * * * *", "/cron field \"minute\": \"90\" is not a number from 1 to 59"},
     {"1,,2 * * * *", "/cron field \"minute\": \"\" is not a number from 0 to 59"},
     {"-1 * * * *", "/cron field \"minute\": \"\" is not a number from 0 to 59"},
-    {"? * * * *", "/cron field \"minute\": ? stands only for days and weekdays; write *"},
+    {"? * * * *", "/cron field \"minute\": ? is valid only for the day and weekday; use *"},
     {"* * L-31 * *", "/cron field \"day\": \"31\" is not a number from 0 to 30"},
     {"* * * * 5#6", "/cron field \"weekday\": \"6\" is not a number from 1 to 5"},
-    {"@often", "/cron \"@often\" is not known; there are @yearly, @annually, @monthly, @weekly, @daily, @midnight, "
-               "@hourly and @reboot"},
+    {"@often", "/cron \"@often\" is not a known shorthand; use one of @yearly, @annually, @monthly, @weekly, @daily, "
+               "@midnight, @hourly and @reboot"},
   };
   for (const auto& [text, fault] : cases)
     EXPECT_EQ(fault_of(text).substr(0, std::string{fault}.size()), fault) << text;
@@ -93,13 +93,13 @@ TEST(CronTest, FaultNamesTheFieldAndWhatItTakes) {
 
 TEST(CronTest, OtherNumbersOfFieldsAreRefused) {
   for (auto text : {"", " ", "*", "* * * *", "* * * * * * *"})
-    EXPECT_NE(fault_of(text).find("it takes 5"), std::string::npos) << text;
+    EXPECT_NE(fault_of(text).find("expected 5"), std::string::npos) << text;
   EXPECT_NE(fault_of(std::string(1000, '*')).find("at most 512"), std::string::npos);
 }
 
 TEST(CronTest, WhatNeverComesIsRefused) {
   for (auto text : {"0 0 31 2 *", "0 0 30 feb *", "0 0 31 4,6,9,11 ?", "0 0 L-30 2 *"})
-    EXPECT_NE(fault_of(text).find("never comes"), std::string::npos) << text;
+    EXPECT_NE(fault_of(text).find("never matches"), std::string::npos) << text;
   EXPECT_EQ(fault_of("0 0 29 2 *"), "");
   EXPECT_EQ(fault_of("0 0 31 2 mon"), "") << "one of both days has to match";
 }

@@ -171,7 +171,7 @@ TEST_F(GateJudgingTest, WindowOpensAndClosesAtItsEdges) {
   advance(1s);
   EXPECT_TRUE(gate("day").open);
   EXPECT_EQ(gate("day").history.at(0).time, friday_morning + 1h);
-  EXPECT_EQ(gate("day").history[0].reason, "a window begins");
+  EXPECT_EQ(gate("day").history[0].reason, "a time window started");
   advance(8h, 1min);
   EXPECT_FALSE(gate("day").open);
   EXPECT_EQ(gate("day").history.at(0).time, friday_morning + 9h);

@@ -74,8 +74,8 @@ TEST(GateRulesTest, UnknownMetricIsAnsweredWithThoseThereAre) {
   auto definition = health();
   definition.closes_while.metric = "cpu";
   EXPECT_EQ(gate_fault_of(with(definition)).message,
-            "\"cpu\" is not a metric that a gate can look at; there are: cpu_percent, memory_percent, disk_percent, "
-            "load_per_core, queue_depth, running_tasks, failure_percent");
+            "\"cpu\" is not a gate metric; use one of: cpu_percent, memory_percent, disk_percent, load_per_core, "
+            "queue_depth, running_tasks, failure_percent");
 }
 
 TEST(GateRulesTest, NewGateIsManualAndOpen) {
@@ -122,12 +122,12 @@ TEST(GateRulesTest, KindsThatJudgeThemselvesCannotBeSwitched) {
     auto gate = changed(nullptr, with(definition));
     auto fault = gate_fault_of(switched(true), &gate);
     EXPECT_EQ(fault.field, "/open");
-    EXPECT_NE(fault.message.find("by itself"), std::string::npos);
+    EXPECT_NE(fault.message.find("automatically"), std::string::npos);
     EXPECT_EQ(gate_fault_of({"g", definition, false, {}, {}}).field, "/open");
   }
   auto approval = gate_definition{};
   approval.kind = gate_kind::approval;
-  EXPECT_NE(gate_fault_of({"g", approval, true, {}, {}}).message.find("approving the task"), std::string::npos);
+  EXPECT_NE(gate_fault_of({"g", approval, true, {}, {}}).message.find("approve each task"), std::string::npos);
 }
 
 TEST(GateRulesTest, KindDecidesWhatAGateIsAtFirst) {

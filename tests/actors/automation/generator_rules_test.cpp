@@ -198,7 +198,7 @@ TEST_F(GeneratorRulesTest, RulesThatMakeEachOtherFireAreStopped) {
   put("b", x);
   submit("first");
   EXPECT_LE(submitted(), 1 + 2 * max_event_firings);
-  EXPECT_THAT(rule("a").error + rule("b").error, HasSubstr("events make it fire more than 60 times a minute"));
+  EXPECT_THAT(rule("a").error + rule("b").error, HasSubstr("events fire the rule more than 60 times per minute"));
 }
 
 TEST_F(GeneratorRulesTest, EventsThatCannotWaitAreCounted) {
@@ -299,7 +299,7 @@ TEST_F(GeneratorRulesTest, DryRunCreatesNothing) {
   auto reply = test("a");
   EXPECT_TRUE(reply.holds);
   EXPECT_FALSE(reply.would_fire);
-  EXPECT_EQ(reply.why, "its condition has held for 0 s; it fires after 60 s");
+  EXPECT_EQ(reply.why, "the condition has been met for 0 s; the rule fires after 60 s");
   EXPECT_THAT(reply.tasks, ElementsAre("one"));
   EXPECT_THAT(reply.printed, ElementsAre("hello"));
   EXPECT_EQ(submitted(), 0u);
@@ -310,7 +310,7 @@ TEST_F(GeneratorRulesTest, DryRunCreatesNothing) {
   judge->conditions["never"] = {false, {}, {}, {}};
   x.condition = "never";
   EXPECT_THAT(test("", x).tasks, IsEmpty());
-  EXPECT_EQ(test("", x).why, "its condition does not hold");
+  EXPECT_EQ(test("", x).why, "the condition is not met");
   judge->templates["breaks"] = {true, {}, "make:3: no", {}};
   EXPECT_EQ(test("", makes("breaks")).error, "make:3: no");
   EXPECT_EQ(refusal_of<test_rule_reply>(test_rule_request{"nobody", {}}).code, ec::not_found);

@@ -61,7 +61,7 @@ TEST_F(RuleBookTest, ConditionMustHoldForAWhile) {
   now += 59s;
   judge("a", true);
   EXPECT_FALSE(decide("a", true).fires);
-  EXPECT_EQ(decide("a", true).why, "its condition has held for 59 s; it fires after 60 s");
+  EXPECT_EQ(decide("a", true).why, "the condition has been met for 59 s; the rule fires after 60 s");
   now += 1s;
   judge("a", true);
   EXPECT_TRUE(decide("a", true).fires);
@@ -102,7 +102,7 @@ TEST_F(RuleBookTest, CooldownHoldsItBack) {
   book.stored(book.after_firing("a", {}, now));
   now += 299s;
   EXPECT_FALSE(decide("a", true).fires);
-  EXPECT_EQ(decide("a", true).why, "it fired 299 s ago; its cooldown is 300 s");
+  EXPECT_EQ(decide("a", true).why, "the rule fired 299 s ago; its cooldown is 300 s");
   now += 1s;
   EXPECT_TRUE(decide("a", true).fires);
 }

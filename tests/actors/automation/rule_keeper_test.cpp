@@ -177,7 +177,7 @@ TEST_F(RuleKeeperTest, TasksThatCannotBeStoredAreAnErrorOfTheRule) {
   fire();
   log.refuse({ec::unavailable, {}, "no leader"});
   EXPECT_EQ(receipts, std::vector{-1});
-  EXPECT_EQ(keeper.find("a")->error, "its tasks could not be stored: no leader");
+  EXPECT_EQ(keeper.find("a")->error, "cannot store the rule's tasks: no leader");
   EXPECT_EQ(keeper.find("a")->fired, 0u);
 }
 
@@ -217,7 +217,7 @@ TEST_F(RuleKeeperTest, RuleThatIsNotJudgedInTimeHasAnError) {
   generate();
   reply(make_error(ec::timed_out, "no answer"));
   apply(); // the error is durable
-  EXPECT_EQ(keeper.find("a")->error, "was not judged within a minute");
+  EXPECT_EQ(keeper.find("a")->error, "evaluation timed out after 1 min");
   EXPECT_EQ(receipts, std::vector{0});
 }
 

@@ -20,7 +20,7 @@ TEST_F(ScheduleBookTest, FaultsNameTheField) {
   EXPECT_EQ(fault([](auto& x) { x.interval = milliseconds{24h * 4000}; }).field, "/interval");
   EXPECT_EQ(fault([](auto& x) { x.interval = -1s; }).field, "/interval");
   EXPECT_EQ(fault([](auto& x) { x.interval = 0s; }).message, "a schedule needs `cron` or `interval`");
-  EXPECT_EQ(fault([](auto& x) { x.cron = "* * * * *"; }).message, "give either `cron` or `interval`, not both");
+  EXPECT_EQ(fault([](auto& x) { x.cron = "* * * * *"; }).message, "set either `cron` or `interval`, not both");
   EXPECT_EQ(fault([](auto& x) { x.time_zone = "Europe/Berln"; }).field, "/time_zone");
   EXPECT_EQ(fault([](auto& x) { x.starts_at = start, x.ends_at = start; }).field, "/ends_at");
   EXPECT_EQ(fault([](auto& x) { x.task = {}; }).field, "/task");
@@ -334,7 +334,7 @@ TEST_F(ScheduleBookTest, QueueIsBounded) {
   EXPECT_EQ(record().queued.size(), max_queued_slots);
   EXPECT_EQ(record().history.at(0).how, slot_outcome::skipped);
   EXPECT_EQ(record().history.at(0).count, 9u);
-  EXPECT_EQ(record().history.at(0).note, "100 slots wait already");
+  EXPECT_EQ(record().history.at(0).note, "100 runs are already queued");
 }
 
 TEST_F(ScheduleBookTest, PauseHoldsWhatWaits) {

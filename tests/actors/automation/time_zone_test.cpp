@@ -42,7 +42,7 @@ TEST(TimeZoneTest, UtcNeverChanges) {
 
 TEST(TimeZoneTest, UnknownNamesAreRefusedWithThoseThatAreLikeThem) {
   EXPECT_EQ(zone_fault_of("Europe/Berln").message,
-            "\"Europe/Berln\" is not a time zone that this machine knows; did you mean Europe/Berlin?");
+            "\"Europe/Berln\" is not a known time zone; did you mean Europe/Berlin?");
   EXPECT_EQ(zone_fault_of("europe/berlin").field, "/time_zone");
   EXPECT_EQ(zone_fault_of("europe/berlin").code, ec::invalid);
   EXPECT_NE(zone_fault_of("Kathmandu").message.find("Asia/Kathmandu"), std::string::npos);

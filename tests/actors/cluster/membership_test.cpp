@@ -94,7 +94,7 @@ TEST_F(MembershipTest, NothingIsFoundedWhileANodeIsAway) {
   advance(60s);
   EXPECT_FALSE(at("a").identity().settled());
   EXPECT_THAT(status("a").waiting_for, ::testing::StartsWith("c: "));
-  EXPECT_THAT(status("b").waiting_for, ::testing::StartsWith("a, the first of cluster.nodes"));
+  EXPECT_THAT(status("b").waiting_for, ::testing::StartsWith("a, the first entry of cluster.nodes"));
   start("c");
   advance(10s);
   for (const auto& name : abc)
@@ -208,7 +208,7 @@ TEST_F(MembershipTest, SilentPeerIsDownWithinThreeSeconds) {
   EXPECT_FALSE(sees("c", "b"));
   EXPECT_FALSE(sees("b", "a"));
   EXPECT_TRUE(sees("a", "c"));
-  EXPECT_THAT(peer("a", "b").problem, ::testing::HasSubstr("nothing was heard"));
+  EXPECT_THAT(peer("a", "b").problem, ::testing::HasSubstr("no heartbeat"));
   heal();
   advance(20s);
   EXPECT_TRUE(meshed());
@@ -337,7 +337,7 @@ TEST_F(MembershipTest, NodeOfAnotherClusterIsRefused) {
   caf::anon_send(at("a").handle, node_roster{{{"b", "b:7000"}}, {}});
   advance(10s);
   EXPECT_FALSE(sees("a", "b"));
-  EXPECT_THAT(peer("a", "b").problem, ::testing::HasSubstr("belongs to another cluster"));
+  EXPECT_THAT(peer("a", "b").problem, ::testing::HasSubstr("belongs to a different cluster"));
 }
 
 TEST_F(MembershipTest, UnknownNodeIsRefusedUntilItIsAdded) {
@@ -467,7 +467,7 @@ TEST_F(MembershipTest, NoMoreNodesAreLearntThanAGroupCanHave) {
 
 TEST_F(MembershipTest, SecondNodeOfAnEqualNameIsRefused) {
   start_all();
-  EXPECT_THAT(greet("a", "b", "b#17").message, ::testing::HasSubstr("two nodes are called \"b\""));
+  EXPECT_THAT(greet("a", "b", "b#17").message, ::testing::HasSubstr("two nodes are named \"b\""));
   EXPECT_TRUE(sees("a", "b"));
 }
 

@@ -50,8 +50,8 @@ TEST(PeerRulesTest, AdjacentVersionsOverlap) {
   EXPECT_EQ(why_refused(x, view_of_a()), "");
   x.oldest = protocol_version + 1;
   EXPECT_THAT(why_refused(x, view_of_a()),
-              HasSubstr("speaks versions " + std::to_string(protocol_version + 1) + " to " +
-                        std::to_string(protocol_version + 1) + " of the protocol"));
+              HasSubstr("supports versions " + std::to_string(protocol_version + 1) + " to " +
+                        std::to_string(protocol_version + 1) + " of the cluster protocol"));
   EXPECT_THAT(why_refused(x, view_of_a()), HasSubstr("\"a\" is too old, upgrade it"));
 }
 
@@ -75,7 +75,7 @@ TEST(PeerRulesTest, OlderThanUnderstoodIsRefused) {
 TEST(PeerRulesTest, OtherClusterIsRefused) {
   auto x = hello_of_b();
   x.cluster = 78;
-  EXPECT_THAT(why_refused(x, view_of_a()), HasSubstr("another cluster"));
+  EXPECT_THAT(why_refused(x, view_of_a()), HasSubstr("a different cluster"));
 }
 
 TEST(PeerRulesTest, OtherNumberOfPartitionsIsRefused) {
@@ -93,7 +93,7 @@ TEST(PeerRulesTest, NodeItselfIsNoPeer) {
 TEST(PeerRulesTest, OwnNameElsewhereIsRefused) {
   auto x = hello_of_b();
   x.node = "a";
-  EXPECT_THAT(why_refused(x, view_of_a()), HasSubstr("two nodes are called \"a\""));
+  EXPECT_THAT(why_refused(x, view_of_a()), HasSubstr("two nodes are named \"a\""));
 }
 
 TEST(PeerRulesTest, CopiedDataDirectoryIsRefused) {

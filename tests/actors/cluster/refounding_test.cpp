@@ -102,7 +102,7 @@ TEST_F(RefoundingTest, CopyOfAMemberIsRefusedUnlessItIsMeant) {
   ASSERT_FALSE(refused);
   auto why = describe(refused.error());
   EXPECT_EQ(why.code, ec::conflict);
-  EXPECT_THAT(why.message, HasSubstr("of node a, which was in one cluster with b."));
+  EXPECT_THAT(why.message, HasSubstr("from node a, which was in a cluster with b."));
   EXPECT_THAT(why.message, HasSubstr("--new-cluster"));
   members_.pop_back();
   append({old_.state->applied() + 1, 8, encode_members(members_), entry_kind::configuration});

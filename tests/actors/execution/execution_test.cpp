@@ -115,10 +115,10 @@ TEST_F(ExecutionTest, WhySaysThatAnAttemptWaitsInItsPool) {
   EXPECT_EQ(why.kind, wait_kind::slot);
   EXPECT_EQ(why.data["node"], "far");
   EXPECT_EQ(why.data["waiting"], "1");
-  EXPECT_NE(why.sentence.find("has not begun"), std::string::npos) << why.sentence;
+  EXPECT_NE(why.sentence.find("has not started"), std::string::npos) << why.sentence;
   why = ask<why_reply>(gateway_handle, why_request{first.id});
   EXPECT_EQ(why.kind, wait_kind::nothing);
-  EXPECT_NE(why.sentence.find("It is running"), std::string::npos) << why.sentence;
+  EXPECT_NE(why.sentence.find("Running: attempt"), std::string::npos) << why.sentence;
 }
 
 TEST_F(ExecutionTest, NewerAttemptWaitsUntilTheOlderOneIsGone) {

@@ -120,7 +120,7 @@ TEST_F(PoolTest, HandlerThatThrowsFailsItsAttemptOnly) {
     return outcome::completed();
   });
   assign(handle, {task(1)});
-  EXPECT_EQ(outcomes(1)[0].message, "the handler threw: oh");
+  EXPECT_EQ(outcomes(1)[0].message, "the handler threw an exception: oh");
   assign(handle, {task(2)});
   EXPECT_EQ(outcomes(1)[0].kind, violation::none);
 }

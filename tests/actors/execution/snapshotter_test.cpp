@@ -331,7 +331,9 @@ TEST_F(SnapshotterTest, HookThatIsGoneIsSaid) {
   settle();
   options.hooks.clear();
   start();
-  EXPECT_NE(ask<restore_reply>(restore_request{one}).error.message.find("this program has none"), std::string::npos);
+  EXPECT_NE(
+    ask<restore_reply>(restore_request{one}).error.message.find("the hook was registered when the task started"),
+    std::string::npos);
 }
 
 TEST_F(SnapshotterTest, FewAtOnceAndTheRestWaits) {
@@ -403,7 +405,7 @@ TEST_F(SnapshotterTest, OperationThatDoesNotComeBackLosesItsPlace) {
   coordinator_.clock().advance_time(2min);
   settle();
   auto late = take<capture_reply>(stuck);
-  EXPECT_NE(late.error.message.find("did not come back"), std::string::npos) << late.error.message;
+  EXPECT_NE(late.error.message.find("did not finish"), std::string::npos) << late.error.message;
   EXPECT_FALSE(take<capture_reply>(next).error);
   coordinator_.jobs = std::move(frozen);
   settle(); // now it does

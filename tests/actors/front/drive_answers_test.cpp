@@ -173,7 +173,7 @@ TEST_F(DriveAnswersTest, TakesTooLongLikeAnyOther) {
   EXPECT_EQ(get(once).state.error.kind, violation::timeout);
   EXPECT_EQ(status_of(late), task_status::running);
   pass(5);
-  EXPECT_EQ(get(late).state.error.message, "its deadline passed while it ran");
+  EXPECT_EQ(get(late).state.error.message, "the deadline passed while the task was running");
   EXPECT_EQ(status_of(twice), task_status::running);
   pass(10);
   EXPECT_EQ(status_of(twice), task_status::queued) << "it has another attempt";

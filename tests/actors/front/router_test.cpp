@@ -266,7 +266,7 @@ TEST_F(RouterTest, SubmitThatMayBeStoredIsNotCalledRefused) {
   ASSERT_FALSE(**stored);
   auto fault = describe((**stored).error());
   EXPECT_EQ(fault.code, ec::timed_out) << fault.message;
-  EXPECT_NE(fault.message.find("whether it was done is unknown"), std::string::npos) << fault.message;
+  EXPECT_NE(fault.message.find("the outcome is unknown"), std::string::npos) << fault.message;
 }
 
 TEST_F(RouterTest, SubmitThatMayBeStoredIsNotRefusedByTheNextLeader) {

@@ -23,7 +23,7 @@ TEST_F(AlertBookTest, EscalatesAndEasesInPlace) {
   EXPECT_EQ(alerts().at(0).message, "disk_usage_percent of filesystem /var is 96.25 %, at or above 95 %");
   set_metric("/var", "disk_usage_percent", 85, health_status::degraded);
   advance(2min);
-  EXPECT_EQ(reasons(), (texts{"mail: new", "mail: it got worse"}));
+  EXPECT_EQ(reasons(), (texts{"mail: new", "mail: severity increased"}));
   ASSERT_EQ(all_alerts().size(), 1u);
   EXPECT_EQ(steps(alerts().at(0)), (std::vector{alert_step::raised, alert_step::told, alert_step::escalated,
                                                 alert_step::told, alert_step::eased}));
@@ -106,7 +106,7 @@ TEST_F(AlertBookTest, AcknowledgingStopsMessagesAndSteps) {
   EXPECT_EQ(reasons(), texts{});
   set("web", health_status::healthy);
   advance(1min);
-  EXPECT_EQ(reasons(), texts{"mail: it is over"}) << "only who knows of it";
+  EXPECT_EQ(reasons(), texts{"mail: resolved"}) << "only who knows of it";
 }
 
 TEST_F(AlertBookTest, StepsComeInTimeAndOpenAlertsAreRepeated) {
@@ -154,7 +154,7 @@ TEST_F(AlertBookTest, SilenceIsFollowedByWhatDiffersOnly) {
   EXPECT_EQ(reasons(), texts{}) << "also nothing that is repeated";
   advance(10min);
   ASSERT_EQ(told.size(), 1u);
-  EXPECT_EQ(told[0].reason, "it is over");
+  EXPECT_EQ(told[0].reason, "resolved");
   EXPECT_EQ(told[0].alerts.at(0).resource_id, "db");
 }
 
@@ -192,7 +192,7 @@ TEST_F(AlertBookTest, GoneResourceHasNoAlert) {
   advance(5s);
   book->monitor_changed("web", std::nullopt, now);
   EXPECT_TRUE(alerts().empty());
-  EXPECT_EQ(all_alerts().at(0).story.back().text, "its monitor was removed");
+  EXPECT_EQ(all_alerts().at(0).story.back().text, "the monitor was removed");
   set("web", health_status::unhealthy); // the node has not heard of it yet
   advance(1s);
   EXPECT_TRUE(alerts().empty());

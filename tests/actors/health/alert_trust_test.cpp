@@ -84,7 +84,7 @@ TEST_F(AlertTrustTest, PushedAlertOutlivesRestartsOtherMetricsAndDaysOfSilence) 
   EXPECT_EQ(reasons(), (texts{"mail: new", "mail: still open"}));
   push("orders", "waiting", 1);
   advance(1min);
-  EXPECT_EQ(reasons(), texts{"mail: it is over"});
+  EXPECT_EQ(reasons(), texts{"mail: resolved"});
 }
 
 TEST_F(AlertTrustTest, ThresholdsAndTheirDurationsOutliveARestart) {
@@ -233,7 +233,7 @@ TEST_F(AlertTrustTest, PausingResolvesNothingAndHidesNoDependent) {
   monitor("host");
   set("host", health_status::healthy);
   advance(1min);
-  EXPECT_EQ(reasons(), texts{"mail: it is over"});
+  EXPECT_EQ(reasons(), texts{"mail: resolved"});
 }
 
 TEST_F(AlertTrustTest, UnreportedResourceIsGoneOnlyAfterACompleteCheck) {

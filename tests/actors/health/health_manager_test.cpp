@@ -113,7 +113,7 @@ TEST_F(HealthManagerTest, AnswerSaysThatNobodyKnowsTheNode) {
   web.definition.node = "there";
   auto answer = ask<monitor_record>(manager, web);
   ASSERT_EQ(answer.resources.size(), 1u);
-  EXPECT_EQ(answer.resources[0].problem, "no node \"there\" has reported yet; these have: here");
+  EXPECT_EQ(answer.resources[0].problem, "no node \"there\" has reported yet; known nodes: here");
   ask<watch_orders>(manager, watch_report{"there", 0, true, {}, {}});
   EXPECT_TRUE(ask<monitors_reply>(manager, monitors_request{"web"}).monitors.at(0).resources.empty());
 }
@@ -362,7 +362,7 @@ TEST_F(HealthManagerTest, LoadGateIsEvaluatedForTheNodeThatWouldRunTheTask) {
   submit_on("");
   EXPECT_EQ(take_assigned(here).size(), 2u);
   EXPECT_EQ(ask<why_reply>(gateway_handle, why_request{pinned}).sentence,
-            "It waits for the gate calm, which is closed on node there.");
+            "Waiting for gate calm, which is closed on node there.");
   caf::anon_send_exit(gates, caf::exit_reason::kill);
   start_gates();
   set_loads(10, 88);

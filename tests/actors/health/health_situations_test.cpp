@@ -39,7 +39,7 @@ TEST_F(HealthSituationsTest, MetricAtItsLimitIsOneAlertAndOneMessage) {
   EXPECT_EQ(reasons(), texts{"mail: new"});
   advance(5min);
   EXPECT_TRUE(alerts().empty()) << "it is steady and well";
-  EXPECT_EQ(reasons(), texts{"mail: it is over"});
+  EXPECT_EQ(reasons(), texts{"mail: resolved"});
 }
 
 TEST_F(HealthSituationsTest, DiskThatCannotBeReadKeepsItsAlert) {
@@ -54,7 +54,7 @@ TEST_F(HealthSituationsTest, DiskThatCannotBeReadKeepsItsAlert) {
   set_metric("/var", "disk_usage_percent", 50, health_status::healthy);
   advance(40s);
   EXPECT_TRUE(alerts().empty());
-  EXPECT_EQ(reasons(), texts{"mail: it is over"});
+  EXPECT_EQ(reasons(), texts{"mail: resolved"});
 }
 
 TEST_F(HealthSituationsTest, MountThatHangsIsAnAlertOfItsOwn) {
@@ -65,7 +65,7 @@ TEST_F(HealthSituationsTest, MountThatHangsIsAnAlertOfItsOwn) {
   advance(1h);
   ASSERT_EQ(alerts().size(), 1u);
   EXPECT_EQ(alerts().at(0).resource_id, "/net");
-  EXPECT_EQ(alerts().at(0).message, "no data of filesystem /net: the look has hung for 30 s");
+  EXPECT_EQ(alerts().at(0).message, "no data for filesystem /net: the look has hung for 30 s");
   EXPECT_EQ(reasons(), texts{"mail: new"});
 }
 
@@ -112,7 +112,7 @@ TEST_F(HealthSituationsTest, NodeWithThirtyMonitorsIsOneMessageEachWay) {
     set("m" + std::to_string(i), health_status::healthy, "n2", "process");
   advance(10min);
   EXPECT_TRUE(alerts().empty());
-  EXPECT_EQ(reasons(), texts{"mail: it is over"});
+  EXPECT_EQ(reasons(), texts{"mail: resolved"});
 }
 
 TEST_F(HealthSituationsTest, NodeThatAnotherOneCannotReachIsOneAlert) {
@@ -137,7 +137,7 @@ TEST_F(HealthSituationsTest, NodeThatAnotherOneCannotReachIsOneAlert) {
   set("m", health_status::healthy, "n2", "process");
   advance(1min);
   EXPECT_TRUE(alerts().empty());
-  EXPECT_EQ(reasons(), texts{"mail: it is over"});
+  EXPECT_EQ(reasons(), texts{"mail: resolved"});
 }
 
 TEST_F(HealthSituationsTest, HostThatOthersDependOnIsOneMessageEachWay) {
@@ -165,7 +165,7 @@ TEST_F(HealthSituationsTest, HostThatOthersDependOnIsOneMessageEachWay) {
   all(health_status::healthy);
   advance(10min);
   EXPECT_TRUE(alerts().empty());
-  EXPECT_EQ(reasons(), texts{"mail: it is over"});
+  EXPECT_EQ(reasons(), texts{"mail: resolved"});
 }
 
 TEST_F(HealthSituationsTest, CrashAnnouncesNothingAgainAndForgetsNothing) {
@@ -199,7 +199,7 @@ TEST_F(HealthSituationsTest, CrashAtAnyMomentTellsEverythingOnce) {
     advance(50s);
     set("web", health_status::healthy);
     advance(1min);
-    EXPECT_EQ(reasons(), (texts{"mail: new", "mail: it is over"})) << crash.count();
+    EXPECT_EQ(reasons(), (texts{"mail: new", "mail: resolved"})) << crash.count();
     EXPECT_EQ(all_alerts().size(), 1u);
   }
 }
@@ -228,7 +228,7 @@ TEST_F(HealthSituationsTest, ServiceThatCrashesAfterEachRestartIsRepairedThreeTi
   advance(3h);
   EXPECT_FALSE(take_repair());
   EXPECT_EQ(rollbacks.size(), 3u);
-  EXPECT_EQ(reasons(), (texts{"mail: a person is needed", "pager: a person is needed"})) << "everybody, once";
+  EXPECT_EQ(reasons(), (texts{"mail: needs attention", "pager: needs attention"})) << "everybody, once";
   auto story = steps(alerts().at(0));
   EXPECT_EQ(std::count(story.begin(), story.end(), alert_step::not_repaired), 3);
   EXPECT_EQ(std::count(story.begin(), story.end(), alert_step::gave_up), 1);

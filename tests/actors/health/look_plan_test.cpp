@@ -81,7 +81,7 @@ TEST_F(LookPlanTest, WhatHangsHoldsOneThreadAndGoesOnByItself) {
   EXPECT_EQ(plan.threads(), 2u);
   ASSERT_GE(misses["mount"].size(), 359u);
   EXPECT_TRUE(misses["mount"].front().hangs);
-  EXPECT_EQ(misses["mount"].front().problem, "no answer for 6 s");
+  EXPECT_EQ(misses["mount"].front().problem, "no response for 6 s");
   EXPECT_EQ(misses.count("cpu"), 0u);
   hanging.clear();
   plan.ended(hung["mount"], now);
@@ -131,7 +131,7 @@ TEST_F(LookPlanTest, ThreadsAreBoundedAndWhoGetsNoneHearsWhy) {
     if (looks.count(monitor) == 0) {
       ++without;
       EXPECT_FALSE(said.front().hangs);
-      EXPECT_EQ(said.front().problem, "no thread is free to look: 4 looks do not return");
+      EXPECT_EQ(said.front().problem, "no probe thread is free: 4 checks are hanging");
     }
   EXPECT_EQ(without, 2u);
   plan.ended(hung.begin()->second, now);

@@ -43,7 +43,7 @@ TEST_F(LookerTest, SaysWhatItFoundAndThatItsThreadIsFree) {
 TEST_F(LookerTest, ProbeThatThrowsIsAFault) {
   things.by_target["/srv"].throws = true;
   look(std::make_shared<played_probe>(things.by_target["/srv"]));
-  EXPECT_EQ(heard.results.at(0).fault, "the look failed: no such thing");
+  EXPECT_EQ(heard.results.at(0).fault, "the check failed: no such thing");
   EXPECT_EQ(heard.ended.size(), 1u);
 }
 

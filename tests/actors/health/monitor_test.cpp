@@ -63,7 +63,7 @@ TEST_F(MonitorTest, TellsAllItsResourcesAfterEachLook) {
 
 TEST_F(MonitorTest, WhatDoesNotAnswerIsNamedAfterItsTarget) {
   run("/mnt");
-  tell(look_missed{"no answer for 6 s", true});
+  tell(look_missed{"no response for 6 s", true});
   ASSERT_EQ(heard.back().resources.size(), 1u);
   EXPECT_EQ(heard.back().resources[0].resource_id, "/mnt");
   EXPECT_EQ(heard.back().resources[0].status, health_status::unhealthy);
@@ -71,7 +71,7 @@ TEST_F(MonitorTest, WhatDoesNotAnswerIsNamedAfterItsTarget) {
 
 TEST_F(MonitorTest, PasswordsAreNoPartOfTheName) {
   run("postgresql://me:secret@db/orders");
-  tell(look_missed{"no answer for 6 s", true});
+  tell(look_missed{"no response for 6 s", true});
   EXPECT_EQ(heard.back().resources.at(0).resource_id, "postgresql://db/orders");
 }
 

@@ -109,7 +109,7 @@ TEST_F(PushedResourcesTest, WhoDoesNotReportInTimeIsUnhealthy) {
   ASSERT_EQ(missed.size(), 1u);
   EXPECT_EQ(missed[0].resource_type, "heartbeat");
   EXPECT_EQ(missed[0].status, health_status::unhealthy);
-  EXPECT_EQ(missed[0].problem, "it has to report every 5min, and did not");
+  EXPECT_EQ(missed[0].problem, "missed report: expected every 5min");
   advance(48h);
   EXPECT_TRUE(missed.empty()) << "said once";
   EXPECT_TRUE(forgotten.empty()) << "it is still expected";

@@ -152,7 +152,7 @@ TEST_F(ScheduleAlertsTest, FailedRunRaisesAnAlertWithItsOutputAndTheNextSuccessR
   EXPECT_THAT(history().at(1).note, testing::Not(testing::HasSubstr("no space left"))) << "one output is kept";
   succeed(next_run());
   EXPECT_THAT(alerts(), IsEmpty());
-  EXPECT_THAT(sent(), ElementsAre("mail: new", "mail: it is over"));
+  EXPECT_THAT(sent(), ElementsAre("mail: new", "mail: resolved"));
 }
 
 TEST_F(ScheduleAlertsTest, RestartsNeitherRepeatNorResolve) {
@@ -165,7 +165,7 @@ TEST_F(ScheduleAlertsTest, RestartsNeitherRepeatNorResolve) {
   ask_generator<schedule_record>(control_schedule_request{"dump", schedule_action::run_now});
   succeed(next_run());
   reboot();
-  EXPECT_THAT(sent(), ElementsAre("mail: it is over"));
+  EXPECT_THAT(sent(), ElementsAre("mail: resolved"));
 }
 
 TEST_F(ScheduleAlertsTest, OutcomeThatNoLeaderSawIsNotLost) {
@@ -179,7 +179,7 @@ TEST_F(ScheduleAlertsTest, OutcomeThatNoLeaderSawIsNotLost) {
   succeed(next_run());
   start_manager();
   pass(2s);
-  EXPECT_THAT(sent(), ElementsAre("mail: it is over"));
+  EXPECT_THAT(sent(), ElementsAre("mail: resolved"));
 }
 
 TEST_F(ScheduleAlertsTest, MissedRunsRaiseAnAlert) {
@@ -190,7 +190,7 @@ TEST_F(ScheduleAlertsTest, MissedRunsRaiseAnAlert) {
   reboot(12min);
   EXPECT_EQ(alerts().at(0).message, "schedule dump: 2 runs were missed");
   succeed(next_run());
-  EXPECT_THAT(sent(), ElementsAre("mail: new", "mail: it is over"));
+  EXPECT_THAT(sent(), ElementsAre("mail: new", "mail: resolved"));
 }
 
 TEST_F(ScheduleAlertsTest, RefusedRunRaisesAnAlertAtOnce) {
@@ -211,7 +211,7 @@ TEST_F(ScheduleAlertsTest, OverrunLastsUntilARunSucceeds) {
     EXPECT_EQ(alerts().at(0).message, "schedule dump: a run was still unfinished when the next one was due");
     EXPECT_EQ(run_of(alerts().at(0)), run.task.spec->id);
     succeed(run);
-    EXPECT_THAT(sent(), ElementsAre("mail: new", "mail: it is over"));
+    EXPECT_THAT(sent(), ElementsAre("mail: new", "mail: resolved"));
   }
 }
 
@@ -259,7 +259,7 @@ TEST_F(ScheduleAlertsTest, TagsRouteTheAlertOrTurnItOff) {
   tag(std::string{no_alert_tag});
   fail(next_run());
   EXPECT_THAT(alerts(), IsEmpty());
-  EXPECT_THAT(sent(), testing::UnorderedElementsAre("mail: it is over", "dba: it is over"));
+  EXPECT_THAT(sent(), testing::UnorderedElementsAre("mail: resolved", "dba: resolved"));
 }
 
 TEST_F(ScheduleAlertsTest, RemovingTheScheduleResolvesItsAlertEvenWithoutALeader) {

@@ -32,7 +32,7 @@ TEST_F(UnknownNamesTest, NodeThatNeverReportedIsNamed) {
   ASSERT_EQ(monitor.resources.size(), 1u);
   EXPECT_EQ(monitor.resources[0].status, health_status::no_data);
   EXPECT_EQ(monitor.resources[0].resource_id, "http://web/");
-  EXPECT_EQ(monitor.resources[0].problem, "no node \"n9\" has reported yet; these have: n1, n2");
+  EXPECT_EQ(monitor.resources[0].problem, "no node \"n9\" has reported yet; known nodes: n1, n2");
 }
 
 TEST_F(UnknownNamesTest, ThresholdWithoutAValueIsShown) {
@@ -44,7 +44,7 @@ TEST_F(UnknownNamesTest, ThresholdWithoutAValueIsShown) {
   const auto& unknown = monitor.resources[0].readings[1];
   EXPECT_EQ(unknown.metric, "latency");
   EXPECT_EQ(unknown.status, health_status::no_data);
-  EXPECT_EQ(unknown.note, "it has a threshold, and no value; there are: latency_ms");
+  EXPECT_EQ(unknown.note, "the metric has a threshold but no value; available metrics: latency_ms");
   EXPECT_EQ(monitor.resources[0].status, health_status::healthy);
   before.resources[0].problem = "connection refused";
   say_what_is_unknown(before, {});

@@ -111,7 +111,7 @@ TEST_F(WatcherTest, WhatHangsHarmsOnlyItself) {
   auto looks = things.by_target["/srv"].looks;
   advance(1h, 1s);
   EXPECT_EQ(known("/mnt")->status, health_status::unhealthy);
-  EXPECT_EQ(known("/mnt")->problem.rfind("no answer for 3", 0), 0u) << known("/mnt")->problem;
+  EXPECT_EQ(known("/mnt")->problem.rfind("no response for 3", 0), 0u) << known("/mnt")->problem;
   EXPECT_EQ(known("/srv")->status, health_status::healthy);
   EXPECT_GE(things.by_target["/srv"].looks, looks + 355);
   EXPECT_EQ(threads.size(), 2u);
@@ -174,7 +174,7 @@ TEST_F(WatcherTest, SaysWhatCannotBeLookedAtHere) {
   advance(1s);
   EXPECT_EQ(known("wrong")->status, health_status::no_data);
   EXPECT_EQ(known("wrong")->problem, "there is no such target");
-  EXPECT_EQ(known("car")->problem, "this node cannot look at monitors of kind vehicle");
+  EXPECT_EQ(known("car")->problem, "this node does not support monitors of kind vehicle");
 }
 
 TEST_F(WatcherTest, LookThatFailsIsNoDataAfterThreeIntervals) {
@@ -187,7 +187,7 @@ TEST_F(WatcherTest, LookThatFailsIsNoDataAfterThreeIntervals) {
   EXPECT_EQ(known("/srv")->status, health_status::degraded);
   advance(20s);
   EXPECT_EQ(known("/srv")->status, health_status::no_data);
-  EXPECT_EQ(known("/srv")->problem, "the look failed: no such thing");
+  EXPECT_EQ(known("/srv")->problem, "the check failed: no such thing");
 }
 
 TEST_F(WatcherTest, SaysThatItReportsEverythingOnlyWhenItKnowsEverything) {
@@ -232,7 +232,7 @@ TEST_F(WatcherTest, TrialSaysWhatIsWrong) {
   advance(7s);
   auto reply = take<resources_state_reply>(response);
   EXPECT_EQ(reply.resources.at(0).status, health_status::unhealthy);
-  EXPECT_EQ(reply.resources.at(0).problem, "no answer for 6 s");
+  EXPECT_EQ(reply.resources.at(0).problem, "no response for 6 s");
 }
 
 TEST_F(WatcherTest, PushedValuesAreRecordedAndExportedWhileTheirManagerLives) {

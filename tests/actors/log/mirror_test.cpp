@@ -208,7 +208,7 @@ TEST_F(MirrorTest, SettleNamesThePartitionsThatLack) {
   EXPECT_NE(fault.message.find("partition 2 does not have it yet"), std::string::npos) << fault.message;
   cluster.without_leader.clear();
   advance(300ms);
-  EXPECT_TRUE(is_closed(2, "g")) << "it follows by itself";
+  EXPECT_TRUE(is_closed(2, "g")) << "no action is needed";
 }
 
 TEST_F(MirrorTest, SettleAsksForNothingThatComesLater) {

@@ -67,7 +67,7 @@ TEST_F(ExplanationTest, AVehicleThatNoNodeHasIsNamed) {
   });
   auto reply = why(task);
   EXPECT_EQ(reply.kind, wait_kind::placement);
-  EXPECT_EQ(reply.sentence.find("No node that is up has the vehicle van"), 0u) << reply.sentence;
+  EXPECT_EQ(reply.sentence.find("No available node has the vehicle van"), 0u) << reply.sentence;
 }
 
 TEST_F(ExplanationTest, ATypeMayHaveNoSlots) {

@@ -149,7 +149,7 @@ TEST(SubmissionRulesTest, NumberWithoutANameIsRefused) {
   spec.importance = static_cast<priority>(priority_names.size());
   auto fault = check(spec);
   EXPECT_EQ(fault.field, "/priority");
-  EXPECT_NE(fault.message.find("number 5 is none of: critical, high"), std::string::npos) << fault.message;
+  EXPECT_NE(fault.message.find("number 5 is not one of: critical, high"), std::string::npos) << fault.message;
   spec = good();
   spec.retry.backoff = static_cast<backoff_kind>(7);
   EXPECT_EQ(check(spec).field, "/retry/backoff");
