@@ -214,7 +214,7 @@ TEST_F(RouterTest, LongWithoutLeaderIsSaid) {
   auto fault = describe((**stored).error());
   EXPECT_EQ(fault.code, ec::unavailable);
   EXPECT_NE(fault.message.find("partition 0 has had no leader for 5 s"), std::string::npos) << fault.message;
-  EXPECT_NE(fault.message.find("not there"), std::string::npos) << fault.message;
+  EXPECT_NE(fault.message.find("unreachable: there"), std::string::npos) << fault.message;
 }
 
 TEST_F(RouterTest, ReadsAreRepeatedWhenTheConnectionIsLost) {
