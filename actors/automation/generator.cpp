@@ -187,7 +187,7 @@ void generator_state::take_document(document_kind kind, const document& x) {
   else if (kind == document_kind::schedule && decode(*x.value, schedule))
     schedules_->load(std::move(schedule));
   else
-    log_line(severity::error, "generator", "a stored document cannot be read and is left out", {{"name", x.name}});
+    log_line(severity::error, "generator", "skipped an unreadable stored document", {{"name", x.name}});
 }
 
 void generator_state::go() {
@@ -232,8 +232,7 @@ void generator_state::applied(const applied_entry& entry) {
 }
 
 failure generator_state::check_task(const submission& x) const {
-  auto fault = check_submission(x, types_);
-  return fault ? fault : check_scope(x.spec->snapshot, options_.snapshot_roots);
+  return check_submission(x, types_, options_.snapshot_roots);
 }
 
 void generator_state::declare_types(const std::set<std::string>& declared) {

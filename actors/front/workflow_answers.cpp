@@ -36,15 +36,14 @@ failure check_compensating_task(const submission& x) {
                                                                     {"/cache", !spec.cache.key.empty()}};
   for (const auto& [field, is_set] : refused)
     if (is_set)
-      return {ec::invalid, field, "a compensating task always runs when its step is undone: leave this field out"};
+      return {ec::invalid, field, "a compensating task always runs when its step is undone: omit this field"};
   return {};
 }
 
 } // namespace
 
 failure workflow_answers::check_task(const submission& x) const {
-  auto fault = check_submission(x, gateway_.types);
-  return fault ? fault : check_scope(x.spec->snapshot, gateway_.options.snapshot_roots);
+  return check_submission(x, gateway_.types, gateway_.options.snapshot_roots);
 }
 
 failure workflow_answers::check_step(submission x) const {
@@ -52,7 +51,7 @@ failure workflow_answers::check_step(submission x) const {
   if (auto fault = check_task(x); fault || !undo)
     return fault;
   if (x.spec->keep_snapshot.count() > 0)
-    return {ec::invalid, "/keep_snapshot", "the compensating task undoes this task, not its snapshot: leave one out"};
+    return {ec::invalid, "/keep_snapshot", "cannot be combined with a compensating task: omit one of them"};
   auto fault = check_task(*undo);
   if (!fault)
     fault = check_compensating_task(*undo);
