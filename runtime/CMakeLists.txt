@@ -1,3 +1,4 @@
+add_subdirectory(platform/fs)
 add_subdirectory(storage)
 add_subdirectory(replication)
 add_subdirectory(cluster)

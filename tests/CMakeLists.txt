@@ -22,7 +22,7 @@ endfunction()
 add_subdirectory(support)
 
 foreach(folder messages actors replication simulation storage fuzz http openapi socketio config runtime handlers vehicles snapshots rules cli
-    platform/system platform/init_system
+    platform/fs platform/system platform/init_system
     tasks/backup tasks/health tasks/maintenance tasks/mcp tasks/obd2 tasks/security tasks/user_task
     monitoring/health_monitor monitoring/monitors monitoring/notify monitoring/series
     clients docs scenarios page cluster package bench tidy)

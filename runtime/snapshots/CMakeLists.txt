@@ -12,4 +12,4 @@ overwatch_library(snapshots LOOPS
     snapshot_store.cpp
     sqlite_files.cpp
     tree_removal.cpp
-  LINK overwatch::actors_seams)
+  LINK overwatch::actors_seams overwatch::fs)

@@ -45,7 +45,7 @@ public:
 private:
   struct open_one {
     uint32_t entry;
-    descriptor handle;
+    owned_fd handle;
   };
 
   /// The directory in which an entry is. The tops of scopes are reached by their paths.
@@ -61,7 +61,7 @@ private:
 
   void enter(uint32_t number) {
     auto& entry = x_.entries[number];
-    descriptor handle{
+    owned_fd handle{
       ::openat(directory_with(number), entry.name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
     struct stat st {};
     if (!handle || ::fstat(handle.get(), &st) != 0 || !is_as_scanned(st, entry))
@@ -146,7 +146,7 @@ private:
       append_to_pack(file, pack(), packed_, entry.size, path);
     } else {
       entry.place = content_place::alone;
-      descriptor copied{
+      owned_fd copied{
         ::openat(target_, content_name(number).c_str(), O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600)};
       if (!copied)
         fail("write the copy of", path);
@@ -163,7 +163,7 @@ private:
 
   int pack() {
     if (!pack_)
-      pack_ = descriptor{::openat(target_, pack_name, O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600)};
+      pack_ = owned_fd{::openat(target_, pack_name, O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600)};
     if (!pack_)
       fail("create", pack_name);
     return pack_.get();
@@ -187,10 +187,10 @@ private:
   const snapshot_limits& limits_;
   const std::function<bool()>& stop_;
   std::vector<open_one> inside_; // the directories from the top of a scope to the current entry
-  descriptor outside_;           // the one above the top
-  descriptor pack_;
+  owned_fd outside_;             // the one above the top
+  owned_fd pack_;
   uint64_t packed_ = 0;
-  std::vector<descriptor> alone_;        // to be synced one by one, while they are few
+  std::vector<owned_fd> alone_;          // to be synced one by one, while they are few
   std::map<uint64_t, bool> written_out_; // file systems by their device
 };
 

@@ -1,7 +1,8 @@
 #include "runtime/snapshots/manifest.hpp"
 
 #include "messages/codec.hpp"
-#include "runtime/snapshots/descriptor.hpp"
+#include "runtime/platform/fs/durable_files.hpp"
+#include "runtime/platform/system/owned_fd.hpp"
 #include "runtime/snapshots/trouble.hpp"
 
 #include <fcntl.h>
@@ -64,23 +65,12 @@ std::string manifest::path_of(uint32_t entry) const {
 std::string content_name(uint32_t entry) { return "content-" + std::to_string(entry); }
 
 void write_durably(int directory, const std::string& name, const std::string& bytes) {
-  auto temporary = name + ".new";
-  descriptor file{::openat(directory, temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600)};
-  if (!file)
-    fail("write", temporary);
-  for (size_t at = 0; at < bytes.size();) {
-    auto written = ::write(file.get(), bytes.data() + at, bytes.size() - at);
-    if (written < 0 && errno != EINTR)
-      fail("write", temporary);
-    at += written > 0 ? static_cast<size_t>(written) : 0;
-  }
-  if (::fsync(file.get()) != 0 || ::renameat(directory, temporary.c_str(), directory, name.c_str()) != 0 ||
-      ::fsync(directory) != 0)
-    fail("write", temporary);
+  if (!write_atomically(directory, name, bytes, directory))
+    fail("write", name);
 }
 
 std::optional<std::string> read_whole(int directory, const std::string& name) {
-  descriptor file{::openat(directory, name.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
+  owned_fd file{::openat(directory, name.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
   if (!file && errno == ENOENT)
     return std::nullopt;
   struct stat st {};

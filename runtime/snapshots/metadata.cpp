@@ -57,7 +57,7 @@ bool put_attributes_back(int fd, const file_metadata& x, const std::string& path
 
 /// Changes permissions without following a link: through the descriptor's name in /proc.
 bool add_owner_permissions(int directory, const std::string& name, mode_t wanted) {
-  descriptor place{::openat(directory, name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC)};
+  owned_fd place{::openat(directory, name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC)};
   struct stat st {};
   if (!place || ::fstat(place.get(), &st) != 0 || S_ISLNK(st.st_mode))
     return false;
@@ -193,7 +193,7 @@ bool put_back_unopened(int directory, const std::string& name, const file_metada
   }
   if (!S_ISLNK(st->st_mode) && (differed || (st->st_mode & permission_bits) != x.mode)) {
     differed = true;
-    descriptor place{::openat(directory, name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC)};
+    owned_fd place{::openat(directory, name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC)};
     auto link = "/proc/self/fd/" + std::to_string(place.get());
     if (!place || ::chmod(link.c_str(), x.mode) != 0)
       fail("set the mode of", path);
@@ -207,20 +207,20 @@ bool put_back_unopened(int directory, const std::string& name, const file_metada
   return differed;
 }
 
-descriptor open_file(int directory, const std::string& name) {
-  return descriptor{::openat(directory, name.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC)};
+owned_fd open_file(int directory, const std::string& name) {
+  return owned_fd{::openat(directory, name.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC)};
 }
 
-descriptor open_file_by_force(int directory, const std::string& name) {
+owned_fd open_file_by_force(int directory, const std::string& name) {
   auto file = open_file(directory, name);
   if (!file && errno == EACCES && add_owner_permissions(directory, name, S_IRUSR))
     file = open_file(directory, name);
   return file;
 }
 
-descriptor open_writable_directory(int directory, const std::string& name) {
+owned_fd open_writable_directory(int directory, const std::string& name) {
   constexpr int flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
-  descriptor result{::openat(directory, name.c_str(), flags)};
+  owned_fd result{::openat(directory, name.c_str(), flags)};
   struct stat st {};
   auto open_to_us =
     result && ::fstat(result.get(), &st) == 0 && (::geteuid() == 0 || (st.st_mode & S_IRWXU) == S_IRWXU);
@@ -230,7 +230,7 @@ descriptor open_writable_directory(int directory, const std::string& name) {
     return result;
   if (!add_owner_permissions(directory, name, S_IRWXU))
     return result;
-  return descriptor{::openat(directory, name.c_str(), flags)};
+  return owned_fd{::openat(directory, name.c_str(), flags)};
 }
 
 lent_permission::lent_permission(int directory) : directory_{directory} {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/snapshots/descriptor.hpp"
+#include "runtime/platform/system/owned_fd.hpp"
 #include "runtime/snapshots/manifest.hpp"
 
 #include <sys/stat.h>
@@ -37,11 +37,11 @@ bool put_back(int fd, const file_metadata& x, const std::string& path);
 bool put_back_unopened(int directory, const std::string& name, const file_metadata& x, const std::string& path);
 
 /// Opens a file for reading without following a link or waiting for a FIFO.
-descriptor open_file(int directory, const std::string& name);
+owned_fd open_file(int directory, const std::string& name);
 
 /// The same, but the owner's own permissions are changed when they are in the way: the caller puts them right.
-descriptor open_file_by_force(int directory, const std::string& name);
-descriptor open_writable_directory(int directory, const std::string& name);
+owned_fd open_file_by_force(int directory, const std::string& name);
+owned_fd open_writable_directory(int directory, const std::string& name);
 
 /// Lets the owner of a directory write into it while this object lives, and then gives it its mode back: a read-only
 /// directory keeps nobody who may change it from restoring what was in it.

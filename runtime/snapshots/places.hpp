@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/snapshots/descriptor.hpp"
+#include "runtime/platform/fs/directories.hpp"
 
 #include <string>
 #include <string_view>
@@ -40,13 +40,6 @@ bool is_within(std::string_view path, std::string_view directory);
 /// The directory and the last component of a normalized path.
 std::string directory_of(const std::string& path);
 std::string name_of(const std::string& path);
-
-/// Opens a directory by its absolute path while refusing every symbolic link on the way (ELOOP). An invalid descriptor
-/// and errno when it cannot be opened. `flags` beside O_DIRECTORY and O_CLOEXEC, e.g. O_PATH.
-descriptor open_directory(const std::string& path, int flags);
-
-/// The same for kernels without openat2: one step at a time.
-descriptor open_directory_stepwise(const std::string& path, int flags);
 
 /// Says why a directory on the way to `path`, or itself, could not be opened; throws.
 [[noreturn]] void fail_to_open_directory(const std::string& path, int error);

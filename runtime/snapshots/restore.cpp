@@ -23,7 +23,7 @@ constexpr size_t restored_alone = 8;
 
 /// `directory` may be one that was opened as a path only.
 int sync_file_system(int directory) {
-  descriptor opened{::openat(directory, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  owned_fd opened{::openat(directory, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   if (opened)
     return ::syncfs(opened.get());
   ::sync(); // it may be used, but not read
@@ -126,20 +126,20 @@ restorer::shared_directory restorer::open_parent(const saved_scope& scope) {
   }
   if (!opened)
     fail_to_open_directory(scope.path, errno);
-  return std::make_shared<descriptor>(std::move(opened));
+  return std::make_shared<owned_fd>(std::move(opened));
 }
 
 void restorer::make_ancestor(const saved_ancestor& x) {
   if (open_directory(x.path, O_PATH))
     return;
-  auto above = errno == ENOENT ? open_directory(directory_of(x.path), O_PATH) : descriptor{};
+  auto above = errno == ENOENT ? open_directory(directory_of(x.path), O_PATH) : owned_fd{};
   if (!above)
     fail_to_open_directory(x.path, errno);
   auto temporary = ".overwatch-restore-" + name_;
   remove_tree(above.get(), temporary, x.path, stop_);
   if (::mkdirat(above.get(), temporary.c_str(), 0700) != 0)
     fail("create", x.path);
-  descriptor made{::openat(above.get(), temporary.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
+  owned_fd made{::openat(above.get(), temporary.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
   if (!made)
     fail("create", x.path);
   put_back(made.get(), x.metadata, x.path);
@@ -185,7 +185,7 @@ void restorer::restore_directory(const shared_directory& directory, uint32_t num
     count_change(st.has_value());
     touched(directory->get());
   }
-  auto inside = std::make_shared<descriptor>(open_writable_directory(directory->get(), x.name));
+  auto inside = std::make_shared<owned_fd>(open_writable_directory(directory->get(), x.name));
   if (!*inside)
     fail("open", path);
   remove_appeared(inside->get(), number, path);
@@ -218,7 +218,7 @@ void restorer::wait(waiting&& x) {
     return finish_directory(x);
   ++(x.temporary.empty() ? waiting_directories_ : waiting_files_);
   if (waiting_files_ > restored_alone) // they are synced together: their descriptors are not needed
-    x.file = descriptor{};
+    x.file = owned_fd{};
   queue_.push_back(std::move(x));
   if (waiting_files_ >= max_waiting_files || waiting_directories_ >= max_waiting_directories ||
       unsynced_bytes_ >= max_unsynced_bytes)
@@ -279,7 +279,7 @@ void restorer::touched(int directory) {
   struct stat st {};
   if (::fstat(directory, &st) != 0 || touched_.count(st.st_dev) != 0)
     return;
-  descriptor opened{::openat(directory, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  owned_fd opened{::openat(directory, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   if (opened)
     touched_.emplace(st.st_dev, std::move(opened));
   else

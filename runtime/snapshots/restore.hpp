@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/snapshots/descriptor.hpp"
+#include "runtime/platform/system/owned_fd.hpp"
 #include "runtime/snapshots/metadata.hpp"
 #include "runtime/snapshots/places.hpp"
 #include "runtime/snapshots/scan.hpp"
@@ -31,7 +31,7 @@ public:
   const restore_counts& counts() const { return counts_; }
 
 private:
-  using shared_directory = std::shared_ptr<descriptor>;
+  using shared_directory = std::shared_ptr<owned_fd>;
   using identity = std::pair<uint64_t, uint64_t>; // device and inode
 
   /// Something to do in order, after what is in the queue before it was made durable.
@@ -39,7 +39,7 @@ private:
     shared_directory directory;
     uint32_t entry = no_entry;
     std::string temporary; // of a file to be renamed; empty: the directory itself is finished
-    descriptor file;       // while few files wait
+    owned_fd file;         // while few files wait
     bool counted = false;  // a directory that is counted already
   };
 
@@ -93,10 +93,10 @@ private:
   std::vector<saved_ancestor> made_ancestors_;
   std::vector<shared_directory> parents_; // of the scopes
   std::vector<lent_permission> lent_;     // of those, which are in no scope; they are given back first
-  descriptor pack_;
-  descriptor alone_;                       // the content that was used last, when it is not packed
-  std::map<uint64_t, descriptor> touched_; // one directory for each file system that was written to
-  bool sync_all_ = false;                  // a directory could not be opened for that
+  owned_fd pack_;
+  owned_fd alone_;                       // the content that was used last, when it is not packed
+  std::map<uint64_t, owned_fd> touched_; // one directory for each file system that was written to
+  bool sync_all_ = false;                // a directory could not be opened for that
 };
 
 } // namespace overwatch::snapshots

@@ -121,7 +121,7 @@ void restorer::write_file(const shared_directory& directory, uint32_t number) {
   next.entry = number;
   next.temporary = temporary_name(number);
   ::unlinkat(directory->get(), next.temporary.c_str(), 0);
-  next.file = descriptor{
+  next.file = owned_fd{
     ::openat(directory->get(), next.temporary.c_str(), O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600)};
   struct stat st {};
   if (!next.file || ::fstat(next.file.get(), &st) != 0)

@@ -1,5 +1,6 @@
 #include "runtime/snapshots/scan.hpp"
 
+#include "runtime/platform/fs/directory_walker.hpp"
 #include "runtime/snapshots/metadata.hpp"
 #include "runtime/snapshots/sqlite_files.hpp"
 #include "runtime/snapshots/trouble.hpp"
@@ -13,11 +14,11 @@ namespace overwatch::snapshots {
 
 namespace {
 
-class scanner {
+class scanner : directory_walker {
 public:
   scanner(const root_set& roots, const snapshot_limits& limits, const std::string& store,
           const std::function<bool()>& stop)
-    : roots_{roots}, limits_{limits}, store_{store}, stop_{stop} {
+    : directory_walker{{max_scope_depth, true}}, roots_{roots}, limits_{limits}, store_{store}, stop_{stop} {
     struct stat st {};
     if (::lstat(store.c_str(), &st) == 0) {
       store_device_ = st.st_dev;
@@ -54,7 +55,7 @@ private:
   std::vector<std::string> with_companions(std::vector<std::string> paths) const {
     for (size_t i = 0, named = paths.size(); i < named; ++i) {
       auto directory = open_directory(directory_of(paths[i]), O_PATH);
-      auto file = directory ? open_file(directory.get(), name_of(paths[i])) : descriptor{};
+      auto file = directory ? open_file(directory.get(), name_of(paths[i])) : owned_fd{};
       if (!file || !is_sqlite_database(file.get()))
         continue;
       for (auto ending : sqlite_companions)
@@ -73,14 +74,14 @@ private:
     scope.top = static_cast<uint32_t>(result_.entries.size());
     result_.scopes.push_back(scope);
     auto gone = !scope.ancestors.empty() && scope.ancestors.back().absent;
-    auto directory = gone ? descriptor{} : open_directory(directory_of(path), O_PATH);
+    auto directory = gone ? owned_fd{} : open_directory(directory_of(path), O_PATH);
     if (!directory && !gone)
       fail_to_open_directory(path, errno);
     if (gone || !look_at(directory.get(), name_of(path), path)) {
       add_entry(name_of(path), no_entry);
       return;
     }
-    visit(directory.get(), name_of(path), no_entry, 0);
+    walk(directory.get(), name_of(path), path);
     if (const auto& top = result_.entries[scope.top]; top.kind == captured_kind::symlink)
       note(result_, "'" + path + "' is a symbolic link: it is captured, but not '" + top.target +
                       "', which it leads to; name that, too, if it will change");
@@ -133,21 +134,24 @@ private:
     return x;
   }
 
-  void visit(int directory, const std::string& name, uint32_t parent, unsigned depth) {
-    auto number = static_cast<uint32_t>(result_.entries.size());
-    add_entry(name, parent);
-    auto path = result_.path_of(number);
-    auto st = look_at(directory, name, path);
-    if (!st)
-      throw tree_changed{path};
-    auto& x = result_.entries[number];
-    describe(*st, x);
+  /// A node's tag is the number of its entry.
+  bool skip(node& at) override {
+    at.tag = result_.entries.size();
+    add_entry(at.name, at.parent != nullptr ? static_cast<uint32_t>(at.parent->tag) : no_entry);
+    return false;
+  }
+
+  bool visit(node& at) override {
+    const auto& path = at.path;
+    auto& x = result_.entries[at.tag];
+    describe(at.status, x);
     switch (x.kind) {
     case captured_kind::directory:
-      enter(directory, number, path, depth);
-      return;
+      if (x.device == store_device_ && x.inode == store_inode_)
+        refuse_store(path);
+      return true;
     case captured_kind::symlink:
-      x.target = read_target(directory, name, path);
+      x.target = read_target(at.directory, at.name, path);
       break;
     case captured_kind::socket:
       note(result_, "'" + path + "' is a socket: it is left alone");
@@ -159,26 +163,21 @@ private:
     default:
       break;
     }
-    if (!is_further_link(number, *st) && x.kind == captured_kind::file)
-      add_bytes(*st, path);
+    if (!is_further_link(static_cast<uint32_t>(at.tag), at.status) && x.kind == captured_kind::file)
+      add_bytes(at.status, path);
+    return false;
   }
 
-  void enter(int directory, uint32_t number, const std::string& path, unsigned depth) {
-    const auto& x = result_.entries[number];
-    if (x.device == store_device_ && x.inode == store_inode_)
-      refuse_store(path);
-    if (depth >= max_scope_depth)
+  void failed(node& x, step at, int error) override {
+    const auto& path = x.path;
+    if (at == step::depth)
       throw trouble{ec::too_large,
                     "'" + path + "' is nested too deeply: a scope may have " + std::to_string(max_scope_depth) +
                       " levels of directories",
                     false};
-    descriptor inside{::openat(directory, x.name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
-    if (!inside && (errno == ENOENT || errno == ENOTDIR))
+    if (error == ENOENT || error == ENOTDIR || error == ELOOP)
       throw tree_changed{path};
-    if (!inside)
-      fail("open", path);
-    for (const auto& name : names_in(inside.get(), path))
-      visit(inside.get(), name, number, depth + 1);
+    fail(at == step::stat ? "look at" : at == step::open ? "open" : "list", path, error);
   }
 
   bool is_further_link(uint32_t number, const struct stat& st) {

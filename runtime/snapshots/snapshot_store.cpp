@@ -1,6 +1,7 @@
 #include "runtime/snapshots/snapshot_store.hpp"
 
 #include "messages/codec.hpp"
+#include "runtime/platform/fs/directories.hpp"
 #include "runtime/snapshots/capture.hpp"
 #include "runtime/snapshots/metadata.hpp"
 #include "runtime/snapshots/restore.hpp"
@@ -37,7 +38,7 @@ bool ends_with(std::string_view text, std::string_view end) {
 /// True when a directory has nothing but what a capture makes: whoever names a directory in `snapshots.directory` may
 /// have things of his own there, which may end like ours.
 bool is_capture(int store, const std::string& name) {
-  descriptor inside{::openat(store, name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
+  owned_fd inside{::openat(store, name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
   if (!inside)
     return false;
   auto all = names_in(inside.get(), name);
@@ -107,22 +108,22 @@ private:
 
 snapshot_store::snapshot_store(snapshot_store_options options) : options_{std::move(options)}, roots_{options_.roots} {}
 
-descriptor snapshot_store::open_store(std::string& path) const {
+owned_fd snapshot_store::open_store(std::string& path) const {
   if (::mkdir(options_.directory.c_str(), 0700) != 0 && errno != EEXIST)
     fail("create", options_.directory);
   std::unique_ptr<char, decltype(&std::free)> real{::realpath(options_.directory.c_str(), nullptr), &std::free};
   path = real ? real.get() : options_.directory;
-  auto result = snapshots::open_directory(path, O_RDONLY);
+  auto result = overwatch::open_directory(path, O_RDONLY);
   if (!result)
     fail("open", path);
   return result;
 }
 
-descriptor snapshot_store::open_capture(const std::string& name) const {
+owned_fd snapshot_store::open_capture(const std::string& name) const {
   require_name(name);
   std::string path;
   auto store = open_store(path);
-  descriptor result{::openat(store.get(), name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
+  owned_fd result{::openat(store.get(), name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
   if (!result && errno != ENOENT)
     fail("open", path + "/" + name);
   return result;
@@ -169,7 +170,7 @@ void snapshot_store::capture_once(const std::string& name, const capture_scope& 
   if (::mkdirat(store.get(), unfinished.c_str(), 0700) != 0)
     fail("create", unfinished);
   try {
-    descriptor target{::openat(store.get(), unfinished.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
+    owned_fd target{::openat(store.get(), unfinished.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
     if (!target)
       fail("open", unfinished);
     copy_contents(x, target.get(), options_.limits, stop);

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/snapshots/descriptor.hpp"
+#include "runtime/platform/system/owned_fd.hpp"
 #include "runtime/snapshots/places.hpp"
 #include "runtime/snapshots/scan.hpp"
 
@@ -34,8 +34,8 @@ public:
 private:
   class busy_name;
 
-  snapshots::descriptor open_store(std::string& path) const;
-  snapshots::descriptor open_capture(const std::string& name) const;
+  owned_fd open_store(std::string& path) const;
+  owned_fd open_capture(const std::string& name) const;
   void capture_once(const std::string& name, const capture_scope& scope, const stop_check& stop,
                     capture_result& result);
   void require_space(int store, uint64_t bytes) const;

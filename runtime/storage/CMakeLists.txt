@@ -3,4 +3,4 @@ overwatch_library(storage LOOPS
           open_rocks_store.cpp tangled_runs.cpp data_directory.cpp damage.cpp storage_failed.cpp compaction.cpp
           store_backup.cpp restore_backup.cpp backup_directory.cpp backup_engine.cpp backup_record.cpp
           watched_files.cpp sync_record.cpp disk_reserve.cpp
-  LINK overwatch::actors_seams dep::rocksdb)
+  LINK overwatch::actors_seams overwatch::fs dep::rocksdb)

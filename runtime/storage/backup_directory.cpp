@@ -1,6 +1,7 @@
 #include "runtime/storage/backup_directory.hpp"
 
 #include "messages/error_code.hpp"
+#include "runtime/platform/fs/durable_files.hpp"
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -33,20 +34,7 @@ caf::error cannot(const std::string& verb, const fs::path& path, int error) {
 
 /// Replaces a file, durably.
 caf::error write_file(const fs::path& path, const std::string& bytes, mode_t mode) {
-  auto temporary = path.string() + ".new";
-  int fd = ::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
-  if (fd < 0)
-    return cannot("write", temporary, errno);
-  errno = ENOSPC; // a short write sets none
-  bool written = ::write(fd, bytes.data(), bytes.size()) == static_cast<ssize_t>(bytes.size()) &&
-                 ::fchmod(fd, mode) == 0 && ::fsync(fd) == 0;
-  int error = errno;
-  ::close(fd);
-  if (!written) {
-    ::unlink(temporary.c_str());
-    return cannot("write", temporary, error);
-  }
-  if (::rename(temporary.c_str(), path.c_str()) != 0 || !sync_directory(path.parent_path()))
+  if (!write_atomically(path, bytes, mode))
     return cannot("write", path, errno);
   return caf::none;
 }
@@ -69,17 +57,6 @@ caf::error prepare(const fs::path& path) {
 }
 
 } // namespace
-
-bool sync_directory(const fs::path& path) {
-  int fd = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd < 0)
-    return false;
-  bool done = ::fsync(fd) == 0;
-  int error = errno;
-  ::close(fd);
-  errno = error;
-  return done;
-}
 
 std::optional<std::string> content_of(const fs::path& file) {
   std::ifstream in{file, std::ios::binary};

@@ -55,7 +55,4 @@ caf::error copy_small_file(const std::filesystem::path& from, const std::filesys
 /// All of a file; nothing when it cannot be read.
 std::optional<std::string> content_of(const std::filesystem::path& file);
 
-/// Makes what was renamed or made in a directory durable.
-bool sync_directory(const std::filesystem::path& path);
-
 } // namespace overwatch

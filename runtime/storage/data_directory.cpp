@@ -1,6 +1,7 @@
 #include "runtime/storage/data_directory.hpp"
 
 #include "messages/error_code.hpp"
+#include "runtime/platform/fs/durable_files.hpp"
 
 #include <array>
 #include <cerrno>
@@ -49,33 +50,11 @@ caf::error write_failed(const fs::path& path, int error) {
   return unusable(path.parent_path(), "cannot write " + path.filename().string() + ": " + std::strerror(error));
 }
 
-/// 0, or an errno.
-int sync_path(const fs::path& path) {
-  int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0)
-    return errno;
-  int error = ::fsync(fd) == 0 ? 0 : errno;
-  ::close(fd);
-  return error;
-}
-
 /// Replaces FORMAT, durably.
 caf::error write_format(const fs::path& directory, uint32_t version) {
   auto text = std::string{format_prefix} + std::to_string(version) + "\n";
-  auto temporary = directory / "FORMAT.new";
-  int fd = ::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  if (fd < 0)
-    return write_failed(temporary, errno);
-  errno = ENOSPC; // a short write sets none
-  bool written = ::write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) && ::fsync(fd) == 0;
-  int error = errno;
-  ::close(fd);
-  if (!written)
-    return write_failed(temporary, error);
-  if (::rename(temporary.c_str(), (directory / "FORMAT").c_str()) != 0)
+  if (!write_atomically(directory / "FORMAT", text))
     return write_failed(directory / "FORMAT", errno);
-  if (int failed = sync_path(directory); failed != 0)
-    return write_failed(directory / "FORMAT", failed);
   return caf::none;
 }
 
@@ -155,8 +134,8 @@ caf::expected<std::unique_ptr<data_directory>> data_directory::claim(const std::
   if (!fs::exists(result->database_path(), failed) && fs::exists(directory / "rocks.new", failed)) {
     if (::rename((directory / "rocks.new").c_str(), result->database_path().c_str()) != 0)
       return write_failed(result->database_path(), errno);
-    if (int error = sync_path(directory); error != 0)
-      return write_failed(result->database_path(), error);
+    if (!sync_directory(directory))
+      return write_failed(result->database_path(), errno);
   }
   return result;
 }

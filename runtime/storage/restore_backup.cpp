@@ -1,4 +1,5 @@
 #include "messages/error_code.hpp"
+#include "runtime/platform/fs/durable_files.hpp"
 #include "runtime/storage/backup_directory.hpp"
 #include "runtime/storage/backup_engine.hpp"
 #include "runtime/storage/data_directory.hpp"
@@ -83,13 +84,7 @@ public:
   /// The store is in the workshop as it was: opens it there for the one who prepares it.
   caf::error prepare(uint32_t format, const std::function<caf::error(store&)>& prepare) const {
     auto text = "overwatch-store " + std::to_string(format) + "\n";
-    auto file = workshop() / "FORMAT";
-    int fd = ::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    bool written =
-      fd >= 0 && ::write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) && ::fsync(fd) == 0;
-    if (fd >= 0)
-      ::close(fd);
-    if (!written)
+    if (!write_atomically(workshop() / "FORMAT", text))
       return cannot_finish();
     if (!prepare)
       return caf::none;

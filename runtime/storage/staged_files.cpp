@@ -3,6 +3,7 @@
 #include "actors/seams/invariant.hpp"
 #include "messages/codec.hpp"
 #include "messages/error_code.hpp"
+#include "runtime/platform/fs/durable_files.hpp"
 #include "runtime/storage/backup_directory.hpp"
 #include "runtime/storage/backup_record.hpp"
 #include "runtime/storage/rocks_database.hpp"
@@ -97,18 +98,7 @@ int staged_directory::create() const {
 }
 
 int staged_directory::write_plan(const staged_plan& x) const {
-  auto bytes = encode_plan(x);
-  auto temporary = path_ / "PLAN.new";
-  int fd = ::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  if (fd < 0)
-    return errno;
-  errno = ENOSPC; // a short write sets none
-  bool written = ::write(fd, bytes.data(), bytes.size()) == static_cast<ssize_t>(bytes.size()) && ::fsync(fd) == 0;
-  int error = errno;
-  ::close(fd);
-  if (!written)
-    return error;
-  return ::rename(temporary.c_str(), (path_ / "PLAN").c_str()) == 0 && sync_directory(path_) ? 0 : errno;
+  return write_atomically(path_ / "PLAN", encode_plan(x)) ? 0 : errno;
 }
 
 caf::expected<std::optional<staged_plan>> staged_directory::read_plan() const {

@@ -1,7 +1,7 @@
+#include "runtime/platform/system/owned_fd.hpp"
 #include "runtime/snapshots/manifest.hpp"
 
 #include "messages/codec.hpp"
-#include "runtime/snapshots/descriptor.hpp"
 #include "runtime/snapshots/trouble.hpp"
 #include "tests/snapshots/scratch.hpp"
 
@@ -41,7 +41,7 @@ protected:
   }
 
   scratch at_{scratch::place::memory};
-  descriptor directory_;
+  owned_fd directory_;
   manifest x_;
 };
 

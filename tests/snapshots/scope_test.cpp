@@ -79,22 +79,6 @@ TEST_F(ScopeTest, RestoreAsksTheRootsAgain) {
   EXPECT_FALSE(exists(tree()));
 }
 
-TEST_F(ScopeTest, StepsAndOpenat2Agree) {
-  ::symlink(tree("/inside").c_str(), tree("/within").c_str());
-  for (auto* open : {&snapshots::open_directory, &snapshots::open_directory_stepwise}) {
-    EXPECT_TRUE(open("/", O_PATH));
-    EXPECT_TRUE(open(tree("/inside"), O_RDONLY));
-    EXPECT_FALSE(open(tree("/within"), O_PATH));
-    EXPECT_EQ(errno, ELOOP);
-    EXPECT_FALSE(open(tree("/within/x"), O_PATH));
-    EXPECT_EQ(errno, ELOOP);
-    EXPECT_FALSE(open(tree("/missing/x"), O_PATH));
-    EXPECT_EQ(errno, ENOENT);
-    EXPECT_FALSE(open(tree("/inside/file"), O_PATH));
-    EXPECT_EQ(errno, ENOTDIR);
-  }
-}
-
 TEST_F(ScopeTest, StoreIsNoScope) {
   reopen({at.data("/store"), {at.data()}, {}});
   EXPECT_NE(refusal({at.data("/store")}).find("the snapshots themselves"), std::string::npos);

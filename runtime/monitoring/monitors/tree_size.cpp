@@ -1,11 +1,9 @@
 #include "runtime/monitoring/monitors/tree_size.hpp"
 
-#include <dirent.h>
+#include "runtime/platform/fs/directories.hpp"
+
 #include <fcntl.h>
 #include <sys/stat.h>
-
-#include <memory>
-#include <string_view>
 
 namespace overwatch::monitors {
 
@@ -31,14 +29,11 @@ void tree_size::go_on(std::chrono::steady_clock::time_point until) {
 }
 
 void tree_size::count_directory(const std::string& path) {
-  std::unique_ptr<DIR, int (*)(DIR*)> folder{::opendir(path.c_str()), ::closedir};
-  if (!folder)
-    return; // removed meanwhile, or not for us
-  while (const auto* entry = ::readdir(folder.get())) {
-    std::string_view name{entry->d_name};
+  const owned_fd folder{::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  directory_listing listing{folder.get()}; // empty when it was removed meanwhile, or is not for us
+  while (const auto* entry = listing.next()) {
     struct stat found {};
-    if (name == "." || name == ".." ||
-        ::fstatat(::dirfd(folder.get()), entry->d_name, &found, AT_SYMLINK_NOFOLLOW) != 0)
+    if (::fstatat(folder.get(), entry->d_name, &found, AT_SYMLINK_NOFOLLOW) != 0)
       continue;
     if (S_ISREG(found.st_mode))
       counted_ += static_cast<uint64_t>(found.st_size);

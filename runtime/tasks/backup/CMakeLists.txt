@@ -32,5 +32,5 @@ overwatch_library(backup LOOPS
     vault.cpp
     verify.cpp
     wanted_paths.cpp
-  LINK overwatch::actors_state overwatch::handlers overwatch::system
+  LINK overwatch::actors_state overwatch::fs overwatch::handlers overwatch::system
        overwatch::snapshots overwatch::storage overwatch::config dep::date dep::json dep::sodium dep::sqlite dep::zstd)

@@ -287,7 +287,7 @@ void place_guard::check(const std::string& path, std::string_view field, const s
 }
 
 std::string read_key_file(const std::string& path) {
-  descriptor file{::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC)};
+  owned_fd file{::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC)};
   struct stat st {};
   if (!file || ::fstat(file.get(), &st) != 0)
     fail("read the key file", path);

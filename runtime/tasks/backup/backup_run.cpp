@@ -27,11 +27,11 @@ bool is_same(const struct stat& x, const struct stat& y) {
          snapshots::changed_of(x) == snapshots::changed_of(y);
 }
 
-descriptor open_to_read(int directory, const std::string& name) {
+owned_fd open_to_read(int directory, const std::string& name) {
   constexpr int flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC;
-  descriptor result{::openat(directory, name.c_str(), flags | O_NOATIME)};
+  owned_fd result{::openat(directory, name.c_str(), flags | O_NOATIME)};
   if (!result && errno == EPERM) // another's file
-    result = descriptor{::openat(directory, name.c_str(), flags)};
+    result = owned_fd{::openat(directory, name.c_str(), flags)};
   return result;
 }
 
@@ -225,7 +225,7 @@ bool backup_run::read_database(int directory, const std::string& name, int file,
   std::string error = "there is no room for a copy of it at the destination";
   if (to_.free_bytes() > static_cast<uint64_t>(st.st_size) + spare_bytes)
     error = copy_sqlite_database({directory, name, x.path, file}, to_.aside(), to_.aside_path(), aside, options_.stop);
-  descriptor copy{::openat(to_.aside(), aside.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
+  owned_fd copy{::openat(to_.aside(), aside.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
   ::unlinkat(to_.aside(), aside.c_str(), 0);
   if (!copy || !error.empty()) {
     miss(problem_kind::note, x.path,

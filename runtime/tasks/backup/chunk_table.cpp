@@ -25,7 +25,7 @@ chunk_table::chunk_table(int packs, std::string path, const vault& secret, const
       continue;
     auto number = static_cast<uint32_t>(packs_.size());
     packs_.push_back({name, 0, {}});
-    descriptor file{::openat(directory_, name.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
+    owned_fd file{::openat(directory_, name.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
     if (!file)
       fail("read", path_of(number));
     try {
@@ -51,7 +51,7 @@ size_t chunk_table::find(const chunk_id& id) const {
 int chunk_table::file_of(uint32_t pack) {
   auto found = std::find_if(open_.begin(), open_.end(), [&](const auto& x) { return x.first == pack; });
   if (found == open_.end()) {
-    descriptor file{::openat(directory_, packs_[pack].name.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
+    owned_fd file{::openat(directory_, packs_[pack].name.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
     if (!file)
       return -1;
     if (open_.size() >= max_open_packs)

@@ -68,7 +68,7 @@ private:
   const vault& secret_;
   std::vector<pack> packs_;
   std::vector<place> places_;
-  std::list<std::pair<uint32_t, descriptor>> open_; // used last stands first
+  std::list<std::pair<uint32_t, owned_fd>> open_; // used last stands first
 };
 
 } // namespace overwatch::backup

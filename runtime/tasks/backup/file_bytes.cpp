@@ -1,5 +1,6 @@
 #include "runtime/tasks/backup/file_bytes.hpp"
 
+#include "runtime/platform/fs/durable_files.hpp"
 #include "runtime/tasks/backup/failure.hpp"
 #include "runtime/snapshots/places.hpp"
 
@@ -11,12 +12,8 @@
 namespace overwatch::backup {
 
 void write_all(int fd, std::string_view bytes, const std::string& path) {
-  while (!bytes.empty()) {
-    auto written = ::write(fd, bytes.data(), bytes.size());
-    if (written < 0 && errno != EINTR)
-      fail("write", path);
-    bytes.remove_prefix(written > 0 ? static_cast<size_t>(written) : 0);
-  }
+  if (!overwatch::write_all(fd, bytes))
+    fail("write", path);
 }
 
 bool read_exactly(int fd, char* bytes, size_t size, uint64_t offset, const std::string& path) {
@@ -40,17 +37,12 @@ uint64_t size_of(int fd, const std::string& path) {
 
 void write_file_durably(int directory, const std::string& name, int aside, std::string_view bytes,
                         const std::string& path) {
-  descriptor file{::openat(aside, name.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600)};
-  if (!file)
-    fail("create", path);
-  write_all(file.get(), bytes, path);
-  if (::fsync(file.get()) != 0 || ::renameat(aside, name.c_str(), directory, name.c_str()) != 0)
+  if (!write_atomically(directory, name, bytes, aside))
     fail("write", path);
-  sync_directory(directory, path);
 }
 
 std::optional<std::string> read_file(int directory, const std::string& name, const std::string& path) {
-  descriptor file{::openat(directory, name.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
+  owned_fd file{::openat(directory, name.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
   if (!file && errno == ENOENT)
     return std::nullopt;
   if (!file)
@@ -61,10 +53,10 @@ std::optional<std::string> read_file(int directory, const std::string& name, con
   return bytes;
 }
 
-descriptor make_directory(int parent, const std::string& name, const std::string& path) {
+owned_fd make_directory(int parent, const std::string& name, const std::string& path) {
   if (::mkdirat(parent, name.c_str(), 0700) != 0 && errno != EEXIST)
     fail("create", path);
-  descriptor result{::openat(parent, name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
+  owned_fd result{::openat(parent, name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
   if (!result)
     fail("open", path);
   return result;

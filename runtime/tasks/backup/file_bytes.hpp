@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/snapshots/descriptor.hpp"
+#include "runtime/platform/system/owned_fd.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -10,8 +10,6 @@
 
 /// Reading and writing whole things; what fails throws `backup_failed` with the path in its sentence.
 namespace overwatch::backup {
-
-using snapshots::descriptor;
 
 void write_all(int fd, std::string_view bytes, const std::string& path);
 
@@ -29,7 +27,7 @@ void write_file_durably(int directory, const std::string& name, int aside, std::
 std::optional<std::string> read_file(int directory, const std::string& name, const std::string& path);
 
 /// Opens a directory below another one, after it was made (mode 0700) when it was missing.
-descriptor make_directory(int parent, const std::string& name, const std::string& path);
+owned_fd make_directory(int parent, const std::string& name, const std::string& path);
 
 /// Makes changes of names in a directory durable.
 void sync_directory(int directory, const std::string& path);

@@ -48,7 +48,7 @@ ZSTD_DCtx* decompressor() {
 std::string purpose_of(const chunk_id& id) { return "chunk " + std::string{text_of(id.bytes)}; }
 
 pack_writer::pack_writer(int directory, std::string name) : name_{std::move(name)} {
-  file_ = descriptor{::openat(directory, name_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600)};
+  file_ = owned_fd{::openat(directory, name_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600)};
   if (!file_)
     fail("create", name_);
   buffer_.reserve(buffer_bytes);

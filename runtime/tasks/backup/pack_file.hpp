@@ -46,7 +46,7 @@ private:
   void drain();
 
   std::string name_;
-  descriptor file_;
+  owned_fd file_;
   hasher hash_;
   std::string buffer_;
   uint64_t bytes_ = 0;

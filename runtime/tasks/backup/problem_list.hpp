@@ -53,7 +53,7 @@ private:
   const repository& where_;
   std::string name_;
   std::string report_;
-  descriptor file_;
+  owned_fd file_;
   std::vector<problem> first_;
   std::array<uint64_t, problem_kind_names.size()> counts_{};
   uint64_t total_ = 0;

@@ -1,5 +1,6 @@
 #include "runtime/tasks/backup/repository.hpp"
 
+#include "runtime/platform/fs/directories.hpp"
 #include "runtime/tasks/backup/failure.hpp"
 #include "runtime/snapshots/places.hpp"
 
@@ -76,7 +77,7 @@ repository::repository(const repository_access& access) : path_{access.path} {
   auto open = [&](const std::string& name) {
     if (access.exclusive)
       return make_directory(top_.get(), name, path_ + "/" + name);
-    descriptor result{::openat(top_.get(), name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
+    owned_fd result{::openat(top_.get(), name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
     if (!result)
       fail("open", path_ + "/" + name);
     return result;
@@ -91,7 +92,7 @@ repository::repository(const repository_access& access) : path_{access.path} {
 void repository::open_directory(bool create) {
   if (create && ::mkdir(path_.c_str(), 0700) != 0 && errno != EEXIST)
     fail("create the repository", path_);
-  top_ = snapshots::open_directory(path_, O_RDONLY);
+  top_ = overwatch::open_directory(path_, O_RDONLY);
   if (!top_)
     fail("open the repository", path_);
 }
@@ -99,9 +100,9 @@ void repository::open_directory(bool create) {
 /// The kernel gives the lock back when its owner dies, so that the text in it may be of an owner that is gone.
 void repository::lock(const repository_access& access) {
   auto shared_only = !access.exclusive;
-  lock_ = descriptor{::openat(top_.get(), lock_name, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600)};
+  lock_ = owned_fd{::openat(top_.get(), lock_name, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600)};
   if (!lock_ && shared_only) // a repository that may only be read
-    lock_ = descriptor{::openat(top_.get(), lock_name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
+    lock_ = owned_fd{::openat(top_.get(), lock_name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
   if (!lock_ && shared_only && (errno == EROFS || errno == EACCES || errno == ENOENT))
     return; // nobody can write to it
   if (!lock_)
@@ -223,17 +224,16 @@ void repository::set_aside_pack(const std::string& name) const {
     fail("set aside", path + "/" + name);
 }
 
-descriptor repository::create_report(const std::string& name, std::string& path) const {
+owned_fd repository::create_report(const std::string& name, std::string& path) const {
   ::mkdirat(top_.get(), reports_name, 0700);
-  descriptor directory{::openat(top_.get(), reports_name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
+  owned_fd directory{::openat(top_.get(), reports_name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
   if (!directory)
     return {};
   auto all = names_in(directory.get(), path_ + "/" + reports_name); // they begin with the time
   for (size_t i = 0; i + max_reports <= all.size(); ++i)
     ::unlinkat(directory.get(), all[i].c_str(), 0);
   path = path_ + "/" + reports_name + "/" + name;
-  return descriptor{
-    ::openat(directory.get(), name.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600)};
+  return owned_fd{::openat(directory.get(), name.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600)};
 }
 
 uint64_t repository::free_bytes() const {

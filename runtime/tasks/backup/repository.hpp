@@ -52,7 +52,7 @@ public:
 
   /// Creates a file for people in `reports`, whose path goes into `path`. The oldest beyond `max_reports` go. An
   /// invalid descriptor where nothing can be written.
-  descriptor create_report(const std::string& name, std::string& path) const;
+  owned_fd create_report(const std::string& name, std::string& path) const;
   static constexpr size_t max_reports = 100;
 
   /// What may still be written.
@@ -67,11 +67,11 @@ private:
 
   std::string path_;
   vault secret_;
-  descriptor top_;
-  descriptor lock_;
-  descriptor packs_;
-  descriptor backups_;
-  descriptor aside_;
+  owned_fd top_;
+  owned_fd lock_;
+  owned_fd packs_;
+  owned_fd backups_;
+  owned_fd aside_;
 };
 
 } // namespace overwatch::backup

@@ -251,7 +251,7 @@ private:
   }
 
   void write_file(int directory, const entry& x) {
-    descriptor file{::openat(directory, temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600)};
+    owned_fd file{::openat(directory, temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600)};
     if (!file)
       fail("create", x.path);
     uint64_t at = 0;

@@ -44,7 +44,7 @@ bool is_harmless(int directory, const std::string& companion) {
   constexpr std::string_view index = "-shm";
   if (companion.compare(companion.size() - index.size(), index.size(), index) == 0)
     return true;
-  descriptor file{::openat(directory, companion.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+  owned_fd file{::openat(directory, companion.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
   char first = 0;
   return file && (::pread(file.get(), &first, 1, 0) == 0 || first == 0);
 }

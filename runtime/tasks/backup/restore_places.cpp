@@ -1,5 +1,6 @@
 #include "runtime/tasks/backup/restore_places.hpp"
 
+#include "runtime/platform/fs/directories.hpp"
 #include "runtime/tasks/backup/failure.hpp"
 #include "runtime/snapshots/places.hpp"
 
@@ -68,7 +69,7 @@ restore_places::restore_places(const std::string& target, bool overwrite, proble
   : overwrite_{overwrite}, problems_{problems} {
   if (::mkdir(target.c_str(), 0700) != 0 && errno != EEXIST)
     fail("create the target", target);
-  target_ = snapshots::open_directory(target, O_RDONLY);
+  target_ = open_directory(target, O_RDONLY);
   if (!target_)
     fail("open the target", target);
 }
@@ -109,12 +110,12 @@ bool restore_places::open(size_t depth) {
     auto name = snapshots::name_of(x.path);
     x.made = ::mkdirat(above, name.c_str(), 0700) == 0;
     made_ += x.made ? 1 : 0;
-    x.place = descriptor{::openat(above, name.c_str(), O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
+    x.place = owned_fd{::openat(above, name.c_str(), O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
     if (x.place)
       x.lent.emplace(x.place.get());
-    x.opened = descriptor{::openat(above, name.c_str(), directory_flags)};
+    x.opened = owned_fd{::openat(above, name.c_str(), directory_flags)};
     if (x.lent && !*x.lent)
-      x.place = descriptor{};
+      x.place = owned_fd{};
     if (!x.opened) {
       auto error = errno;
       x.failed = true;
@@ -156,12 +157,12 @@ void restore_places::finish_level(level& x) {
 
 void restore_places::finish() { leave_to("/"); }
 
-descriptor restore_places::open_existing(const std::string& directory) const {
-  descriptor at{::openat(target_.get(), ".", O_PATH | O_DIRECTORY | O_CLOEXEC)};
+owned_fd restore_places::open_existing(const std::string& directory) const {
+  owned_fd at{::openat(target_.get(), ".", O_PATH | O_DIRECTORY | O_CLOEXEC)};
   for (size_t from = 1; from < directory.size() && at;) {
     auto end = std::min(directory.find('/', from), directory.size());
     auto name = directory.substr(from, end - from);
-    at = descriptor{::openat(at.get(), name.c_str(), O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
+    at = owned_fd{::openat(at.get(), name.c_str(), O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
     from = end + 1;
   }
   return at;

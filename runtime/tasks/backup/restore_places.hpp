@@ -28,7 +28,7 @@ public:
   void finish();
 
   /// An open directory of the target without a look at what is in the way; invalid when it is not there.
-  descriptor open_existing(const std::string& directory) const;
+  owned_fd open_existing(const std::string& directory) const;
 
   uint64_t made() const { return made_; }
   int target() const { return target_.get(); }
@@ -40,8 +40,8 @@ private:
   struct level {
     std::string path; // of the backup
     std::optional<entry> kept;
-    descriptor opened;
-    descriptor place; // the same, while its owner is lent a right
+    owned_fd opened;
+    owned_fd place; // the same, while its owner is lent a right
     std::optional<snapshots::lent_permission> lent;
     bool wanted = false;
     bool made = false;
@@ -55,7 +55,7 @@ private:
 
   bool overwrite_;
   problem_list& problems_;
-  descriptor target_;
+  owned_fd target_;
   std::vector<level> levels_;
   uint64_t made_ = 0;
 };

@@ -1,5 +1,6 @@
 #include "runtime/tasks/backup/restore_preview.hpp"
 
+#include "runtime/platform/fs/directories.hpp"
 #include "runtime/tasks/backup/restore_choice.hpp"
 #include "runtime/snapshots/places.hpp"
 
@@ -21,7 +22,7 @@ void restore_preview::look(const entry& x) {
   if ((!wanted && !wanted_.is_on_the_way(x)) || x.path == "/")
     return;
   look_above(x.path);
-  auto directory = snapshots::open_directory(snapshots::directory_of(place_of(x.path)), O_PATH);
+  auto directory = open_directory(snapshots::directory_of(place_of(x.path)), O_PATH);
   if (!directory && errno != ENOENT) {
     plan_.add(problem_kind::failed, x.path, "no directory stands above it: remove what is in the way");
     return;

@@ -1,7 +1,7 @@
 #include "runtime/tasks/backup/sqlite_copy.hpp"
 
+#include "runtime/platform/system/owned_fd.hpp"
 #include "runtime/snapshots/content.hpp"
-#include "runtime/snapshots/descriptor.hpp"
 #include "runtime/snapshots/metadata.hpp"
 #include "runtime/snapshots/sqlite_files.hpp"
 
@@ -18,8 +18,6 @@
 namespace overwatch::backup {
 
 namespace {
-
-using snapshots::descriptor;
 
 constexpr int step_pages = 1024;
 constexpr int busy_ms = 200;       // a cancel is noticed between two of them
@@ -93,7 +91,7 @@ bool has_wal(int file) {
 
 /// A journal whose begin is not zeros: what a crash has left, or a transaction that goes on.
 bool has_journal(const sqlite_source& x) {
-  descriptor journal{::openat(x.directory, (x.name + "-journal").c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
+  owned_fd journal{::openat(x.directory, (x.name + "-journal").c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
   char first = 0;
   return journal && ::pread(journal.get(), &first, 1, 0) == 1 && first != 0;
 }
@@ -133,12 +131,11 @@ bool copy_files(const sqlite_source& from, int aside, const std::string& name, c
   if (states_of(from) != before)
     return false;
   for (const auto& [ending, state] : before) {
-    descriptor source{
+    owned_fd source{
       ::openat(from.directory, (from.name + ending).c_str(), O_RDONLY | O_NOFOLLOW | O_NOATIME | O_CLOEXEC)};
     if (!source && errno == EPERM) // another's file
-      source = descriptor{::openat(from.directory, (from.name + ending).c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
-    descriptor copy{
-      ::openat(aside, (name + ending).c_str(), O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600)};
+      source = owned_fd{::openat(from.directory, (from.name + ending).c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
+    owned_fd copy{::openat(aside, (name + ending).c_str(), O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600)};
     if (!source || !copy)
       fail("copy", from.path + ending);
     snapshots::copy_content(source.get(), copy.get(), static_cast<uint64_t>(state[1]), from.path + ending, stop);

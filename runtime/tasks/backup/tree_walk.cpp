@@ -1,5 +1,6 @@
 #include "runtime/tasks/backup/tree_walk.hpp"
 
+#include "runtime/platform/fs/directories.hpp"
 #include "runtime/snapshots/places.hpp"
 
 #include <fcntl.h>
@@ -27,22 +28,13 @@ std::string reason_of(int error) { return std::generic_category().message(error)
 } // namespace
 
 void tree_walk::run(const std::string& source) {
-  struct stat st {};
-  if (source == "/") {
-    descriptor top{::open("/", O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    if (top && ::fstat(top.get(), &st) == 0)
-      walk_inside(top.get(), ".", source, st, 0, st.st_dev);
-    return;
-  }
   enter_above(source);
-  auto above = snapshots::open_directory(snapshots::directory_of(source), O_PATH);
+  auto above = open_directory(snapshots::directory_of(source), O_PATH);
   if (!above) {
     visitor_.miss(problem_kind::unreadable, source, reason_of(errno));
     return;
   }
-  auto name = snapshots::name_of(source);
-  auto device = ::fstatat(above.get(), name.c_str(), &st, AT_SYMLINK_NOFOLLOW) == 0 ? st.st_dev : 0;
-  walk(above.get(), name, source, 0, device);
+  walk(above.get(), source == "/" ? "." : snapshots::name_of(source), source);
 }
 
 void tree_walk::enter_above(const std::string& source) {
@@ -52,73 +44,49 @@ void tree_walk::enter_above(const std::string& source) {
     above.insert(above.begin(), at);
   for (const auto& path : above) {
     struct stat st {};
-    auto directory = snapshots::open_directory(path, O_RDONLY);
+    auto directory = open_directory(path, O_RDONLY);
     if (!directory) // may be passed through, but not be listed
-      directory = snapshots::open_directory(path, O_PATH);
+      directory = open_directory(path, O_PATH);
     if (directory && ::fstat(directory.get(), &st) == 0)
       visitor_.enter(directory.get(), path, st);
   }
   last_above_ = deepest;
 }
 
-void tree_walk::walk(int directory, const std::string& name, const std::string& path, unsigned depth, uint64_t device) {
+bool tree_walk::skip(node&) {
   check_stopped(stop_);
-  struct stat st {};
-  if (::fstatat(directory, name.c_str(), &st, AT_SYMLINK_NOFOLLOW) != 0) {
-    visitor_.miss(errno == ENOENT ? problem_kind::vanished : problem_kind::unreadable, path, reason_of(errno));
-    return;
-  }
-  if (depth > 0 && options_.excludes.matches(path, name, S_ISDIR(st.st_mode)))
-    return;
-  if (!S_ISDIR(st.st_mode)) {
-    visitor_.visit(directory, name, path, st);
-    return;
-  }
-  if (std::pair<uint64_t, uint64_t>{st.st_dev, st.st_ino} == options_.repository)
-    return;
-  walk_inside(directory, name, path, st, depth, device);
+  return false;
 }
 
-void tree_walk::walk_inside(int directory, const std::string& name, const std::string& path, const struct stat& st,
-                            unsigned depth, uint64_t device) {
-  descriptor inside{::openat(directory, name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
-  auto error = errno;
-  if (!inside && error == ENOENT) {
-    visitor_.miss(problem_kind::vanished, path, reason_of(error));
-    return;
-  }
-  if (!inside) { // its own metadata are known all the same
-    descriptor closed{::openat(directory, name.c_str(), O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
-    if (closed)
-      visitor_.enter(closed.get(), path, st);
-    visitor_.miss(problem_kind::unreadable, path, reason_of(error));
-    return;
-  }
-  visitor_.enter(inside.get(), path, st);
-  if (options_.one_file_system && st.st_dev != device) {
-    visitor_.miss(problem_kind::note, path, "another file system: left out, as one_file_system says");
-    return;
-  }
-  if (is_made_up(inside.get())) {
-    visitor_.miss(problem_kind::note, path, "its files are made up by the kernel: left out");
-    return;
-  }
-  if (depth >= max_walk_depth) {
-    visitor_.miss(problem_kind::unreadable, path,
-                  "more than " + std::to_string(max_walk_depth) +
-                    " levels of directories; name a deeper one as a source of its own");
-    return;
-  }
-  std::vector<std::string> names;
-  try {
-    names = names_in(inside.get(), path);
-  } catch (const backup_failed& failure) {
-    visitor_.miss(problem_kind::unreadable, path, failure.what());
-    return;
-  }
-  auto prefix = path == "/" ? path : path + "/";
-  for (const auto& below : names)
-    walk(inside.get(), below, prefix + below, depth + 1, device);
+bool tree_walk::visit(node& x) {
+  if (x.depth == 0)
+    device_ = x.status.st_dev;
+  else if (options_.excludes.matches(x.path, x.name, S_ISDIR(x.status.st_mode)))
+    return false;
+  if (!S_ISDIR(x.status.st_mode))
+    visitor_.visit(x.directory, x.name, x.path, x.status);
+  return std::pair<uint64_t, uint64_t>{x.status.st_dev, x.status.st_ino} != options_.repository;
+}
+
+bool tree_walk::opened(node& x, int inside) {
+  visitor_.enter(inside, x.path, x.status);
+  if (options_.one_file_system && x.status.st_dev != device_)
+    visitor_.miss(problem_kind::note, x.path, "another file system: left out, as one_file_system says");
+  else if (is_made_up(inside))
+    visitor_.miss(problem_kind::note, x.path, "its files are made up by the kernel: left out");
+  else
+    return true;
+  return false;
+}
+
+void tree_walk::failed(node& x, step at, int error) {
+  if (at == step::open && error != ENOENT) // its own metadata are known all the same
+    if (auto closed = open_below(x.directory, x.name, O_PATH, mount_points::cross))
+      visitor_.enter(closed.get(), x.path, x.status);
+  visitor_.miss(error == ENOENT ? problem_kind::vanished : problem_kind::unreadable, x.path,
+                at != step::depth ? reason_of(error)
+                                  : "more than " + std::to_string(max_walk_depth) +
+                                      " levels of directories; name a deeper one as a source of its own");
 }
 
 } // namespace overwatch::backup

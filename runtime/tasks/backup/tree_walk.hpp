@@ -1,5 +1,6 @@
 #pragma once
 
+#include "runtime/platform/fs/directory_walker.hpp"
 #include "runtime/tasks/backup/failure.hpp"
 #include "runtime/tasks/backup/problem_list.hpp"
 #include "runtime/tasks/backup/selection.hpp"
@@ -34,10 +35,10 @@ struct walk_options {
 };
 
 /// Walks through a source without following symbolic links.
-class tree_walk {
+class tree_walk : directory_walker {
 public:
   tree_walk(const walk_options& options, walk_visitor& visitor, const stop_check& stop)
-    : options_{options}, visitor_{visitor}, stop_{stop} {}
+    : directory_walker{{max_walk_depth, true}}, options_{options}, visitor_{visitor}, stop_{stop} {}
 
   /// Walks through `source`, an absolute resolved path. What was walked through before sorts before it. The directories
   /// above it are entered first, unless they were.
@@ -45,13 +46,15 @@ public:
 
 private:
   void enter_above(const std::string& source);
-  void walk(int directory, const std::string& name, const std::string& path, unsigned depth, uint64_t device);
-  void walk_inside(int directory, const std::string& name, const std::string& path, const struct stat& st,
-                   unsigned depth, uint64_t device);
+  bool skip(node& x) override;
+  bool visit(node& x) override;
+  bool opened(node& x, int inside) override;
+  void failed(node& x, step at, int error) override;
 
   const walk_options& options_;
   walk_visitor& visitor_;
   const stop_check& stop_;
+  dev_t device_ = 0;       // of the current source
   std::string last_above_; // the deepest directory above the last source
 };
 

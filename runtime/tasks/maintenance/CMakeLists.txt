@@ -17,5 +17,5 @@ overwatch_library(maintenance LOOPS
     rotation.cpp
     rotation_marks.cpp
     rotation_names.cpp
-  LINK overwatch::actors_state overwatch::handlers overwatch::system
+  LINK overwatch::actors_state overwatch::fs overwatch::handlers overwatch::system
        overwatch::snapshots overwatch::storage dep::json dep::zstd dep::zlib)

@@ -1,16 +1,15 @@
 #include "runtime/tasks/maintenance/cleanup.hpp"
 
 #include "config/text/path_text.hpp"
+#include "runtime/platform/fs/directory_walker.hpp"
 #include "runtime/tasks/maintenance/cleanup_choice.hpp"
 #include "runtime/tasks/maintenance/details_file.hpp"
 #include "runtime/tasks/maintenance/rule_places.hpp"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 
 #include <cerrno>
-#include <memory>
 
 namespace overwatch::maintenance {
 
@@ -35,20 +34,20 @@ struct counts {
 };
 
 /// One rule at work. Walks twice when it keeps the newest files: first it learns which those are.
-class cleaner {
+class cleaner : directory_walker {
 public:
   cleaner(const std::string& name, const cleanup_rule& rule, const identity& spared,
           const action_environment& environment, action_result& result)
-    : name_{name}, rule_{rule}, pattern_{rule.glob}, spared_{spared},
-      environment_{environment}, result_{result}, newest_{rule.keep_newest} {}
+    : directory_walker{{max_depth + 1, false, mount_points::refuse}}, name_{name}, rule_{rule}, pattern_{rule.glob},
+      spared_{spared}, environment_{environment}, result_{result}, newest_{rule.keep_newest} {}
 
-  void run(const descriptor& top) {
+  void run(const owned_fd& top) {
     if (rule_.keep_newest > 0) {
       looking_ = true;
-      walk(top.get(), "", 0);
+      walk(top.get(), ".", "");
       looking_ = false;
     }
-    walk(top.get(), "", 0);
+    walk(top.get(), ".", "");
   }
 
   boost::json::object to_json() const {
@@ -65,48 +64,49 @@ public:
   }
 
 private:
-  /// Returns how many entries stay in the directory.
-  uint64_t walk(int directory, const std::string& path, unsigned depth) {
-    descriptor own{::openat(directory, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    std::unique_ptr<DIR, int (*)(DIR*)> stream{own ? ::fdopendir(own.get()) : nullptr, &::closedir};
-    if (!stream) {
-      leave(path, reason_of(errno));
-      return 1;
-    }
-    own.release(); // the stream closes it
-    uint64_t stays = 0;
-    for (errno = 0; auto* entry = ::readdir(stream.get()); errno = 0) {
-      std::string name = entry->d_name;
-      if (name == "." || name == "..")
-        continue;
-      if (environment_.stopping())
-        throw stopped{};
-      if (!visit(directory, name, path.empty() ? name : path + "/" + name, depth))
-        ++stays;
-    }
-    if (errno != 0)
-      leave(path, reason_of(errno));
-    return stays;
+  /// The tag of a directory counts the entries that stay in it.
+  bool skip(node& x) override {
+    if (x.parent == nullptr)
+      return false;
+    if (environment_.stopping())
+      throw stopped{};
+    ++x.parent->tag;
+    return false;
   }
 
-  /// True when the entry is gone, or would be.
-  bool visit(int directory, const std::string& name, const std::string& path, unsigned depth) {
-    struct stat st {};
-    if (::fstatat(directory, name.c_str(), &st, AT_SYMLINK_NOFOLLOW) != 0)
-      return skip(path, errno);
+  bool visit(node& x) override {
+    const auto& st = x.status;
+    if (identity{st.st_dev, st.st_ino} == spared_) {
+      leave(x.path, own_data);
+      return false;
+    }
     if (S_ISDIR(st.st_mode))
-      return visit_directory(directory, name, path, st, depth);
+      return true;
     report();
-    if (!matches(rule_, pattern_, path))
+    if (!matches(rule_, pattern_, x.path))
       return false;
-    if (!S_ISREG(st.st_mode)) {
-      leave(path, S_ISLNK(st.st_mode) ? "a symbolic link: only files are removed"
-                                      : "a socket, pipe or device: only files are removed");
-      return false;
-    }
-    return visit_file(directory, name, {path, static_cast<uint64_t>(st.st_size), time_of(st.st_mtim), came(st)}, st);
+    if (!S_ISREG(st.st_mode))
+      leave(x.path, S_ISLNK(st.st_mode) ? "a symbolic link: only files are removed"
+                                        : "a socket, pipe or device: only files are removed");
+    else if (visit_file(x.directory, x.name, {x.path, static_cast<uint64_t>(st.st_size), time_of(st.st_mtim), came(st)},
+                        st))
+      --x.parent->tag;
+    return false;
   }
 
+  void finished(node& x) override {
+    if (x.parent != nullptr && x.tag == 0 && remove_empty(x))
+      --x.parent->tag;
+  }
+
+  void failed(node& x, step at, int error) override {
+    if (at == step::depth)
+      leave(x.path, "deeper than " + std::to_string(max_depth) + " levels");
+    else if (give_up(x.path, error) && x.parent != nullptr)
+      --x.parent->tag;
+  }
+
+  /// True when the file is gone, or would be.
   bool visit_file(int directory, const std::string& name, const seen_file& file, const struct stat& st) {
     if (looking_) {
       newest_.add(file);
@@ -127,32 +127,19 @@ private:
       break;
     }
     if (!environment_.dry_run && ::unlinkat(directory, name.c_str(), 0) != 0)
-      return skip(file.path, errno);
+      return give_up(file.path, errno);
     // Another name of the same file keeps its space.
     count(file.path, st.st_nlink == 1 ? static_cast<uint64_t>(st.st_blocks) * 512 : 0);
     return true;
   }
 
-  bool visit_directory(int directory, const std::string& name, const std::string& path, const struct stat& st,
-                       unsigned depth) {
-    if (identity{st.st_dev, st.st_ino} == spared_) {
-      leave(path, own_data);
-      return false;
-    }
-    if (depth == max_depth) {
-      leave(path, "deeper than " + std::to_string(max_depth) + " levels");
-      return false;
-    }
-    auto inside = open_below(directory, name);
-    if (!inside)
-      return skip(path, errno);
-    auto stays = walk(inside.get(), path, depth + 1);
+  bool remove_empty(const node& x) {
     // Its time was read before its entries were removed.
-    if (looking_ || stays > 0 || rule_.directories != "remove-empty" || came(st) > environment_.time - rule_.older_than)
+    if (looking_ || rule_.directories != "remove-empty" || came(x.status) > environment_.time - rule_.older_than)
       return false;
-    if (!environment_.dry_run && ::unlinkat(directory, name.c_str(), AT_REMOVEDIR) != 0)
-      return errno == ENOTEMPTY ? false : skip(path, errno);
-    count(path + "/", 0);
+    if (!environment_.dry_run && ::unlinkat(x.directory, x.name.c_str(), AT_REMOVEDIR) != 0)
+      return errno == ENOTEMPTY ? false : give_up(x.path, errno);
+    count(x.path + "/", 0);
     return true;
   }
 
@@ -173,7 +160,7 @@ private:
   }
 
   /// True when it was not there any more.
-  bool skip(const std::string& path, int error) {
+  bool give_up(const std::string& path, int error) {
     if (error == ENOENT) {
       ++counts_.vanished;
       return true;

@@ -1,5 +1,7 @@
 #include "runtime/tasks/maintenance/compression.hpp"
 
+#include "runtime/platform/fs/durable_files.hpp"
+
 #include <unistd.h>
 
 #include <zlib.h>
@@ -18,19 +20,6 @@ constexpr size_t block_bytes = 256 * 1024;
 constexpr int zstd_level = 3;
 constexpr int gzip_window = 15 + 16; // zlib's way to ask for gzip's format
 
-int write_all(int to, const char* data, size_t size) {
-  while (size > 0) {
-    auto written = ::write(to, data, size);
-    if (written < 0 && errno == EINTR)
-      continue;
-    if (written <= 0)
-      return written < 0 ? errno : ENOSPC;
-    data += written;
-    size -= static_cast<size_t>(written);
-  }
-  return 0;
-}
-
 /// Takes blocks of content and writes them packed. 0, or an errno.
 class packer {
 public:
@@ -41,7 +30,7 @@ public:
 class plain_packer final : public packer {
 public:
   explicit plain_packer(int to) : to_{to} {}
-  int add(const char* data, size_t size, bool) override { return write_all(to_, data, size); }
+  int add(const char* data, size_t size, bool) override { return write_all(to_, {data, size}) ? 0 : errno; }
 
 private:
   int to_;
@@ -66,8 +55,8 @@ public:
       left = ::ZSTD_compressStream2(context_.get(), &out, &in, last ? ::ZSTD_e_end : ::ZSTD_e_continue);
       if (::ZSTD_isError(left) != 0)
         return EIO;
-      if (int error = write_all(to_, out_.data(), out.pos); error != 0)
-        return error;
+      if (!write_all(to_, {out_.data(), out.pos}))
+        return errno;
     }
     return 0;
   }
@@ -98,8 +87,8 @@ public:
       stream_.avail_out = static_cast<uInt>(out_.size());
       if (::deflate(&stream_, last ? Z_FINISH : Z_NO_FLUSH) == Z_STREAM_ERROR)
         return EIO;
-      if (int error = write_all(to_, out_.data(), out_.size() - stream_.avail_out); error != 0)
-        return error;
+      if (!write_all(to_, {out_.data(), out_.size() - stream_.avail_out}))
+        return errno;
     } while (stream_.avail_out == 0);
     return 0;
   }

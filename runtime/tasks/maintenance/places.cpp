@@ -1,38 +1,19 @@
 #include "runtime/tasks/maintenance/places.hpp"
 
+#include "runtime/platform/fs/directories.hpp"
 #include "runtime/snapshots/places.hpp"
 
-#include <linux/openat2.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 
 #include <cerrno>
 #include <climits>
 #include <cstdlib>
 #include <cstring>
 #include <fcntl.h>
-#include <sstream>
 
 namespace overwatch::maintenance {
 
 namespace {
-
-descriptor open_beneath(int parent, const std::string& name, uint64_t resolve) {
-  struct open_how how {};
-  how.flags = O_RDONLY | O_DIRECTORY | O_CLOEXEC; // links are `resolve`'s: its error tells them apart
-  how.resolve = resolve;
-  return descriptor{static_cast<int>(::syscall(SYS_openat2, parent, name.c_str(), &how, sizeof(how)))};
-}
-
-bool is_unknown_call(int error) { return error == ENOSYS || error == EPERM; }
-
-descriptor open_no_link(int parent, const std::string& name) {
-  descriptor result{::openat(parent, name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
-  struct stat st {};
-  if (!result && errno == ENOTDIR && ::fstatat(parent, name.c_str(), &st, AT_SYMLINK_NOFOLLOW) == 0)
-    errno = S_ISLNK(st.st_mode) ? ELOOP : ENOTDIR;
-  return result;
-}
 
 std::string joined(const std::vector<std::string>& texts) {
   std::string result;
@@ -46,12 +27,10 @@ std::string normalized(const std::string& path) {
   if (path.empty() || path.front() != '/' || path.find('\0') != std::string::npos)
     return {};
   std::string result;
-  std::istringstream parts{path};
-  for (std::string part; std::getline(parts, part, '/');) {
+  for (const auto& part : path_components(path)) {
     if (part == "." || part == "..")
       return {};
-    if (!part.empty())
-      result += "/" + part;
+    result += "/" + part;
   }
   return result.empty() ? "/" : result;
 }
@@ -62,22 +41,16 @@ std::string resolved(const std::string& path) {
 }
 
 /// `relative` is empty or begins with a slash.
-descriptor open_from_root(const std::string& root, const std::string& relative) {
-  descriptor top{::open(root.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+owned_fd open_from_root(const std::string& root, const std::string& relative) {
+  owned_fd top{::open(root.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   if (!top || relative.empty())
     return top;
-  auto result = open_beneath(top.get(), relative.substr(1), RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS);
-  if (result || !is_unknown_call(errno))
-    return result;
-  std::istringstream parts{relative.substr(1)};
-  for (std::string part; top && std::getline(parts, part, '/');)
-    top = open_no_link(top.get(), part);
-  return top;
+  return open_below(top.get(), relative.substr(1), O_RDONLY, mount_points::cross);
 }
 
 /// True when the directory is `above` or lies in it, whatever their paths are.
 bool lies_in(int directory, const identity& above) {
-  descriptor at{::openat(directory, ".", O_PATH | O_DIRECTORY | O_CLOEXEC)};
+  owned_fd at{::openat(directory, ".", O_PATH | O_DIRECTORY | O_CLOEXEC)};
   for (identity last; at;) {
     struct stat st {};
     if (::fstat(at.get(), &st) != 0)
@@ -88,7 +61,7 @@ bool lies_in(int directory, const identity& above) {
     if (here == last)
       return false; // the top is its own parent
     last = here;
-    at = descriptor{::openat(at.get(), "..", O_PATH | O_DIRECTORY | O_CLOEXEC)};
+    at = owned_fd{::openat(at.get(), "..", O_PATH | O_DIRECTORY | O_CLOEXEC)};
   }
   return false;
 }
@@ -121,22 +94,6 @@ opened_place open_place(const std::vector<std::string>& roots, const std::string
   }
   if (result.why.empty())
     result.why = "it lies under none of maintenance.roots (" + joined(roots) + ")";
-  return result;
-}
-
-descriptor open_below(int parent, const std::string& name) {
-  auto result = open_beneath(parent, name, RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS | RESOLVE_NO_XDEV);
-  return result || !is_unknown_call(errno) ? std::move(result) : open_below_stepwise(parent, name);
-}
-
-descriptor open_below_stepwise(int parent, const std::string& name) {
-  auto result = open_no_link(parent, name);
-  struct stat above {};
-  struct stat below {};
-  if (result && (::fstat(parent, &above) != 0 || ::fstat(result.get(), &below) != 0 || above.st_dev != below.st_dev)) {
-    result = descriptor{};
-    errno = EXDEV;
-  }
   return result;
 }
 

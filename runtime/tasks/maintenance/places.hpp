@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/snapshots/descriptor.hpp"
+#include "runtime/platform/system/owned_fd.hpp"
 
 #include <cstdint>
 #include <string>
@@ -9,11 +9,9 @@
 
 namespace overwatch::maintenance {
 
-using snapshots::descriptor;
-
 /// A directory that a rule works in, opened under one of the roots.
 struct opened_place {
-  descriptor directory;
+  owned_fd directory;
   std::string why; ///< empty, or why it may not or cannot be worked in
 };
 
@@ -31,13 +29,6 @@ identity identity_of(const std::string& path);
 /// own data). The roots may be reached through symbolic links; from a root on no link is followed and `..` is refused,
 /// so nothing outside is ever opened.
 opened_place open_place(const std::vector<std::string>& roots, const std::string& path, const identity& spared = {});
-
-/// Opens the directory `name` in `parent` for reading: no link is followed, no other file system entered. Invalid and
-/// errno when that is not possible (ELOOP: a link, EXDEV: a mount point).
-descriptor open_below(int parent, const std::string& name);
-
-/// The same for kernels and sandboxes without openat2.
-descriptor open_below_stepwise(int parent, const std::string& name);
 
 /// Why the node's own data are left.
 inline constexpr const char* own_data = "the node's own data";

@@ -105,7 +105,7 @@ private:
     auto wanted = std::max<uint64_t>(1, uint64_t{rule_.max_mb} << 20);
     if (size < wanted)
       return false;
-    descriptor log{::openat(directory_, file.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+    owned_fd log{::openat(directory_, file.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
     return !log || content_of(log.get(), start_of(log.get(), size), size, wanted) >= wanted;
   }
 
@@ -119,7 +119,7 @@ private:
     if (int error = move(file, target.text()); error != 0)
       return error;
     // For writers that open their file without making it. Who was faster has made one already.
-    descriptor fresh{::openat(directory_, file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600)};
+    owned_fd fresh{::openat(directory_, file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600)};
     if (!fresh)
       return errno == EEXIST ? 0 : errno;
     if (::fchown(fresh.get(), st.st_uid, st.st_gid) != 0)
@@ -131,14 +131,14 @@ private:
                    const std::set<unsigned>& taken) {
     if (environment_.dry_run)
       return shift(file, taken);
-    descriptor log{::openat(directory_, file.c_str(), O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+    owned_fd log{::openat(directory_, file.c_str(), O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
     struct stat opened {};
     if (!log || ::fstat(log.get(), &opened) != 0)
       return errno;
     if (opened.st_ino != st.st_ino || opened.st_nlink > 1)
       return EBUSY; // something else has taken its place meanwhile
     auto copy = partial(file);
-    descriptor out;
+    owned_fd out;
     if (int error = make_copy(log.get(), copy_of::live_log, copy, st, out); error != 0)
       return error;
     int error = shift(file, taken);
@@ -159,9 +159,9 @@ private:
   enum class copy_of : uint8_t { live_log, rotated_file };
 
   /// Packs what a log has, from its first line on, into the new file `copy`. Of a live log only whole lines.
-  int make_copy(int log, copy_of source, const std::string& copy, const struct stat& st, descriptor& out) {
+  int make_copy(int log, copy_of source, const std::string& copy, const struct stat& st, owned_fd& out) {
     ::unlinkat(directory_, copy.c_str(), 0); // of a run that was killed
-    out = descriptor{::openat(directory_, copy.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600)};
+    out = owned_fd{::openat(directory_, copy.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600)};
     if (!out)
       return errno;
     const auto start = start_of(log, static_cast<uint64_t>(st.st_size));
@@ -258,7 +258,7 @@ private:
 
   int pack_one(const own_file& file) {
     struct stat st {};
-    descriptor in{::openat(directory_, file.name.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+    owned_fd in{::openat(directory_, file.name.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
     if (!in && errno == ENOENT)
       return 0; // somebody was faster
     if (!in || ::fstat(in.get(), &st) != 0)
@@ -272,7 +272,7 @@ private:
       return 0;
     }
     auto copy = partial(target);
-    descriptor out;
+    owned_fd out;
     if (int error = make_copy(in.get(), copy_of::rotated_file, copy, st, out); error != 0)
       return error;
     int error = move(copy, target);

@@ -1,6 +1,6 @@
 #include "runtime/tasks/maintenance/rotation_marks.hpp"
 
-#include "runtime/snapshots/descriptor.hpp"
+#include "runtime/platform/system/owned_fd.hpp"
 
 #include <boost/json.hpp>
 
@@ -18,8 +18,8 @@ namespace {
 
 constexpr const char* mark_name = "user.overwatch.rotated";
 
-snapshots::descriptor open_file(int directory, const std::string& name) {
-  return snapshots::descriptor{::openat(directory, name.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+owned_fd open_file(int directory, const std::string& name) {
+  return owned_fd{::openat(directory, name.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
 }
 
 std::string text_of(const boost::json::object& line, std::string_view field) {

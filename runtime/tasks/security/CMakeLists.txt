@@ -35,5 +35,5 @@ overwatch_library(security LOOPS
     suppressions.cpp
     tree.cpp
     walk.cpp
-  LINK overwatch::actors_seams overwatch::handlers overwatch::system
+  LINK overwatch::actors_seams overwatch::fs overwatch::handlers overwatch::system
        overwatch::config dep::json OpenSSL::Crypto)

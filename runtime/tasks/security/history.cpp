@@ -1,13 +1,12 @@
 #include "runtime/tasks/security/history.hpp"
 
 #include "runtime/handlers/json_text.hpp"
+#include "runtime/platform/fs/durable_files.hpp"
 #include "runtime/tasks/security/digest.hpp"
 #include "runtime/tasks/security/lines.hpp"
-#include "runtime/platform/system/owned_fd.hpp"
 
 #include <boost/json.hpp>
 
-#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -24,15 +23,6 @@ namespace json = boost::json;
 namespace fs = std::filesystem;
 
 [[noreturn]] void fail(const std::string& path) { throw std::system_error{errno, std::generic_category(), path}; }
-
-void write_all(int fd, std::string_view text, const std::string& path) {
-  while (!text.empty()) {
-    auto count = ::write(fd, text.data(), text.size());
-    if (count < 0 && errno != EINTR)
-      fail(path);
-    text.remove_prefix(static_cast<size_t>(std::max<ssize_t>(count, 0)));
-  }
-}
 
 /// `report-2026-11-22T13:12:53.000001Z.json`: others may keep things here, too.
 bool is_report(const std::string& name) {
@@ -118,12 +108,7 @@ void make_directory(const std::string& path) {
 }
 
 void write_file(const std::string& path, std::string_view text) {
-  auto unfinished = path + ".new";
-  owned_fd file{::open(unfinished.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600)};
-  if (!file)
-    fail(unfinished);
-  write_all(file.get(), text, unfinished);
-  if (::fsync(file.get()) != 0 || ::rename(unfinished.c_str(), path.c_str()) != 0)
+  if (!write_atomically(path, text))
     fail(path);
 }
 

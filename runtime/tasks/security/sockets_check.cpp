@@ -1,9 +1,8 @@
+#include "runtime/platform/fs/directories.hpp"
 #include "runtime/tasks/security/lines.hpp"
-#include "runtime/tasks/security/open_entries.hpp"
 #include "runtime/tasks/security/scan.hpp"
 #include "runtime/tasks/security/socket_table.hpp"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -65,15 +64,10 @@ const known_port* known(const listening_socket& x) {
 // Which process holds a socket: by the links in /proc/PID/fd. False when they may not be read.
 bool match_process(const tree& root, const std::string& pid, std::map<uint64_t, std::string>& programs) {
   auto directory = root.open_directory("/proc/" + pid + "/fd");
-  auto fd = directory ? ::fcntl(directory.get(), F_DUPFD_CLOEXEC, 3) : -1;
-  if (fd < 0)
+  if (!directory)
     return errno == ENOENT; // it has ended
-  open_entries entries{::fdopendir(fd)};
-  if (!entries) {
-    ::close(fd);
-    return false;
-  }
-  while (const auto* entry = ::readdir(entries.get())) {
+  directory_listing listing{directory.get()};
+  while (const auto* entry = listing.next()) {
     auto inode = inode_of_link(link_at(directory.get(), entry->d_name));
     auto wanted = inode == 0 ? programs.end() : programs.find(inode);
     if (wanted != programs.end() && wanted->second.empty())

@@ -1,8 +1,7 @@
 #include "runtime/tasks/security/tree.hpp"
 
-#include "runtime/tasks/security/open_entries.hpp"
+#include "runtime/platform/fs/directories.hpp"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <unistd.h>
@@ -10,7 +9,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <deque>
-#include <memory>
 #include <system_error>
 
 namespace overwatch::security {
@@ -161,24 +159,19 @@ owned_fd tree::open_directory(std::string_view path) const {
 name_list tree::list(std::string_view path) const {
   name_list result;
   auto directory = open_directory(path);
-  auto copy = directory ? ::fcntl(directory.get(), F_DUPFD_CLOEXEC, 3) : -1;
-  open_entries entries{copy < 0 ? nullptr : ::fdopendir(copy)};
-  if (!entries) {
+  if (!directory) {
     result.error = errno;
-    if (copy >= 0)
-      ::close(copy);
     return result;
   }
-  while (const auto* entry = ::readdir(entries.get())) {
-    std::string_view name = entry->d_name;
-    if (name == "." || name == "..")
-      continue;
+  directory_listing listing{directory.get()};
+  while (const auto* entry = listing.next()) {
     if (result.names.size() >= max_names) {
       result.cut = true;
       break;
     }
-    result.names.emplace_back(name);
+    result.names.emplace_back(entry->d_name);
   }
+  result.error = listing.error();
   std::sort(result.names.begin(), result.names.end());
   return result;
 }

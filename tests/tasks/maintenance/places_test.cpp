@@ -1,9 +1,6 @@
 #include "runtime/tasks/maintenance/places.hpp"
 #include "tests/tasks/maintenance/tree.hpp"
 
-#include <cerrno>
-#include <fcntl.h>
-
 namespace fs = std::filesystem;
 
 namespace overwatch::maintenance {
@@ -48,22 +45,6 @@ TEST_F(PlacesTest, ALinkBelowARootIsNotFollowedButARootMayBeOne) {
 TEST_F(PlacesTest, ARootThatLeadsToTheWholeFileSystemAllowsNothing) {
   fs::create_directory_symlink("/", tree_.at("slash"));
   EXPECT_NE(open_place({tree_.at("slash")}, tree_.at("slash") + "/tmp").why, "");
-}
-
-TEST_F(PlacesTest, StepsBelowRefuseLinksAndOtherFileSystems) {
-  auto top = open_place({tree_.at("root")}, tree_.at("root"));
-  for (auto* open : {&open_below, &open_below_stepwise}) {
-    EXPECT_TRUE((*open)(top.directory.get(), "inside"));
-    EXPECT_FALSE((*open)(top.directory.get(), "link"));
-    EXPECT_EQ(errno, ELOOP);
-  }
-  if (identity_of("/").device == identity_of("/proc").device)
-    GTEST_SKIP() << "nothing is mounted at /proc";
-  descriptor slash{::open("/", O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-  for (auto* open : {&open_below, &open_below_stepwise}) {
-    EXPECT_FALSE((*open)(slash.get(), "proc"));
-    EXPECT_EQ(errno, EXDEV);
-  }
 }
 
 } // namespace overwatch::maintenance

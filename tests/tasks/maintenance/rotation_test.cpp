@@ -75,7 +75,7 @@ protected:
   /// Makes a file that an earlier rotation has left.
   void write_own(const std::string& name, const std::string& content) const {
     tree_.write("log/" + name, content);
-    snapshots::descriptor directory{::open(tree_.at("log").c_str(), O_RDONLY | O_DIRECTORY)};
+    owned_fd directory{::open(tree_.at("log").c_str(), O_RDONLY | O_DIRECTORY)};
     ASSERT_EQ(mark(directory.get(), name), 0);
   }
 

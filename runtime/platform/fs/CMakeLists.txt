@@ -1,0 +1,1 @@
+overwatch_library(fs LOOPS SOURCES directories.cpp directory_walker.cpp durable_files.cpp)

@@ -1,0 +1,49 @@
+#pragma once
+
+#include "runtime/platform/system/owned_fd.hpp"
+
+#include <dirent.h>
+
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace overwatch {
+
+enum class mount_points { cross, refuse };
+
+/// The non-empty components of a path.
+std::vector<std::string> path_components(const std::string& path);
+
+/// Opens a directory by its absolute path and follows no symbolic link. `flags` is O_RDONLY or O_PATH. On failure the
+/// result is invalid and errno is set: ELOOP for a link.
+owned_fd open_directory(const std::string& path, int flags);
+
+/// The same for a path relative to the open directory `parent`. EXDEV: the path leaves `parent` or has a refused mount
+/// point.
+owned_fd open_below(int parent, const std::string& path, int flags, mount_points mounts);
+
+/// The fallback of `open_below` for kernels and sandboxes without openat2. It cannot detect a bind mount of the same
+/// file system, and refuses every `..`.
+owned_fd open_below_stepwise(int parent, const std::string& path, int flags, mount_points mounts);
+
+/// Reads the entries of an open directory through a descriptor of its own. Keeps the access time where permitted.
+class directory_listing {
+public:
+  explicit directory_listing(int directory);
+
+  /// The next entry other than `.` and `..`, valid until the next call; null at the end and after an error.
+  const dirent* next();
+
+  /// 0, or the errno that ended the listing.
+  int error() const { return error_; }
+
+  /// The listing's descriptor. Requires that the constructor left `error()` at 0.
+  int directory() const { return ::dirfd(stream_.get()); }
+
+private:
+  std::unique_ptr<DIR, int (*)(DIR*)> stream_{nullptr, &::closedir};
+  int error_ = 0;
+};
+
+} // namespace overwatch

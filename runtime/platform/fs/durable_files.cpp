@@ -1,0 +1,52 @@
+#include "runtime/platform/fs/durable_files.hpp"
+
+#include "runtime/platform/system/owned_fd.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include <cerrno>
+#include <cstdio>
+
+namespace overwatch {
+
+bool write_all(int fd, std::string_view bytes) {
+  while (!bytes.empty()) {
+    auto written = ::write(fd, bytes.data(), bytes.size());
+    if (written == 0)
+      errno = ENOSPC;
+    if (written <= 0 && errno != EINTR)
+      return false;
+    bytes.remove_prefix(written > 0 ? static_cast<size_t>(written) : 0);
+  }
+  return true;
+}
+
+bool write_atomically(int directory, const std::string& name, std::string_view bytes, int staging,
+                      std::optional<mode_t> mode) {
+  const auto temporary = name + ".new";
+  const owned_fd file{
+    ::openat(staging, temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, S_IRUSR | S_IWUSR)};
+  if (!file)
+    return false;
+  if (write_all(file.get(), bytes) && (!mode || ::fchmod(file.get(), *mode) == 0) && ::fsync(file.get()) == 0 &&
+      ::renameat(staging, temporary.c_str(), directory, name.c_str()) == 0)
+    return ::fsync(directory) == 0;
+  const int error = errno;
+  ::unlinkat(staging, temporary.c_str(), 0);
+  errno = error;
+  return false;
+}
+
+bool write_atomically(const std::string& path, std::string_view bytes, std::optional<mode_t> mode) {
+  const auto name_at = path.rfind('/') + 1; // 0 without a slash
+  const owned_fd directory{::open((path.substr(0, name_at) + ".").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  return directory && write_atomically(directory.get(), path.substr(name_at), bytes, directory.get(), mode);
+}
+
+bool sync_directory(const std::string& path) {
+  const owned_fd directory{::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  return directory && ::fsync(directory.get()) == 0;
+}
+
+} // namespace overwatch

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <sys/types.h>
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+/// Each function returns false and sets errno on failure.
+namespace overwatch {
+
+/// Continues after partial writes and signals. For blocking descriptors.
+bool write_all(int fd, std::string_view bytes);
+
+/// Creates or replaces `name` in the open `directory`, atomically and durably. The bytes are first written to
+/// `name.new` in the open directory `staging`, on the same file system; a crash can leave that file behind. The mode is
+/// 0600 unless given. One writer per name at a time.
+bool write_atomically(int directory, const std::string& name, std::string_view bytes, int staging,
+                      std::optional<mode_t> mode = {});
+
+/// The same by path, staged in the file's own directory.
+bool write_atomically(const std::string& path, std::string_view bytes, std::optional<mode_t> mode = {});
+
+/// Makes the creation, renaming and removal of a directory's entries durable.
+bool sync_directory(const std::string& path);
+
+} // namespace overwatch
