@@ -99,14 +99,14 @@ private:
       struct stat before {};
       struct stat after {};
       if (::fstat(file.get(), &before) != 0)
-        fail("look at", path);
+        fail("stat", path);
       if (before.st_dev != entry.device || before.st_ino != entry.inode)
         throw tree_changed{path};
       take_size(before, entry, path);
       entry.metadata.attributes = read_attributes(file.get(), path);
       copy_once(file.get(), before, number, path);
       if (::fstat(file.get(), &after) != 0)
-        fail("look at", path);
+        fail("stat", path);
       if (!is_as_scanned(after, entry))
         continue;
       if (!has_telling_time)
@@ -130,7 +130,7 @@ private:
   void take_size(const struct stat& st, saved_entry& entry, const std::string& path) {
     auto grown = static_cast<uint64_t>(st.st_size) > entry.size ? static_cast<uint64_t>(st.st_size) - entry.size : 0;
     if (x_.bytes + grown > limits_.max_bytes)
-      throw trouble{ec::too_large, "'" + path + "' grew past snapshots.max-mb while it was captured", true};
+      throw trouble{ec::too_large, "'" + path + "' exceeded snapshots.max-mb during the capture", true};
     x_.bytes += grown;
     describe(st, entry);
   }

@@ -102,17 +102,17 @@ std::optional<manifest> read_manifest(int directory, const std::string& path) {
     return std::nullopt;
   std::string_view all{*bytes};
   if (all.substr(0, magic.size()) != magic || all.size() < magic.size() + checksum_bytes)
-    damaged(path, "its manifest is damaged (it does not begin as one)");
+    damaged(path, "its manifest is damaged (invalid header)");
   auto body = all.substr(magic.size() + checksum_bytes);
   if (checksum(body) != all.substr(magic.size(), checksum_bytes))
-    damaged(path, "its manifest is damaged (the checksum differs)");
+    damaged(path, "its manifest is damaged (checksum mismatch)");
   manifest x;
   auto read = overwatch::decode(body, x);
   if (x.version > manifest_version)
-    damaged(path, "it was written by a newer version of this program (format " + std::to_string(x.version) +
-                    ", known is " + std::to_string(manifest_version) + ")");
+    damaged(path, "it was written by a newer version of Overwatch (format " + std::to_string(x.version) +
+                    "; this version supports " + std::to_string(manifest_version) + ")");
   if (!read || !is_consistent(x))
-    damaged(path, "its manifest is damaged (it contradicts itself)");
+    damaged(path, "its manifest is damaged (inconsistent entries)");
   return x;
 }
 

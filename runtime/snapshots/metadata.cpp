@@ -69,7 +69,7 @@ bool add_owner_permissions(int directory, const std::string& name, mode_t wanted
 
 void check_stopped(const std::function<bool()>& stop) {
   if (stop && stop())
-    throw trouble{ec::unavailable, "it was told to stop before it was done", true};
+    throw trouble{ec::unavailable, "stopped before completion", true};
 }
 
 file_time modified_of(const struct stat& st) { return {st.st_mtim.tv_sec, static_cast<uint32_t>(st.st_mtim.tv_nsec)}; }
@@ -98,7 +98,7 @@ std::optional<struct stat> look_at(int directory, const std::string& name, const
   if (::fstatat(directory, name.c_str(), &st, AT_SYMLINK_NOFOLLOW) == 0)
     return st;
   if (errno != ENOENT)
-    fail("look at", path);
+    fail("stat", path);
   return std::nullopt;
 }
 
@@ -156,17 +156,17 @@ std::string read_target(int directory, const std::string& name, const std::strin
 bool put_back(int fd, const file_metadata& x, const std::string& path) {
   struct stat st {};
   if (::fstat(fd, &st) != 0)
-    fail("look at", path);
+    fail("stat", path);
   bool differed = false;
   if (st.st_uid != x.owner || st.st_gid != x.group) {
     differed = true;
     if (::fchown(fd, x.owner, x.group) != 0)
-      fail("give its owner back to", path);
+      fail("restore the owner of", path);
   }
   if (put_attributes_back(fd, x, path)) // changing the owner may have taken some away
     differed = true;
   if (::fstat(fd, &st) != 0) // owner and ACL change the mode
-    fail("look at", path);
+    fail("stat", path);
   if ((st.st_mode & permission_bits) != x.mode) {
     differed = true;
     if (::fchmod(fd, x.mode) != 0)
@@ -176,7 +176,7 @@ bool put_back(int fd, const file_metadata& x, const std::string& path) {
     differed = true;
     struct timespec times[2]{{0, UTIME_OMIT}, {x.modified.seconds, x.modified.nanoseconds}};
     if (::futimens(fd, times) != 0)
-      fail("set the time of", path);
+      fail("set the modification time of", path);
   }
   return differed;
 }
@@ -184,12 +184,12 @@ bool put_back(int fd, const file_metadata& x, const std::string& path) {
 bool put_back_unopened(int directory, const std::string& name, const file_metadata& x, const std::string& path) {
   auto st = look_at(directory, name, path);
   if (!st)
-    fail("look at", path, ENOENT);
+    fail("stat", path, ENOENT);
   bool differed = false;
   if (st->st_uid != x.owner || st->st_gid != x.group) {
     differed = true;
     if (::fchownat(directory, name.c_str(), x.owner, x.group, AT_SYMLINK_NOFOLLOW) != 0)
-      fail("give its owner back to", path);
+      fail("restore the owner of", path);
   }
   if (!S_ISLNK(st->st_mode) && (differed || (st->st_mode & permission_bits) != x.mode)) {
     differed = true;
@@ -202,7 +202,7 @@ bool put_back_unopened(int directory, const std::string& name, const file_metada
     differed = true;
     struct timespec times[2]{{0, UTIME_OMIT}, {x.modified.seconds, x.modified.nanoseconds}};
     if (::utimensat(directory, name.c_str(), times, AT_SYMLINK_NOFOLLOW) != 0)
-      fail("set the time of", path);
+      fail("set the modification time of", path);
   }
   return differed;
 }

@@ -55,19 +55,19 @@ void root_set::refuse(const std::string& path, const std::string& why) const {
     listed +=
       (listed.empty() ? "" : ", ") + x.given + (x.resolved.empty() ? " (did not exist when the node started)" : "");
   throw trouble{ec::invalid,
-                "'" + path + "' may not be captured: " + why + "; snapshots.roots allows " +
+                "'" + path + "' cannot be captured: " + why + "; snapshots.roots allows " +
                   (listed.empty() ? "nothing" : listed),
                 false};
 }
 
 std::string root_set::resolve(const std::string& path) const {
   if (path.empty() || path.front() != '/')
-    refuse(path, "a path must be absolute");
+    refuse(path, "the path must be absolute");
   if (path.size() >= PATH_MAX || path.find('\0') != std::string::npos)
-    refuse(path.substr(0, 64), "it is no path");
+    refuse(path.substr(0, 64), "the path is too long or contains a NUL byte");
   auto parts = path_components(path);
   if (std::any_of(parts.begin(), parts.end(), [](const auto& x) { return x == "." || x == ".."; }))
-    refuse(path, "'.' and '..' are not followed");
+    refuse(path, "'.' and '..' are not allowed");
   auto plain = join(parts);
   for (const auto& x : roots_) {
     if (x.resolved.empty())
@@ -77,16 +77,16 @@ std::string root_set::resolve(const std::string& path) const {
         continue;
       auto result = (x.resolved == "/" ? "" : x.resolved) + behind(plain, spelling);
       if (result.empty())
-        refuse(path, "it is the whole file system");
+        refuse(path, "it is the root directory");
       return result;
     }
   }
-  refuse(path, "it lies under no root");
+  refuse(path, "it is outside the allowed roots");
 }
 
 void root_set::check(const std::string& resolved) const {
   if (root_of(resolved).empty())
-    refuse(resolved, "it lies under no root any more");
+    refuse(resolved, "it is now outside the allowed roots");
 }
 
 std::string root_set::root_of(const std::string& resolved) const {
@@ -100,10 +100,10 @@ void fail_to_open_directory(const std::string& path, int error) {
   if (error == ELOOP)
     throw trouble{ec::invalid,
                   "'" + path +
-                    "' goes through a symbolic link: links are captured, but not followed; name the place that "
-                    "it leads to, and allow it in snapshots.roots",
+                    "' goes through a symbolic link: links are captured but not followed; use the link's target and "
+                    "add it to snapshots.roots",
                   false};
-  fail("get to", path, error);
+  fail("open the path to", path, error);
 }
 
 std::vector<std::string> names_in(int directory, const std::string& path) {

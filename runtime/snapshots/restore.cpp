@@ -68,7 +68,7 @@ void restorer::check_contents() const {
     if (!st || static_cast<uint64_t>(st->st_size) < size)
       throw trouble{ec::internal,
                     "the snapshot '" + name_ + "' cannot be used: its file '" + name +
-                      (st ? "' is too short" : "' is gone") + "; nothing was restored",
+                      (st ? "' is too short" : "' is missing") + "; nothing was restored",
                     false};
   };
   if (x_.packed_bytes > 0)
@@ -271,7 +271,7 @@ void restorer::put_in_place(int directory, const std::string& temporary, uint32_
   if (st && S_ISDIR(st->st_mode))
     remove_tree(directory, name, path, stop_);
   if (::renameat(directory, temporary.c_str(), directory, name.c_str()) != 0)
-    fail("put in place", path);
+    fail("move into place", path);
   touched(directory);
 }
 
@@ -289,7 +289,7 @@ void restorer::touched(int directory) {
 void restorer::sync_touched() {
   for (const auto& [device, directory] : touched_)
     if (::syncfs(directory.get()) != 0)
-      fail("make durable", name_);
+      fail("sync", name_);
   if (sync_all_)
     ::sync();
 }

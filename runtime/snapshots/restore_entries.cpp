@@ -76,7 +76,7 @@ int restorer::content_of(uint32_t number) {
   if (!packed || !file)
     file = open_file(content_, name);
   if (!file)
-    fail("read the snapshot's", name);
+    fail("read the snapshot file", name);
   return file.get();
 }
 

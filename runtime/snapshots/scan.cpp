@@ -83,13 +83,12 @@ private:
     }
     walk(directory.get(), name_of(path), path);
     if (const auto& top = result_.entries[scope.top]; top.kind == captured_kind::symlink)
-      note(result_, "'" + path + "' is a symbolic link: it is captured, but not '" + top.target +
-                      "', which it leads to; name that, too, if it will change");
+      note(result_, "'" + path + "' is a symbolic link: the link is captured, but not its target '" + top.target +
+                      "'; add the target to the scope if it will change");
   }
 
   [[noreturn]] void refuse_store(const std::string& path) const {
-    throw trouble{ec::invalid,
-                  "'" + path + "' may not be captured: the snapshots themselves are kept in '" + store_ + "'", false};
+    throw trouble{ec::invalid, "'" + path + "' cannot be captured: snapshots are stored in '" + store_ + "'", false};
   }
 
   void add_ancestors(saved_scope& scope) {
@@ -126,7 +125,7 @@ private:
                     "the scope has more than " + std::to_string(limits_.max_entries) + " files and directories ('" +
                       result_.scopes.back().path + "' has at least " +
                       std::to_string(result_.entries.size() - result_.scopes.back().top) +
-                      "); capture less, or raise snapshots.max-files",
+                      "); reduce the scope or raise snapshots.max-files",
                     false};
     auto& x = result_.entries.emplace_back();
     x.name = name;
@@ -154,7 +153,7 @@ private:
       x.target = read_target(at.directory, at.name, path);
       break;
     case captured_kind::socket:
-      note(result_, "'" + path + "' is a socket: it is left alone");
+      note(result_, "'" + path + "' is a socket: skipped");
       break;
     case captured_kind::device:
       if (::geteuid() != 0)
@@ -177,7 +176,7 @@ private:
                     false};
     if (error == ENOENT || error == ENOTDIR || error == ELOOP)
       throw tree_changed{path};
-    fail(at == step::stat ? "look at" : at == step::open ? "open" : "list", path, error);
+    fail(at == step::stat ? "stat" : at == step::open ? "open" : "list", path, error);
   }
 
   bool is_further_link(uint32_t number, const struct stat& st) {
@@ -199,7 +198,7 @@ private:
       throw trouble{ec::too_large,
                     "the scope has more than " + std::to_string(limits_.max_bytes >> 20) + " MB of content (at least " +
                       std::to_string((result_.bytes + (1 << 20) - 1) >> 20) + " MB up to '" + path +
-                      "'); capture less, or raise snapshots.max-mb",
+                      "'); reduce the scope or raise snapshots.max-mb",
                     false};
   }
 

@@ -55,7 +55,7 @@ bool is_name(std::string_view text) {
 
 void require_name(const std::string& name) {
   if (!is_name(name))
-    throw trouble{ec::invalid, "'" + name.substr(0, max_name_bytes) + "' cannot name a snapshot", false};
+    throw trouble{ec::invalid, "'" + name.substr(0, max_name_bytes) + "' is not a valid snapshot name", false};
 }
 
 struct kept_until {
@@ -187,13 +187,13 @@ void snapshot_store::capture_once(const std::string& name, const capture_scope& 
 void snapshot_store::require_space(int store, uint64_t bytes) const {
   struct statvfs disk {};
   if (::fstatvfs(store, &disk) != 0)
-    fail("look at the disk of", options_.directory);
+    fail("read the free space of", options_.directory);
   auto free = static_cast<uint64_t>(disk.f_bavail) * disk.f_frsize;
   if (bytes + reserved_bytes > free)
     throw trouble{ec::no_space,
                   "the scope has " + std::to_string(bytes >> 20) + " MB, but the disk of '" + options_.directory +
                     "' has only " + std::to_string(free >> 20) + " MB free (" + std::to_string(reserved_bytes >> 20) +
-                    " MB stay reserved); free some space and try again",
+                    " MB are reserved); free some space and try again",
                   true};
 }
 
@@ -208,7 +208,7 @@ restore_result snapshot_store::restore(const std::string& name, const stop_check
     result.found = true;
     auto x = read_manifest(directory.get(), name);
     if (!x)
-      throw trouble{ec::internal, "the snapshot '" + name + "' has no manifest: somebody has removed it", false};
+      throw trouble{ec::internal, "the snapshot '" + name + "' has no manifest: the file was removed", false};
     restorer work{*x, directory.get(), name, roots_, options_.limits, stop};
     work.run();
     result.counts = work.counts();

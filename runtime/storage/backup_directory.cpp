@@ -48,8 +48,8 @@ caf::error prepare(const fs::path& path) {
     return caf::none;
   for (auto i = fs::directory_iterator{path, failed}; !failed && i != fs::directory_iterator{}; i.increment(failed))
     if (auto name = i->path().filename().string(); name != "lost+found" && name != std::string{mark_name} + ".new")
-      return unusable_backup(path, "it is not one of Overwatch's (there is no " + std::string{mark_name} +
-                                     " in it) and not empty. Choose an empty one");
+      return unusable_backup(path, "it is not an Overwatch backup directory (no " + std::string{mark_name} +
+                                     " file) and not empty. Choose an empty directory");
   if (failed)
     return unusable_backup(path, failed.message());
   ::chmod(path.c_str(), 0700); // what tasks contain is nobody else's
@@ -80,9 +80,9 @@ caf::expected<std::unique_ptr<backup_directory>> backup_directory::open(const st
     if (auto error = prepare(path))
       return error;
   if (content_of(path / mark_name) != std::string{mark_text})
-    return unusable_backup(
-      path, std::string{"there are no backups of a node's store in it, or a newer Overwatch made them ("} + mark_name +
-              " is missing or different)");
+    return unusable_backup(path,
+                           std::string{"it contains no node backups, or a newer version of Overwatch wrote them ("} +
+                             mark_name + " is missing or has an unknown format)");
   auto lock_path = path / "lock";
   int lock = ::open(lock_path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (lock < 0 && errno == EROFS)
@@ -91,8 +91,9 @@ caf::expected<std::unique_ptr<backup_directory>> backup_directory::open(const st
     return cannot("open", lock_path, errno);
   if (::flock(lock, (why == purpose::write ? LOCK_EX : LOCK_SH) | LOCK_NB) != 0) {
     ::close(lock);
-    return make_error(ec::conflict, "the backup directory " + path.string() +
-                                      " is in use by another backup, check or restore: wait until that has ended");
+    return make_error(ec::conflict,
+                      "the backup directory " + path.string() +
+                        " is in use by another backup, verification or restore: try again when that has finished");
   }
   std::unique_ptr<backup_directory> result{new backup_directory{path, lock}};
   std::error_code failed;

@@ -43,7 +43,7 @@ caf::error backup_failed(const std::string& what, const rocksdb::Status& status)
               : status.IsAborted()  ? ec::unavailable
               : status.IsNotFound() ? ec::not_found
                                     : ec::internal;
-  return make_error(code, what + ": " + (status.IsAborted() ? "told to stop" : status.ToString()));
+  return make_error(code, what + ": " + (status.IsAborted() ? "stopped before completion" : status.ToString()));
 }
 
 } // namespace overwatch

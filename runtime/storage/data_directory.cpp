@@ -40,7 +40,7 @@ std::string reason() { return std::strerror(errno); }
 caf::error unusable(const fs::path& path, const std::string& why) {
   return make_error(ec::invalid,
                     "the data directory " + path.string() + " cannot be used: " + why +
-                      ". Choose another one with --data-dir, or correct its owner and mode",
+                      ". Choose another directory with --data-dir, or fix its owner and permissions",
                     "node.data_dir");
 }
 
@@ -81,13 +81,13 @@ caf::expected<std::optional<uint32_t>> read_storage_version(const fs::path& dire
                 text.find_first_not_of("0123456789", format_prefix.size()) == std::string_view::npos;
     auto version = ours ? static_cast<uint32_t>(std::stoul(line.substr(format_prefix.size()))) : 0;
     if (version == 0)
-      return make_error(ec::internal, "the file FORMAT in " + directory.string() + " is damaged: its line is not \"" +
+      return make_error(ec::internal, "the file FORMAT in " + directory.string() + " is damaged: expected the line \"" +
                                         std::string{format_prefix} + "<version>\". Nothing was changed. Restore a " +
                                         "backup, or start with another data directory (--data-dir)");
     if (version > storage_format)
       return make_error(ec::invalid,
                         "the store in " + directory.string() + " has format " + std::to_string(version) +
-                          ", written by a newer Overwatch; this one reads formats up to " +
+                          ", written by a newer Overwatch; this version supports formats up to " +
                           std::to_string(storage_format) + ". Nothing was changed. Install the newer " +
                           "version, or choose another data directory with --data-dir",
                         "node.data_dir");
@@ -99,7 +99,8 @@ caf::expected<std::optional<uint32_t>> read_storage_version(const fs::path& dire
     // What an interrupted first start leaves, what the process itself makes, and what a mount point has.
     if (name != "rocks.new" && name != "FORMAT.new" && name != "lost+found" && name.rfind("node.", 0) != 0)
       return unusable(directory,
-                      "it is not a node's (there is no FORMAT in it) and not empty (it has \"" + name + "\")");
+                      "it is not an Overwatch data directory (no FORMAT file) and not empty (it contains \"" + name +
+                        "\")");
   }
   if (failed)
     return unusable(directory, failed.message());

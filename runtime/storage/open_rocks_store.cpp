@@ -40,9 +40,9 @@ bool has_room(const std::string& directory) {
 caf::error not_opened(const std::string& directory, const rocksdb::Status& status) {
   if (is_no_space(status))
     return no_room(directory);
-  return make_error(ec::internal, "the store in " + directory + " cannot be opened: " + status.ToString() +
-                                    ". Check the disk and the owner of the files, or start with another data"
-                                    " directory (--data-dir)");
+  return make_error(ec::internal,
+                    "the store in " + directory + " cannot be opened: " + status.ToString() +
+                      ". Check the disk and the file ownership, or start with another data directory (--data-dir)");
 }
 
 /// Opens for writing. Merging begins only once it can do no harm.

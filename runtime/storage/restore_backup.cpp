@@ -62,19 +62,19 @@ public:
     bool interrupted = fs::exists(path_ / restore_mark_name, failed);
     for (const auto& entry : fs::directory_iterator{path_, failed})
       if (auto name = entry.path().filename().string(); !interrupted && name != "lost+found")
-        return refused(path_, "is not empty (it has \"" + name + "\")");
+        return refused(path_, "is not empty (it contains \"" + name + "\")");
     if (failed)
       return refused(path_, "cannot be read: " + failed.message());
     lock_ = ::open((path_ / restore_mark_name).c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (lock_ < 0)
-      return refused(path_, std::string{"cannot be written to: "} + std::strerror(errno));
+      return refused(path_, std::string{"is not writable: "} + std::strerror(errno));
     if (::flock(lock_, LOCK_EX | LOCK_NB) != 0)
-      return refused(path_, "is being restored already");
+      return refused(path_, "is in use by another restore");
     begun_ = true;
     if (interrupted)
       clear_all_but_mark();
     if (!sync_directory(path_))
-      return refused(path_, std::string{"cannot be made durable: "} + std::strerror(errno));
+      return refused(path_, std::string{"cannot be synced: "} + std::strerror(errno));
     return caf::none;
   }
 
@@ -108,7 +108,7 @@ public:
 
 private:
   caf::error cannot_finish() const {
-    return make_error(ec::internal, "cannot finish " + path_.string() + ": " + std::strerror(errno));
+    return make_error(ec::internal, "cannot finish the restore in " + path_.string() + ": " + std::strerror(errno));
   }
 
   // Only a directory that was empty, or an earlier restore's, gets here.
@@ -157,10 +157,10 @@ caf::expected<backup_record> find_record(const backup_directory& directory, cons
   auto list = content_of(directory.list_path(record->backup.id));
   if (!list || checksum_of(*list) != record->list_checksum)
     return make_error(ec::internal, "backup " + std::to_string(record->backup.id) +
-                                      " is damaged: the list of its files. Restore another one with --backup");
+                                      " has a damaged file list. Restore another backup with --backup");
   if (record->store_format > storage_format)
     return make_error(ec::invalid, "backup " + std::to_string(record->backup.id) +
-                                     " was made by a newer Overwatch: install that version");
+                                     " was created by a newer Overwatch: install that version");
   return record;
 }
 
@@ -190,7 +190,7 @@ caf::expected<store_backup> restore_store_backup(const std::string& path, std::o
   if (!opened.status.ok())
     return backup_failed("the backups in " + path + " cannot be opened", opened.status);
   if (!fs::create_directory(unfinished.workshop(), failed))
-    return refused(target, "cannot be written to: " + failed.message());
+    return refused(target, "is not writable: " + failed.message());
   auto fresh = (unfinished.workshop() / "rocks").string();
   if (auto status = opened.engine->RestoreDBFromBackup(backup.id, fresh, fresh); !status.ok())
     return backup_failed("nothing was restored", status);

@@ -87,7 +87,7 @@ private:
     if (status.ok())
       return store_result::done;
     if (!is_no_space(status))
-      storage_failed("cannot write a new state", status);
+      storage_failed("cannot write the staged state", status);
     spoiled_ = true;
     return store_result::no_space;
   }
@@ -113,7 +113,7 @@ store::write_result rocks_store::finish(const staged_directory& directory, const
   if (!resume() || free_bytes() < staging_reserve_bytes)
     return write_result::no_space;
   if (unsynced_) {
-    if (auto result = judge("cannot sync the log", database_->db->SyncWAL()); result != write_result::done)
+    if (auto result = judge("cannot sync the write-ahead log", database_->db->SyncWAL()); result != write_result::done)
       return result;
     unsynced_ = false;
   }
@@ -122,7 +122,7 @@ store::write_result rocks_store::finish(const staged_directory& directory, const
     if (error == ENOSPC)
       return write_result::no_space;
     if (error != 0)
-      storage_failed("cannot write the plan of a new state", as_status(directory.path(), error));
+      storage_failed("cannot write the plan of the staged state", as_status(directory.path(), error));
     committed = true;
   }
   return carry_out(directory, plan, false);
@@ -130,7 +130,7 @@ store::write_result rocks_store::finish(const staged_directory& directory, const
 
 store::write_result rocks_store::carry_out(const staged_directory& directory, const staged_plan& plan, bool verify) {
   auto status = directory.ingest(*database_, plan.files, verify);
-  if (auto result = judge("cannot take up a new state", status); result != write_result::done)
+  if (auto result = judge("cannot ingest the staged state", status); result != write_result::done)
     return result;
   if (auto result = write_held(plan.with_it, true); result != write_result::done)
     return result;
@@ -144,7 +144,7 @@ store::write_result rocks_store::carry_out(const staged_directory& directory, co
   database_->synced->manifest_changed();
   // From here on the ranges are written to again: a plan that came back would undo that.
   if (auto error = directory.remove(); error != 0)
-    storage_failed("cannot remove the plan of a new state", as_status(directory.path(), error));
+    storage_failed("cannot remove the plan of the staged state", as_status(directory.path(), error));
   return write_result::done;
 }
 

@@ -140,7 +140,7 @@ store::write_result rocks_store::write_held(const write_batch& batch, bool sync)
       return result;
     unsynced_ = !sync;
   } else if (sync && unsynced_) {
-    auto result = judge("cannot sync the log", database_->db->SyncWAL());
+    auto result = judge("cannot sync the write-ahead log", database_->db->SyncWAL());
     if (result != write_result::done)
       return result;
     unsynced_ = false;
@@ -222,7 +222,7 @@ bool rocks_store::resume() {
   }
   // Busy: RocksDB is just trying by itself.
   if ((!is_no_space(status) && !status.IsBusy()) || now - *space_since_ > resume_limit)
-    storage_failed("cannot go on after the disk was full", status);
+    storage_failed("cannot resume after the disk was full", status);
   return false;
 }
 

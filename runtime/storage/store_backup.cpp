@@ -117,7 +117,7 @@ std::string find_damage_in(const backup_directory& directory, const rocksdb::Bac
     return describe(record.error()).message;
   auto list = content_of(directory.list_path(id));
   if (!list || checksum_of(*list) != record->list_checksum)
-    return "the list of its files, " + directory.list_path(id).string() + ", is damaged or missing";
+    return "its file list, " + directory.list_path(id).string() + ", is damaged or missing";
   for (const auto& file : record->files) {
     auto bytes = content_of(directory.files_path(id) / file.name);
     if (!bytes || bytes->size() != file.size || checksum_of(*bytes) != file.checksum)
@@ -128,7 +128,7 @@ std::string find_damage_in(const backup_directory& directory, const rocksdb::Bac
   return status.ok() ? std::string{} : status.ToString();
 }
 
-caf::error told_to_stop() { return make_error(ec::unavailable, "told to stop"); }
+caf::error told_to_stop() { return make_error(ec::unavailable, "stopped before completion"); }
 
 } // namespace
 
@@ -154,12 +154,12 @@ caf::expected<store_backup> create_store_backup(rocks_store& store, const std::s
   rocksdb::BackupID id = 0;
   rocksdb::Status status = opened.engine->CreateNewBackupWithMetadata(rocksdb::CreateBackupOptions{}, &still, "", &id);
   if (!status.ok())
-    return backup_failed("the backup was not made", status);
+    return backup_failed("the backup failed", status);
   rocksdb::BackupInfo info;
   status = opened.engine->GetBackupInfo(id, &info);
   auto list = content_of((*directory)->list_path(id));
   if (!status.ok() || !list)
-    return backup_failed("the backup that was made cannot be read", status);
+    return backup_failed("the new backup cannot be read", status);
   backup_record record;
   record.backup = {id, now(), node, info.size, info.number_files, 0, 0};
   record.store_format = storage_format;

@@ -18,7 +18,7 @@ public:
 
   rocksdb::IOStatus count(uint64_t bytes) {
     if (watch_.stop && watch_.stop())
-      return rocksdb::IOStatus::Aborted("told to stop");
+      return rocksdb::IOStatus::Aborted("stopped before completion");
     auto before = done_.fetch_add(bytes);
     if (watch_.progress && before / told_each_bytes != (before + bytes) / told_each_bytes)
       watch_.progress(std::min(1.0, static_cast<double>(before + bytes) / static_cast<double>(expected_)));

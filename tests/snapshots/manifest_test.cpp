@@ -86,14 +86,14 @@ TEST_F(ManifestTest, NamesThatWouldLeaveTheScopeAreRefused) {
   for (const auto* name : {"", ".", "..", "a/b", "/etc"}) {
     x_.entries[1].name = name;
     write_manifest(directory_.get(), x_);
-    EXPECT_NE(complaint().find("contradicts"), std::string::npos) << name;
+    EXPECT_NE(complaint().find("inconsistent"), std::string::npos) << name;
   }
 }
 
 TEST_F(ManifestTest, CirclesAreRefused) {
   x_.entries[0].parent = 1;
   write_manifest(directory_.get(), x_);
-  EXPECT_NE(complaint().find("contradicts"), std::string::npos);
+  EXPECT_NE(complaint().find("inconsistent"), std::string::npos);
 }
 
 } // namespace overwatch::test

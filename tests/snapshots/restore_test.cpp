@@ -337,7 +337,7 @@ TEST_F(RestoreTest, OwnerThatCannotBeGivenBackIsAnError) {
     remove_all(tree("/large"));
     return store->restore("one", {}).error.message;
   });
-  EXPECT_NE(said.find("give its owner back to '" + tree("/large") + "'"), std::string::npos) << said;
+  EXPECT_NE(said.find("restore the owner of '" + tree("/large") + "'"), std::string::npos) << said;
 }
 
 // The kernel tells of the first store through a mapping only, until the page was written to the disk.

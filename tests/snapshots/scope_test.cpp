@@ -28,13 +28,13 @@ protected:
 
 TEST_F(ScopeTest, PathsMustLieUnderARoot) {
   auto root = at.data();
-  expect_refusal(at.path() + "/outside/file", "lies under no root; snapshots.roots allows " + root);
-  expect_refusal(root + "-beside/x", "lies under no root");
-  expect_refusal("/", "lies under no root");
+  expect_refusal(at.path() + "/outside/file", "outside the allowed roots; snapshots.roots allows " + root);
+  expect_refusal(root + "-beside/x", "outside the allowed roots");
+  expect_refusal("/", "outside the allowed roots");
   expect_refusal("relative/path", "must be absolute");
   expect_refusal("", "must be absolute");
-  expect_refusal(tree("/../../outside/file"), "'.' and '..' are not followed");
-  expect_refusal(tree("/./inside"), "'.' and '..' are not followed");
+  expect_refusal(tree("/../../outside/file"), "'.' and '..' are not allowed");
+  expect_refusal(tree("/./inside"), "'.' and '..' are not allowed");
 }
 
 TEST_F(ScopeTest, WithoutRootsNothingIsAllowed) {
@@ -75,15 +75,15 @@ TEST_F(ScopeTest, RestoreAsksTheRootsAgain) {
   reopen({at.store(), {at.path() + "/outside"}, {}});
   remove_all(tree());
   auto result = store->restore("one", {});
-  EXPECT_NE(result.error.message.find("under no root any more"), std::string::npos) << result.error.message;
+  EXPECT_NE(result.error.message.find("now outside the allowed roots"), std::string::npos) << result.error.message;
   EXPECT_FALSE(exists(tree()));
 }
 
 TEST_F(ScopeTest, StoreIsNoScope) {
   reopen({at.data("/store"), {at.data()}, {}});
-  EXPECT_NE(refusal({at.data("/store")}).find("the snapshots themselves"), std::string::npos);
-  EXPECT_NE(refusal({at.data("/store/x")}).find("the snapshots themselves"), std::string::npos);
-  EXPECT_NE(refusal({at.data()}).find("the snapshots themselves"), std::string::npos);
+  EXPECT_NE(refusal({at.data("/store")}).find("snapshots are stored in"), std::string::npos);
+  EXPECT_NE(refusal({at.data("/store/x")}).find("snapshots are stored in"), std::string::npos);
+  EXPECT_NE(refusal({at.data()}).find("snapshots are stored in"), std::string::npos);
   EXPECT_EQ(refusal({tree()}), "");
 }
 

@@ -360,7 +360,7 @@ TEST_F(StoreBackupTest, AStrangeDirectoryIsRefused) {
   overwrite(backups() + "/letters.txt", "mine");
   auto made = create_store_backup(*x, backups(), "a node", {});
   ASSERT_FALSE(made);
-  EXPECT_THAT(describe(made.error()).message, HasSubstr("not one of Overwatch's"));
+  EXPECT_THAT(describe(made.error()).message, HasSubstr("not an Overwatch backup directory"));
   EXPECT_FALSE(list_store_backups(directory_.inside("absent")));
 }
 

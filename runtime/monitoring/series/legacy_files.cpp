@@ -150,7 +150,7 @@ legacy_metric legacy_files::read_metric(const fs::path& file) {
     return true;
   });
   if (result.name.empty() && !(result.blocks.empty() && result.points.empty()))
-    report(file.string() + " does not name its metric any more: its points are lost");
+    report(file.string() + " has lost its metric name: its points are lost");
   add_journaled(result, included);
   return result;
 }
@@ -206,7 +206,7 @@ bool legacy_files::move_to(const std::function<bool(const legacy_metric&)>& impo
   fs::rename(directory_, migrated, error);
   const owned_fd parent{::open(fs::absolute(migrated).parent_path().c_str(), O_RDONLY | O_CLOEXEC)};
   if (error || ::fsync(parent.get()) != 0) {
-    report("cannot remove " + directory_.string() + ", which is migrated: check its permissions");
+    report("cannot remove " + directory_.string() + " after the migration: check its permissions");
     return false;
   }
   fs::remove_all(migrated, error);

@@ -138,8 +138,9 @@ caf::error stored_series::add(const std::vector<series_sample>& samples) {
   for (const auto& x : samples) {
     auto time_us = x.time.time_since_epoch().count();
     if (!std::isfinite(x.value) || time_us < 0 || time_us >= last_time_us) {
-      result = make_error(ec::invalid, "a value of " + x.resource_type + "/" + x.resource_id + " " + x.metric +
-                                         " is not finite, or its time is out of range; the others were kept");
+      result =
+        make_error(ec::invalid, "a value of " + x.resource_type + "/" + x.resource_id + " " + x.metric +
+                                  " is not finite, or its timestamp is out of range; the other values were stored");
       continue;
     }
     sample value{time_us, std::clamp(x.value, -greatest_value, greatest_value)};

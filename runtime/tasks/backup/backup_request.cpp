@@ -40,7 +40,7 @@ public:
       if (value->is_string() && value->get_string().size() > 0 && value->get_string().find('\0') == std::string::npos)
         x = value->get_string();
       else
-        wrong(name, *value, "must be a text that is not empty");
+        wrong(name, *value, "must be a non-empty string");
     }
   }
 
@@ -66,8 +66,8 @@ public:
       }
     if (!good)
       wrong(name, *value,
-            absolute ? "must be a list of absolute paths, 1000 at most"
-                     : "must be a list of texts that are not empty, 1000 at most");
+            absolute ? "must be a list of at most 1000 absolute paths"
+                     : "must be a list of at most 1000 non-empty strings");
   }
 
   void flag(std::string_view name, bool& x) {
@@ -86,7 +86,7 @@ public:
       if (value->is_number() && !error && number >= low && number <= high)
         x = static_cast<uint32_t>(number);
       else
-        wrong(name, *value, "must be a whole number from " + std::to_string(low) + " to " + std::to_string(high));
+        wrong(name, *value, "must be an integer from " + std::to_string(low) + " to " + std::to_string(high));
     }
   }
 
@@ -110,7 +110,7 @@ public:
       names += (names.empty() ? "" : ", ") + std::string{name};
     for (const auto& field : fields_)
       if (known_.count({field.key().data(), field.key().size()}) == 0)
-        return prefix_ + std::string{field.key()} + " is unknown; the fields are " + names;
+        return prefix_ + std::string{field.key()} + " is unknown; valid fields: " + names;
     return {};
   }
 
@@ -149,9 +149,9 @@ std::string read_postgres(const json::value& value, std::vector<postgres_source>
     for (const auto& text : {x.database, x.host, x.user, x.system_user})
       if (!is_plain(text))
         return what + " has '" + split_postgres_secrets(text).target.substr(0, shown_bytes) +
-               "': letters, digits and _ . : / - are allowed";
+               "': only letters, digits and _ . : / - are allowed";
     if (x.database.empty() || x.database.find('/') != std::string::npos)
-      return what + " has " + json_text(one).substr(0, shown_bytes) + ": each must name a database";
+      return what + " has " + json_text(one).substr(0, shown_bytes) + ": each entry must name a database";
     result.push_back(std::move(x));
   }
   return {};
@@ -183,17 +183,17 @@ void fill_from(const settings& config, backup_request& x) {
 
 std::string missing_of(const backup_request& x) {
   if (x.dry_run && x.what != action::restore && x.what != action::prune)
-    return "payload.dry_run is true, but only restore and prune can say what they would do: leave it out";
+    return "payload.dry_run is true, but only restore and prune support a dry run: remove it";
   if (x.destination.empty())
-    return "payload.destination is missing, and backup.destination is not configured: name the directory of the "
-           "repository in one of them, for example `overwatch start --backup-sources /etc --backup-destination "
+    return "payload.destination is missing, and backup.destination is not configured: set one of them to the "
+           "repository directory, for example `overwatch start --backup-sources /etc --backup-destination "
            "/var/backups/overwatch`, or for a schedule `--payload '{\"sources\": [\"/srv/site\"], \"destination\": "
            "\"/mnt/backup/site\"}'`";
   if (x.what == action::create && x.sources.empty() && x.postgresql.empty())
-    return "payload.sources is missing, and backup.sources is not configured: name what to back up in one of them, for "
-           "example `overwatch start --backup-sources /etc --backup-destination /var/backups/overwatch`";
+    return "payload.sources is missing, and backup.sources is not configured: set one of them to the paths to back up, "
+           "for example `overwatch start --backup-sources /etc --backup-destination /var/backups/overwatch`";
   if (x.what == action::restore && x.target.empty())
-    return "payload.target is missing: name the directory below which files are restored";
+    return "payload.target is missing: set it to the directory to restore into";
   return {};
 }
 
@@ -269,8 +269,7 @@ std::string place_guard::resolve(const std::string& path, std::string_view field
   auto name = snapshots::name_of(result);
   if (result.empty() || name == "." || name == "..")
     throw backup_failed{std::string{field} + " is '" + path +
-                        "': the directory above it does not exist; create it, or "
-                        "mount what belongs there"};
+                        "': its parent directory does not exist; create or mount it"};
   return result;
 }
 
@@ -281,8 +280,8 @@ void place_guard::check(const std::string& path, std::string_view field, const s
   std::string allowed;
   for (const auto& root : roots_)
     allowed += (allowed.empty() ? "" : ", ") + root;
-  throw backup_failed{std::string{field} + " leads to '" + path +
-                      "', where backup.roots does not allow it (it allows " + (allowed.empty() ? "nothing" : allowed) +
+  throw backup_failed{std::string{field} + " resolves to '" + path +
+                      "', which is outside backup.roots (allowed: " + (allowed.empty() ? "nothing" : allowed) +
                       "): add the directory to backup.roots, for example `overwatch start --backup-roots /srv`"};
 }
 
@@ -296,7 +295,7 @@ std::string read_key_file(const std::string& path) {
     throw backup_failed{"the key file '" + path + "' must be a file of " + std::to_string(min_key_bytes) +
                         " bytes to 64 KiB: head -c 32 /dev/urandom > " + path};
   if ((st.st_mode & (S_IRWXG | S_IRWXO)) != 0)
-    throw backup_failed{"the key file '" + path + "' is open to others: chmod 600 " + path};
+    throw backup_failed{"the key file '" + path + "' is accessible to other users: chmod 600 " + path};
   std::string secret(static_cast<size_t>(st.st_size), '\0');
   if (!read_exactly(file.get(), secret.data(), secret.size(), 0, path))
     fail("read the key file", path, EIO);

@@ -126,29 +126,29 @@ std::string summary_of(const manifest& x) {
   };
   note(c.unreadable, "unreadable");
   note(c.vanished, "vanished");
-  note(c.changed, "changed while they were read");
+  note(c.changed, "changed while being read");
   if (c.taken() == 0)
-    return "backup " + x.id + " has NOTHING: " +
-           (flaws.empty() ? "there is no file in its sources" : "what it should have could not be read" + flaws);
+    return "backup " + x.id +
+           " is EMPTY: " + (flaws.empty() ? "its sources contain no files" : "its sources could not be read" + flaws);
   return "backup " + x.id + " completed" + flaws + ": " + std::to_string(c.files) + " files, " + size_text(c.bytes) +
-         ", of which " + size_text(c.new_bytes) + " were new and take " + size_text(c.stored_bytes);
+         ", " + size_text(c.new_bytes) + " new, stored in " + size_text(c.stored_bytes);
 }
 
 std::string summary_of(const verify_counts& x) {
   auto read = std::to_string(x.packs) + " packs, " + std::to_string(x.chunks) + " chunks, " + size_text(x.bytes) +
               " read; " + std::to_string(x.backups) + " backups, " + std::to_string(x.files) + " files checked";
   if (x.whole())
-    return "whole: " + read;
+    return "intact: " + read;
   return "DAMAGED: " + std::to_string(x.damaged_chunks) + " chunks, " + std::to_string(x.damaged_files) + " files, " +
          std::to_string(x.damaged_packs) + " packs, " + std::to_string(x.damaged_backups) + " backups (" + read +
-         "); verify with mend: true saves what is whole";
+         "); run verify with mend: true to salvage the intact chunks";
 }
 
 std::string summary_of(const restore_counts& x, const problem_list& problems, bool dry_run) {
   auto result = (dry_run ? "would restore " : "restored ") + std::to_string(x.files) + " files, " + size_text(x.bytes) +
                 ", " + std::to_string(x.directories) + " directories, " + std::to_string(x.others) + " others";
   if (x.there > 0)
-    result += "; " + std::to_string(x.there) + " were there already";
+    result += "; " + std::to_string(x.there) + " already up to date";
   if (dry_run)
     result += "; " + std::to_string(problems.count(problem_kind::replace)) + " would be replaced, " +
               std::to_string(problems.count(problem_kind::remove)) + " removed";
@@ -161,9 +161,9 @@ std::string summary_of(const restore_counts& x, const problem_list& problems, bo
 
 std::string summary_of(const prune_result& x, bool dry_run) {
   return std::string{dry_run ? "would remove " : "removed "} + std::to_string(x.removed.size()) + " backups and " +
-         std::to_string(x.removed_packs) + " packs (" + std::to_string(x.rewritten_packs) +
-         " of them written again), " + (dry_run ? "would free " : "freed ") + size_text(x.freed_bytes) + "; " +
-         std::to_string(x.kept) + " backups are kept";
+         std::to_string(x.removed_packs) + " packs (" + std::to_string(x.rewritten_packs) + " of them repacked), " +
+         (dry_run ? "would free " : "freed ") + size_text(x.freed_bytes) + "; " + std::to_string(x.kept) +
+         " backups kept";
 }
 
 } // namespace overwatch::backup

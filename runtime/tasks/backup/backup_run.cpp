@@ -39,7 +39,7 @@ owned_fd open_to_read(int directory, const std::string& name) {
 
 void estimate::count() {
   if (++entries_ % entries_between_reports == 0 && progress_)
-    progress_(0, bytes_, "looking: " + std::to_string(entries_) + " files");
+    progress_(0, bytes_, "scanning: " + std::to_string(entries_) + " files");
 }
 
 void estimate::enter(int, const std::string&, const struct stat&) { count(); }
@@ -190,7 +190,7 @@ void backup_run::visit_file(int directory, const std::string& name, const std::s
     return;
   }
   if (!S_ISREG(opened.st_mode) || opened.st_ino != st.st_ino) {
-    miss(problem_kind::vanished, path, "something else has taken its place");
+    miss(problem_kind::vanished, path, "replaced during the backup");
     return;
   }
   auto x = describe(path, opened);
@@ -214,7 +214,7 @@ void backup_run::read_file(int file, const struct stat& st, entry& x) {
   x.sparse = allocated(st) < static_cast<uint64_t>(st.st_size);
   struct stat after {};
   if (::fstat(file, &after) != 0 || !is_same(st, after))
-    miss(problem_kind::changed, x.path, "it was written to while it was read");
+    miss(problem_kind::changed, x.path, "modified while being read");
   else
     x.settled = is_settled(st);
 }
@@ -222,14 +222,14 @@ void backup_run::read_file(int file, const struct stat& st, entry& x) {
 /// False when it has to be taken as it lies there.
 bool backup_run::read_database(int directory, const std::string& name, int file, const struct stat& st, entry& x) {
   const std::string aside = "database";
-  std::string error = "there is no room for a copy of it at the destination";
+  std::string error = "the destination has no space for a copy";
   if (to_.free_bytes() > static_cast<uint64_t>(st.st_size) + spare_bytes)
     error = copy_sqlite_database({directory, name, x.path, file}, to_.aside(), to_.aside_path(), aside, options_.stop);
   owned_fd copy{::openat(to_.aside(), aside.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
   ::unlinkat(to_.aside(), aside.c_str(), 0);
   if (!copy || !error.empty()) {
     miss(problem_kind::note, x.path,
-         "taken as a plain file, since SQLite's backup failed: " + (error.empty() ? "the copy is gone" : error));
+         "copied as a plain file because the SQLite backup failed: " + (error.empty() ? "the copy is missing" : error));
     return false;
   }
   x.size = size_of(copy.get(), x.path);

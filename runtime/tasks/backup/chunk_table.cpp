@@ -80,12 +80,12 @@ std::optional<std::string> chunk_table::content_at(const place& where) {
 std::string chunk_table::get(const chunk_id& id) {
   auto at = find(id);
   if (at == places_.size())
-    throw chunk_damaged{id, "no pack has it"};
+    throw chunk_damaged{id, "it is not in any pack"};
   auto first = at;
   for (; at < places_.size() && places_[at].chunk.id == id; ++at)
     if (auto content = content_at(places_[at]))
       return std::move(*content);
-  throw chunk_damaged{id, "'" + path_of(places_[first].pack) + "' does not hold what was written"};
+  throw chunk_damaged{id, "'" + path_of(places_[first].pack) + "' contains corrupt data"};
 }
 
 } // namespace overwatch::backup

@@ -54,11 +54,10 @@ walk_options walking(const repository& to, const create_options& options) {
 void require_space(const repository& to, uint64_t planned, const create_options& options) {
   auto left = to.free_bytes();
   if (options.check_space && planned + spare_bytes > left)
-    throw backup_failed{
-      "'" + to.path() + "' has " + text_of_mb(left) + " left, and " + text_of_mb(planned) +
-        " have changed since the last backup; free some space, prune old backups, or set check_space to "
-        "false when compression will make it fit",
-      true};
+    throw backup_failed{"'" + to.path() + "' has " + text_of_mb(left) + " free, and " + text_of_mb(planned) +
+                          " have changed since the last backup; free some space, prune old backups, or set check_space "
+                          "to false if the compressed data will fit",
+                        true};
 }
 
 /// Not before that of any other backup: the newest shall sort last.
@@ -82,10 +81,10 @@ manifest create_backup(const repository& to, const create_options& options, prob
 
   auto sources = resolve_sources(options.sources);
   if (sources.paths.empty() && options.dumps.empty())
-    throw backup_failed{"none of the sources exists: " + (options.sources.empty()
-                                                            ? "none is named"
-                                                            : "'" + options.sources.front() + "'" +
-                                                                (options.sources.size() > 1 ? " and the others" : ""))};
+    throw backup_failed{"none of the sources exists: " +
+                        (options.sources.empty()
+                           ? "none is configured"
+                           : "'" + options.sources.front() + "'" + (options.sources.size() > 1 ? " and others" : ""))};
   if (options.check_source)
     for (const auto& path : sources.paths)
       options.check_source(path);
@@ -111,7 +110,7 @@ manifest create_backup(const repository& to, const create_options& options, prob
     if (to.free_bytes() < pack_target_bytes + max_chunk_bytes + spare_bytes)
       throw backup_failed{
         "'" + to.path() + "' is full: " + text_of_mb(to.free_bytes()) +
-          " are left; free some space or prune, and run it again: what is stored already is used then",
+          " free; free some space or prune, then run the backup again: it reuses the data already stored",
         true};
   };
   auto gear = to.secret().gear();
@@ -119,13 +118,14 @@ manifest create_backup(const repository& to, const create_options& options, prob
   earlier_backup before{earlier, known};
   backup_run run{to, options, chunks, before, gear, first.bytes(), problems};
   for (const auto& missing : sources.missing)
-    run.miss(problem_kind::unreadable, missing, "nothing has this name");
+    run.miss(problem_kind::unreadable, missing, "no such file or directory");
   for (const auto& link : sources.kept) {
     struct stat st {};
-    run.miss(problem_kind::note, link,
-             ::stat(link.c_str(), &st) == 0
-               ? "a symbolic link that a pattern found: only the link is taken; name it to take what it leads to"
-               : "a symbolic link that leads nowhere: only the link is taken");
+    run.miss(
+      problem_kind::note, link,
+      ::stat(link.c_str(), &st) == 0
+        ? "a symbolic link matched by a pattern: only the link is backed up; list it as a source to back up its target"
+        : "a dangling symbolic link: only the link is backed up");
   }
   tree_walk read{how, run, options.stop};
   for (const auto& x : roots) {
@@ -135,7 +135,7 @@ manifest create_backup(const repository& to, const create_options& options, prob
     else
       read.run(x.path);
     if (run.counts().taken() == before_it.taken() && run.counts().unreadable == before_it.unreadable)
-      run.miss(problem_kind::note, x.path, "nothing is in it that could be taken");
+      run.miss(problem_kind::note, x.path, "contains nothing to back up");
   }
   result.tree = run.finish();
   chunks.finish();

@@ -161,8 +161,8 @@ private:
     if (request_.mend && !checked.packs_to_mend.empty()) {
       auto mended = mend_repository(which, checked.packs_to_mend, static_cast<int>(request_.level), stop());
       result["mended"] = json::object{{"packs", mended.packs}, {"chunks", mended.chunks}};
-      summary += "; " + std::to_string(mended.chunks) + " chunks saved from " + std::to_string(mended.packs) +
-                 " damaged packs: run a backup now, it stores again what it finds missing";
+      summary += "; " + std::to_string(mended.chunks) + " chunks salvaged from " + std::to_string(mended.packs) +
+                 " damaged packs: run a backup now to store the missing chunks again";
     }
     return finish(std::move(result), summary, problems, checked.whole());
   }
@@ -212,7 +212,7 @@ outcome run_data_backup(const attempt_context& ctx, const settings& config) {
     try {
       result = backup_attempt{ctx, config, std::move(request)}.run();
     } catch (const stopped&) {
-      result = outcome::failed("stopped before it was done; what is stored already is used by the next run");
+      result = outcome::failed("stopped before completion; the next run reuses the data already stored");
     } catch (const backup_failed& error) {
       result = error.retryable() ? outcome::failed(error.what()) : outcome::failed_for_good(error.what());
     }
@@ -221,12 +221,13 @@ outcome run_data_backup(const attempt_context& ctx, const settings& config) {
 }
 
 void add_backup_handler(handler_registry& registry, const settings& config, rocks_store* store) {
-  registry.add("data_backup",
-               [config, store](const attempt_context& ctx) {
-                 return store != nullptr && is_node_backup(ctx.payload()) ? run_node_backup(ctx, config, *store)
-                                                                          : run_data_backup(ctx, config);
-               },
-               {"Backs up files and databases into a repository of chunks; lists, verifies, restores and prunes it."});
+  registry.add(
+    "data_backup",
+    [config, store](const attempt_context& ctx) {
+      return store != nullptr && is_node_backup(ctx.payload()) ? run_node_backup(ctx, config, *store)
+                                                               : run_data_backup(ctx, config);
+    },
+    {"Backs up files and databases to a deduplicating repository; lists, verifies, restores and prunes backups."});
 }
 
 } // namespace overwatch

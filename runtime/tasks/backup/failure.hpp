@@ -32,7 +32,7 @@ public:
 /// The operation was told to stop. Not an error of any file, so it passes where those are caught.
 class stopped : public std::exception {
 public:
-  const char* what() const noexcept override { return "it was told to stop before it was done"; }
+  const char* what() const noexcept override { return "stopped before completion"; }
 };
 
 /// A file of the source cannot be read: the backup goes on without it.
@@ -53,7 +53,7 @@ inline void check_stopped(const stop_check& stop) {
   auto message = "cannot " + what + " '" + path + "': " + std::generic_category().message(error);
   auto full = error == ENOSPC || error == EDQUOT || error == EFBIG;
   if (full)
-    message += "; free some space and run it again: what is stored already is used then";
+    message += "; free some space and run it again: it reuses the data already stored";
   throw backup_failed{message, full || error == EIO};
 }
 

@@ -31,7 +31,7 @@ bool read_exactly(int fd, char* bytes, size_t size, uint64_t offset, const std::
 uint64_t size_of(int fd, const std::string& path) {
   struct stat st {};
   if (::fstat(fd, &st) != 0)
-    fail("look at", path);
+    fail("stat", path);
   return static_cast<uint64_t>(st.st_size);
 }
 

@@ -46,22 +46,23 @@ std::string to_bytes(const manifest& x, const vault& secret) {
 
 manifest manifest_from(std::string_view bytes, const std::string& id, const vault& secret) {
   if (bytes.size() < manifest_mark.size() + sizeof(digest) || bytes.substr(0, manifest_mark.size()) != manifest_mark)
-    damaged(id, "it does not begin as one");
+    damaged(id, "invalid header");
   auto hash = hash_of(bytes.substr(0, bytes.size() - sizeof(digest)));
   if (std::memcmp(hash.data(), bytes.data() + bytes.size() - sizeof(digest), sizeof(digest)) != 0)
-    damaged(id, "its hash differs");
+    damaged(id, "hash mismatch");
   auto body = bytes.substr(manifest_mark.size(), bytes.size() - manifest_mark.size() - sizeof(digest));
   auto opened = secret.open(body, purpose_of(id));
   if (!opened)
-    damaged(id, "it cannot be decrypted: it was not made for this place");
+    damaged(id, "it cannot be decrypted: it belongs to another backup or repository");
   stored_manifest stored;
   auto read = overwatch::decode(*opened, stored);
   auto& result = stored.plain;
   if (read && result.version > manifest_version)
-    throw backup_failed{"backup " + id + " was written by a newer version of this program (format " +
-                        std::to_string(result.version) + ", known is " + std::to_string(manifest_version) + ")"};
+    throw backup_failed{"backup " + id + " was written by a newer version of Overwatch (format " +
+                        std::to_string(result.version) + "; this version supports " + std::to_string(manifest_version) +
+                        ")"};
   if (!read || result.id != id || stored.tree.size() % sizeof(digest) != 0)
-    damaged(id, "it contradicts itself");
+    damaged(id, "inconsistent content");
   result.tree.resize(stored.tree.size() / sizeof(digest));
   for (size_t i = 0; i < result.tree.size(); ++i)
     std::memcpy(result.tree[i].bytes.data(), stored.tree.data() + i * sizeof(digest), sizeof(digest));

@@ -56,7 +56,7 @@ std::string usual_place(const settings& config) {
 }
 
 std::string read_node_keep(const json::value& value, keep_rules& keep) {
-  constexpr const char* wrong = "payload.keep must be an object with last, daily, weekly, monthly: whole numbers";
+  constexpr const char* wrong = "payload.keep must be an object with the integers last, daily, weekly, monthly";
   if (!value.is_object())
     return wrong;
   keep = {};
@@ -97,13 +97,13 @@ std::string read_field(std::string_view key, const json::value& value, node_requ
   if (key == "action" && text != nullptr) {
     x.action = *text;
     if (x.action == "restore")
-      return "a node's store is restored while no node runs on it: overwatch restore --from DIR --data-dir DIR";
+      return "a node's store can only be restored offline: overwatch restore --from DIR --data-dir DIR";
     if (x.action == "create" || x.action == "list" || x.action == "verify" || x.action == "prune")
       return {};
   }
   return "payload." + std::string{key} +
-         " is unknown or wrong; with source \"node\" there are action (create, list, verify or prune), destination (an "
-         "absolute path), backup (a number, as text), keep, verify and dry_run";
+         " is unknown or invalid; source \"node\" accepts action (create, list, verify or prune), destination (an "
+         "absolute path), backup (a number as a string), keep, verify and dry_run";
 }
 
 std::string parse(std::string_view payload, const settings& config, node_request& x) {
@@ -115,7 +115,7 @@ std::string parse(std::string_view payload, const settings& config, node_request
     if (auto error = read_field(key, value, x); !error.empty())
       return error;
   if (x.dry_run && x.action != "prune")
-    return "payload.dry_run is true, but only prune can say what it would do: leave it out";
+    return "payload.dry_run is true, but only prune supports a dry run: remove it";
   if (x.destination.empty())
     return "payload.destination is missing, and backup.destination is not configured";
   if (x.destination == usual_place(config) && fields.count("keep") == 0)
@@ -176,7 +176,7 @@ private:
       return std::move(*x);
     auto reason = describe(x.error());
     if (ctx_.stopping())
-      throw unfinished{outcome::failed("stopped before it was done")};
+      throw unfinished{outcome::failed("stopped before completion")};
     throw unfinished{reason.code == ec::invalid || reason.code == ec::not_found
                        ? outcome::failed_for_good(reason.message)
                        : outcome::failed(reason.message)};
@@ -196,16 +196,17 @@ private:
     for (partition_id partition = 0; partition < positions.size(); ++partition)
       while (stored_position(partition) < positions[partition]) {
         if (ctx_.wait_for(catch_up_interval))
-          throw unfinished{outcome::failed("stopped before it was done")};
+          throw unfinished{outcome::failed("stopped before completion")};
         if (std::chrono::steady_clock::now() >= end)
-          throw unfinished{outcome::failed("this node is behind the leader of partition " + std::to_string(partition) +
-                                           " and did not catch up within " + std::to_string(catch_up_limit.count()) +
-                                           " s: take the backup of another node (placement), or when it has")};
+          throw unfinished{
+            outcome::failed("this node is behind the leader of partition " + std::to_string(partition) +
+                            " and did not catch up within " + std::to_string(catch_up_limit.count()) +
+                            " s: back up another node (placement), or retry when this node has caught up")};
       }
   }
 
   outcome create() {
-    ctx_.progress(0, "asking the leaders what was acknowledged");
+    ctx_.progress(0, "waiting to catch up with the partition leaders");
     wait_for_acknowledged();
     auto copied = request_.verify ? 60.0 : 95.0;
     auto made =
@@ -215,16 +216,15 @@ private:
     auto summary = "backup " + std::to_string(made.id) + " of the node's store: " + size_text(made.bytes) +
                    ", of which " + size_text(made.new_bytes) + " are new";
     if (request_.verify) {
-      auto verified = require(verify_store_backups(request_.destination, made.id, watch(copied, 95, "reading back")));
+      auto verified = require(verify_store_backups(request_.destination, made.id, watch(copied, 95, "verifying")));
       result_["verified"] = true;
       if (auto damage = verified.front().damage; !damage.empty()) {
         remove_store_backups(request_.destination, {made.id});
-        return outcome::failed("backup " + std::to_string(made.id) +
-                               " was damaged when it was read back, and is removed: " + damage +
-                               ". If it shares a damaged file with earlier ones, verify says which: remove them, "
-                               "or take another destination");
+        return outcome::failed("backup " + std::to_string(made.id) + " failed verification and was removed: " + damage +
+                               ". If it shares a damaged file with earlier backups, verify lists them: remove them, or "
+                               "use another destination");
       }
-      summary += "; read back, every checksum holds";
+      summary += "; verified, all checksums match";
     }
     if (request_.keep.any())
       summary += "; " + prune();
@@ -241,7 +241,7 @@ private:
   }
 
   outcome verify() {
-    auto all = require(verify_store_backups(request_.destination, request_.backup, watch(1, 99, "reading back")));
+    auto all = require(verify_store_backups(request_.destination, request_.backup, watch(1, 99, "verifying")));
     json::array damaged;
     for (const auto& x : all)
       if (!x.damage.empty())
@@ -250,7 +250,7 @@ private:
     result_["damaged_backups"] = damaged.size();
     result_["whole"] = damaged.empty();
     auto summary = damaged.empty()
-                     ? "all " + std::to_string(all.size()) + " backups are good: every checksum holds"
+                     ? "all " + std::to_string(all.size()) + " backups are intact: all checksums match"
                      : std::to_string(damaged.size()) + " of " + std::to_string(all.size()) + " backups are damaged";
     result_["problems"] = json::object{{"total", damaged.size()}, {"first", damaged}};
     if (damaged.empty())

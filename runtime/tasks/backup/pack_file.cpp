@@ -96,19 +96,19 @@ std::vector<packed_chunk> read_pack_table(int file, const std::string& path, con
     damaged_pack(path, "it is too short");
   std::string trailer(trailer_bytes, '\0');
   if (!read_exactly(file, trailer.data(), trailer.size(), size - trailer.size(), path))
-    damaged_pack(path, "its end is missing");
+    damaged_pack(path, "it is truncated");
   auto table_size = read_u32(trailer);
   if (table_size > size - pack_mark.size() - trailer_bytes)
-    damaged_pack(path, "the size of its table is wrong");
+    damaged_pack(path, "its index has an invalid size");
   auto table_at = size - trailer_bytes - table_size;
   std::string table(table_size, '\0');
   if (!read_exactly(file, table.data(), table.size(), table_at, path))
-    damaged_pack(path, "its end is missing");
+    damaged_pack(path, "it is truncated");
   if (text_of(hash_of(table), table_hash_bytes) != std::string_view{trailer}.substr(sizeof(uint32_t), table_hash_bytes))
-    damaged_pack(path, "the hash of its table differs");
+    damaged_pack(path, "its index has a hash mismatch");
   auto rows = secret.open(table, table_purpose);
   if (!rows || rows->size() % row_bytes != 0)
-    damaged_pack(path, "its table cannot be read");
+    damaged_pack(path, "its index cannot be read");
   std::vector<packed_chunk> result;
   result.reserve(rows->size() / row_bytes);
   uint64_t offset = pack_mark.size();
@@ -123,7 +123,7 @@ std::vector<packed_chunk> read_pack_table(int file, const std::string& path, con
     x.offset = static_cast<uint32_t>(offset);
     offset += x.stored;
     if (offset > table_at || x.plain > max_chunk_bytes)
-      damaged_pack(path, "its table contradicts itself");
+      damaged_pack(path, "its index is inconsistent");
     result.push_back(x);
   }
   return result;

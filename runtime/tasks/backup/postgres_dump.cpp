@@ -55,7 +55,7 @@ std::string run(const postgres_source& x, int stop_fd, const std::function<void(
   while (!said.empty() && said.back() == '\n')
     said.pop_back();
   std::replace(said.begin(), said.end(), '\n', ' ');
-  return said.empty() ? "pg_dump ended with status " + std::to_string(end.exit_status) : said;
+  return said.empty() ? "pg_dump exited with status " + std::to_string(end.exit_status) : said;
 }
 
 } // namespace
@@ -68,8 +68,8 @@ std::vector<dump> postgres_dumps(const std::vector<postgres_source>& databases, 
   process_options version;
   version.argv = {"pg_dump", "--version"};
   if (auto error = probe.start(version); !error.empty())
-    throw backup_failed{"databases of PostgreSQL cannot be dumped: " + error +
-                        "; install postgresql-client, or leave postgresql out"};
+    throw backup_failed{"cannot dump PostgreSQL databases: " + error +
+                        "; install postgresql-client, or remove the postgresql field"};
   probe.run(stop_fd, [](process::stream, std::string_view) {});
   for (const auto& x : databases) {
     auto name = (x.host.empty() ? "" : x.host + "-") + split_postgres_secrets(x.database).target + ".dump";

@@ -21,7 +21,7 @@ constexpr size_t packs_at_once = 8;
 std::function<void()> space_check(const repository& which) {
   return [&which] {
     if (which.free_bytes() < pack_target_bytes + max_chunk_bytes + spare_bytes)
-      throw backup_failed{"'" + which.path() + "' has no room to write packs again; free some space", true};
+      throw backup_failed{"'" + which.path() + "' has no space for repacking; free some space", true};
   };
 }
 
@@ -35,7 +35,7 @@ public:
     known_.emplace(which_.packs(), which_.packs_path(), which_.secret(), options_.stop);
     used_.assign(known_->places().size(), false);
     for (size_t i = 0; i < kept.size(); ++i) {
-      report(i, kept.size(), "looking what " + kept[i].id + " needs");
+      report(i, kept.size(), "finding the chunks that backup " + kept[i].id + " needs");
       mark(kept[i]);
     }
     result_.kept = kept.size();
@@ -64,7 +64,7 @@ private:
     }
     if (!asked.empty())
       throw backup_failed{"there is no backup '" + *asked.begin() +
-                          "' to remove; the action list names those there are"};
+                          "' to remove; the list action shows the existing backups"};
     std::vector<manifest> kept;
     for (auto& [key, all] : groups) {
       std::vector<timestamp> times;
@@ -94,8 +94,8 @@ private:
             mark(part.id);
       }
     } catch (const repository_damaged& error) {
-      throw backup_failed{"the list of backup " + x.id +
-                          " is damaged, so nobody knows what it needs and nothing is removed: " + error.what() +
+      throw backup_failed{"the file list of backup " + x.id +
+                          " is damaged, so its chunks are unknown and nothing was removed: " + error.what() +
                           "; remove that backup by its id (remove), then prune again"};
     }
   }
@@ -138,7 +138,7 @@ private:
     for (uint32_t i = 0; i < used_bytes.size(); ++i) {
       const auto& pack = known_->packs()[i];
       if (!pack.damage.empty()) {
-        problems_.add(problem_kind::damaged, known_->path_of(i), pack.damage + "; it is left alone");
+        problems_.add(problem_kind::damaged, known_->path_of(i), pack.damage + "; skipped");
       } else if (used_places[i].empty()) {
         remove(i);
       } else if (static_cast<double>(used_bytes[i]) < least_used_share * static_cast<double>(all_bytes[i])) {
@@ -148,7 +148,7 @@ private:
       }
     }
     for (size_t i = 0; i < again.size(); i += packs_at_once) {
-      report(i, again.size(), "writing packs again");
+      report(i, again.size(), "repacking");
       std::vector<uint32_t> some{again.begin() + static_cast<ptrdiff_t>(i),
                                  again.begin() + static_cast<ptrdiff_t>(std::min(again.size(), i + packs_at_once))};
       rewrite(some, used_places, used_bytes);
@@ -192,7 +192,7 @@ private:
       auto content = known_->content_at(known_->places()[i]);
       if (!content) {
         problems_.add(problem_kind::damaged, known_->path_of(pack),
-                      "it holds damaged chunks and is left alone; verify it");
+                      "skipped because it contains damaged chunks; run verify");
         return false;
       }
       writer.move(known_->places()[i].chunk.id, std::move(*content));

@@ -71,8 +71,8 @@ repository::repository(const repository_access& access) : path_{access.path} {
     write_file_durably(top_.get(), settings_name, aside_.get(), *settings, path_ + "/" + settings_name);
   }
   if (!settings)
-    throw backup_failed{"'" + path_ + "' is no backup repository: it has no " + settings_name +
-                        "; name the destination of an earlier backup"};
+    throw backup_failed{"'" + path_ + "' is not a backup repository: it has no " + settings_name +
+                        "; use the destination of an earlier backup"};
   read_settings(access, *settings);
   auto open = [&](const std::string& name) {
     if (access.exclusive)
@@ -116,8 +116,8 @@ void repository::lock(const repository_access& access) {
     auto size = ::pread(lock_.get(), owner.data(), owner.size(), 0);
     owner.resize(size > 0 ? static_cast<size_t>(size) : 0);
     throw backup_failed{"the repository '" + path_ + "' is in use by " +
-                          (owner.empty() ? "somebody who reads it (verify, restore or list)" : owner) +
-                          "; try again when that has ended, or cancel it",
+                          (owner.empty() ? "a reader (verify, restore or list)" : owner) +
+                          "; try again when that has finished, or cancel it",
                         true};
   }
   auto emptied = ::ftruncate(lock_.get(), 0) == 0; // not where it may only be read
@@ -129,13 +129,13 @@ void repository::lock(const repository_access& access) {
 void repository::make() const {
   for (const auto& name : names_in(top_.get(), path_))
     if (std::find(own_names().begin(), own_names().end(), name) == own_names().end())
-      throw backup_failed{"'" + path_ + "' is neither empty nor a backup repository (it has '" + name +
-                          "'); name an empty or new directory"};
+      throw backup_failed{"'" + path_ + "' is neither empty nor a backup repository (it contains '" + name +
+                          "'); use an empty or new directory"};
   for (const auto* name : {"packs", "backups"}) {
     auto directory = make_directory(top_.get(), name, path_ + "/" + name);
     if (!backup::names_in(directory.get(), path_).empty())
       throw backup_failed{"'" + path_ + "' was a backup repository, but its " + settings_name +
-                          " is gone: put it back, or name an empty directory"};
+                          " is missing: restore that file, or use an empty directory"};
   }
 }
 
@@ -145,26 +145,26 @@ void repository::read_settings(const repository_access& access, const std::strin
   boost::system::error_code error;
   auto parsed = json::parse(line, error);
   if (end == std::string::npos || text.substr(end + 1) != hex_hash(line) + "\n" || error || !parsed.is_object())
-    throw repository_damaged{"'" + path_ + "/" + settings_name +
-                             "' is damaged: its hash differs; put it back from a copy"};
+    throw repository_damaged{"'" + path_ + "/" + settings_name + "' is damaged: hash mismatch; restore it from a copy"};
   const auto& fields = parsed.get_object();
   const auto* version = fields.if_contains("version");
   if (text_field(fields, "format") != format_name || version == nullptr || !version->is_int64() ||
       version->get_int64() > format_version)
-    throw backup_failed{"'" + path_ + "' is of a format that this version does not know"};
+    throw backup_failed{"'" + path_ + "' has a format that this version does not support"};
   const auto* sealed = fields.if_contains("sealed");
   if (sealed == nullptr || !sealed->is_bool() || !sealed->get_bool()) {
     if (access.secret)
       throw backup_failed{"'" + path_ +
-                          "' is not encrypted, but a key file is named; leave key_file out, or name another "
-                          "destination for an encrypted repository"};
+                          "' is not encrypted, but a key file is set; remove key_file, or use another destination for "
+                          "an encrypted repository"};
     return;
   }
   if (!access.secret)
-    throw backup_failed{"'" + path_ + "' is encrypted: name its key file in key_file"};
+    throw backup_failed{"'" + path_ + "' is encrypted: set key_file to its key file"};
   secret_ = vault{*access.secret, from_hex(text_field(fields, "salt")).value_or("")};
   if (secret_.key_check() != text_field(fields, "key_check"))
-    throw backup_failed{"the key file does not fit the repository '" + path_ + "': name the one it was made with"};
+    throw backup_failed{"the key file does not match the repository '" + path_ +
+                        "': use the key file that it was created with"};
 }
 
 /// Under the exclusive lock, so whoever wrote them is dead.
@@ -196,7 +196,7 @@ manifest repository::read_backup(const std::string& id) const {
   auto bytes = is_backup_id(wanted) ? read_file(backups_.get(), name, path_ + "/backups/" + name) : std::nullopt;
   if (!bytes)
     throw backup_failed{"the repository '" + path_ + "' has no backup '" + wanted +
-                        "'; the action list names those it has, and \"latest\" is the newest"};
+                        "'; the list action shows its backups, and \"latest\" selects the newest"};
   return manifest_from(*bytes, wanted, secret_);
 }
 
@@ -221,7 +221,7 @@ void repository::set_aside_pack(const std::string& name) const {
   auto path = path_ + "/" + damaged_name;
   auto directory = make_directory(top_.get(), damaged_name, path);
   if (::renameat(packs_.get(), name.c_str(), directory.get(), name.c_str()) != 0)
-    fail("set aside", path + "/" + name);
+    fail("quarantine", path + "/" + name);
 }
 
 owned_fd repository::create_report(const std::string& name, std::string& path) const {
@@ -239,7 +239,7 @@ owned_fd repository::create_report(const std::string& name, std::string& path) c
 uint64_t repository::free_bytes() const {
   struct statvfs st {};
   if (::fstatvfs(top_.get(), &st) != 0)
-    fail("look at the free space of", path_);
+    fail("read the free space of", path_);
   return static_cast<uint64_t>(st.f_bavail) * st.f_frsize;
 }
 

@@ -93,13 +93,13 @@ private:
           return;
       } catch (const repository_damaged& error) {
         if (reporting_)
-          problems_.add(problem_kind::damaged, "a part of the list of files", error.what());
+          problems_.add(problem_kind::damaged, "part of the file list", error.what());
         continue;
       }
       if (is_safe(x.path))
         body(x);
       else if (reporting_)
-        problems_.add(problem_kind::damaged, x.path, "the list has a path that leads out of the target");
+        problems_.add(problem_kind::damaged, x.path, "the path leads outside the target");
     }
   }
 
@@ -113,12 +113,12 @@ private:
   void require_space() const {
     struct statvfs st {};
     if (::fstatvfs(places_->target(), &st) != 0)
-      fail("look at the free space of", options_.target);
+      fail("read the free space of", options_.target);
     auto left = static_cast<uint64_t>(st.f_bavail) * st.f_frsize;
     if (needed_ > left)
       throw backup_failed{"'" + options_.target + "' has " + std::to_string(left >> 20) +
-                            " MB left, and the backup needs " + std::to_string(needed_ >> 20) +
-                            " MB; free some space or name another target",
+                            " MB free, and the backup needs " + std::to_string(needed_ >> 20) +
+                            " MB; free some space or use another target",
                           true};
   }
 
@@ -160,7 +160,7 @@ private:
   bool may_write(int directory, const std::string& name, const entry& x) {
     switch (choose(look_at(directory, name), x, options_.overwrite)) {
     case choice::blocked:
-      places_->fail_at(x.path, "a directory stands there: remove it first");
+      places_->fail_at(x.path, "a directory exists at this path: remove it first");
       return false;
     case choice::there:
       ++counts_.there;
@@ -168,7 +168,7 @@ private:
         linked_.insert(x.path);
       return false;
     case choice::kept:
-      problems_.add(problem_kind::kept, x.path, "something else stands there, and overwrite is not set");
+      problems_.add(problem_kind::kept, x.path, "a different file exists at this path, and overwrite is not set");
       return false;
     default:
       return !has_remains_in_the_way(directory, name, x);
@@ -180,9 +180,10 @@ private:
     for (const auto& companion : remains_of(directory, name, x, known_)) {
       if (options_.overwrite || is_harmless(directory, companion))
         continue;
-      problems_.add(problem_kind::kept, x.path,
-                    companion + " of another state of this database stands beside its place: it would be mixed into "
-                                "the restored one, and overwrite is not set");
+      problems_.add(
+        problem_kind::kept, x.path,
+        companion +
+          " belongs to another version of this database and would corrupt the restored one, and overwrite is not set");
       return true;
     }
     return false;
@@ -193,8 +194,8 @@ private:
     for (const auto& companion : remains_of(directory, name, x, known_)) {
       auto path = snapshots::directory_of(x.path) + "/" + companion;
       if (::unlinkat(directory, companion.c_str(), 0) != 0)
-        fail("remove what another state of the database has left in", path);
-      problems_.add(problem_kind::note, path, "removed: it belonged to the database that was replaced");
+        fail("remove the stale database file", path);
+      problems_.add(problem_kind::note, path, "removed: it belonged to the replaced database");
     }
   }
 
@@ -221,7 +222,7 @@ private:
     if (done != 0 && errno == EINVAL && flags != 0) // a file system without that
       done = ::linkat(directory, temporary, directory, name.c_str(), 0) == 0 ? ::unlinkat(directory, temporary, 0) : -1;
     if (done != 0)
-      fail("put in place", x.path);
+      fail("move into place", x.path);
     ::unlinkat(directory, temporary, 0); // a rename to another name of the same inode leaves both
     if (x.links > 1)
       linked_.insert(x.path);
@@ -260,7 +261,7 @@ private:
       if (!part.hole) {
         auto content = known_.get(part.id);
         if (content.size() != part.size)
-          throw chunk_damaged{part.id, "it has another size"};
+          throw chunk_damaged{part.id, "size mismatch"};
         write_at(file.get(), content, at, x);
       }
       at += part.size;

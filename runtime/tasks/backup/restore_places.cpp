@@ -30,7 +30,7 @@ void put_metadata_back(int file, const entry& x, problem_list& problems) {
   auto error = ::fchown(file, x.metadata.owner, x.metadata.group) == 0 ? 0 : errno;
   struct stat st {};
   if (::fstat(file, &st) != 0)
-    fail("look at", x.path);
+    fail("stat", x.path);
   auto wanted = as_far_as_allowed(x.metadata, st, error);
   if (error != 0)
     problems.add(problem_kind::note, x.path,
@@ -54,7 +54,7 @@ void put_metadata_back(int directory, const std::string& name, const entry& x, p
     ::fchownat(directory, name.c_str(), x.metadata.owner, x.metadata.group, AT_SYMLINK_NOFOLLOW) == 0 ? 0 : errno;
   struct stat st {};
   if (::fstatat(directory, name.c_str(), &st, AT_SYMLINK_NOFOLLOW) != 0)
-    fail("look at", x.path);
+    fail("stat", x.path);
   if (error != 0)
     problems.add(problem_kind::note, x.path,
                  "its owner could not be restored: " + std::generic_category().message(error));
@@ -120,7 +120,7 @@ bool restore_places::open(size_t depth) {
       auto error = errno;
       x.failed = true;
       auto in_the_way = error == ENOTDIR || error == ELOOP || error == EEXIST;
-      fail_at(x.path, in_the_way ? "no directory stands there: remove what is in the way"
+      fail_at(x.path, in_the_way ? "the existing entry is not a directory: remove it first"
                                  : "the directory cannot be opened: " + std::generic_category().message(error));
       return false;
     }

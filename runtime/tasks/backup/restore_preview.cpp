@@ -24,7 +24,7 @@ void restore_preview::look(const entry& x) {
   look_above(x.path);
   auto directory = open_directory(snapshots::directory_of(place_of(x.path)), O_PATH);
   if (!directory && errno != ENOENT) {
-    plan_.add(problem_kind::failed, x.path, "no directory stands above it: remove what is in the way");
+    plan_.add(problem_kind::failed, x.path, "its parent is not a directory: remove the parent first");
     return;
   }
   auto there = directory ? look_at(directory.get(), snapshots::name_of(x.path)) : std::nullopt;
@@ -37,10 +37,10 @@ void restore_preview::look(const entry& x) {
     ++counts_.there;
     return;
   case choice::kept:
-    plan_.add(problem_kind::kept, x.path, "something else stands there, and overwrite is not set");
+    plan_.add(problem_kind::kept, x.path, "a different file exists at this path, and overwrite is not set");
     return;
   case choice::blocked:
-    plan_.add(problem_kind::failed, x.path, "a directory stands there: remove it first");
+    plan_.add(problem_kind::failed, x.path, "a directory exists at this path: remove it first");
     return;
   default:
     break;
@@ -68,10 +68,10 @@ void restore_preview::look_at_directory(const entry& x, const std::optional<stru
     ++counts_.directories;
     plan_.add(problem_kind::create, x.path, "a directory");
   } else if (!S_ISDIR(there->st_mode)) {
-    plan_.add(problem_kind::failed, x.path, "no directory stands there: remove what is in the way");
+    plan_.add(problem_kind::failed, x.path, "the existing entry is not a directory: remove it first");
   } else if (options_.overwrite && ((there->st_mode & 07777) != x.metadata.mode || there->st_uid != x.metadata.owner ||
                                     there->st_gid != x.metadata.group)) {
-    plan_.add(problem_kind::replace, x.path, "owner and mode of this directory, not what is in it");
+    plan_.add(problem_kind::replace, x.path, "owner and mode of this directory, not its contents");
   }
 }
 
@@ -81,8 +81,7 @@ void restore_preview::look_at_file(int directory, const entry& x, problem_kind w
     if (!options_.overwrite && is_harmless(directory, companion))
       continue;
     plan_.add(options_.overwrite ? problem_kind::remove : problem_kind::kept,
-              snapshots::directory_of(x.path) + "/" + companion,
-              "it belongs to another state of the database beside it");
+              snapshots::directory_of(x.path) + "/" + companion, "it belongs to another version of the database");
     if (!options_.overwrite)
       return;
   }

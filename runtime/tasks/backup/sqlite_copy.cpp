@@ -72,7 +72,7 @@ std::string copy_online(const std::string& from, const std::string& to, const st
       return sqlite3_errstr(code);
     busy = is_busy ? busy + 1 : 0;
     if (busy > max_busy_steps)
-      return "another program keeps it locked";
+      return "it is locked by another process";
     auto left = sqlite3_backup_remaining(backup);
     if (!is_busy && left_before != 0 && left >= left_before)
       ++restarts;

@@ -73,7 +73,7 @@ bool tree_reader::next_record(record& x) {
   auto rest = in.rest();
   if (!in.ok() || size > rest.size() || !overwatch::decode(rest.substr(0, size), x.content)) {
     at_ = block_.size(); // its hash was right, so this program wrote nonsense or does not know the format
-    throw repository_damaged{"a list of files contradicts itself"};
+    throw repository_damaged{"a file list is inconsistent"};
   }
   x.part = part;
   at_ = block_.size() - rest.size() + size;

@@ -71,9 +71,9 @@ bool tree_walk::visit(node& x) {
 bool tree_walk::opened(node& x, int inside) {
   visitor_.enter(inside, x.path, x.status);
   if (options_.one_file_system && x.status.st_dev != device_)
-    visitor_.miss(problem_kind::note, x.path, "another file system: left out, as one_file_system says");
+    visitor_.miss(problem_kind::note, x.path, "skipped: on another file system, and one_file_system is set");
   else if (is_made_up(inside))
-    visitor_.miss(problem_kind::note, x.path, "its files are made up by the kernel: left out");
+    visitor_.miss(problem_kind::note, x.path, "skipped: a virtual file system of the kernel");
   else
     return true;
   return false;
@@ -86,7 +86,7 @@ void tree_walk::failed(node& x, step at, int error) {
   visitor_.miss(error == ENOENT ? problem_kind::vanished : problem_kind::unreadable, x.path,
                 at != step::depth ? reason_of(error)
                                   : "more than " + std::to_string(max_walk_depth) +
-                                      " levels of directories; name a deeper one as a source of its own");
+                                      " directory levels; add a deeper directory as a separate source");
 }
 
 } // namespace overwatch::backup

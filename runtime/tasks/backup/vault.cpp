@@ -18,7 +18,7 @@ uint8_t* bytes_of(std::string& text) { return reinterpret_cast<uint8_t*>(text.da
 void prepare_library() {
   static const bool ready = sodium_init() >= 0;
   if (!ready)
-    throw backup_failed{"libsodium cannot be used on this machine: it found no source of random numbers"};
+    throw backup_failed{"cannot initialize libsodium: no source of random numbers"};
 }
 
 digest keyed(std::string_view bytes, const digest& key) {

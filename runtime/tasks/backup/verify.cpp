@@ -48,7 +48,7 @@ private:
       auto hash_fits = read_pack(number, places, any_damaged);
       if (hash_fits && !any_damaged)
         return;
-      add_damaged(number, any_damaged ? "it holds damaged chunks" : "bytes outside of its chunks are damaged");
+      add_damaged(number, any_damaged ? "it contains damaged chunks" : "data outside its chunks is damaged");
     } catch (const backup_failed& error) {
       add_damaged(number, error.what());
     }
@@ -76,7 +76,7 @@ private:
         check_stopped(stop_);
         bytes.resize(std::min<uint64_t>(verified_block_bytes, to - at));
         if (!read_exactly(file, bytes.data(), bytes.size(), at, path))
-          throw repository_damaged{"its end is missing"};
+          throw repository_damaged{"it is truncated"};
         hash.add(bytes);
         advance(bytes.size(), path);
       }
@@ -87,7 +87,7 @@ private:
       hash_to(chunk.offset);
       std::string stored(chunk.stored, '\0');
       if (!read_exactly(file, stored.data(), stored.size(), at, path))
-        throw repository_damaged{"its end is missing"};
+        throw repository_damaged{"it is truncated"};
       hash.add(stored);
       at += stored.size();
       advance(stored.size(), path);
@@ -136,7 +136,7 @@ private:
                          if (!known_.has(block) && missing_.insert(block).second)
                            ++counts_.damaged_chunks;
                          if (!is_whole(block))
-                           throw chunk_damaged{block, "a part of the list of files"};
+                           throw chunk_damaged{block, "part of the file list"};
                          return known_.get(block);
                        }};
       while (!check_entries(list, id))
@@ -162,7 +162,7 @@ private:
       return true;
     } catch (const repository_damaged& error) {
       problems_.add(problem_kind::damaged, "backup " + id,
-                    std::string{error.what()} + (before.empty() ? ", from the start" : ", behind " + before));
+                    std::string{error.what()} + (before.empty() ? ", from the start" : ", after " + before));
       return false;
     }
   }
@@ -172,7 +172,7 @@ private:
       if (part.hole || is_whole(part.id))
         continue;
       ++counts_.damaged_files;
-      auto lost = known_.has(part.id) ? "is damaged" : "is in no pack that can be read";
+      auto lost = known_.has(part.id) ? "is damaged" : "is not in any readable pack";
       if (!known_.has(part.id) && missing_.insert(part.id).second)
         ++counts_.damaged_chunks;
       problems_.add(problem_kind::damaged, x.path, "in backup " + id + ": the chunk " + to_hex(part.id) + " " + lost);

@@ -86,8 +86,8 @@ private:
     if (!matches(rule_, pattern_, x.path))
       return false;
     if (!S_ISREG(st.st_mode))
-      leave(x.path, S_ISLNK(st.st_mode) ? "a symbolic link: only files are removed"
-                                        : "a socket, pipe or device: only files are removed");
+      leave(x.path, S_ISLNK(st.st_mode) ? "a symbolic link: only regular files are removed"
+                                        : "a socket, pipe or device: only regular files are removed");
     else if (visit_file(x.directory, x.name, {x.path, static_cast<uint64_t>(st.st_size), time_of(st.st_mtim), came(st)},
                         st))
       --x.parent->tag;
@@ -183,8 +183,9 @@ private:
       ++counts_.seen;
     if (++steps_ % entries_per_report == 0)
       environment_.progress(1 - half_way_entries / (half_way_entries + static_cast<double>(steps_)),
-                            name_ + ": " + std::to_string(steps_) + " files seen, " + std::to_string(counts_.removed) +
-                              (environment_.dry_run ? " would go" : " removed"));
+                            name_ + ": " + std::to_string(steps_) + " files scanned, " +
+                              std::to_string(counts_.removed) +
+                              (environment_.dry_run ? " would be removed" : " removed"));
   }
 
   const std::string& name_;

@@ -23,7 +23,7 @@ void compact_store(rocks_store* store, const action_environment& environment, ac
   if (end == rocks_store::compaction::stopped)
     throw stopped{};
   if (end == rocks_store::compaction::no_space)
-    result.skip("store", "the disk has no room for a second copy of a part of it while that is compacted");
+    result.skip("store", "not enough disk space for the temporary copy that compaction needs");
 }
 
 } // namespace overwatch::maintenance

@@ -77,7 +77,7 @@ void trim(const action_environment& environment, action_result& result) {
   if (is_refusal(answer))
     result.skip("file systems", "fstrim needs root");
   else if (answer.exit_status == 0 || answer.errors.find("not supported") != std::string::npos)
-    result.skip("file systems", "none of them takes trim");
+    result.skip("file systems", "no file system supports trim");
   else if (all.empty())
     result.skip("file systems", "fstrim: " + answer.complaint());
   else
@@ -92,7 +92,7 @@ void check_disks(const action_environment& environment, action_result& result) {
     return result.fail("disks", scan.problem);
   auto devices = parse_smart_scan(scan.output);
   if (devices.empty())
-    return result.skip("disks", "smartctl finds none that it could ask: a virtual machine, or no rights");
+    return result.skip("disks", "smartctl found no disks: this is a virtual machine, or the node lacks permission");
   auto& all = result.details["disks"].emplace_array();
   uint64_t in_trouble = 0;
   for (size_t i = 0; i < devices.size() && i < max_disks; ++i) {
@@ -150,7 +150,7 @@ void list_updates(const action_environment& environment, action_result& result) 
   result.details["lists_age_s"] = std::max<int64_t>(0, std::time(nullptr) - fetched.st_mtim.tv_sec);
   result.details["packages"] = std::move(shown);
   if (security > 0)
-    environment.attempt.log(log_level::warning, std::to_string(security) + " security updates can be installed");
+    environment.attempt.log(log_level::warning, std::to_string(security) + " security updates are available");
 }
 
 } // namespace overwatch::maintenance

@@ -70,7 +70,7 @@ std::string message_of(const json::object& report) {
     for (const auto& row : messages->get_array())
       if (const auto* x = row.if_object())
         return text_at(*x, {"string"});
-  return "smartctl says nothing about its health";
+  return "smartctl reports no health status";
 }
 
 template <class T>
@@ -84,7 +84,7 @@ void put(json::object& out, std::string_view name, const std::optional<T>& x) {
 std::vector<std::string> disk_report::troubles() const {
   std::vector<std::string> result;
   if (passed && !*passed)
-    result.emplace_back("SMART says that it is failing: save its data and replace it");
+    result.emplace_back("SMART reports that the disk is failing: back up its data and replace it");
   if (reallocated_sectors.value_or(0) > 0)
     result.push_back(std::to_string(*reallocated_sectors) + " sectors were reallocated");
   if (pending_sectors.value_or(0) > 0)
@@ -92,9 +92,9 @@ std::vector<std::string> disk_report::troubles() const {
   if (media_errors.value_or(0) > 0)
     result.push_back(std::to_string(*media_errors) + " media errors");
   if (worn_percent.value_or(0) >= worn_out_percent)
-    result.push_back(std::to_string(*worn_percent) + " % of its endurance are used");
+    result.push_back(std::to_string(*worn_percent) + " % of its rated endurance is used");
   if (temperature_c.value_or(0) >= hot_c)
-    result.push_back("it is hot: " + std::to_string(*temperature_c) + " degrees");
+    result.push_back("high temperature: " + std::to_string(*temperature_c) + " degrees Celsius");
   return result;
 }
 

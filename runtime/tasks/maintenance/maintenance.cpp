@@ -39,7 +39,7 @@ public:
           throw stopped{};
         act(result, environment);
       } catch (const stopped&) {
-        result.fail(result.action(), "stopped before it was done");
+        result.fail(result.action(), "stopped before completion");
         tell(result);
         return outcome::failed("stopped during " + result.action(), summary());
       } catch (const std::exception& error) {
@@ -81,7 +81,8 @@ private:
   void tell(const action_result& result) const {
     auto text = result.action() + ": " + std::string{name_of(result.status)} + ", " + std::to_string(result.removed) +
                 (todo_.dry_run ? " would be removed, " : " removed, ") + std::to_string(result.freed_bytes) +
-                " bytes " + (todo_.dry_run ? "would be freed, " : "freed, ") + std::to_string(result.left()) + " left";
+                " bytes " + (todo_.dry_run ? "would be freed, " : "freed, ") + std::to_string(result.left()) +
+                " skipped";
     attempt_.log(result.status == action_status::failed ? log_level::error : log_level::info, text);
   }
 
@@ -92,7 +93,7 @@ private:
         failed += (failed.empty() ? "" : ", ") + x.action();
     if (failed.empty())
       return outcome::completed(summary());
-    return outcome::failed("failed: " + failed + "; the result says why", summary());
+    return outcome::failed("failed: " + failed + "; see the result for details", summary());
   }
 
   std::string summary() {
@@ -140,7 +141,8 @@ outcome run_maintenance(const attempt_context& attempt, const settings& config, 
 
 void add_maintenance_handler(handler_registry& registry, const settings& config, maintenance_parts parts) {
   handler_options options;
-  options.description = "Cleans up, rotates logs, compacts the store, looks at disks and updates, as configured.";
+  options.description =
+    "Removes old files, rotates logs, compacts the store, and checks disks and package updates, as configured.";
   options.slots = 1;
   registry.add(
     "maintenance",

@@ -72,11 +72,11 @@ opened_place open_place(const std::vector<std::string>& roots, const std::string
   opened_place result;
   auto plain = normalized(path);
   if (plain.empty() || plain == "/") {
-    result.why = "it must be an absolute path without '.' and '..', and not the whole file system";
+    result.why = "the path must be absolute, without '.' or '..', and not the root directory";
     return result;
   }
   if (roots.empty()) {
-    result.why = "maintenance.roots in the node's configuration names no directory under which this may be done";
+    result.why = "maintenance.roots is empty: add the directory to it in the node's configuration";
     return result;
   }
   for (const auto& root : roots) {
@@ -85,7 +85,7 @@ opened_place open_place(const std::vector<std::string>& roots, const std::string
       continue;
     auto top = resolved(spelled);
     if (top.empty() || top == "/") {
-      result.why = "its root " + spelled + " does not exist, or leads to the whole file system";
+      result.why = "its root " + spelled + " does not exist or resolves to the root directory";
       continue;
     }
     result.directory = open_from_root(top, plain.substr(spelled.size()));
@@ -93,7 +93,7 @@ opened_place open_place(const std::vector<std::string>& roots, const std::string
     return result;
   }
   if (result.why.empty())
-    result.why = "it lies under none of maintenance.roots (" + joined(roots) + ")";
+    result.why = "it is outside maintenance.roots (" + joined(roots) + ")";
   return result;
 }
 
@@ -105,11 +105,11 @@ std::string reason_of(int error) {
     return "another file system is mounted there";
   case EACCES:
   case EPERM:
-    return "not allowed: the node has no right to it";
+    return "permission denied";
   case ENOENT:
     return "it does not exist";
   case EEXIST:
-    return "something else has the name that it would get";
+    return "the target name already exists";
   default:
     return std::strerror(error);
   }

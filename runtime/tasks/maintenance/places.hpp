@@ -31,7 +31,7 @@ identity identity_of(const std::string& path);
 opened_place open_place(const std::vector<std::string>& roots, const std::string& path, const identity& spared = {});
 
 /// Why the node's own data are left.
-inline constexpr const char* own_data = "the node's own data";
+inline constexpr const char* own_data = "the node's data directory";
 
 /// A sentence for errno.
 std::string reason_of(int error);

@@ -52,8 +52,7 @@ std::string read_rules(const json::object& fields, const char* member, const std
   if (value == nullptr)
     return {};
   if (!value->is_object() || value->get_object().size() > max_rules)
-    return std::string{member} + " must be an object of at most " + std::to_string(max_rules) +
-           " rules with their names";
+    return std::string{member} + " must be an object of at most " + std::to_string(max_rules) + " rules, keyed by name";
   rules.clear();
   for (const auto& [name, rule] : value->get_object()) {
     auto at = std::string{member} + "." + std::string{name};
@@ -74,11 +73,11 @@ std::string read_actions(const json::object& fields, std::vector<std::string>& a
   for (size_t i = 0; list != nullptr && i < list->size(); ++i) {
     const auto* text = (*list)[i].if_string();
     if (text == nullptr)
-      return "actions must be texts: " + maintenance_action_list();
+      return "actions must be strings: " + maintenance_action_list();
     wanted.emplace_back(*text);
   }
   if (wanted.empty())
-    return "actions must be a list of some of " + maintenance_action_list();
+    return "actions must be a list of any of " + maintenance_action_list();
   actions = std::move(wanted);
   return {};
 }
@@ -111,7 +110,7 @@ std::string parse_plan(std::string_view payload, const settings& config, plan& r
       return "dry_run must be true or false";
     else if (key != "actions" && key != "cleanup" && key != "rotate")
       return "the payload has an unknown field \"" + std::string{key} +
-             "\"; there are actions, dry_run, cleanup and rotate";
+             "\"; valid fields: actions, dry_run, cleanup, rotate";
   }
   if (auto wrong = read_actions(fields, wanted); !wrong.empty())
     return wrong;

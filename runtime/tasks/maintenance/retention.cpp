@@ -29,8 +29,8 @@ boost::json::object look_at_tasks(const retention_sources& sources, const action
   }
   if (overdue > 0)
     result.leave(std::to_string(overdue) + " finished tasks",
-                 "past tasks.retention: the node removes them in the background, a page at a time, unless the setting "
-                 "was raised since it started, or they are a schedule's newest runs or within tasks.failed-retention");
+                 "older than tasks.retention: the node removes them in the background, unless the setting was raised "
+                 "since it started, they are a schedule's newest runs, or tasks.failed-retention keeps them");
   return {{"finished", finished},
           {"overdue", overdue},
           {"counted_all", finished < max_counted_tasks},
@@ -43,7 +43,7 @@ boost::json::object look_at_snapshots(file_snapshots& snapshots, action_result& 
   for (const auto& x : all)
     expired += x.keep_until && *x.keep_until <= now() ? 1 : 0;
   if (expired > 0)
-    result.leave(std::to_string(expired) + " file snapshots", "expired: the snapshotter drops them within a minute");
+    result.leave(std::to_string(expired) + " file snapshots", "expired: the node removes them within a minute");
   return {{"stored", all.size()}, {"expired", expired}};
 }
 

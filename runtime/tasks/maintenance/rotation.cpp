@@ -29,7 +29,7 @@ namespace {
 constexpr int max_continuations = 100;
 
 // Whoever may write to a directory of logs may give any file of its file system a name there.
-constexpr const char* another_name = "it has another name somewhere (a hard link): cutting it would change that, too";
+constexpr const char* another_name = "it has another hard link, which would be truncated too";
 
 uint64_t space_of(const struct stat& st) { return static_cast<uint64_t>(st.st_blocks) * 512; }
 
@@ -77,7 +77,7 @@ private:
     if (::fstatat(directory_, file.c_str(), &st, AT_SYMLINK_NOFOLLOW) != 0 || S_ISDIR(st.st_mode))
       return;
     if (!S_ISREG(st.st_mode))
-      return leave(file, S_ISLNK(st.st_mode) ? "a symbolic link: links are not followed" : "it is no file");
+      return leave(file, S_ISLNK(st.st_mode) ? "a symbolic link: links are not followed" : "not a regular file");
     ++seen_;
     if (st.st_nlink > 1)
       return leave(file, another_name);
@@ -87,7 +87,7 @@ private:
     const auto& taken = own_.taken_by_others(file);
     for (auto number : taken)
       if (number <= rule_.max_files)
-        leave(file + "." + std::to_string(number), "rotation did not make it: its number is passed over");
+        leave(file + "." + std::to_string(number), "not created by rotation: its number is skipped");
     auto target = rotated_name{file, first_place(taken), rule_.method == "copytruncate" ? ending_of(how_) : ""};
     int error =
       rule_.method == "copytruncate" ? copy_and_cut(file, st, target, taken) : rename(file, st, target, taken);
@@ -187,7 +187,7 @@ private:
         return errno;
       if (*end == copied || i == max_continuations) {
         if (*end != copied)
-          leave(file, "its writer is faster than the copy: the last lines before the cut may be missing");
+          leave(file, "written faster than it could be copied: the last lines before truncation may be missing");
         return ::ftruncate(log, 0) == 0 ? 0 : errno;
       }
       if (int error = pack(log, *end, out, how_, [this] { return !environment_.stopping(); }); error != 0)
@@ -246,12 +246,12 @@ private:
       for (const auto& x : files) {
         if (x.place.number == newest || !x.place.ending.empty())
           continue;
-        environment_.progress(0.8, name_ + ": packing " + x.name);
+        environment_.progress(0.8, name_ + ": compressing " + x.name);
         int error = pack_one(x);
         if (error == ECANCELED)
           throw stopped{};
         if (error != 0)
-          leave(x.name, "it could not be packed: " + reason_of(error));
+          leave(x.name, "compression failed: " + reason_of(error));
       }
     }
   }

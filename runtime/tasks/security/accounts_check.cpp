@@ -44,7 +44,7 @@ void check_passwd(scan& s) {
     if (one.uid == 0 && one.name != "root")
       s.found.add("second-root", one.name, "its uid is 0");
     if (one.password.empty())
-      s.found.add("account-without-password", one.name, "its field in /etc/passwd is empty");
+      s.found.add("account-without-password", one.name, "its password field in /etc/passwd is empty");
     else if (one.password != "x" && one.password.front() != '*' && one.password.front() != '!')
       s.found.add("password-in-passwd", one.name);
   }
@@ -70,7 +70,7 @@ void check_stale(scan& s, const std::vector<shadow_entry>& shadow) {
                   ? -1
                   : ::openat(place.directory.get(), place.name.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
   if (!file) {
-    s.found.partly_blind("when accounts were last used",
+    s.found.partly_blind("last login times of accounts",
                          "/var/log/lastlog: " + error_sentence(place.error != 0 ? place.error : EACCES));
     return;
   }
@@ -109,7 +109,7 @@ void check_authorized_keys(scan& s) {
       s.found.add("authorized-keys-writable", path, weakness);
   }
   if (unseen > 0)
-    s.found.partly_blind("who could change authorized_keys of " + std::to_string(unseen) + " accounts",
+    s.found.partly_blind("permissions of authorized_keys of " + std::to_string(unseen) + " accounts",
                          error_sentence(EACCES));
 }
 
@@ -121,7 +121,7 @@ void check_accounts(scan& s) {
   check_passwd(s);
   auto text = s.root.read("/etc/shadow", max_database_bytes);
   if (text.error != 0)
-    s.found.partly_blind("passwords of accounts", "/etc/shadow: " + error_sentence(text.error));
+    s.found.partly_blind("account passwords", "/etc/shadow: " + error_sentence(text.error));
   auto shadow = parse_shadow(text.text);
   check_passwords(s, shadow);
   check_stale(s, shadow);

@@ -199,9 +199,8 @@ void check_baseline(scan& s) {
     trees.insert(trees.end(), taken.begin(), taken.end());
   }
   if (trees.empty())
-    return s.found.cannot_look("whether files changed",
-                               "there is no baseline: name trees in security.baseline, or take "
-                               "one with `overwatch security baseline update /etc`");
+    return s.found.cannot_look("file integrity", "there is no baseline: list directories in security.baseline, or "
+                                                 "create one with `overwatch security baseline update /etc`");
   std::set<std::string> done;
   for (const auto& path : trees) {
     auto tree = normal_path(path);

@@ -74,15 +74,15 @@ std::optional<baseline_entry> parse_baseline_line(std::string_view line) {
 
 std::string difference_of(const baseline_entry& before, const baseline_entry& now) {
   if (before.kind != now.kind)
-    return "it is of another kind now";
+    return "the file type changed";
   std::string result;
   auto add = [&](const std::string& text) { result += (result.empty() ? "" : ", ") + text; };
   if (before.content != now.content && before.content != "-" && now.content != "-")
-    add(now.kind == 'l' ? "the link leads elsewhere" : std::string{content_changed});
+    add(now.kind == 'l' ? "the link target changed" : std::string{content_changed});
   if (before.mode != now.mode)
-    add("mode " + octal(before.mode) + " became " + octal(now.mode));
+    add("mode " + octal(before.mode) + " changed to " + octal(now.mode));
   if (before.uid != now.uid || before.gid != now.gid)
-    add("owner " + std::to_string(before.uid) + ":" + std::to_string(before.gid) + " became " +
+    add("owner " + std::to_string(before.uid) + ":" + std::to_string(before.gid) + " changed to " +
         std::to_string(now.uid) + ":" + std::to_string(now.gid));
   return result;
 }

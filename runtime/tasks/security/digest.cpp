@@ -28,7 +28,7 @@ struct digest::state {
 digest::digest(kind which) : state_{std::make_unique<state>()} {
   const auto* algorithm = which == kind::sha256 ? EVP_sha256() : EVP_md5();
   if (state_->context == nullptr || EVP_DigestInit_ex(state_->context, algorithm, nullptr) != 1)
-    throw std::runtime_error{"OpenSSL has no such digest"};
+    throw std::runtime_error{"OpenSSL does not support the digest"};
 }
 
 digest::~digest() = default;

@@ -78,7 +78,7 @@ public:
     for (const auto& one : candidates_)
       paths.insert(one.first);
     if (!paths.empty() && !strike_packaged(s_.root, paths, [this] { s_.stop_if_told(); })) {
-      s_.found.partly_blind("to which packages set-uid and set-gid files belong", "there is no database of dpkg");
+      s_.found.partly_blind("package ownership of set-uid and set-gid files", "there is no dpkg database");
       return add_secrets();
     }
     strike_nested(paths);
@@ -86,7 +86,8 @@ public:
       if (paths.count(path) > 0)
         s_.found.add_at(one.level, one.rule, path, one.detail);
     if (candidates_.size() >= max_candidates)
-      s_.found.partly_blind("more than " + std::to_string(max_candidates) + " set-uid files and secrets", "too many");
+      s_.found.partly_blind("more than " + std::to_string(max_candidates) + " set-uid files and secrets",
+                            "the limit was reached");
   }
 
 private:
@@ -174,7 +175,7 @@ private:
                        : *kind == secret_kind::private_key   ? "private-key-readable"
                                                              : "secret-readable";
     add_candidate(entry, rule, encrypted ? severity::medium : rule_named(rule).level,
-                  mode_text(s_, entry.status) + (encrypted ? "; it needs a passphrase" : ""));
+                  mode_text(s_, entry.status) + (encrypted ? "; protected by a passphrase" : ""));
   }
 
   scan& s_;

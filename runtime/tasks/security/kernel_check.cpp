@@ -100,7 +100,7 @@ void check_started_programs(scan& s) {
 
 void check_kernel(scan& s) {
   if (!s.root.exists("/proc/sys/kernel"))
-    return s.found.cannot_look("kernel settings", "there is no /proc/sys below " + s.root.root());
+    return s.found.cannot_look("kernel settings", "there is no /proc/sys under " + s.root.root());
   std::string unreadable;
   for (const auto& one : settings_to_judge) {
     auto text = s.root.read(path_of(one.name));

@@ -20,7 +20,7 @@ void add_remarks(scan& s, std::string_view report) {
     x.what = one.what;
     x.where = one.test;
     x.detail = one.detail;
-    x.why = "lynis " + std::string{one.warning ? "warns of it" : "suggests to change it"};
+    x.why = "lynis " + std::string{one.warning ? "reports a warning" : "suggests a change"};
     x.mend = one.mend.empty() ? "lynis show details " + one.test : one.mend;
     s.found.add(std::move(x));
   }
@@ -29,7 +29,7 @@ void add_remarks(scan& s, std::string_view report) {
 } // namespace
 
 void check_lynis(scan& s) {
-  constexpr const char* subject = "what lynis says of this machine";
+  constexpr const char* subject = "lynis audit results";
   // a report that lynis wrote earlier, or in another root
   if (!s.root.is_machine() || find_system_program("lynis").empty()) {
     auto report = s.root.read(usual_report, report_bytes);
@@ -46,7 +46,7 @@ void check_lynis(scan& s) {
   auto report = tree{s.directory}.read("/lynis-report.dat", report_bytes);
   ::unlink(file.c_str());
   if (report.error != 0 || report.text.empty())
-    return s.found.cannot_look(subject, result.problem.empty() ? "it wrote no report" : result.problem);
+    return s.found.cannot_look(subject, result.problem.empty() ? "lynis wrote no report" : result.problem);
   add_remarks(s, report.text);
 }
 

@@ -58,14 +58,14 @@ void judge_certificate(scan& s, const std::string& path) {
   auto all = parse_certificates(text.text);
   if (text.error != 0 || all.empty())
     return s.found.partly_blind("the certificate " + path,
-                                text.error != 0 ? error_sentence(text.error) : "it has no certificate in PEM form");
+                                text.error != 0 ? error_sentence(text.error) : "it contains no PEM certificate");
   for (const auto& one : all) {
     auto days = std::chrono::duration_cast<std::chrono::hours>(one.not_after - s.now) / day;
     if (one.not_after <= s.now)
       s.found.add("certificate-expired", path, one.subject);
     else if (days < soon_days)
       s.found.add_at(days < very_soon_days ? severity::medium : severity::low, "certificate-ends-soon", path,
-                     one.subject + ": in " + std::to_string(days) + " days");
+                     one.subject + ": expires in " + std::to_string(days) + " days");
   }
 }
 

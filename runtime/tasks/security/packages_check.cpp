@@ -38,12 +38,12 @@ void judge_package(scan& s, const std::string& package, const std::vector<vulner
 void check_packages(scan& s) {
   constexpr const char* subject = "known vulnerabilities of installed packages";
   if (!s.root.exists(dpkg_status))
-    return s.found.cannot_look(subject, std::string{"there is no "} + dpkg_status + " below " + s.root.root());
+    return s.found.cannot_look(subject, std::string{"there is no "} + dpkg_status + " under " + s.root.root());
   if (find_system_program("debsecan").empty())
     return s.found.cannot_look(subject, "debsecan is not installed: apt-get install debsecan");
   auto suite = debian_suite(s.root.read("/etc/os-release").text);
   if (suite.empty())
-    return s.found.cannot_look(subject, "/etc/os-release names no release of Debian");
+    return s.found.cannot_look(subject, "/etc/os-release does not name a Debian release");
   std::vector<std::string> argv{"debsecan",
                                 "--suite",
                                 suite,
@@ -55,7 +55,7 @@ void check_packages(scan& s) {
     argv.insert(argv.end(), {"--source", s.config.security.vulnerability_source});
   auto result = run_program(s, std::move(argv), apt_time_limit);
   if (!result.problem.empty())
-    return s.found.cannot_look(subject, result.problem + ". debsecan fetches its data from the network");
+    return s.found.cannot_look(subject, result.problem + ". debsecan needs network access to fetch its data");
   auto all = parse_debsecan(result.output);
   uint64_t without_fix = 0;
   for (const auto& one : all)

@@ -33,13 +33,13 @@ std::string read_list(const json::object& payload, const char* field, const char
     return {};
   auto place = std::string{"payload."} + field;
   if (!value->is_array())
-    return place + " is " + shown(*value) + ": it must be a list of texts, for example [\"" + example + "\"]";
+    return place + " is " + shown(*value) + ": it must be a list of strings, for example [\"" + example + "\"]";
   const auto& list = value->get_array();
   if (list.size() > scan_options::max_paths)
     return place + " has " + std::to_string(list.size()) + " entries: at most " +
-           std::to_string(scan_options::max_paths) + " are allowed; name a directory above them";
+           std::to_string(scan_options::max_paths) + " are allowed; use a common parent directory";
   for (size_t i = 0; i < list.size(); ++i) {
-    std::string must = list[i].is_string() ? take(std::string{list[i].get_string()}) : "be a text";
+    std::string must = list[i].is_string() ? take(std::string{list[i].get_string()}) : "be a string";
     if (!must.empty())
       return place + "[" + std::to_string(i) + "] is " + shown(list[i]) + ": it must " + must;
   }
@@ -53,7 +53,7 @@ std::string read_paths(const json::object& payload, const char* field, std::vect
       return patterns ? "be an absolute path, or a pattern such as \"*/node_modules\""
                       : "be an absolute path, such as \"/srv\"";
     if (text.size() > max_path_bytes || text.find('\0') != std::string::npos)
-      return "be a path of at most " + std::to_string(max_path_bytes) + " bytes without a zero byte";
+      return "be a path of at most " + std::to_string(max_path_bytes) + " bytes without a NUL byte";
     paths.push_back(patterns && text.front() != '/' ? text : normal_path(text));
     return {};
   });
@@ -86,8 +86,7 @@ std::string unknown_field(const json::object& payload) {
     if (std::find(known.begin(), known.end(), std::string_view{member.key().data(), member.key().size()}) ==
         known.end())
       return "payload." + std::string{member.key()} +
-             " is unknown; known: checks, paths, exclude, baseline, root, "
-             "cross_file_systems, update_baseline";
+             " is unknown; valid fields: checks, paths, exclude, baseline, root, cross_file_systems, update_baseline";
   return {};
 }
 

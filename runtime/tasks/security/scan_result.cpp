@@ -50,8 +50,9 @@ json::array blind_spots_of(const findings& found) {
   for (const auto& one : found.blind_spots())
     result.push_back(json::object{{"what", one.what}, {"why", one.why}});
   for (const auto& [rule_name, count] : found.left_out())
-    result.push_back(json::object{{"what", std::to_string(count) + " more findings of the rule " + rule_name},
-                                  {"why", "of one rule " + std::to_string(findings::max_per_rule) + " are kept"}});
+    result.push_back(
+      json::object{{"what", std::to_string(count) + " more findings of the rule " + rule_name},
+                   {"why", "at most " + std::to_string(findings::max_per_rule) + " findings are kept per rule"}});
   return result;
 }
 

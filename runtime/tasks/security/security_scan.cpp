@@ -71,7 +71,7 @@ suppressions read_suppressions(const attempt_context& ctx) {
     if (key)
       error = parse_suppressions(key->value, result);
     else if (key.error() != ec::not_found)
-      error = "suppressions cannot be read, so everything counts";
+      error = "the suppressions cannot be read, so no finding is suppressed";
   } catch (const std::logic_error&) {
     // Without a node nothing is suppressed.
   }
@@ -94,7 +94,7 @@ std::string summary_of(const scan_outcome& x) {
               std::to_string(counts[0]) + " info";
   if (!x.compared_with.empty())
     text += "; " + std::to_string(x.difference.appeared.size()) + " new and " +
-            std::to_string(x.difference.gone.size()) + " gone since the last scan";
+            std::to_string(x.difference.gone.size()) + " resolved since the last scan";
   return text;
 }
 
@@ -115,7 +115,7 @@ public:
       root.emplace(options_.root);
     } catch (const std::system_error& error) {
       return outcome::failed_for_good("payload.root is \"" + options_.root + "\": it cannot be opened (" +
-                                      error.code().message() + "); name a directory that this node may read");
+                                      error.code().message() + "); use a directory that this node can read");
     }
     look(*root);
     return tell();
@@ -189,16 +189,16 @@ private:
 const std::vector<check>& checks() {
   static const std::vector<check> all{
     {"accounts", "accounts and their passwords", check_accounts, 1, true},
-    {"sshd", "settings of the ssh server", check_sshd, 1, true},
-    {"sudo", "rules of sudo", check_sudo, 1, true},
+    {"sshd", "SSH server settings", check_sshd, 1, true},
+    {"sudo", "sudo rules", check_sudo, 1, true},
     {"kernel", "kernel settings", check_kernel, 1, true},
     {"sockets", "listening sockets and their programs", check_sockets, 2, true},
-    {"startup", "what cron and systemd start", check_startup, 3, true},
+    {"startup", "cron jobs and systemd units", check_startup, 3, true},
     {"node", "this node and its certificates", check_node, 1, true},
     {"packages", "known vulnerabilities of packages", check_packages, 10, true},
-    {"files", "permissions of files, secrets, set-uid programs", check_files, 60, true},
-    {"baseline", "content of configured trees", check_baseline, 30, true},
-    {"lynis", "the remarks of lynis", check_lynis, 60, false},
+    {"files", "file permissions, secrets, set-uid programs", check_files, 60, true},
+    {"baseline", "file integrity of configured directories", check_baseline, 30, true},
+    {"lynis", "lynis audit results", check_lynis, 60, false},
   };
   return all;
 }
@@ -211,18 +211,18 @@ outcome run_security_scan(const attempt_context& ctx, const settings& config, bo
   try {
     run_at_low_priority([&] { result = scan_run{ctx, config, std::move(options), asks_strangers}.run(); });
   } catch (const scan_stopped&) {
-    return outcome::failed("stopped before the scan was done");
+    return outcome::failed("stopped before the scan completed");
   } catch (const std::system_error& error) {
     return outcome::failed(std::string{"reports and baselines cannot be written: "} + error.what() +
-                           "; security.directory says where they are kept");
+                           "; check security.directory");
   }
   return result;
 }
 
 void add_security_scan(handler_registry& registry, const settings& config, std::function<bool()> asks_strangers) {
   handler_options options;
-  options.description =
-    "Looks for weaknesses of this machine: permissions, accounts, ssh, sudo, sockets, kernel, packages, changed files.";
+  options.description = "Scans this machine for security issues: permissions, accounts, ssh, sudo, sockets, kernel, "
+                        "packages, changed files.";
   options.slots = 1; // two scans would only be in each other's way, on the same disk and the same baselines
   registry.add(
     "security_scan",

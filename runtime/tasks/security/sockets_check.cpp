@@ -40,7 +40,7 @@ constexpr std::array<known_port, 22> known_ports{{
   {11211, protocol::udp, "memcached", "exposed-service"},
   {27017, protocol::tcp, "MongoDB", "exposed-service"},
   {2379, protocol::tcp, "etcd", "exposed-service"},
-  {10255, protocol::tcp, "the read-only port of a kubelet", "exposed-service"},
+  {10255, protocol::tcp, "the read-only kubelet port", "exposed-service"},
   {21, protocol::tcp, "FTP", "exposed-plain-service"},
   {111, protocol::tcp, "the port mapper", "exposed-plain-service"},
   {111, protocol::udp, "the port mapper", "exposed-plain-service"},
@@ -107,7 +107,7 @@ std::map<uint64_t, std::string> programs_of(scan& s, const std::vector<listening
 
 void check_sockets(scan& s) {
   if (s.root.locate("/proc/net/tcp").error != 0)
-    return s.found.cannot_look("listening sockets", "there is no /proc/net/tcp below " + s.root.root());
+    return s.found.cannot_look("listening sockets", "there is no /proc/net/tcp under " + s.root.root());
   auto temporary = parse_port_range(s.root.read("/proc/sys/net/ipv4/ip_local_port_range").text);
   auto sockets = read_sockets(s);
   // Ports that programs got for their own questions are no services; and on loopback only this machine reaches them.
@@ -121,10 +121,10 @@ void check_sockets(scan& s) {
   auto own = " (pid " + std::to_string(::getpid()) + ")";
   for (const auto& x : sockets) {
     const auto& program = programs[x.inode];
-    auto holder = program.empty() ? "a program of " + s.accounts.user_name(x.uid) : program;
+    auto holder = program.empty() ? "a process of the user " + s.accounts.user_name(x.uid) : program;
     const auto* service = known(x);
     if (service != nullptr)
-      s.found.add(service->rule, x.text(), std::string{service->name} + " by its port; " + holder);
+      s.found.add(service->rule, x.text(), std::string{service->name} + " (identified by port); " + holder);
     else if (!s.root.is_machine() || !ends_with(program, own)) // this node's own is for the check `node`
       s.found.add("listening", x.text(), holder);
   }

@@ -120,9 +120,9 @@ void check_sshd(scan& s) {
   };
   auto settings = read_sshd_settings(config_path, files);
   if (settings.files.empty())
-    return s.found.cannot_look("settings of the ssh server", std::string{config_path} + " cannot be read");
+    return s.found.cannot_look("SSH server settings", std::string{config_path} + " cannot be read");
   for (const auto& path : settings.unreadable)
-    s.found.partly_blind(path, "it is included by the ssh server's configuration and cannot be read");
+    s.found.partly_blind(path, "the SSH server configuration includes it, but it cannot be read");
   judge_root_login(s, settings);
   judge_passwords(s, settings);
   judge_rest(s, settings);

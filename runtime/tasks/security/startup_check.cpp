@@ -57,7 +57,7 @@ void check_cron(scan& s) {
   const std::string spool = "/var/spool/cron/crontabs";
   auto crontabs = s.root.list(spool);
   if (crontabs.error != 0 && crontabs.error != ENOENT)
-    s.found.partly_blind("crontabs of accounts", spool + ": " + error_sentence(crontabs.error));
+    s.found.partly_blind("user crontabs", spool + ": " + error_sentence(crontabs.error));
   for (const auto& name : crontabs.names)
     judge_crontab(s, spool + "/" + name, name, of_account);
 }

@@ -74,7 +74,7 @@ void check_sudo(scan& s) {
   if (main.error == ENOENT)
     return; // no sudo here
   if (auto text = s.root.read("/etc/sudoers"); text.error != 0)
-    return s.found.cannot_look("rules of sudo", "/etc/sudoers: " + error_sentence(text.error));
+    return s.found.cannot_look("sudo rules", "/etc/sudoers: " + error_sentence(text.error));
   sudo_reader{s}.read("/etc/sudoers");
 }
 

@@ -39,7 +39,7 @@ std::optional<timestamp> time_of(const json::value& value) {
 std::string parse_suppressions(std::string_view text, suppressions& result) {
   json::object all;
   if (auto error = parse_payload(text, all); !error.empty())
-    return std::string{"the key "} + suppressions_key + " is no JSON object: nothing is suppressed";
+    return std::string{"the key "} + suppressions_key + " is not a JSON object: no finding is suppressed";
   std::string wrong;
   for (const auto& [id, value] : all) {
     const auto* entry = value.if_object();
@@ -57,7 +57,7 @@ std::string parse_suppressions(std::string_view text, suppressions& result) {
     result.emplace(id, std::move(one));
   }
   return wrong.empty() ? std::string{}
-                       : std::string{"suppressions in the key "} + suppressions_key + " that cannot be read: " + wrong;
+                       : std::string{"invalid suppressions in the key "} + suppressions_key + ": " + wrong;
 }
 
 const suppressions::value_type* covering(const suppressions& all, const std::string& id, timestamp now) {

@@ -155,7 +155,7 @@ TEST_F(CreateTest, ASourceThatIsMissingIsToldAndTheOthersAreTaken) {
   options.sources = {tree(), at.path() + "/missing"};
   auto made = create();
   EXPECT_EQ(made.counts.unreadable, 1u);
-  EXPECT_EQ(problems_text(), "unreadable " + at.path() + "/missing: nothing has this name\n");
+  EXPECT_EQ(problems_text(), "unreadable " + at.path() + "/missing: no such file or directory\n");
   options.sources = {at.path() + "/missing"};
   EXPECT_THROW(create(), backup_failed);
 }

@@ -110,9 +110,9 @@ TEST_F(DataBackupTest, PayloadsReachOnlyWhatTheOperatorAllows) {
   EXPECT_NE(refusal({{"sources", sources}, {"destination", destination()}}).find("--backup-roots"), std::string::npos);
   config.backup.destination = destination(); // always allowed
   ASSERT_EQ(run({{"sources", sources}}).kind, violation::none);
-  EXPECT_NE(refusal({{"sources", json::array{"/etc"}}}).find("payload.sources leads to '/etc'"), std::string::npos);
+  EXPECT_NE(refusal({{"sources", json::array{"/etc"}}}).find("payload.sources resolves to '/etc'"), std::string::npos);
   ASSERT_EQ(::symlink("/etc", tree("/link").c_str()), 0);
-  EXPECT_NE(refusal({{"sources", json::array{tree("/link/*")}}}).find("payload.sources leads to '/etc"),
+  EXPECT_NE(refusal({{"sources", json::array{tree("/link/*")}}}).find("payload.sources resolves to '/etc"),
             std::string::npos);
   EXPECT_NE(refusal({{"action", "restore"}, {"target", target()}}).find("payload.target"), std::string::npos);
 }
@@ -124,13 +124,13 @@ TEST_F(DataBackupTest, WrongFieldsAreNamedWithTheirValue) {
     return refusal(payload);
   };
   EXPECT_EQ(wrong("action", "shred"), "payload.action is \"shred\": it must be create, list, verify, restore or prune");
-  EXPECT_EQ(wrong("level", 40), "payload.level is 40: it must be a whole number from 1 to 19");
+  EXPECT_EQ(wrong("level", 40), "payload.level is 40: it must be an integer from 1 to 19");
   EXPECT_EQ(wrong("sqlite", 1), "payload.sqlite is 1: it must be true or false");
   EXPECT_EQ(wrong("sources", json::array{"etc"}),
-            "payload.sources is [\"etc\"]: it must be a list of absolute paths, 1000 at most");
+            "payload.sources is [\"etc\"]: it must be a list of at most 1000 absolute paths");
   EXPECT_EQ(wrong("keep", json::object{{"last", -1}}),
-            "payload.keep.last is -1: it must be a whole number from 0 to 100000");
-  EXPECT_EQ(wrong("sauces", true).substr(0, 40), "payload.sauces is unknown; the fields ar");
+            "payload.keep.last is -1: it must be an integer from 0 to 100000");
+  EXPECT_EQ(wrong("sauces", true).substr(0, 40), "payload.sauces is unknown; valid fields:");
   EXPECT_NE(wrong("postgresql", json::array{"a b; c"}).find("letters, digits"), std::string::npos);
   EXPECT_NE(wrong("postgresql", json::array{"-f/etc/x"}).find("letters, digits"), std::string::npos);
 }
@@ -143,7 +143,7 @@ TEST_F(DataBackupTest, AKeyFileSealsAndMustBePrivate) {
   EXPECT_NE(refusal(payload).find("chmod 600"), std::string::npos);
   ::chmod(key.c_str(), 0600);
   ASSERT_EQ(run(payload).kind, violation::none);
-  EXPECT_NE(refusal(on_destination("verify")).find("name its key file in key_file"), std::string::npos);
+  EXPECT_NE(refusal(on_destination("verify")).find("set key_file to its key file"), std::string::npos);
   payload = on_destination("verify");
   payload["key_file"] = key;
   ASSERT_EQ(run(payload).kind, violation::none);

@@ -38,7 +38,7 @@ TEST_F(FileTroubleTest, AFileThatIsWrittenToMeanwhileIsTold) {
   in_the_middle_of(tree("/log"), [&] { std::ofstream{tree("/log"), std::ios::app} << "more"; });
   auto made = create();
   EXPECT_EQ(made.counts.changed, 1u);
-  EXPECT_EQ(problems_text(), "changed " + tree("/log") + ": it was written to while it was read\n");
+  EXPECT_EQ(problems_text(), "changed " + tree("/log") + ": modified while being read\n");
   options.progress = {};
   options.stop = {};
   create();
@@ -113,7 +113,7 @@ TEST_F(FileTroubleTest, ManyProblemsStandInAReport) {
   EXPECT_EQ(problems.size(), problem_list::max_kept);
   auto text = read_file(report);
   EXPECT_EQ(std::count(text.begin(), text.end(), '\n'), 150);
-  EXPECT_NE(text.find("unreadable\t" + tree("/missing149") + "\tnothing has this name\n"), std::string::npos);
+  EXPECT_NE(text.find("unreadable\t" + tree("/missing149") + "\tno such file or directory\n"), std::string::npos);
 }
 
 TEST_F(FileTroubleTest, AFullDestinationFailsWithASentenceAndStaysWhole) {

@@ -35,7 +35,7 @@ TEST_F(RepositoryTest, ReadersShareItAndKeepWritersOut) {
   create();
   auto reader = open(false);
   EXPECT_EQ(refusal(false), "");
-  EXPECT_NE(refusal(true).find("somebody who reads it"), std::string::npos);
+  EXPECT_NE(refusal(true).find("a reader"), std::string::npos);
 }
 
 TEST_F(RepositoryTest, AStrangersDirectoryIsLeftAlone) {
@@ -56,7 +56,7 @@ TEST_F(RepositoryTest, ASealedOneNeedsItsKey) {
   EXPECT_EQ(restored_difference(), "");
   EXPECT_TRUE(verify().whole());
   secret = random_text(32, 2);
-  EXPECT_NE(refusal().find("does not fit"), std::string::npos) << refusal();
+  EXPECT_NE(refusal().find("does not match"), std::string::npos) << refusal();
   secret.reset();
   EXPECT_NE(refusal().find("is encrypted"), std::string::npos) << refusal();
 }

@@ -202,7 +202,7 @@ TEST_F(CleanupTest, WhatCannotBeReadOrRemovedIsLeftWithTheReason) {
   EXPECT_EQ(result.left(), 2u);
   auto left = result.to_json()["left"].as_array();
   ASSERT_EQ(left.size(), 1u); // both for the same reason
-  EXPECT_NE(left[0].at("why").as_string().find("not allowed"), std::string_view::npos);
+  EXPECT_NE(left[0].at("why").as_string().find("permission denied"), std::string_view::npos);
 }
 
 TEST_F(CleanupTest, TheNodesOwnDirectoryIsSpared) {
@@ -212,7 +212,7 @@ TEST_F(CleanupTest, TheNodesOwnDirectoryIsSpared) {
   auto result = clean(rule());
   EXPECT_TRUE(tree_.has("root/data/FORMAT"));
   EXPECT_FALSE(tree_.has("root/old"));
-  EXPECT_EQ(why_left(result, "root/data"), "the node's own data");
+  EXPECT_EQ(why_left(result, "root/data"), "the node's data directory");
   tree_.write("root/data/rocks/000001.sst", "x", 999h);
   EXPECT_EQ(clean(rule("root/data")).status, action_status::failed);
   EXPECT_EQ(clean(rule("root/data/rocks")).status, action_status::failed);
@@ -224,7 +224,7 @@ TEST_F(CleanupTest, ARuleOutsideOfTheRootsFailsAndTouchesNothing) {
   tree_.write("outside/old", "x", 48h);
   auto result = clean(rule("outside"));
   EXPECT_EQ(result.status, action_status::failed);
-  EXPECT_NE(why_left(result, "outside").find("under none of maintenance.roots"), std::string::npos);
+  EXPECT_NE(why_left(result, "outside").find("outside maintenance.roots"), std::string::npos);
   EXPECT_TRUE(tree_.has("outside/old"));
 }
 

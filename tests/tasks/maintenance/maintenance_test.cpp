@@ -128,7 +128,7 @@ TEST_F(MaintenanceTest, AStopEndsItWithinASecond) {
   std::chrono::steady_clock::time_point asked;
   outcome result;
   std::thread runner{[&] { result = run_maintenance(*task.context, config_, {}); }};
-  while (task.report->take().message.find("files seen") == std::string::npos) // progress moves
+  while (task.report->take().message.find("files scanned") == std::string::npos) // progress moves
     std::this_thread::yield();
   asked = std::chrono::steady_clock::now();
   task.stop->request(cancellation::cause::cancelled);

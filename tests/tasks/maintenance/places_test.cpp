@@ -26,7 +26,7 @@ TEST_F(PlacesTest, OnlyWhatLiesUnderARootIsOpened) {
   EXPECT_EQ(open_place(roots, tree_.at("root/inside/deep")).why, "");
   EXPECT_EQ(open_place(roots, tree_.at("root") + "//inside/").why, "");
   EXPECT_EQ(open_place(roots, tree_.at("root")).why, "");
-  EXPECT_NE(open_place(roots, tree_.at("root-beside")).why.find("lies under none"), std::string::npos);
+  EXPECT_NE(open_place(roots, tree_.at("root-beside")).why.find("is outside maintenance.roots"), std::string::npos);
   for (auto path : {tree_.at("root/inside") + "/../../root-beside", std::string{"root/inside"}, std::string{"/"},
                     std::string{}, tree_.at("root/absent")}) {
     auto place = open_place(roots, path);

@@ -151,10 +151,10 @@ TEST(ScanTest, PayloadsAreRefusedWithTheFieldTheValueAndTheWayOut) {
               HasSubstr(R"(payload.checks[0] is "ssh": it must be one of accounts, sshd)"));
   EXPECT_EQ(refusal(R"({"paths": ["srv"]})"),
             R"(payload.paths[0] is "srv": it must be an absolute path, such as "/srv")");
-  EXPECT_THAT(refusal(R"({"exclude": [7]})"), HasSubstr("payload.exclude[0] is 7: it must be a text"));
+  EXPECT_THAT(refusal(R"({"exclude": [7]})"), HasSubstr("payload.exclude[0] is 7: it must be a string"));
   EXPECT_THAT(refusal(R"({"root": ""})"), HasSubstr("payload.root is \"\""));
   EXPECT_THAT(refusal(R"({"update_baseline": 1})"), HasSubstr("must be true or false"));
-  EXPECT_THAT(refusal(R"({"path": []})"), HasSubstr("payload.path is unknown; known: checks"));
+  EXPECT_THAT(refusal(R"({"path": []})"), HasSubstr("payload.path is unknown; valid fields: checks"));
   EXPECT_EQ(refusal(R"({"checks": [], "paths": ["/a/../b/"], "exclude": ["*/x"], "root": "/", "baseline": []})"), "");
   EXPECT_EQ(refusal(""), "");
 }
