@@ -1,6 +1,7 @@
 #include "runtime/storage/data_directory.hpp"
 
 #include "messages/error_code.hpp"
+#include "runtime/platform/fs/durable_files.hpp"
 
 #include <array>
 #include <cerrno>
@@ -39,7 +40,7 @@ std::string reason() { return std::strerror(errno); }
 caf::error unusable(const fs::path& path, const std::string& why) {
   return make_error(ec::invalid,
                     "the data directory " + path.string() + " cannot be used: " + why +
-                      ". Choose another one with --data-dir, or correct its owner and mode",
+                      ". Choose another directory with --data-dir, or fix its owner and permissions",
                     "node.data_dir");
 }
 
@@ -49,33 +50,11 @@ caf::error write_failed(const fs::path& path, int error) {
   return unusable(path.parent_path(), "cannot write " + path.filename().string() + ": " + std::strerror(error));
 }
 
-/// 0, or an errno.
-int sync_path(const fs::path& path) {
-  int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0)
-    return errno;
-  int error = ::fsync(fd) == 0 ? 0 : errno;
-  ::close(fd);
-  return error;
-}
-
 /// Replaces FORMAT, durably.
 caf::error write_format(const fs::path& directory, uint32_t version) {
   auto text = std::string{format_prefix} + std::to_string(version) + "\n";
-  auto temporary = directory / "FORMAT.new";
-  int fd = ::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  if (fd < 0)
-    return write_failed(temporary, errno);
-  errno = ENOSPC; // a short write sets none
-  bool written = ::write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) && ::fsync(fd) == 0;
-  int error = errno;
-  ::close(fd);
-  if (!written)
-    return write_failed(temporary, error);
-  if (::rename(temporary.c_str(), (directory / "FORMAT").c_str()) != 0)
+  if (!write_atomically(directory / "FORMAT", text))
     return write_failed(directory / "FORMAT", errno);
-  if (int failed = sync_path(directory); failed != 0)
-    return write_failed(directory / "FORMAT", failed);
   return caf::none;
 }
 
@@ -102,13 +81,13 @@ caf::expected<std::optional<uint32_t>> read_storage_version(const fs::path& dire
                 text.find_first_not_of("0123456789", format_prefix.size()) == std::string_view::npos;
     auto version = ours ? static_cast<uint32_t>(std::stoul(line.substr(format_prefix.size()))) : 0;
     if (version == 0)
-      return make_error(ec::internal, "the file FORMAT in " + directory.string() + " is damaged: its line is not \"" +
+      return make_error(ec::internal, "the file FORMAT in " + directory.string() + " is damaged: expected the line \"" +
                                         std::string{format_prefix} + "<version>\". Nothing was changed. Restore a " +
                                         "backup, or start with another data directory (--data-dir)");
     if (version > storage_format)
       return make_error(ec::invalid,
                         "the store in " + directory.string() + " has format " + std::to_string(version) +
-                          ", written by a newer Overwatch; this one reads formats up to " +
+                          ", written by a newer Overwatch; this version supports formats up to " +
                           std::to_string(storage_format) + ". Nothing was changed. Install the newer " +
                           "version, or choose another data directory with --data-dir",
                         "node.data_dir");
@@ -120,7 +99,8 @@ caf::expected<std::optional<uint32_t>> read_storage_version(const fs::path& dire
     // What an interrupted first start leaves, what the process itself makes, and what a mount point has.
     if (name != "rocks.new" && name != "FORMAT.new" && name != "lost+found" && name.rfind("node.", 0) != 0)
       return unusable(directory,
-                      "it is not a node's (there is no FORMAT in it) and not empty (it has \"" + name + "\")");
+                      "it is not an Overwatch data directory (no FORMAT file) and not empty (it contains \"" + name +
+                        "\")");
   }
   if (failed)
     return unusable(directory, failed.message());
@@ -155,8 +135,8 @@ caf::expected<std::unique_ptr<data_directory>> data_directory::claim(const std::
   if (!fs::exists(result->database_path(), failed) && fs::exists(directory / "rocks.new", failed)) {
     if (::rename((directory / "rocks.new").c_str(), result->database_path().c_str()) != 0)
       return write_failed(result->database_path(), errno);
-    if (int error = sync_path(directory); error != 0)
-      return write_failed(result->database_path(), error);
+    if (!sync_directory(directory))
+      return write_failed(result->database_path(), errno);
   }
   return result;
 }

@@ -1,7 +1,7 @@
+#include "runtime/platform/system/owned_fd.hpp"
 #include "runtime/snapshots/manifest.hpp"
 
 #include "messages/codec.hpp"
-#include "runtime/snapshots/descriptor.hpp"
 #include "runtime/snapshots/trouble.hpp"
 #include "tests/snapshots/scratch.hpp"
 
@@ -41,7 +41,7 @@ protected:
   }
 
   scratch at_{scratch::place::memory};
-  descriptor directory_;
+  owned_fd directory_;
   manifest x_;
 };
 
@@ -86,14 +86,14 @@ TEST_F(ManifestTest, NamesThatWouldLeaveTheScopeAreRefused) {
   for (const auto* name : {"", ".", "..", "a/b", "/etc"}) {
     x_.entries[1].name = name;
     write_manifest(directory_.get(), x_);
-    EXPECT_NE(complaint().find("contradicts"), std::string::npos) << name;
+    EXPECT_NE(complaint().find("inconsistent"), std::string::npos) << name;
   }
 }
 
 TEST_F(ManifestTest, CirclesAreRefused) {
   x_.entries[0].parent = 1;
   write_manifest(directory_.get(), x_);
-  EXPECT_NE(complaint().find("contradicts"), std::string::npos);
+  EXPECT_NE(complaint().find("inconsistent"), std::string::npos);
 }
 
 } // namespace overwatch::test

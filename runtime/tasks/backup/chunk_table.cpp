@@ -25,7 +25,7 @@ chunk_table::chunk_table(int packs, std::string path, const vault& secret, const
       continue;
     auto number = static_cast<uint32_t>(packs_.size());
     packs_.push_back({name, 0, {}});
-    descriptor file{::openat(directory_, name.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
+    owned_fd file{::openat(directory_, name.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
     if (!file)
       fail("read", path_of(number));
     try {
@@ -51,7 +51,7 @@ size_t chunk_table::find(const chunk_id& id) const {
 int chunk_table::file_of(uint32_t pack) {
   auto found = std::find_if(open_.begin(), open_.end(), [&](const auto& x) { return x.first == pack; });
   if (found == open_.end()) {
-    descriptor file{::openat(directory_, packs_[pack].name.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
+    owned_fd file{::openat(directory_, packs_[pack].name.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
     if (!file)
       return -1;
     if (open_.size() >= max_open_packs)
@@ -80,12 +80,12 @@ std::optional<std::string> chunk_table::content_at(const place& where) {
 std::string chunk_table::get(const chunk_id& id) {
   auto at = find(id);
   if (at == places_.size())
-    throw chunk_damaged{id, "no pack has it"};
+    throw chunk_damaged{id, "it is not in any pack"};
   auto first = at;
   for (; at < places_.size() && places_[at].chunk.id == id; ++at)
     if (auto content = content_at(places_[at]))
       return std::move(*content);
-  throw chunk_damaged{id, "'" + path_of(places_[first].pack) + "' does not hold what was written"};
+  throw chunk_damaged{id, "'" + path_of(places_[first].pack) + "' contains corrupt data"};
 }
 
 } // namespace overwatch::backup

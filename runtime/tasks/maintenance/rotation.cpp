@@ -29,7 +29,7 @@ namespace {
 constexpr int max_continuations = 100;
 
 // Whoever may write to a directory of logs may give any file of its file system a name there.
-constexpr const char* another_name = "it has another name somewhere (a hard link): cutting it would change that, too";
+constexpr const char* another_name = "it has another hard link, which would be truncated too";
 
 uint64_t space_of(const struct stat& st) { return static_cast<uint64_t>(st.st_blocks) * 512; }
 
@@ -77,7 +77,7 @@ private:
     if (::fstatat(directory_, file.c_str(), &st, AT_SYMLINK_NOFOLLOW) != 0 || S_ISDIR(st.st_mode))
       return;
     if (!S_ISREG(st.st_mode))
-      return leave(file, S_ISLNK(st.st_mode) ? "a symbolic link: links are not followed" : "it is no file");
+      return leave(file, S_ISLNK(st.st_mode) ? "a symbolic link: links are not followed" : "not a regular file");
     ++seen_;
     if (st.st_nlink > 1)
       return leave(file, another_name);
@@ -87,7 +87,7 @@ private:
     const auto& taken = own_.taken_by_others(file);
     for (auto number : taken)
       if (number <= rule_.max_files)
-        leave(file + "." + std::to_string(number), "rotation did not make it: its number is passed over");
+        leave(file + "." + std::to_string(number), "not created by rotation: its number is skipped");
     auto target = rotated_name{file, first_place(taken), rule_.method == "copytruncate" ? ending_of(how_) : ""};
     int error =
       rule_.method == "copytruncate" ? copy_and_cut(file, st, target, taken) : rename(file, st, target, taken);
@@ -105,7 +105,7 @@ private:
     auto wanted = std::max<uint64_t>(1, uint64_t{rule_.max_mb} << 20);
     if (size < wanted)
       return false;
-    descriptor log{::openat(directory_, file.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+    owned_fd log{::openat(directory_, file.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
     return !log || content_of(log.get(), start_of(log.get(), size), size, wanted) >= wanted;
   }
 
@@ -119,7 +119,7 @@ private:
     if (int error = move(file, target.text()); error != 0)
       return error;
     // For writers that open their file without making it. Who was faster has made one already.
-    descriptor fresh{::openat(directory_, file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600)};
+    owned_fd fresh{::openat(directory_, file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600)};
     if (!fresh)
       return errno == EEXIST ? 0 : errno;
     if (::fchown(fresh.get(), st.st_uid, st.st_gid) != 0)
@@ -131,14 +131,14 @@ private:
                    const std::set<unsigned>& taken) {
     if (environment_.dry_run)
       return shift(file, taken);
-    descriptor log{::openat(directory_, file.c_str(), O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+    owned_fd log{::openat(directory_, file.c_str(), O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
     struct stat opened {};
     if (!log || ::fstat(log.get(), &opened) != 0)
       return errno;
     if (opened.st_ino != st.st_ino || opened.st_nlink > 1)
       return EBUSY; // something else has taken its place meanwhile
     auto copy = partial(file);
-    descriptor out;
+    owned_fd out;
     if (int error = make_copy(log.get(), copy_of::live_log, copy, st, out); error != 0)
       return error;
     int error = shift(file, taken);
@@ -159,9 +159,9 @@ private:
   enum class copy_of : uint8_t { live_log, rotated_file };
 
   /// Packs what a log has, from its first line on, into the new file `copy`. Of a live log only whole lines.
-  int make_copy(int log, copy_of source, const std::string& copy, const struct stat& st, descriptor& out) {
+  int make_copy(int log, copy_of source, const std::string& copy, const struct stat& st, owned_fd& out) {
     ::unlinkat(directory_, copy.c_str(), 0); // of a run that was killed
-    out = descriptor{::openat(directory_, copy.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600)};
+    out = owned_fd{::openat(directory_, copy.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600)};
     if (!out)
       return errno;
     const auto start = start_of(log, static_cast<uint64_t>(st.st_size));
@@ -187,7 +187,7 @@ private:
         return errno;
       if (*end == copied || i == max_continuations) {
         if (*end != copied)
-          leave(file, "its writer is faster than the copy: the last lines before the cut may be missing");
+          leave(file, "written faster than it could be copied: the last lines before truncation may be missing");
         return ::ftruncate(log, 0) == 0 ? 0 : errno;
       }
       if (int error = pack(log, *end, out, how_, [this] { return !environment_.stopping(); }); error != 0)
@@ -246,19 +246,19 @@ private:
       for (const auto& x : files) {
         if (x.place.number == newest || !x.place.ending.empty())
           continue;
-        environment_.progress(0.8, name_ + ": packing " + x.name);
+        environment_.progress(0.8, name_ + ": compressing " + x.name);
         int error = pack_one(x);
         if (error == ECANCELED)
           throw stopped{};
         if (error != 0)
-          leave(x.name, "it could not be packed: " + reason_of(error));
+          leave(x.name, "compression failed: " + reason_of(error));
       }
     }
   }
 
   int pack_one(const own_file& file) {
     struct stat st {};
-    descriptor in{::openat(directory_, file.name.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+    owned_fd in{::openat(directory_, file.name.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
     if (!in && errno == ENOENT)
       return 0; // somebody was faster
     if (!in || ::fstat(in.get(), &st) != 0)
@@ -272,7 +272,7 @@ private:
       return 0;
     }
     auto copy = partial(target);
-    descriptor out;
+    owned_fd out;
     if (int error = make_copy(in.get(), copy_of::rotated_file, copy, st, out); error != 0)
       return error;
     int error = move(copy, target);
