@@ -3,12 +3,10 @@
 #include "config/text/pem.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/text.hpp"
+#include "runtime/platform/system/curl_setup.hpp"
 
-#include <algorithm>
-#include <array>
-#include <cctype>
 #include <chrono>
-#include <curl/curl.h>
+#include <cstdlib>
 
 namespace overwatch::cli {
 
@@ -58,17 +56,8 @@ size_t take_header(char* data, size_t size, size_t count, void* context) {
       space == std::string_view::npos ? 0 : std::strtol(std::string{line.substr(space)}.c_str(), nullptr, 10);
     return size * count;
   }
-  const auto colon = line.find(':');
-  if (colon != std::string_view::npos) {
-    std::string name{line.substr(0, colon)};
-    std::transform(name.begin(), name.end(), name.begin(), [](unsigned char c) { return std::tolower(c); });
-    auto value = line.substr(colon + 1);
-    while (!value.empty() && std::isspace(static_cast<unsigned char>(value.front())))
-      value.remove_prefix(1);
-    while (!value.empty() && std::isspace(static_cast<unsigned char>(value.back())))
-      value.remove_suffix(1);
-    reply.headers[name] = std::string{value};
-  }
+  if (auto [name, value] = parse_header_line(line); !name.empty())
+    reply.headers[name] = std::move(value);
   return size * count;
 }
 
@@ -82,19 +71,13 @@ int watch_progress(void* context, curl_off_t, curl_off_t, curl_off_t, curl_off_t
   return into.ended_here || steady::now() - into.heard > into.longest_silence ? 1 : 0;
 }
 
-std::string host_of(const std::string& url) {
-  std::unique_ptr<CURLU, void (*)(CURLU*)> parsed{curl_url(), curl_url_cleanup};
-  char* host = nullptr;
-  if (!parsed || curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), 0) != CURLUE_OK ||
-      curl_url_get(parsed.get(), CURLUPART_HOST, &host, 0) != CURLUE_OK)
-    return {};
-  std::string result{host};
-  curl_free(host);
-  return result;
-}
-
-bool is_loopback(const std::string& host) {
-  return host == "localhost" || host == "[::1]" || begins_with(host, "127.");
+CURLcode perform_into(CURL* handle, sink& into) {
+  curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, take_body);
+  curl_easy_setopt(handle, CURLOPT_WRITEDATA, &into);
+  curl_easy_setopt(handle, CURLOPT_HEADERFUNCTION, take_header);
+  curl_easy_setopt(handle, CURLOPT_HEADERDATA, &into);
+  set_progress_callback(handle, watch_progress, &into);
+  return curl_easy_perform(handle);
 }
 
 command_failure transport_failure(const std::string& url, CURLcode code, bool connected) {
@@ -132,13 +115,12 @@ void rest_client::handle_closer::operator()(void* handle) const { curl_easy_clea
 
 rest_client::rest_client(std::string url, milliseconds timeout, std::string key, std::string ca_file)
   : url_{std::move(url)}, timeout_{timeout}, key_{std::move(key)}, ca_file_{std::move(ca_file)} {
-  static const auto initialised = curl_global_init(CURL_GLOBAL_DEFAULT);
   if (url_.find("://") == std::string::npos)
     url_ = "http://" + url_;
   url_.erase(url_.find_last_not_of('/') + 1);
-  if (host_of(url_).empty())
+  if (parsed_url{url_}.host().empty())
     throw transport_failure(url_, CURLE_URL_MALFORMAT, false);
-  handle_.reset(initialised == CURLE_OK ? curl_easy_init() : nullptr);
+  handle_.reset(make_curl_handle().release());
   if (!handle_)
     throw command_failure{exit_code::failed, "the HTTP library cannot be set up"};
 }
@@ -146,26 +128,15 @@ rest_client::rest_client(std::string url, milliseconds timeout, std::string key,
 void rest_client::prepare(const std::string& method, const std::string& path) const {
   auto* handle = handle_.get();
   curl_easy_reset(handle);
-  curl_easy_setopt(handle, CURLOPT_URL, (url_ + std::string{api_prefix} + path).c_str());
+  curl_options options{url_ + std::string{api_prefix} + path, connect_timeout, {}, ca_file_};
+  options.user_agent = "overwatch-cli/" OVERWATCH_VERSION;
+  configure_curl(handle, options);
   curl_easy_setopt(handle, CURLOPT_PATH_AS_IS, 1L); // a key may be `..`
   curl_easy_setopt(handle, CURLOPT_CUSTOMREQUEST, method.c_str());
-  curl_easy_setopt(handle, CURLOPT_PROTOCOLS_STR, "http,https");
-  curl_easy_setopt(handle, CURLOPT_FOLLOWLOCATION, 0L);
-  curl_easy_setopt(handle, CURLOPT_NOSIGNAL, 1L);
-  curl_easy_setopt(handle, CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(connect_timeout.count()));
-  curl_easy_setopt(handle, CURLOPT_USERAGENT, "overwatch-cli/" OVERWATCH_VERSION);
-  curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, take_body);
-  curl_easy_setopt(handle, CURLOPT_HEADERFUNCTION, take_header);
-  curl_easy_setopt(handle, CURLOPT_XFERINFOFUNCTION, watch_progress);
-  curl_easy_setopt(handle, CURLOPT_NOPROGRESS, 0L);
   if (!key_.empty()) {
     curl_easy_setopt(handle, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
     curl_easy_setopt(handle, CURLOPT_XOAUTH2_BEARER, key_.c_str());
   }
-  if (!ca_file_.empty())
-    curl_easy_setopt(handle, CURLOPT_CAINFO, ca_file_.c_str());
-  if (is_loopback(host_of(url_)))
-    curl_easy_setopt(handle, CURLOPT_PROXY, "");
 }
 
 rest_reply rest_client::send(const std::string& method, const std::string& path, const std::string& body,
@@ -174,22 +145,16 @@ rest_reply rest_client::send(const std::string& method, const std::string& path,
   auto* handle = handle_.get();
   rest_reply reply;
   sink into{&reply};
-  std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers{
-    curl_slist_append(nullptr, (std::string{"Content-Type: "} + media_type).c_str()), curl_slist_free_all};
-  // Without it libcurl holds larger bodies back until the server says 100-continue.
-  curl_slist_append(headers.get(), "Expect:");
+  // Without `Expect:` libcurl holds larger bodies back until the server says 100-continue.
+  const auto headers = make_curl_list({std::string{"Content-Type: "} + media_type, "Expect:"});
   if (header != nullptr)
     curl_slist_append(headers.get(), header);
   curl_easy_setopt(handle, CURLOPT_TIMEOUT_MS, static_cast<long>((timeout_ + longer).count()));
-  curl_easy_setopt(handle, CURLOPT_WRITEDATA, &into);
-  curl_easy_setopt(handle, CURLOPT_HEADERDATA, &into);
-  curl_easy_setopt(handle, CURLOPT_XFERINFODATA, &into);
   if (method != "GET") {
     curl_easy_setopt(handle, CURLOPT_HTTPHEADER, headers.get());
-    curl_easy_setopt(handle, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(body.size()));
-    curl_easy_setopt(handle, CURLOPT_POSTFIELDS, body.data());
+    set_request_body(handle, body);
   }
-  const auto code = curl_easy_perform(handle);
+  const auto code = perform_into(handle, into);
   if (code == CURLE_SSL_CACERT_BADFILE && !ca_file_.empty())
     if (const auto error = pem_file_error(ca_file_); !error.empty())
       throw command_failure{exit_code::unreachable, "--ca-file '" + printable(ca_file_) + "' " + error};
@@ -221,13 +186,10 @@ rest_reply rest_client::post_and_stream(const std::string& path, const std::stri
                                         const std::atomic<bool>& stop, milliseconds silence) const {
   prepare("POST", path);
   auto* handle = handle_.get();
-  std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers{
-    curl_slist_append(nullptr, (std::string{"Content-Type: "} + json_type).c_str()), curl_slist_free_all};
-  curl_slist_append(headers.get(), "Accept: application/json, text/event-stream");
-  curl_slist_append(headers.get(), "Expect:");
+  const auto headers = make_curl_list(
+    {std::string{"Content-Type: "} + json_type, "Accept: application/json, text/event-stream", "Expect:"});
   curl_easy_setopt(handle, CURLOPT_HTTPHEADER, headers.get());
-  curl_easy_setopt(handle, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(body.size()));
-  curl_easy_setopt(handle, CURLOPT_POSTFIELDS, body.data());
+  set_request_body(handle, body);
   return read_stream(on_data, stop, silence);
 }
 
@@ -236,10 +198,7 @@ rest_reply rest_client::read_stream(const std::function<bool(std::string_view)>&
   auto* handle = handle_.get();
   rest_reply reply;
   sink into{&reply, &on_data, &stop, silence};
-  curl_easy_setopt(handle, CURLOPT_WRITEDATA, &into);
-  curl_easy_setopt(handle, CURLOPT_HEADERDATA, &into);
-  curl_easy_setopt(handle, CURLOPT_XFERINFODATA, &into);
-  const auto code = curl_easy_perform(handle);
+  const auto code = perform_into(handle, into);
   if (into.ended_here)
     return reply;
   // A node that stops ends its streams without a last chunk: for the reader that is an end like any other.

@@ -31,4 +31,4 @@ overwatch_library(monitors
     ping.cpp
     service_options.cpp
   LINK overwatch::obd2 overwatch::system overwatch::user_task overwatch::actors_seams overwatch::config overwatch::text
-       dep::json dep::sqlite CURL::libcurl OpenSSL::SSL)
+       dep::json dep::sqlite overwatch::curl_setup OpenSSL::SSL)

@@ -2,8 +2,8 @@
 
 #include "config/text/monitor_options.hpp"
 #include "runtime/handlers/output_lines.hpp"
+#include "runtime/platform/system/curl_setup.hpp"
 
-#include <curl/curl.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
@@ -11,7 +11,6 @@
 #include <array>
 #include <charconv>
 #include <chrono>
-#include <memory>
 #include <sstream>
 
 namespace overwatch::monitors {
@@ -21,49 +20,15 @@ namespace {
 constexpr long first_status = 100;
 constexpr long last_status = 599;
 
-class parsed_url {
-public:
-  explicit parsed_url(const std::string& text) { set(CURLUPART_URL, text, CURLU_ALLOW_SPACE); }
+std::string origin_of(const parsed_url& x) {
+  return x.get(CURLUPART_SCHEME) + "://" + x.host() + ":" + x.get(CURLUPART_PORT, CURLU_DEFAULT_PORT);
+}
 
-  /// A relative URL is resolved against the current one.
-  bool set(CURLUPart part, const std::string& text, unsigned flags = 0) {
-    return curl_url_set(url_.get(), part, text.c_str(), flags) == CURLUE_OK;
-  }
-
-  std::string get(CURLUPart part, unsigned flags = 0) const {
-    char* text = nullptr;
-    std::string result = curl_url_get(url_.get(), part, &text, flags) == CURLUE_OK ? text : "";
-    curl_free(text);
-    return result;
-  }
-
-  std::string port() const { return get(CURLUPART_PORT, CURLU_DEFAULT_PORT); }
-  std::string origin() const { return get(CURLUPART_SCHEME) + "://" + get(CURLUPART_HOST) + ":" + port(); }
-
-  /// True for the same origin, and for its upgrade to HTTPS.
-  bool trusts(const parsed_url& other) const {
-    auto host = get(CURLUPART_HOST);
-    return origin() == other.origin() ||
-           (origin() == "http://" + host + ":80" && other.origin() == "https://" + host + ":443");
-  }
-
-  bool is_loopback() const {
-    auto host = get(CURLUPART_HOST);
-    return host == "localhost" || host == "[::1]" || host.rfind("127.", 0) == 0;
-  }
-
-private:
-  std::unique_ptr<CURLU, void (*)(CURLU*)> url_{curl_url(), curl_url_cleanup};
-};
-
-struct curl_lines {
-  void add(const std::string& line) {
-    if (auto* head = curl_slist_append(list.get(), line.c_str()); !list)
-      list.reset(head);
-  }
-
-  std::unique_ptr<curl_slist, void (*)(curl_slist*)> list{nullptr, curl_slist_free_all};
-};
+/// True for the same origin, and for its upgrade to HTTPS.
+bool trusts(const parsed_url& x, const parsed_url& other) {
+  return origin_of(x) == origin_of(other) ||
+         (origin_of(x) == "http://" + x.host() + ":80" && origin_of(other) == "https://" + x.host() + ":443");
+}
 
 std::string common_name_of(const X509* certificate) {
   std::array<char, 128> name{};
@@ -76,11 +41,6 @@ class check_session {
 public:
   check_session(tls_trust trust, milliseconds limit)
     : trust_{std::move(trust)}, limit_{limit}, deadline_{std::chrono::steady_clock::now() + limit} {
-    static const auto initialised = curl_global_init(CURL_GLOBAL_DEFAULT);
-    handle_.reset(initialised == CURLE_OK ? curl_easy_init() : nullptr); // without it every transfer fails
-    set(CURLOPT_PROTOCOLS_STR, "http,https");
-    set(CURLOPT_NOSIGNAL, 1L);
-    set(CURLOPT_USERAGENT, "overwatch/" OVERWATCH_VERSION);
     set(CURLOPT_ERRORBUFFER, error_.data());
     set(CURLOPT_COOKIEFILE, "");
     set(CURLOPT_ACCEPT_ENCODING, "");
@@ -90,8 +50,6 @@ public:
     set(CURLOPT_SSL_VERIFYHOST, trust_.verify ? 2L : 0L);
     set(CURLOPT_SSL_CTX_FUNCTION, prepare_tls);
     set(CURLOPT_SSL_CTX_DATA, this);
-    if (!trust_.ca_file.empty())
-      set(CURLOPT_CAINFO, trust_.ca_file.c_str());
   }
 
   check_session(const check_session&) = delete;
@@ -103,11 +61,10 @@ public:
   }
 
   /// Returns false, with `result.problem`, if the transfer fails. `timer` says up to which step latency is measured.
-  bool transfer(const std::string& url, CURLINFO timer) {
-    auto left = std::chrono::ceil<milliseconds>(deadline_ - std::chrono::steady_clock::now());
-    set(CURLOPT_URL, url.c_str());
-    set(CURLOPT_TIMEOUT_MS, std::max(1L, static_cast<long>(left.count())));
-    set(CURLOPT_CONNECTTIMEOUT_MS, std::max(1L, static_cast<long>(left.count())));
+  bool transfer(const std::string& url, CURLINFO timer, bool use_proxy = false) {
+    auto left =
+      std::max(milliseconds{1}, std::chrono::ceil<milliseconds>(deadline_ - std::chrono::steady_clock::now()));
+    configure_curl(handle_.get(), {url, left, left, trust_.ca_file, use_proxy});
     result.body.clear();
     result.truncated = false;
     if (auto code = curl_easy_perform(handle_.get()); code != CURLE_OK && !result.truncated) {
@@ -127,27 +84,25 @@ public:
 
   /// Sends `x` without following a redirect.
   bool request(const http_question& x) {
-    curl_lines lines;
+    std::vector<std::string> lines;
     if (x.sends_via)
-      lines.add("Via: 1.1 overwatch");
+      lines.emplace_back("Via: 1.1 overwatch");
     set(CURLOPT_COOKIE, nullptr);
     for (const auto& [name, value] : x.headers)
       if (is_header_named(name, "Cookie"))
         set(CURLOPT_COOKIE, value.c_str()); // joined with the cookies of redirects
       else
-        lines.add(value.empty() ? name + ";" : name + ": " + value);
-    set(CURLOPT_HTTPHEADER, lines.list.get());
+        lines.push_back(value.empty() ? name + ";" : name + ": " + value);
+    const auto list = make_curl_list(lines);
+    set(CURLOPT_HTTPHEADER, list.get());
     auto has_body = x.method != "GET" && x.method != "HEAD";
     set(CURLOPT_HTTPGET, 1L);
     set(CURLOPT_CUSTOMREQUEST, has_body ? x.method.c_str() : nullptr);
-    if (has_body) {
-      set(CURLOPT_POSTFIELDSIZE, static_cast<long>(x.body.size()));
-      set(CURLOPT_POSTFIELDS, x.body.data());
-    } else if (x.method == "HEAD") {
+    if (has_body)
+      set_request_body(handle_.get(), x.body);
+    else if (x.method == "HEAD")
       set(CURLOPT_NOBODY, 1L);
-    }
-    set(CURLOPT_PROXY, parsed_url{x.address}.is_loopback() ? "" : nullptr); // null: the environment's
-    if (!transfer(x.address, CURLINFO_TOTAL_TIME_T))
+    if (!transfer(x.address, CURLINFO_TOTAL_TIME_T, /*use_proxy=*/true))
       return false;
     curl_easy_getinfo(handle_.get(), CURLINFO_RESPONSE_CODE, &result.status.emplace());
     result.headers.clear();
@@ -168,15 +123,15 @@ private:
     return into.truncated ? 0 : size * count; // 0 ends the transfer
   }
 
-  static CURLcode prepare_tls(CURL*, void* tls, void* session) {
+  static CURLcode prepare_tls(CURL* handle, void* tls, void* session) {
     auto* context = static_cast<SSL_CTX*>(tls);
     SSL_CTX_set_cert_verify_callback(context, verify_chain, session);
     // Without verification libcurl loads no CAs, but they decide which of the server's certificates form the chain.
     if (const auto& trust = static_cast<check_session*>(session)->trust_; !trust.verify) {
-      if (trust.ca_file.empty())
-        SSL_CTX_load_verify_dir(context, X509_get_default_cert_dir());
-      else
-        SSL_CTX_load_verify_file(context, trust.ca_file.c_str());
+      auto cas = trust.ca_file.empty() ? system_ca_locations(handle) : ca_locations{trust.ca_file, {}};
+      SSL_CTX_load_verify_dir(context, cas.directory.c_str());
+      if (cas.file.substr(0, cas.file.rfind('/')) != cas.directory) // a bundle in it only repeats it, and loads slowly
+        SSL_CTX_load_verify_file(context, cas.file.c_str());
       ERR_clear_error();
     }
     return CURLE_OK;
@@ -204,7 +159,7 @@ private:
   const milliseconds limit_;
   const std::chrono::steady_clock::time_point deadline_;
   std::array<char, CURL_ERROR_SIZE> error_{};
-  std::unique_ptr<CURL, void (*)(CURL*)> handle_{nullptr, curl_easy_cleanup};
+  const curl_ptr handle_ = make_curl_handle(); // if null, every transfer fails
 };
 
 // Empty if the response is not a redirect.
@@ -219,7 +174,7 @@ std::string redirect_location(const http_look& response) {
 // Makes `next` the request that follows a redirect to `url`, by the rules of the Fetch standard.
 void follow_redirect(const http_question& first, long status, parsed_url& url, http_question& next) {
   const parsed_url start{first.address};
-  auto trusted = start.trusts(url);
+  auto trusted = trusts(start, url);
   if (trusted && url.get(CURLUPART_USER).empty())
     for (auto part : {CURLUPART_USER, CURLUPART_PASSWORD})
       if (auto text = start.get(part); !text.empty())
@@ -265,7 +220,7 @@ http_look look_at_http(const http_question& x, milliseconds limit) {
   parsed_url url{x.address};
   for (long redirects = 0; result.problem.empty(); ++redirects) {
     if (!session.request(next)) {
-      result.problem += redirects > 0 ? " (after a redirect to " + url.origin() + ")" : "";
+      result.problem += redirects > 0 ? " (after a redirect to " + origin_of(url) + ")" : "";
       break;
     }
     auto location = redirect_location(result);
@@ -284,20 +239,17 @@ http_look look_at_http(const http_question& x, milliseconds limit) {
 http_look look_at_port(const std::string& address, milliseconds limit) {
   check_session session{{}, limit};
   session.set(CURLOPT_CONNECT_ONLY, 1L);
-  session.set(CURLOPT_PROXY, "");
   session.transfer("http://" + address, CURLINFO_CONNECT_TIME_T);
   return std::move(session.result);
 }
 
 http_look look_at_tls_port(const std::string& address, const std::string& server_name, const tls_trust& trust,
                            milliseconds limit) {
-  curl_lines destination;
-  destination.add("::" + address); // for every host and port
+  const auto destination = make_curl_list({"::" + address}); // for every host and port
   check_session session{trust, limit};
   session.set(CURLOPT_CONNECT_ONLY, 1L);
-  session.set(CURLOPT_PROXY, "");
   session.set(CURLOPT_SSL_ENABLE_ALPN, 0L); // servers of other protocols refuse a client that offers only HTTP
-  session.set(CURLOPT_CONNECT_TO, destination.list.get());
+  session.set(CURLOPT_CONNECT_TO, destination.get());
   auto authority = server_name.empty() ? address : server_name + address.substr(address.rfind(':'));
   session.transfer("https://" + authority, CURLINFO_APPCONNECT_TIME_T);
   return std::move(session.result);

@@ -17,4 +17,4 @@ overwatch_library(notify
     transfer.cpp
   LINK overwatch::system overwatch::handlers overwatch::user_task overwatch::actors_interfaces overwatch::actors_seams
        overwatch::actors_health
-       overwatch::config overwatch::messages overwatch::text dep::json CURL::libcurl)
+       overwatch::config overwatch::messages overwatch::text dep::json overwatch::curl_setup)

@@ -1,79 +1,42 @@
 #include "runtime/monitoring/notify/transfer.hpp"
 
-#include <curl/curl.h>
+#include "runtime/platform/system/curl_setup.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cstring>
-#include <memory>
 #include <string_view>
 
 namespace overwatch {
 
 namespace {
 
-using curl_handle = std::unique_ptr<CURL, void (*)(CURL*)>;
-using curl_list = std::unique_ptr<curl_slist, void (*)(curl_slist*)>;
-
 constexpr size_t most_read_bytes = 1 << 20; // of an answer: then the connection is cut
 constexpr size_t kept_bytes = 4 * max_answer_bytes;
-
-curl_list list_of(const std::vector<std::string>& texts) {
-  curl_list result{nullptr, curl_slist_free_all};
-  for (const auto& text : texts)
-    if (auto* longer = curl_slist_append(result.get(), text.c_str()); longer != nullptr) {
-      static_cast<void>(result.release()); // it is in the longer one
-      result.reset(longer);
-    }
-  return result;
-}
-
-std::string part_of(const std::string& url, CURLUPart part) {
-  std::unique_ptr<CURLU, void (*)(CURLU*)> parsed{curl_url(), curl_url_cleanup};
-  char* found = nullptr;
-  if (!parsed || curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), CURLU_NON_SUPPORT_SCHEME) != CURLUE_OK ||
-      curl_url_get(parsed.get(), part, &found, 0) != CURLUE_OK)
-    return {};
-  std::string result{found};
-  curl_free(found);
-  return result;
-}
 
 int watch_progress(void* context, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
   const auto& stop = *static_cast<const stop_check*>(context);
   return stop && stop() ? 1 : 0;
 }
 
-curl_handle open(const server_access& server, const char* protocols, milliseconds limit, const stop_check& stop) {
-  static const auto initialised = curl_global_init(CURL_GLOBAL_DEFAULT);
-  curl_handle result{initialised == CURLE_OK ? curl_easy_init() : nullptr, curl_easy_cleanup};
+curl_ptr open(const server_access& server, const char* protocols, milliseconds limit, const stop_check& stop) {
+  auto result = make_curl_handle();
   if (!result)
     return result;
   auto* handle = result.get();
-  curl_easy_setopt(handle, CURLOPT_URL, server.url.c_str());
-  curl_easy_setopt(handle, CURLOPT_PROTOCOLS_STR, protocols);
-  curl_easy_setopt(handle, CURLOPT_FOLLOWLOCATION, 0L);
-  curl_easy_setopt(handle, CURLOPT_NOSIGNAL, 1L);
-  curl_easy_setopt(handle, CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(connect_limit.count()));
-  curl_easy_setopt(handle, CURLOPT_TIMEOUT_MS, static_cast<long>(limit.count()));
-  curl_easy_setopt(handle, CURLOPT_XFERINFOFUNCTION, watch_progress);
-  curl_easy_setopt(handle, CURLOPT_XFERINFODATA, &stop);
-  curl_easy_setopt(handle, CURLOPT_NOPROGRESS, 0L);
+  curl_options options{server.url, connect_limit, limit, server.ca_file};
+  options.protocols = protocols;
+  configure_curl(handle, options);
+  set_progress_callback(handle, watch_progress, &stop);
   if (!server.user.empty()) {
     curl_easy_setopt(handle, CURLOPT_USERNAME, server.user.c_str());
     curl_easy_setopt(handle, CURLOPT_PASSWORD, server.password.c_str());
   }
-  if (!server.ca_file.empty())
-    curl_easy_setopt(handle, CURLOPT_CAINFO, server.ca_file.c_str());
-  auto host = part_of(server.url, CURLUPART_HOST);
-  if (host == "localhost" || host == "[::1]" || host.rfind("127.", 0) == 0)
-    curl_easy_setopt(handle, CURLOPT_PROXY, "");
   return result;
 }
 
 /// Names the host alone: the rest of an address may be a secret.
 std::string explain(CURLcode code, const std::string& url) {
-  auto host = part_of(url, CURLUPART_HOST);
+  auto host = parsed_url{url}.host();
   switch (code) {
   case CURLE_URL_MALFORMAT:
   case CURLE_UNSUPPORTED_PROTOCOL:
@@ -167,19 +130,16 @@ web_reply ask_web(const web_request& x, const stop_check& stop) {
   web_sink into;
   auto headers = x.headers;
   headers.emplace_back("Expect:"); // else larger bodies wait for the server's 100-continue
-  auto list = list_of(headers);
+  auto list = make_curl_list(headers);
   auto opened = open(x.server, "http,https", web_limit, stop);
   if (!opened)
     return {0, {}, {}, "the library for requests cannot be set up"};
   auto* handle = opened.get();
-  curl_easy_setopt(handle, CURLOPT_USERAGENT, "overwatch/" OVERWATCH_VERSION);
   curl_easy_setopt(handle, CURLOPT_HTTPHEADER, list.get());
   curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, take_body);
   curl_easy_setopt(handle, CURLOPT_WRITEDATA, &into);
-  if (x.method == "POST") {
-    curl_easy_setopt(handle, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(x.body.size()));
-    curl_easy_setopt(handle, CURLOPT_POSTFIELDS, x.body.data());
-  }
+  if (x.method == "POST")
+    set_request_body(handle, x.body);
   auto code = curl_easy_perform(handle);
   long status = 0;
   curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
@@ -189,7 +149,7 @@ web_reply ask_web(const web_request& x, const stop_check& stop) {
   web_reply reply{static_cast<int>(status), std::move(into.body), {}, {}};
   const char* target = nullptr;
   if (curl_easy_getinfo(handle, CURLINFO_REDIRECT_URL, &target) == CURLE_OK && target != nullptr)
-    reply.moved = part_of(target, CURLUPART_HOST);
+    reply.moved = parsed_url{target}.host();
   if (curl_off_t seconds = 0; curl_easy_getinfo(handle, CURLINFO_RETRY_AFTER, &seconds) == CURLE_OK)
     reply.retry_after = std::chrono::seconds{std::clamp<curl_off_t>(seconds, 0, longest_retry_after.count())};
   return reply;
@@ -202,9 +162,9 @@ mail_reply send_mail(const mail_request& x, const stop_check& stop) {
   std::vector<std::string> recipients;
   for (const auto& address : x.recipients)
     recipients.push_back("<" + address + ">");
-  auto list = list_of(recipients);
+  auto list = make_curl_list(recipients);
   auto server = x.server;
-  if (part_of(server.url, CURLUPART_PATH) == "/") // libcurl sends the path with EHLO
+  if (parsed_url{server.url}.get(CURLUPART_PATH) == "/") // libcurl sends the path with EHLO
     server.url = server.url.substr(0, server.url.find_last_not_of('/') + 1) + '/' + x.greeting;
   auto opened = open(server, "smtp,smtps", mail_limit, stop);
   if (!opened)
@@ -231,7 +191,7 @@ mail_reply send_mail(const mail_request& x, const stop_check& stop) {
   // The answers of servers begin with 4 when another try may help, with 5 when it will not.
   auto refused = talk.answer.size() > 3 && (talk.answer.front() == '4' || talk.answer.front() == '5');
   reply.for_good = refused && talk.answer.front() == '5' && reply.deferred.empty();
-  reply.problem = refused && code != CURLE_LOGIN_DENIED ? part_of(x.server.url, CURLUPART_HOST) + " refused the mail"
+  reply.problem = refused && code != CURLE_LOGIN_DENIED ? parsed_url{x.server.url}.host() + " refused the mail"
                                                         : explain(code, x.server.url);
   return reply;
 }

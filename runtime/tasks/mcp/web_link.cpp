@@ -6,12 +6,10 @@
 #include "runtime/handlers/output_lines.hpp"
 #include "runtime/tasks/mcp/rpc.hpp"
 #include "runtime/monitoring/notify/secrets.hpp"
-
-#include <curl/curl.h>
+#include "runtime/platform/system/curl_setup.hpp"
 
 #include <algorithm>
 #include <atomic>
-#include <cctype>
 #include <condition_variable>
 #include <mutex>
 #include <vector>
@@ -21,8 +19,6 @@ namespace overwatch::mcp {
 namespace {
 
 using steady = std::chrono::steady_clock;
-using curl_ptr = std::unique_ptr<CURL, void (*)(CURL*)>;
-using list_ptr = std::unique_ptr<curl_slist, void (*)(curl_slist*)>;
 
 constexpr milliseconds dial_limit{5'000};
 constexpr milliseconds short_limit{5'000};  // of a notification
@@ -113,14 +109,7 @@ bool is_temporary_status(long status) { return status == 408 || status == 429 ||
 size_t take_web_header(char* data, size_t size, size_t count, void* context) {
   auto& x = *static_cast<exchange*>(context);
   const std::string_view line{data, size * count};
-  const auto colon = line.find(':');
-  if (colon == std::string_view::npos)
-    return line.size();
-  std::string name{line.substr(0, colon)};
-  std::transform(name.begin(), name.end(), name.begin(), [](unsigned char c) { return std::tolower(c); });
-  auto value = line.substr(colon + 1);
-  value.remove_prefix(std::min(value.find_first_not_of(" \t"), value.size()));
-  value = value.substr(0, value.find_last_not_of(" \t\r\n") + 1);
+  const auto [name, value] = parse_header_line(line);
   if (name == "mcp-session-id")
     x.session = value;
   else if (name == "content-type")
@@ -254,7 +243,7 @@ private:
     send("POST", text, {}, own);
   }
 
-  list_ptr headers(const question* asked, const std::string& last_event) const {
+  curl_list headers(const question* asked, const std::string& last_event) const {
     std::vector<std::string> lines{"Content-Type: application/json", "Accept: application/json, text/event-stream",
                                    "Expect:"};
     if (asked != nullptr)
@@ -268,47 +257,27 @@ private:
       lines.push_back("MCP-Protocol-Version: " + version_);
     if (!last_event.empty())
       lines.push_back("Last-Event-ID: " + last_event);
-    list_ptr out{nullptr, curl_slist_free_all};
-    for (const auto& line : lines)
-      if (auto* longer = curl_slist_append(out.get(), line.c_str()); longer != nullptr) {
-        static_cast<void>(out.release()); // it is in the longer one
-        out.reset(longer);
-      }
-    return out;
+    return make_curl_list(lines);
   }
 
   // Empty, or why there is no answer.
   std::string send(const char* method, const std::string& body, const std::string& last_event, exchange& x) {
     x.transfer = {}; // an event that the last connection left unfinished is sent again
-    static const auto initialised = curl_global_init(CURL_GLOBAL_DEFAULT);
-    const curl_ptr opened{initialised == CURLE_OK ? curl_easy_init() : nullptr, curl_easy_cleanup};
+    const auto opened = make_curl_handle();
     if (!opened)
       return "the library for requests cannot be set up";
     auto* handle = opened.get();
     const auto list = headers(x.asked, last_event);
-    curl_easy_setopt(handle, CURLOPT_URL, settings_.url.c_str());
-    curl_easy_setopt(handle, CURLOPT_PROTOCOLS_STR, "http,https");
+    configure_curl(handle, {settings_.url, dial_limit, {}, settings_.ca_file});
     curl_easy_setopt(handle, CURLOPT_CUSTOMREQUEST, method);
     curl_easy_setopt(handle, CURLOPT_HTTPHEADER, list.get());
-    curl_easy_setopt(handle, CURLOPT_FOLLOWLOCATION, 0L);
-    curl_easy_setopt(handle, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(handle, CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(dial_limit.count()));
-    curl_easy_setopt(handle, CURLOPT_USERAGENT, "overwatch/" OVERWATCH_VERSION);
     curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, take_web_body);
     curl_easy_setopt(handle, CURLOPT_WRITEDATA, &x);
     curl_easy_setopt(handle, CURLOPT_HEADERFUNCTION, take_web_header);
     curl_easy_setopt(handle, CURLOPT_HEADERDATA, &x);
-    curl_easy_setopt(handle, CURLOPT_XFERINFOFUNCTION, watch_web);
-    curl_easy_setopt(handle, CURLOPT_XFERINFODATA, &x);
-    curl_easy_setopt(handle, CURLOPT_NOPROGRESS, 0L);
-    if (!body.empty()) {
-      curl_easy_setopt(handle, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(body.size()));
-      curl_easy_setopt(handle, CURLOPT_POSTFIELDS, body.data());
-    }
-    if (!settings_.ca_file.empty())
-      curl_easy_setopt(handle, CURLOPT_CAINFO, settings_.ca_file.c_str());
-    if (is_local_url(settings_.url))
-      curl_easy_setopt(handle, CURLOPT_PROXY, "");
+    set_progress_callback(handle, watch_web, &x);
+    if (!body.empty())
+      set_request_body(handle, body);
     x.transfer.code = curl_easy_perform(handle);
     curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &x.transfer.status);
     if (x.answer || x.stopped || has_stream(x))

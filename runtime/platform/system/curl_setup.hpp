@@ -1,0 +1,73 @@
+#pragma once
+
+#include "messages/time.hpp"
+
+#include <curl/curl.h>
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+/// The TLS, proxy, protocol and timeout policy of all libcurl transfers. The functions are thread-safe; a handle is
+/// not.
+namespace overwatch {
+
+using curl_ptr = std::unique_ptr<CURL, void (*)(CURL*)>;
+using curl_list = std::unique_ptr<curl_slist, void (*)(curl_slist*)>;
+
+struct curl_options {
+  std::string url;
+  milliseconds connect_timeout{};
+  milliseconds timeout{}; ///< of the whole transfer; 0: none
+  std::string ca_file{};  ///< replaces the system's CA file, but not its CA directory
+  bool use_proxy = true;  ///< the proxy of the environment; never used for a loopback host
+  const char* protocols = "http,https";
+  const char* user_agent = "overwatch/" OVERWATCH_VERSION;
+};
+
+/// Initializes libcurl on first use. Null if that fails.
+curl_ptr make_curl_handle();
+
+/// Prepares the next transfer. libcurl's defaults stay: it verifies certificates and follows no redirects.
+void configure_curl(CURL* handle, const curl_options& x);
+
+/// libcurl calls `callback` at least once a second, and aborts the transfer if it returns nonzero.
+void set_progress_callback(CURL* handle, curl_xferinfo_callback callback, const void* context);
+
+/// `body` must outlive the transfer.
+void set_request_body(CURL* handle, const std::string& body);
+
+curl_list make_curl_list(const std::vector<std::string>& lines);
+
+/// The name in lower case and the trimmed value. Both are empty if the line has no colon.
+std::pair<std::string, std::string> parse_header_line(std::string_view line);
+
+struct ca_locations {
+  std::string file;      ///< empty if there is none
+  std::string directory; ///< hashed certificates; may be empty, or a list with colons
+};
+
+/// SSL_CERT_FILE and SSL_CERT_DIR, else libcurl's defaults, else the CA file of a known distribution below `root`.
+/// Unreadable files are skipped.
+ca_locations system_ca_locations(CURL* handle, const std::string& root = {});
+
+class parsed_url {
+public:
+  explicit parsed_url(const std::string& text) { set(CURLUPART_URL, text, CURLU_ALLOW_SPACE); }
+
+  /// A relative URL is resolved against the current one. False if `text` is invalid.
+  bool set(CURLUPart part, const std::string& text, unsigned flags = 0) {
+    return curl_url_set(url_.get(), part, text.c_str(), flags) == CURLUE_OK;
+  }
+
+  /// Empty if the URL is invalid or has no such part.
+  std::string get(CURLUPart part, unsigned flags = 0) const;
+  std::string host() const { return get(CURLUPART_HOST); }
+
+private:
+  std::unique_ptr<CURLU, void (*)(CURLU*)> url_{curl_url(), curl_url_cleanup};
+};
+
+} // namespace overwatch
