@@ -14,7 +14,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <sstream>
 
 namespace overwatch::monitors {
 
@@ -26,15 +25,6 @@ constexpr double bytes_per_mb = 1024 * 1024;
 
 bool has_word(const std::string& options, const std::string& word) {
   return ("," + options + ",").find("," + word + ",") != std::string::npos;
-}
-
-std::vector<std::string> split_at_commas(const std::string& text) {
-  std::vector<std::string> result;
-  std::istringstream in{text};
-  for (std::string part; std::getline(in >> std::ws, part, ',');)
-    if (!part.empty())
-      result.push_back(part);
-  return result;
 }
 
 /// As /proc/diskstats names it; empty when it has no device of its own.
@@ -51,7 +41,7 @@ class disk_probe : public probe {
 public:
   disk_probe(const monitor_definition& x, std::string prefix)
     : target_{x.target}, wanted_{x.target}, prefix_{std::move(prefix)} {
-    for (const auto& pattern : split_at_commas(text_option(x, "except")))
+    for (const auto& pattern : list_option(x, "except"))
       except_.emplace_back(pattern);
   }
 

@@ -124,6 +124,15 @@ milliseconds duration_option(const monitor_definition& x, std::string_view name)
   return parse_duration(text_option(x, name)).value_or(milliseconds{0});
 }
 
+std::vector<std::string> list_option(const monitor_definition& x, std::string_view name) {
+  std::vector<std::string> result;
+  std::istringstream in{text_option(x, name)};
+  for (std::string item; std::getline(in >> std::ws, item, ',');)
+    if (!item.empty())
+      result.push_back(item.substr(0, item.find_last_not_of(' ') + 1));
+  return result;
+}
+
 std::map<std::string, std::string> option_family(const monitor_definition& x, std::string_view prefix) {
   std::map<std::string, std::string> result;
   for (const auto& [name, value] : x.options)

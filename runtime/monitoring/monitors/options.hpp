@@ -7,6 +7,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 /// The options of monitors: one table for the checks and for the manual.
 namespace overwatch::monitors {
@@ -100,6 +101,9 @@ std::string text_option(const monitor_definition& x, std::string_view name);
 int64_t number_option(const monitor_definition& x, std::string_view name);
 bool flag_option(const monitor_definition& x, std::string_view name);
 milliseconds duration_option(const monitor_definition& x, std::string_view name);
+
+/// The items of a comma-separated option, trimmed. Empty items are skipped.
+std::vector<std::string> list_option(const monitor_definition& x, std::string_view name);
 
 /// The options whose names begin with `prefix`, by the rest of their names.
 std::map<std::string, std::string> option_family(const monitor_definition& x, std::string_view prefix);

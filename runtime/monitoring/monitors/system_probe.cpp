@@ -1,11 +1,11 @@
 #include "runtime/monitoring/monitors/kinds.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"
+#include "runtime/platform/system/cpu_sampler.hpp"
 #include "runtime/platform/system/machine.hpp"
 
 #include <poll.h>
 
 #include <algorithm>
-#include <chrono>
 
 namespace overwatch::monitors {
 
@@ -23,19 +23,20 @@ public:
   system_probe(std::string id, std::string root) : id_{std::move(id)}, root_{std::move(root)} {}
 
   std::vector<probe_finding> look(milliseconds limit) override {
-    if (!before_) {
-      before_ = see();
+    if (!cpu_) {
+      cpu_.emplace(least_ticks, root_);
       ::poll(nullptr, 0, static_cast<int>(std::min(first_span, limit / 2).count()));
     }
-    auto seen = see();
+    auto seen = cpu_->sample();
     probe_finding result;
     result.resource_id = id_;
     auto add = [&result](std::string_view name, const std::optional<double>& value, std::string note = {}) {
       result.values.push_back(measured(monitor_kind::system, name, value, std::move(note)));
     };
-    measure_cpu(seen);
-    add("cpu_percent", cpu_,
-        cpu_ ? of_limit(seen.groups.cpus_from) : "/proc/stat says nothing of the time since the last look");
+    if (seen.shares)
+      add("cpu_percent", std::min(100.0, seen.of_quota.value_or(seen.shares->busy())), of_limit(seen.groups.cpus_from));
+    else
+      add("cpu_percent", std::nullopt, "/proc/stat says nothing of the time since the last look");
     auto memory = procfs::read(root_ + "/proc/meminfo", procfs::parse_meminfo);
     auto in_group = share_of_limit(seen.groups);
     add("memory_percent",
@@ -57,31 +58,6 @@ public:
   }
 
 private:
-  struct sight {
-    std::chrono::steady_clock::time_point time;
-    std::optional<procfs::system_stat> system;
-    cgroup_limits groups;
-  };
-
-  sight see() const {
-    return {std::chrono::steady_clock::now(), procfs::read(root_ + "/proc/stat", procfs::parse_stat),
-            read_cgroup_limits(root_)};
-  }
-
-  // Leaves the value as it is when too little time has passed.
-  void measure_cpu(const sight& seen) {
-    if (!seen.system || !before_->system) {
-      cpu_.reset();
-    } else if (seen.system->cpu.total() < before_->system->cpu.total() + least_ticks) {
-      return;
-    } else {
-      auto seconds = std::chrono::duration<double>(seen.time - before_->time).count();
-      auto share = share_of_quota(before_->groups, seen.groups, seconds);
-      cpu_ = std::min(100.0, share.value_or(procfs::shares_between(before_->system->cpu, seen.system->cpu).busy()));
-    }
-    before_ = seen;
-  }
-
   static std::string of_limit(const std::string& file) { return file.empty() ? "" : "of what " + file + " allows"; }
 
   // Of the control group that has a limit, else of the machine.
@@ -95,8 +71,7 @@ private:
 
   const std::string id_;
   const std::string root_;
-  std::optional<sight> before_;
-  std::optional<double> cpu_; // of the newest span that was long enough
+  std::optional<cpu_sampler> cpu_;
 };
 
 } // namespace

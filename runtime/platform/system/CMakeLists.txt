@@ -1,6 +1,7 @@
 overwatch_library(system LOOPS
   SOURCES
     capacity.cpp
+    cpu_sampler.cpp
     guard.cpp
     host_sampler.cpp
     keeper.cpp

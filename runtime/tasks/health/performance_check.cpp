@@ -3,6 +3,7 @@
 #include "runtime/handlers/json_text.hpp"
 #include "runtime/handlers/output_lines.hpp"
 #include "runtime/tasks/health/verdict.hpp"
+#include "runtime/platform/system/cpu_sampler.hpp"
 #include "runtime/platform/system/machine.hpp"
 #include "runtime/platform/system/machine_rates.hpp"
 #include "runtime/platform/system/procfs.hpp"
@@ -58,15 +59,14 @@ bool watch(const attempt_context& ctx, milliseconds duration, profile& profile) 
   ctx.progress(0, "sampling");
   auto started = steady_clock::now();
   profile.before = read_counters();
-  auto last = profile.before.system;
+  cpu_sampler cpu;
   for (auto passed = milliseconds{0}; passed < duration;) {
     if (ctx.wait_for(std::min(interval, duration - passed)))
       return false;
-    if (auto current = procfs::read("/proc/stat", procfs::parse_stat)) {
-      profile.cpu.add(procfs::shares_between(last.cpu, current->cpu).busy());
-      profile.run_queue.add(current->running);
-      profile.blocked.add(current->blocked);
-      last = *current;
+    if (auto current = cpu.sample(); current.shares) {
+      profile.cpu.add(current.shares->busy());
+      profile.run_queue.add(current.system->running);
+      profile.blocked.add(current.system->blocked);
     }
     if (auto memory = procfs::read("/proc/meminfo", procfs::parse_meminfo))
       profile.memory.add(used_percent(*memory));

@@ -2,13 +2,13 @@
 
 #include "runtime/handlers/json_text.hpp"
 #include "runtime/handlers/output_lines.hpp"
+#include "runtime/platform/system/cpu_sampler.hpp"
 #include "runtime/platform/system/machine.hpp"
 #include "runtime/platform/system/procfs.hpp"
 
 #include <boost/json.hpp>
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 namespace overwatch {
@@ -16,18 +16,15 @@ namespace overwatch {
 namespace {
 
 namespace json = boost::json;
-using std::chrono::steady_clock;
 
 constexpr size_t name_bytes = 1024; // of a mount point or its source
 
 /// One look at the machine.
 struct machine_state {
-  std::optional<procfs::system_stat> before, after; // around the sample
+  cpu_sample cpu;
   std::optional<procfs::load_average> load;
   std::optional<procfs::memory_info> memory;
   std::optional<double> uptime_s;
-  cgroup_limits cgroup;
-  std::optional<double> cpu_of_quota;
   std::vector<filesystem_usage> filesystems;
 };
 
@@ -39,15 +36,10 @@ json::value percent_or_null(const std::optional<T>& x) {
 /// False when the handler was told to stop.
 bool look(const attempt_context& ctx, milliseconds sample, machine_state& state) {
   ctx.progress(5, "measuring CPU");
-  auto started = steady_clock::now();
-  auto cgroup_before = read_cgroup_limits();
-  state.before = procfs::read("/proc/stat", procfs::parse_stat);
+  cpu_sampler cpu;
   if (ctx.wait_for(sample))
     return false;
-  state.after = procfs::read("/proc/stat", procfs::parse_stat);
-  state.cgroup = read_cgroup_limits();
-  auto seconds = std::chrono::duration<double>(steady_clock::now() - started).count();
-  state.cpu_of_quota = share_of_quota(cgroup_before, state.cgroup, seconds);
+  state.cpu = cpu.sample();
   ctx.progress(60, "reading memory and file systems");
   state.load = procfs::read("/proc/loadavg", procfs::parse_loadavg);
   state.memory = procfs::read("/proc/meminfo", procfs::parse_meminfo);
@@ -58,12 +50,12 @@ bool look(const attempt_context& ctx, milliseconds sample, machine_state& state)
 
 health_values values_of(const machine_state& state) {
   health_values result;
-  if (state.before && state.after)
-    result.cpu = procfs::shares_between(state.before->cpu, state.after->cpu).busy();
-  result.cpu_of_quota = state.cpu_of_quota;
+  if (state.cpu.shares)
+    result.cpu = state.cpu.shares->busy();
+  result.cpu_of_quota = state.cpu.of_quota;
   if (state.memory)
     result.memory = used_percent(*state.memory);
-  result.memory_of_limit = share_of_limit(state.cgroup);
+  result.memory_of_limit = share_of_limit(state.cpu.groups);
   for (const auto& filesystem : state.filesystems)
     result.disks.push_back({filesystem.point, filesystem.used_percent, filesystem.inodes_percent});
   return result;
@@ -71,15 +63,15 @@ health_values values_of(const machine_state& state) {
 
 json::object cpu_of(const machine_state& state, const health_values& values) {
   json::object result{{"usage", percent_or_null(values.cpu)}};
-  if (state.before && state.after) {
-    auto shares = procfs::shares_between(state.before->cpu, state.after->cpu);
-    result["cores"] = state.after->cores;
+  if (state.cpu.shares) {
+    const auto& shares = *state.cpu.shares;
+    result["cores"] = state.cpu.system->cores;
     result["modes"] = {{"user", rounded(shares.user)},       {"nice", rounded(shares.nice)},
                        {"system", rounded(shares.system)},   {"idle", rounded(shares.idle)},
                        {"iowait", rounded(shares.iowait)},   {"irq", rounded(shares.irq)},
                        {"softirq", rounded(shares.softirq)}, {"steal", rounded(shares.steal)}};
   }
-  result["quota_cpus"] = state.cgroup.cpus ? json::value(rounded(*state.cgroup.cpus, 2)) : json::value(nullptr);
+  result["quota_cpus"] = state.cpu.groups.cpus ? json::value(rounded(*state.cpu.groups.cpus, 2)) : json::value(nullptr);
   result["usage_of_quota"] = percent_or_null(values.cpu_of_quota);
   return result;
 }
@@ -87,7 +79,7 @@ json::object cpu_of(const machine_state& state, const health_values& values) {
 json::value load_of(const machine_state& state) {
   if (!state.load)
     return nullptr;
-  auto cores = state.after ? std::max<uint32_t>(state.after->cores, 1) : 1;
+  auto cores = state.cpu.system ? std::max<uint32_t>(state.cpu.system->cores, 1) : 1;
   return {{"one", rounded(state.load->one, 2)},
           {"five", rounded(state.load->five, 2)},
           {"fifteen", rounded(state.load->fifteen, 2)},
@@ -102,9 +94,9 @@ json::value memory_of(const machine_state& state, const health_values& values) {
                       {"available_bytes", state.memory->available},
                       {"swap_total_bytes", state.memory->swap_total},
                       {"swap_used_bytes", state.memory->swap_total - state.memory->swap_free}};
-  const auto& limit = state.cgroup.memory_limit;
+  const auto& limit = state.cpu.groups.memory_limit;
   result["limit_bytes"] = limit ? json::value(*limit) : json::value(nullptr);
-  result["used_of_limit_bytes"] = limit ? json::value(state.cgroup.memory_used) : json::value(nullptr);
+  result["used_of_limit_bytes"] = limit ? json::value(state.cpu.groups.memory_used) : json::value(nullptr);
   result["usage_of_limit"] = percent_or_null(values.memory_of_limit);
   return result;
 }
