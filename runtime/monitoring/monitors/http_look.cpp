@@ -130,7 +130,7 @@ private:
     if (const auto& trust = static_cast<check_session*>(session)->trust_; !trust.verify) {
       auto cas = trust.ca_file.empty() ? system_ca_locations(handle) : ca_locations{trust.ca_file, {}};
       SSL_CTX_load_verify_dir(context, cas.directory.c_str());
-      if (cas.file.substr(0, cas.file.rfind('/')) != cas.directory) // a bundle in it only repeats it, and loads slowly
+      if (cas.directory.empty() || cas.file.rfind(cas.directory + '/', 0) != 0) // else it only repeats the directory
         SSL_CTX_load_verify_file(context, cas.file.c_str());
       ERR_clear_error();
     }

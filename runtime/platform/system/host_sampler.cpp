@@ -3,12 +3,9 @@
 #include "runtime/platform/system/cpu_sampler.hpp"
 #include "runtime/platform/system/machine.hpp"
 
-#include <sys/statvfs.h>
-
 #include <algorithm>
 #include <memory>
 #include <mutex>
-#include <optional>
 
 namespace overwatch {
 
@@ -23,14 +20,12 @@ public:
 
   std::map<std::string, double> sample() {
     std::map<std::string, double> result;
-    auto set = [&result](const char* name, const std::optional<double>& value) {
-      if (value)
-        result[name] = *value;
-    };
     std::lock_guard lock{mutex_};
     auto seen = cpu_.sample();
-    set("memory_percent", memory_of(seen));
-    set("disk_percent", disk());
+    if (auto memory = procfs::read(root_ + "/proc/meminfo", procfs::parse_meminfo))
+      result["memory_percent"] = std::max(used_percent(*memory), share_of_limit(seen.groups).value_or(0));
+    if (auto disk = read_usage(data_dir_); disk && disk->total_bytes > 0)
+      result["disk_percent"] = disk->used_percent;
     if (auto load = procfs::read(root_ + "/proc/loadavg", procfs::parse_loadavg); load && seen.system)
       result["load_per_core"] = load->one / std::max<uint32_t>(seen.system->cores, 1);
     if (seen.shares)
@@ -39,20 +34,6 @@ public:
   }
 
 private:
-  std::optional<double> memory_of(const cpu_sample& seen) const {
-    auto memory = procfs::read(root_ + "/proc/meminfo", procfs::parse_meminfo);
-    if (!memory)
-      return std::nullopt;
-    return std::max(used_percent(*memory), share_of_limit(seen.groups).value_or(0));
-  }
-
-  std::optional<double> disk() const {
-    struct statvfs found {};
-    if (::statvfs(data_dir_.c_str(), &found) != 0 || found.f_blocks == 0)
-      return std::nullopt;
-    return usage_of(found.f_blocks, found.f_bfree, found.f_bavail, found.f_frsize).used_percent;
-  }
-
   const std::string data_dir_;
   const std::string root_;
   std::mutex mutex_;
