@@ -84,29 +84,31 @@ command_failure transport_failure(const std::string& url, CURLcode code, bool co
   switch (code) {
   case CURLE_URL_MALFORMAT:
   case CURLE_UNSUPPORTED_PROTOCOL:
-    return {exit_code::usage, "'" + printable(url) + "' is no URL of a node: it looks like http://127.0.0.1:8765"};
+    return {exit_code::usage,
+            "'" + printable(url) + "' is not a valid node URL; use a URL such as http://127.0.0.1:8765"};
   case CURLE_COULDNT_RESOLVE_HOST:
   case CURLE_COULDNT_CONNECT:
     break;
   case CURLE_OPERATION_TIMEDOUT:
     if (connected)
       return {exit_code::server, "the node at " + url +
-                                   " did not answer in time; its outcome is unknown: look with "
-                                   "`overwatch list-tasks`, or allow more with --timeout SECONDS before the command"};
+                                   " did not respond in time, so the outcome is unknown; check "
+                                   "`overwatch list-tasks`, or put a longer --timeout SECONDS before the command"};
     break;
   case CURLE_PEER_FAILED_VERIFICATION:
   case CURLE_SSL_CACERT_BADFILE:
     return {exit_code::unreachable, "the certificate of " + url +
-                                      " is not trusted, or is for another name: name that of its authority with "
-                                      "--ca-file, or OVERWATCH_CA_FILE"};
+                                      " is not trusted, or is for another host name; specify the CA certificate with "
+                                      "--ca-file or OVERWATCH_CA_FILE"};
   case CURLE_WRITE_ERROR:
-    return {exit_code::server, "the answer of " + url + " is larger than " +
-                                 format_bytes(static_cast<double>(rest_client::max_reply_bytes)) + ": ask for less"};
+    return {exit_code::server, "the response from " + url + " is larger than " +
+                                 format_bytes(static_cast<double>(rest_client::max_reply_bytes)) +
+                                 "; request less data"};
   default:
-    return {exit_code::unreachable, "the connection to " + url + " broke: " + curl_easy_strerror(code)};
+    return {exit_code::unreachable, "the connection to " + url + " failed: " + curl_easy_strerror(code)};
   }
   return {exit_code::unreachable,
-          "no node answers at " + url + ": start one with `overwatch start`, or name another with --url"};
+          "cannot connect to a node at " + url + ": start one with `overwatch start`, or specify another with --url"};
 }
 
 } // namespace
@@ -122,7 +124,7 @@ rest_client::rest_client(std::string url, milliseconds timeout, std::string key,
     throw transport_failure(url_, CURLE_URL_MALFORMAT, false);
   handle_.reset(make_curl_handle().release());
   if (!handle_)
-    throw command_failure{exit_code::failed, "the HTTP library cannot be set up"};
+    throw command_failure{exit_code::failed, "cannot initialize libcurl"};
 }
 
 void rest_client::prepare(const std::string& method, const std::string& path) const {
@@ -218,8 +220,8 @@ command_failure failure_of(const rest_reply& reply) {
   if (message.empty() && error != nullptr)
     message = text_of(*content, "error");
   if (message.empty())
-    message =
-      "it answered " + std::to_string(reply.status) + " without a reason: is there an overwatch node at this URL?";
+    message = "HTTP " + std::to_string(reply.status) +
+              " without an error message; check that the URL points to an Overwatch node";
   message = (code == exit_code::refused ? "the node refused: " : "the node failed: ") + printable(message);
   const auto* parts = error != nullptr ? find_field(*error, "errors") : nullptr;
   if (parts != nullptr && parts->is_array())

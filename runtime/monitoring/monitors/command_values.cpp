@@ -62,7 +62,7 @@ std::string read_list(const json::value& list, const std::string& resource_id, s
       resource = resource_id;
     auto note = text_of(object, "note");
     if (!number && note.empty())
-      note = "the command has no value for it";
+      note = "the command reported no value";
     // One more than there may be says that there are too many.
     if (found.size() <= max_resources_of_monitor || known_finding(found, resource) != nullptr)
       finding_for(found, resource).values.push_back({name, number, text_of(object, "unit"), std::move(note)});
@@ -77,7 +77,7 @@ std::string read_command_values(std::string_view output, const std::string& reso
   auto line = last_line(output);
   json::value parsed;
   if (auto error = parse_json(line, {}, parsed); error || !parsed.is_object())
-    return "its last line is no JSON object such as {\"depth\": 5}";
+    return "the last line of output is not a JSON object such as {\"depth\": 5}";
   const auto& object = parsed.get_object();
   if (const auto* list = object.if_contains("metrics"))
     if (auto fault = read_list(*list, resource_id, found); !fault.empty())
@@ -89,7 +89,7 @@ std::string read_command_values(std::string_view output, const std::string& reso
     finding_for(found, resource_id).problem = problem;
   for (auto& x : found)
     x.values.resize(std::min(x.values.size(), max_metrics_of_resource));
-  return found.empty() ? "its last line has no number" : "";
+  return found.empty() ? "the last line of output contains no numeric value" : "";
 }
 
 } // namespace overwatch::monitors

@@ -32,7 +32,7 @@ public:
     if (failed.unreachable)
       failed.problem = answer.problem;
     else if (auto fault = read_command_values(answer.output, resource_id_, result); answer.exit_status != 0)
-      failed.problem = "command " + name_ + " ended with exit status " + std::to_string(answer.exit_status) + ": " +
+      failed.problem = "command " + name_ + " failed with exit status " + std::to_string(answer.exit_status) + ": " +
                        answer.complaint();
     else if (!fault.empty())
       failed.problem = "command " + name_ + ": " + fault;
@@ -80,7 +80,7 @@ made_probe make_custom_probe(const monitor_definition& x, const std::map<std::st
   auto command = commands.find(name);
   if (command == commands.end())
     return wrong_option(x, "command",
-                        "a command of the configuration of this node (" + names_of(commands) +
+                        "a named command in this node's configuration (" + names_of(commands) +
                           "): commands { NAME { argv = [\"/path/to/program\"] } }");
   return std::unique_ptr<probe>{std::make_unique<command_probe>(x, command->second)};
 }

@@ -64,13 +64,13 @@ made_probe make_database_probe(const monitor_definition& x) {
   if (is_postgres_address(x.target)) {
     if (x.target.find("password=") != std::string::npos)
       return make_error(ec::invalid,
-                        "target: a password belongs before the @ (postgresql://user:password@host/database) or into "
-                        "~/.pgpass, not behind password=",
+                        "target: put the password before the @ (postgresql://user:password@host/database) or in "
+                        "~/.pgpass; password= is not supported",
                         "/target");
     return std::unique_ptr<probe>{std::make_unique<postgres_probe>(x)};
   }
   if (x.target.empty() || x.target.front() != '/')
-    return wrong_target(x, "the absolute path of an SQLite database, a pattern for some, or "
+    return wrong_target(x, "the absolute path of an SQLite database, a path pattern, or "
                            "postgresql://user@host/database");
   if (auto fault = wrong_pattern(x.target); !fault.empty())
     return wrong_target(x, "a simpler pattern: " + fault);

@@ -56,7 +56,8 @@ public:
     mounts = mounts_with_data(mounts, remote_mounts::included);
     leave_out([this](const auto& x) { return is_excepted(x); });
     if (mounts.empty() && names_one())
-      return {unusable(target_, "no disk is mounted at " + target_ + "; directories have the kind filesystem")};
+      return {
+        unusable(target_, "no disk is mounted at " + target_ + "; to monitor a directory, use the kind filesystem")};
     auto host = read_host_mounts();
     for (auto& mount : mounts)
       if (const auto* outside = mount_containing(host, mount.point);
@@ -132,7 +133,7 @@ private:
 
   probe_finding judge(const procfs::mount& mount, const std::optional<space>& answer) const {
     if (!answer)
-      return unusable(mount.point, mount.point + " (" + mount.source + ") has not answered for " +
+      return unusable(mount.point, mount.point + " (" + mount.source + ") has not responded for " +
                                      std::to_string(calls_.hanging(mount.point).count()) + " s");
     if (answer->error != 0)
       return unusable(mount.point, mount.point + " cannot be read: " + std::strerror(answer->error));
@@ -148,8 +149,7 @@ private:
     auto has_failed = became_read_only(mount) || ext4_stopped_writing(mount.device);
     add("read_only", has_failed || mount.read_only || has_word(mount.options, "ro") ? 1 : 0);
     if (has_failed)
-      result.problem =
-        mount.point + " can only be read by now: the kernel does that after errors of a disk (see dmesg)";
+      result.problem = mount.point + " was remounted read-only, usually because of disk errors; check dmesg";
     auto device = device_name(mount);
     for (const auto& rate : rates_)
       if (rate.device == device)
@@ -179,8 +179,7 @@ private:
 
 made_probe make_disk_probe(const monitor_definition& x, std::string prefix) {
   if (!x.target.empty() && x.target.front() != '/' && !is_pattern(x.target))
-    return wrong_target(
-      x, "where a disk is mounted, or a pattern for some: /home, /mnt/*; without a target all are meant");
+    return wrong_target(x, "a mount point or a pattern, such as /home or /mnt/*; omit it to monitor all disks");
   if (auto fault = wrong_pattern(x.target); !fault.empty())
     return wrong_target(x, "a simpler pattern: " + fault);
   return std::unique_ptr<probe>{std::make_unique<disk_probe>(x, std::move(prefix))};

@@ -56,7 +56,7 @@ dns_answer dns_look::ask(const std::string& name, milliseconds limit) {
   if (auto answer = calls_.wait(name, std::chrono::steady_clock::now() + limit))
     return std::move(*answer);
   dns_answer result;
-  result.problem = "no answer for " + std::to_string(calls_.hanging(name).count()) + " s";
+  result.problem = "no DNS response for " + std::to_string(calls_.hanging(name).count()) + " s";
   return result;
 }
 

@@ -54,7 +54,7 @@ bool has_git_repository(const std::string& directory) {
 
 std::string git_fault(const std::string& directory) {
   if (!has_git_repository(directory))
-    return directory + " has no repository";
+    return directory + " is not a Git repository";
   auto own = directory + "/.git";
   if (!is_there(own))
     own = directory;        // a bare one
@@ -62,10 +62,10 @@ std::string git_fault(const std::string& directory) {
     constexpr std::string_view key = "gitdir: ";
     auto line = read_line(own);
     if (!line || !begins_with(*line, key))
-      return own + " does not say where the repository is";
+      return own + " has no valid gitdir line";
     own = from_folder(directory, line->substr(key.size()));
     if (!is_directory(own))
-      return "the repository " + own + ", which " + directory + "/.git names, does not exist";
+      return "the repository " + own + ", referenced by " + directory + "/.git, does not exist";
   }
   auto shared = own;
   if (auto line = read_line(own + "/commondir"))
@@ -79,11 +79,11 @@ std::string git_fault(const std::string& directory) {
   if (is_object_id(*head))
     return {};
   if (!begins_with(*head, reference))
-    return own + "/HEAD is damaged";
+    return own + "/HEAD is corrupt";
   // A branch without a file is a packed one, or has no commit yet.
   auto branch = shared + "/" + head->substr(reference.size());
   if (auto tip = read_line(branch); tip && !is_object_id(*tip) && !begins_with(*tip, reference))
-    return branch + " is damaged";
+    return branch + " is corrupt";
   return {};
 }
 

@@ -71,7 +71,7 @@ public:
       result.latency_ms.reset();
       result.status.reset();
       result.unreachable = !handle_ || code == CURLE_SSL_CACERT_BADFILE;
-      result.problem = code == CURLE_OPERATION_TIMEDOUT ? "no answer within " + std::to_string(limit_.count()) + " ms"
+      result.problem = code == CURLE_OPERATION_TIMEDOUT ? "timed out after " + std::to_string(limit_.count()) + " ms"
                        : error_.front() != '\0'         ? error_.data()
                                                         : curl_easy_strerror(code);
       return false;

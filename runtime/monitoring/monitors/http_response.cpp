@@ -142,7 +142,7 @@ std::string wrong_status_or_header(const http_expectations& expected, const http
   auto status = *response.status;
   auto accepts = [status](const auto& range) { return range.first <= status && status <= range.second; };
   if (std::none_of(expected.statuses.begin(), expected.statuses.end(), accepts))
-    return "the answer has status " + std::to_string(status);
+    return "HTTP " + std::to_string(status);
   for (const auto& [name, text] : expected.headers) {
     auto value = response_header(response, name.c_str());
     if (!value)
@@ -165,7 +165,7 @@ void evaluate_response(const http_expectations& expected, const http_look& respo
   };
   auto needs_json = !expected.json_fields.empty() || !expected.json_metrics.empty();
   if (!contains(expected.text)) {
-    result.problem = "the answer does not contain \"" + expected.text + "\"";
+    result.problem = "the response does not contain \"" + expected.text + "\"";
   } else if (!expected.absent_text.empty() && contains(expected.absent_text)) {
     result.problem = "the response contains \"" + expected.absent_text + "\"";
   } else if (response.truncated && (needs_json || !expected.absent_text.empty())) {

@@ -62,7 +62,7 @@ void read_performance_data(std::string_view text, std::vector<probe_finding::val
     if (read.ec == std::errc{})
       values.push_back({label, number, valid_utf8(read.ptr, max_plugin_label_bytes), {}});
     else if (value == "U")
-      values.push_back({label, std::nullopt, {}, "the plugin could not determine it"});
+      values.push_back({label, std::nullopt, {}, "the plugin could not determine the value"});
   }
 }
 

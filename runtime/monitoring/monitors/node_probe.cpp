@@ -43,8 +43,8 @@ public:
       probe_finding silent;
       silent.resource_id = name_;
       silent.unreachable = true;
-      silent.problem =
-        "the node does not answer itself: " + describe(status ? cluster.error() : status.error()).message;
+      silent.problem = "the node does not respond to its own status request: " +
+                       describe(status ? cluster.error() : status.error()).message;
       return name_.empty() ? std::vector<probe_finding>{} : std::vector<probe_finding>{std::move(silent)};
     }
     name_ = status->node;
@@ -90,7 +90,7 @@ private:
   static probe_finding about_lost(const node_summary& x) {
     probe_finding result;
     result.resource_id = x.node;
-    result.problem = x.node + " cannot be reached" + (x.problem.empty() ? "" : ": " + x.problem);
+    result.problem = x.node + " is unreachable" + (x.problem.empty() ? "" : ": " + x.problem);
     add(result, "up", 0);
     return result;
   }

@@ -20,7 +20,7 @@ caf::expected<std::optional<task_record>> newest_before(const oldest_waiting::li
   if (!page)
     return std::move(page.error());
   if (page->tasks.empty() && page->cut_short)
-    return make_error(ec::timed_out, "the tasks that wait cannot be found in time");
+    return make_error(ec::timed_out, "timed out listing the waiting tasks");
   return page->tasks.empty() ? std::optional<task_record>{} : std::optional{std::move(page->tasks.front())};
 }
 

@@ -55,7 +55,7 @@ std::string fault_of(const option& x, const std::string& value) {
     auto number = whole_number(value);
     return number && *number >= least && *number <= most
              ? std::string{}
-             : "a whole number from " + std::to_string(least) + " to " + std::to_string(most);
+             : "an integer from " + std::to_string(least) + " to " + std::to_string(most);
   }
   case option_type::yes_or_no:
     return flag(value) ? "" : "yes or no";
@@ -96,7 +96,7 @@ caf::error check_options(const monitor_definition& x) {
       auto names = names_of_options(x.kind);
       return make_error(ec::invalid,
                         "monitors of kind " + std::string{name_of(x.kind)} + " have no option \"" + name + "\"; " +
-                          (names.empty() ? "they have none" : "they have: " + names),
+                          (names.empty() ? "this kind has no options" : "valid options: " + names),
                         "/options/" + name);
     }
     if (auto way_out = fault_of(*known, value); !way_out.empty())
@@ -148,7 +148,7 @@ caf::error wrong_option(const monitor_definition& x, std::string_view name, cons
 }
 
 caf::error wrong_target(const monitor_definition& x, const std::string& way_out) {
-  auto what = x.target.empty() ? std::string{"target: it is missing, and must be "}
+  auto what = x.target.empty() ? std::string{"target: missing; it must be "}
                                : "target: \"" + without_secrets(x.target) + "\" must be ";
   return make_error(ec::invalid, what + way_out, "/target");
 }

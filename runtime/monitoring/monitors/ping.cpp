@@ -147,9 +147,10 @@ ping_result ping(const std::string& address, size_t count, milliseconds limit) {
   const echo_socket socket{host->ai_family};
   if (socket.fd() < 0) {
     failed.unreachable = true;
-    failed.problem = errno == EPERM || errno == EACCES
-                       ? "the node may not send pings; add its group to the sysctl net.ipv4.ping_group_range"
-                       : std::string{"cannot open an ICMP socket: "} + std::strerror(errno);
+    failed.problem =
+      errno == EPERM || errno == EACCES
+        ? "the node has no permission to send pings; add its group to the sysctl net.ipv4.ping_group_range"
+        : std::string{"cannot open an ICMP socket: "} + std::strerror(errno);
     return failed;
   }
   if (::connect(socket.fd(), host->ai_addr, host->ai_addrlen) != 0) {

@@ -88,7 +88,7 @@ void look_at_postgres(const std::string& address, const std::string& system_user
   auto program = psql();
   if (program.empty()) {
     result.unreachable = true;
-    return give_up("psql is not installed; it comes with postgresql-client");
+    return give_up("psql is not installed; install postgresql-client");
   }
   auto target = address;
   process_options options;

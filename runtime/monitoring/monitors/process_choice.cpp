@@ -119,16 +119,16 @@ public:
   chosen_processes operator()(const process_list& list) {
     auto text = procfs::read_file(path_, 64);
     if (!text && errno == EACCES)
-      return unknown_processes("the node's user may not read " + path_ + "; use by=unit or by=name");
+      return unknown_processes("the node's user has no permission to read " + path_ + "; use by=unit or by=name");
     struct stat file {};
     if (!text || ::stat(path_.c_str(), &file) != 0)
-      return none("there is no readable file " + path_);
+      return none("PID file " + path_ + " is missing or unreadable");
     auto pid = parse_pid(*text);
     if (!pid)
-      return none(path_ + " holds no process id");
+      return none(path_ + " contains no process ID");
     auto process = list.processes.find(*pid);
     if (process == list.processes.end())
-      return none("process " + std::to_string(*pid) + ", which " + path_ + " names, does not run");
+      return none("process " + std::to_string(*pid) + " from " + path_ + " is not running");
     auto identity = std::tuple{*pid, process->second.start_ticks, file.st_mtime};
     if (identity != confirmed_ &&
         process_start_time(process->second) > static_cast<double>(file.st_mtime) + pid_file_tolerance_s)
@@ -161,7 +161,7 @@ public:
       state_ = parse_unit(answer.output);
     }
     if (!state_.loaded)
-      return none("there is no unit " + unit_);
+      return none("unit " + unit_ + " does not exist");
     auto main = list.processes.find(state_.main);
     auto all = state_.control_group.empty() ? std::set<pid_t>{} : members_of(state_.control_group, list);
     if (main != list.processes.end()) {
@@ -201,7 +201,7 @@ process_choice processes_named(std::string name) {
     for (const auto& [pid, process] : list.processes)
       if (process.name == kept && (name.size() <= kept_name_bytes || begins_with_program(command_line(pid), name)))
         all.insert(pid);
-    return all.empty() ? none("no process is named " + name) : chosen(std::move(all), list);
+    return all.empty() ? none("no process named " + name + " is running") : chosen(std::move(all), list);
   };
 }
 
@@ -216,7 +216,7 @@ process_choice processes_with_command_line(std::string pattern) {
       if (!text.empty() && fits(pattern, text))
         all.insert(entry.first);
     }
-    return all.empty() ? none("no process has a command line like " + pattern) : chosen(std::move(all), list);
+    return all.empty() ? none("no process has a command line that matches " + pattern) : chosen(std::move(all), list);
   };
 }
 

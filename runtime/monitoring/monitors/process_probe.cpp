@@ -93,8 +93,8 @@ public:
       if (least_ == 0 && !chosen.failed)
         result.problem.clear();
       else if (result.problem.empty() && chosen.all.size() < least_)
-        result.problem = std::to_string(chosen.all.size()) + " processes run of " + target_ +
-                         ", and there have to be " + std::to_string(least_);
+        result.problem = "too few processes of " + target_ + ": " + std::to_string(chosen.all.size()) +
+                         " running, expected at least " + std::to_string(least_);
       before_ = list;
       if (!chosen.first.empty())
         first_.clear(); // else they are remembered until others take their place
@@ -145,8 +145,8 @@ private:
     if (known)
       add("open_files", static_cast<double>(files));
     else if (needs_open_files_)
-      result.values.push_back(
-        measured(monitor_kind::process, "open_files", std::nullopt, "the node's user may not inspect these processes"));
+      result.values.push_back(measured(monitor_kind::process, "open_files", std::nullopt,
+                                       "the node's user has no permission to inspect these processes"));
     uint64_t youngest = 0;
     for (auto pid : chosen.first)
       youngest = std::max(youngest, started(list, pid));
@@ -170,8 +170,8 @@ private:
 made_probe make_process_probe(const monitor_definition& x, std::shared_ptr<process_table> table) {
   auto by = text_option(x, "by");
   if (x.target.empty())
-    return wrong_target(x, by == "pid-file" ? "the path of a file with a process id"
-                           : by == "unit"   ? "a unit of systemd, such as nginx.service"
+    return wrong_target(x, by == "pid-file" ? "the path of a PID file"
+                           : by == "unit"   ? "a systemd unit, such as nginx.service"
                                             : "the name of a program, such as nginx");
   process_choice choose;
   if (by == "pid-file") {
@@ -183,8 +183,9 @@ made_probe make_process_probe(const monitor_definition& x, std::shared_ptr<proce
   } else if (by == "command-line") {
     choose = processes_with_command_line(x.target);
   } else if (x.target.find('/') != std::string::npos) {
-    return wrong_target(x, "the name of a program without its directory; option by: pid-file, unit or command-line say "
-                           "that it is something else");
+    return wrong_target(
+      x,
+      "a program name without its directory; for other targets, set the option by to pid-file, unit or command-line");
   } else {
     choose = processes_named(x.target);
   }

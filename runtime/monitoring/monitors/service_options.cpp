@@ -101,7 +101,7 @@ caf::error read_http_request(const monitor_definition& x, http_question& request
     if (auto error = check_header_option(option, name, value))
       return error;
     if (is_header_named(name, "Content-Length") || is_header_named(name, "Transfer-Encoding"))
-      return service_option_error(option, "is derived from the body; leave it out");
+      return service_option_error(option, "is derived from the body; omit it");
     has_type = has_type || is_header_named(name, "Content-Type");
     request.headers.emplace_back(name, value);
   }
@@ -132,7 +132,7 @@ caf::error read_http_expectations(const monitor_definition& x, http_expectations
   if (text_option(x, "method") != "HEAD" || !expected.needs_body())
     return {};
   return expected.text.empty() ? wrong_option(x, "method", "one whose response has a body, such as GET")
-                               : wrong_option(x, "text", "left out: a response to HEAD has no body");
+                               : wrong_option(x, "text", "omitted: a response to HEAD has no body");
 }
 
 } // namespace

@@ -62,7 +62,8 @@ private:
     if (seen.certificate)
       add(result, "certificate_days", seen.certificate->days, seen.certificate->subject);
     else if (check_.protocol == service_protocol::tls || shown_.rfind("https://", 0) == 0)
-      add(result, "certificate_days", std::nullopt, seen.problem.empty() ? "the server sent none" : seen.problem);
+      add(result, "certificate_days", std::nullopt,
+          seen.problem.empty() ? "the server sent no certificate" : seen.problem);
     if (seen.status && seen.problem.empty())
       evaluate_response(check_.expected, seen, result);
   }
@@ -77,7 +78,7 @@ private:
     if (check_.address.empty() ||
         std::find(answer.addresses.begin(), answer.addresses.end(), check_.address) != answer.addresses.end())
       return;
-    result.problem = "it has not the address " + check_.address + ", but";
+    result.problem = "expected the address " + check_.address + ", but the name resolves to";
     for (const auto& address : answer.addresses)
       result.problem += " " + address;
   }

@@ -115,13 +115,15 @@ bool sqlite_watch::look(probe_finding& result, time_point until, bool is_first) 
   };
   if (access_error(path_, R_OK) == EACCES) {
     result.unreachable = true;
-    result.problem = "the node's user may not read " + path_;
+    result.problem = "the node's user has no permission to read " + path_;
     return false;
   }
   struct stat found {};
   auto error = ::stat(path_.c_str(), &found) == 0 ? 0 : errno;
   if (error != 0 || !S_ISREG(found.st_mode)) {
-    result.problem = path_ + (error == ENOENT ? " does not exist" : error == 0 ? " is no file" : " cannot be reached");
+    result.problem = path_ + (error == ENOENT ? " does not exist"
+                              : error == 0    ? " is not a file"
+                                              : " is not accessible");
     add("reachable", 0);
     return false;
   }
@@ -150,7 +152,7 @@ bool sqlite_watch::look(probe_finding& result, time_point until, bool is_first) 
   if (intact_)
     add("intact", *intact_ ? 1 : 0);
   if (intact_ == false)
-    result.problem = path_ + " is damaged: " + damage_;
+    result.problem = path_ + " is corrupt: " + damage_;
   return is_due;
 }
 
@@ -172,7 +174,7 @@ void sqlite_watch::check(bool quietly, time_point until, bool is_first) {
   } else if (answer.out_of_time && !is_first) {
     next_check_ = now; // others took the time: it comes before them at the next look
   } else if (answer.out_of_time) {
-    unchecked_ = "not checked for damage: that takes longer than the timeout of the monitor";
+    unchecked_ = "the integrity check did not finish within the monitor's timeout";
   } else if (answer.is_busy || (quietly && (marks != marks_of(path_) || is_half_written(path_)))) {
     next_check_ = now + std::min<std::chrono::steady_clock::duration>(check_every_, pause_after_a_spoiled_check);
   } else {

@@ -36,7 +36,7 @@ public:
     if (seen.shares)
       add("cpu_percent", std::min(100.0, seen.of_quota.value_or(seen.shares->busy())), of_limit(seen.groups.cpus_from));
     else
-      add("cpu_percent", std::nullopt, "/proc/stat says nothing of the time since the last look");
+      add("cpu_percent", std::nullopt, "/proc/stat reports no CPU time since the previous check");
     auto memory = procfs::read(root_ + "/proc/meminfo", procfs::parse_meminfo);
     auto in_group = share_of_limit(seen.groups);
     add("memory_percent",
@@ -58,7 +58,9 @@ public:
   }
 
 private:
-  static std::string of_limit(const std::string& file) { return file.empty() ? "" : "of what " + file + " allows"; }
+  static std::string of_limit(const std::string& file) {
+    return file.empty() ? "" : "relative to the limit in " + file;
+  }
 
   // Of the control group that has a limit, else of the machine.
   std::optional<double> pressure_of(const std::string& name, const std::string& limited_by) const {

@@ -22,7 +22,7 @@ public:
     auto stats = services_.stats();
     if (!stats) {
       result.unreachable = true;
-      result.problem = "the tasks cannot be counted: " + describe(stats.error()).message;
+      result.problem = "cannot read the task counts: " + describe(stats.error()).message;
       return {std::move(result)};
     }
     uint64_t waiting = 0;

@@ -75,13 +75,13 @@ private:
     auto is_forbidden = access_error(path, R_OK | X_OK) == EACCES;
     if (struct stat found{}; is_forbidden && (::stat(path.c_str(), &found) != 0 || S_ISDIR(found.st_mode))) {
       result.unreachable = true;
-      result.problem = "the node's user may not read " + path;
+      result.problem = "the node's user has no permission to read " + path;
       return result;
     }
     const auto* there = kind_ == monitor_kind::agent ? "agent_active" : "workspace_exists";
     if (!is_directory(path)) {
       size = {};
-      add(there, 0, path + " is no directory");
+      add(there, 0, path + " is not a directory");
       return result;
     }
     add(there, 1);

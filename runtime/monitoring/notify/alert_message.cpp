@@ -214,9 +214,9 @@ std::string read_notification(std::string_view payload, alert_message& x) {
     if (const auto* text = address.if_string())
       x.only_to.emplace_back(text->data(), text->size());
   if (x.receiver.empty())
-    return "payload.receiver must name a receiver of the configuration";
+    return "payload.receiver must name a configured receiver";
   if (x.alerts.empty())
-    return "payload.alerts must have one alert at least";
+    return "payload.alerts must contain at least one alert";
   return {};
 }
 

@@ -113,7 +113,7 @@ void alert_reminder_state::remind(const std::vector<alert_record>& alerts) {
         [this, to = name](const errand_reply& reply) {
           --under_way_;
           if (!reply.result.taken)
-            log_line(severity::warning, "notify", "an Alertmanager was not reminded of open alerts",
+            log_line(severity::warning, "notify", "failed to resend open alerts to Alertmanager",
                      {{"receiver", to}, {"reason", reply.result.problem}});
         },
         [this](const caf::error&) { --under_way_; });

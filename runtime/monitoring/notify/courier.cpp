@@ -100,19 +100,15 @@ struct errand {
     auto status = std::to_string(reply.status);
     // An old connector of Teams says 200 and that it failed.
     if (receiver.kind == "teams" && answer.find("failed with error") != std::string::npos)
-      return delivery::failed("it answered " + status + ", and that the message did not arrive", true, answer);
+      return delivery::failed("HTTP " + status + ", but the response reports a failed delivery", true, answer);
     if (reply.status >= 200 && reply.status < 300)
       return {true, false, status + (answer.empty() ? "" : " " + answer), {}};
     if (reply.status >= 300 && reply.status < 400)
-      return delivery::failed("it answered " + status + ": it has moved" +
-                                (reply.moved.empty() ? "" : " to " + reply.moved) +
-                                ". Redirects are not followed: name the new address in the configuration",
+      return delivery::failed("HTTP " + status + ": redirected" + (reply.moved.empty() ? "" : " to " + reply.moved) +
+                                ". Redirects are not followed; configure the new URL",
                               false, answer);
     auto again = reply.status >= 500 || reply.status == too_many || reply.status == too_slow;
-    auto result = delivery::failed("it answered " + status +
-                                     (again ? ""
-                                            : ": the address or its secret is wrong, or it does "
-                                              "not understand the message"),
+    auto result = delivery::failed("HTTP " + status + (again ? "" : ": check the receiver's URL, credentials and kind"),
                                    again, answer);
     result.retry_after = again ? reply.retry_after : milliseconds{0};
     return result;
@@ -129,7 +125,7 @@ struct errand {
       if (only.empty() || std::find(only.begin(), only.end(), address) != only.end())
         x.recipients.push_back(address);
     if (x.recipients.empty())
-      return delivery::failed("none of the addresses in payload.only_to is configured for it", false);
+      return delivery::failed("none of the addresses in payload.only_to is configured for this receiver", false);
     x.text = mail_text(message, x.sender, receiver.to);
     auto reply = send_mail(x, stop);
     auto answer = secrets.hidden_in(one_line(reply.answer, max_answer_bytes));
@@ -138,7 +134,7 @@ struct errand {
       refused += (refused.empty() ? "" : "; ") + secrets.hidden_in(one_line(one));
     if (reply.taken)
       return {true,   false,
-              answer, refused.empty() ? "" : "not for everybody: " + shortened(refused, max_answer_bytes),
+              answer, refused.empty() ? "" : "some recipients were rejected: " + shortened(refused, max_answer_bytes),
               {},     reply.deferred};
     return delivery::failed(reply.problem + (refused.empty() ? "" : ": " + shortened(refused, max_answer_bytes)),
                             !reply.for_good, answer);
@@ -154,8 +150,8 @@ std::string courier::why_unknown(const std::string& receiver) const {
   for (const auto& [name, settings] : options_.receivers)
     known += (known.empty() ? "" : ", ") + name;
   return "\"" + one_line(receiver, 100) +
-         "\" is no receiver of this node (configured: " + (known.empty() ? "none" : known) +
-         "). One is named in the node's configuration file: receivers { NAME { kind = \"email\" ... } }";
+         "\" is not a receiver of this node (configured: " + (known.empty() ? "none" : known) +
+         "). Add it to the node's configuration file: receivers { NAME { kind = \"email\" ... } }";
 }
 
 delivery courier::deliver(alert_message x, const stop_signal& stop) const {
@@ -168,7 +164,7 @@ delivery courier::deliver(alert_message x, const stop_signal& stop) const {
   if (receiver.kind == "command") {
     auto command = options_.commands.find(receiver.command);
     if (command == options_.commands.end())
-      return delivery::failed("\"" + receiver.command + "\" is no command of this node", true);
+      return delivery::failed("\"" + receiver.command + "\" is not a named command of this node", true);
     return run_command(receiver.command, command->second, x, options_.api, stop);
   }
   auto secrets = read_secrets(receiver);

@@ -87,9 +87,9 @@ delivery run_command(const std::string& name, const named_command& command, cons
   if (end.succeeded() && !end.stopped)
     return {true, false, said.text(), {}};
   auto how = end.stopped         ? " was stopped"
-             : !end.lost.empty() ? " was killed: it took longer than a minute"
-             : end.signal != 0   ? " was ended by signal " + std::to_string(end.signal)
-                                 : " ended with exit status " + std::to_string(end.exit_status);
+             : !end.lost.empty() ? " timed out after 1 minute and was killed"
+             : end.signal != 0   ? " was terminated by signal " + std::to_string(end.signal)
+                                 : " failed with exit status " + std::to_string(end.exit_status);
   return delivery::failed("command \"" + name + "\"" + how, true, said.text());
 }
 
@@ -107,7 +107,7 @@ delivery write_syslog(const alert_message& x, const stop_check& stop, const std:
   owned_fd socket{::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
   auto failed = [&](int error) {
     return delivery::failed(
-      socket_path + " does not take it: " + std::strerror(error) + "; is a syslog service running?", true);
+      "cannot write to " + socket_path + ": " + std::strerror(error) + "; is a syslog service running?", true);
   };
   if (::connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof(address)) != 0)
     return failed(errno);

@@ -36,7 +36,7 @@ std::vector<alert_record> node_alarms::judge(const node_status& status, const cl
   std::vector<alert_record> result;
   judge("disk_full", status.disk == disk_state::full || status.disk == disk_state::low,
         "The disk with " + status.data_dir + " has " + std::to_string(status.disk_free_bytes / mebi) +
-          " MiB left: new tasks are refused until there is space. Nothing that was acknowledged is lost.",
+          " MiB left. New tasks are rejected until you free disk space. No acknowledged data is lost.",
         now, now, result);
   size_t leaderless = 0;
   timestamp since = now;
@@ -51,9 +51,9 @@ std::vector<alert_record> node_alarms::judge(const node_status& status, const cl
       away += (away.empty() ? "" : ", ") + node.node;
   judge("no_majority", leaderless > 0,
         std::to_string(leaderless) + " of " + std::to_string(cluster.partitions.size()) +
-          " partitions have no leader: a majority of the nodes must be up and reach each other, and nothing is taken "
-          "or started until then." +
-          (away.empty() ? "" : " Not reached from here: " + away + "."),
+          " partitions have no leader (quorum lost). They cannot accept or start tasks until a majority of the nodes "
+          "are up and connected." +
+          (away.empty() ? "" : " Unreachable from this node: " + away + "."),
         since, now, result);
   return result;
 }

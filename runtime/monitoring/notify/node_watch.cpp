@@ -23,7 +23,7 @@ delivery send_heartbeat(const std::string& url, const std::string& file, const s
   auto reply = ask_web(x, stop);
   if (reply.status >= 200 && reply.status < 300)
     return {true, false, {}, {}};
-  return delivery::failed(reply.status == 0 ? reply.problem : "it answered " + std::to_string(reply.status), true);
+  return delivery::failed(reply.status == 0 ? reply.problem : "HTTP " + std::to_string(reply.status), true);
 }
 
 } // namespace
@@ -87,8 +87,8 @@ void node_watch_state::beat() {
       [this](const errand_reply& reply) {
         if (reply.result.taken != is_heard_)
           log_line(reply.result.taken ? severity::info : severity::warning, "notify",
-                   reply.result.taken ? "the watcher outside hears this node again"
-                                      : "the watcher outside does not hear this node (notify.heartbeat-url)",
+                   reply.result.taken ? "heartbeats to notify.heartbeat-url succeed again"
+                                      : "heartbeat to notify.heartbeat-url failed",
                    {{"reason", reply.result.problem}});
         is_heard_ = reply.result.taken;
       },

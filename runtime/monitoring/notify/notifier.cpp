@@ -21,7 +21,7 @@ alert_message trial_for(const std::string& receiver, const std::string& node, ti
   alert.resource_id = node;
   alert.metric = "trial";
   alert.node = node;
-  alert.message = "Nothing is wrong: somebody tries whether messages arrive.";
+  alert.message = "This is a test notification. No action is required.";
   alert.started_at = time;
   alert.changed_at = time;
   alert_message result;
@@ -101,7 +101,7 @@ bool notifier_state::is_news(const std::string& receiver, const alert_record& x,
 // Whose turn comes later hears it then: who sends an alert says it again while it is true.
 void notifier_state::tell(const urgent_alert& x) {
   if (is_news({}, x.alert, options_.quiet)) // to the log
-    log_line(severity::warning, "notify", is_over(x.alert) ? "an urgent alert is over" : "an urgent alert",
+    log_line(severity::warning, "notify", is_over(x.alert) ? "urgent alert resolved" : "urgent alert firing",
              {{"resource", x.alert.resource_type + "/" + x.alert.resource_id},
               {"metric", x.alert.metric},
               {"message", x.alert.message}});
@@ -161,7 +161,7 @@ void notifier_state::took_none(uint64_t number, const delivery& result) {
     return;
   auto again = result.again || !result.deferred.empty();
   log_line(severity::warning, "notify",
-           again ? "a receiver did not take an urgent alert; it is tried again" : "a receiver refused an urgent alert",
+           again ? "failed to deliver an urgent alert; retrying" : "a receiver rejected an urgent alert",
            {{"receiver", found->second.message.receiver}, {"reason", result.problem}});
   if (!again) {
     waiting_.erase(found);

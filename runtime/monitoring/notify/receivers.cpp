@@ -53,7 +53,8 @@ outcome run_notification(const attempt_context& ctx, const courier& postman) {
     if (!result.deferred.empty()) {
       auto rest = submit_for_deferred(ctx, result.deferred);
       if (!rest) // duplicates for the others are better than a lost mail
-        return outcome::failed(result.problem + "; no retry for them alone: " + describe(rest.error()).message,
+        return outcome::failed(result.problem +
+                                 "; cannot schedule a retry for these recipients: " + describe(rest.error()).message,
                                json_of(said));
       said["retry_task"] = to_string(rest->id);
     }
@@ -61,14 +62,14 @@ outcome run_notification(const attempt_context& ctx, const courier& postman) {
       said["problem"] = result.problem;
       ctx.log(log_level::warning, result.problem);
     }
-    ctx.log(log_level::info, message.receiver + " took the message", json_of(said));
+    ctx.log(log_level::info, "notification delivered to " + message.receiver, json_of(said));
     return outcome::completed(json_of(said));
   }
   if (result.retry_after > milliseconds{0}) { // while this attempt runs, no node sends to the receiver
-    ctx.progress(0, "waiting " + std::to_string(result.retry_after.count() / 1'000) + " s, as Retry-After asks");
+    ctx.progress(0, "waiting " + std::to_string(result.retry_after.count() / 1'000) + " s (Retry-After)");
     ctx.wait_for(result.retry_after);
   }
-  auto end = outcome::failed(message.receiver + " did not take the message: " + result.problem, json_of(said));
+  auto end = outcome::failed("delivery to " + message.receiver + " failed: " + result.problem, json_of(said));
   end.retryable = result.again;
   return end;
 }
@@ -106,7 +107,7 @@ std::map<std::string, std::string> receiver_kinds(const settings& config) {
 
 void add_notification_handler(handler_registry& registry, const settings& config) {
   handler_options options;
-  options.description = "Tells a receiver that the configuration of this node names what is wrong.";
+  options.description = "Sends alerts to a receiver that is configured on this node.";
   // Each receiver has one delivery at a time, so one that hangs delays no other.
   options.slots = static_cast<uint32_t>(std::max(least_delivery_slots, config.receivers.size() + 1));
   registry.add(

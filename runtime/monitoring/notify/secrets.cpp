@@ -25,7 +25,7 @@ std::string read_secret(const std::string& direct, const std::string& file, std:
     return direct;
   auto secret = read_secret_file(file);
   if (!secret.error.empty())
-    problem = "the file " + quoted_secret_path(file) + ", which the configuration names, " + secret.error;
+    problem = "the configured file " + quoted_secret_path(file) + " " + secret.error;
   return std::move(secret.text);
 }
 
@@ -37,7 +37,7 @@ receiver_secrets read_secrets(const receiver_settings& x) {
     auto begin = result.url.rfind('/', end - 1) + 1;
     result.topic = result.url.substr(begin, end - begin);
     if (auto host = result.url.find("://"); result.problem.empty() && (host == std::string::npos || begin <= host + 3))
-      result.problem = "its address names no topic: it must be https://ntfy.sh/TOPIC";
+      result.problem = "the URL has no topic; use the form https://ntfy.sh/TOPIC";
   }
   result.token = read_secret(x.token, x.token_file, result.problem);
   result.password = read_secret(x.password, x.password_file, result.problem);

@@ -65,8 +65,8 @@ std::string value_line(const alert_record& x) {
     return {};
   auto result = one_line(x.metric) + " is " + quantity(*x.reading.value, x.reading.unit);
   if (auto limit = limit_of(x); limit && x.reading.unit != "bool")
-    result += (x.reading.limits.side == comparison::above ? "; the limit is " : "; the least is ") +
-              quantity(*limit, x.reading.unit);
+    result += (x.reading.limits.side == comparison::above ? " (threshold: " : " (minimum: ") +
+              quantity(*limit, x.reading.unit) + ")";
   return result + "\n";
 }
 
@@ -80,10 +80,10 @@ std::string time_line(const alert_record& x) {
 std::string repair_lines(const alert_record& x) {
   std::string result;
   for (const auto& entry : x.story) {
-    auto begin = entry.step == alert_step::repair         ? "Tried: "
-                 : entry.step == alert_step::repaired     ? "It helped: "
-                 : entry.step == alert_step::not_repaired ? "It did not help: "
-                 : entry.step == alert_step::gave_up      ? "A person is needed: "
+    auto begin = entry.step == alert_step::repair         ? "Repair attempted: "
+                 : entry.step == alert_step::repaired     ? "Repair succeeded: "
+                 : entry.step == alert_step::not_repaired ? "Repair failed: "
+                 : entry.step == alert_step::gave_up      ? "Manual action required: "
                                                           : "";
     if (*begin != '\0')
       result += begin + one_line(entry.text) + "\n";
@@ -102,7 +102,7 @@ std::string link_line(const alert_record& x, const std::string& web_ui) {
 std::string output_block(const alert_record& x) {
   if (is_over(x) || !is_schedule_alert(x) || x.reading.note.empty())
     return {};
-  std::string result{"End of the output:\n  "};
+  std::string result{"Last lines of output:\n  "};
   for (char c : printable_lines(x.reading.note))
     result.append(1, c).append(c == '\n' ? "  " : "");
   return result + "\n";
@@ -173,15 +173,15 @@ std::string headline_of(const alert_record& x) {
 std::string details_of(const alert_record& x, const std::string& web_ui) {
   std::string result;
   if (!x.message.empty())
-    result += (is_over(x) ? "It was: " : "") + one_line(x.message) + "\n";
+    result += (is_over(x) ? "Previous problem: " : "") + one_line(x.message) + "\n";
   result += value_line(x) + time_line(x);
   if (x.flapping)
-    result += "It comes and goes; you are told again when that is over.\n";
+    result += "This alert is flapping. Notifications resume when it is stable.\n";
   if (!x.acknowledged_by.empty() && !is_over(x))
-    result += one_line(x.acknowledged_by, 100) + " takes care of it.\n";
+    result += "Acknowledged by " + one_line(x.acknowledged_by, 100) + "\n";
   result += repair_lines(x);
   if (!x.id.is_nil())
-    result += "More: overwatch alerts show " + to_string(x.id) + "\n";
+    result += "Details: overwatch alerts show " + to_string(x.id) + "\n";
   return result + link_line(x, web_ui) + output_block(x);
 }
 

@@ -40,27 +40,27 @@ std::string explain(CURLcode code, const std::string& url) {
   switch (code) {
   case CURLE_URL_MALFORMAT:
   case CURLE_UNSUPPORTED_PROTOCOL:
-    return "its address is no URL";
+    return "the receiver's URL is invalid";
   case CURLE_COULDNT_RESOLVE_HOST:
-    return "the name " + host + " is not known to DNS";
+    return "cannot resolve the host name " + host;
   case CURLE_COULDNT_CONNECT:
-    return host + " cannot be reached: nothing listens there, or something is in the way";
+    return "cannot connect to " + host + ": check the port, the server and the firewall";
   case CURLE_OPERATION_TIMEDOUT:
-    return host + " did not answer in time";
+    return host + " did not respond in time";
   case CURLE_PEER_FAILED_VERIFICATION:
     return "the certificate of " + host +
-           " is not good: expired, for another name, or of an authority that this "
-           "machine does not trust (then name it with ca-file)";
+           " failed verification: it has expired, is for another host name, or has an untrusted CA (set ca-file to "
+           "trust it)";
   case CURLE_SSL_CACERT_BADFILE:
-    return "ca-file cannot be read, or has no certificate";
+    return "ca-file is unreadable or contains no certificate";
   case CURLE_USE_SSL_FAILED:
-    return host + " offers no encryption: use a port that does, or encryption = none for a server on this machine";
+    return host + " does not offer STARTTLS; use a port with TLS, or set encryption = none for a local server";
   case CURLE_LOGIN_DENIED:
-    return host + " refused the user or the password";
+    return host + " rejected the user name or password";
   case CURLE_ABORTED_BY_CALLBACK:
     return "the node stopped waiting for " + host;
   default:
-    return "the connection to " + host + " broke: " + curl_easy_strerror(code);
+    return "the connection to " + host + " failed: " + curl_easy_strerror(code);
   }
 }
 
@@ -133,7 +133,7 @@ web_reply ask_web(const web_request& x, const stop_check& stop) {
   auto list = make_curl_list(headers);
   auto opened = open(x.server, "http,https", web_limit, stop);
   if (!opened)
-    return {0, {}, {}, "the library for requests cannot be set up"};
+    return {0, {}, {}, "cannot initialize libcurl"};
   auto* handle = opened.get();
   curl_easy_setopt(handle, CURLOPT_HTTPHEADER, list.get());
   curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, take_body);
@@ -168,7 +168,7 @@ mail_reply send_mail(const mail_request& x, const stop_check& stop) {
     server.url = server.url.substr(0, server.url.find_last_not_of('/') + 1) + '/' + x.greeting;
   auto opened = open(server, "smtp,smtps", mail_limit, stop);
   if (!opened)
-    return {false, false, {}, {}, "the library for mail cannot be set up"};
+    return {false, false, {}, {}, "cannot initialize libcurl"};
   auto* handle = opened.get();
   curl_easy_setopt(handle, CURLOPT_USE_SSL, static_cast<long>(x.encrypted ? CURLUSESSL_ALL : CURLUSESSL_NONE));
   curl_easy_setopt(handle, CURLOPT_MAIL_FROM, ("<" + x.sender + ">").c_str());
@@ -191,7 +191,7 @@ mail_reply send_mail(const mail_request& x, const stop_check& stop) {
   // The answers of servers begin with 4 when another try may help, with 5 when it will not.
   auto refused = talk.answer.size() > 3 && (talk.answer.front() == '4' || talk.answer.front() == '5');
   reply.for_good = refused && talk.answer.front() == '5' && reply.deferred.empty();
-  reply.problem = refused && code != CURLE_LOGIN_DENIED ? parsed_url{x.server.url}.host() + " refused the mail"
+  reply.problem = refused && code != CURLE_LOGIN_DENIED ? parsed_url{x.server.url}.host() + " rejected the email"
                                                         : explain(code, x.server.url);
   return reply;
 }

@@ -49,13 +49,13 @@ supervision supervision::from_environment() {
 }
 
 void report_failed_start(const std::string& reason) {
-  notify_socket{variable("NOTIFY_SOCKET")}.send(status("did not start: " + reason));
+  notify_socket{variable("NOTIFY_SOCKET")}.send(status("failed to start: " + reason));
 }
 
 supervised_node::supervised_node(supervision how) : how_{std::move(how)}, socket_{how_.socket} {
   if (!socket_.is_open())
     return;
-  socket_.send(status("reads its data"));
+  socket_.send(status("loading data"));
   extended_at_ = steady_clock::now();
   thread_ = std::thread{[this] { run(); }};
 }
@@ -90,8 +90,7 @@ void supervised_node::stopping(milliseconds limit) {
     std::lock_guard lock{mutex_};
     phase_ = phase::stopping;
   }
-  socket_.send("STOPPING=1\n" + time_limit(limit) +
-               status("running tasks may end; the others wait for the next start"));
+  socket_.send("STOPPING=1\n" + time_limit(limit) + status("shutting down; waiting for running tasks to finish"));
 }
 
 void supervised_node::run() {
@@ -141,7 +140,8 @@ void supervised_node::feed() {
   if (looks_.answers(limit))
     socket_.send("WATCHDOG=1\n");
   else
-    log_line(severity::error, "watchdog", "the actors of this node do not answer; it is ended if that goes on",
+    log_line(severity::error, "watchdog",
+             "the node is unresponsive; the service manager will kill it if this continues",
              {{"for_ms", limit.count()}});
 }
 

@@ -63,10 +63,10 @@ std::string make_directory(const launch_plan& plan, std::string& path) {
   path = (error ? std::filesystem::path{"/tmp"} : base) / "overwatch-XXXXXX";
   if (::mkdtemp(path.data()) == nullptr) {
     path.clear();
-    return "no temporary directory: " + error_text();
+    return "cannot create a temporary directory: " + error_text();
   }
   if (plan.switch_user && ::chown(path.c_str(), plan.identity.user, plan.identity.group) != 0)
-    return "the temporary directory cannot be given to the command's user: " + error_text();
+    return "cannot make the command's user the owner of the temporary directory: " + error_text();
   return {};
 }
 
@@ -77,11 +77,11 @@ std::string choose_user(const process_options& options, launch_plan& plan, std::
   if (options.user.empty())
     return {};
   if (!identity)
-    return "user \"" + options.user + "\" is unknown on this machine";
+    return "user \"" + options.user + "\" does not exist on this machine";
   if (identity->user == ::geteuid())
     return {};
   if (::geteuid() != 0)
-    return "user \"" + options.user + "\" can only be taken on by a node that runs as root";
+    return "user \"" + options.user + "\" requires a node that runs as root";
   plan.switch_user = true;
   plan.identity = std::move(*identity);
   return {};
@@ -90,11 +90,11 @@ std::string choose_user(const process_options& options, launch_plan& plan, std::
 void take(const std::optional<guard_report>& report, process_end& end) {
   if (!report) {
     end.signal = SIGKILL;
-    end.lost = "the process that guards it was killed, and it with that";
+    end.lost = "its guard process was killed";
     return;
   }
   if (report->lease_ended)
-    end.lost = "the node was out of touch for so long that another one may run it";
+    end.lost = "the node's lease expired, so another node may run the task";
   const auto& used = report->used;
   end.survivors = report->survivors;
   end.signal = WIFSIGNALED(report->status) ? WTERMSIG(report->status) : 0;
@@ -124,7 +124,7 @@ process::~process() {
 std::string process::start(const process_options& options) {
   counts_ = !options.serves_node;
   if (options.argv.empty() || options.argv[0].empty())
-    return "the command names no program";
+    return "the command's argv is empty";
   launch_plan plan;
   std::string home = "/";
   if (auto error = choose_user(options, plan, home); !error.empty())
@@ -160,13 +160,13 @@ std::string process::start(const process_options& options) {
   for (int i = 0; i < 2; ++i) {
     int ends[2];
     if (::pipe2(ends, O_CLOEXEC) != 0)
-      return "no pipe for the command's output: " + error_text();
+      return "cannot create a pipe for the command's output: " + error_text();
     streams_[i] = owned_fd{ends[0]};
     writing[i] = above_standard(ends[1]);
     ::fcntl(ends[0], F_SETFL, O_NONBLOCK);
   }
   if (!input || !writing[0] || !writing[1])
-    return "no descriptor for the command: " + error_text();
+    return "cannot open a file descriptor for the command: " + error_text();
   plan.standard[0] = input.get();
   plan.standard[1] = writing[0].get();
   plan.standard[2] = writing[1].get();
@@ -191,7 +191,7 @@ std::string process::connect(const launch_plan& plan, int lease) {
   for (auto tries = 0; tries < 2; ++tries) { // the keeper may be killed with the request in its hands
     int ends[2];
     if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
-      return "no connection to a new process: " + error_text();
+      return "cannot create a socket for the new process: " + error_text();
     {
       const std::lock_guard lock{mutex_};
       guard_ = owned_fd{ends[0]};
@@ -200,7 +200,7 @@ std::string process::connect(const launch_plan& plan, int lease) {
     {
       const owned_fd there{ends[1]};
       if (!start_guard(plan, there.get(), lease)) {
-        auto problem = "no new process: " + error_text();
+        auto problem = "cannot create a process: " + error_text();
         forget_guard();
         return problem;
       }
@@ -214,7 +214,7 @@ std::string process::connect(const launch_plan& plan, int lease) {
     }
     forget_guard();
   }
-  return "no new process: the machine gave it no chance to begin";
+  return "cannot create a process: it did not start in time";
 }
 
 /// Nothing when the guard is gone, or says nothing for `limit`.

@@ -182,22 +182,22 @@ std::string sentence_for(const launch_plan& plan, const launch_failure& failure)
   case step::none:
     return {};
   case step::exec:
-    return "program \"" + plan.program + "\" cannot be run" + why;
+    return "cannot execute program \"" + plan.program + "\"" + why;
   case step::directory:
-    return "working directory \"" + plan.directory + "\" cannot be entered" + why;
+    return "cannot change to working directory \"" + plan.directory + "\"" + why;
   case step::user:
-    return "the user of the command cannot be taken on" + why;
+    return "cannot switch to the command's user" + why;
   case step::limits:
-    return "a limit of the command cannot be set" + why;
+    return "cannot set the command's resource limits" + why;
   case step::pipe:
   case step::fork:
-    return "no new process" + why;
+    return "cannot create a process" + why;
   case step::session:
   case step::streams:
   case step::parent:
     break;
   }
-  return "a process cannot be set up" + why;
+  return "cannot set up the process" + why;
 }
 
 } // namespace overwatch

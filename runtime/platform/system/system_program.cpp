@@ -100,7 +100,7 @@ program_answer run_program(int stop_fd, const process_options& options, millisec
   auto name = options.argv.front().substr(options.argv.front().rfind('/') + 1);
   time_limit stop{stop_fd, limit};
   if (!stop.works()) {
-    result.problem = name + " was not started: the node has too many files open";
+    result.problem = name + " was not started: the node has too many open files";
     return result;
   }
   process program;
@@ -113,9 +113,9 @@ program_answer run_program(int stop_fd, const process_options& options, millisec
   });
   if (end.stopped)
     result.problem =
-      stop.passed() ? name + " had no answer after " + std::to_string(limit.count() / 1000) + " s" : "stopped";
+      stop.passed() ? name + " timed out after " + std::to_string(limit.count() / 1000) + " s" : "stopped";
   else if (end.signal != 0)
-    result.problem = name + " was ended by signal " + std::to_string(end.signal);
+    result.problem = name + " was terminated by signal " + std::to_string(end.signal);
   result.exit_status = end.exit_status;
   return result;
 }

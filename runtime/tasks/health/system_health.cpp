@@ -171,7 +171,8 @@ std::string read_threshold(const json::object& thresholds, std::string_view name
     return "payload." + path + " must be an object like {\"warning\": 80, \"critical\": 95}";
   for (const auto& [key, value] : given->get_object())
     if (key != "warning" && key != "critical")
-      return "payload." + path + "." + std::string{key.data(), key.size()} + " is unknown; known: warning, critical";
+      return "payload." + path + "." + std::string{key.data(), key.size()} +
+             " is unknown; valid fields: warning, critical";
   for (auto [key, field] : {std::pair{"warning", &limits.warning}, std::pair{"critical", &limits.critical}})
     if (auto error = read_number(given->get_object(), key, path + "." + key, 0, 100, *field); !error.empty())
       return error;
@@ -199,7 +200,8 @@ std::string parse_options(std::string_view payload, system_health_options& optio
   const auto& thresholds = given->get_object();
   for (const auto& [key, value] : thresholds)
     if (key != "cpu" && key != "memory" && key != "disk")
-      return "payload.thresholds." + std::string{key.data(), key.size()} + " is unknown; known: cpu, memory, disk";
+      return "payload.thresholds." + std::string{key.data(), key.size()} +
+             " is unknown; valid fields: cpu, memory, disk";
   auto error = read_threshold(thresholds, "cpu", options.thresholds.cpu);
   if (error.empty())
     error = read_threshold(thresholds, "memory", options.thresholds.memory);
@@ -214,7 +216,7 @@ outcome run_system_health(const attempt_context& ctx) {
     return outcome::failed_for_good(error);
   machine_state state;
   if (!look(ctx, options.sample, state))
-    return outcome::failed("stopped before the check was done");
+    return outcome::failed("stopped before the check finished");
   auto values = values_of(state);
   auto judged = judge(values, options.thresholds);
   auto report = report_of(state, values, judged);

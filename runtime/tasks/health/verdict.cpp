@@ -21,9 +21,9 @@ public:
                const threshold& limits) {
     auto found = subject + " is at " + percent(value);
     if (value >= limits.critical)
-      add(verdict::critical, metric, resource, found + ", critical from " + percent(limits.critical));
+      add(verdict::critical, metric, resource, found + " (critical threshold: " + percent(limits.critical) + ")");
     else if (value >= limits.warning)
-      add(verdict::degraded, metric, resource, found + ", high from " + percent(limits.warning));
+      add(verdict::degraded, metric, resource, found + " (warning threshold: " + percent(limits.warning) + ")");
   }
 
   void add(verdict level, const std::string& metric, const std::string& resource, std::string text) {
@@ -57,13 +57,13 @@ health_judgement judge(const health_values& values, const health_thresholds& thr
   if (values.cpu)
     check.compare("cpu", "machine", "CPU", *values.cpu, thresholds.cpu);
   else
-    check.add(verdict::degraded, "cpu", "machine", "CPU use cannot be read");
+    check.add(verdict::degraded, "cpu", "machine", "CPU usage cannot be read");
   if (values.cpu_of_quota)
     check.compare("cpu", "cgroup", "CPU quota of the cgroup", *values.cpu_of_quota, thresholds.cpu);
   if (values.memory)
     check.compare("memory", "machine", "memory", *values.memory, thresholds.memory);
   else
-    check.add(verdict::degraded, "memory", "machine", "memory use cannot be read");
+    check.add(verdict::degraded, "memory", "machine", "memory usage cannot be read");
   if (values.memory_of_limit)
     check.compare("memory", "cgroup", "memory limit of the cgroup", *values.memory_of_limit, thresholds.memory);
   if (values.disks.empty())

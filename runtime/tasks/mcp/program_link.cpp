@@ -46,13 +46,13 @@ public:
   std::string start(const mcp_server_settings& x) {
     int ends[2];
     if (::pipe2(ends, O_CLOEXEC) != 0)
-      return "there is no pipe for its input";
+      return "cannot create a pipe for the server's input";
     const owned_fd reading{ends[0]};
     owned_fd writing{ends[1]};
     ::fcntl(writing.get(), F_SETFL, O_NONBLOCK);
     stop_ = owned_fd{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
     if (!stop_)
-      return "there is no descriptor left";
+      return "the node has too many open files";
     process_options options;
     options.argv = x.argv;
     options.environment = x.environment;
@@ -88,9 +88,9 @@ public:
       out = std::move(*own.answer);
     } else if (given_up) {
       out.what = reply::fate::stopped;
-      out.problem = "it did not answer in time";
+      out.problem = "the server did not respond in time";
     } else {
-      out.problem = ended_ ? why_ended_ : "it does not read what is sent to it";
+      out.problem = ended_ ? why_ended_ : "the server does not read its input";
     }
     questions_.erase(id);
     lock.unlock();
@@ -140,8 +140,9 @@ private:
     take_last_line();
     std::lock_guard lock{mutex_};
     ended_ = true;
-    why_ended_ = "its program ended with " + (end.signal != 0 ? "signal " + std::to_string(end.signal)
-                                                              : "exit status " + std::to_string(end.exit_status));
+    why_ended_ =
+      "the server process ended with " +
+      (end.signal != 0 ? "signal " + std::to_string(end.signal) : "exit status " + std::to_string(end.exit_status));
     if (!last_error_.empty())
       why_ended_ += ": " + last_error_;
     changed_.notify_all();
@@ -153,7 +154,7 @@ private:
       bytes.remove_prefix(end + 1);
       auto messages = messages_.finish();
       if (messages.empty() && log_enabled(severity::debug)) // programs greet people there, too
-        log_line(severity::debug, "mcp", "a line that is no message", {{"server", name_}});
+        log_line(severity::debug, "mcp", "ignored a line that is not a JSON-RPC message", {{"server", name_}});
       for (auto& message : messages)
         take(message);
     }

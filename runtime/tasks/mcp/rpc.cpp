@@ -21,7 +21,7 @@ std::string rpc_error_text(const json::value& id, int64_t code, const std::strin
 std::string response_to(const json::value& id, const std::string& method) {
   if (method == "ping")
     return json_of(json::object{{"jsonrpc", "2.0"}, {"id", id}, {"result", json::object{}}});
-  return rpc_error_text(id, method_not_found, "this client runs tools and offers nothing");
+  return rpc_error_text(id, method_not_found, "this client only calls tools and supports no server requests");
 }
 
 // Some servers return the number as a string.

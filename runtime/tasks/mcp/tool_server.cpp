@@ -91,7 +91,7 @@ std::map<std::string, std::string> served_types(const std::string& server, const
   std::map<std::string, std::string> out;
   for (const auto& [tool, type] : x.tools) {
     if (std::find(tools.begin(), tools.end(), tool) == tools.end())
-      problems.push_back("it has no tool " + tool);
+      problems.push_back("the server has no tool " + tool);
     else
       out[type] = tool;
   }
@@ -103,29 +103,30 @@ std::map<std::string, std::string> served_types(const std::string& server, const
       return std::isalnum(c) != 0 || c == '_' || c == '.' || c == '-' ? static_cast<char>(std::tolower(c)) : '_';
     });
     if (!names_task_type(type))
-      problems.push_back("the name of the tool " + tool + " is too long for a task type: name one with `tools`");
+      problems.push_back("the name of the tool " + tool +
+                         " is too long for a task type; map it to a shorter one with `tools`");
     else if (out.size() == worker_limits::task_types)
-      problems.push_back("it has more than 64 tools: choose some with `tools`; left out: " + tool);
+      problems.push_back("the server has more than 64 tools; select some with `tools`; skipped: " + tool);
     else if (!out.emplace(type, tool).second)
       problems.push_back("the tools " + out[type] + " and " + tool +
-                         " would run one task type: name theirs with `tools`");
+                         " map to the same task type; assign different ones with `tools`");
   }
   return out;
 }
 
 std::string task_result(const json::value& answer) {
   if (!answer.is_object())
-    throw attempt_failed{"the server answered something that is no result of a tool", false};
+    throw attempt_failed{"the server's response is not a tool result", false};
   const auto& object = answer.get_object();
   if (text_of(object, "resultType") == "input_required")
-    throw attempt_failed{"the tool asks for more input while it runs, which a task cannot give", false};
+    throw attempt_failed{"the tool requested more input while running, which a task cannot provide", false};
   auto texts = texts_in(object);
   if (const auto* failed = object.if_contains("isError");
       failed != nullptr && failed->is_bool() && failed->get_bool()) {
     std::string why;
     for (const auto& text : texts)
       why.append(why.empty() ? "" : "\n").append(text);
-    throw attempt_failed{why.empty() ? "the tool failed and did not say why"
+    throw attempt_failed{why.empty() ? "the tool failed without an error message"
                                      : valid_utf8(why, task_limits::message_bytes)};
   }
   const auto* structured = object.if_contains("structuredContent");
@@ -140,7 +141,7 @@ std::string task_result(const json::value& answer) {
   else
     append_quoted(out, texts.front());
   if (out.size() > task_limits::result_bytes)
-    throw attempt_failed{"the tool's answer has " + std::to_string(out.size()) + " bytes; a result may have " +
+    throw attempt_failed{"the tool's result has " + std::to_string(out.size()) + " bytes; the maximum is " +
                            std::to_string(task_limits::result_bytes),
                          false};
   return out;
@@ -173,7 +174,7 @@ std::string tool_server::greet(const std::function<bool()>& stop) {
   auto version = answer.result.is_object() ? text_of(answer.result.get_object(), "protocolVersion") : std::string{};
   if (std::find(http::greeting_versions.begin(), http::greeting_versions.end(), version) ==
       http::greeting_versions.end())
-    return "it speaks a version of the protocol that is not known here: " + valid_utf8(version, 40);
+    return "the server uses an unsupported protocol version: " + valid_utf8(version, 40);
   link_->use_version(version);
   link_->tell("notifications/initialized", {});
   return {};
@@ -188,11 +189,11 @@ std::string tool_server::speak_without_greeting(const std::function<bool()>& sto
   auto answer = link_->ask(std::move(who));
   const auto* known = answer.result.is_object() ? answer.result.get_object().if_contains("supportedVersions") : nullptr;
   if (answer.what != reply::fate::answered || known == nullptr || !known->is_array())
-    return answer.problem.empty() ? "it does not say which versions it speaks" : answer.problem;
+    return answer.problem.empty() ? "the server did not report its protocol versions" : answer.problem;
   const auto& versions = known->get_array();
   auto speaks = std::any_of(versions.begin(), versions.end(),
                             [](const json::value& x) { return if_text(x).value_or("") == http::single_version; });
-  return speaks ? "" : "it speaks none of the versions that are known here: " + valid_utf8(json_of(*known), 100);
+  return speaks ? "" : "none of the server's protocol versions is supported: " + valid_utf8(json_of(*known), 100);
 }
 
 question tool_server::question_with(std::string_view method, json::object parameters) const {
@@ -244,7 +245,7 @@ std::optional<std::vector<std::string>> tool_server::list_tools(const std::funct
     auto answer = link_->ask(std::move(next));
     const auto* tools = answer.result.is_object() ? answer.result.get_object().if_contains("tools") : nullptr;
     if (answer.what != reply::fate::answered || tools == nullptr || !tools->is_array()) {
-      problem = answer.problem.empty() ? "it does not say which tools it has" : answer.problem;
+      problem = answer.problem.empty() ? "the server did not list its tools" : answer.problem;
       return std::nullopt;
     }
     for (const auto& tool : tools->get_array())
@@ -260,7 +261,7 @@ std::optional<std::vector<std::string>> tool_server::list_tools(const std::funct
 std::string tool_server::call(const std::string& tool, remote_attempt& attempt) {
   json::value arguments;
   if (auto error = parse_json(attempt.payload().empty() ? "{}" : attempt.payload(), {}, arguments))
-    throw attempt_failed{"the payload is no JSON: " + error->message, false};
+    throw attempt_failed{"the payload is not valid JSON: " + error->message, false};
   auto x = question_with("tools/call", {{"name", tool}, {"arguments", std::move(arguments)}});
   x.stop = [&attempt] { return attempt.stopping(); };
   x.heard = [&attempt](std::string_view method, const json::object& said) { tell_attempt(attempt, method, said); };
@@ -271,7 +272,7 @@ std::string tool_server::call(const std::string& tool, remote_attempt& attempt) 
   case reply::fate::answered:
     return task_result(answer.result);
   case reply::fate::refused:
-    throw attempt_failed{"the server refused the call: " + valid_utf8(answer.problem, task_limits::message_bytes / 2),
+    throw attempt_failed{"the server rejected the call: " + valid_utf8(answer.problem, task_limits::message_bytes / 2),
                          answer.code != unknown_method && answer.code != wrong_parameters};
   case reply::fate::unreadable: // the tool has run: a retry would run it again, most likely with the same response
     throw attempt_failed{
@@ -281,7 +282,7 @@ std::string tool_server::call(const std::string& tool, remote_attempt& attempt) 
   case reply::fate::lost:
     break;
   }
-  throw attempt_lost{"the server did not answer: " + valid_utf8(answer.problem, task_limits::message_bytes / 2)};
+  throw attempt_lost{"no response from the server: " + valid_utf8(answer.problem, task_limits::message_bytes / 2)};
 }
 
 } // namespace overwatch::mcp

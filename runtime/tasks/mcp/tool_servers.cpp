@@ -85,12 +85,13 @@ private:
       auto tools = server->list_tools([this] { return is_ending(); }, problem);
       if (!tools)
         break;
-      problem = "it has ended";
+      problem = "the server has stopped";
       if (auto types = types_of(*tools); types != served || !known) {
         retire(std::exchange(worker, nullptr));
         if (!types.empty())
           worker = begin(server, types);
-        log_line(severity::info, "mcp", "tools run tasks", {{"server", name_}, {"task_types", types.size()}});
+        log_line(severity::info, "mcp", "registered tools as task types",
+                 {{"server", name_}, {"task_types", types.size()}});
         served = std::move(types);
         known = true;
       }
@@ -150,8 +151,7 @@ private:
 
   void say(const std::string& problem) {
     if (std::exchange(said_, problem) != problem)
-      log_line(severity::warning, "mcp", "a server does not serve its tools; it is tried again",
-               {{"server", name_}, {"reason", problem}});
+      log_line(severity::warning, "mcp", "MCP server unavailable; retrying", {{"server", name_}, {"reason", problem}});
   }
 
   caf::actor_system& system_;

@@ -20,7 +20,7 @@ tool_worker::tool_worker(caf::actor_system& system, const gateway_actor& front, 
   auto told = [this, name = options.name](const failure& why) {
     if (!why)
       return;
-    log_line(severity::error, "mcp", "the node refuses this worker", {{"worker", name}, {"reason", why.message}});
+    log_line(severity::error, "mcp", "the node rejected this worker", {{"worker", name}, {"reason", why.message}});
     service_->leave();
   };
   service_ = std::make_shared<remote_service>(

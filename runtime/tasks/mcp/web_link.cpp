@@ -165,10 +165,10 @@ public:
     if (own.answer)
       return std::move(*own.answer);
     reply out;
-    out.problem = problem.empty() ? host_ + " ended its answer too early" : std::move(problem);
+    out.problem = problem.empty() ? host_ + " closed the stream before the response" : std::move(problem);
     if (own.stopped) {
       out.what = reply::fate::stopped;
-      out.problem = host_ + " did not answer in time";
+      out.problem = host_ + " did not respond in time";
     } else {
       tools_changed_ = true; // it may have started anew, and know nothing of this session
     }
@@ -265,7 +265,7 @@ private:
     x.transfer = {}; // an event that the last connection left unfinished is sent again
     const auto opened = make_curl_handle();
     if (!opened)
-      return "the library for requests cannot be set up";
+      return "cannot initialize libcurl";
     auto* handle = opened.get();
     const auto list = headers(x.asked, last_event);
     configure_curl(handle, {settings_.url, dial_limit, {}, settings_.ca_file});
@@ -291,19 +291,19 @@ private:
     if (!resumes && (got.code == CURLE_COULDNT_CONNECT || got.code == CURLE_COULDNT_RESOLVE_HOST))
       gone_ = true;
     if (got.code != CURLE_OK && got.body.size() <= longest_message)
-      return host_ + " cannot be asked: " + curl_easy_strerror(got.code);
+      return "the request to " + host_ + " failed: " + curl_easy_strerror(got.code);
     const auto has_session = !session().empty();
     if (got.status == 404 && has_session) {
       gone_ = true;
-      return host_ + " has forgotten this session";
+      return host_ + " no longer recognizes this session";
     }
     // Many servers reject a session that they do not know with 400.
     const auto is_denied = got.status == 401 || got.status == 403;
     const auto is_lost = resumes || is_denied || is_temporary_status(got.status) || (got.status == 400 && has_session);
     const auto problem = x.take(got.body, is_lost);
     if (is_denied)
-      return host_ + " wants another token: it answered " + std::to_string(got.status);
-    auto said = host_ + " answered " + std::to_string(got.status) + ": " +
+      return host_ + " requires a valid token: HTTP " + std::to_string(got.status);
+    auto said = host_ + " returned HTTP " + std::to_string(got.status) + ": " +
                 valid_utf8(without_secrets(got.body.substr(0, searched_bytes)), shown_bytes);
     if (x.answer || is_lost)
       return said;

@@ -38,7 +38,7 @@ void give_to(int fd, const std::string& user) {
   if (auto error = ::getpwnam_r(user.c_str(), &entry, buffer.data(), buffer.size(), &found); error != 0 || !found)
     throw std::system_error{error ? error : ENOENT, std::system_category(), "user " + user};
   if (::fchown(fd, entry.pw_uid, entry.pw_gid) != 0)
-    fail("the file with the results of parents");
+    fail("cannot write the file of parent results");
 }
 
 } // namespace
@@ -51,14 +51,14 @@ parents_file::parents_file(const std::vector<parent_result>& parents, const std:
   owned_fd fd{::mkostemp(path_.data(), O_CLOEXEC)};
   if (fd.get() < 0) {
     path_.clear();
-    fail("the file with the results of parents");
+    fail("cannot write the file of parent results");
   }
   auto text = text_of(parents);
   try {
     for (size_t done = 0; done < text.size();) {
       auto count = ::write(fd.get(), text.data() + done, text.size() - done);
       if (count < 0 && errno != EINTR)
-        fail("the file with the results of parents");
+        fail("cannot write the file of parent results");
       done += count > 0 ? static_cast<size_t>(count) : 0;
     }
     if (!user.empty())

@@ -82,7 +82,7 @@ std::string how_it_ended(const process_end& end) {
     return "ended with exit status " + std::to_string(end.exit_status);
   const auto* name = ::sigabbrev_np(end.signal);
   auto abbreviated = name != nullptr ? " (SIG" + std::string{name} + ")" : std::string{};
-  return "was ended by signal " + std::to_string(end.signal) + abbreviated;
+  return "was terminated by signal " + std::to_string(end.signal) + abbreviated;
 }
 
 bool is_json(std::string_view text) {
@@ -143,7 +143,7 @@ outcome run_to_end(const attempt_context& ctx, const std::string& name, const na
     program.run(stop_fd, [&output](process::stream from, std::string_view bytes) { output.take(from, bytes); });
   output.finish();
   if (steps != nullptr && steps->killed())
-    ctx.log(log_level::info, "command \"" + name + "\" was ended at a step", usage_text(end));
+    ctx.log(log_level::info, "command \"" + name + "\" was terminated at a step", usage_text(end));
   else
     ctx.log(end.succeeded() ? log_level::info : log_level::error, "command \"" + name + "\" " + how_it_ended(end),
             usage_text(end));
@@ -184,7 +184,7 @@ outcome run_user_task(const attempt_context& ctx, const std::map<std::string, na
   if (auto error = parse_payload(ctx.payload(), payload); !error.empty())
     return outcome::failed_for_good(error);
   auto way_out = " (configured: " + names_of(commands) +
-                 "). A command is added in the node's configuration file: "
+                 "). Add the command to the node's configuration file: "
                  "commands { NAME { argv = [\"/path/to/program\"] } }";
   const auto* named = payload.if_contains("command");
   if (named == nullptr || !named->is_string())

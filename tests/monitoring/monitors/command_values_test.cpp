@@ -80,10 +80,10 @@ TEST(CommandValuesTest, FailureIsUnhealthyAndSilenceNoData) {
   EXPECT_THAT(failed.problem, HasSubstr("exit status 3: broken"));
   EXPECT_EQ(number(failed, "depth"), 5) << "what it said all the same";
   EXPECT_FALSE(failed.unreachable);
-  EXPECT_THAT(run("echo hello").problem, HasSubstr("no JSON object"));
+  EXPECT_THAT(run("echo hello").problem, HasSubstr("not a JSON object"));
   auto silent = run("exec sleep 1000", {}, milliseconds{200});
   EXPECT_TRUE(silent.unreachable);
-  EXPECT_THAT(silent.problem, HasSubstr("no answer"));
+  EXPECT_THAT(silent.problem, HasSubstr("timed out"));
 }
 
 TEST(NagiosPluginTest, RealPluginsReportTheirStatusAndPerformanceData) {

@@ -100,7 +100,7 @@ TEST_F(DatabaseProbeTest, DamageIsFound) {
   auto probe = make(definition_of(monitor_kind::database, path));
   for (int look = 0; look < 2; ++look) {
     auto found = only(probe->look(usual_limit));
-    EXPECT_THAT(found.problem, HasSubstr("is damaged")) << "also when it is not checked again";
+    EXPECT_THAT(found.problem, HasSubstr("is corrupt")) << "also when it is not checked again";
     EXPECT_EQ(number(found, "intact"), 0);
   }
   std::ofstream{path} << std::string(8192, 'x');
@@ -119,7 +119,7 @@ TEST_F(DatabaseProbeTest, ARepairedDatabaseIsSeenSoon) {
     file << std::string(size / 4, 'x');
   }
   auto probe = make(definition_of(monitor_kind::database, path));
-  EXPECT_THAT(only(probe->look(usual_limit)).problem, HasSubstr("is damaged"));
+  EXPECT_THAT(only(probe->look(usual_limit)).problem, HasSubstr("is corrupt"));
   fs::rename(good, path);
   EXPECT_TRUE(support::eventually([&] { return only(probe->look(usual_limit)).problem.empty(); }));
 }

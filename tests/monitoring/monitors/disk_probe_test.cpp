@@ -102,7 +102,7 @@ TEST(DiskProbeTest, OnlyTheMountThatHangsIsUnhealthy) {
   EXPECT_TRUE(support::eventually([&] { return threads() == idle + 1; })) << "one, however often it is looked at";
   const auto* hung = find_resource(found, here.path());
   ASSERT_NE(hung, nullptr);
-  EXPECT_THAT(hung->problem, testing::HasSubstr("has not answered for"));
+  EXPECT_THAT(hung->problem, testing::HasSubstr("has not responded for"));
   EXPECT_FALSE(reading(*hung, "used_percent").number);
   const auto* root = find_resource(found, "/");
   ASSERT_NE(root, nullptr);

@@ -52,11 +52,11 @@ TEST_F(GitRepositoryTest, WhatGitMakesIsValid) {
 
 TEST_F(GitRepositoryTest, DamageIsNamed) {
   std::ofstream{path("a/.git/refs/heads/main")} << "";
-  EXPECT_THAT(git_fault(path("a")), HasSubstr("refs/heads/main is damaged"));
+  EXPECT_THAT(git_fault(path("a")), HasSubstr("refs/heads/main is corrupt"));
   std::ofstream{path("a/.git/HEAD")} << "";
-  EXPECT_THAT(git_fault(path("a")), HasSubstr("HEAD is damaged"));
+  EXPECT_THAT(git_fault(path("a")), HasSubstr("HEAD is corrupt"));
   std::filesystem::remove_all(path("a/.git/objects"));
   EXPECT_THAT(git_fault(path("a")), HasSubstr("objects does not exist"));
   EXPECT_FALSE(has_git_repository(here.path()));
-  EXPECT_THAT(git_fault(here.path()), HasSubstr("has no repository"));
+  EXPECT_THAT(git_fault(here.path()), HasSubstr("is not a Git repository"));
 }

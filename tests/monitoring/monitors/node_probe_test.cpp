@@ -75,7 +75,7 @@ TEST(NodeProbeTest, LostNodesAreSaidByOneAlone) {
   const auto* lost = find_resource(found, "n3");
   ASSERT_NE(lost, nullptr);
   EXPECT_EQ(number(*lost, "up"), 0);
-  EXPECT_THAT(lost->problem, HasSubstr("n3 cannot be reached: connection refused"));
+  EXPECT_THAT(lost->problem, HasSubstr("n3 is unreachable: connection refused"));
 }
 
 TEST(NodeProbeTest, WrongIsTheClockThatDiffersFromMost) {

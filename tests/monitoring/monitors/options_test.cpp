@@ -29,7 +29,7 @@ TEST(MonitorOptionsTest, EveryKindTakesTags) {
 TEST(MonitorOptionsTest, WhatIsWrongIsNamedWithTheWayOut) {
   EXPECT_THAT(refusal(definition_of(monitor_kind::service, "http://localhost/", {{"colour", "red"}})),
               AllOf(StartsWith("/options/colour: "), HasSubstr("service"), HasSubstr("status, text")));
-  EXPECT_THAT(refusal(definition_of(monitor_kind::system, "", {{"colour", "red"}})), HasSubstr("they have none"));
+  EXPECT_THAT(refusal(definition_of(monitor_kind::system, "", {{"colour", "red"}})), HasSubstr("has no options"));
   EXPECT_THAT(refusal(definition_of(monitor_kind::process, "cron", {{"least", "many"}})),
               AllOf(StartsWith("/options/least: "), HasSubstr("\"many\""), HasSubstr("from 0 to 100000")));
   EXPECT_THAT(refusal(definition_of(monitor_kind::process, "cron", {{"by", "smell"}})), HasSubstr("pid-file, unit"));

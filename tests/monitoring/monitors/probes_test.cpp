@@ -81,7 +81,7 @@ TEST(ProbesTest, APathThatTheNodeMayNotReadHasNoData) {
           definition_of(monitor_kind::process, closed + "/a.pid", {{"by", "pid-file"}})}) {
       auto found = only(make(definition)->look(usual_limit));
       EXPECT_TRUE(found.unreachable) << name_of(definition.kind);
-      EXPECT_THAT(found.problem, testing::HasSubstr("the node's user may not"));
+      EXPECT_THAT(found.problem, testing::HasSubstr("the node's user has no permission"));
     }
   });
   std::filesystem::permissions(closed, std::filesystem::perms::owner_all);

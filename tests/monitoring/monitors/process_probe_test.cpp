@@ -63,7 +63,7 @@ std::string own_name(const std::string& kind) { return "ow" + kind + std::to_str
 
 TEST_F(ProcessProbeTest, WhatIsMissingIsUnhealthy) {
   auto found = only(make(definition_of(monitor_kind::process, own_name("no")))->look(usual_limit));
-  EXPECT_THAT(found.problem, HasSubstr("no process is named"));
+  EXPECT_THAT(found.problem, HasSubstr("no process named"));
   EXPECT_FALSE(found.unreachable);
   EXPECT_EQ(number(found, "running"), 0);
   auto relaxed = definition_of(monitor_kind::process, own_name("no"), {{"least", "0"}});
@@ -83,7 +83,7 @@ TEST_F(ProcessProbeTest, AllOfANameAreAddedUp) {
   EXPECT_LT(number(found, "age_s"), 60);
   two->kill();
   found = look_for(*probe, 1);
-  EXPECT_THAT(found.problem, HasSubstr("there have to be 2"));
+  EXPECT_THAT(found.problem, HasSubstr("expected at least 2"));
 }
 
 TEST_F(ProcessProbeTest, NamesLongerThanTheKernelKeeps) {
@@ -109,9 +109,9 @@ TEST_F(ProcessProbeTest, RestartsAreSeenBetweenTwoLooks) {
 TEST_F(ProcessProbeTest, PidFileMeansAProcessAndWhatItStarted) {
   auto file = here.path() + "/pid";
   auto probe = make(definition_of(monitor_kind::process, file, {{"by", "pid-file"}}));
-  EXPECT_THAT(only(probe->look(usual_limit)).problem, HasSubstr("there is no readable file"));
+  EXPECT_THAT(only(probe->look(usual_limit)).problem, HasSubstr("is missing or unreadable"));
   std::ofstream{file} << "none\n";
-  EXPECT_THAT(only(probe->look(usual_limit)).problem, HasSubstr("holds no process id"));
+  EXPECT_THAT(only(probe->look(usual_limit)).problem, HasSubstr("contains no process ID"));
   // `cat` ends with the shell, which alone writes to it.
   auto fifo = here.path() + "/fifo";
   auto shell =
@@ -119,7 +119,7 @@ TEST_F(ProcessProbeTest, PidFileMeansAProcessAndWhatItStarted) {
   EXPECT_EQ(look_for(*probe, 2).problem, "");
   shell->kill();
   EXPECT_TRUE(support::eventually(
-    [&] { return only(probe->look(usual_limit)).problem.find("does not run") != std::string::npos; }));
+    [&] { return only(probe->look(usual_limit)).problem.find("is not running") != std::string::npos; }));
 }
 
 TEST_F(ProcessProbeTest, APidFileThatIsOlderThanItsProcessIsStale) {

@@ -48,7 +48,7 @@ TEST(ServiceProbeTest, AnswersAreJudged) {
   EXPECT_FALSE(has(found, "certificate_days"));
 
   found = look_at(server.address("/broken"));
-  EXPECT_THAT(found.problem, HasSubstr("status 503"));
+  EXPECT_THAT(found.problem, HasSubstr("HTTP 503"));
   EXPECT_EQ(number(found, "up"), 0);
   EXPECT_FALSE(found.unreachable);
   EXPECT_EQ(look_at(server.address("/broken"), {{"status", "200,500-503"}}).problem, "");
@@ -77,7 +77,7 @@ TEST(ServiceProbeTest, SilenceEndsWithTheLimit) {
   auto before = std::chrono::steady_clock::now();
   auto found = look_at(server.address("/silent"), {}, milliseconds{300});
   EXPECT_LT(std::chrono::steady_clock::now() - before, std::chrono::seconds{30});
-  EXPECT_THAT(found.problem, HasSubstr("no answer within 270 ms"));
+  EXPECT_THAT(found.problem, HasSubstr("timed out after 270 ms"));
   support::reserved_port nobody;
   EXPECT_EQ(number(look_at("http://127.0.0.1:" + nobody.text() + "/"), "up"), 0);
 }
@@ -111,7 +111,7 @@ TEST(ServiceProbeTest, NamesAreLookedUp) {
   EXPECT_EQ(found.problem, "");
   EXPECT_GE(number(found, "addresses"), 1);
   EXPECT_EQ(look_at("dns:127.0.0.1", {{"address", "127.0.0.1"}}).problem, "");
-  EXPECT_THAT(look_at("dns:127.0.0.1", {{"address", "127.0.0.2"}}).problem, HasSubstr("but 127.0.0.1"));
+  EXPECT_THAT(look_at("dns:127.0.0.1", {{"address", "127.0.0.2"}}).problem, HasSubstr("resolves to 127.0.0.1"));
 }
 
 TEST(ServiceProbeTest, CertificatesAreCountedInDays) {

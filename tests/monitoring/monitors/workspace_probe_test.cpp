@@ -62,7 +62,7 @@ TEST(WorkspaceProbeTest, WorkspacesNeedARepository) {
   EXPECT_EQ(found.resource_id, here.path());
   EXPECT_EQ(number(found, "workspace_exists"), 1);
   EXPECT_EQ(number(found, "git_repository_valid"), 0);
-  EXPECT_THAT(reading(found, "git_repository_valid").note, HasSubstr("has no repository"));
+  EXPECT_THAT(reading(found, "git_repository_valid").note, HasSubstr("is not a Git repository"));
   found = only(make(definition_of(monitor_kind::workspace, here.path(), {{"git", "ignored"}}))->look(usual_limit));
   EXPECT_FALSE(has(found, "git_repository_valid"));
   found = only(make(definition_of(monitor_kind::workspace, here.path() + "/none"))->look(usual_limit));

@@ -142,7 +142,7 @@ TEST(CourierTest, RedirectsAreNotFollowed) {
   auto result = deliver(receiver("webhook", server.url()));
   EXPECT_FALSE(result.taken);
   EXPECT_FALSE(result.again);
-  EXPECT_THAT(result.problem, AllOf(HasSubstr("has moved to 127.0.0.1"), Not(HasSubstr(secret))));
+  EXPECT_THAT(result.problem, AllOf(HasSubstr("redirected to 127.0.0.1"), Not(HasSubstr(secret))));
   EXPECT_TRUE(other.told().empty());
 }
 
@@ -161,7 +161,7 @@ TEST(CourierTest, DeadReceiverIsTriedAgain) {
   }
   auto result = deliver(receiver("webhook", "http://127.0.0.1:" + std::to_string(port) + "/" + secret));
   EXPECT_TRUE(result.again);
-  EXPECT_THAT(result.problem, AllOf(HasSubstr("127.0.0.1 cannot be reached"), Not(HasSubstr(secret))));
+  EXPECT_THAT(result.problem, AllOf(HasSubstr("cannot connect to 127.0.0.1"), Not(HasSubstr(secret))));
 }
 
 TEST(CourierTest, SlowReceiverIsLeftWhenTheNodeStops) {
@@ -177,7 +177,7 @@ TEST(CourierTest, CertificatesAreChecked) {
   certificates made;
   outside server{made.with({"web"})};
   auto x = receiver("webhook", server.url("https"));
-  EXPECT_THAT(deliver(x).problem, HasSubstr("certificate of 127.0.0.1 is not good"));
+  EXPECT_THAT(deliver(x).problem, HasSubstr("certificate of 127.0.0.1 failed verification"));
   x.ca_file = made.ca();
   EXPECT_TRUE(deliver(x).taken);
   EXPECT_EQ(server.told(1).size(), 1u);
@@ -232,16 +232,16 @@ TEST(CourierTest, MailIsEncryptedOrNotSent) {
   outside plain{{"mail"}};
   auto x = mailbox(plain);
   x.encryption = "required";
-  EXPECT_THAT(deliver(x).problem, HasSubstr("offers no encryption"));
+  EXPECT_THAT(deliver(x).problem, HasSubstr("does not offer STARTTLS"));
   outside server{made.with({"mail", "--user", "ann:" + secret})};
   x = mailbox(server);
   x.encryption = "required";
-  EXPECT_THAT(deliver(x).problem, HasSubstr("is not good"));
+  EXPECT_THAT(deliver(x).problem, HasSubstr("failed verification"));
   x.ca_file = made.ca();
   x.user = "ann";
   x.password = "wrong";
   auto refused = deliver(x);
-  EXPECT_THAT(refused.problem, HasSubstr("refused the user or the password"));
+  EXPECT_THAT(refused.problem, HasSubstr("rejected the user name or password"));
   EXPECT_FALSE(refused.again);
   x.password = secret;
   EXPECT_TRUE(deliver(x).taken);
@@ -263,7 +263,7 @@ TEST(CourierTest, CommandGetsTheMessageAsJson) {
   options.commands["page"].environment["STATUS"] = "3";
   auto failed = courier{options}.deliver(message_of({full_disk()}), {});
   EXPECT_TRUE(failed.again);
-  EXPECT_EQ(failed.problem, "command \"page\" ended with exit status 3");
+  EXPECT_EQ(failed.problem, "command \"page\" failed with exit status 3");
 }
 
 TEST(CourierTest, CommandLeavesWhatItMayLeave) {
@@ -305,7 +305,7 @@ TEST(NotificationHandlerTest, UnknownReceiverSaysWhereToNameIt) {
   config.receivers["pager"] = receiver("webhook", "http://127.0.0.1:1");
   auto result = run_task(config, payload());
   EXPECT_TRUE(result.retryable) << "another node may know it";
-  EXPECT_THAT(result.message, AllOf(HasSubstr("\"ops\" is no receiver of this node (configured: pager)"),
+  EXPECT_THAT(result.message, AllOf(HasSubstr("\"ops\" is not a receiver of this node (configured: pager)"),
                                     HasSubstr("receivers { NAME {")));
   auto damaged = run_task(config, "{}");
   EXPECT_FALSE(damaged.retryable);
@@ -317,7 +317,7 @@ TEST(NotificationHandlerTest, AddressOfNtfyInAFileNeedsATopic) {
   config.receivers["ops"].kind = "ntfy";
   config.receivers["ops"].url_file = directory.path() + "/url";
   std::ofstream{directory.path() + "/url"} << "http://127.0.0.1:1\n";
-  EXPECT_THAT(run_task(config, payload()).message, HasSubstr("names no topic"));
+  EXPECT_THAT(run_task(config, payload()).message, HasSubstr("has no topic"));
 }
 
 TEST(NotificationHandlerTest, SecretInAFileIsReadForEachMessage) {
@@ -440,5 +440,5 @@ TEST(NotificationHandlerTest, FailedRunIsSentWithItsOutputAndALink) {
   run_task(config, write_notification({"ops", "schedule backup", {alert}, "new"}));
   EXPECT_THAT(text_at(json::parse(text_at(server.told(1).front(), "body")).as_object(), "message"),
               AllOf(HasSubstr("exit status 1\n"), HasSubstr("\nhttps://ops.example.org/#/tasks/" + to_string(run)),
-                    testing::EndsWith("End of the output:\n  dumping\n    no space left")));
+                    testing::EndsWith("Last lines of output:\n  dumping\n    no space left")));
 }

@@ -77,7 +77,7 @@ TEST_F(NotifierTest, TrialShowsWhatTheReceiverAnswered) {
   EXPECT_EQ(good.answer, "200 said");
   auto bad = try_receiver("ops");
   EXPECT_FALSE(bad.taken);
-  EXPECT_THAT(bad.answer, HasSubstr("it answered 403"));
+  EXPECT_THAT(bad.answer, HasSubstr("HTTP 403"));
   failure fault;
   try_receiver("pos", &fault);
   EXPECT_EQ(fault.code, ec::not_found);

@@ -83,17 +83,17 @@ TEST(SentencesTest, SayWhatWhereSinceWhenHowBadAndHowToSeeMore) {
   auto x = message_of({alert});
   EXPECT_EQ(title_of(x), "Critical: disk /srv on db1");
   EXPECT_EQ(text_of(x, 4'000), "The disk is nearly full.\n"
-                               "used_percent is 96.25 %; the limit is 95 %\n"
+                               "used_percent is 96.25 % (threshold: 95 %)\n"
                                "Since 2026-12-24 03:10 UTC\n"
-                               "Tried: clean-up\n"
-                               "It did not help: still 96 %\n"
-                               "More: overwatch alerts show 01935000-0000-7000-8000-00000000002a");
+                               "Repair attempted: clean-up\n"
+                               "Repair failed: still 96 %\n"
+                               "Details: overwatch alerts show 01935000-0000-7000-8000-00000000002a");
 }
 
 TEST(SentencesTest, WhatIsOverSaysHowLongItWas) {
   auto x = message_of({with_end(full_disk(), night + 840)});
   EXPECT_EQ(title_of(x), "Resolved: disk /srv on db1");
-  EXPECT_THAT(text_of(x, 4'000), HasSubstr("It was: The disk is nearly full.\n"));
+  EXPECT_THAT(text_of(x, 4'000), HasSubstr("Previous problem: The disk is nearly full.\n"));
   EXPECT_THAT(text_of(x, 4'000), HasSubstr("From 2026-12-24 03:10 UTC to 2026-12-24 03:24 UTC, 14 min"));
 }
 
@@ -101,7 +101,7 @@ TEST(SentencesTest, SmallValuesAreNotZero) {
   auto alert = full_disk();
   alert.reading.value = 0.0034;
   alert.reading.limits.critical = 0.001;
-  EXPECT_THAT(text_of(message_of({alert}), 4'000), HasSubstr("used_percent is 0.0034 %; the limit is 0.001 %"));
+  EXPECT_THAT(text_of(message_of({alert}), 4'000), HasSubstr("used_percent is 0.0034 % (threshold: 0.001 %)"));
   EXPECT_THAT(webhook_body(message_of({alert}), ""), HasSubstr(R"("value":"0.0034%")"));
 }
 

@@ -46,7 +46,7 @@ protected:
 
 TEST_F(SupervisedNodeTest, IsReadyWhenItServes) {
   supervised_node node{with_watchdog(0us)};
-  EXPECT_TRUE(init.hears("STATUS=reads its data"));
+  EXPECT_TRUE(init.hears("STATUS=loading data"));
   node.watch(looks());
   EXPECT_THAT(init.heard(), Not(HasSubstr("READY=1")));
   ready = true;
@@ -103,7 +103,7 @@ TEST_F(SupervisedNodeTest, AFailedStartSaysWhy) {
   ::setenv("NOTIFY_SOCKET", init.name().c_str(), 1);
   report_failed_start("the port is taken");
   ::unsetenv("NOTIFY_SOCKET");
-  EXPECT_EQ(init.heard(), "STATUS=did not start: the port is taken\n--\n");
+  EXPECT_EQ(init.heard(), "STATUS=failed to start: the port is taken\n--\n");
 }
 
 TEST(SupervisionTest, AWatchdogOfAnotherProcessIsNotOurs) {

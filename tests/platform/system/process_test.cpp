@@ -144,17 +144,16 @@ TEST(ProcessTest, GivenDirectoryIsKept) {
   options.directory = "/usr";
   EXPECT_EQ(run(options).output, "/usr\n");
   options.directory = "/no/such/directory";
-  EXPECT_EQ(run(options).error,
-            "working directory \"/no/such/directory\" cannot be entered: No such file or directory");
+  EXPECT_EQ(run(options).error, "cannot change to working directory \"/no/such/directory\": No such file or directory");
 }
 
 TEST(ProcessTest, WhatCannotBeRunIsSaid) {
   process_options options;
-  EXPECT_EQ(run(options).error, "the command names no program");
+  EXPECT_EQ(run(options).error, "the command's argv is empty");
   options.argv = {"/no/such/program"};
-  EXPECT_EQ(run(options).error, "program \"/no/such/program\" cannot be run: No such file or directory");
+  EXPECT_EQ(run(options).error, "cannot execute program \"/no/such/program\": No such file or directory");
   options.argv = {"/etc/passwd"};
-  EXPECT_EQ(run(options).error, "program \"/etc/passwd\" cannot be run: Permission denied");
+  EXPECT_EQ(run(options).error, "cannot execute program \"/etc/passwd\": Permission denied");
   options.argv = {"surely-no-such-program"};
   options.environment["PATH"] = "/bin:/usr/bin";
   EXPECT_EQ(run(options).error, "program \"surely-no-such-program\" is not in PATH (/bin:/usr/bin)");
@@ -172,7 +171,7 @@ TEST(ProcessTest, AnotherUserNeedsRoot) {
     EXPECT_THAT(result.error, HasSubstr("runs as root"));
   }
   options.user = "surely-no-such-user";
-  EXPECT_EQ(run(options).error, "user \"surely-no-such-user\" is unknown on this machine");
+  EXPECT_EQ(run(options).error, "user \"surely-no-such-user\" does not exist on this machine");
 }
 
 TEST(ProcessTest, LimitOfOpenFiles) {
@@ -303,7 +302,7 @@ TEST(ProcessTest, LeaseThatRunsOutKillsIt) {
     lease.let_run_for(std::chrono::milliseconds{300});
   });
   EXPECT_FALSE(end.succeeded());
-  EXPECT_THAT(end.lost, HasSubstr("out of touch"));
+  EXPECT_THAT(end.lost, HasSubstr("lease expired"));
   EXPECT_GE(end.elapsed_s, 0.3);
   EXPECT_LT(end.elapsed_s, 3);
   EXPECT_FALSE(is_running(std::stoi(output)));

@@ -184,7 +184,7 @@ TEST(ServedTypesTest, NamesBecomeTaskTypes) {
   x.tools = {{"read_file", "read"}, {"gone", "gone"}};
   EXPECT_THAT(mcp::served_types("files", x, {"read_file", "write_file"}, problems),
               ElementsAre(Pair("read", "read_file")));
-  EXPECT_THAT(problems, ElementsAre("it has no tool gone"));
+  EXPECT_THAT(problems, ElementsAre("the server has no tool gone"));
 }
 
 TEST(RequestHeadersTest, ArgumentsTravelInHeadersAsTheSchemaSays) {

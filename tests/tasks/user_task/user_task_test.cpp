@@ -153,7 +153,7 @@ TEST(UserTaskTest, ExitStatusFailsWithTheLastWords) {
 
 TEST(UserTaskTest, SignalFailsWithItsName) {
   auto result = run_script("kill -SEGV $$").result;
-  EXPECT_EQ(result.message, "command \"do\" was ended by signal 11 (SIGSEGV)");
+  EXPECT_EQ(result.message, "command \"do\" was terminated by signal 11 (SIGSEGV)");
   EXPECT_EQ(json::parse(result.result).at("signal"), 11);
 }
 
@@ -274,7 +274,7 @@ TEST(UserTaskTest, StopEndsARunningCommand) {
   worker.join();
   std::filesystem::remove_all(folder);
   EXPECT_EQ(result.kind, violation::exception);
-  EXPECT_EQ(result.message, "command \"do\" was stopped; it was ended by signal 15 (SIGTERM)");
+  EXPECT_EQ(result.message, "command \"do\" was stopped; it was terminated by signal 15 (SIGTERM)");
 }
 
 TEST(UserTaskTest, SeveralAtOnceDoNotMixUp) {
