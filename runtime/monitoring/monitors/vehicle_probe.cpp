@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <sstream>
 #include <utility>
 
 namespace overwatch::monitors {
@@ -23,6 +24,17 @@ using vehicles::connection;
 constexpr double usual_floor = 12.0;                    // volts
 constexpr auto longest_busy = std::chrono::minutes{30}; // that a task may have the adapter
 constexpr std::string_view stored_codes = "stored_codes";
+
+std::vector<std::string> words_of(const std::string& text) {
+  std::vector<std::string> result;
+  std::istringstream words{text};
+  for (std::string word; std::getline(words, word, ',');) {
+    word.erase(std::remove(word.begin(), word.end(), ' '), word.end());
+    if (!word.empty())
+      result.push_back(word);
+  }
+  return result;
+}
 
 std::optional<double> number_in(const json::value& x) {
   if (x.is_bool())
@@ -41,7 +53,7 @@ std::optional<double> named_number(const json::object& values, std::string_view 
 class watched_vehicle {
 public:
   watched_vehicle(std::string name, const vehicle_settings& x, const monitor_definition& monitor)
-    : name_{std::move(name)}, values_{list_option(monitor, "values")},
+    : name_{std::move(name)}, values_{words_of(text_option(monitor, "values"))},
       codes_every_{duration_option(monitor, "codes-every")}, may_be_away_{flag_option(monitor, "may-be-away")} {
     terms_.adapter = x.adapter;
     terms_.least_volts = x.least_volts > 0 ? x.least_volts : usual_floor;
@@ -190,7 +202,7 @@ private:
 } // namespace
 
 made_probe make_vehicle_probe(const monitor_definition& x, const vehicle_access& access) {
-  for (const auto& name : list_option(x, "values"))
+  for (const auto& name : words_of(text_option(x, "values")))
     if (!vehicles::is_known_value(name))
       return wrong_option(
         x, "values", "names of values with commas between, as `live_data` of a report has them: " + name + " is none");
