@@ -21,6 +21,11 @@ TEST(MonitorOptionsTest, DefaultsAreRightThemselves) {
   }
 }
 
+TEST(MonitorOptionsTest, ListsAreSplitAtCommasAndTrimmed) {
+  EXPECT_THAT(monitors::list_option(definition_of(monitor_kind::disk, "", {{"except", " /a b ,, /c, "}}), "except"),
+              testing::ElementsAre("/a b", "/c"));
+}
+
 TEST(MonitorOptionsTest, EveryKindTakesTags) {
   for (size_t kind = 0; kind < monitor_kind_names.size(); ++kind)
     EXPECT_FALSE(monitors::check_options(definition_of(static_cast<monitor_kind>(kind), "", {{"tags", "db,prod"}})));

@@ -3,6 +3,7 @@
 #include "tests/monitoring/monitors/answering_server.hpp"
 #include "tests/monitoring/monitors/looking.hpp"
 #include "tests/monitoring/monitors/unprivileged.hpp"
+#include "tests/platform/system/scoped_variable.hpp"
 #include "tests/support/process/background_program.hpp"
 #include "tests/support/process/eventually.hpp"
 #include "tests/support/process/reserved_port.hpp"
@@ -279,6 +280,29 @@ TEST_F(TlsCheckTest, OnlyTheVerifiedChainCounts) {
   auto target = "tls://" + serve("server", 900, "127.0.0.1", "-cert_chain unused.pem");
   EXPECT_NEAR(number(check_service(target, trusted), "certificate_days"), 500, 0.1) << "the CA, which is not sent";
   EXPECT_NEAR(number(check_service(target, {{"verify", "no"}}), "certificate_days"), 900, 0.1);
+}
+
+TEST_F(TlsCheckTest, TheEnvironmentNamesTheSystemCas) {
+  auto target = "tls://" + serve("server", 900);
+  EXPECT_THAT(check_service(target).problem, HasSubstr("certificate"));
+  support::background_program rehash{{"openssl", "rehash", here.path()}, here.path() + "/rehash.log"};
+  ASSERT_EQ(rehash.wait(std::chrono::minutes{1}), 0) << rehash.output();
+  for (const auto& [name, path] : option_map{{"SSL_CERT_FILE", trusted["ca-file"]}, {"SSL_CERT_DIR", here.path()}}) {
+    const scoped_variable variable{name, path};
+    EXPECT_EQ(check_service(target).problem, "") << name;
+    EXPECT_NEAR(number(check_service(target, {{"verify", "no"}}), "certificate_days"), 500, 0.1) << name;
+  }
+}
+
+TEST(HttpCheckTest, OnlyLoopbackAddressesBypassTheProxy) {
+  answering_server proxy{redirecting_page};
+  answering_server server{redirecting_page};
+  const scoped_variable http_proxy{"http_proxy", proxy.address()};
+  const scoped_variable no_proxy{"no_proxy", "unused.localhost"};
+  EXPECT_EQ(check_service(server.address()).problem, "");
+  EXPECT_THAT(proxy.requests(), testing::IsEmpty());
+  EXPECT_EQ(check_service("http://127.localhost:" + server.port()).problem, "");
+  EXPECT_THAT(proxy.requests(), testing::ElementsAre(StartsWith("GET http://127.localhost:")));
 }
 
 TEST_F(TlsCheckTest, APortIsVerifiedWithoutHttp) {
