@@ -1,6 +1,7 @@
 overwatch_library(system LOOPS
   SOURCES
     capacity.cpp
+    cpu_sampler.cpp
     guard.cpp
     host_sampler.cpp
     keeper.cpp
@@ -16,3 +17,4 @@ overwatch_library(system LOOPS
     secret_mask.cpp
     step_socket.cpp
   LINK overwatch::config overwatch::handlers overwatch::messages)
+overwatch_library(curl_setup SOURCES curl_setup.cpp LINK overwatch::config overwatch::messages CURL::libcurl)

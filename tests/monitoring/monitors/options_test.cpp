@@ -21,6 +21,11 @@ TEST(MonitorOptionsTest, DefaultsAreRightThemselves) {
   }
 }
 
+TEST(MonitorOptionsTest, ListsAreSplitAtCommasAndTrimmed) {
+  EXPECT_THAT(monitors::list_option(definition_of(monitor_kind::disk, "", {{"except", " /a b ,, /c, "}}), "except"),
+              testing::ElementsAre("/a b", "/c"));
+}
+
 TEST(MonitorOptionsTest, EveryKindTakesTags) {
   for (size_t kind = 0; kind < monitor_kind_names.size(); ++kind)
     EXPECT_FALSE(monitors::check_options(definition_of(static_cast<monitor_kind>(kind), "", {{"tags", "db,prod"}})));
@@ -29,7 +34,7 @@ TEST(MonitorOptionsTest, EveryKindTakesTags) {
 TEST(MonitorOptionsTest, WhatIsWrongIsNamedWithTheWayOut) {
   EXPECT_THAT(refusal(definition_of(monitor_kind::service, "http://localhost/", {{"colour", "red"}})),
               AllOf(StartsWith("/options/colour: "), HasSubstr("service"), HasSubstr("status, text")));
-  EXPECT_THAT(refusal(definition_of(monitor_kind::system, "", {{"colour", "red"}})), HasSubstr("they have none"));
+  EXPECT_THAT(refusal(definition_of(monitor_kind::system, "", {{"colour", "red"}})), HasSubstr("has no options"));
   EXPECT_THAT(refusal(definition_of(monitor_kind::process, "cron", {{"least", "many"}})),
               AllOf(StartsWith("/options/least: "), HasSubstr("\"many\""), HasSubstr("from 0 to 100000")));
   EXPECT_THAT(refusal(definition_of(monitor_kind::process, "cron", {{"by", "smell"}})), HasSubstr("pid-file, unit"));
