@@ -1,5 +1,6 @@
 #pragma once
 
+#include "runtime/vehicles/adapters/make_channel.hpp"
 #include "runtime/vehicles/adapters/player_port.hpp"
 
 #include <gtest/gtest.h>

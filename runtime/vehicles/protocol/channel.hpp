@@ -80,7 +80,4 @@ public:
 /// Whether a conversation shall end now. Asked between two steps, and while something is waited for.
 using stop_check = std::function<bool()>;
 
-/// Opens nothing yet. Of an address without fault (`fault_of_adapter`).
-std::unique_ptr<channel> make_channel(const std::string& address, stop_check stop);
-
 } // namespace overwatch::vehicles

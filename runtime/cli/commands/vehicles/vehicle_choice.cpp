@@ -3,6 +3,7 @@
 #include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/text.hpp"
+#include "runtime/vehicles/adapters/make_channel.hpp"
 
 #include <boost/json.hpp>
 #include <cmath>

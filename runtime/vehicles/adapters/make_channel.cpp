@@ -1,30 +1,10 @@
-#include "runtime/vehicles/protocol/channel.hpp"
+#include "runtime/vehicles/adapters/make_channel.hpp"
 
 #include "runtime/vehicles/adapters/can_channel.hpp"
 #include "runtime/vehicles/adapters/elm_channel.hpp"
 #include "runtime/vehicles/adapters/lines.hpp"
 
 namespace overwatch::vehicles {
-
-std::string_view name_of(connection x) {
-  switch (x) {
-  case connection::connected:
-    return "connected";
-  case connection::no_adapter:
-    return "no adapter";
-  case connection::no_power:
-    return "no power";
-  case connection::ignition_off:
-    return "ignition off";
-  case connection::no_answer:
-    return "no answer";
-  case connection::lost:
-    return "lost";
-  case connection::stopped:
-    return "stopped";
-  }
-  return "no adapter";
-}
 
 std::unique_ptr<channel> make_channel(const std::string& address, stop_check stop) {
   const auto where = parse_adapter(address).value_or(adapter_address{});
