@@ -102,6 +102,7 @@ struct system_config : caf::actor_system_config {
     if (threads <= 1)
       set("work-stealing.relaxed-sleep-duration", caf::timespan{sleep_alone});
     load_caf_network(*this, config);
+    obd2::add_bus_messages(*this);
   }
 };
 

@@ -3,7 +3,8 @@
 #include "runtime/monitoring/monitors/kinds.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"
 #include "runtime/monitoring/monitors/options.hpp"
-#include "runtime/tasks/obd2/buses.hpp"
+#include "runtime/tasks/obd2/bus_call.hpp"
+#include "runtime/tasks/obd2/bus_operations.hpp"
 #include "runtime/vehicles/protocol/readings.hpp"
 
 #include <boost/json.hpp>
@@ -18,12 +19,13 @@ namespace overwatch::monitors {
 namespace {
 
 namespace json = boost::json;
+using obd2::named_number;
+using obd2::stored_codes;
 using std::chrono::steady_clock;
 using vehicles::connection;
 
 constexpr double usual_floor = 12.0;                    // volts
 constexpr auto longest_busy = std::chrono::minutes{30}; // that a task may have the adapter
-constexpr std::string_view stored_codes = "stored_codes";
 
 std::vector<std::string> words_of(const std::string& text) {
   std::vector<std::string> result;
@@ -34,19 +36,6 @@ std::vector<std::string> words_of(const std::string& text) {
       result.push_back(word);
   }
   return result;
-}
-
-std::optional<double> number_in(const json::value& x) {
-  if (x.is_bool())
-    return x.get_bool() ? 1 : 0;
-  return x.is_number() ? std::optional{x.to_number<double>()} : std::nullopt;
-}
-
-std::optional<double> named_number(const json::object& values, std::string_view name) {
-  const auto* entry = values.if_contains({name.data(), name.size()});
-  const auto* reading = entry == nullptr ? nullptr : entry->if_object();
-  const auto* value = reading == nullptr ? nullptr : reading->if_contains("value");
-  return value == nullptr ? std::nullopt : number_in(*value);
 }
 
 /// One vehicle, from look to look. A conversation may take longer than a look: then the next one takes what it brings.
@@ -62,19 +51,11 @@ public:
       terms_.stay_connected = monitor.interval + monitor.timeout;
   }
 
-  ~watched_vehicle() {
-    if (call_)
-      call_->stop();
-  }
-  watched_vehicle(const watched_vehicle&) = delete;
-  watched_vehicle& operator=(const watched_vehicle&) = delete;
-
   void begin(obd2::buses& adapters) {
     if (call_)
       return;
     begun_ = steady_clock::now();
-    call_ = std::make_shared<obd2::bus_call>(terms_, reading());
-    adapters.start(call_);
+    call_.emplace(adapters, obd2::bus_request{terms_, reading(), obd2::no_deadline, {}});
   }
 
   void end(steady_clock::time_point until, std::vector<probe_finding>& out) {
@@ -106,23 +87,9 @@ public:
 
 private:
   /// Values, and codes when they may be others than before.
-  obd2::bus_call::work reading() const {
+  obd2::check_operation reading() const {
     auto is_due = !codes_read_ || (codes_every_.count() > 0 && steady_clock::now() - *codes_read_ >= codes_every_);
-    return [names = values_, is_due, known = count_](vehicles::session& with, obd2::bus_call&) {
-      auto how = with.read(names);
-      if (how.state != connection::connected || !how.problem.empty())
-        return how;
-      auto counted = with.read({std::string{stored_codes}});
-      if (auto* count = counted.result.if_contains(stored_codes))
-        how.result[stored_codes] = *count;
-      if (is_due || named_number(how.result, stored_codes) != known) {
-        auto report = with.diagnose();
-        if (text_in(report, "connection_status") == vehicles::name_of(connection::connected))
-          if (auto* codes = report.if_contains("diagnostic_codes"))
-            how.result["diagnostic_codes"] = *codes;
-      }
-      return how;
-    };
+    return {values_, is_due, count_};
   }
 
   probe_finding unreachable(std::string why) const {
@@ -167,7 +134,7 @@ private:
   const milliseconds codes_every_;
   const bool may_be_away_;
   obd2::call_terms terms_;
-  std::shared_ptr<obd2::bus_call> call_;
+  std::optional<obd2::bus_call> call_;
   steady_clock::time_point begun_;
   std::optional<probe_finding> newest_;
   std::map<std::string, std::string> codes_; // with their meanings

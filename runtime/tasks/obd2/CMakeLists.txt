@@ -1,6 +1,8 @@
 overwatch_library(obd2
   SOURCES
     bus_call.cpp
+    bus_messages.cpp
+    bus_operations.cpp
     buses.cpp
     clearing.cpp
     diagnostic.cpp

@@ -1,40 +1,42 @@
 #include "runtime/tasks/obd2/bus_call.hpp"
 
-#include <poll.h>
-
 #include <utility>
 
 namespace overwatch::obd2 {
 
+// The actor is hidden: a node that stops does not wait for it.
+bus_call::bus_call(buses& adapters, bus_request request, progress_handler on_progress)
+  : self_{adapters.system(), true}, supervisor_{adapters.supervisor()}, on_progress_{std::move(on_progress)} {
+  if (!supervisor_) {
+    outcome_ = to_outcome(buses_closed());
+    return;
+  }
+  if (on_progress_)
+    request.listener = caf::actor_cast<progress_listener>(self_->ctrl());
+  self_->monitor(supervisor_);
+  self_->send(supervisor_, std::move(request));
+}
+
 std::optional<vehicles::session_outcome> bus_call::wait_for(milliseconds limit) {
-  std::unique_lock lock{mutex_};
-  if (!ended_.wait_for(lock, limit, [this] { return outcome_.has_value(); }))
-    return std::nullopt;
+  if (outcome_)
+    return outcome_;
+  // Not `caf::after`: it follows the wall clock, and every progress message would restart it.
+  self_->delayed_send(caf::actor_cast<caf::actor>(self_->ctrl()), limit, caf::tick_atom::value);
+  for (bool expired = false; !expired && !outcome_;)
+    self_->receive(
+      [&](const bus_reply& x) { outcome_ = to_outcome(x); }, [&](const bus_progress& x) { on_progress_(x); },
+      [&](const caf::down_msg&) { outcome_ = to_outcome(buses_closed()); }, [&](caf::tick_atom) { expired = true; });
   return outcome_;
 }
 
-bool bus_call::is_stopped() const {
-  if (stopped_)
-    return true;
-  pollfd timer{timer_.get(), POLLIN, 0};
-  return timer_ && ::poll(&timer, 1, 0) > 0;
+void bus_call::cancel() {
+  if (!outcome_)
+    self_->send(supervisor_, bus_cancel{});
 }
 
-vehicles::session_outcome bus_call::run(vehicles::session& with, const vehicles::vehicle_memory& learned) {
-  learned_ = &learned;
-  begun_ = true;
-  if (is_stopped())
-    return {vehicles::connection::stopped, "it was stopped before the vehicle was asked anything", {}};
-  return what_(with, *this);
-}
-
-void bus_call::end(vehicles::session_outcome how) {
-  {
-    std::lock_guard lock{mutex_};
-    if (!outcome_)
-      outcome_ = std::move(how);
-  }
-  ended_.notify_all();
+void bus_call::renew(boot_time deadline) {
+  if (!outcome_)
+    self_->send(supervisor_, bus_renewal{deadline});
 }
 
 } // namespace overwatch::obd2

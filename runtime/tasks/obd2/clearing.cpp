@@ -83,7 +83,7 @@ outcome clear_codes(const attempt_context& ctx, const diagnostic_options& option
                                     "twice by itself: read the vehicle, and ask again if there are still codes");
   if (!mark)
     return outcome::failed("nothing was cleared, because it could not be noted: " + describe(mark.error()).message);
-  auto how = talk(ctx, *options.adapters, terms, [](auto& with, auto&) { return with.clear(); });
+  auto how = talk(ctx, *options.adapters, terms, clear_operation{});
   if (how.state == connection::connected) {
     terms.stay_connected = milliseconds{0};
     read_vehicle(ctx, options, target, terms); // what is kept of it has the codes of before

@@ -6,53 +6,15 @@
 #include "runtime/tasks/obd2/diagnostic_request.hpp"
 #include "runtime/tasks/obd2/vehicle_reading.hpp"
 
-#include <algorithm>
-#include <chrono>
+#include <utility>
 
 namespace overwatch::obd2 {
 
 namespace {
 
 namespace json = boost::json;
-using std::chrono::steady_clock;
 using vehicles::connection;
 using vehicles::session_outcome;
-
-/// `engine_rpm 800 rpm, coolant_temp 90 C`.
-std::string line_of(const json::object& values) {
-  std::string result;
-  for (const auto& [name, entry] : values) {
-    const auto* reading = entry.if_object();
-    const auto* value = reading == nullptr ? nullptr : reading->if_contains("value");
-    if (value == nullptr)
-      continue;
-    const auto* unit = reading->if_contains("unit");
-    result += (result.empty() ? "" : ", ") + std::string{name.data(), name.size()} + ' ' +
-              (value->is_string() ? std::string{value->get_string().c_str()} : json_text(*value)) +
-              (unit != nullptr && unit->is_string() ? ' ' + std::string{unit->get_string().c_str()} : std::string{});
-  }
-  return result.empty() ? "the vehicle has none of these values" : result;
-}
-
-double share_of(steady_clock::duration spent, milliseconds whole) {
-  return std::min(100.0, 100 * std::chrono::duration<double, std::milli>(spent) / std::max(whole, milliseconds{1}));
-}
-
-bus_call::work watching(const diagnostic_request& x) {
-  return [names = x.values, pace = vehicles::pace{x.every, x.lasting}](vehicles::session& with, bus_call& call) {
-    json::object newest;
-    auto begin = steady_clock::now();
-    auto how = with.watch(names, pace, [&](const json::object& values) {
-      newest = values;
-      auto text = line_of(values);
-      call.report().progress(pace.lasting ? share_of(steady_clock::now() - begin, *pace.lasting) : 0, text);
-      call.report().log(log_level::info, text, json_text(values));
-    });
-    if (!newest.empty())
-      how.result["newest"] = std::move(newest);
-    return how;
-  };
-}
 
 void tell_codes(const attempt_context& ctx, const json::object& report) {
   for (const auto& [key, kind] : {std::pair{"diagnostic_codes", "stored"}, std::pair{"pending_codes", "pending"}}) {
@@ -104,13 +66,13 @@ outcome run_diagnostic(const attempt_context& ctx, const diagnostic_options& opt
   case diagnostic_action::diagnose:
     return diagnose(ctx, options, target);
   case diagnostic_action::live:
-    return other_outcome(talk(ctx, *options.adapters, terms_of(ctx, target), watching(request)), target);
+    return other_outcome(talk(ctx, *options.adapters, terms_of(ctx, target),
+                              watch_operation{request.values, request.every, request.lasting}),
+                         target);
   case diagnostic_action::clear:
     return clear_codes(ctx, options, target);
   case diagnostic_action::raw:
-    return other_outcome(talk(ctx, *options.adapters, terms_of(ctx, target),
-                              [lines = request.lines](auto& with, auto&) { return with.raw(lines); }),
-                         target);
+    return other_outcome(talk(ctx, *options.adapters, terms_of(ctx, target), raw_operation{request.lines}), target);
   }
   return outcome::failed_for_good("payload.action is not known");
 }

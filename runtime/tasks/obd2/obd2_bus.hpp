@@ -1,34 +1,23 @@
 #pragma once
 
-#include "runtime/tasks/obd2/bus_call.hpp"
+#include "runtime/tasks/obd2/bus_messages.hpp"
 
-#include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/replies_to.hpp>
+#include <caf/stateful_actor.hpp>
 #include <caf/typed_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include <atomic>
 #include <chrono>
+#include <functional>
 #include <memory>
 
 namespace overwatch::obd2 {
 
-/// A call on its way. Who waits for it hears so when the bus ends before it comes to it.
-class bus_order {
-public:
-  bus_order() = default;
-  explicit bus_order(std::shared_ptr<bus_call> call);
-
-  bus_call& call() const { return *call_; }
-
-private:
-  std::shared_ptr<bus_call> call_;
-  std::shared_ptr<void> farewell_; // says so when the last copy is gone
-};
-
 /// Owns one vehicle adapter, and does one thing at a time with it. Blocks, so it has a thread of its own.
 using obd2_bus_actor = caf::typed_actor<
-  // Does it, and says in the call how it ended.
-  caf::reacts_to<bus_order>,
+  // Runs the operation. A fault of the adapter or the vehicle is a reply, not an error.
+  caf::replies_to<bus_request>::with<bus_reply>,
   // Internal: is the adapter still needed?
   caf::reacts_to<caf::idle_atom>>;
 
@@ -37,11 +26,13 @@ using channel_maker =
   std::function<std::unique_ptr<vehicles::channel>(const std::string& address, vehicles::stop_check stop)>;
 
 struct obd2_bus_options {
-  channel_maker open = vehicles::make_channel;
-  std::shared_ptr<const std::atomic<bool>> closing; ///< true: what is under way ends soon
+  channel_maker open;
+  /// Of the running request; only the supervisor writes it. A bus cannot read its mailbox while it blocks, so this is
+  /// how a cancellation or a renewal reaches it.
+  std::shared_ptr<const std::atomic<boot_time>> deadline;
 };
 
-/// Connects when there is something to do. Then it lets go of the adapter, at once or after the time that the call
+/// Connects when there is something to do. Then it lets go of the adapter, at once or after the time that the request
 /// names; what it learned of the vehicle it keeps.
 class obd2_bus_state {
 public:
@@ -49,17 +40,19 @@ public:
   using pointer = obd2_bus_actor::stateful_pointer<obd2_bus_state>;
 
   void set_up(pointer self, obd2_bus_options options);
-  void work(const bus_order& x);
+  bus_reply work(const bus_request& x);
   void rest();
 
 private:
+  bool is_stopped() const { return boot_now() >= options_.deadline->load(); }
+  void report(bus_progress x);
   vehicles::session& session_for(const call_terms& terms);
-  vehicles::session_outcome run(bus_call& call);
+  bus_reply run(const bus_request& x);
 
   pointer self_ = nullptr;
   obd2_bus_options options_;
   vehicles::vehicle_memory memory_;
-  bus_call* current_ = nullptr;
+  progress_listener listener_; // of the running request
 
   struct connected_adapter {
     std::string address;
@@ -72,6 +65,7 @@ private:
 
 obd2_bus_actor::behavior_type obd2_bus(obd2_bus_state::pointer self, obd2_bus_options options);
 
-} // namespace overwatch::obd2
+/// The reply to a request that was cancelled, or reached its deadline, before it started.
+bus_reply stopped_before_start();
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::obd2::bus_order)
+} // namespace overwatch::obd2

@@ -25,15 +25,6 @@ json::object kept_of(const attempt_context& ctx, const std::string& vehicle) {
   return !error && value.is_object() ? std::move(value.get_object()) : json::object{};
 }
 
-connection state_of(const json::object& report) {
-  auto status = text_in(report, "connection_status");
-  for (auto x : {connection::connected, connection::no_adapter, connection::no_power, connection::ignition_off,
-                 connection::no_answer, connection::lost, connection::stopped})
-    if (vehicles::name_of(x) == status)
-      return x;
-  return connection::lost;
-}
-
 /// For whoever asks what the vehicle is like later, and for the next conversation.
 void keep(const attempt_context& ctx, const diagnostic_options& options, const diagnostic_target& target,
           const vehicles::session_outcome& how, json::value memory) {
@@ -62,14 +53,7 @@ void keep(const attempt_context& ctx, const diagnostic_options& options, const d
 
 vehicles::session_outcome read_vehicle(const attempt_context& ctx, const diagnostic_options& options,
                                        const diagnostic_target& target, call_terms terms) {
-  auto how = talk(ctx, *options.adapters, std::move(terms), [](vehicles::session& with, bus_call& call) {
-    vehicles::session_outcome read;
-    read.result = with.diagnose();
-    read.state = state_of(read.result);
-    read.problem = text_in(read.result, "problem");
-    read.result["memory"] = vehicles::to_json(call.learned());
-    return read;
-  });
+  auto how = talk(ctx, *options.adapters, std::move(terms), diagnose_operation{});
   json::value memory;
   if (auto* learned = how.result.if_contains("memory"))
     memory = std::move(*learned);

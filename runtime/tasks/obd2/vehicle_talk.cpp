@@ -3,8 +3,9 @@
 #include "config/text/vehicle_adapter.hpp"
 #include "messages/vehicle.hpp"
 #include "runtime/handlers/json_text.hpp"
+#include "runtime/tasks/obd2/bus_call.hpp"
 
-#include <fcntl.h>
+#include <sys/timerfd.h>
 
 #include <chrono>
 #include <utility>
@@ -14,24 +15,20 @@ namespace overwatch::obd2 {
 namespace {
 
 namespace json = boost::json;
-using std::chrono::steady_clock;
 using vehicles::connection;
 
 constexpr milliseconds look{100};
 constexpr auto farewell = std::chrono::seconds{8}; // a handler that takes 10 s loses its slot
 
-void pass_on(const attempt_context& ctx, attempt_report& report) {
-  auto content = report.take();
-  if (content.has_progress)
-    ctx.progress(content.percent, std::move(content.message));
-  for (auto& line : content.lines)
-    ctx.log(line.level, std::move(line.message), std::move(line.data));
-}
-
-// The same timer: it is readable when another node may run the task.
-owned_fd lease_of(const attempt_context& ctx) {
-  auto timer = ctx.lease_fd();
-  return owned_fd{timer < 0 ? -1 : ::fcntl(timer, F_DUPFD_CLOEXEC, 0)};
+// When another node may run the task.
+boot_time lease_end(const attempt_context& ctx) {
+  const auto timer = ctx.lease_fd();
+  if (timer < 0)
+    return no_deadline;
+  const auto now = boot_now(); // first, so that a pause before the next call can only shorten the lease
+  itimerspec left{};
+  ::timerfd_gettime(timer, &left);
+  return now + std::chrono::seconds{left.it_value.tv_sec} + boot_time{left.it_value.tv_nsec};
 }
 
 } // namespace
@@ -53,25 +50,23 @@ call_terms terms_of(const attempt_context& ctx, const diagnostic_target& target)
   return result;
 }
 
-vehicles::session_outcome talk(const attempt_context& ctx, buses& adapters, call_terms terms, bus_call::work what) {
-  auto call = std::make_shared<bus_call>(std::move(terms), std::move(what));
-  call->end_with(lease_of(ctx));
-  adapters.start(call);
-  std::optional<steady_clock::time_point> patience;
-  for (;;) {
-    auto how = call->wait_for(look);
-    pass_on(ctx, call->report());
-    if (how)
+vehicles::session_outcome talk(const attempt_context& ctx, buses& adapters, call_terms terms, bus_operation what) {
+  auto deadline = lease_end(ctx);
+  bus_call call{adapters, {std::move(terms), std::move(what), deadline, {}}, [&ctx](const bus_progress& x) {
+                  ctx.progress(x.percent, x.text);
+                  if (!x.values.empty())
+                    ctx.log(log_level::info, x.text, x.values);
+                }};
+  while (!ctx.stopping() && boot_now() < deadline) {
+    if (auto how = call.wait_for(look))
       return std::move(*how);
-    if (!ctx.stopping() && !call->is_stopped())
-      continue;
-    call->stop();
-    if (!patience)
-      patience = steady_clock::now() + farewell;
-    // Nobody else may talk with the vehicle while this bus does.
-    if (!call->has_begun() || steady_clock::now() > *patience)
-      return {connection::stopped, "it was stopped", {}};
+    deadline = lease_end(ctx);
+    if (deadline != no_deadline)
+      call.renew(deadline);
   }
+  // Waits for the bus to stop: until then, nobody else may use the vehicle.
+  call.cancel();
+  return call.wait_for(farewell).value_or(vehicles::session_outcome{connection::stopped, "it was stopped", {}});
 }
 
 outcome failed_outcome(const vehicles::session_outcome& how) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/seams/handler.hpp"
 #include "config/text/json_member.hpp"
 #include "runtime/tasks/obd2/buses.hpp"
 #include "runtime/tasks/obd2/diagnostic_request.hpp"
@@ -13,7 +14,7 @@ call_terms terms_of(const attempt_context& ctx, const diagnostic_target& target)
 
 /// Has it done on the bus of the vehicle, and waits. Progress and lines become those of the task. Ends soon when the
 /// task shall stop, or when another node may run it.
-vehicles::session_outcome talk(const attempt_context& ctx, buses& adapters, call_terms terms, bus_call::work what);
+vehicles::session_outcome talk(const attempt_context& ctx, buses& adapters, call_terms terms, bus_operation what);
 
 /// A failure with the result. Tried again where another time may be better.
 outcome failed_outcome(const vehicles::session_outcome& how);

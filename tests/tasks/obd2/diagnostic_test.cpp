@@ -114,6 +114,28 @@ TEST_F(DiagnosticTest, LiveValuesAreLinesOfTheLog) {
   EXPECT_EQ(json::parse(lines.front().data).at("coolant_temp").at("value").to_number<double>(), 83);
 }
 
+TEST_F(DiagnosticTest, ATaskWhoseLeaseHasEndedSendsNothing) {
+  stop->let_run_for(std::chrono::seconds{0});
+  EXPECT_EQ(run("{}").kind, violation::exception);
+  EXPECT_THAT(vehicle.asked, testing::IsEmpty());
+}
+
+TEST_F(DiagnosticTest, LiveValuesEndWithTheLeaseOrTheTask) {
+  constexpr auto endless = R"({"action": "live", "values": ["coolant_temp"], "every": 0.01})";
+  stop->let_run_for(std::chrono::hours{1});
+  vehicle.on_question = [this](const std::string& question) {
+    if (question == "0105")
+      stop->let_run_for(std::chrono::seconds{0});
+  };
+  EXPECT_THAT(run(endless).result, HasSubstr("readings"));
+  stop = std::make_shared<cancellation>();
+  vehicle.on_question = [this](const std::string& question) {
+    if (question == "0105")
+      stop->request(cancellation::cause::cancelled);
+  };
+  EXPECT_THAT(run(endless).result, HasSubstr("readings"));
+}
+
 TEST_F(DiagnosticTest, RawLinesNeverChangeTheVehicle) {
   EXPECT_EQ(run(R"({"action": "raw", "lines": ["ATRV"]})").kind, violation::none);
   auto how = run(R"({"action": "raw", "lines": ["ATRV", "04"]})");
