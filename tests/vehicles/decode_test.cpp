@@ -94,7 +94,7 @@ TEST(DecodeTest, WhatNobodyKnowsIsNull) {
   EXPECT_EQ(rpm_of("410C1A"), null); // too short
   EXPECT_EQ(rpm_of("410D32"), null); // an answer to something else
   EXPECT_EQ(decoded(R"({"cmd": "01FF", "hex": "41FF00"})"), null);
-  EXPECT_EQ(rpm_of("7F0112"), "{\"value\":null,\"problem\":\"the unit does not have this function\"}\n");
+  EXPECT_EQ(rpm_of("7F0112"), "{\"value\":null,\"problem\":\"the ECU does not support this sub-function\"}\n");
 }
 
 TEST(DecodeTest, ABadLineHasItsNumberAndTheRestGoesOn) {

@@ -106,12 +106,13 @@ void print_codes(const console& console, const json::value& report) {
   const auto codes = all_codes(report);
   const auto* lamp = find_field(report, "malfunction_lamp");
   if (lamp != nullptr && lamp->is_bool())
-    console.out << (lamp->get_bool() ? paint(console, colour::red, "the engine lamp is on") : "the engine lamp is off")
+    console.out << (lamp->get_bool() ? paint(console, colour::red, "the check engine light is on")
+                                     : "the check engine light is off")
                 << '\n';
   if (find_field(report, "diagnostic_codes") == nullptr)
-    console.out << "no control unit said which codes it has stored\n";
+    console.out << "no ECU reported its stored trouble codes\n";
   else if (codes.empty())
-    console.out << "no codes\n";
+    console.out << "no trouble codes\n";
   if (codes.empty())
     return;
   std::set<std::string> units;
@@ -264,18 +265,18 @@ void print_clearing(const console& console, const json::value& result) {
   for (const auto& unit : list_of(result, "control_units")) {
     const auto name = text_of(unit, "unit");
     const auto problem = text_of(unit, "problem");
-    console.out << "control unit" << (name.empty() ? "" : " " + printable(name)) << ": "
+    console.out << "ECU" << (name.empty() ? "" : " " + printable(name)) << ": "
                 << (is_true(unit, "cleared") ? paint(console, colour::green, "cleared")
                                              : paint(console, colour::red, "not cleared"))
                 << (problem.empty() ? "" : ", " + printable(problem)) << '\n';
   }
   if (const auto problem = text_of(result, "problem"); !problem.empty())
     print_sentence(console, problem, colour::red);
-  console.out << "\nafterwards:\n";
+  console.out << "\nafter clearing:\n";
   print_codes(console, result);
   if (!list_of(result, "permanent_codes").empty())
-    print_sentence(console, "Permanent codes go by themselves, once the vehicle has seen on the road that the fault is "
-                            "mended.");
+    print_sentence(console,
+                   "Permanent codes clear automatically once the vehicle has verified the repair while driving.");
 }
 
 } // namespace

@@ -79,7 +79,7 @@ public:
     for (const auto& [code, meaning] : codes_) {
       probe_finding x;
       x.resource_id = name_ + '/' + code;
-      x.problem = meaning.empty() ? "the maker's own code; its manual says what it means" : meaning;
+      x.problem = meaning.empty() ? "manufacturer-specific code: see the vehicle's service manual" : meaning;
       x.unchanged = waits;
       out.push_back(std::move(x));
     }
@@ -171,15 +171,16 @@ private:
 made_probe make_vehicle_probe(const monitor_definition& x, const vehicle_access& access) {
   for (const auto& name : words_of(text_option(x, "values")))
     if (!vehicles::is_known_value(name))
-      return wrong_option(
-        x, "values", "names of values with commas between, as `live_data` of a report has them: " + name + " is none");
+      return wrong_option(x, "values",
+                          "a comma-separated list of names from `overwatch vehicles values`: " + name + " is unknown");
   if (access.are_all && access.vehicles.count(x.target) == 0 && !(x.target.empty() && !access.vehicles.empty())) {
     std::string names;
     for (const auto& entry : access.vehicles)
       names += (names.empty() ? "" : ", ") + entry.first;
-    return wrong_target(x, names.empty() ? "a vehicle of the configuration, and it has none: vehicles { van { adapter "
-                                           "= \"tcp:192.168.0.10:35000\" } }"
-                                         : "a vehicle of the configuration: " + names + ", or empty for all of them");
+    return wrong_target(x, names.empty()
+                             ? "a configured vehicle, but there are none; add one, as in vehicles { van { adapter "
+                               "= \"tcp:192.168.0.10:35000\" } }"
+                             : "a configured vehicle: " + names + ", or empty for all of them");
   }
   return std::unique_ptr<probe>{std::make_unique<vehicle_probe>(x, access)};
 }

@@ -31,7 +31,7 @@ std::string line_of(const json::object& values) {
               (value->is_string() ? std::string{value->get_string().c_str()} : json_text(*value)) +
               (unit != nullptr && unit->is_string() ? ' ' + std::string{unit->get_string().c_str()} : std::string{});
   }
-  return result.empty() ? "the vehicle has none of these values" : result;
+  return result.empty() ? "the vehicle supports none of these values" : result;
 }
 
 double share_of(steady_clock::duration spent, milliseconds whole) {

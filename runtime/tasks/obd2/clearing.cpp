@@ -17,8 +17,8 @@ using vehicles::connection;
 constexpr auto between_steps = std::chrono::seconds{5}; // the adapter is kept for the next one
 
 std::string way_out(const diagnostic_target& target) {
-  return target.name.empty() ? "give the vehicle a name in the configuration, and use `overwatch vehicles clear NAME`"
-                             : "`overwatch vehicles clear " + target.name + "` makes all that it needs";
+  return target.name.empty() ? "add the vehicle to the configuration and use `overwatch vehicles clear NAME`"
+                             : "use `overwatch vehicles clear " + target.name + "`, which creates the required tasks";
 }
 
 /// The report of this vehicle that the task depends on; nothing when there is none.
@@ -40,11 +40,11 @@ std::optional<json::object> report_before(const attempt_context& ctx, const diag
 std::string fault_of_approval(const attempt_context& ctx) {
   auto task = ctx.node().get_task(ctx.task().id);
   if (!task)
-    return "nobody could say whether a person approved it (" + describe(task.error()).message + ")";
+    return "the approval could not be verified (" + describe(task.error()).message + ")";
   const auto& approvals = task->state.approvals;
   auto is_approved =
     std::any_of(approvals.begin(), approvals.end(), [](const auto& x) { return x.gate == clear_codes_gate; });
-  return is_approved ? "" : "no person has approved it at the gate " + std::string{clear_codes_gate};
+  return is_approved ? "" : "the task has not been approved at the gate " + std::string{clear_codes_gate};
 }
 
 outcome refused(const std::string& why, const diagnostic_target& target) {
@@ -59,7 +59,7 @@ outcome clear_codes(const attempt_context& ctx, const diagnostic_options& option
     return refused("the task does not require the gate " + std::string{clear_codes_gate}, target);
   auto before = report_before(ctx, target);
   if (!before)
-    return refused("the task depends on no task that has read this vehicle", target);
+    return refused("the task does not depend on a completed report of this vehicle", target);
   if (auto fault = fault_of_approval(ctx); !fault.empty())
     return refused(fault, target);
 
@@ -72,17 +72,18 @@ outcome clear_codes(const attempt_context& ctx, const diagnostic_options& option
   auto vin = text_in(seen.result, "vin");
   auto vin_before = text_in(*before, "vin");
   if (vin.empty() != vin_before.empty())
-    return outcome::failed("nothing was cleared, because the vehicle said its number only once, and may be another one "
-                           "than that of the report");
+    return outcome::failed(
+      "nothing was cleared: only one of the two reports has a VIN, so this may be a different vehicle");
   if (vin != vin_before)
-    return refused("the vehicle is not the one of the report, but " + vin, target);
+    return refused("the vehicle differs from the one in the report: its VIN is " + vin, target);
 
   auto mark = ctx.node().put_key(clearing_key_of(ctx.task().id), target.name, 0);
   if (!mark && mark.error() == ec::conflict)
-    return outcome::failed_for_good("an attempt before this one may have cleared the codes, and nobody clears them "
-                                    "twice by itself: read the vehicle, and ask again if there are still codes");
+    return outcome::failed_for_good("an earlier attempt may have cleared the codes, and clearing is never retried "
+                                    "automatically: read the vehicle, and submit a new request if codes remain");
   if (!mark)
-    return outcome::failed("nothing was cleared, because it could not be noted: " + describe(mark.error()).message);
+    return outcome::failed("nothing was cleared, because the attempt could not be recorded: " +
+                           describe(mark.error()).message);
   auto how = talk(ctx, *options.adapters, terms, clear_operation{});
   if (how.state == connection::connected) {
     terms.stay_connected = milliseconds{0};

@@ -61,7 +61,7 @@ outcome run_diagnostic(const attempt_context& ctx, const diagnostic_options& opt
   if (auto fault = find_target(request, options.vehicles, target); !fault.empty())
     return outcome::failed_for_good(fault);
   for (const auto& name : request.unknown)
-    ctx.log(log_level::warning, "payload." + name + " means nothing to this type of task");
+    ctx.log(log_level::warning, "payload." + name + " is ignored: this task type has no such field");
   switch (request.action) {
   case diagnostic_action::diagnose:
     return diagnose(ctx, options, target);
@@ -74,14 +74,14 @@ outcome run_diagnostic(const attempt_context& ctx, const diagnostic_options& opt
   case diagnostic_action::raw:
     return other_outcome(talk(ctx, *options.adapters, terms_of(ctx, target), raw_operation{request.lines}), target);
   }
-  return outcome::failed_for_good("payload.action is not known");
+  return outcome::failed_for_good("payload.action is unknown");
 }
 
 void add_diagnostic_handler(handler_registry& registry, diagnostic_options options) {
-  registry.add(std::string{vehicle_task_type},
-               [options = std::move(options)](const attempt_context& ctx) { return run_diagnostic(ctx, options); },
-               {"Reads vehicles through their diagnostic sockets: codes, values, readiness. Clears codes when a person "
-                "approves it."});
+  registry.add(
+    std::string{vehicle_task_type},
+    [options = std::move(options)](const attempt_context& ctx) { return run_diagnostic(ctx, options); },
+    {"Reads trouble codes, live data and readiness monitors over OBD2. Clears trouble codes after approval."});
 }
 
 } // namespace overwatch::obd2

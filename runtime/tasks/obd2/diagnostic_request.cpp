@@ -24,21 +24,22 @@ constexpr auto longest = std::chrono::hours{24 * 30};
 std::string refuse(std::string_view name, const json::value& value, const std::string& expected) {
   auto text = json_text(value);
   if (text.size() > longest_text)
-    text = "something longer";
+    text = "too long to show";
   return "payload." + std::string{name} + " is " + text + "; it must be " + expected;
 }
 
 std::string read_text(std::string_view name, const json::value& value, std::string& out) {
   const auto* text = value.if_string();
   if (text == nullptr || text->empty())
-    return refuse(name, value, "a text");
+    return refuse(name, value, "a non-empty string");
   out = {text->data(), text->size()};
   return {};
 }
 
 std::string read_texts(std::string_view name, const json::value& value, std::vector<std::string>& out) {
   const auto* list = value.if_array();
-  auto expected = "a list of at most " + std::to_string(most_texts) + " texts";
+  auto expected = "a list of at most " + std::to_string(most_texts) + " strings of at most " +
+                  std::to_string(longest_text) + " bytes each";
   if (list == nullptr || list->size() > most_texts)
     return refuse(name, value, expected);
   for (const auto& entry : *list) {
@@ -58,7 +59,7 @@ std::string read_time(std::string_view name, const json::value& value, milliseco
     if (auto seconds = value.to_number<double>(); seconds >= 0 && seconds < 1e9)
       time = milliseconds{std::llround(seconds * 1'000)};
   if (!time || *time > longest)
-    return refuse(name, value, "a number of seconds, or a text such as \"5m\", of at most 30 days");
+    return refuse(name, value, "a number of seconds, or a duration such as \"5m\", of at most 30 days");
   out = *time;
   return {};
 }
@@ -114,9 +115,9 @@ std::string read_request(std::string_view payload, diagnostic_request& out) {
       if (auto fault = read_field({key.data(), key.size()}, value, out); !fault.empty())
         return fault;
   if (!out.vehicle.empty() && !out.adapter.empty())
-    return "payload.vehicle and payload.adapter are two ways to name one vehicle: send one of them";
+    return "payload.vehicle and payload.adapter are mutually exclusive: send only one";
   if (out.action == diagnostic_action::raw && out.lines.empty())
-    return "payload.lines is missing: what shall be said to the adapter, such as [\"ATRV\", \"0100\"]";
+    return "payload.lines is missing: list the commands to send to the adapter, such as [\"ATRV\", \"0100\"]";
   return {};
 }
 
@@ -139,13 +140,13 @@ std::string find_target(const diagnostic_request& x, const std::map<std::string,
     return {};
   }
   if (vehicles.empty())
-    return (x.vehicle.empty() ? std::string{"no vehicle is named, and the configuration of this node has none"}
-                              : "the configuration of this node has no vehicle, so none is called " + x.vehicle) +
-           ": name its adapter in the payload, as {\"adapter\": \"tcp:192.168.0.10:35000\"}, or the vehicle in the "
-           "configuration, as vehicles { van { adapter = \"tcp:192.168.0.10:35000\" } }";
-  return (x.vehicle.empty() ? "this node has several vehicles: name one in the payload, as {\"vehicle\": \"" +
+    return (x.vehicle.empty() ? std::string{"the payload names no vehicle, and this node has none configured"}
+                              : "this node has no vehicles configured, so it cannot find " + x.vehicle) +
+           ": specify an adapter in the payload, as in {\"adapter\": \"tcp:192.168.0.10:35000\"}, or add the vehicle "
+           "to the configuration, as in vehicles { van { adapter = \"tcp:192.168.0.10:35000\" } }";
+  return (x.vehicle.empty() ? "this node has several vehicles: specify one in the payload, as in {\"vehicle\": \"" +
                                 vehicles.begin()->first + "\"}"
-                            : "this node has no vehicle called " + x.vehicle) +
+                            : "this node has no vehicle named " + x.vehicle) +
          "; it has " + names_of(vehicles);
 }
 

@@ -45,8 +45,7 @@ void keep(const attempt_context& ctx, const diagnostic_options& options, const d
   kept["adapter"] = target.address;
   kept["description"] = options.vehicles.at(target.name).description;
   if (auto stored = ctx.node().put_key(report_key_of_vehicle(target.name), json_text(kept)); !stored)
-    ctx.log(log_level::warning,
-            "the report could not be kept as the newest of this vehicle: " + describe(stored.error()).message);
+    ctx.log(log_level::warning, "could not store the vehicle's latest report: " + describe(stored.error()).message);
 }
 
 } // namespace

@@ -66,7 +66,8 @@ vehicles::session_outcome talk(const attempt_context& ctx, buses& adapters, call
   }
   // Waits for the bus to stop: until then, nobody else may use the vehicle.
   call.cancel();
-  return call.wait_for(farewell).value_or(vehicles::session_outcome{connection::stopped, "it was stopped", {}});
+  return call.wait_for(farewell).value_or(
+    vehicles::session_outcome{connection::stopped, "the operation was stopped", {}});
 }
 
 outcome failed_outcome(const vehicles::session_outcome& how) {

@@ -179,7 +179,7 @@ answers can_channel::connect(const std::string& protocol) {
 
 answers can_channel::ask(const question& x) {
   if (protocol_.empty())
-    return {connection::lost, "there is no conversation with a vehicle on `" + interface_ + "` yet", {}};
+    return {connection::lost, "not connected to a vehicle on `" + interface_ + "` yet", {}};
   auto result = exchange(x, usual_can_wait);
   if (result.state != connection::connected || !result.units.empty() || can_clock::now() - last_heard_ < silence)
     return result;
@@ -191,9 +191,7 @@ answers can_channel::ask(const question& x) {
       return result;
   }
   protocol_.clear();
-  return {connection::lost,
-          "the control units on `" + interface_ + "` do not answer any more: was the ignition switched off?",
-          {}};
+  return {connection::lost, "the ECUs on `" + interface_ + "` stopped responding: check that the ignition is on", {}};
 }
 
 answers can_channel::exchange(const question& x, milliseconds usual) {
@@ -214,7 +212,7 @@ answers can_channel::exchange(const question& x, milliseconds usual) {
     return broken(error);
   while (!result.complete()) {
     if (stop_ && stop_())
-      return {connection::stopped, "it was stopped", {}};
+      return {connection::stopped, "the operation was stopped", {}};
     const auto left = std::min(result.until(), last) - can_clock::now();
     if (left <= can_clock::duration::zero())
       break;
@@ -251,20 +249,20 @@ answers can_channel::broken(int error) {
 answers can_channel::nobody() const {
   const auto link = look_at_can(bus_.index());
   const auto rate =
-    link.bit_rate > 0 ? " (now " + std::to_string(link.bit_rate) + "; cars have 500000, some 250000)" : "";
+    link.bit_rate > 0 ? " (currently " + std::to_string(link.bit_rate) + "; most cars use 500000, some 250000)" : "";
   if (link.state == can_link::health::off)
     return {connection::no_answer,
-            "`" + interface_ + "` is off after too many errors: check the bit rate" + rate +
-              ", then set the interface down and up",
+            "`" + interface_ + "` is in the bus-off state after too many errors: check the bit rate" + rate +
+              ", then restart the interface",
             {}};
   if (link.state == can_link::health::unheard)
     return {connection::no_answer,
-            "nobody on `" + interface_ + "` takes what is sent: switch the ignition on, and check " +
-              "the plug and the bit rate" + rate,
+            "no ECU on `" + interface_ +
+              "` acknowledges frames: turn the ignition on, and check the connector and the bit rate" + rate,
             {}};
   return {connection::no_answer,
-          "no control unit answers on `" + interface_ + "`: switch the ignition on, and check the " +
-            "plug and the bit rate" + rate,
+          "no ECU responds on `" + interface_ + "`: turn the ignition on, and check the connector and the bit rate" +
+            rate,
           {}};
 }
 

@@ -86,21 +86,22 @@ std::string can_problem(int error, const std::string& interface) {
   case EAFNOSUPPORT:
   case EPERM:
   case EACCES:
-    return "this program may not use CAN: the kernel lacks it (`modprobe can-raw can-isotp`), or the service is kept "
-           "from it (add AF_CAN and AF_NETLINK to RestrictAddressFamilies)";
+    return "cannot open a CAN socket: the kernel has no CAN support (run `modprobe can-raw can-isotp`), or the service "
+           "is restricted (add AF_CAN and AF_NETLINK to RestrictAddressFamilies)";
   case EPROTONOSUPPORT:
-    return "the kernel has no ISO-TP for CAN: `modprobe can-isotp` loads it (Linux 5.10 or newer; Debian's kernels "
-           "have it, those for clouds do not)";
+    return "the kernel has no CAN ISO-TP support: run `modprobe can-isotp` (Linux 5.10 or newer; Debian's cloud "
+           "kernels lack the module)";
   case ENODEV:
   case ENXIO:
-    return "there is no network interface `" + interface + "`: `ip -br link show type can` says which there are";
+    return "there is no network interface `" + interface +
+           "`: list the CAN interfaces with `ip -br link show type can`";
   case ENETDOWN:
-    return "`" + interface + "` is down: `ip link set " + interface + " up type can bitrate 500000` starts it";
+    return "`" + interface + "` is down: start it with `ip link set " + interface + " up type can bitrate 500000`";
   case ENOBUFS:
-    return "nobody on `" + interface +
-           "` takes what is sent: switch the ignition on, and check the plug and the bit rate";
+    return "no ECU on `" + interface +
+           "` acknowledges frames: turn the ignition on, and check the connector and the bit rate";
   default:
-    return "`" + interface + "` does not work: " + std::strerror(error);
+    return "`" + interface + "` failed: " + std::strerror(error);
   }
 }
 

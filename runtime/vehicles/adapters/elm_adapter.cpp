@@ -85,9 +85,9 @@ answers adapter::restart() {
     talk_->calm();
   }
   if (heard.end == reply::ending::stopped)
-    return {connection::stopped, "it was stopped", {}};
+    return {connection::stopped, "the operation was stopped", {}};
   if (heard.end == reply::ending::gone)
-    return {connection::no_adapter, "the adapter at " + place_ + " ended the connection", {}};
+    return {connection::no_adapter, "the adapter at " + place_ + " closed the connection", {}};
   learn_name(heard);
   if (heard.end == reply::ending::prompt && set_up())
     return {};
@@ -97,13 +97,14 @@ answers adapter::restart() {
 // Of what is no adapter, or does not seem to be one.
 std::string adapter::problem_of(const reply& heard) const {
   if (place_.find("/dev/") != std::string::npos)
-    return "something is at " + place_ + ", but it does not answer as an ELM327 adapter does" +
-           "; it may have another baud rate, such as serial:/dev/ttyUSB0?baud=115200";
+    return "the device at " + place_ + " does not respond like an ELM327 adapter" +
+           "; try another baud rate, such as serial:/dev/ttyUSB0?baud=115200";
   if (heard.end == reply::ending::silence && heard.lines.empty())
-    return "the adapter at " + place_ + " takes the connection and says nothing: is another program or a phone " +
-           "connected to it? If not, pull it out of the vehicle's socket and plug it in again";
-  return "what is at " + place_ + " does not answer as an ELM327 adapter does: is its address right? If it is, " +
-         "pull it out of the vehicle's socket and plug it in again";
+    return "the adapter at " + place_ +
+           " accepts the connection but does not respond: check that no other program or phone " +
+           "is connected to it, then unplug it from the OBD2 port and plug it in again";
+  return "the device at " + place_ + " does not respond like an ELM327 adapter: check the address, then " +
+         "unplug the adapter from the OBD2 port and plug it in again";
 }
 
 void adapter::learn_name(const reply& banner) {

@@ -22,7 +22,7 @@ constexpr double least_vehicle_volts = 6;
 
 answers not_connected(connection state, std::string problem) { return {state, std::move(problem), {}}; }
 
-answers stopped_answer() { return not_connected(connection::stopped, "it was stopped"); }
+answers stopped_answer() { return not_connected(connection::stopped, "the operation was stopped"); }
 
 // Whether an answer is a single message on every bus: then the adapter may be told how many to wait for.
 bool has_short_answer(const bytes& question) {
@@ -112,7 +112,7 @@ answers elm_channel::connect(const std::string& protocol) {
 
 answers elm_channel::ask(const question& x) {
   if (!connected_)
-    return not_connected(connection::lost, "there is no connection to the vehicle");
+    return not_connected(connection::lost, "not connected to the vehicle");
   return only_reads(x.message) ? read(x) : tell_once(x);
 }
 
@@ -192,7 +192,7 @@ answers elm_channel::tell_once(const question& x) {
   if (now.heard.units.empty() && now.end != reply::ending::prompt)
     return not_connected(now.end == reply::ending::stopped ? connection::stopped : connection::lost,
                          "the adapter at " + adapter_.place() +
-                           " said nothing: whether the vehicle did what it was told is not known");
+                           " did not respond: it is unknown whether the vehicle executed the request");
   return {connection::connected, {}, std::move(now.heard.units)};
 }
 
@@ -292,8 +292,8 @@ bool elm_channel::is_there(std::optional<uint32_t> unit) {
 answers elm_channel::lost_vehicle() const {
   if (stop_ && stop_())
     return stopped_answer();
-  return not_connected(connection::lost, "the vehicle answered before, and does not any more: its ignition was turned "
-                                         "off, or the adapter sits loose");
+  return not_connected(connection::lost,
+                       "the vehicle stopped responding: the ignition was turned off, or the adapter is loose");
 }
 
 std::optional<double> elm_channel::volts() {

@@ -83,7 +83,7 @@ private:
 
 answers search::silent_adapter() const {
   return {connection::no_adapter,
-          "the adapter at " + by_.place() + " fell silent: pull it out of the vehicle's socket, and plug it in again",
+          "the adapter at " + by_.place() + " stopped responding: unplug it from the OBD2 port and plug it in again",
           {}};
 }
 
@@ -115,7 +115,7 @@ answers search::greet(char number, const bytes& greeting) {
   for (int i = 0; i < most_greetings; ++i) {
     auto said = by_.say(hex_text(greeting), number == search_all ? quiet_search : adapter::usual_patience);
     if (said.end == reply::ending::stopped)
-      return {connection::stopped, "it was stopped", {}};
+      return {connection::stopped, "the operation was stopped", {}};
     if (said.end != reply::ending::prompt && said.lines.empty()) {
       hung_ = true;
       if (auto opened = reopen(); opened.state != connection::connected)
@@ -194,24 +194,24 @@ bool search::learn_form(const reply& heard, const bytes& greeting) {
 
 answers explain_silence(adapter& by, const protocol* chosen) {
   auto volts = by.volts();
-  const auto where = chosen ? " on the chosen protocol, " + std::string{chosen->name} : " on any protocol";
-  const std::string or_search = chosen ? ", or remove `protocol` from the adapter's address to try all" : "";
+  const auto where = chosen ? " on the selected protocol, " + std::string{chosen->name} : " on any protocol";
+  const std::string or_search = chosen ? ", or remove `protocol` from the adapter's address to try all protocols" : "";
   if (!volts)
-    return {connection::no_answer, "no control unit answers" + where + ": turn the ignition on" + or_search, {}};
+    return {connection::no_answer, "no ECU responds" + where + ": turn the ignition on" + or_search, {}};
   auto measured = volts_text(*volts);
   if (*volts < least_socket_volts)
     return {connection::no_power,
-            "the adapter works, but the diagnostic socket has no power (" + measured +
-              "): is the adapter plugged in to the end, and the socket's fuse good?",
+            "the adapter works, but the OBD2 port has no power (" + measured +
+              "): check that the adapter is fully plugged in, and check the port's fuse",
             {}};
   if (!is_charging(*volts))
     return {connection::ignition_off,
-            "the vehicle has power (" + measured + "), but no control unit answers: turn the ignition on" + or_search,
+            "the vehicle has power (" + measured + "), but no ECU responds: turn the ignition on" + or_search,
             {}};
   return {connection::no_answer,
-          "the engine seems to run (" + measured + "), but no control unit answers" + where +
-            (chosen ? ": choose another one" + or_search
-                    : ": the vehicle may have no OBD2, or the adapter does not speak its protocol"),
+          "the engine appears to be running (" + measured + "), but no ECU responds" + where +
+            (chosen ? ": select another one" + or_search
+                    : ": the vehicle may not support OBD2, or the adapter does not support its protocol"),
           {}};
 }
 

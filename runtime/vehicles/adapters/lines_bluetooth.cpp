@@ -31,7 +31,7 @@ std::string why_not_connected(const std::string& device, int fault) {
   case EAFNOSUPPORT:
   case EPROTONOSUPPORT:
   case ESOCKTNOSUPPORT:
-    return "this machine's kernel has no Bluetooth (rfcomm)";
+    return "this machine's kernel has no Bluetooth (RFCOMM) support";
   case ENODEV:
   case EHOSTUNREACH:
   case ENETUNREACH:
@@ -39,11 +39,12 @@ std::string why_not_connected(const std::string& device, int fault) {
     return what + " cannot be reached: this machine's Bluetooth is off or missing (`bluetoothctl power on`)";
   case EHOSTDOWN:
   case ETIMEDOUT:
-    return what + " does not answer: is it in the vehicle, near enough, and not connected to a phone?";
+    return what + " does not respond: check that it is plugged in, in range, and not connected to a phone";
   case ECONNREFUSED:
   case EACCES:
   case EPERM:
-    return what + " refuses: pair it first (`bluetoothctl pair " + device + "`, its PIN is mostly 1234 or 0000)";
+    return what + " refused the connection: pair it first (`bluetoothctl pair " + device +
+           "`; the PIN is usually 1234 or 0000)";
   case EBUSY:
     return what + " is in use by another program or a phone";
   default:

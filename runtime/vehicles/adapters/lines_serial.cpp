@@ -39,11 +39,11 @@ std::string why_not_opened(const std::string& path, int fault) {
   case ENOENT:
   case ENODEV:
   case ENXIO:
-    return "there is no " + path + ": is the adapter plugged in? `ls /dev/serial/by-id` shows those that are";
+    return path + " does not exist: check that the adapter is plugged in; `ls /dev/serial/by-id` lists serial devices";
   case EACCES:
   case EPERM:
-    return path + " may not be opened by this user: add it to the group that owns the device (`ls -l " + path +
-           "`, mostly dialout)";
+    return path + ": permission denied; add this user to the group that owns the device (`ls -l " + path +
+           "`, usually dialout)";
   case EBUSY:
     return path + " is in use by another program";
   default:
@@ -76,7 +76,7 @@ owned_fd open_serial(const adapter_address& address, std::string& problem) {
   auto baud = address.baud == 0 ? usual_baud : address.baud;
   const auto* rate = find_baud_rate(baud);
   if (!rate) {
-    problem = "no serial port has " + std::to_string(baud) + " baud: an ELM327 has 38400, an OBDLink 115200";
+    problem = "unsupported baud rate " + std::to_string(baud) + ": an ELM327 uses 38400, an OBDLink 115200";
     return {};
   }
   // Looked at first: to open a pipe or another kind of device may do something to it.
@@ -86,7 +86,7 @@ owned_fd open_serial(const adapter_address& address, std::string& problem) {
     return {};
   }
   if (!S_ISCHR(what.st_mode)) {
-    problem = path + " is no serial port";
+    problem = path + " is not a serial port";
     return {};
   }
   owned_fd fd{::open(path.c_str(), O_RDWR | O_NOCTTY | O_NONBLOCK | O_CLOEXEC)};
@@ -95,7 +95,7 @@ owned_fd open_serial(const adapter_address& address, std::string& problem) {
     return {};
   }
   if (::isatty(fd.get()) == 0) {
-    problem = path + " is no serial port";
+    problem = path + " is not a serial port";
     return {};
   }
   // Programs keep each other out by either; the second also keeps out those of root.

@@ -44,7 +44,7 @@ owned_fd open_tcp(const adapter_address& address, const stop_check& stop, std::s
   hints.ai_flags = AI_NUMERICSERV;
   addrinfo* found = nullptr;
   if (auto fault = ::getaddrinfo(address.place.c_str(), port.c_str(), &hints, &found); fault != 0) {
-    problem = where + " cannot be found, its name has no address: " + ::gai_strerror(fault);
+    problem = where + " cannot be reached: its host name does not resolve: " + ::gai_strerror(fault);
     return {};
   }
   std::unique_ptr<addrinfo, frees_addresses> addresses{found};
@@ -59,9 +59,9 @@ owned_fd open_tcp(const adapter_address& address, const stop_check& stop, std::s
   }
   problem = where + " cannot be reached: " + std::strerror(last);
   if (last == ECONNREFUSED)
-    problem += "; most adapters take one client at a time, and listen on port 35000";
+    problem += "; most adapters accept one client at a time and listen on port 35000";
   else if (last != ECANCELED)
-    problem += "; is this machine in the adapter's Wi-Fi, and the adapter in the vehicle?";
+    problem += "; check that the adapter is plugged in and that this machine is on its Wi-Fi network";
   return {};
 }
 

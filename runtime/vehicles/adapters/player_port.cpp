@@ -145,7 +145,8 @@ player_port::~player_port() {
 }
 
 std::string player_port::fault_of_address(const std::string& address) {
-  return split_listen_address(address) ? "" : "'" + address + "' is no address such as 127.0.0.1:35000 or [::1]:35000";
+  return split_listen_address(address) ? ""
+                                       : "'" + address + "' is not an address such as 127.0.0.1:35000 or [::1]:35000";
 }
 
 std::unique_ptr<player_port> player_port::listen(const std::string& address, std::string& problem) {
@@ -159,7 +160,7 @@ std::unique_ptr<player_port> player_port::listen(const std::string& address, std
   wanted.ai_flags = AI_PASSIVE | AI_NUMERICSERV;
   addrinfo* found = nullptr;
   if (const auto error = getaddrinfo(parts->host.c_str(), parts->port.c_str(), &wanted, &found); error != 0) {
-    problem = "the address " + address + " is not found: " + gai_strerror(error);
+    problem = "cannot resolve " + address + ": " + gai_strerror(error);
     return nullptr;
   }
   const std::unique_ptr<addrinfo, void (*)(addrinfo*)> all{found, freeaddrinfo};
@@ -167,7 +168,7 @@ std::unique_ptr<player_port> player_port::listen(const std::string& address, std
   for (const auto* one = found; one != nullptr && listener < 0; one = one->ai_next)
     listener = open_listener(*one);
   if (listener < 0) {
-    problem = "nothing can listen at " + address + ": " + system_reason();
+    problem = "cannot listen on " + address + ": " + system_reason();
     return nullptr;
   }
   return std::unique_ptr<player_port>{new player_port{listener, -1, -1, "tcp:" + name_of_socket(listener)}};
@@ -182,7 +183,7 @@ std::unique_ptr<player_port> player_port::open_terminal(std::string& problem) {
     held = open(name.data(), O_RDWR | O_NOCTTY | O_CLOEXEC);
   termios mode{};
   if (held < 0 || tcgetattr(held, &mode) != 0) {
-    problem = "there is no pseudo terminal to be had: " + system_reason();
+    problem = "cannot open a pseudo-terminal: " + system_reason();
     for (const auto one : {terminal, held})
       if (one >= 0)
         close(one);
@@ -197,7 +198,7 @@ std::string player_port::serve(player& what, const stop_check& stop) {
   const auto start = player_clock::now();
   if (terminal_ >= 0) {
     const bool stopped = player_conversation{what, terminal_, false, start}.run(stop);
-    return stopped ? "" : "the connection ended, and a terminal cannot be connected anew";
+    return stopped ? "" : "the connection was closed, and a pseudo-terminal cannot reconnect";
   }
   while (!stop()) {
     pollfd ready{listener_, POLLIN, 0};
@@ -207,7 +208,7 @@ std::string player_port::serve(player& what, const stop_check& stop) {
     if (client < 0) {
       if (errno == EAGAIN || errno == EINTR || errno == ECONNABORTED)
         continue;
-      return "no client can be accepted: " + system_reason();
+      return "cannot accept a connection: " + system_reason();
     }
     const int on = 1;
     setsockopt(client, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));

@@ -63,7 +63,7 @@ std::string quoted(std::string_view x) { return "'" + std::string{x.substr(0, 60
 std::chrono::milliseconds needed_time(std::string_view x) {
   const auto result = recorded_time(x);
   if (!result)
-    refuse(quoted(x) + " is no time such as `20 ms`, `1.5 s` or `5 min`, at most a day");
+    refuse(quoted(x) + " is not a duration of at most one day, such as `20 ms`, `1.5 s` or `5 min`");
   return *result;
 }
 
@@ -80,20 +80,20 @@ played_number changing_number(std::string_view x) {
   const auto range = x.substr(0, blank);
   const auto middle = std::min(range.find(".."), range.find('~'));
   if (blank == std::string_view::npos || middle == std::string_view::npos)
-    refuse("'{" + std::string{x} + "}' is no value such as `{32..7B 5 min}` or `{0BB8~0C80 4 s}`");
+    refuse("'{" + std::string{x} + "}' is not a changing value such as `{32..7B 5 min}` or `{0BB8~0C80 4 s}`");
   result.swings = range[middle] == '~';
   const auto from = range.substr(0, middle);
   const auto to = range.substr(middle + (result.swings ? 1 : 2));
   const auto first = read_hex_number(from);
   const auto second = read_hex_number(to);
   if (!first || !second || from.size() != to.size() || from.size() % 2 != 0)
-    refuse("'" + std::string{range} + "': both are hexadecimal with equally many digits, 2 to 8");
+    refuse("'" + std::string{range} + "': both ends must be hexadecimal with the same number of digits, 2 to 8");
   result.width = static_cast<unsigned>(from.size() / 2);
   result.from = *first;
   result.to = *second;
   result.time = needed_time(without_blanks(x.substr(blank)));
   if (result.time.count() == 0)
-    refuse("'{" + std::string{x} + "}' changes in no time: write the value alone");
+    refuse("'{" + std::string{x} + "}' has a duration of zero: write a constant value instead");
   return result;
 }
 
@@ -108,20 +108,20 @@ std::vector<played_number> recorded_message(std::string_view x) {
     if (x[i] == '{') {
       const auto end = x.find('}', i);
       if (end == std::string_view::npos)
-        refuse("a `{` without its `}`");
+        refuse("`{` has no closing `}`");
       result.push_back(changing_number(without_blanks(x.substr(i + 1, end - i - 1))));
       i = end + 1;
     } else {
       const auto value = read_hex_number(x.substr(i, 2));
       if (!value || i + 1 >= x.size())
-        refuse(quoted(x.substr(i)) + " is no byte of two hexadecimal digits");
+        refuse(quoted(x.substr(i)) + " is not a byte of two hexadecimal digits");
       result.push_back({1, *value, *value, {}, false});
       i += 2;
     }
     size += result.back().width;
   }
   if (size == 0 || size > longest_recorded_message)
-    refuse("a message has 1 to " + std::to_string(longest_recorded_message) + " bytes");
+    refuse("a message must have 1 to " + std::to_string(longest_recorded_message) + " bytes");
   return result;
 }
 
@@ -184,7 +184,7 @@ public:
     else if (const auto colon = line.find(':'); colon != std::string_view::npos)
       take_setting(without_blanks(line.substr(0, colon)), without_blanks(line.substr(colon + 1)));
     else
-      refuse(quoted(line) + " is neither a setting (`volts: 14.1`), a question (`010C -> 7E8: 41 0C 1A F8`) nor a "
+      refuse(quoted(line) + " is neither a setting (`volts: 14.1`), a request (`010C -> 7E8: 41 0C 1A F8`) nor a "
                             "scene (`[after 30 s]`)");
   }
 
@@ -193,7 +193,7 @@ public:
 private:
   void take_step(std::string_view line) {
     if (turns_ == nullptr)
-      refuse("a line that begins with a space belongs to a question, and none stands above");
+      refuse("an indented line must follow a request");
     if (line == "then" || line.substr(0, 5) == "then ") {
       turns_->emplace_back();
       line = without_blanks(line.substr(4));
@@ -213,7 +213,7 @@ private:
   void take_scene(std::string_view line) {
     constexpr std::string_view beginning = "[after ";
     if (line.back() != ']' || line.substr(0, beginning.size()) != beginning)
-      refuse(quoted(line) + " is no scene such as `[after 30 s]` or `[after 04]`");
+      refuse(quoted(line) + " is not a scene such as `[after 30 s]` or `[after 04]`");
     const auto moment = without_blanks(line.substr(beginning.size(), line.size() - beginning.size() - 1));
     played_scene next;
     if (const auto time = recorded_time(moment))
@@ -221,7 +221,7 @@ private:
     else
       next.request = normal_line(moment);
     if (!next.request.empty() && !is_recorded_hex(next.request))
-      refuse(quoted(moment) + " is neither a time (`30 s`) nor a question to the vehicle (`04`)");
+      refuse(quoted(moment) + " is neither a duration (`30 s`) nor an OBD2 request (`04`)");
     begin_scene(std::move(next));
   }
 
@@ -230,7 +230,7 @@ private:
     const auto name = normal_line(question);
     const auto start = name.substr(0, 2);
     if (start != "AT" && start != "ST" && (!is_recorded_hex(name) || name.size() % 2 != 0))
-      refuse(quoted(question) + " is neither a question of whole bytes (`010C`) nor a command of the adapter (`ATRV`)");
+      refuse(quoted(question) + " is neither an OBD2 request of whole bytes (`010C`) nor an adapter command (`ATRV`)");
     if (result_.scenes.back().answers.count(name) > 0) {
       const auto& now = result_.scenes.back();
       begin_scene({now.request, now.time, {}, {}, {}});
@@ -247,12 +247,13 @@ private:
     if (name == "volts") {
       const auto volts = decimal_number(value);
       if (!volts || !(*volts >= 0 && *volts < 100))
-        refuse(quoted(value) + " is no voltage such as 14.1");
+        refuse(quoted(value) + " is not a voltage such as 14.1");
       scene.volts = *volts;
     } else if (name == "ignition") {
       scene.ignition = needed_choice(value, "on", "off");
     } else if (result_.scenes.size() > 1) {
-      refuse("`" + std::string{name} + "` stands at the top: a scene has answers, `volts` and `ignition`");
+      refuse("`" + std::string{name} +
+             "` must come before the first scene: a scene can only set responses, `volts` and `ignition`");
     } else {
       take_first_setting(name, value);
     }
@@ -282,22 +283,23 @@ private:
     else if (name.substr(0, 6) == "every ")
       take_every(without_blanks(name.substr(6)), value);
     else
-      refuse(quoted(name) + " is no setting; there are vehicle, adapter, protocol, volts, ignition, pace, search, "
-                            "padding, shows-padding, impatient, single, lacks and `every N answers`");
+      refuse(quoted(name) +
+             " is not a setting; the settings are vehicle, adapter, protocol, volts, ignition, pace, search, "
+             "padding, shows-padding, impatient, single, lacks and `every N answers`");
   }
 
   void take_protocol(std::string_view value) {
     const auto number = value.size() == 1 && value[0] >= '1' && value[0] <= '9' ? std::optional<char>{value[0]}
                                                                                 : number_of_protocol(value);
     if (!number)
-      refuse(quoted(value) + " is no protocol: 1 to 9, or a name such as ISO 15765-4 (CAN 11/500)");
+      refuse(quoted(value) + " is not a protocol: use 1 to 9, or a name such as ISO 15765-4 (CAN 11/500)");
     result_.protocol = *number;
   }
 
   void take_padding(std::string_view value) {
     const auto byte = value.size() == 2 ? read_hex_number(value) : std::nullopt;
     if (!byte)
-      refuse(quoted(value) + " is no byte such as 00 or AA");
+      refuse(quoted(value) + " is not a byte such as 00 or AA");
     result_.padding = static_cast<uint8_t>(*byte);
   }
 
@@ -314,11 +316,11 @@ private:
     const auto number = decimal_number(count.substr(0, space));
     if (!number || !(*number >= 1 && *number <= 1'000'000) || space == std::string_view::npos ||
         without_blanks(count.substr(space)) != "answers")
-      refuse("'every " + std::string{count} + "' is not such as `every 7 answers`");
+      refuse("'every " + std::string{count} + "' must have the form `every 7 answers`");
     result_.every = static_cast<unsigned>(*number);
     result_.fault = recorded_step(fault);
     if (result_.fault.kind == played_step::what::message)
-      refuse("`every N answers` has a fault, and no message");
+      refuse("`every N answers` takes a fault, not a message");
   }
 
   recording result_;
@@ -330,7 +332,7 @@ private:
 recording read_recording(std::string_view text, std::string& problem) {
   problem.clear();
   if (text.size() > longest_recording) {
-    problem = "a recording has at most 8 MiB";
+    problem = "a recording must not exceed 8 MiB";
     return {};
   }
   recording_reader reader;

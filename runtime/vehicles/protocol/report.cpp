@@ -41,8 +41,8 @@ std::string meaning_of(const std::string& code) {
   // P1, P30 to P33, and the second digits 1 and 2 of the other letters are the makers' own.
   const auto is_makers = code.size() == 5 && (code[0] == 'P' ? code[1] == '1' || (code[1] == '3' && code[2] < '4')
                                                              : code[1] == '1' || code[1] == '2');
-  return is_makers ? "a code of the maker's own: its repair manual says what it means"
-                   : "a standard code whose meaning is not known here";
+  return is_makers ? "manufacturer-specific code: see the vehicle's service manual"
+                   : "generic code; no description is available";
 }
 
 /// Some adapters do not tell which unit it was.
@@ -127,10 +127,10 @@ public:
       out_[battery_voltage] = *with_.volts();
     if (is_there) {
       add_text("protocol", with_.adapter().protocol());
-      with_.tell(15, "reads the codes");
+      with_.tell(15, "reading trouble codes");
       read_status();
       read_codes_and_frames();
-      with_.tell(40, "reads what the vehicle is");
+      with_.tell(40, "reading vehicle information");
       read_identity();
       read_values();
       with_.end_if_all_rejected();
@@ -141,7 +141,7 @@ public:
       out_["connection_status"] = name_of(with_.state());
       out_["problem"] = with_.problem();
     }
-    with_.tell(100, is_there ? "has read the vehicle" : "found no vehicle");
+    with_.tell(100, is_there ? "report complete" : "no vehicle found");
     return std::move(out_);
   }
 
@@ -191,7 +191,7 @@ private:
       out_["diagnostic_codes"] = std::move(*again);
     const auto count = out_["diagnostic_codes"].get_array().size();
     if (count < codes_) {
-      notes_.emplace_back("the control units count " + std::to_string(codes_) + " stored codes, and told " +
+      notes_.emplace_back("the ECUs count " + std::to_string(codes_) + " stored trouble codes but returned " +
                           std::to_string(count));
     }
   }
@@ -288,15 +288,14 @@ private:
   void take_vin(uint32_t unit, const std::string& text) {
     if (text.empty())
       return;
-    const auto who = "control unit " + unit_text(unit);
+    const auto who = "ECU " + unit_text(unit);
     if (!is_vin(text)) {
-      notes_.emplace_back(who + " says `" + text + "`, which is no vehicle identification number");
+      notes_.emplace_back(who + " reports `" + text + "`, which is not a valid VIN");
     } else if (!out_.contains("vin")) {
       out_["vin"] = text;
       with_.memory().vin = text;
     } else if (text != with_.memory().vin) {
-      notes_.emplace_back(who + " has another vehicle identification number, " + text +
-                          ": it may come from another vehicle");
+      notes_.emplace_back(who + " reports a different VIN, " + text + ": it may come from another vehicle");
     }
   }
 
@@ -313,7 +312,7 @@ private:
     boost::json::object values;
     constexpr size_t some = 18; // old vehicles need seconds for these
     for (size_t at = 0; at < parameters.size(); at += some) {
-      with_.tell(55 + 44.0 * static_cast<double>(at) / static_cast<double>(parameters.size()), "reads its values");
+      with_.tell(55 + 44.0 * static_cast<double>(at) / static_cast<double>(parameters.size()), "reading live data");
       const auto begin = parameters.begin() + static_cast<std::ptrdiff_t>(at);
       const auto end = begin + static_cast<std::ptrdiff_t>(std::min(some, parameters.size() - at));
       for (const auto& x : with_.read_parameters({begin, end}))
@@ -348,10 +347,12 @@ private:
 
   void finish() {
     if (with_.adapter().protocol().find(uds_suffix) != std::string::npos)
-      notes_.emplace_back("the vehicle speaks J1979-2 (OBDonUDS), of which not all is known: readiness is not read");
+      notes_.emplace_back(
+        "the vehicle uses J1979-2 (OBDonUDS), which is only partly supported: readiness monitors are not read");
     constexpr double charging = 13.2; ///< volts; a battery alone has less
     if (stands_still_.value_or(false) && with_.volts().value_or(0) >= charging)
-      notes_.emplace_back("the engine stands still, and the battery is charged: a hybrid that is READY, or a charger");
+      notes_.emplace_back(
+        "the engine is off but the battery is charging: this is a hybrid in READY mode, or a charger is connected");
     if (!units_.empty())
       out_["units"] = std::move(units_);
     if (auto all = control_units_.take(); !all.empty())

@@ -65,7 +65,7 @@ wish wish_of(const std::vector<std::string>& names, const conversation& with) {
       result.add(is_parameter_id(name) ? std::string{} : name, known->id);
     } else {
       result.problem =
-        "no vehicle measures `" + name + "`: a report shows under `live_data` what this one has, by name";
+        "unknown value `" + name + "`: `live_data` in a report lists the values that this vehicle supports";
     }
   }
   return result;
@@ -150,10 +150,9 @@ session_outcome session::watch(const std::vector<std::string>& names, const pace
     if (with_->state() != connection::connected)
       break;
     if (count == 0 && values.empty() && what.is_lacking(*with_))
-      return {
-        connection::connected,
-        "the vehicle does not measure what shall be watched: a report shows under `live_data` what it has, by name",
-        {}};
+      return {connection::connected,
+              "the vehicle supports none of the requested values: `live_data` in a report lists those that it supports",
+              {}};
     take(values);
     ++count;
     // A slow vehicle leaves times out, it does not run behind them.

@@ -43,14 +43,14 @@ std::string fault_of_motion(conversation& with) {
   bool is_lost = false;
   const auto speed = motion_of(with, vehicle_speed, is_lost);
   if (speed.value_or(0) > 0)
-    return "the vehicle moves: stop it, switch the engine off and the ignition on, and clear the codes then";
+    return "the vehicle is moving: stop it, turn the engine off and the ignition on, then clear the codes";
   const auto turns = motion_of(with, engine_speed, is_lost);
   if (turns.value_or(0) > 0)
-    return "the engine runs: switch it off and the ignition on, and clear the codes then";
+    return "the engine is running: turn it off and the ignition on, then clear the codes";
   // Hybrids drive with an engine that stands still; electric vehicles have a speed, and no engine that could run.
   if (is_lost || (!turns && !speed))
-    return "no control unit says whether engine and vehicle stand still, so nothing was cleared: switch the ignition "
-           "off and on, and try again";
+    return "no ECU reports whether the engine is off and the vehicle is stationary, so nothing was cleared: turn the "
+           "ignition off and on, and try again";
   return {};
 }
 
@@ -60,15 +60,15 @@ session_outcome session::clear() {
   auto& with = *with_;
   if (!with.connect())
     return {with.state(), with.problem(), {}};
-  with.tell(20, "sees whether the engine stands still");
+  with.tell(20, "checking that the engine is off");
   auto fault = fault_of_motion(with);
   if (with.state() != connection::connected)
     return {with.state(), with.problem(), {}};
   if (!fault.empty())
     return {connection::connected, std::move(fault), {}};
   if (with.options().stop && with.options().stop())
-    return {connection::stopped, "it was stopped before anything was cleared", {}};
-  with.tell(40, "clears the codes");
+    return {connection::stopped, "stopped before anything was cleared", {}};
+  with.tell(40, "clearing trouble codes");
   session_outcome result;
   boost::json::array units;
   size_t cleared = 0;
@@ -82,27 +82,25 @@ session_outcome session::clear() {
       ++cleared;
     } else if (const auto reason = refusal_of(x.message); !reason.empty()) {
       unit["problem"] = reason;
-      result.problem +=
-        (result.problem.empty() ? "" : "; ") + ("control unit " + unit_text(x.unit)) + " refused: " + reason;
+      result.problem += (result.problem.empty() ? "" : "; ") + ("ECU " + unit_text(x.unit)) + " refused: " + reason;
     }
     units.emplace_back(std::move(unit));
   }
   if (units.empty()) {
-    result.problem =
-      "it is not known whether the codes were cleared, because no control unit answered: read them again; "
-      "the request is not repeated by itself";
+    result.problem = "no ECU responded, so it is unknown whether the codes were cleared: read them again; the request "
+                     "is not retried automatically";
   } else if (cleared == 0 && result.problem.empty()) {
-    result.problem = "no control unit said that it cleared its codes: read them again";
+    result.problem = "no ECU confirmed that it cleared its codes: read them again";
   }
   result.result["control_units"] = std::move(units);
-  with.tell(70, "reads what is left");
+  with.tell(70, "reading remaining trouble codes");
   read_all_codes(with, result.result);
   if (with.state() != connection::connected) {
     result.state = with.state();
     result.problem +=
-      (result.problem.empty() ? "the codes were cleared, and could not be read afterwards: " : "; ") + with.problem();
+      (result.problem.empty() ? "the codes were cleared but could not be read afterwards: " : "; ") + with.problem();
   }
-  with.tell(100, cleared > 0 ? "has cleared the codes" : "has cleared nothing");
+  with.tell(100, cleared > 0 ? "trouble codes cleared" : "nothing was cleared");
   return result;
 }
 

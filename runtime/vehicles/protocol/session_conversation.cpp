@@ -85,11 +85,10 @@ bool conversation::is_enough(double volts) {
   if (volts >= *options_.least_volts)
     return true;
   char text[200];
-  std::snprintf(
-    text, sizeof(text),
-    "the battery has %.1f V, less than the %.1f V of least-volts: the vehicle is left alone, so that it is not "
-    "emptied; charge it or start the engine",
-    volts, *options_.least_volts);
+  std::snprintf(text, sizeof(text),
+                "the battery is at %.1f V, below least-volts (%.1f V): no requests are sent, to avoid draining it; "
+                "charge it or start the engine",
+                volts, *options_.least_volts);
   return end(connection::stopped, text);
 }
 
@@ -102,8 +101,8 @@ bool conversation::connect() {
   if (std::exchange(tried_, true))
     return state_ == connection::connected;
   if (is_stopped())
-    return end(connection::stopped, "it was stopped before the vehicle was asked anything");
-  tell(0, "looks for the vehicle");
+    return end(connection::stopped, "stopped before any request was sent to the vehicle");
+  tell(0, "connecting to the vehicle");
   if (!has_power())
     return false;
   const auto found = to_->connect(memory_.protocol);
@@ -176,7 +175,7 @@ std::vector<unit_answer> conversation::ask(const bytes& message, uint32_t expect
   if (state_ != connection::connected)
     return {};
   if (is_stopped()) {
-    end(connection::stopped, "it was stopped before all was read");
+    end(connection::stopped, "stopped before everything was read");
     return {};
   }
   question x;
@@ -221,7 +220,7 @@ std::string conversation::rejection_of(uint8_t service) const {
   if (found == rejections_.end())
     return {};
   const auto& [unit, message] = found->second;
-  return (unit == 0 ? "a control unit" : "control unit " + unit_text(unit)) + " replies " + hex_text(message) + " (" +
+  return (unit == 0 ? "an ECU" : "ECU " + unit_text(unit)) + " replies " + hex_text(message) + " (" +
          refusal_of(message) + ")";
 }
 
@@ -239,8 +238,8 @@ void conversation::notice_silence(bool silent) {
     return;
   silent_ = 0;
   if (ask({values_now, 0}).empty() && state_ == connection::connected) {
-    end(connection::lost, "the vehicle answered before and does not any more: switch the ignition on, and see that the "
-                          "adapter sits firmly");
+    end(connection::lost,
+        "the vehicle stopped responding: turn the ignition on, and check that the adapter is firmly plugged in");
   }
 }
 

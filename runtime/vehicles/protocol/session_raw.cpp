@@ -100,8 +100,8 @@ session_outcome session::raw(const std::vector<std::string>& lines) {
     if (!is_harmless(line)) {
       return {connection::connected,
               "`" + line +
-                "` is not sent: it may change the vehicle or the adapter; what reads is allowed, such as `ATRV` or "
-                "`010C`, and codes are cleared with `overwatch vehicles clear`",
+                "` was not sent: it may change the vehicle or the adapter; use read-only commands such as `ATRV` or "
+                "`010C`, and clear trouble codes with `overwatch vehicles clear`",
               {}};
     }
   }
@@ -115,7 +115,7 @@ session_outcome session::raw(const std::vector<std::string>& lines) {
   for (const auto& line : lines) {
     if (with.options().stop && with.options().stop()) {
       result.state = connection::stopped;
-      result.problem = "it was stopped before all lines were said";
+      result.problem = "stopped before all commands were sent";
       break;
     }
     if (!is_command(line) && is_missing())

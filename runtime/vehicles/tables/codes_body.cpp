@@ -66,8 +66,8 @@ const std::string_view body_codes = R"(
 0099 rollover sensor|f
 009Ax3 left side crash sensor #4|f
 009Dx3 right side crash sensor #4|f
-00A0 detection of who sits on the seat|f
-00A1 detection of how somebody sits|f
+00A0 occupant classification system|f
+00A1 occupant position system|f
 00B0x5 driver's seat occupancy sensor #A|f
 00B5 driver's seat track sensor|f
 00B6 driver's seat back sensor|f

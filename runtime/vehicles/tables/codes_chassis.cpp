@@ -118,7 +118,7 @@ const std::string_view chassis_codes = R"(
 0556 right front wheel speed sensor A|5
 0557 left rear wheel speed sensor A|5
 0558 right rear wheel speed sensor A|5
-0559 Rear power steering control unit does not work as it should
+0559 Rear power steering control unit does not work correctly
 055A ABS pump motor A|zyx
 055D Brake circuit B leaks
 055E Brake circuit A leaks
@@ -178,24 +178,24 @@ const std::string_view chassis_codes = R"(
 05D7 brake transmission shift interlock (BTSI)|c
 05D8 all-wheel drive clutch A actuator|oquv
 05DC all-wheel drive clutch A|^
-05DD All-wheel drive clutch A works badly or stays disengaged
+05DD All-wheel drive clutch A performs poorly or stays disengaged
 05DE all-wheel drive clutch A|6
 05DF All-wheel drive clutch A does not engage correctly
 05E0 all-wheel drive clutch A position sensor|erlhi
 05E5 all-wheel drive clutch A position|N
-05E6 All-wheel drive clutch A position is not the one that was asked for
+05E6 All-wheel drive clutch A position differs from the commanded one
 05E7 all-wheel drive clutch B actuator|oquv
 05EB all-wheel drive clutch B|^
-05EC All-wheel drive clutch B works badly or stays disengaged
+05EC All-wheel drive clutch B performs poorly or stays disengaged
 05ED all-wheel drive clutch B|6
 05EE All-wheel drive clutch B does not engage correctly
-05EF All-wheel drive clutch B position is not the one that was asked for
+05EF All-wheel drive clutch B position differs from the commanded one
 05F0 rear drive shaft speed sensor|lhier
 05F5 all-wheel drive range actuator|oquv^
-05FA All-wheel drive range actuator works badly or is stuck
+05FA All-wheel drive range actuator performs poorly or is stuck
 05FB all-wheel drive range actuator position sensor|erlh
 05FF all-wheel drive range actuator position|N
-0600 All-wheel drive range actuator position is not the one that was asked for
+0600 All-wheel drive range actuator position differs from the commanded one
 0601 active air dam|ouvq
 0605 steering wheel angle sensor|wlhr
 0609 park brake switch|eS

@@ -148,7 +148,7 @@ const std::string_view electric_codes = R"(
 0C29 electric transmission fluid pump A driver|R
 0C2A electric transmission fluid pump A motor|T
 0C2B electric transmission fluid pump control unit|FXYZ
-0C2F Control unit fails its own check of the speed sensors of drive motor, generator and engine
+0C2F Control unit fails its internal check of the speed sensors of drive motor, generator and engine
 0C30 charge level of the high-voltage battery|+
 0C31 inverter B cooling system|p
 0C32 cooling system A of the high-voltage battery|p
@@ -178,8 +178,8 @@ const std::string_view electric_codes = R"(
 0C88x4 temperature sensor #I of the high-voltage battery|emlhi
 0C9C 14 V power supply unit current sensor B|erlhi
 0CA1 drive motor control unit|G
-0CA2 DC/DC converter does not step the voltage down as it should
-0CA3 DC/DC converter does not step the voltage up as it should
+0CA2 DC/DC converter does not step the voltage down correctly
+0CA3 DC/DC converter does not step the voltage up correctly
 0CA4 charging voltage of the high-voltage battery|+
 0CA5 discharging voltage of the high-voltage battery|+
 0CA6 charging current of the high-voltage battery|>
@@ -278,7 +278,7 @@ const std::string_view electric_codes = R"(
 0E1F coolant pump A of the high-voltage battery|D
 0E20x3 coolant valve #A of the high-voltage battery|D
 0E23x2 drive motor inverter temperature sensor #G|erlhi
-0E2D Control unit fails its own check of the high-voltage battery
+0E2D Control unit fails its internal check of the high-voltage battery
 0E2E battery charger A fuse|f
 0E2Fx2 high-voltage fuse #B|f
 0E31x2 DC/DC converter voltage sensor #A|emlhi

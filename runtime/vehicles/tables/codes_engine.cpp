@@ -163,7 +163,7 @@ const std::string_view engine_codes = R"(
 0145 Oxygen sensor 3 of bank 1 reacts too slowly
 0146 Oxygen sensor 3 of bank 1 shows no activity
 0147 heater of oxygen sensor 3 of bank 1|e
-0148 Fuel supply does not deliver what it should
+0148 Fuel supply does not deliver the expected amount
 0149 Fuel is injected at the wrong time
 014A Oxygen sensor 2 of bank 2 reacts late from rich to lean
 014B Oxygen sensor 2 of bank 2 reacts late from lean to rich
@@ -267,7 +267,7 @@ const std::string_view engine_codes = R"(
 01F8x2 engine coolant heater #A|D
 01FA turbocharger outlet pressure sensor B|emlhi
 01FF turbocharger outlet pressure sensors A and B|=
-0200 Circuit of an injector has a fault or a break
+0200 Circuit of an injector has a fault or an open
 0201x9 injector A of cylinder #1|e
 020Ax6 Injection of cylinder #1 has the wrong timing
 0210x3 injector A of cylinder #10|e
@@ -295,12 +295,12 @@ const std::string_view engine_codes = R"(
 024C position sensor A of the intercooler bypass|erlh
 0250 wastegate actuator B|H
 0251 Fuel metering A of the injection pump has an electrical fault
-0252 Fuel metering A of the injection pump does not work as it should
+0252 Fuel metering A of the injection pump does not work correctly
 0253 Fuel metering A of the injection pump has too low a voltage
 0254 Fuel metering A of the injection pump has too high a voltage
 0255 Fuel metering A of the injection pump has a loose contact
 0256 Fuel metering B of the injection pump has an electrical fault
-0257 Fuel metering B of the injection pump does not work as it should
+0257 Fuel metering B of the injection pump does not work correctly
 0258 Fuel metering B of the injection pump has too low a voltage
 0259 Fuel metering B of the injection pump has too high a voltage
 025A fuel pump unit A|oquv
@@ -428,7 +428,7 @@ const std::string_view engine_codes = R"(
 030Ax2 trigger signal of ignition #A|wlh
 0310x3 Cylinder #10 misfires
 0313 Engine misfires while the tank is almost empty
-0314 One cylinder misfires, not known which
+0314 An unidentified cylinder misfires
 0315 Engine control has not learned the crankshaft sensor wheel
 0316 Engine misfires right after the start
 0317 Sensor for rough roads is missing
@@ -446,11 +446,11 @@ const std::string_view engine_codes = R"(
 0340x2 camshaft position sensor A of bank #1|erlhi
 034A Crankshaft sensor reports a wrong start position
 034B Crankshaft sensor reports a wrong direction
-034C Ion current measurement of the ignition does not work as it should
-0350 Circuit of an ignition coil has a fault or a break
-0351x9 Ignition coil #A has a fault or a break in its control circuit
+034C Ion current measurement of the ignition does not work correctly
+0350 Circuit of an ignition coil has a fault or an open
+0351x9 Ignition coil #A has a fault or an open in its control circuit
 035Ax2 trigger signal of ignition #E|wlh
-0360x3 Ignition coil #J has a fault or a break in its control circuit
+0360x3 Ignition coil #J has a fault or an open in its control circuit
 0363 Engine misfires, and fuel was cut off
 0364 DC/AC converter control unit|q
 0365 camshaft position sensor B of bank 1|erlhi
@@ -466,7 +466,7 @@ const std::string_view engine_codes = R"(
 0378 Fine timing signal B comes and goes
 0379 Fine timing signal B is missing
 037A glow plug lamp|uv
-037C Valve lift is not changed as it should be after a cold start
+037C Valve lift is not changed correctly after a cold start
 037D glow plug|FYZ
 0380 Glow plug circuit A has an electrical fault
 0381 glow plug lamp|o
@@ -527,17 +527,17 @@ const std::string_view engine_codes = R"(
 0418x2 control of the secondary air #A|e
 041A EGR temperature sensor B|erlhi
 041F secondary air valve A|L
-0420 Catalytic converter of bank 1 does not clean well enough
-0421x2 Catalytic converter #1 of bank 1 does not clean well enough
-0423 Heated catalytic converter of bank 1 does not clean well enough
+0420 Catalytic converter of bank 1 is below its efficiency threshold
+0421x2 Catalytic converter #1 of bank 1 is below its efficiency threshold
+0423 Heated catalytic converter of bank 1 is below its efficiency threshold
 0424 Heated catalytic converter of bank 1 does not get hot enough
 0425 catalyst temperature sensor 1 of bank 1|erlh
 0429 catalyst heater of bank 1|o
 042A catalyst temperature sensor 2 of bank 1|erlh
 042E EGR valve A|OC
-0430 Catalytic converter of bank 2 does not clean well enough
-0431x2 Catalytic converter #1 of bank 2 does not clean well enough
-0433 Heated catalytic converter of bank 2 does not clean well enough
+0430 Catalytic converter of bank 2 is below its efficiency threshold
+0431x2 Catalytic converter #1 of bank 2 is below its efficiency threshold
+0433 Heated catalytic converter of bank 2 is below its efficiency threshold
 0434 Heated catalytic converter of bank 2 does not get hot enough
 0435 catalyst temperature sensor 1 of bank 2|erlh
 0439 catalyst heater of bank 2|o
@@ -549,7 +549,7 @@ const std::string_view engine_codes = R"(
 0442 Fuel vapor system (EVAP) has a small leak
 0443 EVAP purge valve A|e34
 0446 EVAP vent control has an electrical fault
-0447 EVAP vent control has a break in its control circuit
+0447 EVAP vent control has an open in its control circuit
 0448 EVAP vent control has a short in its control circuit
 0449 EVAP vent valve|o
 044A EGR sensor C|erlhi
@@ -569,7 +569,7 @@ const std::string_view engine_codes = R"(
 047A exhaust pressure sensor B|erlhi
 047F exhaust pressure control valve A|O
 0480x3 cooling fan #1|c
-0483 Cooling fan does not behave as it should
+0483 Cooling fan does not behave correctly
 0484 Cooling fan draws too much current
 0485 Cooling fan has a fault in its power or ground
 0486 EGR sensor B|e
@@ -643,7 +643,7 @@ const std::string_view engine_codes = R"(
 0510 Switch for the closed throttle has a fault
 0511 idle air valve|c
 0512 Starter request signal has an electrical fault
-0513 Immobilizer does not know this key
+0513 Immobilizer does not recognize the key
 0514 battery temperature sensor|relh
 0518 idle air valve|jp
 051A crankcase pressure sensor A|erlhi
@@ -691,7 +691,7 @@ const std::string_view engine_codes = R"(
 056B Cruise control signal "decrease distance" has a fault
 056C Cruise control signal "cancel" has a fault
 056D reductant control unit|x
-056Ex2 Boost pressure control #A does not work as it should after a cold start
+056Ex2 Boost pressure control #A does not work correctly after a cold start
 0570 Cruise control signal "accelerate" has a fault
 0571 brake switch A|elh
 0574 Car is too fast for the cruise control
@@ -728,8 +728,8 @@ const std::string_view engine_codes = R"(
 05C2 coolant pressure sensor|erlhi
 05C7 economy mode switch|wrlh
 05CB Parts of the car do not fit each other
-05CCx2 Camshaft A (intake) of bank #1 is not adjusted as it should be after a cold start
-05CEx2 Camshaft B (exhaust) of bank #1 is not adjusted as it should be after a cold start
+05CCx2 Camshaft A (intake) of bank #1 is not adjusted correctly after a cold start
+05CEx2 Camshaft B (exhaust) of bank #1 is not adjusted correctly after a cold start
 05D0x2 driver mode select switch #A|elhm
 05D8 PCV regulator valve|ouv
 05DB brake pedal position sensor B|wrlhi
@@ -753,32 +753,32 @@ const std::string_view engine_codes = R"(
 0600 Data line between control units has a fault
 0601 Control unit has a wrong checksum in its memory
 0602 Control unit is not programmed correctly
-0603 Control unit has lost what it had learned (keep-alive memory)
+0603 Control unit has lost its learned values (keep-alive memory)
 0604 Control unit has a fault in its working memory (RAM)
 0605 Control unit has a fault in its program memory (ROM)
 0606 Control unit has a fault in its processor
-0607 Control unit does not work as it should
+0607 Control unit does not work correctly
 0608x2 Speed output #A of the control unit has a fault
 060A Control unit has a fault in the processor that watches it
 060B Control unit does not convert its sensor signals correctly
 060C Control unit has a fault in its main processor
-060D Control unit fails its own check of the accelerator pedal
-060E Control unit fails its own check of the throttle position
-060F Control unit fails its own check of the coolant temperature
+060D Control unit fails its internal check of the accelerator pedal
+060E Control unit fails its internal check of the throttle position
+060F Control unit fails its internal check of the coolant temperature
 0610 Control unit is set up for other equipment than the car has
 0611 fuel injector control unit|p
 0612 Fuel injector control unit relay has a fault in its control
 0613 Transmission control unit has a fault in its processor
 0614 Control units of engine and transmission do not fit each other
 0615 starter relay A|eLH
-0618 Alternative fuel control unit has lost what it had learned (keep-alive memory)
+0618 Alternative fuel control unit has lost its learned values (keep-alive memory)
 0619 Alternative fuel control unit has a fault in its memory
-061A Control unit fails its own check of the torque
-061B Control unit fails its own check of the torque calculation
-061C Control unit fails its own check of the engine speed
-061D Control unit fails its own check of the intake air
-061E Control unit fails its own check of the brake signal
-061F Control unit fails its own check of the throttle actuator
+061A Control unit fails its internal check of the torque
+061B Control unit fails its internal check of the torque calculation
+061C Control unit fails its internal check of the engine speed
+061D Control unit fails its internal check of the intake air
+061E Control unit fails its internal check of the brake signal
+061F Control unit fails its internal check of the throttle actuator
 0620 alternator|c
 0621 alternator lamp line (L)|e
 0622 alternator field line (F)|e
@@ -786,8 +786,8 @@ const std::string_view engine_codes = R"(
 0624 fuel cap lamp|c
 0625 alternator field line (F)|LH
 0627 fuel pump A|ouvq
-062B Control unit fails its own check of the injectors
-062C Control unit fails its own check of the vehicle speed
+062B Control unit fails its internal check of the injectors
+062C Control unit fails its internal check of the vehicle speed
 062Dx2 fuel injector driver of bank #1|R
 062F Control unit has a fault in its lasting memory (EEPROM)
 0630 Vehicle identification number in the engine control unit is missing or wrong
@@ -850,7 +850,7 @@ const std::string_view engine_codes = R"(
 06B8 Control unit has a fault in its non-volatile memory (NVRAM)
 06B9x12 glow plug of cylinder #1|R
 06C5x12 glow plug of cylinder #1|!
-06D1 Control unit fails its own check of the ignition coils
+06D1 Control unit fails its internal check of the ignition coils
 06D2x2 reference voltage #E of the sensors|w-+~
 06DA engine oil pressure valve|ouv91
 06DF Glow plug control unit 1 has a wrong checksum in its memory
@@ -858,11 +858,11 @@ const std::string_view engine_codes = R"(
 06E4 Wake-up line of the control unit has implausible values
 06E5 glow plug control unit 1|p
 06E6 sensor power supply C|wLH
-06E9 Starter does not turn the engine as it should
+06E9 Starter does not turn the engine correctly
 06EAx2 processor of NOx sensor #1 of bank 1|p
 06EC fuel injector control unit|G
 06ED engine speed output|LH
-06EF Engine does not restart as it should
+06EF Engine does not restart correctly
 06F0 reductant temperature sensor in the control unit|emlh
 06F4 stop-start mode lamp|c
 06F5 glow plug control unit 2|fouvxp
@@ -874,7 +874,7 @@ const std::string_view engine_codes = R"(
 
 // P20 to P26: more of the same.
 const std::string_view more_engine_codes = R"(
-2000x2 NOx adsorber of bank #1 does not clean well enough
+2000x2 NOx adsorber of bank #1 is below its efficiency threshold
 2002x2 Particulate filter of bank #1 does not hold back enough soot
 2004x2 intake manifold flap of bank #1|O
 2006x2 intake manifold flap of bank #1|C
@@ -897,7 +897,7 @@ const std::string_view more_engine_codes = R"(
 202D Reductant leaks
 202E reductant injection valve 1 of bank 1|R
 202F reductant supply|q
-2030 Fuel-fired heater does not work as it should
+2030 Fuel-fired heater does not work correctly
 2031x2 exhaust gas temperature sensor 2 of bank #1|elh
 2037 air pressure sensor A of the reductant injection|erl
 203A reductant level sensor A|erlhi
@@ -931,10 +931,10 @@ const std::string_view more_engine_codes = R"(
 2090 adjuster of camshaft B (exhaust) of bank 1|uv
 2092 adjuster of camshaft A (intake) of bank 2|uv
 2094 adjuster of camshaft B (exhaust) of bank 2|uv
-2096 Fuel mixture behind the catalytic converter of bank 1 is too lean
-2097 Fuel mixture behind the catalytic converter of bank 1 is too rich
-2098 Fuel mixture behind the catalytic converter of bank 2 is too lean
-2099 Fuel mixture behind the catalytic converter of bank 2 is too rich
+2096 Fuel mixture after the catalytic converter of bank 1 is too lean
+2097 Fuel mixture after the catalytic converter of bank 1 is too rich
+2098 Fuel mixture after the catalytic converter of bank 2 is too lean
+2099 Fuel mixture after the catalytic converter of bank 2 is too rich
 209A air pressure sensor B of the reductant injection|erlh
 209E air pressure sensors A and B of the reductant injection|=
 209F reductant tank heater|q
@@ -1290,7 +1290,7 @@ const std::string_view more_engine_codes = R"(
 240E Alternative fuel leaks on the high-pressure side
 240F Exhaust gas recirculation (EGR) reacts too slowly
 2410 fuel cap switch|lhi
-2413 Exhaust gas recirculation (EGR) does not work as it should
+2413 Exhaust gas recirculation (EGR) does not work correctly
 2414x2 Oxygen sensor 1 of bank #1 does not get exhaust gas to measure
 2416 Plugs of oxygen sensor 2 of bank 1 and oxygen sensor 3 of bank 1 are swapped
 2417 Plugs of oxygen sensor 2 of bank 2 and oxygen sensor 3 of bank 2 are swapped
@@ -1437,7 +1437,7 @@ const std::string_view more_engine_codes = R"(
 2580 turbo/supercharger speed sensor A|lhi
 2583 Distance sensor of the cruise control has a fault
 2584 fuel additive control unit|G
-2585 Fuel additive control unit asks for its warning lamp
+2585 Fuel additive control unit requests its warning lamp
 2586 position sensor B of the boost pressure control|erlh
 258A vacuum pump A|oquv
 258E power take-off switch|m
@@ -1574,8 +1574,8 @@ const std::string_view more_engine_codes = R"(
 26B1x2 engine coolant bypass valve #A|C
 26B3x2 fuel shutoff valve #A|91
 26B7x2 engine coolant bypass valve #C|ouvOpC
-26C3 Control unit fails its own check of the gear selector sensor
-26C4 Control unit fails its own check of the clutch pedal
+26C3 Control unit fails its internal check of the gear selector sensor
+26C4 Control unit fails its internal check of the clutch pedal
 26C5 exhaust flow control valve A|ouv
 26C8x2 chassis control unit #1|G
 26CA main coolant pump|o9uvd

@@ -704,7 +704,7 @@ const std::string_view power_codes = R"(
 300F ignition signal "accessory"|f
 3010 ignition signal "start"|f
 3011 ignition signal "off"|f
-3012 Control unit was not woken properly
+3012 Control unit did not wake up correctly
 3013x2 power input #C of the control unit|w
 3015x2 ground #C of the control unit|f
 3017 clock of the control unit|p

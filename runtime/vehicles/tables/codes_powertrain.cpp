@@ -12,26 +12,26 @@ const std::string_view powertrain_codes = R"(
 2A0F fuel supply heater|p
 2A10x2 Oxygen sensor #2 of bank 2 sends a negative voltage
 2A12 Fuel metering C of the injection pump has an electrical fault
-2A13 Fuel metering C of the injection pump does not work as it should
+2A13 Fuel metering C of the injection pump does not work correctly
 2A14 Fuel metering C of the injection pump has too low a voltage
 2A15 Fuel metering C of the injection pump has too high a voltage
 2A16 Fuel metering D of the injection pump has an electrical fault
-2A17 Fuel metering D of the injection pump does not work as it should
+2A17 Fuel metering D of the injection pump does not work correctly
 2A18 Fuel metering D of the injection pump has too low a voltage
 2A19 Fuel metering D of the injection pump has too high a voltage
 2A1A Fuel metering E of the injection pump has an electrical fault
-2A1B Fuel metering E of the injection pump does not work as it should
+2A1B Fuel metering E of the injection pump does not work correctly
 2A1C Fuel metering E of the injection pump has too low a voltage
 2A1D Fuel metering E of the injection pump has too high a voltage
 2A1E Fuel metering F of the injection pump has an electrical fault
-2A1F Fuel metering F of the injection pump does not work as it should
+2A1F Fuel metering F of the injection pump does not work correctly
 2A20 Fuel metering F of the injection pump has too low a voltage
 2A21 Fuel metering F of the injection pump has too high a voltage
 2A22x4 alternative fuel tank shutoff valve #B|o9uv
 2A32 main relay of the alternative fuel control unit|ouvFYZ
 2A38 positive current line of oxygen sensor 3 of bank 1|ouv
 2A3B negative current line of oxygen sensor 3 of bank 1|ouv
-2A3E Alternative fuel supply does not deliver what it should
+2A3E Alternative fuel supply does not deliver the expected amount
 2A3F Engine changes to alternative fuel too late
 2A40 Injector for alternative fuel leaks into the rail
 2A41x2 alternative fuel tank #B pressure sensor|emlhi
@@ -74,11 +74,11 @@ const std::string_view powertrain_codes = R"(
 2ADF Air intake of bank 2 leaks
 2AE0 trim resistor line of the intake air oxygen sensor of bank 1|3LH
 2AE3 pump current line of the intake air oxygen sensor of bank 1|3LH
-2AE6 Negative current line of the intake air oxygen sensor of bank 1 has a break in its control circuit
+2AE6 Negative current line of the intake air oxygen sensor of bank 1 has an open in its control circuit
 2AE7 negative current line of the intake air oxygen sensor of bank 1|uv
 2AE9 trim resistor line of the intake air oxygen sensor of bank 2|3LH
 2AEC pump current line of the intake air oxygen sensor of bank 2|3LH
-2AEF Negative current line of the intake air oxygen sensor of bank 2 has a break in its control circuit
+2AEF Negative current line of the intake air oxygen sensor of bank 2 has an open in its control circuit
 2AF0 negative current line of the intake air oxygen sensor of bank 2|uv
 2AF2x2 starter relay #C|ouv10
 2AFC coolant temperature sensor 4|erlh
@@ -133,8 +133,8 @@ const std::string_view powertrain_codes = R"(
 2B9Fx3 coolant pump #B|a
 2BA2 main coolant pump|T
 2BA3 starter generator|M
-2BA4 Exhaust gas before the catalytic converter is not as it should be
-2BA5 Exhaust gas before the particulate filter is not as it should be
+2BA4 Exhaust gas before the catalytic converter is out of specification
+2BA5 Exhaust gas before the particulate filter is out of specification
 2BA6 Exhaust has too much NOx, and the SCR catalyst is the cause
 2BA7 Exhaust has too much NOx, and the reductant tank is empty
 2BA8 Exhaust has too much NOx, and the reductant injection was interrupted
@@ -162,7 +162,7 @@ const std::string_view powertrain_codes = R"(
 2BD8x2 motor electronics coolant temperature sensor #B|erlh
 2BE0 coolant level sensor of the high-voltage battery|wmlh
 2BE4 current sensor C of the high-voltage battery|erlh
-2BE8 Precharge contactor B of the high-voltage battery has a break in its control circuit
+2BE8 Precharge contactor B of the high-voltage battery has an open in its control circuit
 2BE9 precharge contactor B of the high-voltage battery|quv
 2BEC Fuel mixture of system A of bank 1 is too lean
 2BED Fuel mixture of system A of bank 1 is too rich
@@ -180,7 +180,7 @@ const std::string_view powertrain_codes = R"(
 2C05x3 position sensor #A of the lift changer of camshaft A (intake) of bank 1|emlh
 2C11 reductant pump A current|-
 2C12x3 position sensor #A of the lift changer of camshaft B (exhaust) of bank 1|emlh
-2C1E Fuel pressure regulator A does not work as it should after a cold start
+2C1E Fuel pressure regulator A does not work correctly after a cold start
 2C1F Fuel pressure regulator A cannot keep the pressure after a cold start, which is too low
 2C20 Fuel pressure regulator A cannot keep the pressure after a cold start, which is too high
 2C21 engine oil temperature sensors A and B|=
@@ -192,7 +192,7 @@ const std::string_view powertrain_codes = R"(
 2C2E boost bypass valve B|yD
 2C30x2 Fuse #A of the ignition coils has blown
 2C32 crankcase pressure sensor B|erlhi
-2C37 Main coolant pump does not work as it should after a cold start
+2C37 Main coolant pump does not work correctly after a cold start
 2C38 cylinder head temperature sensor B|emlhi
 2C3D cylinder head temperature sensors A and B|=
 2C3E cooling fan 4|cuv
@@ -253,7 +253,7 @@ const std::string_view powertrain_codes = R"(
 2C92 contactor of the high-voltage battery|txyz
 2C96 shut-off line of the high-voltage battery|wLH
 2C99x2 throttle actuator #A|B
-2C9Bx2 Wastegate actuator #A does not work as it should after a cold start
+2C9Bx2 Wastegate actuator #A does not work correctly after a cold start
 2C9D Fuel pressure regulator C cannot keep the pressure, which is too high
 2C9E Fuel pressure regulator C cannot keep the pressure, which is too low
 2C9F Fuel pressure regulator D cannot keep the pressure, which is too high
@@ -308,7 +308,7 @@ const std::string_view powertrain_codes = R"(
 2D2A power electronics coolant temperature sensors A and B|=
 2D2B coolant temperature sensors A and B of the high-voltage battery|=
 2D2C Several coolant temperature sensors disagree
-2D2Dx2 Intake manifold flap of bank #1 does not work as it should after a cold start
+2D2Dx2 Intake manifold flap of bank #1 does not work correctly after a cold start
 2D2F Boost pressure of turbo/supercharger A is too low after a cold start
 2D30 Boost pressure of turbo/supercharger A is too high after a cold start
 2D31 intake manifold tuning valve of bank 1|BD
@@ -321,9 +321,9 @@ const std::string_view powertrain_codes = R"(
 2D39 High-voltage battery was disconnected for safety
 2D3A High-voltage system was shut down for safety
 2D3B Discharge circuit of the high-voltage system has a fault
-2D3C Drive motor does not work as it should after a cold start
+2D3C Drive motor does not work correctly after a cold start
 2D3D Drive motor inverter torque is implausible after a cold start
-2D3E High-voltage battery does not work as it should after a cold start
+2D3E High-voltage battery does not work correctly after a cold start
 2D3Fx2 cooling system #B of the high-voltage battery|p
 2D41 air conditioning compressor motor voltage B|~-+
 2D44 air conditioning compressor motor|p
@@ -385,7 +385,7 @@ const std::string_view powertrain_codes = R"(
 2DE4 drive motor A clutch|6
 2DE5 Drive motor A clutch does not engage
 2DE6 drive motor A clutch actuator|p
-2DE7 Engine coolant bypass valve C does not work as it should after a cold start
+2DE7 Engine coolant bypass valve C does not work correctly after a cold start
 2DE8 Engine coolant bypass valve D is stuck open after a cold start
 2DE9 Main coolant pump runs too slowly after a cold start
 2DEAx6 intake valve lift of cylinder #1|~

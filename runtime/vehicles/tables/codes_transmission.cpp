@@ -4,7 +4,7 @@ namespace overwatch::vehicles {
 
 // P07 to P09: transmission, clutches and transfer case.
 const std::string_view transmission_codes = R"(
-0700 Transmission control has a fault and asks for the warning lamp
+0700 Transmission control has a fault and requests the warning lamp
 0701 transmission control system|pe
 0703 brake switch B|e
 0704 clutch switch input|e
@@ -98,8 +98,8 @@ const std::string_view transmission_codes = R"(
 07FC Transmission does not go into gear 10
 07FD Transmission shifts wrongly out of gear 10
 07FE Transmission is stuck in a gear
-07FF Transmission does not work as it should after a cold start
-0800 Transfer case control has a fault and asks for the warning lamp
+07FF Transmission does not work correctly after a cold start
+0800 Transfer case control has a fault and requests the warning lamp
 0801 reverse lockout|o
 0802 lamp request line of the transmission control|w
 0803 upshift/skip shift solenoid|c
@@ -107,7 +107,7 @@ const std::string_view transmission_codes = R"(
 0805 clutch position sensor A|erlhi
 080A clutch position|N
 080B upshift/skip shift solenoid|quv
-0810 Clutch position is not the one that was asked for
+0810 Clutch position differs from the commanded one
 0811 Clutch A slips too much
 0812 reverse input|e
 0813 reverse output|e
@@ -177,11 +177,11 @@ const std::string_view transmission_codes = R"(
 08EA drive motor A clutch pawl position|eLHp
 0900 clutch A actuator|oquv
 0904 gate select position A|eRLHI
-0909 Gate select is not the one that was asked for
+0909 Gate select differs from the commanded one
 090A clutch B actuator|oquv
 0910 gate select actuator|wRLH
 0914 gear shift position A|eRLHI
-0919 Gear shift position is not the one that was asked for
+0919 Gear shift position differs from the commanded one
 091A gear shift position B|eRLH
 0920 gear shift forward actuator|wRLH
 0924 gear shift reverse actuator|wRLH
@@ -228,7 +228,7 @@ const std::string_view more_transmission_codes = R"(
 2712 Hydraulic power unit leaks
 2713 pressure control solenoid D|f91eIoq
 271Ax2 park pawl position sensor #A|lh
-271E Transmission does not work as it should
+271E Transmission does not work correctly
 271F position of the electronic gear shift|N
 2720 pressure control solenoid D|uv
 2722 pressure control solenoid E|f91eIoqu
@@ -282,12 +282,12 @@ const std::string_view more_transmission_codes = R"(
 27A2 electric transmission fluid pump B|o9uv1
 27A7x8 pressure control solenoid #A|k
 27AFx2 pressure control solenoid #J|k
-27B1 Control unit fails its own check of the gear selection by the driver
-27B2 Control unit fails its own check of the gear selection
-27B3 Control unit fails its own check of the choice of the gear
-27B4 Control unit fails its own check of the driving direction
-27B5 Control unit fails its own check of the gear ratio
-27B6 Control unit fails its own check of the transmission speed sensors
+27B1 Control unit fails its internal check of the gear selection by the driver
+27B2 Control unit fails its internal check of the gear selection
+27B3 Control unit fails its internal check of the choice of the gear
+27B4 Control unit fails its internal check of the driving direction
+27B5 Control unit fails its internal check of the gear ratio
+27B6 Control unit fails its internal check of the transmission speed sensors
 27B9 pressure control solenoid N|91eIoquv
 27C1 pressure control solenoid P|91eIoquv
 27C9x3 pressure control solenoid #R|91eIoquv
@@ -296,7 +296,7 @@ const std::string_view more_transmission_codes = R"(
 27E7 gear selector actuator B|wRLH
 27EBx2 gear selector actuator #A position sensor|wrlh
 27F3 clutch B|^
-27F4 Gear shift lock solenoid/actuator A works badly or stays on
+27F4 Gear shift lock solenoid/actuator A performs poorly or stays on
 27F5 gear shift lock solenoid/actuator A|0
 2800 Gear selector position sensor B has an electrical fault
 2801 gear selector position sensor B|rlhi
@@ -310,7 +310,7 @@ const std::string_view more_transmission_codes = R"(
 2831x4 shift fork #A position|eRLHI
 2845x4 Position sensor of shift fork #A wrongly reports neutral
 2849x4 shift fork #A|S
-284Dx4 Shift fork #A moves without being asked
+284Dx4 Shift fork #A moves without a command
 2851 shift fork position sensors A and B|=
 2852 shift fork position sensors C and D|=
 2853x2 Pressure of clutch #A falls wrongly
@@ -321,14 +321,14 @@ const std::string_view more_transmission_codes = R"(
 2863 shift fork E position|eRLHI
 2868 Position sensor of shift fork E wrongly reports neutral
 2869 shift fork E|S
-286A Shift fork E moves without being asked
+286A Shift fork E moves without a command
 286B clutch A pressure engagement|H
 286C clutch A pressure disengagement|H
 286D Clutch A engages too slowly
 286E Clutch A engages too fast
 286F Clutch A disengages too slowly
 2870 Clutch A disengages too fast
-2871 Clutch A works badly or stays disengaged
+2871 Clutch A performs poorly or stays disengaged
 2872 clutch A|6
 2873 clutch B pressure engagement|H
 2874 clutch B pressure disengagement|H
@@ -336,7 +336,7 @@ const std::string_view more_transmission_codes = R"(
 2876 Clutch B engages too fast
 2877 Clutch B disengages too slowly
 2878 Clutch B disengages too fast
-2879 Clutch B works badly or stays disengaged
+2879 Clutch B performs poorly or stays disengaged
 287A clutch B|6
 287B shift fork A calibration|N
 287C transmission adaptive values|N

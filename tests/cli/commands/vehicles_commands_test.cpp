@@ -55,7 +55,7 @@ TEST(VehiclesCommandsTest, AReportTellsAMechanicTheCodesFirst) {
   EXPECT_EQ(payload_sent(node), boost::json::parse(R"({"action":"diagnose","vehicle":"van"})"));
   EXPECT_EQ(run.out, R"(connected, 14.1 V, ISO 15765-4 (CAN 11/500), ELM327 v1.5
 VIN 1D4GP00R55B123456
-the engine lamp is on
+the check engine light is on
 
 CODE   STATE              MEANING
 P0301  stored, permanent  cylinder 1 misfires
@@ -119,11 +119,11 @@ TEST(VehiclesCommandsTest, NoTaskWaitsForAVehicleThatIsNotThere) {
 TEST(VehiclesCommandsTest, NothingStoredIsToldFromNothingKnown) {
   stub_node node;
   give_task(node, "completed", R"({"connection_status":"connected","diagnostic_codes":[],"live_data":{}})");
-  EXPECT_EQ(run_command({"vehicles", "diagnose", "--url", node.url()}).out, "connected\nno codes\n");
+  EXPECT_EQ(run_command({"vehicles", "diagnose", "--url", node.url()}).out, "connected\nno trouble codes\n");
   stub_node other;
   give_task(other, "completed", R"({"connection_status":"connected","live_data":{}})");
   EXPECT_EQ(run_command({"vehicles", "diagnose", "--url", other.url()}).out,
-            "connected\nno control unit said which codes it has stored\n");
+            "connected\nno ECU reported its stored trouble codes\n");
 }
 
 TEST(VehiclesCommandsTest, ShowHasTheReportToo) {
@@ -152,7 +152,7 @@ TEST(VehiclesCommandsTest, AVehicleWhoseNodeIsAwayStaysInTheList) {
     {"name":"van","node":"far","present":false,"adapter":"can:can0","connection_status":"connected"},
     {"name":"car","node":"garage","present":true,"adapter":"can:can0","connection_status":"ignition off"}]})"});
   const auto run = run_command({"vehicles", "--url", node.url()});
-  EXPECT_THAT(run.out, HasSubstr("  its node is away  "));
+  EXPECT_THAT(run.out, HasSubstr("  node unreachable  "));
   EXPECT_THAT(run.out, HasSubstr("  ignition off  "));
   EXPECT_THAT(run.out, Not(HasSubstr("connected")));
 }
@@ -172,7 +172,7 @@ TEST(VehiclesCommandsTest, RawSendsNothingThatChangesAVehicle) {
   for (const auto* line : {"04", "ATPP 0C SV 23", "", "010C\r04", "2F1234"}) {
     const auto run = run_command({"vehicles", "raw", "van", "ATRV", line, "--url", node.url()});
     EXPECT_EQ(run.code, 2) << line;
-    EXPECT_THAT(run.err, HasSubstr("is not sent")) << line;
+    EXPECT_THAT(run.err, HasSubstr("was not sent")) << line;
   }
   EXPECT_EQ(run_command({"vehicles", "raw", "van", "--url", node.url()}).code, 2);
   EXPECT_TRUE(node.requests().empty());
@@ -231,7 +231,7 @@ TEST(VehiclesCommandsTest, LiveWritesTablesForOtherPrograms) {
   EXPECT_EQ(usual.out, "time,engine_rpm,fuel_type\n"
                        "2026-11-22T05:06:17.000000Z,800,\"a, \"\"b\"\"\"\n"
                        "2026-11-22T05:06:18.000000Z,812.5,\n");
-  EXPECT_THAT(usual.err, HasSubstr("coolant_temp came too late"));
+  EXPECT_THAT(usual.err, HasSubstr("coolant_temp first appeared after the header"));
   const auto named = watch_van({"--csv", "--values", "coolant_temp,engine_rpm", "--values", "fuel_type"});
   EXPECT_THAT(named.out, HasSubstr("time,coolant_temp,engine_rpm,fuel_type\n2026-11-22T05:06:17.000000Z,,800,"));
   EXPECT_EQ(named.err, "");
@@ -291,8 +291,8 @@ TEST(VehiclesCommandsTest, ClearingShowsTheReportBeforeItIsApproved) {
   EXPECT_THAT(posted_to(node), ElementsAre("/vehicles/van/clear", "/tasks/c1/approve"));
   EXPECT_EQ(boost::json::parse(node.last("POST /tasks/c1/approve").body),
             boost::json::parse(R"({"by":"ann","reason":"new coil","gate":"clear-codes"})"));
-  EXPECT_LT(run.out.find("VIN 1D4GP00R55B123456"), run.out.find("control unit 7E8: cleared\n"));
-  EXPECT_THAT(run.out, HasSubstr("control unit 7E9: not cleared, the engine runs\n"));
+  EXPECT_LT(run.out.find("VIN 1D4GP00R55B123456"), run.out.find("ECU 7E8: cleared\n"));
+  EXPECT_THAT(run.out, HasSubstr("ECU 7E9: not cleared, the engine runs\n"));
   EXPECT_THAT(run.out, HasSubstr("P0301  permanent  cylinder 1 misfires\n"));
 }
 

@@ -43,7 +43,7 @@ TEST(VehiclesRecordTest, WritesAFileThatCanBePlayed) {
   EXPECT_THAT(text, HasSubstr("30 35 42 30 30 30 30 30 30\n")) << "the VIN without its serial number";
   const auto again = run_command({"vehicles", "record", "--adapter", van.adapter(), file});
   EXPECT_EQ(again.code, 2);
-  EXPECT_THAT(again.err, HasSubstr("is there already"));
+  EXPECT_THAT(again.err, HasSubstr("already exists"));
   EXPECT_EQ(text_in(file), text);
 }
 
@@ -69,7 +69,7 @@ TEST(VehiclesRecordTest, PlaySaysWhatIsWrongWithAFileOrAnAddress) {
   };
   EXPECT_THAT(error_of("volts: 14\nhello\n", "127.0.0.1:0"), HasSubstr("line 2: 'hello' is neither"));
   EXPECT_THAT(error_of("\n", "127.0.0.1:0"), HasSubstr("is empty"));
-  EXPECT_THAT(error_of("volts: 14\n", "35000"), HasSubstr("--listen: '35000' is no address"));
+  EXPECT_THAT(error_of("volts: 14\n", "35000"), HasSubstr("--listen: '35000' is not an address"));
 }
 
 } // namespace overwatch::cli

@@ -13,14 +13,14 @@ TEST(VehicleValuesTest, NamesAreFoundByWords) {
   EXPECT_THAT(found.out, HasSubstr("engine_rpm"));
   EXPECT_THAT(found.out, HasSubstr("010C"));
   EXPECT_THAT(found.out, Not(HasSubstr("vehicle_speed")));
-  EXPECT_THAT(run_command({"vehicles", "values", "socket"}).out, HasSubstr("battery_voltage"));
+  EXPECT_THAT(run_command({"vehicles", "values", "OBD2", "port"}).out, HasSubstr("battery_voltage"));
 }
 
 TEST(VehicleValuesTest, AllAreThereAsJson) {
   const auto all = run_command({"vehicles", "values", "--json"});
   EXPECT_EQ(all.code, 0) << all.err;
   EXPECT_THAT(all.out, HasSubstr(R"({"name":"coolant_temp","unit":"C","question":"0105")"));
-  EXPECT_THAT(run_command({"vehicles", "values", "nosuchthing"}).out, HasSubstr("no value has these words"));
+  EXPECT_THAT(run_command({"vehicles", "values", "nosuchthing"}).out, HasSubstr("no values match these words"));
 }
 
 } // namespace overwatch::cli

@@ -84,7 +84,7 @@ TEST_F(VehicleProbeTest, AnAdapterThatIsAwayIsAFaultUnlessItMayBe) {
 TEST_F(VehicleProbeTest, WhatIsNotThereIsSaidWhenTheMonitorIsMade) {
   EXPECT_THAT(refusal(definition_of(monitor_kind::vehicle, "vam"), options), HasSubstr("/target"));
   EXPECT_THAT(refusal(definition_of(monitor_kind::vehicle, "van", {{"values", "engine_rpm,colour"}}), options),
-              HasSubstr("colour is none"));
+              HasSubstr("colour is unknown"));
   options.vehicles.are_all = false;
   EXPECT_EQ(refusal(definition_of(monitor_kind::vehicle, "vam"), options), "") << "another node may have it";
 }

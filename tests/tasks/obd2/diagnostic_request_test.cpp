@@ -53,16 +53,16 @@ TEST(DiagnosticRequestTest, WhatIsWrongIsSaid) {
   EXPECT_THAT(fault_of(R"({"for":"soon"})"), HasSubstr("payload.for"));
   EXPECT_THAT(fault_of(R"({"values":"engine_rpm"})"), HasSubstr("a list"));
   EXPECT_THAT(fault_of(R"({"action":"raw"})"), HasSubstr("payload.lines is missing"));
-  EXPECT_THAT(fault_of(R"({"vehicle":"van","adapter":"can:can0"})"), HasSubstr("two ways"));
+  EXPECT_THAT(fault_of(R"({"vehicle":"van","adapter":"can:can0"})"), HasSubstr("mutually exclusive"));
 }
 
 TEST(DiagnosticRequestTest, AVehicleThatIsNotMeantForSureIsNotTouched) {
   std::map<std::string, vehicle_settings> vehicles;
-  EXPECT_THAT(target_fault("{}", vehicles), HasSubstr("name its adapter in the payload"));
+  EXPECT_THAT(target_fault("{}", vehicles), HasSubstr("specify an adapter in the payload"));
   vehicles["bus"].adapter = "can:can0";
   vehicles["van"].adapter = "tcp:127.0.0.1:35000";
   EXPECT_THAT(target_fault("{}", vehicles), HasSubstr("several vehicles"));
-  EXPECT_THAT(target_fault(R"({"vehicle":"vam"})", vehicles), HasSubstr("no vehicle called vam; it has bus, van"));
+  EXPECT_THAT(target_fault(R"({"vehicle":"vam"})", vehicles), HasSubstr("no vehicle named vam; it has bus, van"));
   EXPECT_THAT(target_fault(R"({"adapter":"usb"})", vehicles), HasSubstr("must be"));
 }
 

@@ -149,8 +149,8 @@ TEST_F(DiagnosticTest, CodesAreClearedOnceAndOnlyWhenAPersonApprovedTheReport) {
   constexpr auto clear = R"({"vehicle": "van", "action": "clear"})";
   auto before = read_before();
   EXPECT_THAT(run(clear, {before}).message, HasSubstr("does not require the gate"));
-  EXPECT_THAT(run(clear, {}, true).message, HasSubstr("depends on no task that has read this vehicle"));
-  EXPECT_THAT(run(clear, {before}, true).message, HasSubstr("no person has approved it"));
+  EXPECT_THAT(run(clear, {}, true).message, HasSubstr("does not depend on a completed report"));
+  EXPECT_THAT(run(clear, {before}, true).message, HasSubstr("has not been approved"));
   EXPECT_EQ(vehicle.times("04"), 0u);
   node->is_approved = true;
   auto how = run(clear, {before}, true);
@@ -183,7 +183,7 @@ TEST_F(DiagnosticTest, AnotherVehicleOnTheAdapterKeepsItsCodes) {
   node->is_approved = true;
   vehicle.answers["0902"] = {"7E8 4902013144344750303052353542393939393939"};
   auto how = run(R"({"action": "clear"})", {before}, true);
-  EXPECT_THAT(how.message, HasSubstr("is not the one of the report"));
+  EXPECT_THAT(how.message, HasSubstr("differs from the one in the report"));
   EXPECT_EQ(vehicle.times("04"), 0u);
 }
 

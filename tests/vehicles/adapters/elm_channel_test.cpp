@@ -114,7 +114,7 @@ TEST(ElmChannelTest, ASilentAdapterMayBeInUse) {
   elm_played_adapter busy{"ATZ -> hangs\n"};
   const auto x = busy.connect()->connect("");
   EXPECT_EQ(x.state, connection::no_adapter);
-  EXPECT_NE(x.problem.find("is another program or a phone connected to it?"), std::string::npos) << x.problem;
+  EXPECT_NE(x.problem.find("no other program or phone is connected to it"), std::string::npos) << x.problem;
 }
 
 TEST(ElmChannelTest, AVehicleThatFallsSilentIsLost) {

@@ -164,7 +164,7 @@ TEST(ElmSearchTest, AChosenProtocolIsTheOnlyOneTried) {
   const auto wrong = adapter.open('6')->connect("ISO 9141-2");
   EXPECT_EQ(adapter.tried, "36");
   EXPECT_EQ(wrong.state, connection::no_answer);
-  EXPECT_THAT(wrong.problem, HasSubstr("chosen protocol, ISO 15765-4 (CAN 11/500)"));
+  EXPECT_THAT(wrong.problem, HasSubstr("selected protocol, ISO 15765-4 (CAN 11/500)"));
 }
 
 TEST(ElmSearchTest, TheAddressChoosesTheProtocol) {
@@ -185,7 +185,7 @@ TEST(RejectedRequestsTest, AVehicleThatRejectsEverythingIsNotReportedAsRead) {
   adapter.unknown = "7EC037FSS7F";
   const auto report = adapter.diagnose();
   EXPECT_EQ(report.at("connection_status"), "no answer");
-  EXPECT_THAT(serialize(report.at("problem")), HasSubstr("rejects every request: control unit 7EC replies 7F017F"));
+  EXPECT_THAT(serialize(report.at("problem")), HasSubstr("rejects every request: ECU 7EC replies 7F017F"));
   vehicle_memory memory;
   EXPECT_EQ((session{adapter.open(), memory, {}}.read({}).state), connection::no_answer);
 }
@@ -195,7 +195,7 @@ TEST(RejectedRequestsTest, RejectedTroubleCodesAreNoted) {
   adapter.unknown = "7E8037FSS22";
   const auto report = adapter.diagnose();
   EXPECT_EQ(report.at("connection_status"), "connected");
-  EXPECT_THAT(serialize(report.at("notes")), HasSubstr("trouble codes could not be read: control unit 7E8"));
+  EXPECT_THAT(serialize(report.at("notes")), HasSubstr("trouble codes could not be read: ECU 7E8"));
 }
 
 TEST(StrayDigitsTest, ValuesInFrontOfThemAreRead) {

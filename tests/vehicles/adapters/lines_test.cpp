@@ -66,7 +66,7 @@ TEST_F(LinesTest, WhatIsNoSerialPortIsSaid) {
   EXPECT_FALSE(open("/dev/there-is-none"));
   EXPECT_NE(problem_.find("plugged in"), std::string::npos) << problem_;
   EXPECT_FALSE(open("/dev/null"));
-  EXPECT_NE(problem_.find("no serial port"), std::string::npos) << problem_;
+  EXPECT_NE(problem_.find("not a serial port"), std::string::npos) << problem_;
   EXPECT_FALSE(open("/tmp"));
   EXPECT_FALSE(open("/dev/null?baud=12345"));
   EXPECT_NE(problem_.find("38400"), std::string::npos) << problem_;

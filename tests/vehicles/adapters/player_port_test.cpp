@@ -72,10 +72,10 @@ TEST(PlayerPortTest, SaysWhyItCannotListen) {
   for (const auto* address :
        {"35000", "127.0.0.1", "127.0.0.1:", ":35000", "::1:35000", "127.0.0.1:70000", "127.0.0.1:a"}) {
     EXPECT_FALSE(player_port::listen(address, problem)) << address;
-    EXPECT_NE(problem.find("no address such as"), std::string::npos) << problem;
+    EXPECT_NE(problem.find("not an address such as"), std::string::npos) << problem;
   }
   const auto port = player_port::listen("127.0.0.1:0", problem);
   ASSERT_TRUE(port);
   EXPECT_FALSE(player_port::listen(port->adapter().substr(4), problem));
-  EXPECT_NE(problem.find("nothing can listen at 127.0.0.1:"), std::string::npos) << problem;
+  EXPECT_NE(problem.find("cannot listen on 127.0.0.1:"), std::string::npos) << problem;
 }

@@ -328,9 +328,9 @@ TEST(ReadingsTest, CalibrationsOfAUnit) {
 }
 
 TEST(ReadingsTest, RefusalsSayWhy) {
-  EXPECT_EQ(refusal_of(from_hex("7F0422")), "the conditions are not right: switch the ignition on and the engine off");
-  EXPECT_EQ(refusal_of(from_hex("7F0112")), "the unit does not have this function");
-  EXPECT_EQ(refusal_of(from_hex("7F01E5")), "the unit refuses with the reason E5");
+  EXPECT_EQ(refusal_of(from_hex("7F0422")), "conditions not correct: turn the ignition on and the engine off");
+  EXPECT_EQ(refusal_of(from_hex("7F0112")), "the ECU does not support this sub-function");
+  EXPECT_EQ(refusal_of(from_hex("7F01E5")), "the ECU sent negative response code E5");
   EXPECT_EQ(refusal_of(from_hex("7F0478")), ""); // asks for time
   EXPECT_EQ(refusal_of(from_hex("44")), "");
   EXPECT_EQ(refusal_of(from_hex("7F04")), "");

@@ -55,7 +55,7 @@ TEST(VehicleReportTest, CodesBeforeCanHaveNoCount) {
   for (const auto& code : x.at("diagnostic_codes").as_array())
     codes += code.at("code").as_string().c_str() + std::string{" "};
   EXPECT_EQ(codes, "P0102 P1120 P1220 P1514 P1515 ");
-  EXPECT_THAT(json_of(x.at("diagnostic_codes").at(1)), HasSubstr("maker's own"));
+  EXPECT_THAT(json_of(x.at("diagnostic_codes").at(1)), HasSubstr("manufacturer-specific"));
 }
 
 TEST(VehicleReportTest, FreezeFrameHasTheValuesOfItsMoment) {
@@ -110,7 +110,7 @@ TEST(VehicleReportTest, SilenceOfOldUnitsWithoutCodesMeansNone) {
 TEST(VehicleReportTest, CodesThatWereCountedAndNotToldAreNoted) {
   auto vehicle = van();
   vehicle.answers["0101"] = {"7E8 410183076504"};
-  EXPECT_THAT(json_of(report_of(vehicle).at("notes")), HasSubstr("3 stored codes, and told 1"));
+  EXPECT_THAT(json_of(report_of(vehicle).at("notes")), HasSubstr("3 stored trouble codes but returned 1"));
 }
 
 TEST(VehicleReportTest, SaysWhyThereIsNoVehicle) {

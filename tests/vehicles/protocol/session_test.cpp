@@ -178,7 +178,7 @@ TEST(VehicleSessionTest, NobodyWatchesWhatTheVehicleLacks) {
   const auto x = test.start().watch({"oil_temp"}, {std::chrono::milliseconds{0}, {}},
                                     [](const boost::json::object&) { ADD_FAILURE() << "there is nothing to see"; });
   EXPECT_EQ(x.state, connection::connected);
-  EXPECT_THAT(x.problem, HasSubstr("does not measure"));
+  EXPECT_THAT(x.problem, HasSubstr("supports none of"));
 }
 
 // -- clearing
@@ -215,19 +215,19 @@ TEST(VehicleClearingTest, ClearsOnceAndSaysWhatIsLeft) {
 TEST(VehicleClearingTest, NeverWhileTheEngineRuns) {
   told_session test{parked_van()};
   test.told_to.answers["010C"] = {"7E8 410C0C80"};
-  EXPECT_THAT(test.clear().problem, HasSubstr("engine runs"));
+  EXPECT_THAT(test.clear().problem, HasSubstr("engine is running"));
   test.told_to.answers["010D"] = {"7E8 410D00", "7E9 410D05"};
-  EXPECT_THAT(test.clear().problem, HasSubstr("moves"));
+  EXPECT_THAT(test.clear().problem, HasSubstr("is moving"));
   EXPECT_EQ(test.told_to.times("04"), 0U);
 }
 
 TEST(VehicleClearingTest, NeverWhenNobodyKnowsWhetherTheEngineRuns) {
   told_session test{parked_van()};
   test.told_to.answers.erase("010C");
-  EXPECT_THAT(test.clear().problem, HasSubstr("no control unit says"));
+  EXPECT_THAT(test.clear().problem, HasSubstr("no ECU reports"));
   test.told_to.answers["0100"] = {"7E8 410098000000"};
   test.told_to.answers.erase("010D");
-  EXPECT_THAT(test.clear().problem, HasSubstr("no control unit says"));
+  EXPECT_THAT(test.clear().problem, HasSubstr("no ECU reports"));
   EXPECT_EQ(test.told_to.times("04"), 0U);
 }
 
@@ -235,7 +235,7 @@ TEST(VehicleClearingTest, NeverWhenNobodyKnowsWhetherTheEngineRuns) {
 TEST(VehicleClearingTest, NeverWhenTheSpeedIsNotHeard) {
   told_session test{parked_van()};
   test.told_to.answers.erase("010D");
-  EXPECT_THAT(test.clear().problem, HasSubstr("no control unit says"));
+  EXPECT_THAT(test.clear().problem, HasSubstr("no ECU reports"));
   EXPECT_EQ(test.told_to.times("010D"), 2U);
   EXPECT_EQ(test.told_to.times("04"), 0U);
 }
@@ -261,7 +261,7 @@ TEST(VehicleClearingTest, ARefusalIsSaidAndNotRepeated) {
 TEST(VehicleClearingTest, SilenceIsNotRepeated) {
   told_session test{parked_van()};
   test.told_to.answers.erase("04");
-  EXPECT_THAT(test.clear().problem, HasSubstr("not known whether"));
+  EXPECT_THAT(test.clear().problem, HasSubstr("unknown whether"));
   EXPECT_EQ(test.told_to.times("04"), 1U);
 }
 
@@ -275,7 +275,7 @@ TEST(VehicleClearingTest, ALostConnectionIsNotRepeated) {
   };
   const auto x = test.clear();
   EXPECT_EQ(x.state, connection::lost);
-  EXPECT_THAT(x.problem, HasSubstr("not known whether"));
+  EXPECT_THAT(x.problem, HasSubstr("unknown whether"));
   EXPECT_THAT(x.problem, HasSubstr("the adapter is gone"));
   EXPECT_EQ(test.told_to.times("04"), 1U);
 }

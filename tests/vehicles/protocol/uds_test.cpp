@@ -167,7 +167,7 @@ TEST(UdsTest, AFrameIsCutWhereItsValuesEnd) {
   ASSERT_TRUE(two);
   EXPECT_EQ(two->values.at(0x06), (bytes{0x80, 0xF4}));
   EXPECT_FALSE(frame_with(2, {0xF4, 0x06, 0x80})) << "one is missing";
-  EXPECT_FALSE(frame_with(1, {0xF1, 0x90, 0x80})) << "the maker's own";
+  EXPECT_FALSE(frame_with(1, {0xF1, 0x90, 0x80})) << "the manufacturer-specific";
   EXPECT_FALSE(frame_with(1, {0xF4, 0x0C, 0x80})) << "cut off";
   EXPECT_FALSE(frame_with(0, {}));
 }

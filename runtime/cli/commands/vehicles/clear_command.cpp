@@ -44,7 +44,7 @@ public:
     auto approval = body_of(options_.who);
     approval["gate"] = clearing_gate;
     if (options_.who.reason.empty())
-      approval["reason"] = "asked for on the command line";
+      approval["reason"] = "requested on the command line";
     client_.request("POST", path_of(id_) + "/approve", json_of(approval));
     return finish();
   }
@@ -68,7 +68,7 @@ private:
       if (!context_.options.json)
         print(report);
       if (outcome_of(report) != exit_code::good) {
-        context_.console.err << "nothing was cleared, because the vehicle has not been read\n";
+        context_.console.err << "nothing was cleared, because the vehicle could not be read\n";
         return false;
       }
     }
@@ -80,8 +80,8 @@ private:
     if (!context_.console.terminal || context_.options.json)
       return false;
     context_.console.out
-      << "\nClearing also removes freeze frames and readiness: the monitors have to run again before "
-         "an emissions test.\nIs the engine off, the ignition on, and shall the codes be cleared? "
+      << "\nClearing also erases freeze frames and resets the readiness monitors, which must run again before an "
+         "emissions test.\nThe engine must be off and the ignition on. Clear the trouble codes? "
          "[y/N] "
       << std::flush;
     std::string answer;
@@ -94,10 +94,11 @@ private:
     if (context_.options.json) {
       context_.print_raw(reply.body);
     } else if (context_.console.terminal) {
-      client_.request("POST", path_of(id_) + "/cancel", R"({"reason": "not wanted after a look at the report"})");
+      client_.request("POST", path_of(id_) + "/cancel", R"({"reason": "declined after reviewing the report"})");
       context_.console.out << "nothing was cleared\n";
     } else {
-      context_.console.out << "\ntask " << printable(id_) << "  waits until somebody has seen this and approves it:\n  "
+      context_.console.out << "\ntask " << printable(id_)
+                           << "  is waiting for approval. After reviewing this report, run:\n  "
                            << "overwatch approve " << printable(id_) << " --gate " << clearing_gate
                            << " --reason TEXT\n";
     }

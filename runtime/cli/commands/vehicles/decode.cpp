@@ -194,14 +194,14 @@ json::object decode_hex(const std::string& command, const std::string& answer) {
     return decode_voltage(answer);
   const auto question = read_question(asked);
   if (!question)
-    return decode_error("\"cmd\" is no question to a vehicle such as \"010C\"");
+    return decode_error("\"cmd\" is not an OBD2 request such as \"010C\"");
   const auto lines = lines_of_answer(answer);
   if (lines.empty())
     return unknown_value();
   const auto found = read_messages(lines, *question);
   if (!found)
-    return decode_error("\"hex\" is no answer" + (asked.empty() ? "" : " to " + asked) +
-                        ": bytes such as \"410C1AF8\" are expected");
+    return decode_error("\"hex\" is not a response" + (asked.empty() ? "" : " to " + asked) +
+                        ": expected bytes such as \"410C1AF8\"");
   auto result = unknown_value();
   for (const auto& message : found->messages) {
     result = decode_message(message, *question, found->can);
@@ -219,7 +219,7 @@ json::object decode_code(std::string text) {
     return description_of_code(text);
   const auto number = vehicles::read_hex(text);
   if (!number || number->size() != 2)
-    return decode_error("\"dtc\" is no code: four digits such as \"0301\" are expected");
+    return decode_error("\"dtc\" is not a trouble code: expected four digits such as \"0301\"");
   const auto code = static_cast<uint16_t>((*number)[0] << 8 | (*number)[1]);
   return code == 0 ? json::object{{"code", nullptr}, {"description", nullptr}}
                    : description_of_code(vehicles::code_of(code));
@@ -230,12 +230,12 @@ json::object decode_code(std::string text) {
 json::object decode_entry(const json::value& entry) {
   const auto* parts = entry.if_object();
   if (parts == nullptr)
-    return decode_error("an object such as {\"cmd\": \"010C\", \"hex\": \"410C1AF8\"} is expected");
+    return decode_error("expected an object such as {\"cmd\": \"010C\", \"hex\": \"410C1AF8\"}");
   if (auto code = entry_digits(*parts, "dtc"))
     return decode_code(std::move(*code));
   const auto answer = entry_digits(*parts, "hex");
   if (!answer)
-    return decode_error("neither \"hex\" nor \"dtc\" is there");
+    return decode_error("the entry needs \"hex\" or \"dtc\"");
   return decode_hex(entry_digits(*parts, "cmd").value_or(""), *answer);
 }
 

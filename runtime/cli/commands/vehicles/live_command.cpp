@@ -58,8 +58,9 @@ live_view::form form_of(const command_context& context, const live_options& opti
 exit_code watch_at_hand(const command_context& context, const live_options& options) {
   for (const auto& name : options.values)
     if (!vehicles::is_known_value(name))
-      throw usage_failure("--values: no vehicle measures '" + printable(name) +
-                          "'; `overwatch vehicles values` lists what there is, and `diagnose` shows what this one has");
+      throw usage_failure(
+        "--values: unknown value '" + printable(name) +
+        "'; `overwatch vehicles values` lists all values, and `diagnose` shows those that this vehicle supports");
   const auto times = times_of(options);
   vehicle_at_hand vehicle{context, options.which.adapter};
   vehicles::session_outcome outcome;
@@ -125,7 +126,7 @@ private:
       }
       say_what_it_waits_for(task);
       if (stop_.wait_for(std::clamp(times_.every, shortest_pause, longest_pause))) {
-        client_.send("POST", path + "/cancel", R"({"reason": "nobody watches any more"})"); // refused: it has ended
+        client_.send("POST", path + "/cancel", R"({"reason": "the live view was closed"})"); // refused: it has ended
         return;
       }
     }
@@ -134,7 +135,7 @@ private:
   void say_what_it_waits_for(const boost::json::value& task) {
     const auto reason = text_of(task, "waits_for");
     if (!reason.empty() && reason != waits_for_)
-      context_.console.err << "waits for " << printable(reason) << '\n';
+      context_.console.err << "waiting for " << printable(reason) << '\n';
     waits_for_ = reason;
   }
 

@@ -104,7 +104,7 @@ std::vector<std::string> live_view::table_lines(timestamp time, size_t width) co
   std::ostringstream text;
   const console page{console_.in, text, console_.err, console_.terminal, console_.colours, width};
   const auto title =
-    printable(vehicle_) + "  " + local_time(time).substr(11) + (screen_ == nullptr ? "" : "  Ctrl-C ends");
+    printable(vehicle_) + "  " + local_time(time).substr(11) + (screen_ == nullptr ? "" : "  Ctrl-C to quit");
   text << paint(page, colour::bold, width == 0 ? title : cut(title, width)) << "\n\n";
   table values{
     {{"VALUE"}, {"NOW", true, true}, {"UNIT", false, true}, {"LEAST", true, true, 2}, {"GREATEST", true, true, 1}}};
@@ -138,7 +138,8 @@ void live_view::write_csv(timestamp time, const boost::json::object& reading) {
       columns_.push_back(name);
     } else if (!is_incomplete_) {
       is_incomplete_ = true;
-      console_.err << printable(name) << " came too late for a column: name it with --values\n";
+      console_.err << printable(name)
+                   << " first appeared after the header was printed: list it in --values to get a column\n";
     }
   }
   if (!has_titles_) {

@@ -54,8 +54,9 @@ exit_code play_vehicle(const command_context& context, const play_options& optio
   if (context.options.json)
     context.print_raw(json_of(boost::json::object{{"adapter", port->adapter()}, {"vehicle", about}}));
   else
-    out << (about.empty() ? "" : printable(about.substr(0, about.find('\n'))) + "\n") << "It is at " << port->adapter()
-        << " until Ctrl-C. In another terminal:\n  overwatch vehicles diagnose --adapter " << port->adapter() << '\n';
+    out << (about.empty() ? "" : printable(about.substr(0, about.find('\n'))) + "\n") << "Listening at "
+        << port->adapter() << " until Ctrl-C. In another terminal:\n  overwatch vehicles diagnose --adapter "
+        << port->adapter() << '\n';
   out << std::flush;
   if (options.show)
     player.on_line = [&out](const std::string& line) { out << printable(line) << '\n' << std::flush; };

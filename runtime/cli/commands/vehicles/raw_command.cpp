@@ -24,10 +24,9 @@ struct raw_options {
 void check_harmless(const std::vector<std::string>& lines) {
   for (const auto& line : lines)
     if (!vehicles::is_harmless(line))
-      throw usage_failure(
-        "raw: `" + printable(line) +
-        "` is not sent, because it may change the vehicle or the adapter; what reads is, such as ATRV "
-        "or 010C. `overwatch vehicles clear` clears codes");
+      throw usage_failure("raw: `" + printable(line) +
+                          "` was not sent, because it may change the vehicle or the adapter; use read-only commands "
+                          "such as ATRV or 010C. `overwatch vehicles clear` clears trouble codes");
 }
 
 exit_code ask_at_hand(const command_context& context, const raw_options& options) {
@@ -46,8 +45,8 @@ exit_code ask_at_hand(const command_context& context, const raw_options& options
 
 exit_code ask_on_node(const command_context& context, const raw_options& options) {
   if (options.words.size() < 2)
-    throw usage_failure("raw: name the vehicle and what its adapter is told, as in `overwatch vehicles raw van ATRV "
-                        "010C`; or give --adapter");
+    throw usage_failure("raw: specify a vehicle and at least one command, as in `overwatch vehicles raw van ATRV "
+                        "010C`, or use --adapter");
   const std::vector<std::string> lines{options.words.begin() + 1, options.words.end()};
   check_harmless(lines);
   const auto name = find_vehicle(context, options.words.front());

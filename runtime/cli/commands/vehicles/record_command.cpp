@@ -33,7 +33,7 @@ struct record_options {
 void check_target(const std::string& file) {
   std::error_code ignored;
   if (std::filesystem::exists(file, ignored))
-    throw usage_failure(printable(file) + " is there already: name a new file");
+    throw usage_failure(printable(file) + " already exists: choose another file name");
   const auto folder = std::filesystem::path{file}.parent_path();
   if (access(folder.empty() ? "." : folder.c_str(), W_OK) != 0)
     throw command_failure{exit_code::failed, printable(file) + " cannot be written: " + std::strerror(errno)};
@@ -49,7 +49,7 @@ void record_live_values(vehicle_at_hand& vehicle, double seconds) {
   int count = 0;
   vehicle.session().watch({}, {milliseconds{1000}, milliseconds{std::llround(seconds * 1000)}},
                           [&](const boost::json::object&) {
-                            vehicle.show_progress(std::min(100.0, 100 * count++ / seconds), "records its values");
+                            vehicle.show_progress(std::min(100.0, 100 * count++ / seconds), "recording live data");
                           });
 }
 
@@ -73,8 +73,9 @@ exit_code record_vehicle(const command_context& context, const record_options& o
   if (context.options.json)
     context.print_raw(json_of(boost::json::object{{"file", options.file}, {"questions", questions}}));
   else
-    context.console.out << questions << " questions and their answers are in " << printable(options.file)
-                        << (options.with_vin ? "" : ", without what tells this vehicle from others of its kind")
+    context.console.out << questions << " requests and their responses saved to " << printable(options.file)
+                        << (options.with_vin ? ""
+                                             : ", with the identifying parts of the VIN and serial numbers removed")
                         << "\n  overwatch vehicles play " << printable(options.file) << '\n';
   return exit_code::good;
 }

@@ -42,14 +42,14 @@ exit_code list_values(const command_context& context, const std::vector<std::str
     all.push_back(
       boost::json::object{{"name", name}, {"unit", unit}, {"question", question}, {"description", description}});
   };
-  add(std::string{vehicles::battery_voltage}, "V", "ATRV", "Voltage at the diagnostic socket");
+  add(std::string{vehicles::battery_voltage}, "V", "ATRV", "Voltage at the OBD2 port");
   for (const auto& parameter : vehicles::parameter_table())
     for (const auto& value : parameter.fields)
       add(value.name, value.how.unit, vehicles::hex_text({0x01, parameter.id}), parameter.description);
   if (context.options.json)
     context.print_raw(json_of(all));
   else if (shown.empty())
-    context.console.out << "no value has these words in its name or meaning\n";
+    context.console.out << "no values match these words\n";
   else
     shown.print(context.console);
   return exit_code::good;

@@ -36,12 +36,13 @@ std::string find_vehicle(const command_context& context, const std::string& name
   if (names.size() == 1)
     return names.front();
   if (names.empty())
-    throw command_failure{exit_code::refused, "the node has no vehicles: name one in its configuration, vehicles { van "
-                                              "{ adapter = \"tcp:127.0.0.1:35000\" } }, or use --adapter"};
+    throw command_failure{exit_code::refused,
+                          "the node has no vehicles: add one to its configuration, as in vehicles { van "
+                          "{ adapter = \"tcp:127.0.0.1:35000\" } }, or use --adapter"};
   std::string all;
   for (const auto& one : names)
     all += (all.empty() ? "" : ", ") + printable(one);
-  throw usage_failure("which vehicle? There are " + all);
+  throw usage_failure("the node has several vehicles; specify one of: " + all);
 }
 
 boost::json::object payload_of(const std::string& vehicle, const char* action) {

@@ -21,7 +21,7 @@ namespace {
 table::cell connection_cell(const boost::json::value& vehicle) {
   if (const auto* present = find_field(vehicle, "present");
       present != nullptr && present->is_bool() && !present->get_bool())
-    return table::cell{"its node is away", colour::yellow};
+    return table::cell{"node unreachable", colour::yellow};
   const auto status = text_of(vehicle, "connection_status");
   return status.empty() ? table::cell{"not read yet", colour::dim}
                         : table::cell{status, status == "connected" ? colour::green : colour::yellow};
@@ -56,7 +56,7 @@ exit_code list_vehicles(const command_context& context) {
                   text_of(vehicle, "node"), text_of(vehicle, "adapter"), text_of(vehicle, "description")});
     }
     if (result.empty())
-      context.console.out << "no vehicles: name one in the configuration, vehicles { van { adapter = "
+      context.console.out << "no vehicles: add one to the configuration, as in vehicles { van { adapter = "
                              "\"tcp:127.0.0.1:35000\" } }, or use --adapter\n";
     else
       result.print(context.console);
