@@ -114,6 +114,28 @@ TEST_F(DiagnosticTest, LiveValuesAreLinesOfTheLog) {
   EXPECT_EQ(json::parse(lines.front().data).at("coolant_temp").at("value").to_number<double>(), 83);
 }
 
+TEST_F(DiagnosticTest, ATaskWhoseLeaseHasEndedSendsNothing) {
+  stop->let_run_for(std::chrono::seconds{0});
+  EXPECT_EQ(run("{}").kind, violation::exception);
+  EXPECT_THAT(vehicle.asked, testing::IsEmpty());
+}
+
+TEST_F(DiagnosticTest, LiveValuesEndWithTheLeaseOrTheTask) {
+  constexpr auto endless = R"({"action": "live", "values": ["coolant_temp"], "every": 0.01})";
+  stop->let_run_for(std::chrono::hours{1});
+  vehicle.on_question = [this](const std::string& question) {
+    if (question == "0105")
+      stop->let_run_for(std::chrono::seconds{0});
+  };
+  EXPECT_THAT(run(endless).result, HasSubstr("readings"));
+  stop = std::make_shared<cancellation>();
+  vehicle.on_question = [this](const std::string& question) {
+    if (question == "0105")
+      stop->request(cancellation::cause::cancelled);
+  };
+  EXPECT_THAT(run(endless).result, HasSubstr("readings"));
+}
+
 TEST_F(DiagnosticTest, RawLinesNeverChangeTheVehicle) {
   EXPECT_EQ(run(R"({"action": "raw", "lines": ["ATRV"]})").kind, violation::none);
   auto how = run(R"({"action": "raw", "lines": ["ATRV", "04"]})");
@@ -127,8 +149,8 @@ TEST_F(DiagnosticTest, CodesAreClearedOnceAndOnlyWhenAPersonApprovedTheReport) {
   constexpr auto clear = R"({"vehicle": "van", "action": "clear"})";
   auto before = read_before();
   EXPECT_THAT(run(clear, {before}).message, HasSubstr("does not require the gate"));
-  EXPECT_THAT(run(clear, {}, true).message, HasSubstr("depends on no task that has read this vehicle"));
-  EXPECT_THAT(run(clear, {before}, true).message, HasSubstr("no person has approved it"));
+  EXPECT_THAT(run(clear, {}, true).message, HasSubstr("does not depend on a completed report"));
+  EXPECT_THAT(run(clear, {before}, true).message, HasSubstr("has not been approved"));
   EXPECT_EQ(vehicle.times("04"), 0u);
   node->is_approved = true;
   auto how = run(clear, {before}, true);
@@ -161,7 +183,7 @@ TEST_F(DiagnosticTest, AnotherVehicleOnTheAdapterKeepsItsCodes) {
   node->is_approved = true;
   vehicle.answers["0902"] = {"7E8 4902013144344750303052353542393939393939"};
   auto how = run(R"({"action": "clear"})", {before}, true);
-  EXPECT_THAT(how.message, HasSubstr("is not the one of the report"));
+  EXPECT_THAT(how.message, HasSubstr("differs from the one in the report"));
   EXPECT_EQ(vehicle.times("04"), 0u);
 }
 
