@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# Installs the missing Debian 12 packages that Overwatch needs, without prompting.
+# Installs the missing Debian packages that Overwatch needs, without prompting.
 #
-#   config/install_packages.sh          build and runtime dependencies
-#   config/install_packages.sh trial    those, plus the quickstart's faster compiler and Python
-#   config/install_packages.sh release  those, plus the RocksDB source for a release build
-#   config/install_packages.sh package  those, plus the Debian packaging tools
-#   config/install_packages.sh tests    those, plus the test dependencies
-#   config/install_packages.sh tidy     like tests, plus the linters
+#   config/install_packages.sh              build and runtime dependencies
+#   config/install_packages.sh trial        those, plus the quickstart's faster compiler and Python
+#   config/install_packages.sh package      those, plus the packaging tools
+#   config/install_packages.sh tests        those, plus the test dependencies
+#   config/install_packages.sh tidy         like tests, plus the linters
+#   config/install_packages.sh cross arm64  only the tools that build packages for arm64
+#   config/install_packages.sh libraries    installs nothing; prints the libraries of a release build
 #
 # Exit codes: 0 everything is installed; 1 a package could not be installed; 2 invalid arguments.
 set -euo pipefail
@@ -17,26 +18,21 @@ readonly lock_timeout=600
 readonly tries=5
 readonly pause=6
 
-readonly build_packages=(
-  g++ cmake ninja-build ccache pkg-config curl
-  libcaf-dev libboost-json1.81-dev libspdlog-dev librocksdb-dev dpkg-dev libcli11-dev libcurl4-openssl-dev libssl-dev
-  libsodium-dev libsqlite3-dev
-  libtcmalloc-minimal4 libhowardhinnant-date-dev liblua5.4-dev libzstd-dev zlib1g-dev tzdata
-)
+# In these lists, `a|b` is the first of the two that is installed or that apt offers.
+readonly build_tools=(g++ cmake ninja-build ccache pkg-config curl dpkg-dev)
+readonly libraries=(libcaf-dev 'libboost-json-dev|libboost-json1.81-dev' libspdlog-dev libcli11-dev libcurl4-openssl-dev
+  libssl-dev libsodium-dev libsqlite3-dev 'libtcmalloc-minimal4t64|libtcmalloc-minimal4' libhowardhinnant-date-dev
+  liblua5.4-dev liblz4-dev libzstd-dev zlib1g-dev)
+# tzdata-legacy has time zone names such as US/Eastern and Asia/Calcutta, which used to be in tzdata.
+readonly build_packages=("${build_tools[@]}" "${libraries[@]}" librocksdb-dev tzdata 'tzdata-legacy|tzdata')
 # The Raft library that Debian 12 has is older, and loses acknowledged entries. Debian 13 has a newer one; for 12 it is
 # in backports.
 readonly raft_package=libraft-dev
 readonly raft_version=0.22
-# Debian's binary of CivetWeb has neither TLS nor IPv6, and no way to take a connection back. Its source has: it is
-# compiled with ours (http/civetweb).
-readonly civetweb_directory=/usr/local/src/civetweb
-# Debian's binary of RocksDB has its assertions in it, which cost a fifth of the rate. What users run has
-# none: it is compiled from the source.
-readonly rocksdb_directory=/usr/local/src/rocksdb
 readonly trial_packages=(clang python3) # the quickstart runs a Python worker
-readonly package_packages=(debhelper)
+readonly package_packages=(debhelper patchelf)
 readonly test_packages=("${trial_packages[@]}" libclang-rt-dev libgtest-dev libgmock-dev librapidcheck-dev
-  python3-pip python3-setuptools python3-wheel git)
+  python3-pip python3-setuptools python3-wheel git ca-certificates procps)
 # A missing one makes its test skip, so failing to install it is only a warning. `prometheus` brings promtool,
 # `prometheus-alertmanager` takes alerts, `libfaketime` sets the clock of one process, `iproute2` and `nftables` make
 # and cut the links of test hosts, `chromium` shows the page, `debootstrap` makes a system to install into, `lintian` judges
@@ -44,10 +40,12 @@ readonly test_packages=("${trial_packages[@]}" libclang-rt-dev libgtest-dev libg
 # `python3-aiosmtpd`.
 readonly optional_test_packages=(prometheus prometheus-alertmanager libfaketime iproute2 nftables chromium
   "${package_packages[@]}" debootstrap lintian monitoring-plugins-basic nginx postgresql python3-aiosmtpd)
-readonly tidy_packages=(clang-format clang-tidy-22 shellcheck mypy) # 22 is among the security updates
+readonly tidy_packages=(clang-format shellcheck mypy)
+# Debian 12 has it among the security updates. Without it, the lint reports that clang-tidy did not run.
+readonly optional_tidy_packages=(clang-tidy-22)
 
 usage() {
-  sed -n '2,11s/^# \{0,1\}//p' "$0"
+  sed -n '2,12s/^# \{0,1\}//p' "$0"
 }
 
 fail() {
@@ -59,10 +57,32 @@ is_installed() {
   [[ $(dpkg-query --show --showformat '${db:Status-Status}' "$1" 2>/dev/null) == installed ]]
 }
 
-# Prints those of its arguments that are not installed.
+# Prints those of its arguments that apt can install.
+offered_of() {
+  apt-cache madison "$@" 2>/dev/null | awk '$NF == "Packages" && !seen[$1]++ { print $1 }'
+}
+
+# Prints one package for each argument. Of `a|b`, that is `b` only if `a` is neither installed nor offered.
+choose() {
+  local entry first uninstalled=() offered=
+  for entry in "$@"; do
+    [[ $entry != *'|'* ]] || is_installed "${entry%|*}" || uninstalled+=("${entry%|*}")
+  done
+  ((${#uninstalled[@]} == 0)) || offered=$(offered_of "${uninstalled[@]}")
+  for entry in "$@"; do
+    first=${entry%|*}
+    if [[ " ${uninstalled[*]} " == *" $first "* ]] && ! grep -qxF -- "$first" <<<"$offered"; then
+      printf '%s\n' "${entry#*|}"
+    else
+      printf '%s\n' "$first"
+    fi
+  done
+}
+
+# Prints the packages to install for its arguments.
 missing_of() {
   local package
-  for package in "$@"; do
+  for package in $(choose "$@" | sort -u); do
     is_installed "$package" || printf '%s\n' "$package"
   done
 }
@@ -95,46 +115,46 @@ apt() {
   done
 }
 
-# True when apt's lists know a version of every package named.
-lists_know() {
-  local package
-  for package in "$@"; do
-    apt-cache show "$package" >/dev/null 2>&1 || return 1
-  done
+# Fetches apt's lists, at most once.
+update_lists() {
+  [[ $lists_are_fresh == no ]] || return 0
+  lists_are_fresh=yes
+  apt update
 }
 
-# Installs the packages named. Lists are fetched only when they do not know a package or are too old to
-# find its file.
+# Installs what apt offers of the packages named, and fails if one is missing afterwards. The lists are fetched first,
+# because the choice between alternatives depends on them.
 install() {
-  local fresh=no
-  if ! lists_know "$@"; then
-    apt update || return 1
-    fresh=yes
-    lists_know "$@" || return 1
+  local packages
+  update_lists || true # one unreachable repository does not matter
+  mapfile -t packages < <(missing_of "$@")
+  ((${#packages[@]} > 0)) || return 0
+  mapfile -t packages < <(offered_of "${packages[@]}")
+  if ((${#packages[@]} > 0)); then
+    printf 'install_packages: installing %s\n' "${packages[*]}" >&2
+    apt install --yes --no-install-recommends "${packages[@]}" >/dev/null || return 1
   fi
-  printf 'install_packages: installing %s\n' "$*" >&2
-  apt install --yes --no-install-recommends "$@" >/dev/null && return 0
-  [[ $fresh == no ]] || return 1
-  apt update && apt install --yes --no-install-recommends "$@" >/dev/null
+  [[ -z $(missing_of "$@") ]]
 }
 
 # Some packages start servers when they are installed; the tests want their programs alone. Debian's
 # policy hook keeps services from starting while it is there; afterwards the units of the new packages are disabled.
 install_without_services() {
-  local policy=/usr/sbin/policy-rc.d package
+  local policy=/usr/sbin/policy-rc.d package status=0
   if [[ ! -e $policy ]]; then
     # shellcheck disable=SC2064 # the values of now: the locals are gone when the script ends
     trap "${as_root[*]} rm -f $policy" EXIT
     printf '#!/bin/sh\nexit 101\n' | "${as_root[@]}" tee "$policy" >/dev/null
     "${as_root[@]}" chmod 755 "$policy"
   fi
-  install "$@" || return 1
-  command -v systemctl >/dev/null || return 0 # without an init system there is nothing to disable
+  install "$@" || status=1
+  command -v systemctl >/dev/null || return "$status" # without an init system there is nothing to disable
   for package in "$@"; do
     case $package in
       prometheus* | nginx | postgresql) "${as_root[@]}" systemctl disable --quiet "$package.service" || true ;;
     esac
   done
+  return "$status"
 }
 
 raft_is_installed() {
@@ -175,55 +195,47 @@ add_backports() {
     "${as_root[@]}" tee "/etc/apt/sources.list.d/overwatch-backports.$extension" >/dev/null
 }
 
-install_raft() {
-  local version
+# Makes apt offer a Raft library that is new enough, and sets `version` to its version.
+offer_raft() {
   version=$(known_raft)
   if [[ -z $version ]]; then
-    apt update || return 1
+    update_lists || true
     version=$(known_raft)
   fi
   if [[ -z $version ]]; then
     add_backports && apt update || return 1
     version=$(known_raft)
   fi
-  [[ -n $version ]] || return 1
+  [[ -n $version ]]
+}
+
+install_raft() {
+  local version library
+  offer_raft || return 1
+  # apt does not take a dependency from backports unless it is named.
+  library=$(apt-cache show "$raft_package=$version" | sed -n 's/^Depends:.*\(libraft[0-9][a-z0-9]*\).*/\1/p' | head -n 1)
   printf 'install_packages: installing %s %s\n' "$raft_package" "$version" >&2
-  apt install --yes --no-install-recommends "$raft_package=$version" "libraft0=$version" >/dev/null
+  apt install --yes --no-install-recommends "$raft_package=$version" ${library:+"$library=$version"} >/dev/null
 }
 
-# fetch_source PACKAGE DIRECTORY: unpacks Debian's source package there. The list of sources that this needs is a file of
-# its own, for these two calls only.
-fetch_source() {
-  local work list extension=sources options
-  list=$(backports | sed 's/-backports//; s/^Types: deb$/Types: deb-src/; s/^deb /deb-src /') || return 1
-  work=$(mktemp -d)
-  mkdir -p "$work/lists/partial" "$work/cache/archives/partial"
-  [[ $list != deb-src\ * ]] || extension=list
-  printf '%s\n' "$list" >"$work/source.$extension"
-  options=(-qq -o "Dir::Etc::SourceList=$work/source.$extension" -o Dir::Etc::SourceParts=/dev/null
-    -o "Dir::State::Lists=$work/lists" -o "Dir::Cache=$work/cache" -o "APT::Sandbox::User=$(id -un)")
-  printf 'install_packages: fetching the source of %s\n' "$1" >&2
-  (cd "$work" && apt-get "${options[@]}" update && apt-get "${options[@]}" source "$1") >/dev/null &&
-    "${as_root[@]}" mkdir -p "${2%/*}" &&
-    "${as_root[@]}" cp -r "$work/$1"-*/ "$2"
-  rm -rf "$work"
-}
-
-# has_source PACKAGE DIRECTORY FILE: the same, unless FILE is there already; false when it is not there afterwards.
-has_source() {
-  [[ ! -e $2/$3 ]] || return 0
-  find_root "the source of $1"
-  fetch_source "$1" "$2" || true # what counts is what is there afterwards
-  [[ -e $2/$3 ]] && return 0
-  printf 'install_packages: could not fetch the source package %s of Debian 12; see the apt-get output above. %s\n' "$1" \
-    "To do it manually, run apt-get source $1 and move the unpacked directory to $2" >&2
-  return 1
+fail_without_raft() {
+  fail "could not install $raft_package $raft_version or newer. It is in Debian 13, and in backports of Debian 12:" \
+    "add that suite to apt's sources and run: apt-get install -t bookworm-backports $raft_package"
 }
 
 main() {
-  local wanted=("${build_packages[@]}") optional=() missing
+  local wanted=("${build_packages[@]}") optional=() missing version
+  lists_are_fresh=no
   case "${1:-}" in
     "" | release) ;;
+    libraries) ;;
+    cross)
+      [[ ${2:-} == arm64 ]] || {
+        usage >&2
+        exit 2
+      }
+      wanted=("${build_tools[@]}" "${package_packages[@]}" g++-aarch64-linux-gnu qemu-user)
+      ;;
     trial) wanted+=("${trial_packages[@]}") ;;
     package) wanted+=("${package_packages[@]}") ;;
     tests)
@@ -232,7 +244,7 @@ main() {
       ;;
     tidy)
       wanted+=("${test_packages[@]}" "${tidy_packages[@]}")
-      optional=("${optional_test_packages[@]}")
+      optional=("${optional_test_packages[@]}" "${optional_tidy_packages[@]}")
       ;;
     -h | --help)
       usage
@@ -250,29 +262,30 @@ main() {
   fi
 
   if ! command -v apt-get >/dev/null || ! command -v dpkg-query >/dev/null; then
-    fail "this is not a Debian system. Debian 12 is needed, with: ${wanted[*]}"
+    fail "this system has no apt. Use the tarball, or install the libraries and build with CMake: see docs/install.md"
+  fi
+
+  if [[ ${1:-} == libraries ]]; then
+    choose "${libraries[@]}"
+    printf '%s (>= %s)\n' "$raft_package" "$raft_version"
+    return
   fi
 
   mapfile -t missing < <(missing_of "${wanted[@]}")
   if ((${#missing[@]} > 0)); then
     find_root "${missing[@]}"
-    install "${missing[@]}" || true # what counts is what is there afterwards
-    mapfile -t missing < <(missing_of "${missing[@]}")
-    ((${#missing[@]} == 0)) ||
-      fail "could not install: ${missing[*]}. They are in Debian 12 (bookworm, main); see the apt-get output above."
+    install "${wanted[@]}" ||
+      fail "could not install: $(missing_of "${wanted[@]}" | xargs). Debian 12 and 13 have them; check apt's sources."
   fi
 
-  if ! raft_is_installed; then
+  if [[ ${1:-} == cross ]]; then # the libraries come from the same sources, but are not installed
+    [[ -z $(known_raft) ]] || return 0
     find_root "$raft_package"
-    install_raft || true # as above
-    raft_is_installed ||
-      fail "could not install $raft_package $raft_version or newer. It is in Debian 13, and in backports of Debian 12:" \
-        "add that suite to apt's sources and run: apt-get install -t bookworm-backports $raft_package"
-  fi
-
-  has_source civetweb "$civetweb_directory" src/civetweb.c || exit 1
-  if [[ ${1:-} == release ]]; then
-    has_source rocksdb "$rocksdb_directory" include/rocksdb/db.h || printf 'install_packages: without the RocksDB source, the node will be slower\n' >&2
+    offer_raft || fail_without_raft
+  elif ! raft_is_installed; then
+    find_root "$raft_package"
+    install_raft || true # what counts is what is there afterwards
+    raft_is_installed || fail_without_raft
   fi
 
   ((${#optional[@]} > 0)) || return 0
@@ -280,7 +293,8 @@ main() {
   if ((${#missing[@]} > 0)); then
     find_root "${missing[@]}"
     install_without_services "${missing[@]}" ||
-      printf 'install_packages: could not install %s; the tests that use it will be skipped\n' "${missing[*]}" >&2
+      printf 'install_packages: could not install %s; the tests that use it will be skipped\n' \
+        "$(missing_of "${missing[@]}" | xargs)" >&2
   fi
 }
 
