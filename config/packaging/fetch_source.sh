@@ -40,10 +40,10 @@ source_entry() {
 }
 
 fetch() {
-  local entry list=$work/source.sources lists=()
+  local entry part list=$work/source.sources lists=()
   local private=(-qq -o "Dir::State::Lists=$work/lists" -o "Dir::Cache=$work/cache" -o "APT::Sandbox::User=$(id -un)"
     -o Acquire::Retries=3 -o Acquire::Languages=none -c "$work/apt.conf")
-  mkdir -p "$work/lists/partial" "$work/cache/archives/partial" "$work/download"
+  mkdir -p "$work/lists/partial" "$work/cache/archives/partial" "$work/download" "$work/unpacked"
   # The machine's hooks maintain its own lists, and most need root.
   printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success >"$work/apt.conf"
   if [[ -z $version ]]; then # container images have no lists
@@ -57,8 +57,13 @@ fetch() {
   private+=(-o "Dir::Etc::SourceList=$list" -o Dir::Etc::SourceParts=/dev/null)
   printf 'Fetching the source of %s %s\n' "$name" "$version" >&2
   apt-get "${private[@]}" update --error-on=any || return 1
-  (cd "$work/download" && apt-get "${private[@]}" source --only-source "$name") >/dev/null || return 1
-  mv -- "$work/download/$name"-*/ "$work/unpacked" || return 1
+  # apt verifies both archives against the signed index. The .dsc file adds nothing, and some caching mirrors lack it.
+  for part in diff tar; do
+    (cd "$work/download" && apt-get "${private[@]}" source --only-source "--$part-only" "$name") >/dev/null || return 1
+  done
+  tar --extract --no-same-owner --strip-components 1 --directory "$work/unpacked" --file "$work/download/"*.orig.tar.?z &&
+    tar --extract --no-same-owner --directory "$work/unpacked" --file "$work/download/"*.debian.tar.?z &&
+    dpkg-source --before-build "$work/unpacked" >/dev/null || return 1 # applies Debian's patches
   # Unpacked files have the times of their release, which would not cause a rebuild.
   find "$work/unpacked" -type f -exec touch {} + || return 1
   rm -rf -- "$directory"
