@@ -21,7 +21,7 @@ foreach(library caf_openssl caf_io caf_core)
   endif()
 endforeach()
 if(overwatch_caf_problem)
-  string(PREPEND overwatch_caf_problem "CAF 0.17.6 is needed (Debian 12: libcaf-dev): ")
+  string(PREPEND overwatch_caf_problem "CAF 0.17.6 is needed (Debian: libcaf-dev): ")
   return()
 endif()
 

@@ -18,8 +18,12 @@ function(overwatch_compile_rocksdb)
   set(CMAKE_CXX_FLAGS_RELEASE "${CMAKE_CXX_FLAGS_RELEASE} -DNDEBUG")
   add_subdirectory(${ROCKSDB_SOURCE} ${PROJECT_BINARY_DIR}/rocksdb EXCLUDE_FROM_ALL)
   target_compile_options(rocksdb PRIVATE -w)
-  if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64")
-    # It looks itself whether the processor can do it.
+  # It contains the time of the configuration, which would recompile a whole unit.
+  set_source_files_properties(${CMAKE_BINARY_DIR}/build_version.cc TARGET_DIRECTORY rocksdb PROPERTIES
+    SKIP_UNITY_BUILD_INCLUSION ON)
+  # RocksDB 7 checks at run time whether the processor has these instructions. RocksDB 9 would require them.
+  file(STRINGS ${ROCKSDB_SOURCE}/util/crc32c.cc checks_processor REGEX "isSSE42")
+  if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64" AND checks_processor)
     set_source_files_properties(${ROCKSDB_SOURCE}/util/crc32c.cc TARGET_DIRECTORY rocksdb PROPERTIES
       SKIP_UNITY_BUILD_INCLUSION ON COMPILE_OPTIONS "-msse4.2;-mpclmul" COMPILE_DEFINITIONS "HAVE_SSE42;HAVE_PCLMUL")
   endif()

@@ -2,12 +2,12 @@
 
 #include <src/civetweb.c>
 
-#if CIVETWEB_VERSION_MAJOR != 1 || CIVETWEB_VERSION_MINOR != 15
-#error "this unit knows the inside of CivetWeb 1.15 (Debian 12)"
+#if CIVETWEB_VERSION_MAJOR != 1 || CIVETWEB_VERSION_MINOR < 15 || CIVETWEB_VERSION_MINOR > 16
+#error "this file uses the internals of CivetWeb 1.15 and 1.16; review it before allowing another version"
 #endif
 
 /* All entries of the queue are equal, so it may wrap around without losing one. */
-void civetweb_wake_worker(struct mg_context *context) {
+void civetweb_wake_worker(struct mg_context* context) {
   struct socket none;
   memset(&none, 0, sizeof(none));
   none.sock = INVALID_SOCKET;
@@ -18,19 +18,19 @@ void civetweb_wake_worker(struct mg_context *context) {
   (void)pthread_mutex_unlock(&context->thread_mutex);
 }
 
-void civetweb_set_request(const struct mg_connection *connection, const char *head, int size) {
-  struct mg_connection *target = (struct mg_connection *)connection;
+void civetweb_set_request(const struct mg_connection* connection, const char* head, int size) {
+  struct mg_connection* target = (struct mg_connection*)connection;
   target->data_len = size < target->buf_size ? size : target->buf_size;
   memcpy(target->buf, head, (size_t)target->data_len);
 }
 
-int civetweb_read_head(char *text, int size, struct mg_request_info *head) {
-  const char *length;
-  char *query;
+int civetweb_read_head(char* text, int size, struct mg_request_info* head) {
+  const char* length;
+  char* query;
   if (parse_http_request(text, size, head) <= 0)
     return 0;
   head->local_uri_raw = head->request_uri;
-  query = strchr((char *)head->request_uri, '?');
+  query = strchr((char*)head->request_uri, '?');
   if (query != NULL) {
     *query = 0;
     head->query_string = query + 1;
@@ -40,7 +40,7 @@ int civetweb_read_head(char *text, int size, struct mg_request_info *head) {
   return 1;
 }
 
-int civetweb_ends_of(int fd, char *address, int size, int *client_port) {
+int civetweb_ends_of(int fd, char* address, int size, int* client_port) {
   union usa end;
   socklen_t length = sizeof(end);
   memset(&end, 0, sizeof(end));
@@ -52,7 +52,7 @@ int civetweb_ends_of(int fd, char *address, int size, int *client_port) {
   return getsockname(fd, &end.sa, &length) == 0 ? ntohs(USA_IN_PORT_UNSAFE(&end)) : 0;
 }
 
-void civetweb_wake_by(const struct mg_context *context, int fd) {
+void civetweb_wake_by(const struct mg_context* context, int fd) {
   closesocket(context->listening_sockets[0].sock);
   context->listening_sockets[0].sock = fd;
 }

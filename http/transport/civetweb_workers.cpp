@@ -53,9 +53,10 @@ caf::error civetweb_workers::start(uint32_t threads) {
   std::array<const char*, 7> options{"listening_ports",  "127.0.0.1:0",      "num_threads", thread_count.c_str(),
                                      "max_request_size", head_bytes.c_str(), nullptr};
   std::array<char, 256> text{};
-  unsigned code = 0;
   mg_init_data init{&callbacks, this, options.data()};
-  mg_error_data error{&code, text.data(), text.size()};
+  mg_error_data error{}; // its other members differ between CivetWeb 1.15 and 1.16
+  error.text = text.data();
+  error.text_buffer_size = text.size();
   wake_fd_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   context_ = mg_start2(&init, &error);
   if (context_ != nullptr)

@@ -1,9 +1,12 @@
 #include "runtime/cli/client/cli.hpp"
 
 #include "config/settings/values.hpp"
+#include "runtime/cli/build_info.hpp"
 #include "runtime/cli/client/command.hpp"
 #include "runtime/cli/client/service_url.hpp"
 #include "runtime/cli/render/text.hpp"
+
+#include <boost/json.hpp>
 
 #include <cstdlib>
 #include <ostream>
@@ -73,12 +76,23 @@ void find_url(global_options& options) {
 }
 
 void add_version_command(CLI::App& app, command_context& context) {
-  auto* command = app.add_subcommand("version", "Print the version");
+  auto* command = app.add_subcommand("version", "Print the version, commit, build type and libraries");
   runs(command, context, [&context] {
-    if (context.options.json)
-      context.print_raw("{\"version\":\"" OVERWATCH_VERSION "\"}");
-    else
-      context.console.out << "overwatch " OVERWATCH_VERSION "\n";
+    const auto build = this_build();
+    if (context.options.json) {
+      boost::json::object libraries;
+      for (const auto& x : build.libraries)
+        libraries[x.name] = x.version;
+      context.print_raw(boost::json::serialize(boost::json::object{{"version", OVERWATCH_VERSION},
+                                                                   {"commit", build.commit},
+                                                                   {"build_type", build.type},
+                                                                   {"libraries", libraries}}));
+      return exit_code::good;
+    }
+    auto& out = context.console.out;
+    out << "overwatch " OVERWATCH_VERSION "\ncommit: " << build.commit << "\nbuild type: " << build.type << '\n';
+    for (const auto& x : build.libraries)
+      out << x.name << ": " << x.version << '\n';
     return exit_code::good;
   });
 }

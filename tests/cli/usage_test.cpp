@@ -189,9 +189,13 @@ TEST(UsageTest, AMistypedCommandGetsASuggestion) {
 }
 
 TEST(UsageTest, VersionIsTold) {
-  EXPECT_EQ(run_command({"version"}).out, "overwatch " OVERWATCH_VERSION "\n");
+  EXPECT_THAT(run_command({"version"}).out,
+              testing::MatchesRegex("overwatch " OVERWATCH_VERSION "\ncommit: ([0-9a-f]{12,}(-dirty)?|unknown)\n"
+                                    "build type: [A-Za-z]+\n([A-Za-z-]+: [0-9]+\\.[0-9]+[^\n]*\n){8}"));
   EXPECT_EQ(run_command({"--version"}).out, "overwatch " OVERWATCH_VERSION "\n");
-  EXPECT_EQ(run_command({"version", "--json"}).out, "{\"version\":\"" OVERWATCH_VERSION "\"}\n");
+  EXPECT_THAT(run_command({"version", "--json"}).out,
+              testing::AllOf(testing::StartsWith(R"({"version":")" OVERWATCH_VERSION R"(","commit":")"),
+                             HasSubstr(R"("build_type":")"), HasSubstr(R"("libraries":{"CAF":"0.17.6",)")));
 }
 
 } // namespace overwatch::cli
