@@ -266,8 +266,7 @@ main() {
   fi
 
   if [[ ${1:-} == libraries ]]; then
-    choose "${libraries[@]}"
-    printf '%s (>= %s)\n' "$raft_package" "$raft_version"
+    choose "${libraries[@]}" "$raft_package"
     return
   fi
 

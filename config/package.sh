@@ -1,21 +1,27 @@
 #!/usr/bin/env bash
-# Builds the Debian packages `overwatch` (the service and command line), its debug symbols, and `liboverwatch-dev`
-# (for C++ clients and workers). Prints their paths.
+# Builds the Debian packages `overwatch` (the service and command line), its debug symbols and `liboverwatch-dev` (for C++
+# clients and workers), and a relocatable tarball of the same program. Prints their paths.
 #
-#   config/package.sh [--build DIR] [--output DIR] [--version VERSION]
+#   config/package.sh [--arch ARCH] [--only deb|tarball] [--build DIR] [--output DIR] [--version VERSION]
 #
-#   --build DIR         package an existing build (default: make a release build in .build/package)
+#   --arch ARCH         arm64 cross-compiles (default: this machine's architecture)
+#   --only KIND         build only the Debian packages (deb) or only the tarball
+#   --build DIR         package an existing build (default: make a release build in .build/package or .build/package-ARCH)
 #   --output DIR        output directory (default: .build/packages)
 #   --version VERSION   package version (default: the project version plus the time of the last commit or change)
 #   --help              show this help
 #
+# The results need the Debian release, or for the tarball the glibc version, of the machine that builds them.
 # Installs missing Debian packages (as root, or with sudo) without prompting.
 set -euo pipefail
 
 root=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.." && pwd)
 readonly root
 
+arch=
+only=
 build=
+sysroot=
 output=$root/.build/packages
 version=
 stage=
@@ -26,7 +32,7 @@ fail() {
 }
 
 usage() {
-  sed -n '2,13s/^# \{0,1\}//p' "$root/config/package.sh"
+  sed -n '2,15s/^# \{0,1\}//p' "$root/config/package.sh"
 }
 
 # Seconds since 1970 of what is packaged: two packages of one commit are the same.
@@ -48,49 +54,88 @@ find_version() {
 
 # As the preset `release`, with the flags that Debian compiles with; lines alone are symbols enough for a stack.
 compile() {
-  local jobs flags linker_flags
-  "$root/config/install_packages.sh" release
+  local jobs flags linker_flags libraries cross=()
   build=$root/.build/package
+  if [[ $arch != "$native" ]]; then
+    build+=-$arch
+    libraries=$("$root/config/install_packages.sh" libraries)
+    # shellcheck disable=SC2086 # one package per word
+    "$root/config/packaging/make_sysroot.sh" "$arch" "$build/sysroot" $libraries
+    cross=(--toolchain "$root/config/cmake/$arch.cmake" "-DCMAKE_SYSROOT=$build/sysroot")
+  fi
   jobs=$("$root/config/build_jobs.sh")
+  local -x DEB_HOST_ARCH=$arch
   export DEB_BUILD_MAINT_OPTIONS="hardening=+bindnow reproducible=-fixfilepath,-fixdebugpath"
   flags="-g1 $(dpkg-buildflags --get CXXFLAGS | sed 's/-g //') $(dpkg-buildflags --get CPPFLAGS)"
   linker_flags=$(dpkg-buildflags --get LDFLAGS)
   printf 'package: compiling with %d jobs in %s\n' "$jobs" "$build" >&2
   export CCACHE_BASEDIR=$root CCACHE_NOHASHDIR=true # other copies of the tree use the same entries
-  cmake -S "$root" --preset release -B "$build" -DCMAKE_INSTALL_PREFIX=/usr "-DCMAKE_C_FLAGS=$flags" \
+  cmake -S "$root" --preset release -B "$build" "${cross[@]}" -DCMAKE_INSTALL_PREFIX=/usr "-DCMAKE_C_FLAGS=$flags" \
     "-DCMAKE_CXX_FLAGS=$flags" "-DCMAKE_EXE_LINKER_FLAGS=$linker_flags" -DCMAKE_EXE_LINKER_FLAGS_RELEASE= >/dev/null
+  grep -q '^rocksdb ' "$build/bundled_sources.txt" ||
+    printf 'package: without the RocksDB source, the node uses the installed library and is slower\n' >&2
   cmake --build "$build" --target overwatch --target overwatch_client -j "$jobs" >&2
+}
+
+# The source packages whose code is in the program.
+built_using() {
+  local directory
+  {
+    while read -r _ directory; do
+      [[ ! -e $directory/debian/changelog ]] || sed -n '1s/ (\(.*\)).*/ (= \1)/p' "$directory/debian/changelog"
+    done <"$build/bundled_sources.txt"
+    dpkg-query --admindir "$sysroot/var/lib/dpkg" --show --showformat '${source:Package} (= ${source:Version})\n' \
+      libraft-dev libcli11-dev
+  } | sort -u | paste -sd , | sed 's/,/, /g'
 }
 
 # dpkg-buildpackage wants a tree with `debian` in it, and leaves its work there.
 make_packages() {
+  local package sources zones=tzdata
   stage=$(mktemp -d "$output/.stage.XXXXXX")
   mkdir "$stage/tree"
   cp -rL "$root/config/packaging/debian" "$stage/tree/debian"
   ln -s "$root" "$stage/tree/source"
+  sources=$(built_using)
+  [[ -z $(apt-cache show tzdata-legacy 2>/dev/null) ]] || zones+=", tzdata-legacy"
+  printf 'overwatch:Built-Using=%s\noverwatch:Zones=%s\n' "$sources" "$zones" >"$stage/tree/debian/variables"
+  [[ -z $sysroot ]] || cat -- "$sysroot"/var/lib/dpkg/info/*.shlibs >"$stage/tree/debian/shlibs.local"
   cat >"$stage/tree/debian/changelog" <<CHANGES
-overwatch ($version) bookworm; urgency=medium
+overwatch ($version) $(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release); urgency=medium
 
   * Packaged from the source tree.
 
  -- The Overwatch developers <maintainers@overwatch.invalid>  $(date --utc --rfc-email --date="@$SOURCE_DATE_EPOCH")
 CHANGES
-  if ! (cd "$stage/tree" && OVERWATCH_BUILD=$build dpkg-buildpackage --build=binary --no-sign) >"$stage/log" 2>&1; then
+  if ! (cd "$stage/tree" && OVERWATCH_BUILD=$build OVERWATCH_SYSROOT=$sysroot \
+    dpkg-buildpackage --build=binary --no-sign --no-check-builddeps --host-arch "$arch") >"$stage/log" 2>&1; then
     tail -n 30 "$stage/log" >&2
     fail "could not build the packages; see the output above"
   fi
+  for package in "$stage"/*.deb; do
+    mv -- "$package" "$output/"
+    printf '%s\n' "$output/${package##*/}"
+  done
+}
+
+make_tarball() {
+  local file=$output/overwatch-$version-linux-$arch.tar.gz
+  "$root/config/packaging/make_tarball.sh" "$build" "$arch" "$sysroot" "$file"
+  printf '%s\n' "$file"
+}
+
+reject() {
+  printf 'package: %s\n' "$*" >&2
+  exit 2
 }
 
 need_value() {
-  [[ -n ${2:-} ]] || {
-    printf 'package: %s needs a value\n' "$1" >&2
-    exit 2
-  }
+  [[ -n ${2:-} ]] || reject "$1 needs a value"
 }
 
 while (($# > 0)); do
   case "$1" in
-    --build | --output | --version)
+    --arch | --only | --build | --output | --version)
       need_value "$@"
       printf -v "${1#--}" %s "$2"
       shift
@@ -107,14 +152,20 @@ while (($# > 0)); do
   esac
   shift
 done
-[[ -z $version || $version =~ ^[0-9][A-Za-z0-9.+~]*$ ]] || {
-  printf 'package: --version takes a version such as 1.2.0, not %s\n' "$version" >&2
-  exit 2
-}
+[[ -z $version || $version =~ ^[0-9][A-Za-z0-9.+~]*$ ]] || reject "--version takes a version such as 1.2.0, not $version"
+[[ $only =~ ^(deb|tarball|)$ ]] || reject "--only takes deb or tarball, not $only"
+command -v dpkg >/dev/null || fail "packages are built on Debian. On other systems, build with CMake: see docs/install.md"
+native=$(dpkg --print-architecture)
+arch=${arch:-$native}
+[[ $arch == "$native" || $arch == arm64 ]] || reject "--arch takes arm64 or this machine's architecture ($native), not $arch"
 
 trap '[[ -z $stage ]] || rm -rf -- "$stage"' EXIT
 
-"$root/config/install_packages.sh" package
+if [[ $arch == "$native" ]]; then
+  "$root/config/install_packages.sh" package
+else
+  "$root/config/install_packages.sh" cross "$arch"
+fi
 SOURCE_DATE_EPOCH=$(find_time)
 export SOURCE_DATE_EPOCH
 [[ -n $version ]] || version=$(find_version)
@@ -124,10 +175,10 @@ else
   build=$(cd -- "$build" && pwd) || exit 1
   [[ -x $build/runtime/overwatch ]] || fail "$build does not contain runtime/overwatch; build it first"
 fi
+sysroot=$(sed -n 's/^CMAKE_SYSROOT:[A-Z]*=//p' "$build/CMakeCache.txt")
+[[ $arch == "$native" || -n $sysroot ]] || fail "$build is not a build for $arch; omit --arch or --build"
+[[ $arch != "$native" || -z $sysroot ]] || fail "$build is cross-compiled; add --arch"
 mkdir -p -- "$output"
 output=$(cd -- "$output" && pwd)
-make_packages
-for package in "$stage"/*.deb; do
-  mv -- "$package" "$output/"
-  printf '%s\n' "$output/${package##*/}"
-done
+[[ $only == tarball ]] || make_packages
+[[ $only == deb ]] || make_tarball

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The Debian packages, as people use them: made from what is built, judged by lintian, installed into a fresh Debian 12,
-# used, upgraded, removed and purged there.
+# The Debian packages, as people use them: made from what is built, judged by lintian, installed into a fresh system of
+# this machine's Debian release, used, upgraded, removed and purged there.
 #
 #   package_test.sh BUILD BASE
 #
@@ -11,7 +11,8 @@ set -euo pipefail
 here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
 readonly here
 readonly project=$here/../..
-readonly codename=bookworm
+codename=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
+readonly codename
 
 skip() {
   printf 'skipped: %s\n' "$*"
@@ -37,7 +38,7 @@ need() {
   # shellcheck disable=SC2016 # the variable is apt's
   mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Origin: Debian' 'Label: Debian' \
     "Codename: $codename" 'Component: main' | head -n 1)
-  [[ -n $mirror ]] || skip "apt knows no mirror of Debian 12: run apt-get update"
+  [[ -n $mirror ]] || skip "apt knows no mirror of Debian $codename: run apt-get update"
 }
 
 make_base() {
@@ -113,12 +114,13 @@ main() {
   root=$work/root
   trap 'rm -rf --one-file-system -- "$work"' EXIT
 
-  step "a fresh Debian 12, and meanwhile the packages"
+  step "a fresh Debian $codename, and meanwhile the packages"
   make_base &
   local maker=$!
   # What is tried here is packed once and read once; the symbols of this build are five times as large as the rest.
   DPKG_DEB_COMPRESSOR_TYPE=gzip DPKG_DEB_COMPRESSOR_LEVEL=1 DEB_BUILD_OPTIONS=noautodbgsym \
-    "$project/config/package.sh" --build "$1" --output "$work/packages" --version 0.0.1 >/dev/null || fail "no packages"
+    "$project/config/package.sh" --only deb --build "$1" --output "$work/packages" --version 0.0.1 >/dev/null || fail "no packages"
+  [[ $(dpkg-deb --field "$work"/packages/overwatch_*.deb Built-Using) == *"raft (= "* ]] || fail "Built-Using lacks raft"
   judge &
   local judging=$!
   wait "$maker" || skip "no system could be made from $mirror"
