@@ -1,6 +1,7 @@
 #include "config/text/encoding.hpp"
 
 #include <algorithm>
+#include <cstdint>
 #include <cstdio>
 #include <cstring>
 #include <optional>
