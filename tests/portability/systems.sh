@@ -1,0 +1,83 @@
+# Minimal Debian systems for run.sh, which sets `here`, `tree` and `work`.
+# shellcheck shell=bash disable=SC2154
+set -euo pipefail
+
+declare -rA codenames=([12]=bookworm [13]=trixie)
+
+# make_base RELEASE: $work/base-RELEASE, from this machine's mirror. Nothing runs in it; the systems are copies.
+make_base() {
+  local base=$work/base-$1 mirror
+  [[ ! -d $base ]] || return 0
+  # shellcheck disable=SC2016 # the variable is apt's
+  mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Origin: Debian' 'Label: Debian' | sed -n 1p)
+  [[ -n $mirror ]] || fail "apt knows no Debian mirror: run apt-get update"
+  rm -rf --one-file-system -- "$base.new"
+  debootstrap --variant=minbase "${codenames[$1]}" "$base.new" "$mirror" >"$base.log" 2>&1 ||
+    fail "debootstrap failed; see $base.log"
+  mv -- "$base.new" "$base"
+}
+
+# fresh_system RELEASE NAME: replaces $work/NAME with a minimal system that has the account `user`, and sets `system`.
+fresh_system() {
+  make_base "$1"
+  system=$work/$2
+  rm -rf --one-file-system -- "$system"
+  cp -a -- "$work/base-$1" "$system"
+  cp -- /etc/resolv.conf "$system/etc/resolv.conf"
+  printf '127.0.0.1 localhost %s\n::1 localhost\n' "$HOSTNAME" >"$system/etc/hosts"
+  echo force-unsafe-io >"$system/etc/dpkg/dpkg.cfg.d/portability"
+  inside root useradd --create-home --uid 1000 user
+}
+
+# inside ACCOUNT COMMAND...: runs it in `system`. The processes that it leaves behind end with it.
+inside() {
+  # shellcheck disable=SC2016 # the shell stays as process 1, which reaps orphans
+  unshare --pid --fork --kill-child "$here/enter.sh" "$system" "$1" bash -c '"$@"; exit' inside "${@:2}" </dev/null
+}
+
+apt_install() {
+  inside root apt-get -qq update
+  inside root env DEBIAN_FRONTEND=noninteractive apt-get -qq install --no-install-recommends "$@" >"$system.apt.log" 2>&1 ||
+    fail "could not install $*; see $system.apt.log"
+}
+
+# check_out ACCOUNT: puts the tree's HEAD into `system`. It keeps its path, because cached compilations depend on it.
+check_out() {
+  local copy=$system$tree
+  mkdir -p -- "$copy"
+  chown -R root: "$copy"
+  git init --quiet "$copy"
+  git -C "$copy" fetch --quiet "$tree" HEAD
+  git -C "$copy" checkout --quiet --force --detach FETCH_HEAD
+  inside root chown -R "$1:" "$tree"
+}
+
+# build_system RELEASE ACCOUNT: sets `system` to the one in which ACCOUNT builds, and updates its tree. It is kept between
+# runs. `user` starts with sudo and git, `root` with nothing.
+build_system() {
+  system=$work/$1-$2
+  if [[ ! -e $system/.complete ]]; then
+    fresh_system "$1" "$1-$2"
+    if [[ $2 == user ]]; then
+      apt_install sudo git
+      echo 'user ALL=(ALL) NOPASSWD: ALL' >"$system/etc/sudoers.d/user"
+    fi
+    touch "$system/.complete"
+  fi
+  check_out "$2"
+}
+
+# in_tree ACCOUNT COMMAND...: like `inside`, at the top of the tree.
+in_tree() {
+  inside "$1" env --chdir="$tree" "${@:2}"
+}
+
+# launcher NAME COMMAND...: writes $work/NAME, a program that runs COMMAND with further arguments in `system` as `user`.
+launcher() {
+  {
+    printf '#!/usr/bin/env bash\nexec'
+    printf ' %q' "$here/enter.sh" "$system" user "${@:2}"
+    printf ' "$@"\n'
+  } >"$work/$1"
+  chmod 755 "$work/$1"
+}
