@@ -63,7 +63,7 @@ fetch() {
   done
   tar --extract --no-same-owner --strip-components 1 --directory "$work/unpacked" --file "$work/download/"*.orig.tar.?z &&
     tar --extract --no-same-owner --directory "$work/unpacked" --file "$work/download/"*.debian.tar.?z &&
-    dpkg-source --before-build "$work/unpacked" >/dev/null || return 1 # applies Debian's patches
+    dpkg-source -q --before-build "$work/unpacked" >/dev/null || return 1 # applies Debian's patches
   # Unpacked files have the times of their release, which would not cause a rebuild.
   find "$work/unpacked" -type f -exec touch {} + || return 1
   rm -rf -- "$directory"

@@ -17,7 +17,7 @@ readonly files_per_unit=12
 
 # Older versions check the headers of libraries too, and then drop what they found there.
 if ! command -v clang-tidy-22 >/dev/null; then
-  printf 'clang-tidy-22 is missing. It is among the security updates of Debian 12: apt-get install clang-tidy-22\n' >&2
+  printf 'clang-tidy-22 is missing. Run: config/install_packages.sh tidy\n' >&2
   exit 2
 fi
 
