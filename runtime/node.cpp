@@ -386,7 +386,7 @@ void serve(const node_signals& signals, configuration& config, supervised_node& 
     config.offer();
   for (int received = 0;;)
     if (signals.wait(received) == node_signals::wish::end) {
-      log_line(severity::info, "node", "stopping: running tasks may end, the rest goes back to the queue",
+      log_line(severity::info, "node", "stopping: waiting for running tasks; unfinished ones are requeued",
                {{"signal", received}});
       return;
     } else if (config.can_reread()) {
@@ -416,7 +416,7 @@ void stop(caf::actor_system& system, const root_actor& root, const settings& con
         log_line(severity::info, "node", "stopped", {{"finished", reply.finished}, {"requeued", reply.requeued}});
       },
       [&](const caf::error& error) {
-        log_line(severity::error, "node", "could not stop in order; what was acknowledged is stored all the same",
+        log_line(severity::error, "node", "graceful shutdown failed; acknowledged data is safe",
                  {{"reason", system.render(error)}});
       });
 }
@@ -460,8 +460,8 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
   for (const auto& [task_type, subsystems] : pool_subsystems(config))
     if (options.handlers.entries().count(task_type) == 0)
       log_line(severity::warning, "config",
-               "tasks.subsystems: no handler here serves the task type " + task_type +
-                 ". Attached workers say themselves whose tasks they take");
+               "tasks.subsystems: no handler on this node serves the task type " + task_type +
+                 ". Attached workers declare their own subsystems");
   if (config.caf.port > 0) {
     connector_options dialling;
     dialling.tls = has_certificate(config);

@@ -32,14 +32,14 @@ bool is_silence(const caf::error& x) { return x == caf::sec::request_timeout || 
 node_looks::readiness judge_readiness(const node_status& status, const cluster_status& cluster, milliseconds passed,
                                       const std::string& address) {
   if (status.ready)
-    return {true, "serves " + address};
+    return {true, "serving " + address};
   if (status.disk != disk_state::ok)
     return {true, status.problem};
   const auto lacks_leader =
     std::any_of(cluster.partitions.begin(), cluster.partitions.end(), [](const auto& x) { return x.leader.empty(); });
   const auto waits = !cluster.waiting_for.empty() || (cluster.nodes.size() > 1 && lacks_leader);
   if (waits && passed >= others_limit)
-    return {true, "listens, and waits for other nodes: " +
+    return {true, "listening; waiting for other nodes: " +
                     (cluster.waiting_for.empty() ? status.problem : cluster.waiting_for)};
   return {};
 }

@@ -183,11 +183,12 @@ void root_state::start_slot_scaler() {
     auto handler = handlers.find(task_type);
     auto least = handler == handlers.end() ? 0 : slots_of(task_type, handler->second);
     if (handler == handlers.end())
-      log_line(severity::warning, "config", "tasks.most-slots: no handler here serves the task type " + task_type);
+      log_line(severity::warning, "config",
+               "tasks.most-slots: no handler on this node serves the task type " + task_type);
     else if (least > most)
       log_line(severity::warning, "config",
                "tasks.most-slots: " + task_type + " has " + std::to_string(least) +
-                 " slots already: give it as many here, or fewer in tasks.slots");
+                 " slots, which is above this maximum: raise it, or lower tasks.slots");
     else // pools are in the order of their handlers
       x.pools.push_back(
         {links_.pools.at(static_cast<size_t>(std::distance(handlers.begin(), handler))), {least, most}});
@@ -246,7 +247,7 @@ void root_state::component_down(const caf::down_msg& x) {
   while (failures_.front() < time - failure_window)
     failures_.pop_front();
   auto reason = self_->system().render(x.reason);
-  log_line(severity::error, "root", "a component failed; all are started again from durable state",
+  log_line(severity::error, "root", "a component failed; restarting all components from durable state",
            {{"failed", what}, {"reason", reason}, {"times", failures_.size()}});
   if (failures_.size() >= max_failures)
     options_.give_up("component " + what + " failed " + std::to_string(failures_.size()) +

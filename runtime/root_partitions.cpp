@@ -142,12 +142,11 @@ void root_state::start_access_follower() {
   access_follower_options x;
   x.on_mode = [](access_mode mode) {
     if (mode == access_mode::open)
-      log_line(
-        severity::warning, "access",
-        "this cluster is open: whoever reaches a node may do everything. `overwatch access create` makes a first "
-        "key and closes it, `overwatch access close` closes it at once");
+      log_line(severity::warning, "access",
+               "authentication is disabled: any client that reaches a node has full access. Enable it with `overwatch "
+               "access create`, which creates the first access key, or with `overwatch access close`");
     else
-      log_line(severity::info, "access", "this cluster is closed: who comes from another machine needs a key");
+      log_line(severity::info, "access", "authentication is enabled: remote clients need an access key");
   };
   access_follower_ =
     watch("access_follower", self_->spawn(access_follower, std::move(x), options_.access, links_.replica, front()));
@@ -329,7 +328,7 @@ void root_state::look_around() {
   }
   if (!std::exchange(waits_for_programs_, true))
     log_line(severity::warning, "root",
-             "programs of earlier attempts are still ending; nothing is executed until then");
+             "processes of earlier attempts are still exiting; no tasks start until they have exited");
   self_->delayed_send(self_, look_around_again, caf::idle_atom::value);
 }
 

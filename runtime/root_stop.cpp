@@ -32,7 +32,7 @@ struct answer_to<flush_request> {
 
 caf::result<stop_reply> root_state::stop(const drain_request& x) {
   if (stop_.promise)
-    return make_error(ec::conflict, "the node stops already");
+    return make_error(ec::conflict, "the node is already stopping");
   auto promise = self_->make_response_promise<stop_reply>();
   stop_.promise = promise;
   self_->send(gateway_, caf::leave_atom::value);

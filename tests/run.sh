@@ -148,6 +148,11 @@ run_release() (
 
 run_format() {
   say "clang-format"
+  if [[ $(clang-format --version) != *" version 14."* ]]; then
+    printf 'NOT RUN: the sources are formatted by clang-format 14, and other versions format differently\n'
+    [[ ${CI:-} != true ]]
+    return
+  fi
   (cd "$root" && git ls-files '*.cpp' '*.hpp' | xargs -P "$jobs" -n 200 clang-format --dry-run --Werror)
 }
 

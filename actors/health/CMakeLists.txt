@@ -16,7 +16,6 @@ overwatch_library(actors_health
     metric_board.cpp
     monitor.cpp
     monitor_book.cpp
-    name_pattern.cpp
     node_view.cpp
     notification_tasks.cpp
     pushed_resources.cpp

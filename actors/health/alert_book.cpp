@@ -1,7 +1,7 @@
 #include "actors/health/alert_book.hpp"
 
 #include "actors/health/alert_text.hpp"
-#include "actors/health/name_pattern.hpp"
+#include "config/text/glob.hpp"
 #include "messages/codec.hpp"
 
 #include <algorithm>
@@ -449,8 +449,8 @@ caf::expected<alert_page> alert_book::list(const alerts_request& x) const {
   auto wanted = [&](const alert_record& alert) {
     auto state = x.states.empty() ? alert.state != alert_state::resolved
                                   : std::find(x.states.begin(), x.states.end(), alert.state) != x.states.end();
-    return state && fits_pattern(x.resource_type, alert.resource_type) &&
-           fits_pattern(x.resource_id, alert.resource_id) && fits_pattern(x.monitor, alert.monitor);
+    return state && fits_filter(x.resource_type, alert.resource_type) &&
+           fits_filter(x.resource_id, alert.resource_id) && fits_filter(x.monitor, alert.monitor);
   };
   auto last = x.before ? alerts_.lower_bound(*x.before) : alerts_.end();
   for (auto i = std::make_reverse_iterator(last); i != alerts_.rend(); ++i) {

@@ -1,6 +1,6 @@
 #include "actors/health/alert_selection.hpp"
 
-#include "actors/health/name_pattern.hpp"
+#include "config/text/glob.hpp"
 #include "actors/health/schedule_alerts.hpp"
 
 #include <algorithm>
@@ -26,7 +26,7 @@ bool selects_all(const receiver_rule& to) { return to.monitors.empty() && to.sch
 
 bool selects(const receiver_rule& to, const alert_record& x, const std::vector<std::string>& tags) {
   auto matches = [](const std::vector<std::string>& patterns, const std::string& name) {
-    return std::any_of(patterns.begin(), patterns.end(), [&](const auto& one) { return fits_pattern(one, name); });
+    return std::any_of(patterns.begin(), patterns.end(), [&](const auto& one) { return fits_filter(one, name); });
   };
   return selects_all(to) ||
          matches(is_schedule_alert(x) ? to.schedules : to.monitors, x.monitor.empty() ? x.resource_id : x.monitor) ||

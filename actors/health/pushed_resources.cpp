@@ -1,12 +1,11 @@
 #include "actors/health/pushed_resources.hpp"
 
 #include "actors/health/field_checks.hpp"
+#include "config/text/glob.hpp"
 #include "config/text/number.hpp"
 #include "config/settings/values.hpp"
 #include "messages/codec.hpp"
 #include "messages/heartbeat.hpp"
-
-#include <fnmatch.h>
 
 #include <algorithm>
 #include <cmath>
@@ -175,7 +174,7 @@ const pushed_resources::owner* pushed_resources::find_owner(const std::string& t
   for (const auto& name : by_pattern_) {
     const auto& x = owners_.at(name);
     auto fits = type == custom_type || type == name_of(x.record.definition.kind);
-    if (fits && ::fnmatch(default_id(x.record).c_str(), id.c_str(), 0) == 0)
+    if (fits && overwatch::fits(default_id(x.record), id, 0, pattern_unit::byte))
       return &x;
   }
   return nullptr;

@@ -2,7 +2,7 @@
 
 #include "actors/automation/open_hours.hpp"
 #include "actors/health/field_checks.hpp"
-#include "actors/health/name_pattern.hpp"
+#include "config/text/glob.hpp"
 
 namespace overwatch {
 
@@ -76,9 +76,9 @@ std::vector<silence_record> silence_book::list(timestamp now) const {
 std::optional<std::string> silence_book::covering(const alert_record& x, timestamp now) const {
   for (const auto& [name, entry] : silences_) {
     const auto& what = entry.what;
-    if (fits_pattern(what.monitor, x.monitor) && fits_pattern(what.resource_type, x.resource_type) &&
-        fits_pattern(what.resource_id, x.resource_id) && fits_pattern(what.metric, x.metric) &&
-        fits_pattern(what.node, x.node) && is_active(entry, now))
+    if (fits_filter(what.monitor, x.monitor) && fits_filter(what.resource_type, x.resource_type) &&
+        fits_filter(what.resource_id, x.resource_id) && fits_filter(what.metric, x.metric) &&
+        fits_filter(what.node, x.node) && is_active(entry, now))
       return name;
   }
   return std::nullopt;

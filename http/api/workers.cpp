@@ -156,7 +156,7 @@ void append_claimed(std::string& out, const claimed_attempt& x) {
   auto& parents = json.member("parents");
   append_array(parents, x.parents, [&](const parent_result& parent) { append_parent(parents, parent); });
   const auto undone = spec.further.get(rollback_of);
-  json.boolean("resumed", x.fence.attempt > 1 || !spec.further.empty())
+  json.boolean("resumed", x.fence.attempt > 1 || undone || spec.further.get(retry_of))
     .text_or_null("rollback_of", text_of(undone.value_or(task_id{})));
   json.close();
 }

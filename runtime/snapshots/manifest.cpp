@@ -2,7 +2,7 @@
 
 #include "messages/codec.hpp"
 #include "runtime/platform/fs/durable_files.hpp"
-#include "runtime/platform/system/owned_fd.hpp"
+#include "runtime/platform/fs/owned_fd.hpp"
 #include "runtime/snapshots/trouble.hpp"
 
 #include <fcntl.h>

@@ -524,7 +524,7 @@ commands { solver { argv = ["python3", "SOLVER"] } }
             self.assertIn("\n" + sample, text)
 
     def test_the_variable_of_the_database_is_named(self):
-        self.assertTrue(any("DATABASE_URL" in x and "not needed" in x for x in self.node.log))
+        self.assertTrue(any("DATABASE_URL" in x and "is ignored" in x for x in self.node.log))
 
 
 if __name__ == "__main__":

@@ -85,7 +85,7 @@ endif()
 # Programs that attach: the client library, and workers in other languages.
 if(TARGET overwatch)
   add_executable(test_attached attached_client_test.cpp client_library_test.cpp node_client.cpp python_worker_test.cpp
-    slow_line_test.cpp durable_steps_test.cpp)
+    slow_line_test.cpp durable_steps_test.cpp plain_actor_test.cpp)
   target_compile_definitions(test_attached PRIVATE
     WORKER_SCRIPT="${PROJECT_SOURCE_DIR}/examples/worker.py"
     RELAY_SCRIPT="${CMAKE_CURRENT_SOURCE_DIR}/breaking_relay.py"

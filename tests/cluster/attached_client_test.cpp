@@ -68,7 +68,7 @@ TEST_F(AttachedClientTest, FailuresAreRetriedUnlessTheySayNo) {
   spec.retry.base = 10ms;
   auto twice = program->wait(program->submit(spec).id, patience);
   EXPECT_EQ(twice.state.status, task_status::failed);
-  EXPECT_EQ(twice.state.error.message, "the handler threw: oh");
+  EXPECT_EQ(twice.state.error.message, "the handler threw an exception: oh");
   EXPECT_EQ(calls, 2);
   auto once = program->wait(program->submit(spec, R"({"for":"good"})").id, patience);
   EXPECT_EQ(once.state.error.message, "never");

@@ -200,7 +200,7 @@ class CommandStepsTest(unittest.TestCase):
         self.assertEqual(self.json("show", task)["status"], "running")
         (self.home / f"{task}.go").touch()
         self.reaches(task, "waits_for", "signal:go")
-        self.assertIn("needs the role operator", self.tool("signal_task", "viewer", id=task, name="go"))
+        self.assertIn("requires the role operator", self.tool("signal_task", "viewer", id=task, name="go"))
         self.assertIn("/date", self.tool("signal_task", id=task, name="go", date=1))
         self.assertIn("/name", self.tool("signal_task", id=task))
         self.assertFalse(json.loads(self.tool("signal_task", id=task, name="go", data=["yes"]))["existing"])

@@ -30,7 +30,8 @@ TEST_F(HandlerFaultTest, ExceptionsAreOutcomes) {
     EXPECT_EQ(text_at(ended, "error", "kind"), "exception");
     EXPECT_NE(text_at(ended, "error", "message"), "");
   }
-  EXPECT_EQ(text_at(run(typed_task("throws_exception")), "error", "message"), "the handler threw: the handler gave up");
+  EXPECT_EQ(text_at(run(typed_task("throws_exception")), "error", "message"),
+            "the handler threw an exception: the handler gave up");
   EXPECT_EQ(client_->object("/health").at("restarts").to_number<int>(), 0);
   expect_working();
 }

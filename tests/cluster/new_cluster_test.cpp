@@ -118,7 +118,7 @@ TEST_F(NewClusterTest, BackupOfOneNodeBecomesAClusterThatGoesOnWithAllThatWasAck
   options.data_dirs["x"] = place_.path() + "/restored";
   auto refused = restore(options.data_dirs["x"], false);
   EXPECT_EQ(refused.exit_status, 2) << refused.output;
-  EXPECT_NE(refused.output.find("node c, which was in one cluster with a, b"), std::string::npos) << refused.output;
+  EXPECT_NE(refused.output.find("node c, which was in a cluster with a, b"), std::string::npos) << refused.output;
   EXPECT_FALSE(std::filesystem::exists(options.data_dirs["x"]));
   auto restored = restore(options.data_dirs["x"], true);
   ASSERT_EQ(restored.exit_status, 0) << restored.output;

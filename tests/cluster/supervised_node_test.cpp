@@ -42,7 +42,7 @@ protected:
       std::vector<std::string>{"setsid", binary_, "start", "--config-file", file_, "--data-dir", data_, "--http",
                                "127.0.0.1:" + port_.text()},
       files_.path() + "/node.log");
-    ASSERT_TRUE(init_.hears("READY=1\nSTATUS=serves http://127.0.0.1:" + port_.text()));
+    ASSERT_TRUE(init_.hears("READY=1\nSTATUS=serving http://127.0.0.1:" + port_.text()));
     client_ = std::make_unique<node_client>(port_.number());
   }
 
@@ -115,7 +115,7 @@ TEST_F(SupervisedNodeTest, AFileWithErrorsChangesNothing) {
   EXPECT_EQ(refused.exit_status, 2);
   EXPECT_THAT(refused.output, HasSubstr(file_ + ":3:"));
   EXPECT_THAT(refused.output, HasSubstr("nothing was changed"));
-  EXPECT_TRUE(init_.hears("READY=1\nSTATUS=goes on with its earlier configuration: "));
+  EXPECT_TRUE(init_.hears("READY=1\nSTATUS=keeps its previous configuration: "));
   EXPECT_EQ(client_->object("/config").at("retention").to_number<int>(), 86'400);
 }
 

@@ -152,7 +152,7 @@ TEST_F(ServerTest, PackedBodiesAreUnpacked) {
   auto refused = send("br", packed);
   EXPECT_EQ(refused.status, 415);
   EXPECT_EQ(refused.headers["accept-encoding"], "gzip, deflate, zstd");
-  EXPECT_THAT(call("POST", "/tasks", packed).body, HasSubstr("packed by gzip"));
+  EXPECT_THAT(call("POST", "/tasks", packed).body, HasSubstr("this is gzip data"));
 }
 
 TEST_F(ServerTest, ChunkedBodiesAreRead) {

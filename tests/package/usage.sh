@@ -53,7 +53,7 @@ first() {
   says completed person create-task "after the installation" --type system_health --wait
   person gates close deploy --reason "kept over upgrades" >/dev/null
   person schedules set nightly --cron "0 3 * * *" --type noop >/dev/null
-  says "is good" person config check "$configuration"
+  says "is valid" person config check "$configuration"
   says "hello from overwatch" person create-task "say hello" --payload '{"command": "hello"}' --follow
   stop
 }

@@ -87,7 +87,7 @@ test("everything can be reached with the keyboard", async () => {
   const page = await open(ann, site, "#/tasks?q=publish");
   await page.getByRole("link", { name: "publish" }).waitFor();
   for (const key of ["/", "ArrowDown", "Enter"]) await page.keyboard.press(key);
-  await page.getByText("It waits for the gate release").waitFor();
+  await page.getByText("Waiting for gate release").waitFor();
   await page.getByRole("button", { name: "Open the gate release" }).waitFor();
   for (const key of [...Array(5).fill("Tab"), "Enter"]) await page.keyboard.press(key); // the way back, three actions, and what helps
   await page.getByRole("dialog", { name: "Open the gate release" }).waitFor();
@@ -139,11 +139,11 @@ test("a stranger sees where to sign in, and a viewer nothing that changes someth
   const vic = await person();
   const page = await open(vic, site);
   await signIn(page, "ow_wrong");
-  await page.getByRole("alert").getByText("not known").waitFor();
+  await page.getByRole("alert").getByText("invalid, expired or revoked").waitFor();
   strictEqual(await page.getByText("publish").count(), 0);
   await signIn(page, secrets.viewer);
   await page.getByRole("link", { name: "publish" }).click();
-  await page.getByText("It waits for the gate release").waitFor();
+  await page.getByText("Waiting for gate release").waitFor();
   for (const name of ["Cancel", "Retry", "Run again", "Open the gate release", "Delete"])
     strictEqual(await page.getByRole("button", { name }).count(), 0, name);
   strictEqual(await page.getByRole("link", { name: "New task" }).count(), 0);

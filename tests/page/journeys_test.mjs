@@ -17,7 +17,7 @@ test("why does this task wait? Its gate is opened there", async () => {
   const page = await open(ann, site);
   await page.getByRole("searchbox").fill("publish");
   await page.getByRole("link", { name: "publish" }).click();
-  await page.getByText("It waits for the gate release").waitFor();
+  await page.getByText("Waiting for gate release").waitFor();
   await page.getByRole("button", { name: "Open the gate release" }).click();
   await give(page, "ann", "it is Monday");
   await page.getByRole("button", { name: "Open", exact: true }).click();

@@ -94,7 +94,7 @@ first_boot() {
   overwatch keys put colour blue > /dev/null
   overwatch create-task hold --payload '{"command": "hold"}' > /dev/null
   upgrade
-  check "it says that it serves" status_says "serves http://127.0.0.1:8765"
+  check "it says that it serves" status_says "serving http://127.0.0.1:8765"
   check "its log has fields" log_has_fields
 
   configure 'later { argv = ["/bin/echo", "later"] }' 'log { level = "debug" }'
@@ -109,7 +109,7 @@ first_boot() {
   local pid
   pid=$(systemctl show -p MainPID --value overwatch)
   refuse "a restart with errors fails" systemctl restart overwatch
-  check "and says why" status_says "did not start: $conf"
+  check "and says why" status_says "failed to start: $conf"
   refuse "it is not tried again and again" systemctl is-active overwatch
   configure "" ""
   check "it starts with a good file" systemctl restart overwatch
@@ -182,7 +182,7 @@ monitors() {
   check "its paths cannot be written" reports 'Read-only file system' --kind filesystem --target /mnt
   mount -o remount,rw,errors=remount-ro /mnt
   echo 1 > /sys/fs/ext4/vdb/trigger_fs_error
-  check "a disk that the kernel made read-only is unhealthy" reports 'errors of a disk' --kind disk --target /mnt
+  check "a disk that the kernel made read-only is unhealthy" reports 'remounted read-only' --kind disk --target /mnt
   check "and so are its paths" reports 'Read-only file system' --kind filesystem --target /mnt
   umount /mnt
 
@@ -226,7 +226,7 @@ rights() {
   check "a command writes where permissions allow it" run_command write
   refuse "but not in /etc" run_command write-etc
   refuse "and reads no private files" run_command read
-  check "a monitor of a private directory has no data" reports 'may not read' --kind agent --target /home/someone
+  check "a monitor of a private directory has no data" reports 'no permission to read' --kind agent --target /home/someone
   drop_in 'ReadWritePaths=/etc/reports' 'ProtectSystem=strict' 'ProtectHome=read-only' 'ReadWritePaths=/tmp'
   check "with ReadWritePaths it writes there" run_command write-etc
   refuse "with ProtectSystem=strict it writes nowhere else" run_command write

@@ -1,4 +1,4 @@
-#include "runtime/platform/system/owned_fd.hpp"
+#include "runtime/platform/fs/owned_fd.hpp"
 #include "runtime/snapshots/manifest.hpp"
 
 #include "messages/codec.hpp"

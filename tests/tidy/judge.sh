@@ -58,6 +58,7 @@ commands=${OVERWATCH_BUILD:-.build/dev}/compile_commands.json
 }
 units=$(mktemp -d)
 trap 'rm -rf -- "$units"' EXIT
+export GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864 # faster, as for the compiler
 tidy=(clang-tidy-22 --quiet --config-file="$tools/.clang-tidy")
 # One set of flags serves all: no two targets mean different things by one name.
 mapfile -t flags < <(grep -oE -- ' (-isystem |-[DI])[^ ]+' "$commands" |

@@ -27,22 +27,11 @@ using vehicles::connection;
 constexpr double usual_floor = 12.0;                    // volts
 constexpr auto longest_busy = std::chrono::minutes{30}; // that a task may have the adapter
 
-std::vector<std::string> words_of(const std::string& text) {
-  std::vector<std::string> result;
-  std::istringstream words{text};
-  for (std::string word; std::getline(words, word, ',');) {
-    word.erase(std::remove(word.begin(), word.end(), ' '), word.end());
-    if (!word.empty())
-      result.push_back(word);
-  }
-  return result;
-}
-
 /// One vehicle, from look to look. A conversation may take longer than a look: then the next one takes what it brings.
 class watched_vehicle {
 public:
   watched_vehicle(std::string name, const vehicle_settings& x, const monitor_definition& monitor)
-    : name_{std::move(name)}, values_{words_of(text_option(monitor, "values"))},
+    : name_{std::move(name)}, values_{list_option(monitor, "values")},
       codes_every_{duration_option(monitor, "codes-every")}, may_be_away_{flag_option(monitor, "may-be-away")} {
     terms_.adapter = x.adapter;
     terms_.least_volts = x.least_volts > 0 ? x.least_volts : usual_floor;
@@ -169,7 +158,7 @@ private:
 } // namespace
 
 made_probe make_vehicle_probe(const monitor_definition& x, const vehicle_access& access) {
-  for (const auto& name : words_of(text_option(x, "values")))
+  for (const auto& name : list_option(x, "values"))
     if (!vehicles::is_known_value(name))
       return wrong_option(x, "values",
                           "a comma-separated list of names from `overwatch vehicles values`: " + name + " is unknown");

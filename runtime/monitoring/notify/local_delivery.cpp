@@ -5,7 +5,7 @@
 #include "runtime/handlers/output_lines.hpp"
 #include "runtime/monitoring/notify/alertmanager_json.hpp"
 #include "runtime/monitoring/notify/sentences.hpp"
-#include "runtime/platform/system/owned_fd.hpp"
+#include "runtime/platform/fs/owned_fd.hpp"
 #include "runtime/platform/system/process.hpp"
 #include "runtime/tasks/user_task/command_options.hpp"
 

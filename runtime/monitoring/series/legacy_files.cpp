@@ -2,7 +2,7 @@
 
 #include "messages/codec.hpp"
 #include "runtime/monitoring/series/levels.hpp"
-#include "runtime/platform/system/owned_fd.hpp"
+#include "runtime/platform/fs/owned_fd.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>

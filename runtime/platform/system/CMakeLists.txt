@@ -16,5 +16,5 @@ overwatch_library(system LOOPS
     system_program.cpp
     secret_mask.cpp
     step_socket.cpp
-  LINK overwatch::config overwatch::handlers overwatch::messages)
-overwatch_library(curl_setup SOURCES curl_setup.cpp LINK overwatch::config overwatch::messages CURL::libcurl)
+  LINK overwatch::config overwatch::fs overwatch::handlers overwatch::messages)
+overwatch_library(curl_setup SOURCES curl_setup.cpp LINK overwatch::config overwatch::fs overwatch::messages CURL::libcurl)

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "runtime/platform/system/guard.hpp"
-#include "runtime/platform/system/owned_fd.hpp"
+#include "runtime/platform/fs/owned_fd.hpp"
 #include "runtime/platform/system/process_launch.hpp"
 
 #include <string>

@@ -1,5 +1,6 @@
 #include "runtime/platform/system/process.hpp"
 
+#include "runtime/platform/fs/durable_files.hpp"
 #include "config/settings/env_file.hpp"
 #include "runtime/platform/system/guard.hpp"
 #include "runtime/platform/system/keeper.hpp"
@@ -46,12 +47,8 @@ owned_fd above_standard(int fd) {
 // closes it early sends no SIGPIPE.
 owned_fd input_of(const std::string& text) {
   auto result = above_standard(::memfd_create("overwatch-input", MFD_CLOEXEC));
-  for (size_t written = 0; result && written < text.size();) {
-    auto n = ::write(result.get(), text.data() + written, text.size() - written);
-    if (n < 0 && errno != EINTR)
-      return {};
-    written += static_cast<size_t>(std::max<ssize_t>(n, 0));
-  }
+  if (result && !write_all(result.get(), text))
+    return {};
   if (result)
     ::lseek(result.get(), 0, SEEK_SET);
   return result;

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "messages/time.hpp"
-#include "runtime/platform/system/owned_fd.hpp"
+#include "runtime/platform/fs/owned_fd.hpp"
 #include "runtime/platform/system/secret_mask.hpp"
 
 #include <sys/types.h>

@@ -1,6 +1,6 @@
 #include "runtime/platform/system/procfs.hpp"
 
-#include "runtime/platform/system/owned_fd.hpp"
+#include "runtime/platform/fs/owned_fd.hpp"
 
 #include <dirent.h>
 #include <fcntl.h>

@@ -2,7 +2,7 @@
 
 #include "messages/codec.hpp"
 #include "messages/steps.hpp"
-#include "runtime/platform/system/owned_fd.hpp"
+#include "runtime/platform/fs/owned_fd.hpp"
 
 #include <sys/types.h>
 

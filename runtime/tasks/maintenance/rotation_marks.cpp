@@ -1,6 +1,6 @@
 #include "runtime/tasks/maintenance/rotation_marks.hpp"
 
-#include "runtime/platform/system/owned_fd.hpp"
+#include "runtime/platform/fs/owned_fd.hpp"
 
 #include <boost/json.hpp>
 

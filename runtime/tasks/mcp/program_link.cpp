@@ -4,7 +4,7 @@
 #include "runtime/handlers/output_lines.hpp"
 #include "runtime/tasks/mcp/program_input.hpp"
 #include "runtime/tasks/mcp/rpc.hpp"
-#include "runtime/platform/system/owned_fd.hpp"
+#include "runtime/platform/fs/owned_fd.hpp"
 #include "runtime/platform/system/process.hpp"
 
 #include <fcntl.h>

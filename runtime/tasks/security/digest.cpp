@@ -1,6 +1,6 @@
 #include "runtime/tasks/security/digest.hpp"
 
-#include "runtime/platform/system/owned_fd.hpp"
+#include "runtime/platform/fs/owned_fd.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>

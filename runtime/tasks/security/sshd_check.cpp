@@ -1,3 +1,4 @@
+#include "config/text/glob.hpp"
 #include "runtime/tasks/security/guard.hpp"
 #include "runtime/tasks/security/lines.hpp"
 #include "runtime/tasks/security/scan.hpp"
@@ -26,7 +27,7 @@ std::vector<std::string> matching(const tree& root, const std::string& pattern) 
   std::vector<std::string> result;
   auto directory = pattern.substr(0, slash);
   for (const auto& name : root.list(directory).names)
-    if (::fnmatch(pattern.c_str() + slash + 1, name.c_str(), FNM_PERIOD) == 0)
+    if (overwatch::fits(pattern.substr(slash + 1), name, FNM_PERIOD, pattern_unit::byte))
       result.push_back(directory + "/" + name);
   return result;
 }

@@ -1,7 +1,8 @@
 #include "runtime/tasks/user_task/parents_file.hpp"
 
+#include "runtime/platform/fs/durable_files.hpp"
 #include "config/text/json.hpp"
-#include "runtime/platform/system/owned_fd.hpp"
+#include "runtime/platform/fs/owned_fd.hpp"
 
 #include <boost/json.hpp>
 
@@ -55,12 +56,8 @@ parents_file::parents_file(const std::vector<parent_result>& parents, const std:
   }
   auto text = text_of(parents);
   try {
-    for (size_t done = 0; done < text.size();) {
-      auto count = ::write(fd.get(), text.data() + done, text.size() - done);
-      if (count < 0 && errno != EINTR)
-        fail("cannot write the file of parent results");
-      done += count > 0 ? static_cast<size_t>(count) : 0;
-    }
+    if (!write_all(fd.get(), text))
+      fail("cannot write the file of parent results");
     if (!user.empty())
       give_to(fd.get(), user);
   } catch (...) {

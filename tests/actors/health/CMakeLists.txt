@@ -6,7 +6,6 @@ overwatch_test(health_actors
     health_situations_test.cpp
     metric_board_test.cpp
     monitor_book_test.cpp
-    name_pattern_test.cpp
     resource_book_test.cpp
     silence_book_test.cpp
     unknown_names_test.cpp

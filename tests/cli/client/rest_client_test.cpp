@@ -17,8 +17,8 @@ TEST(RestClientTest, NoNodeSaysTheWayOut) {
   const auto run = run_command({"status", "--url", url});
   EXPECT_EQ(run.code, 3);
   EXPECT_EQ(run.out, "");
-  EXPECT_EQ(run.err, "overwatch: no node answers at " + url +
-                       ": start one with `overwatch start`, or name another with --url\n");
+  EXPECT_EQ(run.err, "overwatch: cannot connect to a node at " + url +
+                       ": start one with `overwatch start`, or specify another with --url\n");
 }
 
 TEST(RestClientTest, ASilentNodeIsATimeout) {
@@ -26,7 +26,7 @@ TEST(RestClientTest, ASilentNodeIsATimeout) {
   node.on("GET /status", {200, "", "", true});
   const auto run = run_command({"--timeout", "0.2", "--url", node.url(), "status"});
   EXPECT_EQ(run.code, 5);
-  EXPECT_THAT(run.err, HasSubstr("did not answer in time"));
+  EXPECT_THAT(run.err, HasSubstr("did not respond in time"));
 }
 
 TEST(RestClientTest, AStreamThatFallsSilentEnds) {
@@ -70,7 +70,7 @@ TEST(RestClientTest, AnotherServerIsNoNode) {
   EXPECT_EQ(run_command({"status", "--url", node.url()}).code, 5);
   const auto run = run_command({"stats", "--url", node.url()});
   EXPECT_EQ(run.code, 4);
-  EXPECT_THAT(run.err, HasSubstr("it answered 404 without a reason"));
+  EXPECT_THAT(run.err, HasSubstr("HTTP 404 without an error message"));
 }
 
 TEST(RestClientTest, OneFaultIsToldOnce) {
@@ -112,7 +112,7 @@ TEST(RestClientTest, WhatIsNoUrlIsAUsageError) {
   for (const auto* url : {"http://", "ftp://127.0.0.1:1", "http://a b"}) {
     const auto run = run_command({"status", "--url", url});
     EXPECT_EQ(run.code, 2) << url;
-    EXPECT_THAT(run.err, HasSubstr("is no URL of a node"));
+    EXPECT_THAT(run.err, HasSubstr("is not a valid node URL"));
   }
 }
 

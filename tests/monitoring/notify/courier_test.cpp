@@ -2,7 +2,7 @@
 #include "runtime/monitoring/notify/courier.hpp"
 #include "runtime/monitoring/notify/local_delivery.hpp"
 #include "runtime/monitoring/notify/receivers.hpp"
-#include "runtime/platform/system/owned_fd.hpp"
+#include "runtime/platform/fs/owned_fd.hpp"
 #include "tests/handlers/attempt.hpp"
 #include "tests/monitoring/notify/outside.hpp"
 #include "tests/monitoring/notify/samples.hpp"

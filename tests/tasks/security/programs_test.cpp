@@ -130,7 +130,7 @@ TEST(ProgramsTest, AProgramThatDoesNotEndIsStopped) {
   findings found;
   scan_control control;
   scan s{below, accounts, options, root.config, control, now(), {}, found};
-  EXPECT_THAT(run_program(s, {"/bin/sleep", "600"}, milliseconds{50}).problem, HasSubstr("had no answer"));
+  EXPECT_THAT(run_program(s, {"/bin/sleep", "600"}, milliseconds{50}).problem, HasSubstr("timed out after"));
   EXPECT_THAT(run_program(s, {"/bin/sh", "-c", "echo no luck >&2; exit 3"}, milliseconds{60'000}).problem,
               HasSubstr("no luck"));
   EXPECT_EQ(run_program(s, {"/bin/echo", "good"}, milliseconds{60'000}).output, "good\n");

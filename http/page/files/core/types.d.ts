@@ -1,4 +1,4 @@
-// The parts of the REST API's responses that typed modules read; http/openapi.json has the rest. Not embedded.
+// The parts of the REST API's responses that typed modules read; http/openapi/ has the rest. Not embedded.
 // Times are RFC 3339 strings and durations are seconds.
 export interface TaskError { kind: string; message: string }
 

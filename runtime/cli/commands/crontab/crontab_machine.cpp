@@ -1,5 +1,6 @@
 #include "runtime/cli/commands/crontab/crontab_machine.hpp"
 
+#include "runtime/platform/fs/durable_files.hpp"
 #include "config/settings/cluster_nodes.hpp"
 #include "config/settings/env_file.hpp"
 #include "config/text/text_file.hpp"
@@ -9,7 +10,7 @@
 #include "runtime/cli/client/node_process.hpp"
 #include "runtime/cli/client/service_url.hpp"
 #include "runtime/cli/render/text.hpp"
-#include "runtime/platform/system/owned_fd.hpp"
+#include "runtime/platform/fs/owned_fd.hpp"
 #include "runtime/platform/system/process_launch.hpp"
 
 #include <date/tz.h>
@@ -153,11 +154,7 @@ void write_private_file(const std::string& path, const std::string& text, std::o
   auto temporary = path + ".XXXXXX";
   const owned_fd file{::mkstemp(temporary.data())};
   bool good = file && (!group || (::fchown(file.get(), ::geteuid(), *group) == 0 && ::fchmod(file.get(), 0640) == 0));
-  for (std::string_view rest = text; good && !rest.empty();) {
-    const auto written = ::write(file.get(), rest.data(), rest.size());
-    good = written > 0;
-    rest.remove_prefix(good ? static_cast<size_t>(written) : 0);
-  }
+  good = good && overwatch::write_all(file.get(), text);
   if (good && ::fsync(file.get()) == 0 && ::rename(temporary.c_str(), path.c_str()) == 0)
     return;
   const auto reason = std::generic_category().message(errno);

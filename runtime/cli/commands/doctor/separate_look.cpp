@@ -1,5 +1,6 @@
 #include "runtime/cli/commands/doctor/separate_look.hpp"
 
+#include "runtime/platform/fs/durable_files.hpp"
 #include "config/text/json.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 
@@ -32,20 +33,10 @@ void leave_files(int answer) {
   ::close_range(own + 1, ~0U, 0);
 }
 
-bool write_all(int to, std::string_view text) {
-  while (!text.empty()) {
-    const auto written = ::write(to, text.data(), text.size());
-    if (written <= 0)
-      return false;
-    text.remove_prefix(static_cast<size_t>(written));
-  }
-  return true;
-}
-
 [[noreturn]] void look_and_end(const separate_look::function& look, int answer) {
   leave_files(answer);
   try {
-    ::_exit(write_all(answer, json_of(look())) ? 0 : 1);
+    ::_exit(overwatch::write_all(answer, json_of(look())) ? 0 : 1);
   } catch (const std::exception&) {
     ::_exit(1);
   }

@@ -3,6 +3,7 @@
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
+#include "runtime/cli/commands/command_tree.hpp"
 #include "runtime/cli/commands/vehicles/commands.hpp"
 #include "runtime/cli/commands/vehicles/decode_command.hpp"
 #include "runtime/cli/commands/vehicles/play_command.hpp"
