@@ -77,8 +77,7 @@ private:
   failure check_task(const submission& task, const live_settings& live) const {
     auto types = declared_types(live);
     types.insert(options_.task_types.begin(), options_.task_types.end());
-    auto fault = check_submission(task, types);
-    return fault ? fault : check_scope(task.spec->snapshot, options_.snapshot_roots);
+    return check_submission(task, types, options_.snapshot_roots);
   }
 
   definition_check_options options_;
@@ -93,7 +92,7 @@ std::shared_ptr<const http::definition_validator> make_definition_validator(defi
 failure why_not_looked_at(const probe_registry& probes, const monitor_definition& x, const std::string& node) {
   auto how = probes.find(x.kind);
   if (how == probes.end())
-    return {ec::invalid, "/kind", "nothing here can look at monitors of kind " + std::string{name_of(x.kind)}};
+    return {ec::invalid, "/kind", "this node does not support monitors of kind " + std::string{name_of(x.kind)}};
   auto made = how->second.make(x, {});
   auto fault = made ? failure{} : describe(made.error());
   auto is_of_another = !x.node.empty() && x.node != node && fault.field == "/options/command";

@@ -75,7 +75,7 @@ void schedule_keeper::load(schedule_record x, bool last_task_unfinished) {
   for (const auto& id : unrecorded_runs(x)) // they may have ended while no generator ran
     run_ended(name, id);
   if (auto fault = book_.load(std::move(x), last_task_unfinished))
-    log_line(severity::error, "generator", "a stored schedule cannot be used any more",
+    log_line(severity::error, "generator", "stored schedule is no longer valid",
              {{"schedule", name}, {"reason", fault.message}});
 }
 
@@ -91,7 +91,7 @@ void schedule_keeper::take(const std::string& name, const std::string* value) {
 failure schedule_keeper::not_loaded() const {
   if (loaded_)
     return {};
-  return {ec::unavailable, {}, "the schedules are being loaded; try again in a moment"};
+  return {ec::unavailable, {}, "schedules are still loading; try again in a moment"};
 }
 
 // -- slots ---------------------------------------------------------------------
@@ -168,7 +168,7 @@ void schedule_keeper::propose(schedule_change change, std::function<void(const f
                        return;
                      }
                      auto fault = describe(x.error());
-                     log_line(severity::debug, "generator", "a change of a schedule could not be stored",
+                     log_line(severity::debug, "generator", "cannot store a schedule change",
                               {{"schedule", change.name}, {"reason", fault.message}});
                      book_.failed(change, links_.clock());
                      done(fault);
@@ -211,56 +211,53 @@ void schedule_keeper::put(const put_schedule_request& x, answer done) {
       return;
     }
   }
-  auto name = x.name;
-  const auto guard = definition_guard::take_from(name);
-  auto make = [this, name, guard, definition = x.definition]() -> caf::expected<schedule_change> {
-    if (auto fault = guard.check(book_.find(name)))
-      return make_error(fault);
+  auto make = [this, definition = x.definition](const std::string& name) {
     return book_.put(name, definition, links_.clock());
   };
-  change(name, std::move(make), std::move(done));
+  change(x.name, std::move(make), std::move(done));
 }
 
 void schedule_keeper::remove(const remove_schedule_request& x, answer done) {
-  auto name = x.name;
-  const auto guard = definition_guard::take_from(name);
-  auto make = [this, name, guard]() -> caf::expected<schedule_change> {
-    if (auto fault = guard.check(book_.find(name)))
-      return make_error(fault);
-    return book_.remove(name);
-  };
-  change(name, std::move(make), std::move(done));
+  change(
+    x.name, [this](const std::string& name) { return book_.remove(name); }, std::move(done));
 }
 
 void schedule_keeper::control(const control_schedule_request& x, answer done) {
-  auto make = [this, x] {
-    switch (x.action) {
+  auto make = [this, action = x.action](const std::string& name) {
+    switch (action) {
     case schedule_action::pause:
-      return book_.pause(x.name);
+      return book_.pause(name);
     case schedule_action::resume:
-      return book_.resume(x.name, links_.clock());
+      return book_.resume(name, links_.clock());
     default:
-      return book_.run_now(x.name, links_.clock());
+      return book_.run_now(name, links_.clock());
     }
   };
   change(x.name, make, std::move(done));
 }
 
 // While a slot of the schedule is on its way into the log, the client's change waits for it.
-void schedule_keeper::change(const std::string& name, make_change make, answer done) {
+void schedule_keeper::change(std::string name, make_change make, answer done) {
   if (auto fault = not_loaded()) {
     done(make_error(fault));
     return;
   }
-  if (!changes_.when_idle(name, [this, name, make = std::move(make), done] { change_now(name, make, done); }))
-    done(make_error(ec::overloaded, "too many requests wait for schedules; try again in a moment"));
+  const auto guard = definition_guard::take_from(name);
+  auto work = [this, name, guard, make = std::move(make), done] {
+    if (auto fault = guard.check(book_.find(name)))
+      done(make_error(fault));
+    else
+      change_now(name, make, done);
+  };
+  if (!changes_.when_idle(name, std::move(work)))
+    done(make_error(ec::overloaded, "too many schedule requests are pending; try again in a moment"));
 }
 
 void schedule_keeper::change_now(const std::string& name, const make_change& make, const answer& done) {
   schedule_record before;
   if (const auto* known = book_.find(name))
     before = *known;
-  auto change = make();
+  auto change = make(name);
   if (!change) {
     done(change.error());
     return;

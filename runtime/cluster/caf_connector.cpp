@@ -1,11 +1,11 @@
 #include "runtime/cluster/caf_connector.hpp"
 
 #include "config/settings/cluster_nodes.hpp"
+#include "messages/network.hpp"
 #include "runtime/cluster/tcp_probe.hpp"
 
 #include <caf/actor_registry.hpp>
 #include <caf/event_based_actor.hpp>
-#include <caf/io/basp_broker.hpp>
 #include <caf/io/middleman.hpp>
 #include <caf/openssl/manager.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -49,11 +49,10 @@ void find_membership(connector_actor::pointer self, connector_options options, d
     found(self->system().registry().get(membership_name));
     return;
   }
-  auto broker = self->system().middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP"));
-  self
-    ->request(broker, options.connect_limit, caf::forward_atom::value, there, caf::atom("ConfigServ"),
-              caf::make_message(caf::get_atom::value, membership_name))
-    .then(found, [=](const caf::error&) mutable { x.fail("the node at " + x.address + " does not answer"); });
+  auto [broker, request] = registry_request(self->system(), there, membership_name);
+  self->request(broker, options.connect_limit, std::move(request)).then(found, [=](const caf::error&) mutable {
+    x.fail("the node at " + x.address + " does not respond");
+  });
 }
 
 void connect(connector_actor::pointer self, connector_options options, dial x, const std::string& host, uint16_t port) {
@@ -63,8 +62,8 @@ void connect(connector_actor::pointer self, connector_options options, dial x, c
     .then([=](const caf::node_id& there, const caf::strong_actor_ptr&,
               const std::set<std::string>&) { find_membership(self, options, x, there); },
           [=](const caf::error&) mutable {
-            x.fail("something listens at " + x.address + ", but it does not greet as a node" +
-                   (options.tls ? ": is its certificate of the same authority?" : " (without TLS)"));
+            x.fail("a service is listening at " + x.address + ", but the node handshake failed" +
+                   (options.tls ? ": check that its certificate is from the same CA" : " (without TLS)"));
           });
 }
 

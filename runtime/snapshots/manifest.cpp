@@ -1,7 +1,8 @@
 #include "runtime/snapshots/manifest.hpp"
 
 #include "messages/codec.hpp"
-#include "runtime/snapshots/descriptor.hpp"
+#include "runtime/platform/fs/durable_files.hpp"
+#include "runtime/platform/fs/owned_fd.hpp"
 #include "runtime/snapshots/trouble.hpp"
 
 #include <fcntl.h>
@@ -64,23 +65,12 @@ std::string manifest::path_of(uint32_t entry) const {
 std::string content_name(uint32_t entry) { return "content-" + std::to_string(entry); }
 
 void write_durably(int directory, const std::string& name, const std::string& bytes) {
-  auto temporary = name + ".new";
-  descriptor file{::openat(directory, temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600)};
-  if (!file)
-    fail("write", temporary);
-  for (size_t at = 0; at < bytes.size();) {
-    auto written = ::write(file.get(), bytes.data() + at, bytes.size() - at);
-    if (written < 0 && errno != EINTR)
-      fail("write", temporary);
-    at += written > 0 ? static_cast<size_t>(written) : 0;
-  }
-  if (::fsync(file.get()) != 0 || ::renameat(directory, temporary.c_str(), directory, name.c_str()) != 0 ||
-      ::fsync(directory) != 0)
-    fail("write", temporary);
+  if (!write_atomically(directory, name, bytes, directory))
+    fail("write", name);
 }
 
 std::optional<std::string> read_whole(int directory, const std::string& name) {
-  descriptor file{::openat(directory, name.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
+  owned_fd file{::openat(directory, name.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
   if (!file && errno == ENOENT)
     return std::nullopt;
   struct stat st {};
@@ -112,17 +102,17 @@ std::optional<manifest> read_manifest(int directory, const std::string& path) {
     return std::nullopt;
   std::string_view all{*bytes};
   if (all.substr(0, magic.size()) != magic || all.size() < magic.size() + checksum_bytes)
-    damaged(path, "its manifest is damaged (it does not begin as one)");
+    damaged(path, "its manifest is damaged (invalid header)");
   auto body = all.substr(magic.size() + checksum_bytes);
   if (checksum(body) != all.substr(magic.size(), checksum_bytes))
-    damaged(path, "its manifest is damaged (the checksum differs)");
+    damaged(path, "its manifest is damaged (checksum mismatch)");
   manifest x;
   auto read = overwatch::decode(body, x);
   if (x.version > manifest_version)
-    damaged(path, "it was written by a newer version of this program (format " + std::to_string(x.version) +
-                    ", known is " + std::to_string(manifest_version) + ")");
+    damaged(path, "it was written by a newer version of Overwatch (format " + std::to_string(x.version) +
+                    "; this version supports " + std::to_string(manifest_version) + ")");
   if (!read || !is_consistent(x))
-    damaged(path, "its manifest is damaged (it contradicts itself)");
+    damaged(path, "its manifest is damaged (inconsistent entries)");
   return x;
 }
 

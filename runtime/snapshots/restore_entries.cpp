@@ -76,7 +76,7 @@ int restorer::content_of(uint32_t number) {
   if (!packed || !file)
     file = open_file(content_, name);
   if (!file)
-    fail("read the snapshot's", name);
+    fail("read the snapshot file", name);
   return file.get();
 }
 
@@ -121,7 +121,7 @@ void restorer::write_file(const shared_directory& directory, uint32_t number) {
   next.entry = number;
   next.temporary = temporary_name(number);
   ::unlinkat(directory->get(), next.temporary.c_str(), 0);
-  next.file = descriptor{
+  next.file = owned_fd{
     ::openat(directory->get(), next.temporary.c_str(), O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600)};
   struct stat st {};
   if (!next.file || ::fstat(next.file.get(), &st) != 0)

@@ -1,6 +1,7 @@
 #include "runtime/snapshots/snapshot_store.hpp"
 
 #include "messages/codec.hpp"
+#include "runtime/platform/fs/directories.hpp"
 #include "runtime/snapshots/capture.hpp"
 #include "runtime/snapshots/metadata.hpp"
 #include "runtime/snapshots/restore.hpp"
@@ -37,7 +38,7 @@ bool ends_with(std::string_view text, std::string_view end) {
 /// True when a directory has nothing but what a capture makes: whoever names a directory in `snapshots.directory` may
 /// have things of his own there, which may end like ours.
 bool is_capture(int store, const std::string& name) {
-  descriptor inside{::openat(store, name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
+  owned_fd inside{::openat(store, name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
   if (!inside)
     return false;
   auto all = names_in(inside.get(), name);
@@ -54,7 +55,7 @@ bool is_name(std::string_view text) {
 
 void require_name(const std::string& name) {
   if (!is_name(name))
-    throw trouble{ec::invalid, "'" + name.substr(0, max_name_bytes) + "' cannot name a snapshot", false};
+    throw trouble{ec::invalid, "'" + name.substr(0, max_name_bytes) + "' is not a valid snapshot name", false};
 }
 
 struct kept_until {
@@ -107,22 +108,22 @@ private:
 
 snapshot_store::snapshot_store(snapshot_store_options options) : options_{std::move(options)}, roots_{options_.roots} {}
 
-descriptor snapshot_store::open_store(std::string& path) const {
+owned_fd snapshot_store::open_store(std::string& path) const {
   if (::mkdir(options_.directory.c_str(), 0700) != 0 && errno != EEXIST)
     fail("create", options_.directory);
   std::unique_ptr<char, decltype(&std::free)> real{::realpath(options_.directory.c_str(), nullptr), &std::free};
   path = real ? real.get() : options_.directory;
-  auto result = snapshots::open_directory(path, O_RDONLY);
+  auto result = overwatch::open_directory(path, O_RDONLY);
   if (!result)
     fail("open", path);
   return result;
 }
 
-descriptor snapshot_store::open_capture(const std::string& name) const {
+owned_fd snapshot_store::open_capture(const std::string& name) const {
   require_name(name);
   std::string path;
   auto store = open_store(path);
-  descriptor result{::openat(store.get(), name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
+  owned_fd result{::openat(store.get(), name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
   if (!result && errno != ENOENT)
     fail("open", path + "/" + name);
   return result;
@@ -169,7 +170,7 @@ void snapshot_store::capture_once(const std::string& name, const capture_scope& 
   if (::mkdirat(store.get(), unfinished.c_str(), 0700) != 0)
     fail("create", unfinished);
   try {
-    descriptor target{::openat(store.get(), unfinished.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
+    owned_fd target{::openat(store.get(), unfinished.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
     if (!target)
       fail("open", unfinished);
     copy_contents(x, target.get(), options_.limits, stop);
@@ -186,13 +187,13 @@ void snapshot_store::capture_once(const std::string& name, const capture_scope& 
 void snapshot_store::require_space(int store, uint64_t bytes) const {
   struct statvfs disk {};
   if (::fstatvfs(store, &disk) != 0)
-    fail("look at the disk of", options_.directory);
+    fail("read the free space of", options_.directory);
   auto free = static_cast<uint64_t>(disk.f_bavail) * disk.f_frsize;
   if (bytes + reserved_bytes > free)
     throw trouble{ec::no_space,
                   "the scope has " + std::to_string(bytes >> 20) + " MB, but the disk of '" + options_.directory +
                     "' has only " + std::to_string(free >> 20) + " MB free (" + std::to_string(reserved_bytes >> 20) +
-                    " MB stay reserved); free some space and try again",
+                    " MB are reserved); free some space and try again",
                   true};
 }
 
@@ -207,7 +208,7 @@ restore_result snapshot_store::restore(const std::string& name, const stop_check
     result.found = true;
     auto x = read_manifest(directory.get(), name);
     if (!x)
-      throw trouble{ec::internal, "the snapshot '" + name + "' has no manifest: somebody has removed it", false};
+      throw trouble{ec::internal, "the snapshot '" + name + "' has no manifest: the file was removed", false};
     restorer work{*x, directory.get(), name, roots_, options_.limits, stop};
     work.run();
     result.counts = work.counts();

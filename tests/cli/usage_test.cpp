@@ -176,8 +176,9 @@ TEST(UsageTest, WrongCommandLinesAreRefused) {
 }
 
 TEST(UsageTest, AWrongPriorityListsTheRightOnes) {
-  EXPECT_EQ(run_command({"create-task", "x", "--priority", "soon"}).err,
-            "overwatch: --priority: 'soon' is none of critical (0), high (1), normal (2), low (3), background (4)\n");
+  EXPECT_EQ(
+    run_command({"create-task", "x", "--priority", "soon"}).err,
+    "overwatch: --priority: 'soon' is not one of critical (0), high (1), normal (2), low (3), background (4)\n");
 }
 
 TEST(UsageTest, AMistypedCommandGetsASuggestion) {
@@ -185,13 +186,17 @@ TEST(UsageTest, AMistypedCommandGetsASuggestion) {
   EXPECT_EQ(run.code, 2);
   EXPECT_THAT(run.err, HasSubstr("did you mean `overwatch list-tasks`?"));
   EXPECT_EQ(run_command({"create-task"}).err,
-            "overwatch: --name is required\n  `overwatch create-task --help` says what it takes\n");
+            "overwatch: --name is required\n  `overwatch create-task --help` shows its usage\n");
 }
 
 TEST(UsageTest, VersionIsTold) {
-  EXPECT_EQ(run_command({"version"}).out, "overwatch " OVERWATCH_VERSION "\n");
+  EXPECT_THAT(run_command({"version"}).out,
+              testing::MatchesRegex("overwatch " OVERWATCH_VERSION "\ncommit: ([0-9a-f]{12,}(-dirty)?|unknown)\n"
+                                    "build type: [A-Za-z]+\n([A-Za-z-]+: [0-9]+\\.[0-9]+[^\n]*\n){8}"));
   EXPECT_EQ(run_command({"--version"}).out, "overwatch " OVERWATCH_VERSION "\n");
-  EXPECT_EQ(run_command({"version", "--json"}).out, "{\"version\":\"" OVERWATCH_VERSION "\"}\n");
+  EXPECT_THAT(run_command({"version", "--json"}).out,
+              testing::AllOf(testing::StartsWith(R"({"version":")" OVERWATCH_VERSION R"(","commit":")"),
+                             HasSubstr(R"("build_type":")"), HasSubstr(R"("libraries":{"CAF":"0.17.6",)")));
 }
 
 } // namespace overwatch::cli

@@ -152,7 +152,7 @@ TEST_F(ServerTest, PackedBodiesAreUnpacked) {
   auto refused = send("br", packed);
   EXPECT_EQ(refused.status, 415);
   EXPECT_EQ(refused.headers["accept-encoding"], "gzip, deflate, zstd");
-  EXPECT_THAT(call("POST", "/tasks", packed).body, HasSubstr("packed by gzip"));
+  EXPECT_THAT(call("POST", "/tasks", packed).body, HasSubstr("this is gzip data"));
 }
 
 TEST_F(ServerTest, ChunkedBodiesAreRead) {
@@ -244,7 +244,7 @@ TEST_F(ServerTest, WaitsAreBounded) {
   auto refused = call("GET", "/events");
   EXPECT_EQ(refused.status, 503);
   EXPECT_EQ(refused.headers["retry-after"], "1");
-  EXPECT_THAT(refused.body, HasSubstr("max_long_requests"));
+  EXPECT_THAT(refused.body, HasSubstr("http.max-long-requests"));
 }
 
 TEST_F(ServerTest, StopAnswersThoseThatWait) {

@@ -17,7 +17,7 @@ readonly files_per_unit=12
 
 # Older versions check the headers of libraries too, and then drop what they found there.
 if ! command -v clang-tidy-22 >/dev/null; then
-  printf 'clang-tidy-22 is missing. It is among the security updates of Debian 12: apt-get install clang-tidy-22\n' >&2
+  printf 'clang-tidy-22 is missing. Run: config/install_packages.sh tidy\n' >&2
   exit 2
 fi
 
@@ -58,6 +58,7 @@ commands=${OVERWATCH_BUILD:-.build/dev}/compile_commands.json
 }
 units=$(mktemp -d)
 trap 'rm -rf -- "$units"' EXIT
+export GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864 # faster, as for the compiler
 tidy=(clang-tidy-22 --quiet --config-file="$tools/.clang-tidy")
 # One set of flags serves all: no two targets mean different things by one name.
 mapfile -t flags < <(grep -oE -- ' (-isystem |-[DI])[^ ]+' "$commands" |

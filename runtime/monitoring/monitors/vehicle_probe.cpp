@@ -3,7 +3,8 @@
 #include "runtime/monitoring/monitors/kinds.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"
 #include "runtime/monitoring/monitors/options.hpp"
-#include "runtime/tasks/obd2/buses.hpp"
+#include "runtime/tasks/obd2/bus_call.hpp"
+#include "runtime/tasks/obd2/bus_operations.hpp"
 #include "runtime/vehicles/protocol/readings.hpp"
 
 #include <boost/json.hpp>
@@ -18,42 +19,19 @@ namespace overwatch::monitors {
 namespace {
 
 namespace json = boost::json;
+using obd2::named_number;
+using obd2::stored_codes;
 using std::chrono::steady_clock;
 using vehicles::connection;
 
 constexpr double usual_floor = 12.0;                    // volts
 constexpr auto longest_busy = std::chrono::minutes{30}; // that a task may have the adapter
-constexpr std::string_view stored_codes = "stored_codes";
-
-std::vector<std::string> words_of(const std::string& text) {
-  std::vector<std::string> result;
-  std::istringstream words{text};
-  for (std::string word; std::getline(words, word, ',');) {
-    word.erase(std::remove(word.begin(), word.end(), ' '), word.end());
-    if (!word.empty())
-      result.push_back(word);
-  }
-  return result;
-}
-
-std::optional<double> number_in(const json::value& x) {
-  if (x.is_bool())
-    return x.get_bool() ? 1 : 0;
-  return x.is_number() ? std::optional{x.to_number<double>()} : std::nullopt;
-}
-
-std::optional<double> named_number(const json::object& values, std::string_view name) {
-  const auto* entry = values.if_contains({name.data(), name.size()});
-  const auto* reading = entry == nullptr ? nullptr : entry->if_object();
-  const auto* value = reading == nullptr ? nullptr : reading->if_contains("value");
-  return value == nullptr ? std::nullopt : number_in(*value);
-}
 
 /// One vehicle, from look to look. A conversation may take longer than a look: then the next one takes what it brings.
 class watched_vehicle {
 public:
   watched_vehicle(std::string name, const vehicle_settings& x, const monitor_definition& monitor)
-    : name_{std::move(name)}, values_{words_of(text_option(monitor, "values"))},
+    : name_{std::move(name)}, values_{list_option(monitor, "values")},
       codes_every_{duration_option(monitor, "codes-every")}, may_be_away_{flag_option(monitor, "may-be-away")} {
     terms_.adapter = x.adapter;
     terms_.least_volts = x.least_volts > 0 ? x.least_volts : usual_floor;
@@ -62,19 +40,11 @@ public:
       terms_.stay_connected = monitor.interval + monitor.timeout;
   }
 
-  ~watched_vehicle() {
-    if (call_)
-      call_->stop();
-  }
-  watched_vehicle(const watched_vehicle&) = delete;
-  watched_vehicle& operator=(const watched_vehicle&) = delete;
-
   void begin(obd2::buses& adapters) {
     if (call_)
       return;
     begun_ = steady_clock::now();
-    call_ = std::make_shared<obd2::bus_call>(terms_, reading());
-    adapters.start(call_);
+    call_.emplace(adapters, obd2::bus_request{terms_, reading(), obd2::no_deadline, {}});
   }
 
   void end(steady_clock::time_point until, std::vector<probe_finding>& out) {
@@ -98,7 +68,7 @@ public:
     for (const auto& [code, meaning] : codes_) {
       probe_finding x;
       x.resource_id = name_ + '/' + code;
-      x.problem = meaning.empty() ? "the maker's own code; its manual says what it means" : meaning;
+      x.problem = meaning.empty() ? "manufacturer-specific code: see the vehicle's service manual" : meaning;
       x.unchanged = waits;
       out.push_back(std::move(x));
     }
@@ -106,23 +76,9 @@ public:
 
 private:
   /// Values, and codes when they may be others than before.
-  obd2::bus_call::work reading() const {
+  obd2::check_operation reading() const {
     auto is_due = !codes_read_ || (codes_every_.count() > 0 && steady_clock::now() - *codes_read_ >= codes_every_);
-    return [names = values_, is_due, known = count_](vehicles::session& with, obd2::bus_call&) {
-      auto how = with.read(names);
-      if (how.state != connection::connected || !how.problem.empty())
-        return how;
-      auto counted = with.read({std::string{stored_codes}});
-      if (auto* count = counted.result.if_contains(stored_codes))
-        how.result[stored_codes] = *count;
-      if (is_due || named_number(how.result, stored_codes) != known) {
-        auto report = with.diagnose();
-        if (text_in(report, "connection_status") == vehicles::name_of(connection::connected))
-          if (auto* codes = report.if_contains("diagnostic_codes"))
-            how.result["diagnostic_codes"] = *codes;
-      }
-      return how;
-    };
+    return {values_, is_due, count_};
   }
 
   probe_finding unreachable(std::string why) const {
@@ -167,7 +123,7 @@ private:
   const milliseconds codes_every_;
   const bool may_be_away_;
   obd2::call_terms terms_;
-  std::shared_ptr<obd2::bus_call> call_;
+  std::optional<obd2::bus_call> call_;
   steady_clock::time_point begun_;
   std::optional<probe_finding> newest_;
   std::map<std::string, std::string> codes_; // with their meanings
@@ -202,17 +158,18 @@ private:
 } // namespace
 
 made_probe make_vehicle_probe(const monitor_definition& x, const vehicle_access& access) {
-  for (const auto& name : words_of(text_option(x, "values")))
+  for (const auto& name : list_option(x, "values"))
     if (!vehicles::is_known_value(name))
-      return wrong_option(
-        x, "values", "names of values with commas between, as `live_data` of a report has them: " + name + " is none");
+      return wrong_option(x, "values",
+                          "a comma-separated list of names from `overwatch vehicles values`: " + name + " is unknown");
   if (access.are_all && access.vehicles.count(x.target) == 0 && !(x.target.empty() && !access.vehicles.empty())) {
     std::string names;
     for (const auto& entry : access.vehicles)
       names += (names.empty() ? "" : ", ") + entry.first;
-    return wrong_target(x, names.empty() ? "a vehicle of the configuration, and it has none: vehicles { van { adapter "
-                                           "= \"tcp:192.168.0.10:35000\" } }"
-                                         : "a vehicle of the configuration: " + names + ", or empty for all of them");
+    return wrong_target(x, names.empty()
+                             ? "a configured vehicle, but there are none; add one, as in vehicles { van { adapter "
+                               "= \"tcp:192.168.0.10:35000\" } }"
+                             : "a configured vehicle: " + names + ", or empty for all of them");
   }
   return std::unique_ptr<probe>{std::make_unique<vehicle_probe>(x, access)};
 }

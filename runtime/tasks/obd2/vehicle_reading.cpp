@@ -25,15 +25,6 @@ json::object kept_of(const attempt_context& ctx, const std::string& vehicle) {
   return !error && value.is_object() ? std::move(value.get_object()) : json::object{};
 }
 
-connection state_of(const json::object& report) {
-  auto status = text_in(report, "connection_status");
-  for (auto x : {connection::connected, connection::no_adapter, connection::no_power, connection::ignition_off,
-                 connection::no_answer, connection::lost, connection::stopped})
-    if (vehicles::name_of(x) == status)
-      return x;
-  return connection::lost;
-}
-
 /// For whoever asks what the vehicle is like later, and for the next conversation.
 void keep(const attempt_context& ctx, const diagnostic_options& options, const diagnostic_target& target,
           const vehicles::session_outcome& how, json::value memory) {
@@ -54,22 +45,14 @@ void keep(const attempt_context& ctx, const diagnostic_options& options, const d
   kept["adapter"] = target.address;
   kept["description"] = options.vehicles.at(target.name).description;
   if (auto stored = ctx.node().put_key(report_key_of_vehicle(target.name), json_text(kept)); !stored)
-    ctx.log(log_level::warning,
-            "the report could not be kept as the newest of this vehicle: " + describe(stored.error()).message);
+    ctx.log(log_level::warning, "could not store the vehicle's latest report: " + describe(stored.error()).message);
 }
 
 } // namespace
 
 vehicles::session_outcome read_vehicle(const attempt_context& ctx, const diagnostic_options& options,
                                        const diagnostic_target& target, call_terms terms) {
-  auto how = talk(ctx, *options.adapters, std::move(terms), [](vehicles::session& with, bus_call& call) {
-    vehicles::session_outcome read;
-    read.result = with.diagnose();
-    read.state = state_of(read.result);
-    read.problem = text_in(read.result, "problem");
-    read.result["memory"] = vehicles::to_json(call.learned());
-    return read;
-  });
+  auto how = talk(ctx, *options.adapters, std::move(terms), diagnose_operation{});
   json::value memory;
   if (auto* learned = how.result.if_contains("memory"))
     memory = std::move(*learned);

@@ -1,9 +1,8 @@
+#include "runtime/platform/fs/directories.hpp"
 #include "runtime/tasks/security/lines.hpp"
-#include "runtime/tasks/security/open_entries.hpp"
 #include "runtime/tasks/security/scan.hpp"
 #include "runtime/tasks/security/socket_table.hpp"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -41,7 +40,7 @@ constexpr std::array<known_port, 22> known_ports{{
   {11211, protocol::udp, "memcached", "exposed-service"},
   {27017, protocol::tcp, "MongoDB", "exposed-service"},
   {2379, protocol::tcp, "etcd", "exposed-service"},
-  {10255, protocol::tcp, "the read-only port of a kubelet", "exposed-service"},
+  {10255, protocol::tcp, "the read-only kubelet port", "exposed-service"},
   {21, protocol::tcp, "FTP", "exposed-plain-service"},
   {111, protocol::tcp, "the port mapper", "exposed-plain-service"},
   {111, protocol::udp, "the port mapper", "exposed-plain-service"},
@@ -65,15 +64,10 @@ const known_port* known(const listening_socket& x) {
 // Which process holds a socket: by the links in /proc/PID/fd. False when they may not be read.
 bool match_process(const tree& root, const std::string& pid, std::map<uint64_t, std::string>& programs) {
   auto directory = root.open_directory("/proc/" + pid + "/fd");
-  auto fd = directory ? ::fcntl(directory.get(), F_DUPFD_CLOEXEC, 3) : -1;
-  if (fd < 0)
+  if (!directory)
     return errno == ENOENT; // it has ended
-  open_entries entries{::fdopendir(fd)};
-  if (!entries) {
-    ::close(fd);
-    return false;
-  }
-  while (const auto* entry = ::readdir(entries.get())) {
+  directory_listing listing{directory.get()};
+  while (const auto* entry = listing.next()) {
     auto inode = inode_of_link(link_at(directory.get(), entry->d_name));
     auto wanted = inode == 0 ? programs.end() : programs.find(inode);
     if (wanted != programs.end() && wanted->second.empty())
@@ -113,7 +107,7 @@ std::map<uint64_t, std::string> programs_of(scan& s, const std::vector<listening
 
 void check_sockets(scan& s) {
   if (s.root.locate("/proc/net/tcp").error != 0)
-    return s.found.cannot_look("listening sockets", "there is no /proc/net/tcp below " + s.root.root());
+    return s.found.cannot_look("listening sockets", "there is no /proc/net/tcp under " + s.root.root());
   auto temporary = parse_port_range(s.root.read("/proc/sys/net/ipv4/ip_local_port_range").text);
   auto sockets = read_sockets(s);
   // Ports that programs got for their own questions are no services; and on loopback only this machine reaches them.
@@ -127,10 +121,10 @@ void check_sockets(scan& s) {
   auto own = " (pid " + std::to_string(::getpid()) + ")";
   for (const auto& x : sockets) {
     const auto& program = programs[x.inode];
-    auto holder = program.empty() ? "a program of " + s.accounts.user_name(x.uid) : program;
+    auto holder = program.empty() ? "a process of the user " + s.accounts.user_name(x.uid) : program;
     const auto* service = known(x);
     if (service != nullptr)
-      s.found.add(service->rule, x.text(), std::string{service->name} + " by its port; " + holder);
+      s.found.add(service->rule, x.text(), std::string{service->name} + " (identified by port); " + holder);
     else if (!s.root.is_machine() || !ends_with(program, own)) // this node's own is for the check `node`
       s.found.add("listening", x.text(), holder);
   }

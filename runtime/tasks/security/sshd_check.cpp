@@ -1,3 +1,4 @@
+#include "config/text/glob.hpp"
 #include "runtime/tasks/security/guard.hpp"
 #include "runtime/tasks/security/lines.hpp"
 #include "runtime/tasks/security/scan.hpp"
@@ -26,7 +27,7 @@ std::vector<std::string> matching(const tree& root, const std::string& pattern) 
   std::vector<std::string> result;
   auto directory = pattern.substr(0, slash);
   for (const auto& name : root.list(directory).names)
-    if (::fnmatch(pattern.c_str() + slash + 1, name.c_str(), FNM_PERIOD) == 0)
+    if (overwatch::fits(pattern.substr(slash + 1), name, FNM_PERIOD, pattern_unit::byte))
       result.push_back(directory + "/" + name);
   return result;
 }
@@ -120,9 +121,9 @@ void check_sshd(scan& s) {
   };
   auto settings = read_sshd_settings(config_path, files);
   if (settings.files.empty())
-    return s.found.cannot_look("settings of the ssh server", std::string{config_path} + " cannot be read");
+    return s.found.cannot_look("SSH server settings", std::string{config_path} + " cannot be read");
   for (const auto& path : settings.unreadable)
-    s.found.partly_blind(path, "it is included by the ssh server's configuration and cannot be read");
+    s.found.partly_blind(path, "the SSH server configuration includes it, but it cannot be read");
   judge_root_login(s, settings);
   judge_passwords(s, settings);
   judge_rest(s, settings);

@@ -1,9 +1,10 @@
 #pragma once
 
-#include "runtime/platform/system/owned_fd.hpp"
+#include "runtime/platform/fs/owned_fd.hpp"
 
 #include <sys/stat.h>
 
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <string_view>

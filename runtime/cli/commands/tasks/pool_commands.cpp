@@ -1,4 +1,5 @@
 #include "runtime/cli/client/command.hpp"
+#include "runtime/cli/commands/command_tree.hpp"
 
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/client/short_ids.hpp"
@@ -44,7 +45,7 @@ exit_code show_pools(const command_context& context) {
   }
   pools.print(context.console);
   fact_list facts;
-  facts.add("running at once, over all types", text_of(content, "max_concurrent_tasks"));
+  facts.add("maximum concurrent tasks", text_of(content, "max_concurrent_tasks"));
   std::string without;
   if (const auto* types = find_field(content, "types_without_handler"); types != nullptr && types->is_array())
     for (const auto& type : types->get_array())
@@ -105,7 +106,7 @@ exit_code show_resources(const command_context& context) {
     const auto state = [](const boost::json::value& node) {
       if (is_true(node, "draining"))
         return "draining";
-      return find_field(node, "present") == nullptr || is_true(node, "present") ? "" : "away";
+      return find_field(node, "present") == nullptr || is_true(node, "present") ? "" : "unreachable";
     };
     const auto percent = [](double share) { return std::to_string(std::llround(share * 100)) + " %"; };
     const auto memory = [](double mb) { return format_bytes(mb * 1024 * 1024); };
