@@ -227,9 +227,9 @@ command_result partition_state::add_task(const submission& submitted, bool check
   if (!broken.is_nil()) {
     say(change_kind::created, task, task_status::pending, out);
     if (spec.on_dependency_failure == dependency_policy::cancel)
-      cancel(task, "dependency " + to_string(broken) + " did not complete", out);
+      cancel(task, "task " + to_string(broken) + " that it depends on did not complete", out);
     else
-      fail(task, violation::dependency, "dependency " + to_string(broken) + " did not complete", out);
+      fail(task, violation::dependency, "task " + to_string(broken) + " that it depends on did not complete", out);
     return accepted(spec.id, task.state.status);
   }
   if (!task.state.due && task.state.parents_left == 0)

@@ -144,7 +144,7 @@ partition_state::entry* partition_state::child_waiting_for(const task_id& parent
 
 void partition_state::settle_parent_of(entry& x, const task_id& parent, task_status status, applied_entry& out) {
   auto policy = status == task_status::completed ? dependency_policy::run : x.spec->on_dependency_failure;
-  auto why = "dependency " + to_string(parent) + " did not complete";
+  auto why = "task " + to_string(parent) + " that it depends on did not complete";
   if (policy == dependency_policy::cancel) {
     cancel(x, why, out);
   } else if (policy == dependency_policy::fail) {

@@ -183,7 +183,7 @@ void partition_state::member_ended(const task_spec& spec, task_status status, ap
   if (status == task_status::failed && record.failed_task.empty()) {
     record.failed_task = member->name;
     if (record.compensation == compensation_status::ready)
-      cancel_members(record, "task " + member->name + " of the workflow failed", out);
+      cancel_members(record, "task " + member->name + " of its workflow failed", out);
   }
   if (workflow->unfinished > 0)
     return;

@@ -87,7 +87,7 @@ TEST_F(RuleWorkerTest, RulesInCppAreCheckedToo) {
   EXPECT_TRUE(judged().decision.fires);
   EXPECT_THAT(judged().texts, ElementsAre("<task>"));
   rule->make = [](const rule_inputs&) { return std::vector<submission>(101, *played_task("task")); };
-  EXPECT_EQ(judged().error, "makes 101 tasks; at most 100 are allowed");
+  EXPECT_EQ(judged().error, "the rule returned 101 tasks; at most 100 are allowed");
   rule->make = [](const rule_inputs&) { return std::vector<submission>(1); };
   EXPECT_FALSE(judged().error.empty());
   rule->make = [](const rule_inputs&) { return std::vector<submission>{}; };

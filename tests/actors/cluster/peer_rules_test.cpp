@@ -52,7 +52,7 @@ TEST(PeerRulesTest, AdjacentVersionsOverlap) {
   EXPECT_THAT(why_refused(x, view_of_a()),
               HasSubstr("supports versions " + std::to_string(protocol_version + 1) + " to " +
                         std::to_string(protocol_version + 1) + " of the cluster protocol"));
-  EXPECT_THAT(why_refused(x, view_of_a()), HasSubstr("\"a\" is too old, upgrade it"));
+  EXPECT_THAT(why_refused(x, view_of_a()), HasSubstr("\"a\" is too old; upgrade it"));
 }
 
 TEST(PeerRulesTest, WhoDoesNotKnowTheFormatOfTheClusterIsRefused) {
@@ -69,7 +69,7 @@ TEST(PeerRulesTest, WhoDoesNotKnowTheFormatOfTheClusterIsRefused) {
 TEST(PeerRulesTest, OlderThanUnderstoodIsRefused) {
   auto x = hello_of_b();
   x.protocol = x.oldest = oldest_protocol - 1;
-  EXPECT_THAT(why_refused(x, view_of_a()), HasSubstr("\"b\" is too old, upgrade it"));
+  EXPECT_THAT(why_refused(x, view_of_a()), HasSubstr("\"b\" is too old; upgrade it"));
 }
 
 TEST(PeerRulesTest, OtherClusterIsRefused) {
