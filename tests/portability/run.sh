@@ -18,6 +18,7 @@
 #   cross                        config/package.sh --arch arm64 on Debian 12, then arm64
 #   arm64                        the arm64 tarball, emulated, shares a store and forms a cluster with amd64
 #   missing                      CMake lists all missing dependencies in one message
+#   refresh                      an outdated source is fetched again, and a current one is kept
 #   cmake                        plain CMake builds and installs on Debian 13 without apt or root
 set -euo pipefail
 
@@ -38,7 +39,7 @@ fail() {
 }
 
 usage() {
-  sed -n '2,21s/^# \{0,1\}//p' "$here/run.sh"
+  sed -n '2,22s/^# \{0,1\}//p' "$here/run.sh"
 }
 
 # built TARGET PATTERN: prints the path of a file that config/package.sh made for 12, 13 or arm64.
@@ -162,6 +163,23 @@ part_missing() {
   done
 }
 
+part_refresh() {
+  local fetch=(in_tree user config/packaging/fetch_source.sh libcivetweb-dev /home/user/civetweb) source
+  fresh_system 13 bare
+  source=$system/home/user/civetweb
+  apt_install dpkg-dev
+  check_out user
+  rm -r -- "$system/var/lib/apt/lists" # as in a container image
+  "${fetch[@]}"
+  inside root apt-get -qq update
+  touch "$source/marker"
+  "${fetch[@]}"
+  [[ -e $source/marker ]] || fail "a current source was fetched again"
+  sed -i '1s/(.*)/(1.0-1)/' "$source/debian/changelog"
+  "${fetch[@]}"
+  [[ ! -e $source/marker && -e $source/src/civetweb.c ]] || fail "an outdated source was not replaced"
+}
+
 part_cmake() {
   fresh_system 13 bare
   check_out user
@@ -179,7 +197,7 @@ while (($# > 0)); do
   if [[ $1 =~ ^--(work|cache|packages)$ && -n ${2:-} ]]; then
     printf -v "${1#--}" %s "$(realpath -m -- "$2")"
     shift
-  elif [[ $1 =~ ^((quickstart|tests|package)-1[23]-(root|user)|install-1[23]|tarball|mixed|cross|arm64|missing|cmake)$ ]]; then
+  elif [[ $1 =~ ^((quickstart|tests|package)-1[23]-(root|user)|install-1[23]|tarball|mixed|cross|arm64|missing|refresh|cmake)$ ]]; then
     parts+=("$1")
   elif [[ $1 == -h || $1 == --help ]]; then
     usage
@@ -191,7 +209,8 @@ while (($# > 0)); do
   fi
   shift
 done
-((${#parts[@]} > 0)) || parts=(missing {quickstart,package}-{12,13}-{user,root} tarball mixed cross cmake tests-{12,13}-{user,root})
+((${#parts[@]} > 0)) ||
+  parts=(missing refresh {quickstart,package}-{12,13}-{user,root} tarball mixed cross cmake tests-{12,13}-{user,root})
 
 ((EUID == 0)) || fail "this test needs root"
 for program in debootstrap git ip; do
