@@ -141,8 +141,8 @@ part_arm64() {
   check_nodes store "$work/node-amd64" "$work/node-arm64"
   check_nodes cluster "$work/node-amd64" "$work/node-arm64"
 
-  # The package, with the libraries that it declares.
-  apt_install systemd-standalone-sysusers "$file"
+  # The package, with the libraries that it declares. Only systemd can provide systemd-sysusers to another architecture.
+  apt_install systemd "$file"
   prints_version qemu-aarch64 /usr/bin/overwatch
 }
 
