@@ -224,7 +224,7 @@ class CommandStepsTest(unittest.TestCase):
             '"nope" is not a named command.*status 125',
             "inside another step.*status 125",
             "cannot be run.*status 127",
-            "ended by signal 9.*status 137",
+            "killed by signal 9.*status 137",
             "line 1 of the input is not a JSON object.*status 125",
             "has ended.*status 125",
         ]

@@ -128,7 +128,7 @@ TEST_F(SupervisedNodeTest, AStartThatFailsSaysSoAndLeavesTheDataAsTheyWere) {
   configure("commands { broken { argv = [] } }");
   auto wrong = support::run_program({binary_, "start", "--config-file", file_, "--data-dir", data_});
   EXPECT_EQ(wrong.exit_status, 2);
-  EXPECT_TRUE(init_.hears("STATUS=did not start: " + file_ + ":3:"));
+  EXPECT_TRUE(init_.hears("STATUS=failed to start: " + file_ + ":3:"));
   init_.forget();
   configure("");
   support::node_options options;
@@ -139,7 +139,7 @@ TEST_F(SupervisedNodeTest, AStartThatFailsSaysSoAndLeavesTheDataAsTheyWere) {
                                        "127.0.0.1:" + std::to_string(other->http_port())});
   EXPECT_EQ(refused.exit_status, 1);
   EXPECT_THAT(refused.output, HasSubstr("overwatch: "));
-  EXPECT_TRUE(init_.hears("STATUS=did not start: "));
+  EXPECT_TRUE(init_.hears("STATUS=failed to start: "));
   other.reset();
   start();
   EXPECT_EQ(term(), led + 1);

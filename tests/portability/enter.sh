@@ -22,7 +22,8 @@ mount --rbind /dev "$root/dev"
 mount --rbind /sys "$root/sys"
 mount -t proc proc "$root/proc"
 
-environment=(PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LANG=C.UTF-8 CCACHE_DIR=/cache
+home=~root
+environment=(PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "HOME=$home" LANG=C.UTF-8 CCACHE_DIR=/cache
   CCACHE_TEMPDIR="/tmp/ccache-$user" CCACHE_MAXSIZE=0)
 [[ $user == root ]] || environment+=(PATH=/usr/local/bin:/usr/bin:/bin "HOME=/home/$user")
 if [[ $work/cache -ef $work/own-cache ]]; then

@@ -123,7 +123,7 @@ TEST(RulesTest, NamesThatContainAMarkAreAllowed) {
 TEST(RulesTest, AMarkIsAllowedWhereItsReasonHolds) {
   EXPECT_EQ(lines_of(banned_marks, "tests/bench/a.cpp", "std::this_thread::sleep_until(next);\n"), line_numbers{});
   EXPECT_EQ(lines_of(banned_marks, "tests/bench/a.cpp", "request(x, caf::infinite)\n"), line_numbers{1});
-  EXPECT_EQ(lines_of(banned_marks, "http/bridge.cpp", "request(x, caf::infinite)\n"), line_numbers{});
+  EXPECT_EQ(lines_of(banned_marks, "http/transport/bridge.cpp", "request(x, caf::infinite)\n"), line_numbers{});
   EXPECT_EQ(lines_of(banned_marks, "http/server.cpp", "request(x, caf::infinite)\n"), line_numbers{1});
 }
 
