@@ -57,16 +57,21 @@ test_folders() {
   (cd "$root" && dirname tests/*/CMakeLists.txt tests/{platform,tasks,monitoring}/*/CMakeLists.txt)
 }
 
-# build(preset folders...): the tests of these folders and what they need, or everything without one.
-build() {
-  local preset=$1 folder targets=()
-  shift
-  for folder in "$@"; do
-    targets+=(--target "$(test_folders | grep "/$folder\$")/all")
+# configure(preset folders...): sets `compile` to the command that builds the tests of these folders and what they need, or
+# everything without one.
+configure() {
+  local folder
+  say "building $1 with $jobs compiler(s)"
+  cmake --preset "$1" -S "$root" >/dev/null
+  compile=(cmake --build "$root/.build/$1" -j "$jobs")
+  for folder in "${@:2}"; do
+    compile+=(--target "$(test_folders | grep "/$folder\$")/all")
   done
-  say "building $preset with $jobs compiler(s)"
-  cmake --preset "$preset" -S "$root" >/dev/null || return
-  cmake --build "$root/.build/$preset" -j "$jobs" "${targets[@]}"
+}
+
+build() {
+  configure "$@"
+  "${compile[@]}"
 }
 
 # The expression that selects the tests of these folders.
@@ -156,14 +161,14 @@ run_format() {
   (cd "$root" && git ls-files '*.cpp' '*.hpp' | xargs -P "$jobs" -n 200 clang-format --dry-run --Werror)
 }
 
-# start_job NAME COMMAND...: runs it in the background at the lowest priority, in the processor time that the following
-# steps leave unused. The tests of whole nodes mostly wait.
+# start_job NAME COMMAND...: runs it in the background, in the processor time that the following steps leave unused. Linux
+# shares the processors equally among sessions (autogroups), and browsers and daemons start their own. So the job gets a
+# session with the lowest priority; without autogroups, `nice` has that effect.
 start_job() {
   mkdir -p "$root/.build"
-  set -m # a process group of its own, which can be ended as a whole
-  (cd "$root" && renice -n 19 -p "$BASHPID" >/dev/null && "${@:2}") </dev/null >"$root/.build/$1.log" 2>&1 &
+  env --chdir="$root" setsid sh -c 'echo 19 2>/dev/null >/proc/self/autogroup; exec nice -n 19 "$@"' sh "${@:2}" \
+    </dev/null >"$root/.build/$1.log" 2>&1 &
   background[$1]=-$!
-  set +m
   trap 'kill -- "${background[@]}" 2>/dev/null || true' EXIT
 }
 
@@ -245,7 +250,10 @@ main() {
   fi
   ! has tidy || run_tidy
   ! has lint || start_job lint tests/tidy/lint.sh
-  ! has bytes || start_job asan-build build asan "${sanitized[@]}"
+  if has bytes; then
+    configure asan "${sanitized[@]}"
+    start_job asan-build "${compile[@]}"
+  fi
   if has dev; then
     run_tests dev | tee "$log"
   elif has whole; then
