@@ -122,7 +122,7 @@ whole_folders() {
 run_whole() {
   local folders
   mapfile -t folders < <(whole_folders)
-  at_once=4 run_tests once -R "$(tests_of "${folders[@]}")|$unsanitized"
+  at_once=4 run_tests once -R "$(tests_of "${folders[@]}")|$unsanitized" -LE benchmark
 }
 
 # Replaces the node's binary in the `once` build with the packaged one while the tests run. Test programs and scripts

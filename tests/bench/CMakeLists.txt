@@ -19,7 +19,8 @@ overwatch_test(bench
     interrupt.cpp peers/resp.cpp peers/comparison.cpp peers/aims.cpp
   LINK overwatch_process_support)
 
-# A run with tiny sizes, so that the benchmark keeps working.
+# A run with tiny sizes, so that the benchmark keeps working. It saturates the processors for minutes, so CI leaves it
+# to `tests/run.sh --dev` and `--release`.
 if(TARGET overwatch)
   add_test(NAME bench.Smoke
     COMMAND overwatch-bench --overwatch $<TARGET_FILE:overwatch> --seconds 1 --tasks 2000 --deep 10000
@@ -29,6 +30,6 @@ if(TARGET overwatch)
             --tasks 2000 --fail-overs 1 --json)
   add_test(NAME bench.PeersSmoke
     COMMAND overwatch-bench --overwatch $<TARGET_FILE:overwatch> --peers --seconds 1 --rounds 1 --tasks 2000 --json)
-  set_tests_properties(bench.Smoke bench.ClusterSmoke bench.PeersSmoke PROPERTIES LABELS process TIMEOUT 600 RESOURCE_LOCK bench
-                       COST 100) # long ones begin first
+  set_tests_properties(bench.Smoke bench.ClusterSmoke bench.PeersSmoke PROPERTIES LABELS "process;benchmark" TIMEOUT 600
+                       RESOURCE_LOCK bench COST 100) # long ones begin first
 endif()
