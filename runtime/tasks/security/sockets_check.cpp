@@ -73,7 +73,7 @@ bool match_process(const tree& root, const std::string& pid, std::map<uint64_t, 
     if (wanted != programs.end() && wanted->second.empty())
       wanted->second = std::string{trimmed(root.read("/proc/" + pid + "/comm", 64).text)} + " (pid " + pid + ")";
   }
-  return true;
+  return listing.error() == 0 || listing.error() == ENOENT;
 }
 
 std::vector<listening_socket> read_sockets(scan& s) {
