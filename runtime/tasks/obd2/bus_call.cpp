@@ -17,6 +17,12 @@ bus_call::bus_call(buses& adapters, bus_request request, progress_handler on_pro
   self_->send(supervisor_, std::move(request));
 }
 
+// CAF keeps a monitor until the monitored actor ends, so every call would leave one on the supervisor.
+bus_call::~bus_call() {
+  if (supervisor_)
+    self_->demonitor(supervisor_.address());
+}
+
 std::optional<vehicles::session_outcome> bus_call::wait_for(milliseconds limit) {
   if (outcome_)
     return outcome_;

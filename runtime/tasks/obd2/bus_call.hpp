@@ -17,6 +17,9 @@ public:
 
   /// Sends the request. `on_progress` may be empty; `wait_for` calls it.
   bus_call(buses& adapters, bus_request request, progress_handler on_progress = {});
+  ~bus_call();
+  bus_call(const bus_call&) = delete;
+  bus_call& operator=(const bus_call&) = delete;
 
   /// The outcome; nothing if there is none after `limit`. Blocks, so never call it on a scheduler thread.
   std::optional<vehicles::session_outcome> wait_for(milliseconds limit);
