@@ -108,7 +108,8 @@ TEST(NetworkTest, OnlySilentPeersThatOweHeartbeatsAreDisconnected) {
   const raw_peer slow{*port};
   slow.handshake(system, slow_id);
   slow.begin(system, caf::io::basp::message_type::direct_message, 1'000, 1);
-  const raw_peer without_handshake{*port};
+  const raw_peer without_handshake{*port}; // CAF times a connection from its first complete header
+  without_handshake.begin(system, caf::io::basp::message_type::client_handshake, 1'000, 0);
   const raw_peer silent{*port};
   silent.handshake(system, silent_id);
 

@@ -17,4 +17,4 @@ overwatch_library(system LOOPS
     secret_mask.cpp
     step_socket.cpp
   LINK overwatch::config overwatch::fs overwatch::handlers overwatch::messages)
-overwatch_library(curl_setup SOURCES curl_setup.cpp LINK overwatch::config overwatch::fs overwatch::messages CURL::libcurl)
+overwatch_library(curl_setup SOURCES curl_setup.cpp LINK overwatch::config overwatch::messages CURL::libcurl)
