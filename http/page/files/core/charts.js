@@ -55,7 +55,7 @@ export function Sparkline({values, label, tone = 'busy', bars, min = bars ? 0 : 
   /** @type {Scale} */
   const x = (i) => (i + 0.5) * pitch;
   /** @type {Scale} */
-  const y = (value) => 22 - 20 * (max > min ? (value - min) / (max - min) : 0.5);
+  const y = (value) => 22 - 20 * (max > min ? (value - min) / (max - min) : value && 0.5);
   return html`<svg class="sparkline ${tone}" viewBox="0 0 96 24" role="img" aria-label=${label}><title>${label}</title>
     <rect class="base" y="23" width="96" height="1" />${bars ? barsOf(values, x, y, 24, pitch) : lineOf(values, x, y, 23)}</svg>`;
 }
@@ -121,8 +121,10 @@ export function TimeChart({times, series, format = compact, ceiling = roundUp, b
   /** @type {Scale} */
   const y = (value) => plotBottom - (plotBottom - plotTop) * value / top;
   const span = times[last] - times[0];
+  const withSeconds = span < 300_000;
+  const ticks = Object.entries({start: 0, ...(!withSeconds || width > 300) && {middle: Math.floor(last / 2)}, end: last});
   /** @type {(i: number) => string} */
-  const tick = (i) => full(times[i], zone).slice(...(span > 2 * 86_400_000 ? [5, 10] : [11, span < 300_000 ? 19 : 16]));
+  const tick = (i) => full(times[i], zone).slice(...(span > 2 * 86_400_000 ? [5, 10] : [11, withSeconds ? 19 : 16]));
   const readout = selected < 0 || selected > last ? '' : `${full(times[selected], zone).slice(5, 19)} · ${series.map(({name, values}) => {
     const value = values[selected];
     return value === null ? 'no data' : `${format(value)} ${name}`;
@@ -143,7 +145,7 @@ export function TimeChart({times, series, format = compact, ceiling = roundUp, b
     <svg height=${chartHeight} aria-hidden="true">${width > 0 && html`
       ${[0, top / 2, top].map((value) => html`<path class="grid" d="M${plotLeft},${y(value) + 0.5}H${width}" />
         <text x=${plotLeft - 6} y=${y(value) + 4} text-anchor="end">${value ? format(value) : 0}</text>`)}
-      ${[0, Math.floor(last / 2), last].map((i, n) => html`<text x=${x(i)} y=${chartHeight - 4} text-anchor=${['start', 'middle', 'end'][n]}>${tick(i)}</text>`)}
+      ${ticks.map(([anchor, i]) => html`<text x=${x(i)} y=${chartHeight - 4} text-anchor=${anchor}>${tick(i)}</text>`)}
       ${series.map(({tone, values}) => html`<g class=${tone}>${bars ? barsOf(values, x, y, plotBottom, pitch) : lineOf(values, x, y, plotBottom)}</g>`)}
       ${readout && html`<path class="cursor" d="M${x(selected)},${plotTop}V${plotBottom}" />`}`}</svg>
     <p aria-hidden="true">${readout}</p></div>`;

@@ -94,7 +94,7 @@ export default function Backups({query}) {
   return html`<div class="toolbar">${Object.entries(kinds).map(([key, title]) => html`<a href=${to({kind: key === 'node' ? key : '', at: ''})}
       class="chip ${store === (key === 'node') ? 'on' : ''}" aria-current=${store === (key === 'node')}>${title}</a>`)}
       <${OnNode} nodes=${nodes} on=${on} to=${(x) => to({on: x})} />
-      <span><span class="quiet">Destination:</span> ${at ? html`<code>${at}</code>` : 'none; set backup.destination in the configuration'}</span>
+      <span><span class="quiet">Destination:</span> ${at ? html`<code>${at}</code>` : 'none'}</span>
       ${may && html`<${Ask} class="plain" button="Change…" title="Backup destination" yes="Open" act=${async (x) => go(to({at: x.at}))}
         fields=${[{key: 'at', name: 'Directory', value: at, hint: "Must be under the node's backup.roots"}]} />`}
     ${may && at && html`<span class="row end">${store ? html`<${Action} class="main" act=${() => submit({action: 'create'})}>Back up now</${Action}>`
@@ -111,7 +111,8 @@ export default function Backups({query}) {
       <${Table} label="Backups" columns=${columns} none="No backups yet." limit=${50} rows=${found.backups.map((x) => ({...x, id: x.backup}))} />
       <p class="quiet">As of <${Time} value=${list.data.finished_at} />${found.repository_bytes !== undefined &&
         `; ${size(found.repository_bytes)} total, ${size(found.free_bytes)} free, ${found.encrypted ? 'encrypted' : 'not encrypted'}`}</p>`
-      : html`<${Empty} title="No backups listed yet">Create a backup, or refresh the list.</${Empty}>`}</${Loaded}></${Panel}>
+      : at ? html`<${Empty} title="No backups listed yet">Create a backup, or refresh the list.</${Empty}>`
+      : html`<${Empty} title="No backup destination">Set <code>backup.destination</code> in the configuration file.</${Empty}>`}</${Loaded}></${Panel}>
     <${Runs} />`;
 }
 

@@ -125,7 +125,7 @@ export function Fleet({path, query}) {
     .../** @type {const} */ ([['CPU', 'cpu'], ['Memory', 'memory'], ['Disk', 'disk']]).map(([name, key]) =>
       ({name, class: 'number', sort: (/** @type {Node} */ x) => x[key]?.value, of: (/** @type {Node} */ x) => html`${usage(x[key], name)}`})),
     {name: 'Tasks', class: 'number', sort: (x) => x.has?.running, of: (x) => x.has?.running ?? '–'},
-    {name: 'Leads', class: 'number optional', sort: (x) => x.leads, of: (x) => x.leads || '–'},
+    {name: 'Partitions led', class: 'number optional', sort: (x) => x.leads, of: (x) => x.leads || '–'},
     {name: 'Version', class: 'tight optional', sort: (x) => x.version, of: (x) => x.version ?? '–'},
     {name: 'Since', class: 'tight optional', sort: (x) => x.since, of: (x) => html`<${Time} value=${x.since} />`},
   ];
@@ -173,7 +173,7 @@ export function NodePage({name, path, query}) {
     ${node.problems.length > 0 && html`<${Notice} tone="bad">${node.problems.map((x) => html`<p>${x}</p>`)}</${Notice}>`}
     ${node.draining && has?.running === 0 && node.leads === 0 && html`<${Notice} tone="good"><p>Drained. It is safe to stop this node.</p></${Notice}>`}
     <div class="columns"><${Panel} title="Cluster"><dl class="facts"><dt>${node.status === 'up' ? 'Up' : 'Down'} since</dt><dd><${Time} value=${node.since} /></dd>
-      <dt>Leads</dt><dd>${node.leads} of ${plural(cluster.data.partitions.length, 'partition')}</dd>
+      <dt>Leader of</dt><dd>${node.leads} of ${plural(cluster.data.partitions.length, 'partition')}</dd>
       ${typeof node.lag === 'number' && html`<dt>Replication lag</dt><dd>${plural(node.lag, 'entry', 'entries')}</dd>`}
       ${!self && node.status === 'up' && html`<dt>Round trip</dt><dd>${amount(node.round_trip_ms, 'ms')}</dd><dt>Clock offset</dt><dd>${amount(node.clock_offset_ms, 'ms')}</dd>`}
       <dt>Address</dt><dd>${node.address || '–'}</dd>

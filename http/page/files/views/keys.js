@@ -84,5 +84,5 @@ export function Log({path, query}) {
   return html`<div class="toolbar"><${Search} path=${path} query=${query} name="find" label="Search by key, address or path" />
       <button class="chip" aria-pressed=${denied} onClick=${() => go(linkWith(path, query, {refused: denied ? '' : 1}), {replace: true})}>Denied only</button></div>
     <${Loaded} of=${log}><${Table} label="Audit log" columns=${columns} rows=${rows} limit=${50} none="No entries match these filters." /></${Loaded}>
-    <p class="quiet small">The newest 1,000 changes and denied requests on this node. Submits and outcomes are recorded with their tasks.</p>`;
+    <p class="quiet small">The newest 1,000 changes and denied requests on this node. Task submissions and results are recorded with each task.</p>`;
 }

@@ -76,12 +76,15 @@ function headingOf(line, before, search) {
   return lost > 0 && `${plural(lost, 'line')} missing`;
 }
 
+// The fields of a line as `name=value`, which wraps between fields.
+const fieldsOf = (data) => (data.constructor === Object ? Object.entries(data).map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(' ') : JSON.stringify(data));
+
 function Line({line, zone, chosen, to, search}) {
   const number = lineNumber(line.sequence);
   return html`<li data-line=${line.sequence} class="${marks[line.level]?.[1] ?? ''} ${chosen ? 'chosen' : ''}" aria-current=${chosen ? 'true' : undefined}>
       <a href=${to} aria-label="Line ${number}">${number}</a><time datetime=${line.time} title=${full(line.time, zone)}>${full(line.time, zone).slice(11, 19)}</time>
       <span><${LevelMark} level=${line.level} />${coloured(line.message, search)}${
-        line.data !== null && !line.data.continued && html` <span class="quiet">${JSON.stringify(line.data)}</span>`}</span></li>`;
+        line.data !== null && !line.data.continued && html` <span class="quiet">${fieldsOf(line.data)}</span>`}</span></li>`;
 }
 
 /**

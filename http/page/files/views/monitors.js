@@ -105,7 +105,7 @@ export function Monitor({name, path, query}) {
     <${Panel} title="Availability" actions=${html`<div class="toolbar bare"><${Choices} path=${path} query=${query} name="period" label="Period of the bars"
         options=${periods.map(([value, title]) => [value, title])} /></div>`}>
       <div class="wide-strip"><${HeartbeatBar} monitor=${x} period=${query.get('period') || ''} slots=${query.get('period') === '30d' ? 60 : 48} ends /></div></${Panel}>
-    <div class="stats four">${[['day', '24 hours'], ['month', '30 days'], ['year', '1 year']].map(([key, title]) => html`
+    <div class="stats">${[['day', '24 hours'], ['month', '30 days'], ['year', '1 year']].map(([key, title]) => html`
       <${Stat} label="Uptime" hint=${title} value=${uptimeText(x.uptime?.[key])} tone=${uptimeTone(x.uptime?.[key])} />`)}
       <${Stat} label="Last check" value=${html`<${Time} value=${checked} />`} hint=${`every ${exactDuration(x.interval)}`} /></div>
     ${x.ping_path && html`<${PingUrl} monitor=${x} />`}

@@ -50,7 +50,7 @@ function Partitions() {
     {name: 'Leader', sort: (x) => x.leader, of: (x) => x.leader || html`<${Status} value="unhealthy" word="no leader" /> since <${Time} value=${x.leaderless_since} />`},
     {name: 'Term', class: 'number', of: (x) => count(x.term)},
     {name: 'Committed', class: 'number', of: (x) => count(x.commit_index)},
-    {name: 'Applied here', class: 'number', of: (x) => (x.receiving_bytes === undefined ? count(x.applied_index) : 'receiving a snapshot')},
+    {name: 'Applied', class: 'number', of: (x) => (x.receiving_bytes === undefined ? count(x.applied_index) : 'receiving a snapshot')},
     {name: 'Replicas', class: 'wide bare', of: (x) => html`<span class="chips">${x.members.map((member) => html`<${Replica} group=${x} member=${member} up=${up.has(member.node)} />`)}</span>`},
   ];
   if (may && up.size > 1) columns.push({name: 'Actions', class: 'actions', of: (x) => html`<${Ask} button="Transfer…" yes="Transfer"
@@ -91,7 +91,7 @@ function Pools() {
     title="Slots for ${x.id}" act=${set(x.id)} done="Saved" fields=${[{key: 'slots', name: 'Concurrent tasks per node', type: 'number',
       min: 1, max: 10000, required: true, value: x.of.find((y) => !y.worker).slots}]} />`});
   const unserved = pools.data?.types_without_handler || [];
-  return html`<${Loaded} of=${pools}>${unserved.length > 0 && html`<${Notice}><p>No worker is connected for ${unserved.join(', ')}. Tasks of these types wait.</p></${Notice}>`}
+  return html`<${Loaded} of=${pools}>${unserved.length > 0 && html`<${Notice} tone="busy"><p>No worker is connected for ${unserved.join(', ')}. Such tasks wait until one connects.</p></${Notice}>`}
     <${Table} label="Pools" columns=${columns} rows=${rows} limit=${50} />
     <p class="quiet small">A node runs at most ${pools.data?.max_concurrent_tasks} tasks at once.</p></${Loaded}>`;
 }
@@ -111,7 +111,7 @@ function Workers({path, query}) {
     {name: 'Worker', sort: (x) => x.name || x.id, of: (x) => html`<${Named} name=${x.name || x.id} detail=${x.attached && `${x.id}, from ${x.address}`} />`},
     {name: 'State', class: 'bare', sort: (x) => Number(!x.busy), of: (x) => html`<${Status} value=${x.busy ? 'running' : 'pending'} word=${x.busy ? 'busy' : 'idle'} />`},
     {name: 'Task type', sort: (x) => x.task_type, of: (x) => x.task_type},
-    {name: 'Running', of: (x) => (x.task ? html`<a class="mono" href=${link(['tasks', x.task])}>${x.task.slice(-12)}</a>` : x.attached ? `${x.running} of ${x.slots} slots` : '–')},
+    {name: 'Running', of: (x) => (x.task ? html`<a href=${link(['tasks', x.task])}>View task</a>` : x.attached ? `${x.running} of ${x.slots} slots` : '–')},
     {name: 'Since', class: 'tight', sort: (x) => x.since, of: (x) => html`<${Time} value=${x.since} />`},
     {name: 'Completed', class: 'number', sort: (x) => x.completed, of: (x) => count(x.completed)},
     {name: 'Failed', class: 'number', sort: (x) => x.failed, of: (x) => count(x.failed)},

@@ -59,7 +59,7 @@ function RuleForm({old, save, back}) {
       <${Field} name="Condition" hint="Lua, such as stats.failed_last_minute > 10. Empty: always true" error=${form.wrong('condition')}>
         <textarea name="condition" rows="3" spellcheck=${false} defaultValue=${old?.condition} /></${Field}>`
       : html`<p class="quiet">Only the timing of a built-in rule can be changed.</p>`}
-      <div class="pair"><${Field} name="Condition must last" hint="Such as 1m" error=${form.wrong('for')}><input name="for" defaultValue=${durationText(old?.for)} /></${Field}>
+      <div class="pair"><${Field} name="Sustained for" hint="Such as 1m" error=${form.wrong('for')}><input name="for" defaultValue=${durationText(old?.for)} /></${Field}>
         <${Field} name="Cooldown" hint="Minimum time between firings" error=${form.wrong('cooldown')}><input name="cooldown" defaultValue=${durationText(old?.cooldown)} /></${Field}>
         ${own && html`<${Field} name="Trigger events" hint="One per line, such as task_failed" error=${form.wrong('on')}>
           <textarea name="on" rows="1" defaultValue=${old?.on.join('\n')} /></${Field}>`}</div></${Panel}>
@@ -88,11 +88,11 @@ function Details({name}) {
       <${Stat} label="Tasks created" value=${count(x.created)} href=${link(['tasks'], {origin: 'rule', origin_id: name})} /></div>
     ${result && html`<${TestResult} of=${result} />`}
     <div class="columns"><${Panel} title="Condition">${x.condition ? html`<pre tabindex="0">${x.condition}</pre>` : html`<p>Always true</p>`}
-      <dl class="facts"><dt>Must last</dt><dd>${exactDuration(x.for)}</dd><dt>Cooldown</dt><dd>${exactDuration(x.cooldown)}</dd>
+      <dl class="facts"><dt>Sustained for</dt><dd>${exactDuration(x.for)}</dd><dt>Cooldown</dt><dd>${exactDuration(x.cooldown)}</dd>
         ${x.holds_since && html`<dt>Met since</dt><dd><${Time} value=${x.holds_since} /></dd>`}
         ${x.on.length > 0 && html`<dt>Trigger events</dt><dd>${x.on.join(', ')}</dd>`}</dl></${Panel}>
     <${Panel} title="Task">${x.make ? html`<pre tabindex="0">${x.make}</pre>` : x.task ? html`<${TemplateFacts} task=${x.task} />` : html`<p class="quiet">Built in</p>`}
-      ${x.tasks.length > 0 && html`<p>Latest: ${x.tasks.map((id, i) => html`${i > 0 && ', '}<a class="mono" href=${link(['tasks', id])}>${id.slice(-8)}</a>`)}</p>`}</${Panel}></div>
+      ${x.tasks.length > 0 && html`<p>Latest tasks: ${x.tasks.map((id, i) => html`${i > 0 && ', '}<a class="mono" href=${link(['tasks', id])}>${id.slice(-8)}</a>`)}</p>`}</${Panel}></div>
     </div>`}</${Loaded}>`;
 }
 

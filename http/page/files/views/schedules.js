@@ -59,7 +59,7 @@ function Numbers({schedule: x}) {
   const ended = x.history.filter((run) => ['completed', 'failed'].includes(outcomeOf(run)[0]));
   const good = ended.filter((run) => run.status === 'completed');
   const timed = good.filter((run) => run.duration !== null);
-  return html`<div class="stats four"><${Stat} label="Next run" value=${html`<${Time} value=${x.next} />`} />
+  return html`<div class="stats"><${Stat} label="Next run" value=${html`<${Time} value=${x.next} />`} />
     <${Stat} label="Last run" value=${html`<${Time} value=${x.last_run?.time} none="never" />`} hint=${x.last_run?.status} />
     <${Stat} label="Success rate" value=${ended.length ? percent(100 * good.length / ended.length) : '–'} hint=${ended.length > 0 && `of the last ${plural(ended.length, 'run')}`}
       tone=${good.length < ended.length ? (failureOf(x) ? 'bad' : 'warn') : undefined} />

@@ -6,7 +6,7 @@ import {full, useZone} from '../core/time.js';
 import {html, Loaded, Time, useData, useEffect, useMemo, useRef, useState} from '../core/ui.js';
 import {amount, Value, word} from './values.js';
 
-const ranges = [['1h', '1 hour'], ['6h', '6 hours'], ['1d', '1 day'], ['7d', '7 days'], ['30d', '30 days'], ['365d', '1 year']];
+const ranges = [['1h', '1h'], ['6h', '6h'], ['1d', '24h'], ['7d', '7d'], ['30d', '30d'], ['365d', '1y']];
 
 /** {from, to} of the address, as the node takes them. */
 export const rangeOf = (query) => ({from: query.get('from') || '-6h', to: query.get('to') || undefined});
@@ -105,8 +105,8 @@ function Chart({data, range, reading, zoom, label}) {
     return html`${values.map((v) => html`<path class="grid" d="M${left},${y(v)}h${wide}" />
         <text x=${left - 6} y=${y(v) + 4} text-anchor="end">${unit === 's' ? `${v} s` : amount(v, unit)}</text>`)}
       ${timesOf(range, wide / 75, zone).map((t) => html`<path class="grid" d="M${x(t.time)},${above}V${height - below}" />
-        <text x=${x(t.time)} y=${height - below + 15} text-anchor="middle">${t.text}</text>
-        ${t.date && html`<text x=${x(t.time)} y=${height - below + 30} text-anchor="middle">${t.date}</text>`}`)}
+        <text x=${x(t.time)} y=${height - below + 18} text-anchor="middle">${t.text}</text>
+        ${t.date && html`<text x=${x(t.time)} y=${height - below + 32} text-anchor="middle">${t.date}</text>`}`)}
       <path class="spread" d=${parts.map((p) => `M${line(p, (q) => q.max)}L${line([...p].reverse(), (q) => q.min)}Z`).join('')} />
       <path class="mean" d=${parts.map((p) => `M${line(p, (q) => q.mean)}h${p.length > 1 ? 0.1 : 4}`).join('')} />${limit(warning, 'warn', 'warning')}${limit(critical, 'bad', 'critical')}`;
   }, [points, width, begin, end, zone, warning, critical]);

@@ -94,7 +94,7 @@ function Origin({kind, id}) {
 
 function Facts({task: x}) {
   const {usage} = x;
-  const mb = (bytes) => `${(bytes / 2 ** 20).toFixed(1)} MB`;
+  const size = (bytes) => bytes > 0 && (bytes < 2 ** 20 ? `${Math.ceil(bytes / 1024)} KB` : `${(bytes / 2 ** 20).toFixed(1)} MB`);
   const object = (all) => Object.entries(all || {}).map(([name, value]) => `${name} = ${value}`).join(', ');
   const held = [x.resources.cpu && `${x.resources.cpu * 100} % CPU`, x.resources.memory_mb && `${x.resources.memory_mb} MB`,
     x.resources.io && `${x.resources.io * 100} % IO`, ...x.resources.exclusive].filter(Boolean).join(', ');
@@ -120,7 +120,8 @@ function Facts({task: x}) {
     ['Gates', x.required_gates.length > 0 && many(x.required_gates.map((y) => html`<a href=${link(['plans', 'gates', y])}>${y}</a>`))],
     ['Approved', x.approvals.map((y) => `${y.gate} by ${y.by}: ${y.reason}`).join('; ')],
     ['Resources', held], ['Unique key', x.unique_key], ['Placement', x.placement && [x.placement.node, object(x.placement.labels)].filter(Boolean).join(', ')],
-    ['Usage', usage.cpu_seconds > 0 && `${length(usage.cpu_seconds)} of CPU, ${mb(usage.peak_memory_bytes)} of memory, read ${mb(usage.read_bytes)}, wrote ${mb(usage.written_bytes)}`],
+    ['CPU time', usage.cpu_seconds > 0 && length(usage.cpu_seconds)], ['Peak memory', size(usage.peak_memory_bytes)],
+    ['Read', size(usage.read_bytes)], ['Written', size(usage.written_bytes)],
     ['Cached from', x.cached_from && task(x.cached_from)], ['Cancel reason', x.cancel_reason],
   ];
   return html`<dl class="facts">${all.filter(([, value]) => value).map(([name, value]) => html`<dt>${name}</dt><dd>${value}</dd>`)}</dl>`;

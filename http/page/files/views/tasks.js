@@ -176,7 +176,7 @@ function Filters({filter, set, stats, rows}) {
 function detailOf(x) {
   if (x.error) return html`<small class="clip ${x.status === 'failed' ? 'problem' : 'quiet'}" title=${x.error.message.slice(0, 1000)}>${x.error.message.slice(0, 300)}</small>`;
   if (x.status !== 'pending') return html`<${Progress} task=${x} />`;
-  if (x.waits_for) return html`<small class="quiet">Waiting for ${x.waits_for.replace(':', ' ')}</small>`;
+  if (x.waits_for) return html`<small class="quiet">Waiting for ${x.waits_for === 'parents' ? 'dependencies' : x.waits_for.replace(':', ' ')}</small>`;
   return x.scheduled_at && html`<small class="quiet">Due <${Time} value=${x.scheduled_at} /></small>`;
 }
 

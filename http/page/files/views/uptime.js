@@ -84,7 +84,7 @@ function ReadingTrend({monitor, resource, reading, period}) {
   const {data} = useBuckets({resource: `${resource.resource_type}/${resource.resource_id}`, name: reading.name, monitor, period, slots: 24});
   const values = data?.buckets.map((x) => x.mean) ?? [];
   return html`<span class="trend"><${Sparkline} values=${values.slice(Math.max(0, values.findIndex((x) => x !== null)))} label=${`Trend of ${word(reading.name)} on ${resource.resource_id}`} />
-    <span>${amount(reading.value, reading.unit)} <span class="quiet small">${word(reading.name)}</span></span></span>`;
+    <span><span class="quiet small">${word(reading.name)}</span> ${amount(reading.value, reading.unit)}</span></span>`;
 }
 
 /**

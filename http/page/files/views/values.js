@@ -20,8 +20,10 @@ export function amount(value, unit = '') {
   return unit === '%' ? `${text}%` : `${text} ${{C: '°C', deg: '°'}[unit] ?? unit}`.trim();
 }
 
+const titles = new Map([['failure_percent', 'Failure rate'], ['lag_entries', 'Raft log lag']]);
+
 /** `cpu_percent` as `CPU`, because the unit is shown with the value. */
-export const word = (name) => name.replace(/_(percent|mb|ms|s)$/, '').replaceAll('_', ' ').replace(/\b(cpu|io|rpm|wal|obd|egr)\b/g, (x) => x.toUpperCase())
+export const word = (name) => titles.get(name) ?? name.replace(/_(percent|mb|ms|s)$/, '').replaceAll('_', ' ').replace(/\b(cpu|io|rpm|wal|obd|egr)\b/g, (x) => x.toUpperCase())
   .replace(/^./, (x) => x.toUpperCase());
 
 /** A reading, with its status if it has thresholds or is not healthy. */
