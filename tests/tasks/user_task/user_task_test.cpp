@@ -1,5 +1,6 @@
 #include "runtime/tasks/user_task/user_task.hpp"
 
+#include "runtime/platform/system/keeper.hpp"
 #include "runtime/platform/system/procfs.hpp"
 #include "runtime/platform/system/secret_mask.hpp"
 #include "tests/handlers/attempt.hpp"
@@ -24,6 +25,13 @@ using testing::StartsWith;
 namespace json = boost::json;
 
 namespace {
+
+// Starts the keeper before any thread, as a node does. A later fork can copy a held lock of AddressSanitizer's
+// allocator.
+struct early_keeper : testing::Environment {
+  void SetUp() override { start_keeper(); }
+};
+[[maybe_unused]] const auto* const registered_keeper = testing::AddGlobalTestEnvironment(new early_keeper);
 
 struct task_end {
   outcome result;
