@@ -24,20 +24,20 @@ std::string title_of(const std::string& resource_type, const std::string& resour
 }
 
 std::string sentence_of(const resource_state& resource, const metric_reading& x) {
-  auto what = x.metric + " of " + title_of(resource.resource_type, resource.resource_id);
+  auto title = title_of(resource.resource_type, resource.resource_id);
   auto note = x.note.empty() ? "" : ": " + x.note;
   if (!x.value || x.status == health_status::no_data)
-    return "no data for " + what + note;
+    return "no data for " + x.metric + " of " + title + note;
   auto limit = x.status == health_status::critical   ? x.limits.critical
                : x.status == health_status::degraded ? x.limits.warning
                                                      : std::nullopt;
   auto above = x.limits.side == comparison::above;
   std::string beyond;
   if (limit && (above ? *x.value >= *limit : *x.value <= *limit))
-    beyond = (above ? ", at or above " : ", at or below ") + with_unit(*limit, x.unit);
+    beyond = (above ? " (threshold " : " (lower threshold ") + with_unit(*limit, x.unit) + ')';
   else if (limit) // it came back, and not far enough
-    beyond = (above ? ", not yet far enough below " : ", not yet far enough above ") + with_unit(*limit, x.unit);
-  return what + " is " + with_unit(*x.value, x.unit) + beyond + note;
+    beyond = " (recovering, but still near the threshold " + with_unit(*limit, x.unit) + ')';
+  return title + ": " + x.metric + " = " + with_unit(*x.value, x.unit) + beyond + note;
 }
 
 std::string sentence_of(const resource_state& x) {

@@ -20,7 +20,7 @@ TEST_F(AlertBookTest, EscalatesAndEasesInPlace) {
   set_metric("/var", "disk_usage_percent", 96.25, health_status::critical);
   advance(10s);
   EXPECT_EQ(alerts().at(0).severity, health_status::critical);
-  EXPECT_EQ(alerts().at(0).message, "disk_usage_percent of filesystem /var is 96.25 %, at or above 95 %");
+  EXPECT_EQ(alerts().at(0).message, "filesystem /var: disk_usage_percent = 96.25 % (threshold 95 %)");
   set_metric("/var", "disk_usage_percent", 85, health_status::degraded);
   advance(2min);
   EXPECT_EQ(reasons(), (texts{"mail: new", "mail: severity increased"}));
