@@ -74,7 +74,7 @@ private:
     };
     if (seen && seen->missing == EACCES) {
       result.unreachable = true;
-      result.problem = "the node's user may not search the directories above " + path;
+      result.problem = "the node's user has no permission to search the directories above " + path;
       return result;
     }
     if (seen) {

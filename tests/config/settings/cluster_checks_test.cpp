@@ -89,7 +89,7 @@ TEST(ClusterChecksTest, OwnNameMustBeAmongThem) {
 TEST(ClusterChecksTest, NamesAndAddressesAreUnique) {
   auto values = three_nodes();
   values.cluster.nodes.push_back("b=127.0.0.1:7009");
-  EXPECT_THAT(findings_of(values), ElementsAre(HasSubstr("names \"b\" twice")));
+  EXPECT_THAT(findings_of(values), ElementsAre(HasSubstr("lists \"b\" twice")));
   values.cluster.nodes.back() = "d=127.0.0.1:7002";
   EXPECT_THAT(findings_of(values), ElementsAre(HasSubstr("\"b\" and \"d\" have the same address")));
 }

@@ -174,7 +174,7 @@ TEST(DocumentTest, DeepNestingIsRefusedNotFollowed) {
     section += ".a";
   auto document = parse_document(section + "]");
   ASSERT_FALSE(document.errors.empty());
-  EXPECT_NE(document.errors.front().message.find("at most 16 deep"), std::string::npos);
+  EXPECT_NE(document.errors.front().message.find("at most 16 levels deep"), std::string::npos);
 }
 
 TEST(DocumentTest, HugeFilesAreRefused) {

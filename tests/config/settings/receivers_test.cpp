@@ -74,7 +74,7 @@ TEST(ReceiversTest, WhatChangesNothingIsSaid) {
   EXPECT_TRUE(result.ok());
   ASSERT_EQ(result.warnings.size(), 2u);
   EXPECT_THAT(result.warnings[0].message, HasSubstr("`receivers.a.repeat` has no effect"));
-  EXPECT_THAT(result.warnings[1].message, HasSubstr("`notify.heartbeat-url` is not used"));
+  EXPECT_THAT(result.warnings[1].message, HasSubstr("`notify.heartbeat-url` is ignored"));
 }
 
 TEST(ReceiversTest, SecretsAreInNoProblem) {

@@ -58,7 +58,7 @@ TEST_F(WorkflowsTest, WrongGraphsAreNamed) {
     {R"([{"name":"a","depends_on":["a"]}])", "/tasks/0/depends_on", "a -> a"},
     {R"([{"name":"a","depends_on":["b"]},{"name":"b","depends_on":["a"]}])", "/tasks/0/depends_on", "a -> b -> a"},
     {R"([{"name":"a b"}])", "/tasks/0/name", R"(got \"a b\")"},
-    {R"([{"name":"a"},{"task_type":"noop"}])", "/tasks/1/name", "needed"},
+    {R"([{"name":"a"},{"task_type":"noop"}])", "/tasks/1/name", "required"},
     {R"([{"name":"a","retry":{"tries":1}}])", "/tasks/0/retry/tries", "max_attempts"},
     {R"([{"name":"a","id":"01935000-0000-7000-8000-00000000002a"}])", "/tasks/0/id", "omit this field"},
     {R"([{"name":"a","depends_on":"b"}])", "/tasks/0/depends_on", "array"},

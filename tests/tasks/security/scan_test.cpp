@@ -146,7 +146,7 @@ TEST(ScanTest, OldReportsGo) {
 
 TEST(ScanTest, PayloadsAreRefusedWithTheFieldTheValueAndTheWayOut) {
   EXPECT_EQ(refusal(R"({"checks": "sshd"})"),
-            R"(payload.checks is "sshd": it must be a list of texts, for example ["sshd"])");
+            R"(payload.checks is "sshd": it must be a list of strings, for example ["sshd"])");
   EXPECT_THAT(refusal(R"({"checks": ["ssh"]})"),
               HasSubstr(R"(payload.checks[0] is "ssh": it must be one of accounts, sshd)"));
   EXPECT_EQ(refusal(R"({"paths": ["srv"]})"),
