@@ -85,7 +85,7 @@ credit libcli11-dev
 credit_compiled_sources
 cp -- /usr/share/common-licenses/* "$licenses/common-licenses/"
 cp -r -- "$root/LICENSE" "$root/README.md" "$root/docs" "$documents/"
-cp -- "$here"/overwatch.{service,sysusers,rules} "$root/config/overwatch.conf" "$top/share/overwatch/"
+cp -- "$root"/config/overwatch.{service,sysusers,rules,conf} "$top/share/overwatch/"
 
 glibc=$("$tools-readelf" --version-info "$top/bin/overwatch" "$libraries"/* |
   sed -n 's/.*Name: GLIBC_\([0-9.]*\) .*/\1/p' | sort --version-sort | tail -n 1)

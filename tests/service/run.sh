@@ -56,9 +56,9 @@ done | sort -u | while read -r library; do
   [ -e "root$library" ] || install -D "$library" "root$library"
 done
 chroot root ldconfig
-install -D -m 644 "$tree/config/packaging/overwatch.service" root/etc/systemd/system/overwatch.service
-install -D -m 644 "$tree/config/packaging/overwatch.sysusers" root/usr/lib/sysusers.d/overwatch.conf
-install -D -m 644 "$tree/config/packaging/overwatch.rules" root/usr/share/polkit-1/rules.d/overwatch.rules
+install -D -m 644 "$tree/config/overwatch.service" root/etc/systemd/system/overwatch.service
+install -D -m 644 "$tree/config/overwatch.sysusers" root/usr/lib/sysusers.d/overwatch.conf
+install -D -m 644 "$tree/config/overwatch.rules" root/usr/share/polkit-1/rules.d/overwatch.rules
 install -D -m 644 /dev/null root/etc/overwatch/overwatch.conf
 install -D "$here/checks.sh" root/opt/checks.sh
 [ "$older" = "$program" ] || touch root/opt/upgrades
