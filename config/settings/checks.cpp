@@ -66,9 +66,9 @@ void check_network(const settings& values, std::vector<check_finding>& findings)
   if (!caf)
     findings.push_back({"caf.address", "must be an IP address, for example 127.0.0.1 or ::1"});
   else if (!*caf && !has_certificate(values))
-    findings.push_back(
-      {"caf.address", "must be a loopback address (127.0.0.1 or ::1) unless cluster.certificate, cluster.key and "
-                      "cluster.ca are set: without TLS, the CAF port trusts every client"});
+    findings.push_back({"caf.address",
+                        "must be a loopback address (127.0.0.1 or ::1) unless cluster.certificate, cluster.key and "
+                        "cluster.ca are set: without TLS, the CAF port trusts every client"});
   check_listening(values, findings);
   check_http_certificate(values, findings);
 }
