@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Measures durable steps beside DBOS and Restate, or the cost of sleeping tasks. See README.md.
+# Measures durable steps beside DBOS and Restate, the cost of sleeping tasks, or the failure list. See README.md.
 #
 #   run.sh compare OVERWATCH [--quick] [--rounds N] [--only SYSTEM,...] [--json]
-#   run.sh sleeping OVERWATCH [--quick] [--tasks N] [--json]
+#   run.sh sleeping|failures OVERWATCH [--quick] [--tasks N] [--json]
 set -euo pipefail
 
 here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
@@ -12,7 +12,7 @@ readonly project=$here/../../../.build/bench-steps
 # shellcheck source=tests/bench/workers/project.sh
 source "$here/../workers/project.sh"
 
-if [[ ! ${1:-} =~ ^(compare|sleeping)$ || ! -x ${2:-} ]]; then
+if [[ ! ${1:-} =~ ^(compare|sleeping|failures)$ || ! -x ${2:-} ]]; then
   sed -n '2,5s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
   exit 2
 fi

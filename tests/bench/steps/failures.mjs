@@ -1,0 +1,65 @@
+// The response time of GET /failures on a node with many finished tasks, of which one in fifty has failed.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { App, NonRetryableError, Worker } from '@overwatch/client';
+import { LocalNode } from '@overwatch/client/testing';
+import { median, parseOptions, report, withServer } from './measure.mjs';
+
+const MAX_MS = 200;
+const BATCH = 1000;
+const FAILING = 20; // of each batch
+const BACKLOG = 20_000; // tasks that are submitted and have not finished
+const REQUESTS = 21;
+const ERRORS = ['SMTP 421: too many connections', 'mailbox is full', 'template is missing'];
+
+const { values: options, positionals } = parseOptions({ tasks: { type: 'string' } });
+const count = Number(options.tasks ?? (options.quick ? 2000 : 1_000_000));
+if (!(count > 0 && count % BATCH === 0)) {
+  console.error(`--tasks takes a positive multiple of ${BATCH}`);
+  process.exit(2);
+}
+
+async function fill(app) {
+  let calls = 0;
+  const mail = app.task('mail', { slots: 100 }, () => {
+    calls++;
+    throw new NonRetryableError(`${ERRORS[calls % ERRORS.length]} (message ${calls})`);
+  });
+  const worker = new Worker(app);
+  await worker.start();
+  const finished = async () => {
+    const { byStatus } = await app.client.stats();
+    return byStatus.completed + byStatus.failed;
+  };
+  for (let submitted = 0; submitted < count; submitted += BATCH) {
+    while (submitted - (await finished()) > BACKLOG) await sleep(20);
+    await Promise.all(Array.from({ length: BATCH }, (_, i) => (i < FAILING ? mail.submit() : app.client.submit('noop'))));
+  }
+  while ((await finished()) < count) await sleep(100);
+  await worker.stop();
+}
+
+await withServer(
+  (dataDir) => LocalNode.start({ binary: positionals[0], dataDir }),
+  async ({ url }) => {
+    const app = new App({ url });
+    await fill(app);
+    const times = [];
+    const counts = [];
+    for (let i = 0; i < REQUESTS; i++) {
+      const start = performance.now();
+      const { groups } = await app.client.listFailures();
+      times.push(Math.round(performance.now() - start));
+      counts.push(groups.reduce((sum, group) => sum + group.count, 0));
+    }
+    const value = Math.max(...times);
+    const row = {
+      'median (ms)': median(times),
+      'maximum (ms)': value,
+      failed: (count / BATCH) * FAILING,
+      'counted, median': median(counts),
+    };
+    const target = { what: 'maximum (ms)', value, target: `< ${MAX_MS}`, met: value < MAX_MS };
+    report(options, { [`${count} tasks`]: row }, [target]);
+  },
+);
