@@ -124,7 +124,7 @@ test("a new alert is told whatever one looks at", async () => {
   const ann = await person();
   const page = await open(ann, site, "#/workflows");
   await page.getByRole("link", { name: "release 7" }).waitFor();
-  const told = page.getByRole("status").getByRole("link", { name: /kiln \d+ is 310/ }).first();
+  const told = page.getByRole("status").getByRole("link", { name: /kiln \d+: temperature = 310/ }).first();
   for (let i = 1; i <= 30; ++i) { // a page does not hear at once, and tells it for some seconds only
     await site.call("POST", "monitors/values", { resource_id: `kiln ${i}`, name: "temperature", value: 310, critical: 300 });
     if (await told.click({ timeout: 4000 }).then(() => true, () => false)) break;
