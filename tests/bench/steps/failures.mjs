@@ -27,20 +27,22 @@ async function fill(app) {
   });
   const worker = new Worker(app);
   await worker.start();
+  const succeeding = Array(BATCH - FAILING).fill({ name: 'noop', task_type: 'noop' });
   const finished = async () => {
     const { byStatus } = await app.client.stats();
     return byStatus.completed + byStatus.failed;
   };
   for (let submitted = 0; submitted < count; submitted += BATCH) {
     while (submitted - (await finished()) > BACKLOG) await sleep(20);
-    await Promise.all(Array.from({ length: BATCH }, (_, i) => (i < FAILING ? mail.submit() : app.client.submit('noop'))));
+    const failing = Array.from({ length: FAILING }, () => mail.submit());
+    await Promise.all([app.client.request('POST', '/tasks/batch', succeeding), ...failing]);
   }
   while ((await finished()) < count) await sleep(100);
   await worker.stop();
 }
 
 await withServer(
-  (dataDir) => LocalNode.start({ binary: positionals[0], dataDir }),
+  (dataDir) => LocalNode.start({ binary: positionals[0], dataDir, args: ['--max-tasks', '4096'] }),
   async ({ url }) => {
     const app = new App({ url });
     await fill(app);
