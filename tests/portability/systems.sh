@@ -24,6 +24,8 @@ fresh_system() {
   rm -rf --one-file-system -- "$system"
   cp -a -- "$work/base-$1" "$system"
   cp -- /etc/resolv.conf "$system/etc/resolv.conf"
+  # The CAs of this machine's network, for npm and pip. They take effect when ca-certificates is installed.
+  [[ ! -d /usr/local/share/ca-certificates ]] || cp -rL -- /usr/local/share/ca-certificates "$system/usr/local/share/"
   printf '127.0.0.1 localhost %s\n::1 localhost\n' "$HOSTNAME" >"$system/etc/hosts"
   echo force-unsafe-io >"$system/etc/dpkg/dpkg.cfg.d/portability"
   inside root useradd --create-home --uid 1000 user
