@@ -2,7 +2,7 @@
 # Checks that run nodes. run.sh starts them in a network namespace of their own, because the ports are fixed.
 #
 #   nodes.sh store DIR WRITER READER    READER opens a store that WRITER left after kill -9, and then WRITER reopens it
-#   nodes.sh cluster DIR FIRST SECOND   both programs form one cluster, which survives the loss of its first node
+#   nodes.sh cluster DIR FIRST SECOND   both programs form one cluster with TLS, which survives the loss of its first node
 #   nodes.sh tarball DIR PROGRAM ROOT   PROGRAM, which runs in the system ROOT, needs only glibc, CAs and time zones from it
 #
 # DIR is an empty directory that all programs can write to.
@@ -113,7 +113,12 @@ check_store() {
 
 check_cluster() {
   local a=("$1" --url "$first_url") b=("$2" --url http://127.0.0.1:8762) node
-  cp -- "$here"/../../config/cluster/{a,b,c}.conf "$directory/"
+  "$2" cluster init-ca "$directory/ca" >/dev/null
+  for node in a b c; do
+    "$1" cluster issue "$directory/ca" "$node" --host 127.0.0.1 >/dev/null
+    sed "/^cluster {/a certificate = \"$directory/ca/$node.crt\", key = \"$directory/ca/$node.key\", ca = \"$directory/ca/ca.crt\"" \
+      "$here/../../config/cluster/$node.conf" >"$directory/$node.conf"
+  done
   start a "$1"
   start b "$2"
   start c "$1"
