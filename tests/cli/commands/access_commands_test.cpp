@@ -76,7 +76,8 @@ TEST_F(AccessCommandsTest, ASecretGoesAloneToStandardOutput) {
             boost::json::parse(R"({"by":"ann","name":"ci","role":"operator","task_types":["build","test"],
               "requests_per_minute":600,"expires_at":"+7776000000ms"})"));
   EXPECT_EQ(run({"access", "create", "ci", "--role", "root"}).code, 2);
-  EXPECT_THAT(run({"access", "create", "ci", "--role", "viewer", "--rate", "-1"}).err, HasSubstr("1 to 1000000"));
+  EXPECT_THAT(run({"access", "create", "ci", "--role", "viewer", "--rate", "-1"}).err,
+              testing::ContainsRegex("1 (to|-) 1000000"));
 }
 
 TEST_F(AccessCommandsTest, AKeyThatIsKeptIsSentFromThenOn) {

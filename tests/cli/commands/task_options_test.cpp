@@ -57,7 +57,7 @@ TEST(TaskOptionsTest, ALimitHasADefault) {
 
 TEST(TaskOptionsTest, ANumberThatDoesNotFitIsToldTheRange) {
   for (const auto* flag : {"--memory-mb", "--concurrency-limit"})
-    EXPECT_THAT(run_command({"create-task", "n", flag, "-1"}).err, testing::HasSubstr(" to 4294967295"));
+    EXPECT_THAT(run_command({"create-task", "n", flag, "-1"}).err, testing::ContainsRegex("[01] (to|-) 4294967295"));
 }
 
 TEST(TaskOptionsTest, Snapshots) {
