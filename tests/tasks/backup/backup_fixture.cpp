@@ -1,5 +1,8 @@
 #include "tests/tasks/backup/backup_fixture.hpp"
 
+#include <unistd.h>
+
+#include <algorithm>
 #include <filesystem>
 #include <random>
 
@@ -22,6 +25,12 @@ void BackupFixture::remember(const problem_list& list) {
   report = list.report();
   for (size_t i = 0; i < problem_counts.size(); ++i)
     problem_counts[i] = list.count(static_cast<problem_kind>(i));
+  // Only root can restore the owner of the directories above the test's own.
+  auto is_expected = [this](const problem& x) {
+    return ::geteuid() != 0 && x.kind == problem_kind::note && at.path().rfind(x.path + "/", 0) == 0;
+  };
+  problems.erase(std::remove_if(problems.begin(), problems.end(), is_expected), problems.end());
+  problem_counts[static_cast<size_t>(problem_kind::note)] -= list.first().size() - problems.size();
 }
 
 manifest BackupFixture::create() {
