@@ -108,6 +108,23 @@ TEST_F(HealthManagerTest, MonitorsAndSilencesOutliveACrash) {
   EXPECT_TRUE(ask<silences_reply>(manager, silences_request{}).silences.empty());
 }
 
+TEST_F(HealthManagerTest, KnowsAFormatThatTheSchedulerHasNotHeardOf) {
+  start();
+  pass(1s);
+  auto lagging = [scheduler = links.scheduler](caf::event_based_actor* self) -> caf::behavior {
+    scheduler_status without_settings;
+    without_settings.leads = true;
+    return {[without_settings](const scheduler_status_request&) { return without_settings; },
+            [self, scheduler](propose_request& x) { return self->delegate(scheduler, std::move(x)); }};
+  };
+  links.scheduler = caf::actor_cast<scheduler_actor>(spawned_.emplace_back(system_.spawn(lagging)));
+  run_manager();
+  put_monitor_request web{"web", {}, "ann"};
+  web.definition.kind = monitor_kind::service;
+  web.definition.options["node-labels"] = "role=shop";
+  EXPECT_EQ(ask<monitor_record>(manager, web).name, "web");
+}
+
 TEST_F(HealthManagerTest, AnswerSaysThatNobodyKnowsTheNode) {
   run();
   put_monitor_request web{"web", {}, "ann"};
