@@ -66,14 +66,13 @@ void gate_manager_state::load() {
     load_gates();
     return;
   }
-  self_->request(scheduler_, options_.request_timeout, scheduler_status_request{})
-    .then(
-      [this](const scheduler_status& x) {
-        for (const auto& [key, value] : x.settings)
-          take_setting(key, value);
-        load_gates();
-      },
-      [this](const caf::error&) { wake_at(options_.clock() + options_.interval); });
+  auto take_all = [this](const auto& settings) {
+    for (const auto& [key, value] : settings)
+      take_setting(key, value);
+    load_gates();
+  };
+  load_settings(self_, replicas_[control_partition], options_.request_timeout, take_all,
+                [this] { wake_at(options_.clock() + options_.interval); });
 }
 
 void gate_manager_state::take_setting(const std::string& key, const std::string& value) {

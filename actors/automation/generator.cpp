@@ -165,19 +165,19 @@ void generator_state::start_worker() {
 // The replicas tell of all that is applied from now on, and answer in between: what they answer is the state at that
 // place.
 void generator_state::load() {
+  auto take_settings = [this](const auto& settings) {
+    if (auto i = settings.find(std::string{interval_setting}); i != settings.end() && !i->second.empty())
+      interval_ = std::chrono::seconds{std::stoll(i->second)};
+    declare_types(declared_types(settings));
+    load_all({document_kind::schedule, document_kind::rule, document_kind::gate, document_kind::edge});
+  };
   self_->request(scheduler_, load_timeout, scheduler_status_request{})
     .then(
-      [this](const scheduler_status& x) {
-        if (!x.leads) {
+      [this, take_settings](const scheduler_status& x) {
+        if (x.leads)
+          load_settings(self_, replicas_[control_partition], load_timeout, take_settings, [this] { load_later(); });
+        else
           load_later();
-          return;
-        }
-        if (auto i = x.settings.find(std::string{interval_setting}); i != x.settings.end() && !i->second.empty())
-          interval_ = std::chrono::seconds{std::stoll(i->second)};
-        auto declared = declared_types(x.settings);
-        declared.insert(declared_types_.begin(), declared_types_.end()); // it may be older than what was applied
-        declare_types(declared);
-        load_all({document_kind::schedule, document_kind::rule, document_kind::gate, document_kind::edge});
       },
       [this](const caf::error&) { load_later(); });
 }

@@ -89,16 +89,18 @@ void health_manager_state::load() {
   x.board = options_.board;
   x.started = options_.clock();
   book_.emplace(std::move(x));
+  auto take_settings = [this](const auto& settings) {
+    learn(settings);
+    load_kinds({document_kind::schedule, document_kind::alert, document_kind::silence, document_kind::monitor,
+                document_kind::edge});
+  };
   self_->request(scheduler_, options_.request_timeout, scheduler_status_request{})
     .then(
-      [this](const scheduler_status& x) {
-        if (!x.leads) {
+      [this, take_settings](const scheduler_status& x) {
+        if (x.leads)
+          load_settings(self_, replica_, options_.request_timeout, take_settings, [this] { load_later(); });
+        else
           load_later();
-          return;
-        }
-        learn(x.settings);
-        load_kinds({document_kind::schedule, document_kind::alert, document_kind::silence, document_kind::monitor,
-                    document_kind::edge});
       },
       [this](const caf::error&) { load_later(); });
 }
