@@ -103,7 +103,6 @@ void random_tree::build(unsigned entries) {
   for (unsigned i = 0; i < entries / 2; ++i) {
     change(any());
   }
-  always_allowed_ = 0;
 }
 
 void random_tree::overwrite_in_place(const std::string& path) {
@@ -147,7 +146,8 @@ void random_tree::change(const std::string& path) {
   }
 }
 
-void random_tree::damage(unsigned changes) {
+void random_tree::damage(unsigned changes, bool stays_readable) {
+  always_allowed_ = stays_readable && ::geteuid() != 0 ? S_IRWXU : 0;
   for (unsigned i = 0; i < changes; ++i) {
     auto path = any();
     switch (below(8)) {

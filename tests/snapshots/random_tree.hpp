@@ -15,8 +15,8 @@ public:
   void build(unsigned entries);
 
   /// So many changes: create, delete, rename, overwrite in place, truncate, replace by another kind, link, change mode,
-  /// owner or attributes, and put times back.
-  void damage(unsigned changes);
+  /// owner or attributes, and put times back. With `stays_readable`, this process can still read everything.
+  void damage(unsigned changes, bool stays_readable = false);
 
 private:
   void create(const std::string& path);

@@ -84,6 +84,8 @@ std::string read_file(const std::string& path) { return support::file_content(pa
 void make_directory(const std::string& path) { fs::create_directories(path); }
 
 void remove_all(const std::string& path) {
+  if (::geteuid() != 0)
+    open_directories(path);
   std::error_code ignored;
   fs::remove_all(path, ignored);
 }

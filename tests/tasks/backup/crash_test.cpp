@@ -73,7 +73,7 @@ TEST_F(CrashTest, AKilledBackupLeavesARepositoryThatIsWhole) {
   unsigned killed = 0;
   for (unsigned i = 1; i <= rounds; ++i) {
     write_file(tree("/large"), random_text(60'000'000, i));
-    content_.damage(5);
+    content_.damage(5, true);
     auto before = open(false).backups().size();
     killed += run_and_kill_after(body, any_of(whole)) ? 1 : 0;
     auto after = open(false).backups().size();

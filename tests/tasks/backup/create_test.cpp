@@ -36,7 +36,7 @@ TEST_F(CreateTest, KeepsManyRandomTrees) {
     content.build(60);
     create();
     ASSERT_EQ(restored_difference(), "") << "seed " << seed;
-    content.damage(30);
+    content.damage(30, true);
     create();
     ASSERT_EQ(restored_difference(), "") << "seed " << seed << " after changes";
   }
