@@ -12,9 +12,13 @@ std::atomic<uint64_t> allocated{0};
 } // namespace
 
 // All of the program's `new` come here, those of the decoders among them.
-void* operator new(std::size_t size) {
+void* operator new(std::size_t size, const std::nothrow_t&) noexcept {
   allocated.fetch_add(size, std::memory_order_relaxed);
-  if (auto* result = std::malloc(size == 0 ? 1 : size))
+  return std::malloc(size == 0 ? 1 : size);
+}
+
+void* operator new(std::size_t size) {
+  if (auto* result = operator new(size, std::nothrow))
     return result;
   throw std::bad_alloc{};
 }
