@@ -163,6 +163,20 @@ TEST_F(StoreBackupTest, NothingIsWrittenWhileTheStoreStandsStill) {
 }
 
 // Writes and checkpoints go on as a node does them, the log being cut after each; backups are taken all the while.
+TEST_F(StoreBackupTest, HasNothingThatWasWrittenDuringTheCopy) {
+  auto x = open_small(data());
+  fill(*x, 0, 200);
+  int written = 200;
+  backup_watch watch;
+  watch.progress = [&](double) { EXPECT_EQ(x->write(entry(written++), true), store::write_result::done); };
+  ASSERT_TRUE(create_store_backup(*x, backups(), "a node", watch));
+  ASSERT_GT(written, 200);
+  auto y = restore();
+  ASSERT_TRUE(y);
+  expect_one_moment(*y, 200);
+  EXPECT_FALSE(y->get(key_space::log, entry_key(200)));
+}
+
 TEST_F(StoreBackupTest, OneOfABusyStoreIsOneOfItsMoments) {
   auto x = open_small(data());
   std::atomic<bool> done{false};
