@@ -36,6 +36,10 @@ public:
                                           std::vector<rocksdb::LiveFileStorageInfo>* files) override {
     rocksdb::Status result;
     store_.hold_still([&] { result = StackableDB::GetLiveFilesStorageInfo(options, files); });
+    // RocksDB 9 also lists an empty write-ahead log. The engine takes its size, 0, for "no limit" and would copy later
+    // writes.
+    auto is_empty_wal = [](const auto& x) { return x.file_type == rocksdb::kWalFile && x.size == 0; };
+    files->erase(std::remove_if(files->begin(), files->end(), is_empty_wal), files->end());
     return result;
   }
 
