@@ -162,7 +162,6 @@ TEST_F(StoreBackupTest, NothingIsWrittenWhileTheStoreStandsStill) {
   EXPECT_TRUE(x->get(key_space::log, entry_key(0)));
 }
 
-// Writes and checkpoints go on as a node does them, the log being cut after each; backups are taken all the while.
 TEST_F(StoreBackupTest, HasNothingThatWasWrittenDuringTheCopy) {
   auto x = open_small(data());
   fill(*x, 0, 200);
@@ -177,6 +176,7 @@ TEST_F(StoreBackupTest, HasNothingThatWasWrittenDuringTheCopy) {
   EXPECT_FALSE(y->get(key_space::log, entry_key(200)));
 }
 
+// Writes and checkpoints go on as a node does them, the log being cut after each; backups are taken all the while.
 TEST_F(StoreBackupTest, OneOfABusyStoreIsOneOfItsMoments) {
   auto x = open_small(data());
   std::atomic<bool> done{false};
