@@ -1,6 +1,7 @@
 #include "runtime/storage/backup_directory.hpp"
 
 #include "messages/error_code.hpp"
+#include "runtime/platform/fs/directories.hpp"
 #include "runtime/platform/fs/durable_files.hpp"
 
 #include <fcntl.h>
@@ -45,12 +46,13 @@ caf::error prepare(const fs::path& path) {
     return unusable_backup(path, failed.message());
   if (fs::exists(path / mark_name, failed))
     return caf::none;
-  for (auto i = fs::directory_iterator{path, failed}; !failed && i != fs::directory_iterator{}; i.increment(failed))
-    if (auto name = i->path().filename().string(); name != "lost+found" && name != std::string{mark_name} + ".new")
+  const auto [entries, unreadable] = list_directory(path);
+  for (const auto& entry : entries)
+    if (auto name = entry.filename().string(); name != "lost+found" && name != std::string{mark_name} + ".new")
       return unusable_backup(path, "it is not an Overwatch backup directory (no " + std::string{mark_name} +
                                      " file) and not empty. Choose an empty directory");
-  if (failed)
-    return unusable_backup(path, failed.message());
+  if (unreadable)
+    return unusable_backup(path, unreadable.message());
   ::chmod(path.c_str(), 0700); // what tasks contain is nobody else's
   return write_file(path / mark_name, mark_text, 0600);
 }
@@ -101,10 +103,8 @@ caf::expected<std::unique_ptr<backup_directory>> backup_directory::open(const st
 
 std::vector<uint32_t> backup_directory::ids() const {
   std::vector<uint32_t> result;
-  std::error_code failed;
-  for (auto i = fs::directory_iterator{path_ / "records", failed}; !failed && i != fs::directory_iterator{};
-       i.increment(failed)) {
-    auto name = i->path().filename().string();
+  for (const auto& record : list_directory(path_ / "records").paths) {
+    auto name = record.filename().string();
     if (!name.empty() && name.size() <= 9 && name.find_first_not_of("0123456789") == std::string::npos)
       result.push_back(static_cast<uint32_t>(std::stoul(name)));
   }

@@ -1,5 +1,6 @@
 #include "runtime/storage/bundle_store.hpp"
 
+#include "runtime/platform/fs/directories.hpp"
 #include "runtime/platform/fs/durable_files.hpp"
 #include "runtime/storage/storage_failed.hpp"
 
@@ -108,9 +109,9 @@ bool bundle_store::open(bool create) {
   if (!make_room()) // RocksDB would fail an assertion
     check_bundle_status(rocksdb::Status::NoSpace());
   // Each start creates a write-ahead log. They all stay empty, and RocksDB 7.8 would delete them only after a flush.
-  for (const auto& file : std::filesystem::directory_iterator{directory_})
-    if (file.path().extension() == ".log")
-      ::unlink(file.path().c_str());
+  for (const auto& file : list_directory(directory_).paths)
+    if (file.extension() == ".log")
+      ::unlink(file.c_str());
   rocksdb::DB* opened = nullptr;
   check_bundle_status(rocksdb::DB::Open(bundle_options(), directory_, &opened));
   database_.reset(opened);

@@ -1,5 +1,6 @@
 #include "runtime/storage/damage.hpp"
 
+#include "runtime/platform/fs/directories.hpp"
 #include "runtime/storage/rocks_database.hpp"
 
 #include <boost/crc.hpp>
@@ -61,12 +62,11 @@ std::string last_block(const fs::path& file) {
 }
 
 std::optional<std::string> find_damaged_tail(const fs::path& directory) {
-  std::error_code failed;
-  for (auto i = fs::directory_iterator{directory, failed}; !failed && i != fs::directory_iterator{};
-       i.increment(failed)) {
-    auto name = i->path().filename().string();
-    bool checked = i->path().extension() == ".log" || name.rfind("MANIFEST-", 0) == 0;
-    if (checked && has_damaged_tail(last_block(i->path())))
+  const auto [files, failed] = list_directory(directory);
+  for (const auto& file : files) {
+    auto name = file.filename().string();
+    bool checked = file.extension() == ".log" || name.rfind("MANIFEST-", 0) == 0;
+    if (checked && has_damaged_tail(last_block(file)))
       return "the file " + name + " has a damaged record near its end";
   }
   if (failed)

@@ -1,6 +1,7 @@
 #include "runtime/storage/data_directory.hpp"
 
 #include "messages/error_code.hpp"
+#include "runtime/platform/fs/directories.hpp"
 #include "runtime/platform/fs/durable_files.hpp"
 
 #include <array>
@@ -108,17 +109,17 @@ caf::expected<std::optional<uint32_t>> read_storage_version(const fs::path& dire
                         "node.data_dir");
     return std::optional<uint32_t>{version};
   }
-  for (auto i = fs::directory_iterator{directory, failed}; !failed && i != fs::directory_iterator{};
-       i.increment(failed)) {
-    auto name = i->path().filename().string();
+  const auto [entries, unreadable] = list_directory(directory);
+  for (const auto& entry : entries) {
+    auto name = entry.filename().string();
     // What an interrupted first start leaves, what the process itself makes, and what a mount point has.
     if (name != "rocks.new" && name != "FORMAT.new" && name != "lost+found" && name.rfind("node.", 0) != 0)
       return unusable(directory,
                       "it is not an Overwatch data directory (no FORMAT file) and not empty (it contains \"" + name +
                         "\")");
   }
-  if (failed)
-    return unusable(directory, failed.message());
+  if (unreadable)
+    return unusable(directory, unreadable.message());
   return std::optional<uint32_t>{};
 }
 

@@ -1,4 +1,5 @@
 #include "messages/error_code.hpp"
+#include "runtime/platform/fs/directories.hpp"
 #include "runtime/platform/fs/durable_files.hpp"
 #include "runtime/platform/fs/owned_fd.hpp"
 #include "runtime/storage/backup_directory.hpp"
@@ -60,11 +61,12 @@ public:
     if (!fs::is_directory(path_, failed))
       return refused(path_, "is not a directory");
     bool interrupted = fs::exists(path_ / restore_mark_name, failed);
-    for (const auto& entry : fs::directory_iterator{path_, failed})
-      if (auto name = entry.path().filename().string(); !interrupted && name != "lost+found")
+    const auto [entries, unreadable] = list_directory(path_);
+    for (const auto& entry : entries)
+      if (auto name = entry.filename().string(); !interrupted && name != "lost+found")
         return refused(path_, "is not empty (it contains \"" + name + "\")");
-    if (failed)
-      return refused(path_, "cannot be read: " + failed.message());
+    if (unreadable)
+      return refused(path_, "cannot be read: " + unreadable.message());
     lock_ = owned_fd{::open((path_ / restore_mark_name).c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600)};
     if (!lock_)
       return refused(path_, std::string{"is not writable: "} + std::strerror(errno));
@@ -114,12 +116,9 @@ private:
   // Only a directory that was empty, or an earlier restore's, gets here.
   void clear_all_but_mark() const {
     std::error_code ignored;
-    std::vector<fs::path> entries;
-    for (const auto& entry : fs::directory_iterator{path_, ignored})
-      if (auto name = entry.path().filename().string(); name != restore_mark_name && name != "lost+found")
-        entries.push_back(entry.path());
-    for (const auto& entry : entries)
-      fs::remove_all(entry, ignored);
+    for (const auto& entry : list_directory(path_).paths)
+      if (entry.filename() != restore_mark_name && entry.filename() != "lost+found")
+        fs::remove_all(entry, ignored);
   }
 
   void clear() const {

@@ -4,6 +4,7 @@
 
 #include "actors/seams/invariant.hpp"
 #include "messages/error_code.hpp"
+#include "runtime/platform/fs/directories.hpp"
 #include "runtime/storage/data_directory.hpp"
 #include "runtime/storage/rocks_database.hpp"
 #include "runtime/storage/rocks_store.hpp"
@@ -150,12 +151,7 @@ store::write_result rocks_store::carry_out(const staged_directory& directory, co
 
 caf::error rocks_store::complete_replacements() {
   std::lock_guard guard{writing_};
-  std::error_code failed;
-  std::vector<fs::path> found;
-  for (auto i = fs::directory_iterator{directory_->staging_path(), failed}; !failed && i != fs::directory_iterator{};
-       i.increment(failed))
-    found.push_back(i->path());
-  for (const auto& path : found) {
+  for (const auto& path : list_directory(directory_->staging_path()).paths) {
     staged_directory directory{path};
     auto plan = directory.read_plan();
     if (!plan)

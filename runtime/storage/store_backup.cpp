@@ -1,6 +1,7 @@
 #include "runtime/storage/store_backup.hpp"
 
 #include "messages/error_code.hpp"
+#include "runtime/platform/fs/directories.hpp"
 #include "runtime/storage/backup_directory.hpp"
 #include "runtime/storage/backup_engine.hpp"
 #include "runtime/storage/data_directory.hpp"
@@ -50,12 +51,9 @@ private:
 /// Names and sizes of the sorted files that backups share.
 std::map<std::string, uint64_t> shared_files(const backup_directory& directory) {
   std::map<std::string, uint64_t> result;
-  std::error_code failed;
-  for (auto i = fs::directory_iterator{fs::path{directory.engine_path()} / "shared_checksum", failed};
-       !failed && i != fs::directory_iterator{}; i.increment(failed)) {
-    std::error_code unknown;
-    result[i->path().filename().string()] = i->file_size(unknown);
-  }
+  std::error_code unknown;
+  for (const auto& file : list_directory(fs::path{directory.engine_path()} / "shared_checksum").paths)
+    result[file.filename().string()] = fs::file_size(file, unknown);
   return result;
 }
 
@@ -76,17 +74,14 @@ uint64_t missing_bytes(rocks_store& store, const std::map<std::string, uint64_t>
 /// The node's own small files. Not its lock, process id, boot id and log; and not its snapshots: they are directories.
 std::vector<fs::path> node_files(const fs::path& data_directory) {
   std::vector<fs::path> result;
-  std::error_code failed;
-  for (auto i = fs::directory_iterator{data_directory, failed}; !failed && i != fs::directory_iterator{};
-       i.increment(failed)) {
-    auto name = i->path().filename().string();
+  for (const auto& file : list_directory(data_directory).paths) {
+    auto name = file.filename().string();
     std::error_code unknown;
     if (name.rfind("node.", 0) == 0 && name != "node.pid" && name != "node.reload" && name != "node.boot" &&
-        name.rfind("node.log", 0) != 0 && i->symlink_status(unknown).type() == fs::file_type::regular &&
-        i->file_size(unknown) <= small_file_bytes)
-      result.push_back(i->path());
+        name.rfind("node.log", 0) != 0 && fs::is_regular_file(fs::symlink_status(file, unknown)) &&
+        fs::file_size(file, unknown) <= small_file_bytes)
+      result.push_back(file);
   }
-  std::sort(result.begin(), result.end());
   return result;
 }
 

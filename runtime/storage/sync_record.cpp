@@ -1,5 +1,7 @@
 #include "runtime/storage/sync_record.hpp"
 
+#include "runtime/platform/fs/directories.hpp"
+
 #include <boost/crc.hpp>
 #include <rocksdb/db.h>
 #include <rocksdb/transaction_log.h>
@@ -54,14 +56,13 @@ std::string wal_name(uint64_t number) {
 
 std::map<uint64_t, uint64_t> list_wals(const std::filesystem::path& database) {
   std::map<uint64_t, uint64_t> result;
-  std::error_code failed;
-  for (std::filesystem::directory_iterator i{database, failed}, end; !failed && i != end; i.increment(failed)) {
-    auto name = i->path().filename().string();
+  for (const auto& file : list_directory(database).paths) {
+    auto name = file.filename().string();
     auto number = leading_number(name);
     if (name != wal_name(number))
       continue;
     std::error_code deleted;
-    if (auto bytes = i->file_size(deleted); !deleted)
+    if (auto bytes = std::filesystem::file_size(file, deleted); !deleted)
       result[number] = bytes;
   }
   return result;

@@ -3,9 +3,10 @@
 #include "runtime/monitoring/monitors/metrics.hpp"
 #include "runtime/monitoring/monitors/options.hpp"
 #include "runtime/monitoring/monitors/process_choice.hpp"
+#include "runtime/platform/fs/directories.hpp"
 #include "runtime/platform/system/machine_rates.hpp"
 
-#include <dirent.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <unistd.h>
 
@@ -23,13 +24,12 @@ constexpr size_t max_counted_files = 1'000'000;
 
 /// Open descriptors of a process; nothing when the node may not know.
 std::optional<size_t> open_files_of(pid_t pid) {
-  std::unique_ptr<DIR, int (*)(DIR*)> folder{::opendir(("/proc/" + std::to_string(pid) + "/fd").c_str()), ::closedir};
-  if (!folder)
-    return errno == ENOENT ? std::optional<size_t>{0} : std::nullopt; // it has just exited
+  directory_listing files{AT_FDCWD, ("/proc/" + std::to_string(pid) + "/fd").c_str()};
+  if (files.error() != 0)
+    return files.error() == ENOENT ? std::optional<size_t>{0} : std::nullopt; // it has just exited
   size_t result = 0;
-  while (const auto* entry = ::readdir(folder.get()))
-    if (entry->d_name[0] != '.' && ++result >= max_counted_files)
-      break;
+  while (result < max_counted_files && files.next() != nullptr)
+    ++result;
   return result;
 }
 

@@ -2,9 +2,9 @@
 
 #include "messages/codec.hpp"
 #include "runtime/monitoring/series/levels.hpp"
-#include "runtime/platform/fs/owned_fd.hpp"
+#include "runtime/platform/fs/directories.hpp"
+#include "runtime/platform/fs/durable_files.hpp"
 
-#include <fcntl.h>
 #include <unistd.h>
 #include <zlib.h>
 
@@ -69,16 +69,12 @@ void legacy_files::report(const std::string& problem) const {
 }
 
 std::vector<fs::path> legacy_files::list(const fs::path& directory) {
-  std::vector<fs::path> result;
-  std::error_code error;
-  for (fs::directory_iterator i{directory, error}; !error && i != fs::directory_iterator{}; i.increment(error))
-    result.push_back(i->path());
+  auto [result, error] = list_directory(directory);
   if (error && error != std::errc::no_such_file_or_directory) {
     unreadable_ = true;
     report("cannot list " + directory.string() + ": " + error.message());
   }
-  std::sort(result.begin(), result.end());
-  return result;
+  return std::move(result);
 }
 
 void legacy_files::read_frames(const fs::path& file, const frame_reader& read) {
@@ -204,8 +200,7 @@ bool legacy_files::move_to(const std::function<bool(const legacy_metric&)>& impo
   if (unreadable_ || !sync())
     return stop();
   fs::rename(directory_, migrated, error);
-  const owned_fd parent{::open(fs::absolute(migrated).parent_path().c_str(), O_RDONLY | O_CLOEXEC)};
-  if (error || ::fsync(parent.get()) != 0) {
+  if (error || !sync_directory(fs::absolute(migrated).parent_path())) {
     report("cannot remove " + directory_.string() + " after the migration: check its permissions");
     return false;
   }

@@ -73,10 +73,10 @@ owned_fd open_below_stepwise(int parent, const std::string& path, int flags, mou
   return at;
 }
 
-directory_listing::directory_listing(int directory) {
-  int own = ::openat(directory, ".", O_RDONLY | O_DIRECTORY | O_NOATIME | O_CLOEXEC);
+directory_listing::directory_listing(int directory, const char* path) {
+  int own = ::openat(directory, path, O_RDONLY | O_DIRECTORY | O_NOATIME | O_CLOEXEC);
   if (own < 0 && errno == EPERM) // O_NOATIME is for the owner only
-    own = ::openat(directory, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    own = ::openat(directory, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   stream_.reset(own < 0 ? nullptr : ::fdopendir(own));
   error_ = stream_ ? 0 : errno;
   if (!stream_ && own >= 0)
@@ -95,6 +95,15 @@ const dirent* directory_listing::next() {
       return entry;
   }
   return nullptr;
+}
+
+directory_entries list_directory(const std::filesystem::path& path) {
+  directory_listing listing{AT_FDCWD, path.c_str()};
+  std::vector<std::filesystem::path> paths;
+  while (const auto* entry = listing.next())
+    paths.push_back(path / entry->d_name);
+  std::sort(paths.begin(), paths.end());
+  return {std::move(paths), {listing.error(), std::generic_category()}};
 }
 
 } // namespace overwatch

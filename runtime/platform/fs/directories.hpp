@@ -4,8 +4,10 @@
 
 #include <dirent.h>
 
+#include <filesystem>
 #include <memory>
 #include <string>
+#include <system_error>
 #include <vector>
 
 namespace overwatch {
@@ -27,10 +29,11 @@ owned_fd open_below(int parent, const std::string& path, int flags, mount_points
 /// file system, and refuses every `..`.
 owned_fd open_below_stepwise(int parent, const std::string& path, int flags, mount_points mounts);
 
-/// Reads the entries of an open directory through a descriptor of its own. Keeps the access time where permitted.
+/// Reads the entries of `path`, relative to the open `directory` or AT_FDCWD, through a descriptor of its own. Keeps
+/// the access time where permitted.
 class directory_listing {
 public:
-  explicit directory_listing(int directory);
+  explicit directory_listing(int directory, const char* path = ".");
 
   /// The next entry other than `.` and `..`, valid until the next call; null at the end and after an error.
   const dirent* next();
@@ -45,5 +48,13 @@ private:
   std::unique_ptr<DIR, int (*)(DIR*)> stream_{nullptr, &::closedir};
   int error_ = 0;
 };
+
+struct directory_entries {
+  std::vector<std::filesystem::path> paths; ///< sorted; incomplete after an error
+  std::error_code error;
+};
+
+/// For directories of bounded size: all entries are in memory at once. Follows symbolic links in `path`.
+directory_entries list_directory(const std::filesystem::path& path);
 
 } // namespace overwatch

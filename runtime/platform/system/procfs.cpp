@@ -1,8 +1,8 @@
 #include "runtime/platform/system/procfs.hpp"
 
+#include "runtime/platform/fs/directories.hpp"
 #include "runtime/platform/fs/owned_fd.hpp"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -314,10 +314,8 @@ std::optional<std::string> read_file(const std::string& path, size_t limit) {
 
 std::vector<pid_t> process_ids() {
   std::vector<pid_t> result;
-  std::unique_ptr<DIR, int (*)(DIR*)> folder{::opendir("/proc"), ::closedir};
-  if (!folder)
-    return result;
-  while (auto* entry = ::readdir(folder.get())) {
+  directory_listing processes{AT_FDCWD, "/proc"};
+  while (const auto* entry = processes.next()) {
     pid_t pid = 0;
     if (to_number(std::string_view{entry->d_name}, pid) && result.size() < max_processes)
       result.push_back(pid);

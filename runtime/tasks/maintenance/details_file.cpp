@@ -1,5 +1,7 @@
 #include "runtime/tasks/maintenance/details_file.hpp"
 
+#include "runtime/platform/fs/directories.hpp"
+
 #include <algorithm>
 #include <filesystem>
 #include <vector>
@@ -31,11 +33,9 @@ removed_details remove_old_details(const std::string& directory, bool dry_run) {
   removed_details result;
   std::vector<fs::path> files; // their names are ids: they sort by time
   std::error_code failed;
-  for (auto i = fs::directory_iterator{directory, failed}; !failed && i != fs::directory_iterator{};
-       i.increment(failed))
-    if (i->path().extension() == ".jsonl")
-      files.push_back(i->path());
-  std::sort(files.begin(), files.end());
+  for (const auto& file : list_directory(directory).paths)
+    if (file.extension() == ".jsonl")
+      files.push_back(file);
   for (size_t i = 0; i + details_file::kept_files <= files.size(); ++i) {
     auto size = fs::file_size(files[i], failed);
     if (failed || (!dry_run && !fs::remove(files[i], failed)))

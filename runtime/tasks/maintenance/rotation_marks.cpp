@@ -1,5 +1,6 @@
 #include "runtime/tasks/maintenance/rotation_marks.hpp"
 
+#include "runtime/platform/fs/directories.hpp"
 #include "runtime/platform/fs/owned_fd.hpp"
 
 #include <boost/json.hpp>
@@ -9,7 +10,6 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <filesystem>
 #include <fstream>
 
 namespace overwatch::maintenance {
@@ -49,10 +49,8 @@ int mark(int directory, const std::string& name) {
 
 std::set<std::string> rotated_without_marks(const std::string& directory) {
   std::set<std::string> result;
-  std::error_code failed;
-  for (auto i = std::filesystem::directory_iterator{directory, failed};
-       !failed && i != std::filesystem::directory_iterator{}; i.increment(failed)) {
-    std::ifstream lines{i->path()};
+  for (const auto& file : list_directory(directory).paths) {
+    std::ifstream lines{file};
     for (std::string line; std::getline(lines, line);) {
       boost::json::error_code error;
       auto value = boost::json::parse(line, error);

@@ -1,5 +1,6 @@
 #include "runtime/tasks/security/baseline_file.hpp"
 
+#include "runtime/platform/fs/directories.hpp"
 #include "runtime/tasks/security/lines.hpp"
 
 #include <fcntl.h>
@@ -94,11 +95,9 @@ std::string baseline_path(const std::string& directory, const std::string& root,
 // The name of the file has only a hash of the tree: it is that of the first entry, or of a directory above it.
 std::vector<std::string> trees_with_baseline(const std::string& directory, const std::string& root) {
   std::vector<std::string> result;
-  std::error_code failed;
-  for (auto i = std::filesystem::directory_iterator{directory, failed};
-       !failed && i != std::filesystem::directory_iterator{}; i.increment(failed)) {
-    auto file = i->path().string();
-    auto name = i->path().filename().string();
+  for (const auto& path : list_directory(directory).paths) {
+    auto file = path.string();
+    auto name = path.filename().string();
     if (!begins_with(name, name_begin) || name.size() != name_begin.size() + name_digits)
       continue;
     std::ifstream lines{file};

@@ -1,6 +1,7 @@
 #include "runtime/tasks/security/history.hpp"
 
 #include "runtime/handlers/json_text.hpp"
+#include "runtime/platform/fs/directories.hpp"
 #include "runtime/platform/fs/durable_files.hpp"
 #include "runtime/tasks/security/digest.hpp"
 #include "runtime/tasks/security/lines.hpp"
@@ -113,14 +114,11 @@ void write_file(const std::string& path, std::string_view text) {
 }
 
 void drop_old_reports(const std::string& directory, size_t most) {
-  std::vector<std::string> reports;
-  std::error_code error;
-  for (fs::directory_iterator one{directory, error}, end; !error && one != end; one.increment(error))
-    if (auto name = one->path().filename().string(); is_report(name))
-      reports.push_back(name);
-  std::sort(reports.begin(), reports.end(), std::greater<>{}); // their names begin with the time
-  for (size_t i = most; i < reports.size(); ++i)
-    ::unlink((directory + "/" + reports[i]).c_str());
+  const auto files = list_directory(directory).paths; // the names of reports begin with the time
+  size_t reports = 0;
+  for (auto file = files.rbegin(); file != files.rend(); ++file)
+    if (is_report(file->filename().string()) && ++reports > most)
+      ::unlink(file->c_str());
 }
 
 } // namespace overwatch::security

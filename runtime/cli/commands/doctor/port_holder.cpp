@@ -1,6 +1,7 @@
 #include "runtime/cli/commands/doctor/port_holder.hpp"
 
 #include "config/settings/checks.hpp"
+#include "runtime/platform/fs/directories.hpp"
 #include "runtime/platform/system/procfs.hpp"
 
 #include <arpa/inet.h>
@@ -54,11 +55,9 @@ const security::listening_socket* find_listener(const std::vector<security::list
 
 std::optional<pid_t> holder_of(const security::listening_socket& socket) {
   for (const auto process : procfs::process_ids()) {
-    std::error_code fault;
-    auto file = fs::directory_iterator{"/proc/" + std::to_string(process) + "/fd", fault};
-    for (; !fault && file != fs::directory_iterator{}; file.increment(fault)) {
+    for (const auto& file : list_directory("/proc/" + std::to_string(process) + "/fd").paths) {
       std::error_code closed;
-      if (security::inode_of_link(fs::read_symlink(file->path(), closed).string()) == socket.inode && !closed)
+      if (security::inode_of_link(fs::read_symlink(file, closed).string()) == socket.inode && !closed)
         return process;
     }
   }
