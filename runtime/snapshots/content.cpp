@@ -1,5 +1,6 @@
 #include "runtime/snapshots/content.hpp"
 
+#include "runtime/platform/fs/durable_files.hpp"
 #include "runtime/snapshots/metadata.hpp"
 #include "runtime/snapshots/trouble.hpp"
 
@@ -22,27 +23,15 @@ constexpr uint64_t compared_bytes = 256 << 10;
 
 /// Reads until `size` bytes are there or the file ends.
 size_t read_at(int fd, char* buffer, size_t size, uint64_t offset, const std::string& path) {
-  size_t done = 0;
-  while (done < size) {
-    auto got = ::pread(fd, buffer + done, size - done, static_cast<off_t>(offset + done));
-    if (got < 0 && errno == EINTR)
-      continue;
-    if (got < 0)
-      fail("read", path);
-    if (got == 0)
-      break;
-    done += static_cast<size_t>(got);
-  }
-  return done;
+  const auto got = read_all(fd, buffer, size, offset);
+  if (!got)
+    fail("read", path);
+  return *got;
 }
 
 void write_at(int fd, const char* buffer, size_t size, uint64_t offset, const std::string& path) {
-  for (size_t done = 0; done < size;) {
-    auto put = ::pwrite(fd, buffer + done, size - done, static_cast<off_t>(offset + done));
-    if (put < 0 && errno != EINTR)
-      fail("write the copy of", path);
-    done += put > 0 ? static_cast<size_t>(put) : 0;
-  }
+  if (!write_all(fd, {buffer, size}, offset))
+    fail("write the copy of", path);
 }
 
 /// Copies through this process: where the kernel cannot, e.g. between two file systems.

@@ -11,8 +11,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <fstream>
-#include <iterator>
 
 namespace fs = std::filesystem;
 
@@ -60,9 +58,8 @@ caf::error prepare(const fs::path& path) {
 } // namespace
 
 std::optional<std::string> content_of(const fs::path& file) {
-  std::ifstream in{file, std::ios::binary};
-  std::string bytes{std::istreambuf_iterator<char>{in}, std::istreambuf_iterator<char>{}};
-  return in.is_open() && !in.bad() ? std::optional{std::move(bytes)} : std::nullopt;
+  const owned_fd opened{::open(file.c_str(), O_RDONLY | O_CLOEXEC)};
+  return opened ? read_rest(opened.get()) : std::nullopt;
 }
 
 caf::error copy_small_file(const fs::path& from, const fs::path& to) {

@@ -5,21 +5,48 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstdio>
 
 namespace overwatch {
 
-bool write_all(int fd, std::string_view bytes) {
-  while (!bytes.empty()) {
-    auto written = ::write(fd, bytes.data(), bytes.size());
+bool write_all(int fd, std::string_view bytes, std::optional<uint64_t> offset) {
+  for (size_t done = 0; done < bytes.size();) {
+    const auto rest = bytes.substr(done);
+    const auto written = offset ? ::pwrite(fd, rest.data(), rest.size(), static_cast<off_t>(*offset + done))
+                                : ::write(fd, rest.data(), rest.size());
     if (written == 0)
       errno = ENOSPC;
     if (written <= 0 && errno != EINTR)
       return false;
-    bytes.remove_prefix(written > 0 ? static_cast<size_t>(written) : 0);
+    done += written > 0 ? static_cast<size_t>(written) : 0;
   }
   return true;
+}
+
+std::optional<size_t> read_all(int fd, char* buffer, size_t size, std::optional<uint64_t> offset) {
+  size_t done = 0;
+  for (ssize_t got = 1; got != 0 && done<size; done += got> 0 ? static_cast<size_t>(got) : 0) {
+    got = offset ? ::pread(fd, buffer + done, size - done, static_cast<off_t>(*offset + done))
+                 : ::read(fd, buffer + done, size - done);
+    if (got < 0 && errno != EINTR)
+      return std::nullopt;
+  }
+  return done;
+}
+
+std::optional<std::string> read_rest(int fd, size_t limit) {
+  std::array<char, 16'384> chunk{};
+  for (std::string result;;) {
+    const auto got = read_all(fd, chunk.data(), std::min(chunk.size(), limit - result.size()));
+    if (!got)
+      return std::nullopt;
+    result.append(chunk.data(), *got);
+    if (*got < chunk.size())
+      return result;
+  }
 }
 
 bool write_atomically(int directory, const std::string& name, std::string_view bytes, int staging,

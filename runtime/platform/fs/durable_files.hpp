@@ -2,15 +2,22 @@
 
 #include <sys/types.h>
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 
-/// Each function returns false and sets errno on failure.
+/// Each function returns false or nothing, and sets errno, on failure.
 namespace overwatch {
 
-/// Continues after partial writes and signals. For blocking descriptors.
-bool write_all(int fd, std::string_view bytes);
+/// Continues after partial writes and signals. For blocking descriptors. Writes at `offset` if given.
+bool write_all(int fd, std::string_view bytes, std::optional<uint64_t> offset = {});
+
+/// The same for reading. Returns the number of bytes, which is less than `size` only at the end of the file.
+std::optional<size_t> read_all(int fd, char* buffer, size_t size, std::optional<uint64_t> offset = {});
+
+/// The rest of the file, but at most `limit` bytes. Does not rely on the file's size, which is 0 in /proc.
+std::optional<std::string> read_rest(int fd, size_t limit = SIZE_MAX);
 
 /// Creates or replaces `name` in the open `directory`, atomically and durably. The bytes are first written to
 /// `name.new` in the open directory `staging`, on the same file system; a crash can leave that file behind. The mode is

@@ -1,6 +1,7 @@
 #include "runtime/platform/system/procfs.hpp"
 
 #include "runtime/platform/fs/directories.hpp"
+#include "runtime/platform/fs/durable_files.hpp"
 #include "runtime/platform/fs/owned_fd.hpp"
 
 #include <fcntl.h>
@@ -295,21 +296,7 @@ std::optional<uint64_t> parse_keyed(std::string_view text, std::string_view key)
 
 std::optional<std::string> read_file(const std::string& path, size_t limit) {
   owned_fd file{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
-  if (!file)
-    return std::nullopt;
-  std::string result;
-  char chunk[16 * 1024];
-  while (result.size() < limit) {
-    auto n = ::read(file.get(), chunk, std::min(sizeof(chunk), limit - result.size()));
-    if (n < 0 && errno == EINTR)
-      continue;
-    if (n < 0)
-      return std::nullopt;
-    if (n == 0)
-      break;
-    result.append(chunk, static_cast<size_t>(n));
-  }
-  return result;
+  return file ? read_rest(file.get(), limit) : std::nullopt;
 }
 
 std::vector<pid_t> process_ids() {

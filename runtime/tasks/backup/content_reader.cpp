@@ -1,5 +1,7 @@
 #include "runtime/tasks/backup/content_reader.hpp"
 
+#include "runtime/platform/fs/durable_files.hpp"
+
 #include <unistd.h>
 
 #include <algorithm>
@@ -64,14 +66,12 @@ std::vector<piece> content_reader::read(int file, uint64_t size, const std::stri
 void content_reader::read_range(int file, uint64_t from, uint64_t to, const std::string& path, bool& ended) {
   for (auto at = from; at < to && !ended;) {
     check_stopped(stop_);
-    auto got = ::pread(file, buffer_.data(), std::min<uint64_t>(buffer_.size(), to - at), static_cast<off_t>(at));
-    if (got < 0 && errno == EINTR)
-      continue;
-    if (got < 0)
+    const auto got = read_all(file, buffer_.data(), std::min<uint64_t>(buffer_.size(), to - at), at);
+    if (!got)
       throw source_unreadable{"cannot read '" + path + "': " + std::generic_category().message(errno)};
-    ended = got == 0; // it was cut off meanwhile
-    add(std::string_view{buffer_.data(), static_cast<size_t>(got)});
-    at += static_cast<uint64_t>(got);
+    ended = *got == 0; // it was cut off meanwhile
+    add(std::string_view{buffer_.data(), *got});
+    at += *got;
   }
 }
 

@@ -17,15 +17,10 @@ void write_all(int fd, std::string_view bytes, const std::string& path) {
 }
 
 bool read_exactly(int fd, char* bytes, size_t size, uint64_t offset, const std::string& path) {
-  for (size_t done = 0; done < size;) {
-    auto got = ::pread(fd, bytes + done, size - done, static_cast<off_t>(offset + done));
-    if (got < 0 && errno != EINTR)
-      fail("read", path);
-    if (got == 0)
-      return false;
-    done += got > 0 ? static_cast<size_t>(got) : 0;
-  }
-  return true;
+  const auto got = read_all(fd, bytes, size, offset);
+  if (!got)
+    fail("read", path);
+  return *got == size;
 }
 
 uint64_t size_of(int fd, const std::string& path) {

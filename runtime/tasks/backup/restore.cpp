@@ -1,5 +1,6 @@
 #include "runtime/tasks/backup/restore.hpp"
 
+#include "runtime/platform/fs/durable_files.hpp"
 #include "runtime/tasks/backup/chunk_table.hpp"
 #include "runtime/tasks/backup/restore_choice.hpp"
 #include "runtime/tasks/backup/restore_places.hpp"
@@ -276,16 +277,10 @@ private:
     for (size_t done = 0; done < bytes.size();) {
       auto size = x.sparse ? std::min(zero_bytes, bytes.size() - done) : bytes.size() - done;
       auto part = bytes.substr(done, size);
+      const bool is_hole = x.sparse && part == std::string_view{zeros}.substr(0, size);
+      if (!is_hole && !overwatch::write_all(file, part, at + done))
+        fail("write", x.path);
       done += size;
-      if (x.sparse && part == std::string_view{zeros}.substr(0, size))
-        continue;
-      while (!part.empty()) {
-        auto offset = at + done - part.size();
-        auto written = ::pwrite(file, part.data(), part.size(), static_cast<off_t>(offset));
-        if (written < 0 && errno != EINTR)
-          fail("write", x.path);
-        part.remove_prefix(written > 0 ? static_cast<size_t>(written) : 0);
-      }
     }
   }
 

@@ -125,16 +125,14 @@ int pack(int from, uint64_t end, int to, packing how, const std::function<bool()
   for (auto left = end - std::min(end, static_cast<uint64_t>(position));;) {
     if (!go_on())
       return ECANCELED;
-    auto size = ::read(from, block.data(), std::min<uint64_t>(left, block.size()));
-    if (size < 0 && errno == EINTR)
-      continue;
-    if (size < 0)
+    const auto size = read_all(from, block.data(), std::min<uint64_t>(left, block.size()));
+    if (!size)
       return errno;
-    if (int error = target->add(block.data(), static_cast<size_t>(size), size == 0); error != 0)
+    if (int error = target->add(block.data(), *size, *size == 0); error != 0)
       return error;
-    if (size == 0)
+    if (*size == 0)
       return ::fsync(to) == 0 ? 0 : errno;
-    left -= static_cast<uint64_t>(size);
+    left -= *size;
   }
 }
 

@@ -1,5 +1,6 @@
 #include "runtime/tasks/security/digest.hpp"
 
+#include "runtime/platform/fs/durable_files.hpp"
 #include "runtime/platform/fs/owned_fd.hpp"
 
 #include <fcntl.h>
@@ -55,17 +56,13 @@ std::optional<std::string> digest_of_file(int directory, const char* name, diges
     return std::nullopt;
   std::vector<char> piece(piece_bytes);
   digest result{which};
-  for (;;) {
-    auto count = ::read(file.get(), piece.data(), piece.size());
-    if (count < 0 && errno == EINTR)
-      continue;
-    if (count < 0)
-      return std::nullopt;
-    if (count == 0)
+  while (const auto count = read_all(file.get(), piece.data(), piece.size())) {
+    result.add({piece.data(), *count});
+    tick(*count);
+    if (*count < piece.size())
       return result.finish();
-    result.add({piece.data(), static_cast<size_t>(count)});
-    tick(static_cast<size_t>(count));
   }
+  return std::nullopt;
 }
 
 } // namespace overwatch::security

@@ -1,6 +1,7 @@
 #include "runtime/tasks/security/tree.hpp"
 
 #include "runtime/platform/fs/directories.hpp"
+#include "runtime/platform/fs/durable_files.hpp"
 
 #include <fcntl.h>
 #include <limits.h>
@@ -185,26 +186,8 @@ file_text read_at(int directory, const char* name, size_t limit) {
     return result;
   }
   owned_fd file{good ? ::openat(directory, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC) : -1};
-  if (!file) {
-    result.error = errno;
-    return result;
-  }
-  constexpr size_t piece = 64 * 1024; // files in /proc do not say their size
-  while (result.text.size() <= limit) {
-    auto before = result.text.size();
-    result.text.resize(before + piece);
-    auto count = ::read(file.get(), result.text.data() + before, piece);
-    result.text.resize(before + static_cast<size_t>(std::max<ssize_t>(count, 0)));
-    if (count < 0 && errno == EINTR)
-      continue;
-    if (count < 0)
-      result.error = errno;
-    if (count <= 0)
-      break;
-  }
-  result.cut = result.text.size() > limit;
-  result.text.resize(std::min(result.text.size(), limit));
-  return result;
+  const auto text = file ? read_rest(file.get(), limit + 1) : std::nullopt;
+  return text ? file_text{0, text->substr(0, limit), text->size() > limit} : file_text{errno, {}, false};
 }
 
 std::string link_at(int directory, const char* name) {
