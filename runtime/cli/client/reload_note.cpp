@@ -1,10 +1,10 @@
 #include "runtime/cli/client/reload_note.hpp"
 
 #include "config/text/json.hpp"
+#include "runtime/platform/fs/durable_files.hpp"
 
 #include <boost/json.hpp>
 
-#include <cstdio>
 #include <fstream>
 #include <sstream>
 
@@ -35,18 +35,13 @@ int64_t number_in(const json::object& from, const char* name) {
 } // namespace
 
 bool leave_reload_note(const std::string& data_dir, const reload_note& x) {
-  const auto path = path_of(data_dir);
-  const auto fresh = path + ".new";
-  std::ofstream file{fresh, std::ios::trunc};
-  file << json_of(json::object{{"pid", x.pid},
-                               {"times", static_cast<int64_t>(x.times)},
-                               {"problems", texts_as_json(x.problems)},
-                               {"warnings", texts_as_json(x.warnings)},
-                               {"changed", texts_as_json(x.changed)},
-                               {"need_restart", texts_as_json(x.need_restart)}})
-       << '\n';
-  file.close();
-  return file.good() && std::rename(fresh.c_str(), path.c_str()) == 0;
+  const auto text = json_of(json::object{{"pid", x.pid},
+                                         {"times", static_cast<int64_t>(x.times)},
+                                         {"problems", texts_as_json(x.problems)},
+                                         {"warnings", texts_as_json(x.warnings)},
+                                         {"changed", texts_as_json(x.changed)},
+                                         {"need_restart", texts_as_json(x.need_restart)}});
+  return write_atomically(path_of(data_dir), text + '\n');
 }
 
 std::optional<reload_note> find_reload_note(const std::string& data_dir) {

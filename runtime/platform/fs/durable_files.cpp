@@ -50,13 +50,14 @@ std::optional<std::string> read_rest(int fd, size_t limit) {
 }
 
 bool write_atomically(int directory, const std::string& name, std::string_view bytes, int staging,
-                      std::optional<mode_t> mode) {
+                      std::optional<mode_t> mode, std::optional<gid_t> group) {
   const auto temporary = name + ".new";
-  const owned_fd file{
-    ::openat(staging, temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, S_IRUSR | S_IWUSR)};
+  ::unlinkat(staging, temporary.c_str(), 0); // a leftover may be readable by others
+  const owned_fd file{::openat(staging, temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR)};
   if (!file)
     return false;
-  if (write_all(file.get(), bytes) && (!mode || ::fchmod(file.get(), *mode) == 0) && ::fsync(file.get()) == 0 &&
+  if (write_all(file.get(), bytes) && (!group || ::fchown(file.get(), static_cast<uid_t>(-1), *group) == 0) &&
+      (!mode || ::fchmod(file.get(), *mode) == 0) && ::fsync(file.get()) == 0 &&
       ::renameat(staging, temporary.c_str(), directory, name.c_str()) == 0)
     return ::fsync(directory) == 0;
   const int error = errno;
@@ -65,10 +66,11 @@ bool write_atomically(int directory, const std::string& name, std::string_view b
   return false;
 }
 
-bool write_atomically(const std::string& path, std::string_view bytes, std::optional<mode_t> mode) {
+bool write_atomically(const std::string& path, std::string_view bytes, std::optional<mode_t> mode,
+                      std::optional<gid_t> group) {
   const auto name_at = path.rfind('/') + 1; // 0 without a slash
   const owned_fd directory{::open((path.substr(0, name_at) + ".").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-  return directory && write_atomically(directory.get(), path.substr(name_at), bytes, directory.get(), mode);
+  return directory && write_atomically(directory.get(), path.substr(name_at), bytes, directory.get(), mode, group);
 }
 
 bool sync_directory(const std::string& path) {

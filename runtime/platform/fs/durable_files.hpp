@@ -21,12 +21,13 @@ std::optional<std::string> read_rest(int fd, size_t limit = SIZE_MAX);
 
 /// Creates or replaces `name` in the open `directory`, atomically and durably. The bytes are first written to
 /// `name.new` in the open directory `staging`, on the same file system; a crash can leave that file behind. The mode is
-/// 0600 unless given. One writer per name at a time.
+/// 0600 and the group is the default unless given. One writer per name at a time.
 bool write_atomically(int directory, const std::string& name, std::string_view bytes, int staging,
-                      std::optional<mode_t> mode = {});
+                      std::optional<mode_t> mode = {}, std::optional<gid_t> group = {});
 
 /// The same by path, staged in the file's own directory.
-bool write_atomically(const std::string& path, std::string_view bytes, std::optional<mode_t> mode = {});
+bool write_atomically(const std::string& path, std::string_view bytes, std::optional<mode_t> mode = {},
+                      std::optional<gid_t> group = {});
 
 /// Makes the creation, renaming and removal of a directory's entries durable.
 bool sync_directory(const std::string& path);

@@ -102,4 +102,29 @@ TEST_F(FileSystemTest, AtomicWriteReplacesTheFileOrLeavesNothing) {
   EXPECT_FALSE(fs::exists(at("tree/a.new")));
 }
 
+TEST_F(FileSystemTest, AtomicWriteDoesNotReuseALeftoverFile) {
+  fs::create_hard_link(at("tree/file"), at("tree/key.new"));
+  ASSERT_TRUE(write_atomically(at("tree/key"), "secret"));
+  EXPECT_EQ(fs::status(at("tree/key")).permissions(), fs::perms::owner_read | fs::perms::owner_write);
+  EXPECT_EQ(fs::file_size(at("tree/file")), 3U);
+}
+
+TEST_F(FileSystemTest, ListingIsSortedAndReportsErrors) {
+  EXPECT_THAT(list_directory(at("tree")).paths, ElementsAre(at("tree/a"), at("tree/file"), at("tree/link")));
+  EXPECT_FALSE(list_directory(at("tree")).error);
+  EXPECT_EQ(list_directory(at("missing")).error, std::errc::no_such_file_or_directory);
+}
+
+TEST_F(FileSystemTest, ReadsStopAtTheEndOrAtTheLimit) {
+  const owned_fd file{::open(at("tree/file").c_str(), O_RDWR)};
+  const std::string added(40'000, 'x');
+  ASSERT_TRUE(write_all(file.get(), added, 3));
+  std::string last(4, '-');
+  EXPECT_EQ(read_all(file.get(), last.data(), last.size(), 40'001), 2U);
+  EXPECT_EQ(last, "xx--");
+  EXPECT_EQ(read_rest(file.get(), 3), "old");
+  EXPECT_EQ(read_rest(file.get()), added);
+  EXPECT_EQ(read_rest(top_.get()) ? 0 : errno, EISDIR);
+}
+
 } // namespace overwatch

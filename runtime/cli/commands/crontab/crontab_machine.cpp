@@ -10,7 +10,6 @@
 #include "runtime/cli/client/node_process.hpp"
 #include "runtime/cli/client/service_url.hpp"
 #include "runtime/cli/render/text.hpp"
-#include "runtime/platform/fs/owned_fd.hpp"
 #include "runtime/platform/system/process_launch.hpp"
 
 #include <date/tz.h>
@@ -151,15 +150,9 @@ std::map<std::string, std::string> pam_environment() {
 
 void write_private_file(const std::string& path, const std::string& text, std::optional<gid_t> group) {
   create_readable_directories(std::filesystem::path{path}.parent_path());
-  auto temporary = path + ".XXXXXX";
-  const owned_fd file{::mkstemp(temporary.data())};
-  bool good = file && (!group || (::fchown(file.get(), ::geteuid(), *group) == 0 && ::fchmod(file.get(), 0640) == 0));
-  good = good && overwatch::write_all(file.get(), text);
-  if (good && ::fsync(file.get()) == 0 && ::rename(temporary.c_str(), path.c_str()) == 0)
+  if (write_atomically(path, text, group ? 0640 : 0600, group))
     return;
   const auto reason = std::generic_category().message(errno);
-  if (file)
-    ::unlink(temporary.c_str());
   throw command_failure{exit_code::failed,
                         printable(path) + " cannot be written: " + reason + ". Use sudo, or pass --output DIR"};
 }

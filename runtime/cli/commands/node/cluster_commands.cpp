@@ -5,10 +5,10 @@
 #include "config/settings/cluster_nodes.hpp"
 #include "config/text/text_file.hpp"
 #include "runtime/cli/render/text.hpp"
+#include "runtime/platform/fs/durable_files.hpp"
 #include "config/text/json.hpp"
 
 #include <boost/json.hpp>
-#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -47,18 +47,8 @@ struct certificate_options {
 
 // A private key is never readable by others, not for a moment either.
 void write_file(const fs::path& path, const std::string& content, mode_t mode) {
-  auto fresh = path;
-  fresh += ".new";
-  ::unlink(fresh.c_str());
-  auto fd = ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-  if (fd < 0)
-    fail_at(fresh, "cannot create");
-  auto whole = ::write(fd, content.data(), content.size()) == static_cast<ssize_t>(content.size());
-  auto durable = whole && ::fsync(fd) == 0;
-  if (::close(fd) != 0 || !durable)
-    fail_at(fresh, "cannot write");
-  if (::rename(fresh.c_str(), path.c_str()) != 0)
-    fail_at(path, "cannot replace");
+  if (!write_atomically(path, content, mode))
+    fail_at(path, "cannot write");
 }
 
 std::string read_file(const fs::path& path) {
