@@ -39,7 +39,7 @@ void gateway_context::ask(const Handle& to, const Request& x, Then then, caf::ty
   auto limit = options.request_timeout;
   if (disk.state == disk_state::full)
     limit = std::min(limit, full_disk_timeout);
-  self->request(to, limit + extra, x).then(then, [this, promise](caf::error& error) mutable {
+  self->request(to, limit + extra, x).then(std::move(then), [this, promise](caf::error& error) mutable {
     promise.deliver(blame_full_disk(*this, std::move(error)));
   });
 }
@@ -58,7 +58,7 @@ void gateway_context::when_current(consistency level, Then then, caf::typed_resp
     then();
   else
     ask(
-      links.replica, confirm_request{}, [then](uint64_t) mutable { then(); }, promise);
+      links.replica, confirm_request{}, [then = std::move(then)](uint64_t) mutable { then(); }, promise);
 }
 
 template <class Reply, class Handle, class Request>
@@ -66,9 +66,9 @@ caf::result<Reply> gateway_context::read(const Handle& to, const Request& x, con
   auto promise = self->make_response_promise<Reply>();
   when_current(
     level,
-    [this, to, x, promise, extra]() mutable {
+    [this, to, request = x, promise, extra]() mutable {
       ask(
-        to, x, [promise](Reply& reply) mutable { promise.deliver(std::move(reply)); }, promise, extra);
+        to, request, [promise](Reply& reply) mutable { promise.deliver(std::move(reply)); }, promise, extra);
     },
     promise);
   return promise;

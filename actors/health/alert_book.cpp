@@ -142,6 +142,10 @@ void alert_book::see(const resource_state& x, const resource_terms& terms, times
   auto lost = x.status == health_status::no_data && std::all_of(x.readings.begin(), x.readings.end(), is_lost);
   auto wrong = !lost && (x.status == health_status::unhealthy || !x.problem.empty());
   refused_.erase({x.resource_type, x.resource_id});
+  auto is_healthy = [](const metric_reading& reading) { return reading.status == health_status::healthy; };
+  if (!lost && !wrong && std::all_of(x.readings.begin(), x.readings.end(), is_healthy) &&
+      of_resource(x.resource_type, x.resource_id).empty())
+    return; // the usual case: nothing to raise and nothing to follow
   std::set<std::string> with_alert;
   for (const auto& id : open_of(x.resource_type, x.resource_id))
     with_alert.insert(alerts_.at(id).record.metric);
