@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/interfaces/actors.hpp"
 #include "messages/actors.hpp"
 
 #include <boost/json.hpp>
@@ -18,6 +19,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <variant>
 #include <vector>
 
 /// Uses the templates that most translation units use, so that the precompiled header contains their instances and no
@@ -141,10 +143,28 @@ void use_named() {
   (use_map(any<std::map<std::string, Ts>>(), any<std::string>()), ...);
 }
 
+template <class... Ts>
+void use_alternatives(std::variant<Ts...>& x) {
+  ((x = std::variant<Ts...>{std::move(*std::get_if<Ts>(&x))}), ...);
+  (use_value(any<Ts>()), ...);
+}
+
+/// Requests between actors, which several libraries send.
+template <class... Ts>
+void use_inner_requests() {
+  (caf::make_mailbox_element(nullptr, caf::make_message_id(), {}, any<const Ts>()), ...);
+  (caf::make_mailbox_element(nullptr, caf::make_message_id(), {}, Ts{}), ...);
+}
+
 inline void use_all(std::string& text, std::vector<std::string>& texts, boost::json::value& json) {
   use_interface(gateway_actor::signatures{});
   use_elements<std::string, std::string_view, uint16_t, uint32_t, uint64_t, int, int64_t, double, task_id, task_record,
                submission, milliseconds, timestamp, std::pair<std::string, std::string>>();
+  use_alternatives(any<command>());
+  use_vector(any<std::vector<command>>(), any<command>());
+  use_inner_requests<propose_request, documents_request, scheduler_status_request, confirm_request, settle_request,
+                     group_request, control_state_request>();
+  use_value(any<write_batch>());
   use_keys<std::string, task_id, uint64_t>();
   use_named<std::string, uint32_t, uint64_t, double>();
   use_shared(any<std::shared_ptr<const std::string>>());
