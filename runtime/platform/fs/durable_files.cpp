@@ -28,10 +28,14 @@ bool write_all(int fd, std::string_view bytes, std::optional<uint64_t> offset) {
 
 std::optional<size_t> read_all(int fd, char* buffer, size_t size, std::optional<uint64_t> offset) {
   size_t done = 0;
-  for (ssize_t got = 1; got != 0 && done<size; done += got> 0 ? static_cast<size_t>(got) : 0) {
-    got = offset ? ::pread(fd, buffer + done, size - done, static_cast<off_t>(*offset + done))
-                 : ::read(fd, buffer + done, size - done);
-    if (got < 0 && errno != EINTR)
+  while (done < size) {
+    const auto got = offset ? ::pread(fd, buffer + done, size - done, static_cast<off_t>(*offset + done))
+                            : ::read(fd, buffer + done, size - done);
+    if (got == 0)
+      break;
+    if (got > 0)
+      done += static_cast<size_t>(got);
+    else if (errno != EINTR)
       return std::nullopt;
   }
   return done;

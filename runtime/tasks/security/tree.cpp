@@ -186,8 +186,15 @@ file_text read_at(int directory, const char* name, size_t limit) {
     return result;
   }
   owned_fd file{good ? ::openat(directory, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC) : -1};
-  const auto text = file ? read_rest(file.get(), limit + 1) : std::nullopt;
-  return text ? file_text{0, text->substr(0, limit), text->size() > limit} : file_text{errno, {}, false};
+  auto text = file ? read_rest(file.get(), limit + 1) : std::nullopt;
+  if (!text) {
+    result.error = errno;
+    return result;
+  }
+  result.text = std::move(*text);
+  result.cut = result.text.size() > limit;
+  result.text.resize(std::min(result.text.size(), limit));
+  return result;
 }
 
 std::string link_at(int directory, const char* name) {
