@@ -1,4 +1,3 @@
-add_subdirectory(platform/fs)
 add_subdirectory(storage)
 add_subdirectory(replication)
 add_subdirectory(cluster)

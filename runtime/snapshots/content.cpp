@@ -1,6 +1,6 @@
 #include "runtime/snapshots/content.hpp"
 
-#include "runtime/platform/fs/durable_files.hpp"
+#include "config/fs/durable_files.hpp"
 #include "runtime/snapshots/metadata.hpp"
 #include "runtime/snapshots/trouble.hpp"
 

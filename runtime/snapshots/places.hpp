@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/platform/fs/directories.hpp"
+#include "config/fs/directories.hpp"
 
 #include <string>
 #include <string_view>

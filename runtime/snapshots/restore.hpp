@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/platform/fs/owned_fd.hpp"
+#include "config/fs/owned_fd.hpp"
 #include "runtime/snapshots/metadata.hpp"
 #include "runtime/snapshots/places.hpp"
 #include "runtime/snapshots/scan.hpp"

@@ -1,6 +1,6 @@
 #include "runtime/snapshots/scan.hpp"
 
-#include "runtime/platform/fs/directory_walker.hpp"
+#include "config/fs/directory_walker.hpp"
 #include "runtime/snapshots/metadata.hpp"
 #include "runtime/snapshots/sqlite_files.hpp"
 #include "runtime/snapshots/trouble.hpp"

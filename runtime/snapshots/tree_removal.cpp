@@ -1,6 +1,6 @@
 #include "runtime/snapshots/tree_removal.hpp"
 
-#include "runtime/platform/fs/owned_fd.hpp"
+#include "config/fs/owned_fd.hpp"
 #include "runtime/snapshots/metadata.hpp"
 #include "runtime/snapshots/places.hpp"
 #include "runtime/snapshots/trouble.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/storage/bundle_store.hpp"
 
-#include "runtime/platform/fs/directories.hpp"
-#include "runtime/platform/fs/durable_files.hpp"
+#include "config/fs/directories.hpp"
+#include "config/fs/durable_files.hpp"
 #include "runtime/storage/storage_failed.hpp"
 
 #include <rocksdb/convenience.h>

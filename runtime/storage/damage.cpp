@@ -1,6 +1,6 @@
 #include "runtime/storage/damage.hpp"
 
-#include "runtime/platform/fs/directories.hpp"
+#include "config/fs/directories.hpp"
 #include "runtime/storage/rocks_database.hpp"
 
 #include <boost/crc.hpp>

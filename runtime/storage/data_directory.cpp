@@ -1,8 +1,8 @@
 #include "runtime/storage/data_directory.hpp"
 
+#include "config/fs/directories.hpp"
+#include "config/fs/durable_files.hpp"
 #include "messages/error_code.hpp"
-#include "runtime/platform/fs/directories.hpp"
-#include "runtime/platform/fs/durable_files.hpp"
 
 #include <array>
 #include <cerrno>

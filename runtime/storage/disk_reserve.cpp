@@ -1,6 +1,6 @@
 #include "runtime/storage/disk_reserve.hpp"
 
-#include "runtime/platform/fs/owned_fd.hpp"
+#include "config/fs/owned_fd.hpp"
 #include "runtime/storage/rocks_database.hpp"
 
 #include <rocksdb/transaction_log.h>

@@ -3,8 +3,8 @@
 // leaves the old content; a start that finds a plan does it (again).
 
 #include "actors/seams/invariant.hpp"
+#include "config/fs/directories.hpp"
 #include "messages/error_code.hpp"
-#include "runtime/platform/fs/directories.hpp"
 #include "runtime/storage/data_directory.hpp"
 #include "runtime/storage/rocks_database.hpp"
 #include "runtime/storage/rocks_store.hpp"

@@ -1,9 +1,9 @@
 #include "runtime/storage/staged_files.hpp"
 
 #include "actors/seams/invariant.hpp"
+#include "config/fs/durable_files.hpp"
 #include "messages/codec.hpp"
 #include "messages/error_code.hpp"
-#include "runtime/platform/fs/durable_files.hpp"
 #include "runtime/storage/backup_directory.hpp"
 #include "runtime/storage/backup_record.hpp"
 #include "runtime/storage/rocks_database.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/storage/store_backup.hpp"
 
+#include "config/fs/directories.hpp"
 #include "messages/error_code.hpp"
-#include "runtime/platform/fs/directories.hpp"
 #include "runtime/storage/backup_directory.hpp"
 #include "runtime/storage/backup_engine.hpp"
 #include "runtime/storage/data_directory.hpp"

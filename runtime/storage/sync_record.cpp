@@ -1,6 +1,6 @@
 #include "runtime/storage/sync_record.hpp"
 
-#include "runtime/platform/fs/directories.hpp"
+#include "config/fs/directories.hpp"
 
 #include <boost/crc.hpp>
 #include <rocksdb/db.h>

@@ -1,6 +1,6 @@
 #include "tests/bench/load_generator.hpp"
 
-#include "runtime/platform/fs/owned_fd.hpp"
+#include "config/fs/owned_fd.hpp"
 #include "tests/bench/interrupt.hpp"
 #include "tests/support/process/http_client.hpp"
 

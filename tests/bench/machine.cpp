@@ -1,7 +1,7 @@
 #include "tests/bench/machine.hpp"
 
-#include "runtime/platform/fs/durable_files.hpp"
-#include "runtime/platform/fs/owned_fd.hpp"
+#include "config/fs/durable_files.hpp"
+#include "config/fs/owned_fd.hpp"
 #include "runtime/platform/system/procfs.hpp"
 #include "tests/bench/histogram.hpp"
 

@@ -1,4 +1,4 @@
-#include "runtime/platform/fs/owned_fd.hpp"
+#include "config/fs/owned_fd.hpp"
 #include "tests/bench/noop_load.hpp"
 
 #include <sys/epoll.h>

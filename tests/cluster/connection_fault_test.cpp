@@ -1,6 +1,6 @@
 // Clients that speak badly, slowly, too much or too many at once.
 
-#include "runtime/platform/fs/owned_fd.hpp"
+#include "config/fs/owned_fd.hpp"
 #include "tests/cluster/node_fixture.hpp"
 #include "tests/support/process/eventually.hpp"
 

@@ -1,6 +1,6 @@
 #include "tests/support/process/reserved_port.hpp"
 
-#include "runtime/platform/fs/owned_fd.hpp"
+#include "config/fs/owned_fd.hpp"
 #include "tests/support/process/http_client.hpp"
 
 #include <gtest/gtest.h>

@@ -8,4 +8,5 @@ target_compile_definitions(test_config PRIVATE SAMPLE_CONFIG="${PROJECT_SOURCE_D
                            REFERENCE="${PROJECT_SOURCE_DIR}/docs/configuration.md"
                            CLUSTER_CONFIGS="${PROJECT_SOURCE_DIR}/config/cluster")
 
+add_subdirectory(fs)
 add_subdirectory(text)

@@ -213,6 +213,7 @@ std::ostream& operator<<(std::ostream& out, const finding& x) {
 const std::vector<direction>& directions() {
   static const std::vector<direction> result{
     {"messages", {"messages"}},
+    {"config/fs", {"config/fs"}},
     {"config/text", {"config/text"}},
     {"config/tls", {"config/text", "config/tls"}},
     {"config/settings", {"config/text", "config/tls", "config/settings"}},
@@ -253,12 +254,10 @@ const std::vector<direction>& directions() {
       "http/page_files.inc"}},
     {"http", {"messages", "config", "http"}},
     {"runtime/handlers", {"messages", "config", "runtime/handlers"}},
-    {"runtime/platform/fs", {"runtime/platform/fs"}},
-    {"runtime/platform/system",
-     {"messages", "config", "runtime/handlers", "runtime/platform/fs", "runtime/platform/system"}},
+    {"runtime/platform/system", {"messages", "config", "runtime/handlers", "runtime/platform/system"}},
     {"runtime/vehicles/tables", {"runtime/vehicles/tables"}},
     {"runtime/vehicles/protocol", {"config/text", "runtime/vehicles/tables", "runtime/vehicles/protocol"}},
-    {"runtime/vehicles/adapters", {"config/text", "runtime/platform", "runtime/vehicles"}},
+    {"runtime/vehicles/adapters", {"config/fs", "config/text", "runtime/platform", "runtime/vehicles"}},
     {"runtime/cli/render", {"messages", "config/text", "runtime/cli/render"}},
     {"runtime/cli/client", {"messages", "config", "runtime/platform", "runtime/cli/render", "runtime/cli/client"}},
     {"runtime/cli/views", {"messages", "config", "runtime/cli/render", "runtime/cli/client", "runtime/cli/views"}},

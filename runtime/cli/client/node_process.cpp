@@ -1,6 +1,6 @@
 #include "runtime/cli/client/node_process.hpp"
 
-#include "runtime/platform/fs/owned_fd.hpp"
+#include "config/fs/owned_fd.hpp"
 
 #include <algorithm>
 #include <cerrno>

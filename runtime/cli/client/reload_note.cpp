@@ -1,7 +1,7 @@
 #include "runtime/cli/client/reload_note.hpp"
 
+#include "config/fs/durable_files.hpp"
 #include "config/text/json.hpp"
-#include "runtime/platform/fs/durable_files.hpp"
 
 #include <boost/json.hpp>
 

@@ -1,6 +1,6 @@
 #include "runtime/monitoring/monitors/ping.hpp"
 
-#include "runtime/platform/fs/owned_fd.hpp"
+#include "config/fs/owned_fd.hpp"
 
 #include <netdb.h>
 #include <netinet/icmp6.h>

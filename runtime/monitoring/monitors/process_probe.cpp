@@ -1,9 +1,9 @@
+#include "config/fs/directories.hpp"
 #include "config/text/glob.hpp"
 #include "runtime/monitoring/monitors/kinds.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"
 #include "runtime/monitoring/monitors/options.hpp"
 #include "runtime/monitoring/monitors/process_choice.hpp"
-#include "runtime/platform/fs/directories.hpp"
 #include "runtime/platform/system/machine_rates.hpp"
 
 #include <fcntl.h>

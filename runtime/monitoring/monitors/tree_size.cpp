@@ -1,6 +1,6 @@
 #include "runtime/monitoring/monitors/tree_size.hpp"
 
-#include "runtime/platform/fs/directories.hpp"
+#include "config/fs/directories.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>

@@ -1,11 +1,11 @@
 #include "runtime/monitoring/notify/local_delivery.hpp"
 
 #include "actors/seams/cancellation.hpp"
+#include "config/fs/owned_fd.hpp"
 #include "config/text/json.hpp"
 #include "runtime/handlers/output_lines.hpp"
 #include "runtime/monitoring/notify/alertmanager_json.hpp"
 #include "runtime/monitoring/notify/sentences.hpp"
-#include "runtime/platform/fs/owned_fd.hpp"
 #include "runtime/platform/system/process.hpp"
 #include "runtime/tasks/user_task/command_options.hpp"
 

@@ -1,9 +1,9 @@
 #include "runtime/monitoring/series/legacy_files.hpp"
 
+#include "config/fs/directories.hpp"
+#include "config/fs/durable_files.hpp"
 #include "messages/codec.hpp"
 #include "runtime/monitoring/series/levels.hpp"
-#include "runtime/platform/fs/directories.hpp"
-#include "runtime/platform/fs/durable_files.hpp"
 
 #include <unistd.h>
 #include <zlib.h>

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "config/fs/owned_fd.hpp"
 #include "runtime/platform/system/guard.hpp"
-#include "runtime/platform/fs/owned_fd.hpp"
 #include "runtime/platform/system/process_launch.hpp"
 
 #include <string>

@@ -1,6 +1,6 @@
 #include "runtime/platform/system/process.hpp"
 
-#include "runtime/platform/fs/durable_files.hpp"
+#include "config/fs/durable_files.hpp"
 #include "config/settings/env_file.hpp"
 #include "runtime/platform/system/guard.hpp"
 #include "runtime/platform/system/keeper.hpp"

@@ -1,6 +1,6 @@
 #include "runtime/platform/system/process_launch.hpp"
 
-#include "runtime/platform/fs/owned_fd.hpp"
+#include "config/fs/owned_fd.hpp"
 
 #include <fcntl.h>
 #include <grp.h>

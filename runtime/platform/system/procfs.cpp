@@ -1,8 +1,8 @@
 #include "runtime/platform/system/procfs.hpp"
 
-#include "runtime/platform/fs/directories.hpp"
-#include "runtime/platform/fs/durable_files.hpp"
-#include "runtime/platform/fs/owned_fd.hpp"
+#include "config/fs/directories.hpp"
+#include "config/fs/durable_files.hpp"
+#include "config/fs/owned_fd.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>

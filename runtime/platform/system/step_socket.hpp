@@ -1,8 +1,8 @@
 #pragma once
 
+#include "config/fs/owned_fd.hpp"
 #include "messages/codec.hpp"
 #include "messages/steps.hpp"
-#include "runtime/platform/fs/owned_fd.hpp"
 
 #include <sys/types.h>
 

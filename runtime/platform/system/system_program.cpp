@@ -1,7 +1,7 @@
 #include "runtime/platform/system/system_program.hpp"
 
+#include "config/fs/owned_fd.hpp"
 #include "runtime/handlers/output_lines.hpp"
-#include "runtime/platform/fs/owned_fd.hpp"
 
 #include <poll.h>
 #include <sys/epoll.h>

@@ -1,6 +1,6 @@
 #include "runtime/tasks/backup/content_reader.hpp"
 
-#include "runtime/platform/fs/durable_files.hpp"
+#include "config/fs/durable_files.hpp"
 
 #include <unistd.h>
 

@@ -1,6 +1,6 @@
 #include "runtime/tasks/backup/file_bytes.hpp"
 
-#include "runtime/platform/fs/durable_files.hpp"
+#include "config/fs/durable_files.hpp"
 #include "runtime/tasks/backup/failure.hpp"
 #include "runtime/snapshots/places.hpp"
 

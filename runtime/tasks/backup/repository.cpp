@@ -1,6 +1,6 @@
 #include "runtime/tasks/backup/repository.hpp"
 
-#include "runtime/platform/fs/directories.hpp"
+#include "config/fs/directories.hpp"
 #include "runtime/tasks/backup/failure.hpp"
 #include "runtime/snapshots/places.hpp"
 

@@ -1,6 +1,6 @@
 #include "runtime/tasks/backup/restore.hpp"
 
-#include "runtime/platform/fs/durable_files.hpp"
+#include "config/fs/durable_files.hpp"
 #include "runtime/tasks/backup/chunk_table.hpp"
 #include "runtime/tasks/backup/restore_choice.hpp"
 #include "runtime/tasks/backup/restore_places.hpp"

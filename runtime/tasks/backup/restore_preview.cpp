@@ -1,6 +1,6 @@
 #include "runtime/tasks/backup/restore_preview.hpp"
 
-#include "runtime/platform/fs/directories.hpp"
+#include "config/fs/directories.hpp"
 #include "runtime/tasks/backup/restore_choice.hpp"
 #include "runtime/snapshots/places.hpp"
 

@@ -1,6 +1,6 @@
 #include "runtime/tasks/backup/sqlite_copy.hpp"
 
-#include "runtime/platform/fs/owned_fd.hpp"
+#include "config/fs/owned_fd.hpp"
 #include "runtime/snapshots/content.hpp"
 #include "runtime/snapshots/metadata.hpp"
 #include "runtime/snapshots/sqlite_files.hpp"

@@ -1,6 +1,6 @@
 #include "runtime/tasks/backup/tree_walk.hpp"
 
-#include "runtime/platform/fs/directories.hpp"
+#include "config/fs/directories.hpp"
 #include "runtime/snapshots/places.hpp"
 
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/platform/fs/directory_walker.hpp"
+#include "config/fs/directory_walker.hpp"
 #include "runtime/tasks/backup/failure.hpp"
 #include "runtime/tasks/backup/problem_list.hpp"
 #include "runtime/tasks/backup/selection.hpp"

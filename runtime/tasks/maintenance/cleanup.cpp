@@ -1,7 +1,7 @@
 #include "runtime/tasks/maintenance/cleanup.hpp"
 
+#include "config/fs/directory_walker.hpp"
 #include "config/text/path_text.hpp"
-#include "runtime/platform/fs/directory_walker.hpp"
 #include "runtime/tasks/maintenance/cleanup_choice.hpp"
 #include "runtime/tasks/maintenance/details_file.hpp"
 #include "runtime/tasks/maintenance/rule_places.hpp"

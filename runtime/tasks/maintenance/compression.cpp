@@ -1,6 +1,6 @@
 #include "runtime/tasks/maintenance/compression.hpp"
 
-#include "runtime/platform/fs/durable_files.hpp"
+#include "config/fs/durable_files.hpp"
 
 #include <unistd.h>
 

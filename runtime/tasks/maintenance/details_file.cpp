@@ -1,6 +1,6 @@
 #include "runtime/tasks/maintenance/details_file.hpp"
 
-#include "runtime/platform/fs/directories.hpp"
+#include "config/fs/directories.hpp"
 
 #include <algorithm>
 #include <filesystem>

@@ -1,7 +1,7 @@
 #include "runtime/tasks/maintenance/places.hpp"
 
+#include "config/fs/directories.hpp"
 #include "config/text/strings.hpp"
-#include "runtime/platform/fs/directories.hpp"
 #include "runtime/snapshots/places.hpp"
 
 #include <sys/stat.h>

@@ -1,7 +1,7 @@
 #include "runtime/tasks/maintenance/rotation_marks.hpp"
 
-#include "runtime/platform/fs/directories.hpp"
-#include "runtime/platform/fs/owned_fd.hpp"
+#include "config/fs/directories.hpp"
+#include "config/fs/owned_fd.hpp"
 
 #include <boost/json.hpp>
 

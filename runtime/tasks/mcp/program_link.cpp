@@ -1,10 +1,10 @@
 #include "runtime/tasks/mcp/program_link.hpp"
 
+#include "config/fs/owned_fd.hpp"
 #include "config/log/log.hpp"
 #include "runtime/handlers/output_lines.hpp"
 #include "runtime/tasks/mcp/program_input.hpp"
 #include "runtime/tasks/mcp/rpc.hpp"
-#include "runtime/platform/fs/owned_fd.hpp"
 #include "runtime/platform/system/process.hpp"
 
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 #include "runtime/tasks/security/baseline_file.hpp"
 
-#include "runtime/platform/fs/directories.hpp"
+#include "config/fs/directories.hpp"
 #include "runtime/tasks/security/lines.hpp"
 
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 #include "runtime/tasks/security/digest.hpp"
 
-#include "runtime/platform/fs/durable_files.hpp"
-#include "runtime/platform/fs/owned_fd.hpp"
+#include "config/fs/durable_files.hpp"
+#include "config/fs/owned_fd.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>

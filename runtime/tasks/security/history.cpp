@@ -1,8 +1,8 @@
 #include "runtime/tasks/security/history.hpp"
 
+#include "config/fs/directories.hpp"
+#include "config/fs/durable_files.hpp"
 #include "runtime/handlers/json_text.hpp"
-#include "runtime/platform/fs/directories.hpp"
-#include "runtime/platform/fs/durable_files.hpp"
 #include "runtime/tasks/security/digest.hpp"
 #include "runtime/tasks/security/lines.hpp"
 

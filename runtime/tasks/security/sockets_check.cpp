@@ -1,4 +1,4 @@
-#include "runtime/platform/fs/directories.hpp"
+#include "config/fs/directories.hpp"
 #include "runtime/tasks/security/lines.hpp"
 #include "runtime/tasks/security/scan.hpp"
 #include "runtime/tasks/security/socket_table.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/tasks/security/tree.hpp"
 
-#include "runtime/platform/fs/directories.hpp"
-#include "runtime/platform/fs/durable_files.hpp"
+#include "config/fs/directories.hpp"
+#include "config/fs/durable_files.hpp"
 
 #include <fcntl.h>
 #include <limits.h>

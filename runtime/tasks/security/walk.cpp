@@ -1,6 +1,6 @@
 #include "runtime/tasks/security/walk.hpp"
 
-#include "runtime/platform/fs/directory_walker.hpp"
+#include "config/fs/directory_walker.hpp"
 #include "runtime/tasks/security/lines.hpp"
 #include "runtime/platform/system/machine.hpp"
 

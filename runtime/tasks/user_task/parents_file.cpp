@@ -1,8 +1,8 @@
 #include "runtime/tasks/user_task/parents_file.hpp"
 
-#include "runtime/platform/fs/durable_files.hpp"
+#include "config/fs/durable_files.hpp"
+#include "config/fs/owned_fd.hpp"
 #include "config/text/json.hpp"
-#include "runtime/platform/fs/owned_fd.hpp"
 
 #include <boost/json.hpp>
 

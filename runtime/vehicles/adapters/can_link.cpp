@@ -1,6 +1,6 @@
 #include "runtime/vehicles/adapters/can_link.hpp"
 
-#include "runtime/platform/fs/owned_fd.hpp"
+#include "config/fs/owned_fd.hpp"
 
 #include <linux/can/netlink.h>
 #include <linux/if_link.h>

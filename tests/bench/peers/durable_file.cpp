@@ -1,6 +1,6 @@
 #include "tests/bench/peers/durable_file.hpp"
 
-#include "runtime/platform/fs/durable_files.hpp"
+#include "config/fs/durable_files.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>

@@ -1,6 +1,6 @@
 #include "tests/support/process/program_run.hpp"
 
-#include "runtime/platform/fs/owned_fd.hpp"
+#include "config/fs/owned_fd.hpp"
 
 #include <fcntl.h>
 #include <poll.h>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/platform/fs/owned_fd.hpp"
+#include "config/fs/owned_fd.hpp"
 
 #include <cstdint>
 #include <string>

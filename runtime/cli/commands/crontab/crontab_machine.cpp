@@ -1,6 +1,6 @@
 #include "runtime/cli/commands/crontab/crontab_machine.hpp"
 
-#include "runtime/platform/fs/durable_files.hpp"
+#include "config/fs/durable_files.hpp"
 #include "config/settings/cluster_nodes.hpp"
 #include "config/settings/env_file.hpp"
 #include "config/text/text_file.hpp"

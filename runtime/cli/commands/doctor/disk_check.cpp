@@ -1,6 +1,6 @@
+#include "config/fs/owned_fd.hpp"
 #include "runtime/cli/commands/doctor/checks.hpp"
 #include "runtime/cli/render/text.hpp"
-#include "runtime/platform/fs/owned_fd.hpp"
 
 #include <algorithm>
 #include <array>

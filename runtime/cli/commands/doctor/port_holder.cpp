@@ -1,7 +1,7 @@
 #include "runtime/cli/commands/doctor/port_holder.hpp"
 
+#include "config/fs/directories.hpp"
 #include "config/settings/checks.hpp"
-#include "runtime/platform/fs/directories.hpp"
 #include "runtime/platform/system/procfs.hpp"
 
 #include <arpa/inet.h>

@@ -1,6 +1,6 @@
 #include "runtime/cli/commands/doctor/separate_look.hpp"
 
-#include "runtime/platform/fs/durable_files.hpp"
+#include "config/fs/durable_files.hpp"
 #include "config/text/json.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 

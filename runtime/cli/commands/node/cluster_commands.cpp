@@ -1,11 +1,11 @@
 #include "runtime/cli/client/command.hpp"
 #include "runtime/cli/commands/command_tree.hpp"
 
+#include "config/fs/durable_files.hpp"
 #include "config/tls/certificate_authority.hpp"
 #include "config/settings/cluster_nodes.hpp"
 #include "config/text/text_file.hpp"
 #include "runtime/cli/render/text.hpp"
-#include "runtime/platform/fs/durable_files.hpp"
 #include "config/text/json.hpp"
 
 #include <boost/json.hpp>

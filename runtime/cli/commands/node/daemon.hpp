@@ -1,7 +1,7 @@
 #pragma once
 
+#include "config/fs/owned_fd.hpp"
 #include "messages/time.hpp"
-#include "runtime/platform/fs/owned_fd.hpp"
 
 #include <functional>
 #include <memory>

@@ -1,6 +1,6 @@
-#include "runtime/platform/fs/durable_files.hpp"
+#include "config/fs/durable_files.hpp"
 
-#include "runtime/platform/fs/owned_fd.hpp"
+#include "config/fs/owned_fd.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>

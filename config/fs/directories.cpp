@@ -1,4 +1,4 @@
-#include "runtime/platform/fs/directories.hpp"
+#include "config/fs/directories.hpp"
 
 #include <fcntl.h>
 #include <linux/openat2.h>

@@ -1,4 +1,4 @@
-#include "runtime/platform/fs/directory_walker.hpp"
+#include "config/fs/directory_walker.hpp"
 
 #include <fcntl.h>
 

@@ -1,5 +1,5 @@
-#include "runtime/platform/fs/directory_walker.hpp"
-#include "runtime/platform/fs/durable_files.hpp"
+#include "config/fs/directory_walker.hpp"
+#include "config/fs/durable_files.hpp"
 #include "tests/support/process/scratch_directory.hpp"
 
 #include <gmock/gmock.h>
