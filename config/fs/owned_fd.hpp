@@ -21,6 +21,9 @@ public:
   int get() const { return fd_; }
   explicit operator bool() const { return fd_ >= 0; }
 
+  /// The caller must close the result.
+  int release() { return std::exchange(fd_, -1); }
+
   void reset() {
     if (fd_ >= 0)
       ::close(fd_);

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "http/transport/owned_socket.hpp"
+#include "config/fs/owned_fd.hpp"
 #include "http/transport/tls.hpp"
 
 #include <string_view>
@@ -14,7 +14,7 @@ enum class progress { done, wants_read, wants_write, failed };
 class channel {
 public:
   channel() = default;
-  explicit channel(owned_socket socket, ssl_ptr ssl = nullptr) : socket_{std::move(socket)}, ssl_{std::move(ssl)} {}
+  explicit channel(owned_fd socket, ssl_ptr ssl = nullptr) : socket_{std::move(socket)}, ssl_{std::move(ssl)} {}
   channel(channel&&) noexcept = default;
   channel& operator=(channel&&) = delete;
   ~channel() { close(); }
@@ -54,7 +54,7 @@ public:
 private:
   progress outcome_of(int result) const;
 
-  owned_socket socket_;
+  owned_fd socket_;
   ssl_ptr ssl_;
 };
 

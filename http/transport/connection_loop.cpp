@@ -199,7 +199,7 @@ private:
       return;
     for (const auto& x : listeners_)
       for (int i = 0; i < accepted_in_a_row; ++i) {
-        owned_socket fresh{::accept4(x.socket.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC)};
+        owned_fd fresh{::accept4(x.socket.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC)};
         if (!fresh) {
           if (errno != EMFILE && errno != ENFILE && errno != ENOBUFS && errno != ENOMEM)
             break;
@@ -530,7 +530,7 @@ private:
   http_metrics& metrics_;
   std::unique_ptr<tls_identity> identity_;
   std::vector<listener> listeners_;
-  owned_socket epoll_;
+  owned_fd epoll_;
   std::shared_ptr<mailbox> mailbox_ = std::make_shared<mailbox>();
   std::shared_ptr<loop_calls> calls_ = std::make_shared<loop_calls>(mailbox_);
   std::thread thread_;

@@ -45,7 +45,7 @@ caf::expected<listener> listen_on(const std::string& address, uint16_t port) {
   if (found == nullptr)
     return make_error(ec::invalid, "cannot listen on " + where + ": the address is not a numeric IP address",
                       "/http/listen");
-  listener out{owned_socket{::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)}, 0};
+  listener out{owned_fd{::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)}, 0};
   if (out.socket) {
     int on = 1;
     auto fd = out.socket.get();

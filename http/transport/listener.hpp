@@ -1,6 +1,6 @@
 #pragma once
 
-#include "http/transport/owned_socket.hpp"
+#include "config/fs/owned_fd.hpp"
 
 #include <caf/expected.hpp>
 
@@ -11,7 +11,7 @@ namespace overwatch::http {
 
 /// A socket that takes connections.
 struct listener {
-  owned_socket socket;
+  owned_fd socket;
   uint16_t port = 0; ///< the one that was found when any was asked for
 };
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "http/transport/owned_socket.hpp"
+#include "config/fs/owned_fd.hpp"
 
 #include <sys/eventfd.h>
 
@@ -83,7 +83,7 @@ private:
       wake_up();
   }
 
-  owned_socket wake_;
+  owned_fd wake_;
   std::mutex mutex_;
   bool told_ = false; // who waits
   bool closed_ = false;

@@ -18,8 +18,8 @@ struct frees {
 };
 
 // 0: it accepts; otherwise an errno.
-int try_address(const addrinfo& address, milliseconds limit, http::owned_socket& socket) {
-  socket = http::owned_socket{::socket(address.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)};
+int try_address(const addrinfo& address, milliseconds limit, owned_fd& socket) {
+  socket = owned_fd{::socket(address.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)};
   if (!socket)
     return errno;
   if (::connect(socket.get(), address.ai_addr, address.ai_addrlen) == 0)
@@ -58,7 +58,7 @@ caf::expected<tcp_connection> connect_tcp(const std::string& host, uint16_t port
   for (const auto* x = addresses.get(); x; x = x->ai_next) {
     if (x->ai_family != AF_INET && x->ai_family != AF_INET6)
       continue;
-    http::owned_socket socket;
+    owned_fd socket;
     last = try_address(*x, limit, socket);
     if (last == 0)
       return tcp_connection{std::move(socket), text_of(*x)};

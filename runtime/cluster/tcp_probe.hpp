@@ -1,6 +1,6 @@
 #pragma once
 
-#include "http/transport/owned_socket.hpp"
+#include "config/fs/owned_fd.hpp"
 #include "messages/error_code.hpp"
 #include "messages/time.hpp"
 
@@ -11,8 +11,8 @@
 namespace overwatch {
 
 struct tcp_connection {
-  http::owned_socket socket; ///< non-blocking
-  std::string address;       ///< the IP address that accepted
+  owned_fd socket;     ///< non-blocking
+  std::string address; ///< the IP address that accepted
 };
 
 /// Tries each address of `host`. Blocks, and fails, like `probe_tcp`.

@@ -26,7 +26,7 @@ namespace overwatch {
 /// From the thread that dials: a connected socket, or the reason why there is none.
 struct edge_dialled {
   uint64_t connection = 0;
-  std::shared_ptr<http::owned_socket> socket;
+  std::shared_ptr<owned_fd> socket;
   std::string problem;
 };
 
@@ -53,7 +53,7 @@ constexpr milliseconds accept_pause{50};
 
 class port_broker : public caf::io::broker {
 public:
-  port_broker(caf::actor_config& config, std::shared_ptr<http::owned_socket> listener)
+  port_broker(caf::actor_config& config, std::shared_ptr<owned_fd> listener)
     : caf::io::broker{config}, listener_{std::move(listener)} {}
 
   const char* name() const override { return "edge_port"; }
@@ -160,7 +160,7 @@ private:
       edge_dialled result{x.connection, {}, "the address is not host:port"};
       if (auto address = read_node_address(x.address)) {
         if (auto made = connect_tcp(address->host, address->port, connect_timeout))
-          result.socket = std::make_shared<http::owned_socket>(std::move(made->socket));
+          result.socket = std::make_shared<owned_fd>(std::move(made->socket));
         else
           result.problem = describe(made.error()).message;
       }
@@ -310,7 +310,7 @@ private:
     }
   }
 
-  std::shared_ptr<http::owned_socket> listener_;
+  std::shared_ptr<owned_fd> listener_;
   caf::io::accept_handle acceptor_;
   tls_context context_;
   caf::actor host_;
@@ -323,10 +323,10 @@ private:
 
 } // namespace
 
-caf::actor start_edge_port(caf::actor_system& system, http::owned_socket listener) {
+caf::actor start_edge_port(caf::actor_system& system, owned_fd listener) {
   caf::actor_config config{&system.middleman().backend()};
-  return system.spawn_class<port_broker, caf::no_spawn_options>(
-    config, std::make_shared<http::owned_socket>(std::move(listener)));
+  return system.spawn_class<port_broker, caf::no_spawn_options>(config,
+                                                                std::make_shared<owned_fd>(std::move(listener)));
 }
 
 edge_crypto make_edge_crypto() {

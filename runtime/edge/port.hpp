@@ -2,7 +2,7 @@
 
 #include "actors/edge/link.hpp"
 #include "actors/edge/login.hpp"
-#include "http/transport/owned_socket.hpp"
+#include "config/fs/owned_fd.hpp"
 
 #include <caf/fwd.hpp>
 
@@ -13,7 +13,7 @@ namespace overwatch {
 ///
 /// On the wire a frame is its length, as 4 bytes in network order, and its bytes, inside TLS. An empty frame is a
 /// keepalive. The port does not speak BASP, so a peer can neither address, spawn nor look up an actor.
-caf::actor start_edge_port(caf::actor_system& system, http::owned_socket listener = {});
+caf::actor start_edge_port(caf::actor_system& system, owned_fd listener = {});
 
 edge_crypto make_edge_crypto();
 

@@ -21,12 +21,12 @@ protected:
   void SetUp() override {
     int ends[2];
     ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
-    client = owned_socket{ends[1]};
-    x = std::make_shared<held_connection>(owner, std::make_shared<mailbox>(), channel{owned_socket{ends[0]}},
+    client = owned_fd{ends[1]};
+    x = std::make_shared<held_connection>(owner, std::make_shared<mailbox>(), channel{owned_fd{ends[0]}},
                                           milliseconds{1000});
   }
 
-  owned_socket client;
+  owned_fd client;
   idle_holder owner;
   std::shared_ptr<held_connection> x;
 };
