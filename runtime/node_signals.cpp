@@ -1,5 +1,7 @@
 #include "runtime/node_signals.hpp"
 
+#include "config/fs/owned_fd.hpp"
+
 #include <fcntl.h>
 #include <pthread.h>
 #include <unistd.h>
@@ -8,12 +10,7 @@ namespace overwatch {
 
 namespace {
 
-bool has_terminal() {
-  const int terminal = ::open("/dev/tty", O_RDONLY | O_CLOEXEC | O_NOCTTY);
-  if (terminal >= 0)
-    ::close(terminal);
-  return terminal >= 0;
-}
+bool has_terminal() { return owned_fd{::open("/dev/tty", O_RDONLY | O_CLOEXEC | O_NOCTTY)}.get() >= 0; }
 
 bool is_ignored(int signal) {
   struct sigaction action {};

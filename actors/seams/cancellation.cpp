@@ -32,23 +32,16 @@ void set_timer(int timer_fd, std::chrono::nanoseconds left) {
 
 } // namespace
 
-cancellation::~cancellation() {
-  if (event_fd_ >= 0)
-    ::close(event_fd_);
-  if (lease_fd_ >= 0)
-    ::close(lease_fd_);
-}
-
 int cancellation::fd() {
   std::lock_guard lock{mutex_};
-  if (event_fd_ < 0) {
-    event_fd_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    if (event_fd_ < 0)
+  if (!event_fd_) {
+    event_fd_ = owned_fd{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
+    if (!event_fd_)
       fail_without_descriptor();
     if (requested() != cause::none)
-      signal(event_fd_);
+      signal(event_fd_.get());
   }
-  return event_fd_;
+  return event_fd_.get();
 }
 
 void cancellation::request(cause why) {
@@ -57,8 +50,8 @@ void cancellation::request(cause why) {
     return;
   cause_.store(why, std::memory_order_release);
   changed_.notify_all();
-  if (event_fd_ >= 0)
-    signal(event_fd_);
+  if (event_fd_)
+    signal(event_fd_.get());
 }
 
 bool cancellation::wait_for(milliseconds duration) {
@@ -69,19 +62,19 @@ bool cancellation::wait_for(milliseconds duration) {
 void cancellation::let_run_for(std::chrono::nanoseconds duration) {
   std::lock_guard lock{mutex_};
   runs_until_ = std::chrono::steady_clock::now() + duration;
-  if (lease_fd_ >= 0)
-    set_timer(lease_fd_, duration);
+  if (lease_fd_)
+    set_timer(lease_fd_.get(), duration);
 }
 
 int cancellation::lease_fd() {
   std::lock_guard lock{mutex_};
-  if (lease_fd_ < 0 && runs_until_) {
-    lease_fd_ = ::timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
-    if (lease_fd_ < 0)
+  if (!lease_fd_ && runs_until_) {
+    lease_fd_ = owned_fd{::timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK)};
+    if (!lease_fd_)
       fail_without_descriptor();
-    set_timer(lease_fd_, *runs_until_ - std::chrono::steady_clock::now());
+    set_timer(lease_fd_.get(), *runs_until_ - std::chrono::steady_clock::now());
   }
-  return lease_fd_;
+  return lease_fd_.get();
 }
 
 } // namespace overwatch

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "config/fs/owned_fd.hpp"
 #include "messages/task.hpp"
 
 #include <atomic>
@@ -18,11 +19,6 @@ public:
   /// `shutdown`: it goes back to the queue; `stale`: the task went on without it, its outcome is not wanted; `gate`:
   /// one has closed, and only an attempt that has not begun goes back.
   enum class cause : uint8_t { none, cancelled, timeout, deadline, shutdown, stale, gate };
-
-  cancellation() = default;
-  ~cancellation();
-  cancellation(const cancellation&) = delete;
-  cancellation& operator=(const cancellation&) = delete;
 
   /// Only the first call counts.
   void request(cause why);
@@ -47,9 +43,9 @@ private:
   std::atomic<cause> cause_{cause::none};
   std::mutex mutex_;
   std::condition_variable changed_;
-  int event_fd_ = -1;
+  owned_fd event_fd_;
   std::optional<std::chrono::steady_clock::time_point> runs_until_;
-  int lease_fd_ = -1;
+  owned_fd lease_fd_;
 };
 
 } // namespace overwatch

@@ -1,5 +1,7 @@
 #include "config/log/log_journal.hpp"
 
+#include "config/fs/owned_fd.hpp"
+
 #include <spdlog/sinks/base_sink.h>
 
 #include <sys/socket.h>
@@ -48,20 +50,13 @@ public:
   explicit journal_sink(const std::string& path) {
     address_.sun_family = AF_UNIX;
     path.copy(address_.sun_path, sizeof(address_.sun_path) - 1);
-    fd_ = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   }
-  ~journal_sink() override {
-    if (fd_ >= 0)
-      ::close(fd_);
-  }
-  journal_sink(const journal_sink&) = delete;
-  journal_sink& operator=(const journal_sink&) = delete;
 
 protected:
   void sink_it_(const spdlog::details::log_msg& x) override {
     const std::string_view entry{x.payload.data(), x.payload.size()};
     // Each by its address: the journal may have been started again.
-    if (::sendto(fd_, entry.data(), entry.size(), MSG_NOSIGNAL, reinterpret_cast<const sockaddr*>(&address_),
+    if (::sendto(fd_.get(), entry.data(), entry.size(), MSG_NOSIGNAL, reinterpret_cast<const sockaddr*>(&address_),
                  sizeof(address_)) >= 0)
       return;
     const auto line =
@@ -72,7 +67,7 @@ protected:
 
 private:
   sockaddr_un address_{};
-  int fd_ = -1;
+  owned_fd fd_{::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
 };
 
 } // namespace

@@ -1,5 +1,6 @@
 #include "http/auth/audit_log.hpp"
 
+#include "config/fs/durable_files.hpp"
 #include "http/json/json_text.hpp"
 
 #include <fcntl.h>
@@ -11,7 +12,6 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
-#include <utility>
 
 namespace overwatch::http {
 
@@ -58,31 +58,24 @@ audit_log::audit_log(std::string file, size_t max_bytes) : file_{std::move(file)
     std::filesystem::permissions(directory, std::filesystem::perms::owner_all, error);
 }
 
-audit_log::~audit_log() { close(); }
-
-void audit_log::close() {
-  if (auto descriptor = std::exchange(descriptor_, -1); descriptor >= 0)
-    ::close(descriptor);
-}
-
 bool audit_log::open() {
-  descriptor_ = ::open(file_.c_str(), O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
+  descriptor_ = owned_fd{::open(file_.c_str(), O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR)};
   struct stat status {};
-  if (descriptor_ < 0 || fstat(descriptor_, &status) != 0)
+  if (!descriptor_ || fstat(descriptor_.get(), &status) != 0)
     return false;
   size_ = static_cast<size_t>(status.st_size);
   char last = '\n';
-  bool is_whole = size_ == 0 || (::pread(descriptor_, &last, 1, status.st_size - 1) == 1 && last == '\n');
+  bool is_whole = size_ == 0 || (::pread(descriptor_.get(), &last, 1, status.st_size - 1) == 1 && last == '\n');
   return is_whole || write("\n");
 }
 
 // What was cut by a crash or a full disk must not become the beginning of the next line: `open` looks again.
 bool audit_log::write(std::string_view text) {
-  if (::write(descriptor_, text.data(), text.size()) == static_cast<ssize_t>(text.size())) {
+  if (write_all(descriptor_.get(), text)) {
     size_ += text.size();
     return true;
   }
-  close();
+  descriptor_.reset();
   return false;
 }
 
@@ -91,10 +84,10 @@ bool audit_log::add(const entry& x) {
     return true;
   auto line = audit_line(x);
   std::lock_guard lock{mutex_};
-  if (descriptor_ < 0 && !open())
+  if (!descriptor_ && !open())
     return false;
   if (size_ + line.size() > max_bytes_) {
-    close();
+    descriptor_.reset();
     std::error_code error;
     std::filesystem::rename(file_, file_ + ".1", error);
     if (error || !open())

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "config/fs/owned_fd.hpp"
 #include "messages/time.hpp"
 
 #include <mutex>
@@ -28,9 +29,6 @@ public:
 
   /// Makes the directory of `file`, which only its owner can read; empty: nothing is kept.
   explicit audit_log(std::string file, size_t max_bytes = max_file_bytes);
-  audit_log(const audit_log&) = delete;
-  audit_log& operator=(const audit_log&) = delete;
-  ~audit_log();
 
   /// False when it cannot be written.
   bool add(const entry& x);
@@ -40,13 +38,12 @@ public:
 
 private:
   bool open();
-  void close();
   bool write(std::string_view text);
 
   const std::string file_;
   const size_t max_bytes_;
   std::mutex mutex_;
-  int descriptor_ = -1;
+  owned_fd descriptor_;
   size_t size_ = 0;
 };
 

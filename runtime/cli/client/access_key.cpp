@@ -1,5 +1,7 @@
 #include "runtime/cli/client/access_key.hpp"
 
+#include "config/fs/durable_files.hpp"
+#include "config/fs/owned_fd.hpp"
 #include "config/text/text_file.hpp"
 #include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/render/text.hpp"
@@ -81,13 +83,8 @@ void keep_own_key(const std::string& secret) {
   const auto file = own_key_file();
   std::error_code fault;
   fs::create_directories(fs::path{file}.parent_path(), fault);
-  const int to = ::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
-  if (to < 0)
-    throw cannot_keep(file);
-  const auto line = secret + '\n';
-  const bool written = ::write(to, line.data(), line.size()) == static_cast<ssize_t>(line.size());
-  const bool closed = ::close(to) == 0;
-  if (!written || !closed)
+  const owned_fd to{::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR)};
+  if (!to || !write_all(to.get(), secret + '\n') || ::fsync(to.get()) != 0)
     throw cannot_keep(file);
 }
 

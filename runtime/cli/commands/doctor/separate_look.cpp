@@ -63,19 +63,17 @@ separate_look::separate_look(const function& look) {
   std::array<int, 2> ends{-1, -1};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0)
     return;
+  answer_ = owned_fd{ends[0]};
+  const owned_fd write_end{ends[1]};
   process_ = ::fork();
   if (process_ == 0)
-    look_and_end(look, ends[1]);
-  ::close(ends[1]);
-  answer_ = ends[0];
+    look_and_end(look, write_end.get());
 }
 
 separate_look::separate_look(separate_look&& other) noexcept
-  : process_{std::exchange(other.process_, -1)}, answer_{std::exchange(other.answer_, -1)} {}
+  : process_{std::exchange(other.process_, -1)}, answer_{std::move(other.answer_)} {}
 
 separate_look::~separate_look() {
-  if (answer_ >= 0)
-    ::close(answer_);
   if (process_ <= 0)
     return;
   ::kill(process_, SIGKILL);
@@ -85,7 +83,7 @@ separate_look::~separate_look() {
 }
 
 std::optional<boost::json::value> separate_look::await(steady::time_point until) {
-  return answer_ < 0 ? std::nullopt : parse_json(read_until_end(answer_, until));
+  return !answer_ ? std::nullopt : parse_json(read_until_end(answer_.get(), until));
 }
 
 } // namespace overwatch::cli::doctor

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "config/fs/owned_fd.hpp"
+
 #include <boost/json/value.hpp>
 
 #include <chrono>
@@ -27,7 +29,7 @@ public:
 
 private:
   pid_t process_ = -1;
-  int answer_ = -1; // a pipe
+  owned_fd answer_; // a pipe
 };
 
 } // namespace overwatch::cli::doctor
