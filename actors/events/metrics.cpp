@@ -1,10 +1,11 @@
 #include "actors/events/metrics.hpp"
 
 #include "actors/events/change_facts.hpp"
+#include "config/fs/directories.hpp"
 
 #include <caf/event_based_actor.hpp>
 
-#include <dirent.h>
+#include <fcntl.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -97,11 +98,11 @@ double resident_bytes() {
 }
 
 double open_files() {
-  std::unique_ptr<DIR, int (*)(DIR*)> directory{::opendir("/proc/self/fd"), ::closedir};
+  directory_listing listing{AT_FDCWD, "/proc/self/fd"};
   double count = 0;
-  while (directory && ::readdir(directory.get()))
+  while (listing.next() != nullptr)
     ++count;
-  return std::max(0.0, count - 3); // ".", ".." and the directory itself
+  return std::max(0.0, count - 1); // the listing's own descriptor
 }
 
 } // namespace

@@ -97,12 +97,19 @@ const dirent* directory_listing::next() {
   return nullptr;
 }
 
+std::vector<std::string> directory_listing::sorted_names(size_t limit) {
+  std::vector<std::string> names;
+  while (const auto* entry = names.size() < limit ? next() : nullptr)
+    names.emplace_back(entry->d_name);
+  std::sort(names.begin(), names.end());
+  return names;
+}
+
 directory_entries list_directory(const std::filesystem::path& path) {
   directory_listing listing{AT_FDCWD, path.c_str()};
   std::vector<std::filesystem::path> paths;
-  while (const auto* entry = listing.next())
-    paths.push_back(path / entry->d_name);
-  std::sort(paths.begin(), paths.end());
+  for (const auto& name : listing.sorted_names())
+    paths.push_back(path / name);
   return {std::move(paths), {listing.error(), std::generic_category()}};
 }
 

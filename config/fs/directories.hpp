@@ -4,6 +4,7 @@
 
 #include <dirent.h>
 
+#include <cstdint>
 #include <filesystem>
 #include <memory>
 #include <string>
@@ -37,6 +38,9 @@ public:
 
   /// The next entry other than `.` and `..`, valid until the next call; null at the end and after an error.
   const dirent* next();
+
+  /// Takes the next `limit` entries, or all that remain.
+  std::vector<std::string> sorted_names(size_t limit = SIZE_MAX);
 
   /// 0, or the errno that ended the listing.
   int error() const { return error_; }

@@ -1,9 +1,10 @@
 #include "config/settings/config_directory.hpp"
 
+#include "config/fs/directories.hpp"
+
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <filesystem>
 
 namespace overwatch {
@@ -33,18 +34,15 @@ config_listing list_config_directory(const std::string& directory, const std::st
     return {{}, "belongs to another user, who could add commands: change its owner, or set node.config-dir"};
   if ((status.st_mode & S_IWOTH) != 0)
     return {{}, "is writable by every user, so anyone could add commands: run chmod o-w on it"};
+  const auto entries = list_directory(directory);
+  if (entries.error)
+    return {{}, "cannot be read: " + entries.error.message()};
   config_listing result;
-  std::error_code error;
-  for (fs::directory_iterator i{directory, error}; !error && i != fs::directory_iterator{}; i.increment(error)) {
-    std::error_code ignored;
-    const auto& path = i->path();
+  std::error_code ignored;
+  for (const auto& path : entries.paths)
     if (path.extension() == ".conf" && path.filename().string().front() != '.' &&
         !fs::equivalent(path, config_file, ignored))
       result.files.push_back(path.string());
-  }
-  if (error)
-    return {{}, "cannot be read: " + error.message()};
-  std::sort(result.files.begin(), result.files.end());
   return result;
 }
 

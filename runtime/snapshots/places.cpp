@@ -108,12 +108,9 @@ void fail_to_open_directory(const std::string& path, int error) {
 
 std::vector<std::string> names_in(int directory, const std::string& path) {
   directory_listing listing{directory};
-  std::vector<std::string> result;
-  while (const auto* entry = listing.next())
-    result.emplace_back(entry->d_name);
+  auto result = listing.sorted_names();
   if (listing.error() != 0)
     fail("list", path, listing.error());
-  std::sort(result.begin(), result.end());
   return result;
 }
 

@@ -165,15 +165,9 @@ name_list tree::list(std::string_view path) const {
     return result;
   }
   directory_listing listing{directory.get()};
-  while (const auto* entry = listing.next()) {
-    if (result.names.size() >= max_names) {
-      result.cut = true;
-      break;
-    }
-    result.names.emplace_back(entry->d_name);
-  }
+  result.names = listing.sorted_names(max_names);
+  result.cut = listing.next() != nullptr;
   result.error = listing.error();
-  std::sort(result.names.begin(), result.names.end());
   return result;
 }
 
