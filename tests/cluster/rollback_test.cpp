@@ -1,6 +1,7 @@
 // Commands that damage files and keys, and nodes that are killed meanwhile: what was there is put back.
 
 #include "tests/cluster/node_fixture.hpp"
+#include "tests/support/file_content.hpp"
 #include "tests/support/process/eventually.hpp"
 
 #include <sys/stat.h>
@@ -48,8 +49,7 @@ protected:
       if (fs::is_symlink(path)) {
         line += " -> " + fs::read_symlink(path).string();
       } else if (fs::is_regular_file(path)) {
-        std::ifstream file{path};
-        line += " x" + std::to_string(x.st_nlink) + " " + std::string{std::istreambuf_iterator<char>{file}, {}};
+        line += " x" + std::to_string(x.st_nlink) + " " + support::file_content(path);
       }
       lines.push_back(std::move(line));
     };

@@ -5,7 +5,6 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
 #include <string>
 #include <sys/wait.h>
 #include <vector>
@@ -18,10 +17,7 @@ constexpr auto archive = "http://mirror.example/debian";
 
 class BackportsSourceTest : public testing::Test {
 protected:
-  void write(const std::string& name, const std::string& text) {
-    files_.push_back(folder_ + "/" + name);
-    std::ofstream{files_.back()} << text;
-  }
+  void write(const std::string& name, const std::string& text) { files_.push_back(temporary_.write(name, text)); }
 
   // What the script prints for the files; its exit code goes to `code`.
   std::string run(const std::string& uri = archive) {
@@ -41,7 +37,6 @@ protected:
 
 private:
   test::temporary_directory temporary_;
-  std::string folder_ = temporary_.path();
   std::vector<std::string> files_;
 };
 

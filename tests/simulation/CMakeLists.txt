@@ -1,7 +1,7 @@
 # No CAF in here: what the simulation of the replicated log needs builds in a minute.
 overwatch_library(simulation LOOPS
   SOURCES log_checker.cpp log_cluster.cpp log_node.cpp network.cpp seeds.cpp
-  LINK overwatch::replication)
+  LINK overwatch::fs overwatch::replication)
 
 # Whole nodes.
 overwatch_library(node_simulation LOOPS

@@ -1,5 +1,7 @@
 #include "tests/simulation/seeds.hpp"
 
+#include "config/fs/durable_files.hpp"
+
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
@@ -18,14 +20,9 @@ constexpr rlim_t seconds_for_batch = 120; ///< of processor time; then the proce
 
 constexpr size_t max_reason = 6'000; ///< bytes: its end says what went wrong
 
-void write_all(int fd, const std::string& text) {
-  size_t done = 0;
-  while (done < text.size()) {
-    auto n = ::write(fd, text.data() + done, text.size() - done);
-    if (n <= 0)
-      ::_exit(2);
-    done += static_cast<size_t>(n);
-  }
+void report_or_exit(int fd, const std::string& text) {
+  if (!write_all(fd, text))
+    ::_exit(2);
 }
 
 // In the child: a line before each seed and one after it. What libraries write goes to the same pipe.
@@ -34,23 +31,15 @@ void write_all(int fd, const std::string& text) {
   ::setrlimit(RLIMIT_CPU, &limit);
   ::dup2(out, STDERR_FILENO);
   for (auto seed = first; seed < last; ++seed) {
-    write_all(out, "seed " + std::to_string(seed) + "\n");
+    report_or_exit(out, "seed " + std::to_string(seed) + "\n");
     try {
-      write_all(out, "done " + run(seed) + "\n");
+      report_or_exit(out, "done " + run(seed) + "\n");
     } catch (const std::exception& x) {
-      write_all(out, std::string{x.what()} + "\n");
+      report_or_exit(out, std::string{x.what()} + "\n");
       ::_exit(1);
     }
   }
   ::_exit(0);
-}
-
-std::string read_all(int fd) {
-  std::string result;
-  char buffer[4096];
-  for (ssize_t n = 0; (n = ::read(fd, buffer, sizeof(buffer))) > 0;)
-    result.append(buffer, static_cast<size_t>(n));
-  return result;
 }
 
 // Reads what a batch wrote.
@@ -103,7 +92,7 @@ seeds_result run_seeds(uint64_t first, uint64_t count, std::chrono::seconds limi
       run_batch(fds[1], seed, std::min(seed + batch, first + count), run);
     }
     ::close(fds[1]);
-    auto text = read_all(fds[0]);
+    auto text = read_rest(fds[0]).value_or("");
     ::close(fds[0]);
     int status = 0;
     ::waitpid(child, &status, 0);

@@ -114,12 +114,12 @@ TEST_F(CrashTest, ReplacedFileIsOldOrRightAtEveryMoment) {
     auto made = run_in_child(body, call);
     if (!made)
       GTEST_SKIP() << "no process may be traced here";
-    auto found = read_file(tree("/file"));
+    auto found = file_content(tree("/file"));
     ASSERT_TRUE(found == std::string(100'000, 'a') || found == std::string(100'000, 'b')) << "call " << call;
     if (*made < call)
       break;
   }
-  EXPECT_EQ(read_file(tree("/file")), std::string(100'000, 'a'));
+  EXPECT_EQ(file_content(tree("/file")), std::string(100'000, 'a'));
 }
 
 TEST_F(CrashTest, DropIsDoneOrCanBeRepeated) {

@@ -153,7 +153,7 @@ TEST_F(RestoreTest, DirectoryReplacedByALinkIsNotFollowed) {
     remove_all(tree("/inside"));
     ::symlink((at.path() + "/outside").c_str(), tree("/inside").c_str());
   });
-  EXPECT_EQ(read_file(at.path() + "/outside/precious"), "keep me");
+  EXPECT_EQ(file_content(at.path() + "/outside/precious"), "keep me");
 }
 
 TEST_F(RestoreTest, RenamesAreUndone) {
@@ -353,8 +353,8 @@ TEST_F(RestoreTest, AChangeThroughAMappingIsUndone) {
   small.store('2');
   large.store('2');
   restore();
-  EXPECT_EQ(read_file(tree("/small")), "1ome text");
-  EXPECT_EQ(read_file(tree("/large")).substr(0, 2), "1x");
+  EXPECT_EQ(file_content(tree("/small")), "1ome text");
+  EXPECT_EQ(file_content(tree("/large")).substr(0, 2), "1x");
 }
 
 TEST_F(RestoreTest, ToADatabaseBelongsWhatLiesBesideIt) {
@@ -368,8 +368,8 @@ TEST_F(RestoreTest, ToADatabaseBelongsWhatLiesBesideIt) {
   write_file(tree("/new.db-wal"), "came");
   remove_all(tree("/old.db-journal"));
   restore();
-  EXPECT_EQ(read_file(tree("/old.db")), header + "old");
-  EXPECT_EQ(read_file(tree("/old.db-journal")), "old");
+  EXPECT_EQ(file_content(tree("/old.db")), header + "old");
+  EXPECT_EQ(file_content(tree("/old.db-journal")), "old");
   EXPECT_FALSE(exists(tree("/old.db-wal")) || exists(tree("/new.db")) || exists(tree("/new.db-wal")));
 }
 
@@ -386,7 +386,7 @@ TEST_F(RestoreTest, AFileInADirectoryThatBecameReadOnlyComesBack) {
     auto error = store->restore("one", {}).error.message;
     struct stat st {};
     ::stat(tree("/inside/deeper").c_str(), &st);
-    return error + read_file(tree("/inside/deeper/file")) + " " + std::to_string(st.st_mode & 07777);
+    return error + file_content(tree("/inside/deeper/file")) + " " + std::to_string(st.st_mode & 07777);
   });
   EXPECT_EQ(said, "deep " + std::to_string(0555));
 }

@@ -66,8 +66,8 @@ TEST_F(ScopeTest, LinkThatAppearsOnTheWayIsNotFollowedByARestore) {
   ::symlink((at.path() + "/outside").c_str(), tree("/inside").c_str());
   auto result = store->restore("deep", {});
   EXPECT_NE(result.error.message.find("goes through a symbolic link"), std::string::npos) << result.error.message;
-  EXPECT_EQ(read_file(at.path() + "/outside/file"), "secret");
-  EXPECT_EQ(read_file(at.path() + "/outside/absent"), "secret too");
+  EXPECT_EQ(file_content(at.path() + "/outside/file"), "secret");
+  EXPECT_EQ(file_content(at.path() + "/outside/absent"), "secret too");
 }
 
 TEST_F(ScopeTest, RestoreAsksTheRootsAgain) {

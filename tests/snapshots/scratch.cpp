@@ -1,6 +1,6 @@
 #include "tests/snapshots/scratch.hpp"
 
-#include "tests/support/file_content.hpp"
+#include "config/fs/durable_files.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include <filesystem>
-#include <fstream>
 #include <stdexcept>
 
 namespace fs = std::filesystem;
@@ -73,14 +72,6 @@ void SnapshotFixture::reopen(snapshot_store_options options) {
   store = std::make_unique<snapshot_store>(std::move(options));
 }
 
-void write_file(const std::string& path, const std::string& content) {
-  std::ofstream out{path, std::ios::binary | std::ios::trunc};
-  out << content;
-  require(out.good(), "write " + path);
-}
-
-std::string read_file(const std::string& path) { return support::file_content(path); }
-
 void make_directory(const std::string& path) { fs::create_directories(path); }
 
 void remove_all(const std::string& path) {
@@ -112,14 +103,10 @@ std::string run_in_child(const std::function<std::string()>& body) {
     } catch (const std::exception& error) {
       said = error.what();
     }
-    auto written = ::write(ends[1], said.data(), said.size());
-    ::_exit(written == static_cast<ssize_t>(said.size()) ? 0 : 1);
+    ::_exit(write_all(ends[1], said) ? 0 : 1);
   }
   ::close(ends[1]);
-  std::string result;
-  char buffer[4096];
-  for (ssize_t got = 0; (got = ::read(ends[0], buffer, sizeof(buffer))) > 0;)
-    result.append(buffer, static_cast<size_t>(got));
+  auto result = read_rest(ends[0]).value_or("");
   ::close(ends[0]);
   int status = 0;
   ::waitpid(child, &status, 0);

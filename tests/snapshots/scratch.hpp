@@ -52,8 +52,8 @@ protected:
   std::unique_ptr<snapshot_store> store = std::make_unique<snapshot_store>(at.options());
 };
 
-void write_file(const std::string& path, const std::string& content);
-std::string read_file(const std::string& path);
+using support::file_content;
+using support::write_file;
 void make_directory(const std::string& path);
 void remove_all(const std::string& path);
 bool exists(const std::string& path);

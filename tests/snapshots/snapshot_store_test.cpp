@@ -221,7 +221,7 @@ TEST_F(SnapshotStoreTest, OldFilesAreJudgedByTheirTimeAlone) {
   ASSERT_EQ(::truncate((at.store() + "/one.files/content-3").c_str(), 1 << 20),
             0); // zeros: a look at it would see a change
   EXPECT_EQ(restore().counts.unchanged, 4u);
-  EXPECT_EQ(read_file(tree("/large")), std::string(1 << 20, 'x'));
+  EXPECT_EQ(file_content(tree("/large")), std::string(1 << 20, 'x'));
 }
 
 TEST_F(SnapshotStoreTest, RecentFilesAreJudgedByTheirContent) {
@@ -247,7 +247,7 @@ TEST_F(SnapshotStoreTest, DamageIsFoundAndSparesOtherSnapshots) {
   auto path = database_files().at(0);
   capture("other", {tree("/file")});
   store.reset();
-  auto bytes = read_file(path);
+  auto bytes = file_content(path);
   bytes[bytes.find("content", bytes.find("content") + 1)] ^= 4; // the first is in the key
   write_file(path, bytes);
   remove_all(tree("/file"));
@@ -257,7 +257,7 @@ TEST_F(SnapshotStoreTest, DamageIsFoundAndSparesOtherSnapshots) {
   EXPECT_NE(result.error.message.find("checksum"), std::string::npos) << result.error.message;
   EXPECT_FALSE(exists(tree("/file")));
   restore("other");
-  EXPECT_EQ(read_file(tree("/file")), "content");
+  EXPECT_EQ(file_content(tree("/file")), "content");
   EXPECT_FALSE(store->drop("one"));
   EXPECT_FALSE(exists(path));
 }
@@ -315,7 +315,7 @@ TEST_F(SnapshotStoreTest, SnapshotOfTheLayoutWithoutADatabaseStillRollsBack) {
   make_directory(at.store() + "/one");
   write_file(at.store() + "/one/manifest", snapshots::encode_manifest(x));
   write_file(at.store() + "/one/pack", "...content");
-  write_file(at.store() + "/one/content-3", read_file(tree("/large")));
+  write_file(at.store() + "/one/content-3", file_content(tree("/large")));
   write_file(at.store() + "/one/keep", encode(snapshots::kept_until{until}));
   remove_all(tree());
   EXPECT_FALSE(store->remove_leftovers());

@@ -32,7 +32,7 @@ std::string attributes_of(const std::string& path) {
 }
 
 std::string content_of(const std::string& path) {
-  auto bytes = read_file(path);
+  auto bytes = file_content(path);
   return std::to_string(std::hash<std::string>{}(bytes)) + " '" + bytes.substr(0, 16) + "'";
 }
 

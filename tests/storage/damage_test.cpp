@@ -55,7 +55,7 @@ flip_result flip(const temporary_directory& directory, const fs::path& file, siz
   auto target = fs::path{copy} / file.lexically_relative(directory.inside("data"));
   auto bytes = files_of(copy).at(target.string());
   bytes[offset] = static_cast<char>(bytes[offset] ^ bits);
-  overwrite(target, bytes);
+  write_file(target, bytes);
   auto before = files_of(copy);
   auto opened = open_rocks_store(copy, {4, 4});
   flip_result result;
@@ -125,7 +125,7 @@ TEST(DamageTest, AWriteThatACrashCutOffIsNoDamage) {
   ASSERT_NE(newest, files.rend());
   ASSERT_GT(newest->second.size(), 1000u);
   // The beginning of one more record, which was never synced or acknowledged.
-  overwrite(newest->first, newest->second + newest->second.substr(0, 100));
+  write_file(newest->first, newest->second + newest->second.substr(0, 100));
   EXPECT_TRUE(is_complete(*open_small(directory.inside("data"))));
 }
 

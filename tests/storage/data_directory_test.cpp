@@ -40,7 +40,7 @@ TEST(DataDirectoryTest, ASecondNodeIsRefusedAndToldWhoIsFirst) {
 
 TEST(DataDirectoryTest, AForeignDirectoryIsRefusedAndLeftAsItIs) {
   temporary_directory directory;
-  overwrite(directory.inside("letter.txt"), "Dear Sir");
+  write_file(directory.inside("letter.txt"), "Dear Sir");
   auto before = files_of(directory.path());
   auto refusal = refusal_of(directory.path());
   EXPECT_EQ(refusal.code, ec::invalid);
@@ -51,7 +51,7 @@ TEST(DataDirectoryTest, AForeignDirectoryIsRefusedAndLeftAsItIs) {
 
 TEST(DataDirectoryTest, AFileIsNoDirectory) {
   temporary_directory directory;
-  overwrite(directory.inside("data"), "");
+  write_file(directory.inside("data"), "");
   auto refusal = refusal_of(directory.inside("data"));
   EXPECT_EQ(refusal.code, ec::invalid);
   EXPECT_THAT(refusal.message, HasSubstr("not a directory"));
@@ -59,7 +59,7 @@ TEST(DataDirectoryTest, AFileIsNoDirectory) {
 
 TEST(DataDirectoryTest, FilesOfTheNodesProcessAndOfAMountPointAreNoObstacle) {
   temporary_directory directory;
-  overwrite(directory.inside("node.log"), "starting");
+  write_file(directory.inside("node.log"), "starting");
   fs::create_directory(directory.inside("lost+found"));
   EXPECT_EQ(refusal_of(directory.path()).code, ec::none);
   EXPECT_EQ(files_of(directory.path()).at(directory.inside("node.log")), "starting");
@@ -68,7 +68,7 @@ TEST(DataDirectoryTest, FilesOfTheNodesProcessAndOfAMountPointAreNoObstacle) {
 TEST(DataDirectoryTest, ANewerFormatIsRefusedAndLeftAsItIs) {
   temporary_directory directory;
   open_small(directory.path());
-  overwrite(directory.inside("FORMAT"), "overwatch-store " + std::to_string(storage_format + 1) + "\n");
+  write_file(directory.inside("FORMAT"), "overwatch-store " + std::to_string(storage_format + 1) + "\n");
   auto before = files_of(directory.path());
   auto refusal = refusal_of(directory.path());
   EXPECT_EQ(refusal.code, ec::invalid);
@@ -82,7 +82,7 @@ TEST(DataDirectoryTest, ADamagedFormatIsRefused) {
                               "something else\n", "overwatch-store 99999999999999999999\n"}) {
     temporary_directory directory;
     open_small(directory.path());
-    overwrite(directory.inside("FORMAT"), content);
+    write_file(directory.inside("FORMAT"), content);
     auto before = files_of(directory.path());
     EXPECT_EQ(refusal_of(directory.path()).code, ec::internal) << content;
     EXPECT_TRUE(files_of(directory.path()) == before);
@@ -92,7 +92,7 @@ TEST(DataDirectoryTest, ADamagedFormatIsRefused) {
 TEST(DataDirectoryTest, AnInterruptedFirstStartIsFinishedByTheNext) {
   temporary_directory directory;
   fs::create_directory(directory.inside("rocks.new")); // interrupted while the database was made
-  overwrite(directory.inside("rocks.new/MANIFEST-000001"), "half");
+  write_file(directory.inside("rocks.new/MANIFEST-000001"), "half");
   open_small(directory.path());
 
   fs::rename(directory.inside("rocks"), directory.inside("rocks.new")); // interrupted before the last step

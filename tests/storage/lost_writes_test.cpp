@@ -61,7 +61,7 @@ TEST_F(LostWritesTest, EveryWriteAheadLogMustBeComplete) {
     [](const path& file, uint64_t) { std::filesystem::resize_file(file, 0); },
     [](const path& file, uint64_t bytes) { std::filesystem::resize_file(file, bytes / 2); },
     [](const path& file, uint64_t bytes) { std::filesystem::resize_file(file, bytes - 1); },
-    [](const path& file, uint64_t bytes) { overwrite(file, std::string(bytes, '\0')); }};
+    [](const path& file, uint64_t bytes) { write_file(file, std::string(bytes, '\0')); }};
   auto wals = read_sync_record(directory_.inside("killed/rocks")).value_or(synced_sizes{}).wal_bytes;
   ASSERT_EQ(wals.size(), 2U);
   for (const auto& [number, bytes] : wals)
@@ -83,7 +83,7 @@ TEST_F(LostWritesTest, ATruncatedManifestIsRefused) {
 TEST_F(LostWritesTest, ARecordThatAPowerCutToreIsIgnored) {
   for (const auto* record : {"", "12345 1 99999999 1 99999999\n"}) {
     copy_store();
-    overwrite(rocks_ / sync_record_name, record);
+    write_file(rocks_ / sync_record_name, record);
     expect_all_entries();
   }
 }

@@ -78,8 +78,8 @@ TEST(RocksStoreTest, StagedContentWithoutAPlanIsRemovedAtAStart) {
   auto data = directory.inside("data");
   open_small(data);
   std::filesystem::create_directories(data + "/staging/7");
-  overwrite(data + "/staging/7/1.sst", "a part of it");
-  overwrite(data + "/staging/7/PLAN.new", "a part of it");
+  write_file(data + "/staging/7/1.sst", "a part of it");
+  write_file(data + "/staging/7/PLAN.new", "a part of it");
   open_small(data);
   EXPECT_FALSE(std::filesystem::exists(data + "/staging/7"));
 }
@@ -89,11 +89,11 @@ TEST(RocksStoreTest, ADamagedPlanOrAMissingFileOfItIsRefused) {
   auto data = directory.inside("data");
   open_small(data);
   std::filesystem::create_directories(data + "/staging/7");
-  overwrite(data + "/staging/7/PLAN", "damaged");
+  write_file(data + "/staging/7/PLAN", "damaged");
   EXPECT_EQ(refusal_of(data).code, ec::internal);
   staged_plan plan;
   plan.files = {{key_space::state, "1.sst"}};
-  overwrite(data + "/staging/7/PLAN", encode_plan(plan));
+  write_file(data + "/staging/7/PLAN", encode_plan(plan));
   auto refusal = refusal_of(data);
   EXPECT_EQ(refusal.code, ec::internal);
   EXPECT_NE(refusal.message.find("1.sst"), std::string::npos) << refusal.message;

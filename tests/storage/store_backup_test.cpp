@@ -106,8 +106,8 @@ TEST_F(StoreBackupTest, IsRestoredIntoAnEmptyDirectory) {
   {
     auto x = open_small(data());
     fill(*x, 0, 50);
-    overwrite(fs::path{data()} / "node.keys", "secret");
-    overwrite(fs::path{data()} / "node.log", "not needed");
+    write_file(fs::path{data()} / "node.keys", "secret");
+    write_file(fs::path{data()} / "node.log", "not needed");
     auto made = create(*x);
     EXPECT_EQ(made.id, 1u);
     EXPECT_EQ(made.node, "a node");
@@ -229,7 +229,7 @@ TEST_F(StoreBackupTest, OneOfABusyStoreIsOneOfItsMoments) {
 TEST_F(StoreBackupTest, EachFlippedBitIsFound) {
   {
     auto x = open_small(data());
-    overwrite(fs::path{data()} / "node.keys", "secret");
+    write_file(fs::path{data()} / "node.keys", "secret");
     fill(*x, 0, 5);
     create(*x);
   }
@@ -240,10 +240,10 @@ TEST_F(StoreBackupTest, EachFlippedBitIsFound) {
     for (size_t at : {size_t{0}, bytes.size() / 2, bytes.size() - 1}) {
       auto damaged = bytes;
       damaged[at] = static_cast<char>(damaged[at] ^ 1);
-      overwrite(name, damaged);
+      write_file(name, damaged);
       EXPECT_NE(verify()[1], "") << name << " at " << at;
     }
-    overwrite(name, bytes);
+    write_file(name, bytes);
   }
   EXPECT_EQ(verify()[1], "");
 }
@@ -257,7 +257,7 @@ TEST_F(StoreBackupTest, ADamagedOneIsNotRestoredAndLeavesNothing) {
   for (const auto& [name, bytes] : files_of(backups() + "/engine/shared_checksum")) {
     auto damaged = bytes;
     damaged[bytes.size() / 2] ^= 1;
-    overwrite(name, damaged);
+    write_file(name, damaged);
   }
   EXPECT_THAT(restore_refused(restored()).message, HasSubstr("nothing was restored"));
   EXPECT_FALSE(fs::exists(restored()));
@@ -286,8 +286,8 @@ TEST_F(StoreBackupTest, ARestoreThatWasInterruptedStartsNoNodeAndIsRepeated) {
     create(*x);
   }
   fs::create_directories(restored() + "/aside");
-  overwrite(restored() + "/aside/000007.sst", "half");
-  overwrite(restored() + "/RESTORE-INCOMPLETE", "");
+  write_file(restored() + "/aside/000007.sst", "half");
+  write_file(restored() + "/RESTORE-INCOMPLETE", "");
   EXPECT_EQ(refusal_of(restored()).code, ec::invalid);
   auto x = restore();
   ASSERT_TRUE(x);
@@ -371,7 +371,7 @@ TEST_F(StoreBackupTest, RemovingOneFreesWhatNoOtherNeeds) {
 TEST_F(StoreBackupTest, AStrangeDirectoryIsRefused) {
   auto x = open_small(data());
   fs::create_directory(backups());
-  overwrite(backups() + "/letters.txt", "mine");
+  write_file(backups() + "/letters.txt", "mine");
   auto made = create_store_backup(*x, backups(), "a node", {});
   ASSERT_FALSE(made);
   EXPECT_THAT(describe(made.error()).message, HasSubstr("not an Overwatch backup directory"));

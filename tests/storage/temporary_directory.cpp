@@ -1,8 +1,5 @@
 #include "tests/storage/temporary_directory.hpp"
 
-#include "tests/support/file_content.hpp"
-
-#include <fstream>
 #include <stdexcept>
 
 namespace fs = std::filesystem;
@@ -38,10 +35,6 @@ std::map<std::string, std::string> files_of(const std::string& directory) {
     if (entry.is_regular_file())
       result.emplace(entry.path().string(), support::file_content(entry.path()));
   return result;
-}
-
-void overwrite(const fs::path& file, const std::string& bytes) {
-  std::ofstream{file, std::ios::binary | std::ios::trunc} << bytes;
 }
 
 } // namespace overwatch::test

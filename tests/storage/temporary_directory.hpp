@@ -24,7 +24,6 @@ failure refusal_of(const std::string& directory);
 /// Every file below `directory` with its bytes.
 std::map<std::string, std::string> files_of(const std::string& directory);
 
-/// Replaces a file.
-void overwrite(const std::filesystem::path& file, const std::string& bytes);
+using support::write_file;
 
 } // namespace overwatch::test

@@ -1,14 +1,6 @@
 #pragma once
 
-#include <stdlib.h>
-#include <unistd.h>
-
-#include <cstdio>
-#include <filesystem>
-#include <fstream>
-#include <string>
-#include <string_view>
-#include <system_error>
+#include "tests/support/temporary_directory.hpp"
 
 namespace overwatch::support {
 
@@ -16,24 +8,14 @@ namespace overwatch::support {
 /// write one path.
 class written_file {
 public:
-  explicit written_file(std::string_view text) {
-    auto path = std::filesystem::temp_directory_path() / "overwatch-test-XXXXXX";
-    path_ = path.string();
-    int fd = ::mkstemp(path_.data());
-    if (fd < 0)
-      throw std::system_error{errno, std::generic_category(), "mkstemp " + path_};
-    ::close(fd);
-    std::ofstream{path_, std::ios::binary} << text;
+  explicit written_file(std::string_view text) : path_{directory_.write("file", text)} {
+    std::filesystem::permissions(path_, std::filesystem::perms::owner_read | std::filesystem::perms::owner_write);
   }
-
-  ~written_file() { std::remove(path_.c_str()); }
-
-  written_file(const written_file&) = delete;
-  written_file& operator=(const written_file&) = delete;
 
   const std::string& path() const { return path_; }
 
 private:
+  test::temporary_directory directory_;
   std::string path_;
 };
 

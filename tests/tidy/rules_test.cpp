@@ -1,9 +1,7 @@
+#include "tests/support/temporary_directory.hpp"
 #include "tests/tidy/rules.hpp"
 
 #include <gtest/gtest.h>
-
-#include <filesystem>
-#include <fstream>
 
 /// Each rule finds what breaks it, and lets through what keeps it.
 namespace overwatch::tidy {
@@ -178,21 +176,13 @@ TEST(RulesTest, CarelessScriptsAreFound) {
 }
 
 TEST(SourceTreeTest, ReadsTextAndSkipsBuilds) {
-  namespace fs = std::filesystem;
-  std::string pattern = fs::temp_directory_path() / "source-tree-XXXXXX";
-  ASSERT_NE(::mkdtemp(pattern.data()), nullptr);
-  fs::path root{pattern};
-  auto write = [&](const char* path, std::string_view text) {
-    fs::create_directories((root / path).parent_path());
-    std::ofstream{root / path} << text;
-  };
-  write("b/x.cpp", "1\n2");
-  write("a.txt", "\n");
-  write(".build/dev/y.cpp", "1");
-  write(".git", "gitdir: elsewhere");
-  write("picture.png", std::string_view{"\x89\0\x01", 3});
-  auto read = read_tree(root);
-  fs::remove_all(root);
+  const test::temporary_directory root;
+  root.write("b/x.cpp", "1\n2");
+  root.write("a.txt", "\n");
+  root.write(".build/dev/y.cpp", "1");
+  root.write(".git", "gitdir: elsewhere");
+  root.write("picture.png", std::string_view{"\x89\0\x01", 3});
+  auto read = read_tree(root.path());
   ASSERT_EQ(read.size(), 3U);
   EXPECT_EQ(read[0].path, "a.txt");
   EXPECT_EQ(read[0].lines, std::vector<std::string>{""});

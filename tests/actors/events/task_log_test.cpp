@@ -1,14 +1,9 @@
 #include "actors/events/task_log.hpp"
 #include "actors/state/log_level_setting.hpp"
 #include "config/log/log.hpp"
+#include "tests/support/temporary_directory.hpp"
 
 #include <gmock/gmock.h>
-
-#include <unistd.h>
-
-#include <filesystem>
-#include <fstream>
-#include <sstream>
 
 namespace overwatch::test {
 
@@ -25,10 +20,7 @@ protected:
     values.log.level = "debug";
     start_logging(values);
   }
-  ~TaskLogTest() override {
-    stop_logging();
-    std::filesystem::remove(file_);
-  }
+  ~TaskLogTest() override { stop_logging(); }
 
   /// What the log has for a change in entry 12, behind that of another task.
   std::string line_of(const task_change& change) {
@@ -37,9 +29,7 @@ protected:
     entry.changes = {ended(task_status::completed), change};
     log_changes(entry);
     stop_logging();
-    std::stringstream text;
-    text << std::ifstream{file_}.rdbuf();
-    return text.str();
+    return support::file_content(file_);
   }
 
   static task_change ended(task_status status) {
@@ -52,8 +42,8 @@ protected:
     return x;
   }
 
-  std::string file_ =
-    (std::filesystem::temp_directory_path() / ("overwatch-task-log-" + std::to_string(::getpid()))).string();
+  test::temporary_directory directory_;
+  std::string file_ = directory_.inside("node.log");
 };
 
 } // namespace

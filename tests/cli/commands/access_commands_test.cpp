@@ -1,5 +1,6 @@
 #include "tests/cli/command_run.hpp"
 #include "tests/cli/stub_node.hpp"
+#include "tests/support/file_content.hpp"
 #include "tests/support/temporary_directory.hpp"
 
 #include <boost/json.hpp>
@@ -30,12 +31,7 @@ protected:
     return run_command(arguments, options);
   }
 
-  std::string write(const std::string& file, const std::string& text) {
-    auto path = home / file;
-    fs::create_directories(path.parent_path());
-    std::ofstream{path} << text;
-    return path.string();
-  }
+  std::string write(const std::string& file, const std::string& text) { return support::write_file(home / file, text); }
 
   /// What `gates` sent to say who asks.
   std::string sent_key() {

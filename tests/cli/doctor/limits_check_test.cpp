@@ -2,7 +2,6 @@
 #include "tests/support/process/scratch_directory.hpp"
 
 #include <filesystem>
-#include <fstream>
 
 namespace overwatch::cli::doctor {
 
@@ -25,11 +24,7 @@ protected:
     x_.process = 77;
   }
 
-  void write(const std::string& path, const std::string& text) {
-    const std::filesystem::path file{machine_.path() + "/" + path};
-    std::filesystem::create_directories(file.parent_path());
-    std::ofstream{file} << text;
-  }
+  void write(const std::string& path, const std::string& text) { machine_.write(path, text); }
 
   void limit_files(int soft) {
     write("proc/77/limits", "Limit                     Soft Limit           Hard Limit           Units\n"

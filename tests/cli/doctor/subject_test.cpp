@@ -4,7 +4,6 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
-#include <fstream>
 
 namespace overwatch::cli::doctor {
 
@@ -12,11 +11,7 @@ namespace {
 
 class SubjectTest : public testing::Test {
 protected:
-  void write(const std::string& path, const std::string& text) {
-    const std::filesystem::path file{machine_.path() + "/" + path};
-    std::filesystem::create_directories(file.parent_path());
-    std::ofstream{file} << text;
-  }
+  void write(const std::string& path, const std::string& text) { machine_.write(path, text); }
 
   const support::scratch_directory machine_;
 };

@@ -1,6 +1,7 @@
 #include "config/tls/certificate_authority.hpp"
 #include "http/transport/tls.hpp"
 #include "tests/http/server_fixture.hpp"
+#include "tests/support/temporary_directory.hpp"
 
 #include <openssl/pem.h>
 #include <sys/socket.h>
@@ -22,22 +23,20 @@ struct encrypted_reply {
 
 class TlsTest : public server_fixture {
 protected:
-  TlsTest() : directory{std::filesystem::temp_directory_path() / ("overwatch-tls-" + std::to_string(::getpid()))} {
-    std::filesystem::create_directory(directory);
+  TlsTest() {
     certificate_validity valid{std::chrono::system_clock::now() - std::chrono::hours{1},
                                std::chrono::system_clock::now() + std::chrono::hours{1}};
     auto authority = make_authority("test", valid);
     first = issue_certificate(authority, "first", {"127.0.0.1"}, valid);
     second = issue_certificate(authority, "second", {"127.0.0.1"}, valid);
     write(first.certificate, first.key);
-    options.certificate = directory / "node.crt";
-    options.key = directory / "node.key";
+    options.certificate = directory.inside("node.crt");
+    options.key = directory.inside("node.key");
   }
-  ~TlsTest() override { std::filesystem::remove_all(directory); }
 
   void write(const std::string& certificate, const std::string& key) const {
-    std::ofstream{directory / "node.crt"} << certificate;
-    std::ofstream{directory / "node.key"} << key;
+    directory.write("node.crt", certificate);
+    directory.write("node.key", key);
   }
 
   // Says `bytes` over TLS and reads until `end`.
@@ -68,7 +67,7 @@ protected:
     return out;
   }
 
-  std::filesystem::path directory;
+  test::temporary_directory directory;
   key_pair first;
   key_pair second;
 };

@@ -53,10 +53,7 @@ protected:
     return {now - std::chrono::hours{24 * 10}, now + std::chrono::hours{24 * days}};
   }
 
-  std::string write(const std::string& name, const std::string& text) const {
-    std::ofstream{here.path() + "/" + name} << text;
-    return here.path() + "/" + name;
-  }
+  std::string write(const std::string& name, const std::string& text) const { return here.write(name, text); }
 
   /// Starts a server for `host` that responds with the file in the request's path. Returns `127.0.0.1:PORT`.
   std::string serve(const std::string& name, int days, const std::string& host = "127.0.0.1",

@@ -55,8 +55,7 @@ protected:
   void unpack(const std::function<bool(const std::string&)>& wanted = {}) {
     for (const auto& [name, bytes] : files)
       if (!wanted || wanted(name)) {
-        fs::create_directories((legacy / name).parent_path());
-        overwrite(legacy / name, bytes);
+        write_file(legacy / name, bytes);
       }
   }
 
@@ -177,7 +176,7 @@ TEST_F(SeriesMigrationTest, DamageCostsOneBlockAndIsReported) {
   auto file = largest_file();
   auto bytes = files[file];
   bytes[bytes.size() / 3] ^= 1;
-  overwrite(legacy / file, bytes);
+  write_file(legacy / file, bytes);
   open(db);
   EXPECT_THAT(problems, testing::ElementsAre(testing::HasSubstr(file + " is damaged")));
   for (const auto& x : queries)

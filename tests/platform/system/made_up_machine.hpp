@@ -2,24 +2,14 @@
 
 #include "tests/support/temporary_directory.hpp"
 
-#include <cstdlib>
-#include <filesystem>
-#include <fstream>
 #include <string>
 
 namespace overwatch {
 
 /// A directory that looks like the root of a machine's file system.
-class made_up_machine {
+class made_up_machine : public test::temporary_directory {
 public:
-  std::string root() const { return root_.string(); }
-
-  /// `file` is relative to the root.
-  void write(const std::string& file, const std::string& text) {
-    auto path = root_ / file;
-    std::filesystem::create_directories(path.parent_path());
-    std::ofstream{path} << text;
-  }
+  std::string root() const { return path(); }
 
   /// Four cores, 8 GiB, and a version 2 group a/b for this process.
   void boot() {
@@ -29,10 +19,6 @@ public:
     write("proc/self/mountinfo", "30 24 0:26 / /sys/fs/cgroup rw,relatime shared:9 - cgroup2 cgroup2 rw,nsdelegate\n");
     write("proc/self/cgroup", "0::/a/b\n");
   }
-
-private:
-  test::temporary_directory temporary_;
-  std::filesystem::path root_ = temporary_.path();
 };
 
 } // namespace overwatch

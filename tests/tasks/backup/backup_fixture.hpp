@@ -11,9 +11,9 @@ namespace overwatch::backup {
 
 using test::difference;
 using test::exists;
+using test::file_content;
 using test::image_of;
 using test::make_directory;
-using test::read_file;
 using test::scratch;
 using test::write_file;
 

@@ -76,7 +76,7 @@ TEST_F(UnchangedFilesTest, AChangeThroughAMappingIsAChange) {
   mapping.store('3');
   create();
   EXPECT_EQ(restored_difference(), "");
-  EXPECT_EQ(read_file(restored("/mapped")), "3 before");
+  EXPECT_EQ(file_content(restored("/mapped")), "3 before");
 }
 
 TEST_F(CreateTest, ABackupWithoutAFileSaysSo) {
@@ -170,7 +170,7 @@ TEST_F(CreateTest, KeepsWhatAProgramWrites) {
   create();
   EXPECT_EQ(problems_text(), "");
   restore();
-  EXPECT_EQ(read_file(target() + "/@postgresql/shop.dump"), content);
+  EXPECT_EQ(file_content(target() + "/@postgresql/shop.dump"), content);
 }
 
 TEST_F(CreateTest, AnIncompleteDumpIsMissingAndTold) {

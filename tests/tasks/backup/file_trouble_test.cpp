@@ -114,7 +114,7 @@ TEST_F(FileTroubleTest, ManyProblemsStandInAReport) {
   auto made = create();
   EXPECT_EQ(made.counts.unreadable, 150u);
   EXPECT_EQ(problems.size(), problem_list::max_kept);
-  auto text = read_file(report);
+  auto text = file_content(report);
   EXPECT_EQ(std::count(text.begin(), text.end(), '\n'), 150);
   EXPECT_NE(text.find("unreadable\t" + tree("/missing149") + "\tno such file or directory\n"), std::string::npos);
 }

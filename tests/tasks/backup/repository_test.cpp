@@ -42,7 +42,7 @@ TEST_F(RepositoryTest, AStrangersDirectoryIsLeftAlone) {
   make_directory(destination());
   write_file(destination() + "/letter", "dear");
   EXPECT_NE(refusal().find("neither empty nor a backup repository"), std::string::npos);
-  EXPECT_EQ(read_file(destination() + "/letter"), "dear");
+  EXPECT_EQ(file_content(destination() + "/letter"), "dear");
 }
 
 TEST_F(RepositoryTest, NothingIsMadeForAReader) {
@@ -74,10 +74,10 @@ TEST_F(RepositoryTest, ASealedOneShowsNeitherContentNorNames) {
   std::string all;
   for (const auto& x : std::filesystem::recursive_directory_iterator{destination()})
     if (x.is_regular_file())
-      all += read_file(x.path().string());
+      all += file_content(x.path().string());
   EXPECT_EQ(all.find("secret.txt"), std::string::npos);
   EXPECT_EQ(all.find("the plans"), std::string::npos);
-  auto known = plain.id_of(read_file(tree("/secret.txt")));
+  auto known = plain.id_of(file_content(tree("/secret.txt")));
   EXPECT_EQ(all.find(std::string(reinterpret_cast<const char*>(known.bytes.data()), 32)), std::string::npos)
     << "who has a file cannot tell that it is in there";
 }

@@ -45,7 +45,7 @@ TEST_F(RestoreTest, AnOlderBackupIsRestoredByItsId) {
   write_file(tree("/a.txt"), "changed since");
   create();
   restore(first.id);
-  EXPECT_EQ(read_file(restored("/a.txt")), "/a.txt");
+  EXPECT_EQ(file_content(restored("/a.txt")), "/a.txt");
   EXPECT_THROW(restore("20200101T000000.000Z-0000"), backup_failed);
   EXPECT_THROW(restore("../../etc/passwd"), backup_failed);
 }
@@ -56,7 +56,7 @@ TEST_F(RestoreTest, WhatStandsThereIsKeptUntilItIsTold) {
   write_file(restored("/docs/b.txt"), "mine");
   ASSERT_EQ(::symlink("/etc/passwd", restored("/a.txt").c_str()), 0);
   restore();
-  EXPECT_EQ(read_file(restored("/docs/b.txt")), "mine");
+  EXPECT_EQ(file_content(restored("/docs/b.txt")), "mine");
   EXPECT_TRUE(fs::is_symlink(restored("/a.txt")));
   EXPECT_EQ(problem_counts[static_cast<size_t>(problem_kind::kept)], 2u) << problems_text();
   restoring.overwrite = true;
@@ -85,7 +85,7 @@ TEST_F(RestoreTest, APathThatTheBackupHasIsMeantAsItStands) {
     test::remove_all(target());
     restoring.paths = {tree("//docs/./" + name)};
     EXPECT_EQ(restore().files, 1u) << name;
-    EXPECT_EQ(read_file(restored("/docs/" + name)), name);
+    EXPECT_EQ(file_content(restored("/docs/" + name)), name);
   }
   restoring.paths = {tree("/docs/b.txt"), tree("/docs/gone")};
   restore();
@@ -128,12 +128,12 @@ TEST_F(RestoreTest, APathThroughALinkIsFoundAsItWasTyped) {
       test::remove_all(target());
       restoring.paths = {tree(path)};
       restore();
-      EXPECT_EQ(read_file(restored("/data/v42/x.txt")), "x") << source << " " << path;
+      EXPECT_EQ(file_content(restored("/data/v42/x.txt")), "x") << source << " " << path;
     }
     test::remove_all(target());
     restoring.paths = {};
     restore();
-    EXPECT_EQ(read_file(restored("/current/x.txt")), "x");
+    EXPECT_EQ(file_content(restored("/current/x.txt")), "x");
   }
   // The link leads elsewhere since: it was not asked for.
   ASSERT_EQ(::unlink(restored("/current").c_str()), 0);
@@ -159,7 +159,7 @@ TEST_F(RestoreTest, ADryRunSaysWhatWouldBeTouchedAndTouchesNothing) {
   restoring.overwrite = true;
   restore();
   EXPECT_EQ(problem_counts[static_cast<size_t>(problem_kind::replace)], 2u) << problems_text();
-  EXPECT_EQ(read_file(restored("/docs/deep/c.txt")), "mine");
+  EXPECT_EQ(file_content(restored("/docs/deep/c.txt")), "mine");
 }
 
 TEST_F(RestoreTest, GoesThroughNoSymbolicLink) {
@@ -187,7 +187,7 @@ TEST_F(RestoreTest, HardLinksAreTiedAgainAlsoWhenOnlyOneIsWanted) {
   test::remove_all(target());
   restoring.paths = {tree("/docs/again")};
   restore();
-  EXPECT_EQ(read_file(restored("/docs/again")), "/a.txt");
+  EXPECT_EQ(file_content(restored("/docs/again")), "/a.txt");
 }
 
 TEST_F(RestoreTest, AUserWithoutRightsGetsTheContentAndIsToldOfTheRest) {
@@ -206,7 +206,7 @@ TEST_F(RestoreTest, AUserWithoutRightsGetsTheContentAndIsToldOfTheRest) {
     restore();
     struct stat st {};
     ::stat((restoring.target + tree("/a.txt")).c_str(), &st);
-    return read_file(restoring.target + tree("/a.txt")) + " " + std::to_string(st.st_mode & 07777) + " " +
+    return file_content(restoring.target + tree("/a.txt")) + " " + std::to_string(st.st_mode & 07777) + " " +
            problems.front().reason.substr(0, 19);
   });
   EXPECT_EQ(said, "/a.txt " + std::to_string(0755) + " its owner could not");
@@ -231,7 +231,7 @@ TEST_F(RestoreTest, AReadOnlyDirectoryTakesItsFilesBackAndStaysReadOnly) {
     restore();
     struct stat st {};
     ::stat(directory.c_str(), &st);
-    return read_file(directory + "/b.txt") + " " + std::to_string(st.st_mode & 07777);
+    return file_content(directory + "/b.txt") + " " + std::to_string(st.st_mode & 07777);
   });
   EXPECT_EQ(said, "/docs/b.txt " + std::to_string(0500));
 }

@@ -182,7 +182,7 @@ TEST_F(SqliteTest, OneThatIsNoneIsTakenAsItIs) {
   create();
   EXPECT_EQ(problem_counts[static_cast<size_t>(problem_kind::note)], 1u) << problems_text();
   restore();
-  EXPECT_EQ(read_file(restored("/odd")), content);
+  EXPECT_EQ(file_content(restored("/odd")), content);
 }
 
 } // namespace overwatch::backup

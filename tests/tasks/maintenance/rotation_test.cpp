@@ -27,8 +27,7 @@ namespace {
 
 /// All parts of a packed file, one after the other.
 std::string unpacked(const std::string& path) {
-  std::ifstream in{path, std::ios::binary};
-  std::string bytes{std::istreambuf_iterator<char>{in}, {}};
+  auto bytes = support::file_content(path);
   std::string result;
   if (fs::path{path}.extension() == ".gz") {
     auto* file = ::gzopen(path.c_str(), "rb");

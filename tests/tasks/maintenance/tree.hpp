@@ -11,7 +11,6 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <string>
 
 namespace overwatch::maintenance {
@@ -26,10 +25,8 @@ public:
 
   /// Makes a file that is `age` old when `later` has come.
   void write(const std::string& below, const std::string& content, std::chrono::hours age = {}) const {
-    auto path = path_ / below;
-    std::filesystem::create_directories(path.parent_path());
-    std::ofstream{path, std::ios::binary} << content;
-    std::filesystem::last_write_time(path, std::filesystem::file_time_type::clock::now() + later - age);
+    std::filesystem::last_write_time(support::write_file(at(below), content),
+                                     std::filesystem::file_time_type::clock::now() + later - age);
   }
 
   void make_directory(const std::string& below, std::chrono::hours age = {}) const {
@@ -41,10 +38,7 @@ public:
     return std::filesystem::exists(std::filesystem::symlink_status(path_ / below));
   }
 
-  std::string read(const std::string& below) const {
-    std::ifstream in{path_ / below, std::ios::binary};
-    return {std::istreambuf_iterator<char>{in}, {}};
-  }
+  std::string read(const std::string& below) const { return support::file_content(at(below)); }
 
 private:
   test::temporary_directory temporary_;

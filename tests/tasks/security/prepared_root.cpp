@@ -90,8 +90,7 @@ prepared_root::~prepared_root() {
 
 void prepared_root::write(const std::string& path, const std::string& text, mode_t mode) {
   auto full = path_ + path;
-  fs::create_directories(fs::path{full}.parent_path());
-  std::ofstream{full, std::ios::binary} << text;
+  support::write_file(full, text);
   ASSERT_EQ(::chmod(full.c_str(), mode), 0) << path;
 }
 

@@ -4,6 +4,7 @@
 #include "runtime/platform/system/procfs.hpp"
 #include "runtime/platform/system/secret_mask.hpp"
 #include "tests/handlers/attempt.hpp"
+#include "tests/support/temporary_directory.hpp"
 #include "tests/support/written_file.hpp"
 
 #include <boost/json.hpp>
@@ -268,9 +269,8 @@ TEST(UserTaskTest, JsonWithInvalidUtf8IsNoResult) {
 }
 
 TEST(UserTaskTest, StopEndsARunningCommand) {
-  auto folder = (std::filesystem::temp_directory_path() / "overwatch-test-XXXXXX").string();
-  ASSERT_NE(::mkdtemp(folder.data()), nullptr);
-  auto pipe = folder + "/pipe";
+  const test::temporary_directory folder;
+  auto pipe = folder.inside("pipe");
   ASSERT_EQ(::mkfifo(pipe.c_str(), 0600), 0);
   std::map<std::string, named_command> commands;
   commands["do"].argv = {"/bin/sh", "-c", "echo up > " + pipe + "; exec sleep 1000"};
@@ -280,7 +280,6 @@ TEST(UserTaskTest, StopEndsARunningCommand) {
   procfs::read_file(pipe); // returns when the command has written
   attempt.stop->request(cancellation::cause::cancelled);
   worker.join();
-  std::filesystem::remove_all(folder);
   EXPECT_EQ(result.kind, violation::exception);
   EXPECT_EQ(result.message, "command \"do\" was stopped; it was terminated by signal 15 (SIGTERM)");
 }
