@@ -83,7 +83,7 @@ private:
   }
 
   void open(connection& x) {
-    x.fd = owned_fd{support::connect_to_loopback(options_.port)};
+    x.fd = support::connect_to_loopback(options_.port);
     epoll_event event{};
     event.events = EPOLLIN;
     event.data.ptr = &x;

@@ -33,7 +33,7 @@ class listeners {
 public:
   listeners(uint16_t port, uint64_t count) : epoll_{::epoll_create1(EPOLL_CLOEXEC)}, clients_(count) {
     for (size_t i = 0; i < clients_.size(); ++i) {
-      clients_[i].fd = owned_fd{support::connect_to_loopback(port)};
+      clients_[i].fd = support::connect_to_loopback(port);
       epoll_event event{};
       event.events = EPOLLIN;
       event.data.u64 = i;

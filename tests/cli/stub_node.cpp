@@ -5,7 +5,6 @@
 #include <netinet/in.h>
 #include <poll.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 namespace overwatch::cli {
 
@@ -14,19 +13,17 @@ namespace {
 constexpr int poll_ms = 20; // how soon the end of the test is seen
 constexpr int receive_limit_ms = 5000;
 
-int listen_on(uint16_t port) {
-  const int listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+owned_fd listen_on(uint16_t port) {
+  owned_fd listener{socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
   const int on = 1;
-  setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
+  setsockopt(listener.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_port = htons(port);
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  if (bind(listener, reinterpret_cast<sockaddr*>(&address), sizeof(address)) != 0 || listen(listener, 16) != 0) {
+  if (bind(listener.get(), reinterpret_cast<sockaddr*>(&address), sizeof(address)) != 0 ||
+      listen(listener.get(), 16) != 0)
     ADD_FAILURE() << "cannot listen on port " << port;
-    close(listener);
-    return -1;
-  }
   return listener;
 }
 
@@ -63,14 +60,13 @@ bool receive(int connection, std::string& text, Done done) {
 } // namespace
 
 stub_node::stub_node(uint16_t port) : listener_{listen_on(port)} {
-  port_ = port_of(listener_);
+  port_ = port_of(listener_.get());
   thread_ = std::thread{[this] { serve(); }};
 }
 
 stub_node::~stub_node() {
   stop_ = true;
   thread_.join();
-  close(listener_);
 }
 
 void stub_node::on(const std::string& method_and_target, answer x) {
@@ -137,14 +133,11 @@ void stub_node::serve_one(int connection) {
 
 void stub_node::serve() {
   while (!stop_) {
-    pollfd readable{listener_, POLLIN, 0};
+    pollfd readable{listener_.get(), POLLIN, 0};
     if (poll(&readable, 1, poll_ms) <= 0)
       continue;
-    const int connection = accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC);
-    if (connection < 0)
-      continue;
-    serve_one(connection);
-    close(connection);
+    if (const owned_fd connection{accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC)})
+      serve_one(connection.get());
   }
 }
 

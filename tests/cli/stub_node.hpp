@@ -1,5 +1,7 @@
 #pragma once
 
+#include "config/fs/owned_fd.hpp"
+
 #include <atomic>
 #include <cstdint>
 #include <functional>
@@ -53,7 +55,7 @@ private:
   void serve_one(int connection);
   answer answer_for(const request& asked);
 
-  int listener_ = -1;
+  owned_fd listener_;
   uint16_t port_ = 0;
   std::atomic<bool> stop_{false};
   mutable std::mutex mutex_;

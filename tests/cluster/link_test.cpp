@@ -158,13 +158,12 @@ TEST_P(LinkSecurityTest, StrangersAtThePortDisturbNoLink) {
   start_both();
   for (int i = 0; i < 10; ++i)
     for (std::string_view said : {"", "GET / HTTP/1.1\r\n\r\n"}) {
-      int fd = support::connect_to_loopback(ports_[i % 2].number());
-      ASSERT_EQ(::send(fd, said.data(), said.size(), MSG_NOSIGNAL), static_cast<ssize_t>(said.size()));
-      ::shutdown(fd, SHUT_WR);
+      const auto fd = support::connect_to_loopback(ports_[i % 2].number());
+      ASSERT_EQ(::send(fd.get(), said.data(), said.size(), MSG_NOSIGNAL), static_cast<ssize_t>(said.size()));
+      ::shutdown(fd.get(), SHUT_WR);
       char byte = 0;
-      while (::recv(fd, &byte, 1, 0) > 0) // until it has been refused
+      while (::recv(fd.get(), &byte, 1, 0) > 0) // until it has been refused
         continue;
-      ::close(fd);
     }
   EXPECT_FALSE(eventually([&] { return a_->count("down b") + b_->count("down a") > 0; }, 2s))
     << a_->text() << b_->text();

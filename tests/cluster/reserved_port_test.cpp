@@ -74,7 +74,6 @@ TEST(ReservedPortTest, ServersComeAndGo) {
     ASSERT_TRUE(server.listens());
     auto client = connect_to_loopback(port.number());
     EXPECT_FALSE(server_socket{port.number()}.listens()) << "one at a time";
-    close(client);
   }
 }
 

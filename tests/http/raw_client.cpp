@@ -5,7 +5,6 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <sys/time.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cctype>
@@ -21,24 +20,20 @@ raw_client::raw_client(uint16_t port, const char* address) {
   bool is_v4 = inet_pton(AF_INET, address, &v4.sin_addr) == 1;
   if (!is_v4 && inet_pton(AF_INET6, address, &v6.sin6_addr) != 1)
     throw std::runtime_error("not an address");
-  fd_ = socket(is_v4 ? AF_INET : AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  fd_ = overwatch::owned_fd{socket(is_v4 ? AF_INET : AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0)};
   timeval limit{10, 0};
-  setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit));
-  setsockopt(fd_, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit));
+  setsockopt(fd(), SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit));
+  setsockopt(fd(), SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit));
   int on = 1;
-  setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-  if (is_v4 ? connect(fd_, reinterpret_cast<sockaddr*>(&v4), sizeof(v4)) != 0
-            : connect(fd_, reinterpret_cast<sockaddr*>(&v6), sizeof(v6)) != 0) {
-    close(fd_);
+  setsockopt(fd(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+  if (is_v4 ? connect(fd(), reinterpret_cast<sockaddr*>(&v4), sizeof(v4)) != 0
+            : connect(fd(), reinterpret_cast<sockaddr*>(&v6), sizeof(v6)) != 0)
     throw std::runtime_error("cannot connect");
-  }
 }
-
-raw_client::~raw_client() { close(fd_); }
 
 void raw_client::send(std::string_view bytes) {
   while (!bytes.empty()) {
-    auto count = ::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    auto count = ::send(fd(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
     if (count <= 0)
       return; // the server hung up; what it said is read next
     bytes.remove_prefix(static_cast<size_t>(count));
@@ -47,7 +42,7 @@ void raw_client::send(std::string_view bytes) {
 
 bool raw_client::fill() {
   char bytes[65536];
-  auto count = recv(fd_, bytes, sizeof(bytes), 0);
+  auto count = recv(fd(), bytes, sizeof(bytes), 0);
   if (count <= 0)
     return false;
   buffer_.append(bytes, static_cast<size_t>(count));

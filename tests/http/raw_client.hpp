@@ -1,5 +1,7 @@
 #pragma once
 
+#include "config/fs/owned_fd.hpp"
+
 #include <chrono>
 #include <cstdint>
 #include <map>
@@ -17,13 +19,10 @@ struct http_reply {
 class raw_client {
 public:
   explicit raw_client(uint16_t port, const char* address = "127.0.0.1"); ///< of either family
-  raw_client(const raw_client&) = delete;
-  raw_client& operator=(const raw_client&) = delete;
-  ~raw_client();
 
   void send(std::string_view bytes);
 
-  int fd() const { return fd_; }
+  int fd() const { return fd_.get(); }
 
   /// One answer. `head_only`: it has no body although it has a length.
   http_reply read(bool head_only = false);
@@ -41,7 +40,7 @@ public:
 private:
   bool fill();
 
-  int fd_;
+  overwatch::owned_fd fd_;
   std::string buffer_;
 };
 

@@ -1,3 +1,4 @@
+#include "config/fs/owned_fd.hpp"
 #include "messages/network.hpp"
 
 #include <caf/actor_registry.hpp>
@@ -39,11 +40,8 @@ class raw_peer {
 public:
   explicit raw_peer(uint16_t port) {
     sockaddr_in address{AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}, {}};
-    EXPECT_EQ(::connect(socket_, reinterpret_cast<sockaddr*>(&address), sizeof(address)), 0);
+    EXPECT_EQ(::connect(socket_.get(), reinterpret_cast<sockaddr*>(&address), sizeof(address)), 0);
   }
-  raw_peer(const raw_peer&) = delete;
-  raw_peer& operator=(const raw_peer&) = delete;
-  ~raw_peer() { ::close(socket_); }
 
   void handshake(caf::actor_system& system, caf::node_id id) const {
     auto payload = bytes_of(system, id);
@@ -56,11 +54,11 @@ public:
   }
 
   void write(const std::vector<char>& bytes) const {
-    EXPECT_EQ(::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL), static_cast<ssize_t>(bytes.size()));
+    EXPECT_EQ(::send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL), static_cast<ssize_t>(bytes.size()));
   }
 
   bool closes_within(int milliseconds) const {
-    pollfd wanted{socket_, POLLRDHUP, 0};
+    pollfd wanted{socket_.get(), POLLRDHUP, 0};
     return ::poll(&wanted, 1, milliseconds) > 0;
   }
 
@@ -73,7 +71,7 @@ private:
     return bytes;
   }
 
-  int socket_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  owned_fd socket_{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
 };
 
 /// The id of an actor system with this configuration.

@@ -20,7 +20,7 @@ constexpr std::chrono::milliseconds start_interval{5};
 
 bool takes_connections(uint16_t port) {
   try {
-    close(support::connect_to_loopback(port));
+    support::connect_to_loopback(port);
     return true;
   } catch (const support::http_error&) {
     return false;

@@ -1,10 +1,11 @@
 #pragma once
 
+#include "config/fs/owned_fd.hpp"
+
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <atomic>
 #include <functional>
@@ -29,8 +30,8 @@ public:
     six.sin6_addr = in6addr_loopback;
     auto* address = family == AF_INET ? reinterpret_cast<sockaddr*>(&four) : reinterpret_cast<sockaddr*>(&six);
     socklen_t size = family == AF_INET ? sizeof(four) : sizeof(six);
-    works_ = ::bind(listener_, address, size) == 0 && ::listen(listener_, 8) == 0 &&
-             ::getsockname(listener_, address, &size) == 0;
+    works_ = ::bind(listener_.get(), address, size) == 0 && ::listen(listener_.get(), 8) == 0 &&
+             ::getsockname(listener_.get(), address, &size) == 0;
     port_ = ntohs(family == AF_INET ? four.sin_port : six.sin6_port);
     if (works_)
       thread_ = std::thread{[this] { serve(); }};
@@ -40,13 +41,7 @@ public:
     stop_ = true;
     if (thread_.joinable())
       thread_.join();
-    for (auto fd : silent_)
-      ::close(fd);
-    ::close(listener_);
   }
-
-  answering_server(const answering_server&) = delete;
-  answering_server& operator=(const answering_server&) = delete;
 
   bool works() const { return works_; }
   std::string port() const { return std::to_string(port_); }
@@ -70,14 +65,14 @@ private:
   void serve() {
     constexpr int look_ms = 10;
     while (!stop_) {
-      pollfd x{listener_, POLLIN, 0};
+      pollfd x{listener_.get(), POLLIN, 0};
       if (::poll(&x, 1, look_ms) <= 0)
         continue;
-      auto fd = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC);
+      owned_fd fd{::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC)};
       std::string request;
       char chunk[4096];
       for (ssize_t n = 1; n > 0 && !is_complete(request);) {
-        n = ::recv(fd, chunk, sizeof(chunk), 0);
+        n = ::recv(fd.get(), chunk, sizeof(chunk), 0);
         request.append(chunk, static_cast<size_t>(std::max<ssize_t>(n, 0)));
       }
       {
@@ -86,24 +81,23 @@ private:
       }
       auto text = answer_(request.substr(0, request.find('\r')));
       if (text.empty()) {
-        silent_.push_back(fd);
+        silent_.push_back(std::move(fd));
         continue;
       }
       for (size_t sent = 0; sent < text.size();) {
-        auto n = ::send(fd, text.data() + sent, text.size() - sent, MSG_NOSIGNAL);
+        auto n = ::send(fd.get(), text.data() + sent, text.size() - sent, MSG_NOSIGNAL);
         if (n <= 0)
           break;
         sent += static_cast<size_t>(n);
       }
-      ::close(fd);
     }
   }
 
   std::function<std::string(const std::string&)> answer_;
-  int listener_;
+  owned_fd listener_;
   bool works_ = false;
   unsigned port_ = 0;
-  std::vector<int> silent_;
+  std::vector<owned_fd> silent_;
   mutable std::mutex mutex_;
   std::vector<std::string> requests_;
   std::atomic<bool> stop_{false};

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "config/fs/owned_fd.hpp"
 #include "tests/support/process/eventually.hpp"
 
 #include <sys/socket.h>
@@ -17,24 +18,20 @@ namespace overwatch::support {
 class listening_socket {
 public:
   listening_socket() : name_{"@overwatch-test-" + std::to_string(::getpid())} {
-    fd_ = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     sockaddr_un here{};
     here.sun_family = AF_UNIX;
     std::memcpy(here.sun_path + 1, name_.data() + 1, name_.size() - 1);
     const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + name_.size());
-    if (fd_ < 0 || ::bind(fd_, reinterpret_cast<const sockaddr*>(&here), size) != 0)
+    if (!fd_ || ::bind(fd_.get(), reinterpret_cast<const sockaddr*>(&here), size) != 0)
       throw std::runtime_error{"no socket " + name_};
   }
-  ~listening_socket() { ::close(fd_); }
-  listening_socket(const listening_socket&) = delete;
-  listening_socket& operator=(const listening_socket&) = delete;
 
   const std::string& name() const { return name_; }
 
   /// All that has been said, each message with a line `--` behind it.
   const std::string& heard() {
     char buffer[4096];
-    for (ssize_t n; (n = ::recv(fd_, buffer, sizeof(buffer), 0)) >= 0;)
+    for (ssize_t n; (n = ::recv(fd_.get(), buffer, sizeof(buffer), 0)) >= 0;)
       heard_ += std::string{buffer, static_cast<size_t>(n)} + "--\n";
     return heard_;
   }
@@ -51,7 +48,7 @@ public:
 
 private:
   std::string name_;
-  int fd_ = -1;
+  owned_fd fd_{::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
   std::string heard_;
 };
 

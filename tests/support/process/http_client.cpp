@@ -53,29 +53,25 @@ std::string http_request_text(std::string_view method, std::string_view path, st
   return text.append("\r\n").append(body);
 }
 
-int connect_to_loopback(uint16_t port) {
-  int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (fd < 0)
+owned_fd connect_to_loopback(uint16_t port) {
+  owned_fd fd{socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  if (!fd)
     fail("socket");
   int on = 1;
-  setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+  setsockopt(fd.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_port = htons(port);
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  if (::connect(fd, reinterpret_cast<sockaddr*>(&address), sizeof(address)) != 0) {
-    auto reason = errno;
-    close(fd);
-    errno = reason;
+  if (::connect(fd.get(), reinterpret_cast<sockaddr*>(&address), sizeof(address)) != 0)
     fail("connect to port " + std::to_string(port));
-  }
   return fd;
 }
 
 http_client::http_client(uint16_t port, std::chrono::milliseconds timeout) : port_{port}, timeout_{timeout} {}
 
 void http_client::connect() {
-  fd_ = owned_fd{connect_to_loopback(port_)};
+  fd_ = connect_to_loopback(port_);
   timeval limit{};
   limit.tv_sec = timeout_.count() / 1000;
   limit.tv_usec = timeout_.count() % 1000 * 1000;

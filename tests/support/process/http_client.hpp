@@ -31,8 +31,8 @@ std::string_view find_header(std::string_view head, std::string_view name);
 std::string http_request_text(std::string_view method, std::string_view path, std::string_view content_type = {},
                               std::string_view body = {});
 
-/// A connected TCP socket to 127.0.0.1 with TCP_NODELAY; throws http_error. The caller closes it.
-int connect_to_loopback(uint16_t port);
+/// A connected TCP socket to 127.0.0.1 with TCP_NODELAY; throws http_error.
+owned_fd connect_to_loopback(uint16_t port);
 
 /// One keep-alive connection to 127.0.0.1 that does one request after the other and blocks. One thread.
 /// Understands what the node sends: answers with Content-Length.

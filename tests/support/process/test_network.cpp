@@ -51,23 +51,15 @@ void remove_left_ones() {
 network_visit::network_visit(const std::string& path) {
   if (path.empty())
     return;
-  home_ = ::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);
-  int there = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  auto fault = home_ < 0 || there < 0 || ::setns(there, CLONE_NEWNET) != 0 ? errno : 0;
-  if (there >= 0)
-    ::close(there);
-  if (fault != 0) {
-    ::close(home_);
-    throw std::system_error{fault, std::generic_category(), "enter " + path};
-  }
+  home_ = owned_fd{::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC)};
+  const owned_fd there{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
+  if (!home_ || !there || ::setns(there.get(), CLONE_NEWNET) != 0)
+    throw std::system_error{errno, std::generic_category(), "enter " + path};
 }
 
 network_visit::~network_visit() {
-  if (home_ < 0)
-    return;
-  if (::setns(home_, CLONE_NEWNET) != 0)
+  if (home_ && ::setns(home_.get(), CLONE_NEWNET) != 0)
     std::abort(); // all that follows would happen on the wrong host
-  ::close(home_);
 }
 
 test_network::test_network(const std::vector<std::string>& hosts)

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "config/fs/owned_fd.hpp"
+
 #include <map>
 #include <set>
 #include <string>
@@ -15,11 +17,8 @@ public:
   explicit network_visit(const std::string& path);
   ~network_visit();
 
-  network_visit(const network_visit&) = delete;
-  network_visit& operator=(const network_visit&) = delete;
-
 private:
-  int home_ = -1;
+  owned_fd home_;
 };
 
 /// Hosts with an address each and a switch between them, in network namespaces of their own: what happens to the
