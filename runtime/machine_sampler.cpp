@@ -1,14 +1,12 @@
 #include "runtime/machine_sampler.hpp"
 
+#include "actors/events/metrics.hpp"
 #include "runtime/platform/system/host_sampler.hpp"
 #include "runtime/platform/system/procfs.hpp"
 
 #include <malloc.h>
-#include <sys/resource.h>
-#include <unistd.h>
 
 #include <chrono>
-#include <fstream>
 #include <thread>
 
 // Of the allocator that releases are linked with, when it is there.
@@ -17,19 +15,6 @@ extern "C" [[gnu::weak]] int MallocExtension_GetNumericProperty(const char* prop
 namespace overwatch {
 
 namespace {
-
-// The second number of /proc/self/statm: pages in memory.
-uint64_t resident_bytes() {
-  std::ifstream in{"/proc/self/statm"};
-  uint64_t all = 0;
-  uint64_t resident = 0;
-  in >> all >> resident;
-  return resident * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
-}
-
-double seconds_of(const timeval& x) {
-  return static_cast<double>(x.tv_sec) + static_cast<double>(x.tv_usec) / 1'000'000;
-}
 
 void add_heap(machine_sample& x) {
   if (MallocExtension_GetNumericProperty != nullptr) {
@@ -43,14 +28,6 @@ void add_heap(machine_sample& x) {
   auto heap = ::mallinfo2();
   x.heap_total = heap.arena + heap.hblkhd;
   x.heap_used = heap.uordblks + heap.hblkhd;
-}
-
-void add_process(machine_sample& x) {
-  rusage used{};
-  if (::getrusage(RUSAGE_SELF, &used) == 0)
-    x.cpu_seconds = seconds_of(used.ru_utime) + seconds_of(used.ru_stime);
-  x.resident = resident_bytes();
-  add_heap(x);
 }
 
 } // namespace
@@ -69,7 +46,10 @@ std::function<machine_sample()> make_machine_sampler(const std::string& data_dir
       x.memory_free = memory->available;
     }
     x.uptime_seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - started).count();
-    add_process(x);
+    const auto used = read_process_totals();
+    x.cpu_seconds = used.cpu_seconds;
+    x.resident = used.resident_bytes;
+    add_heap(x);
     return x;
   };
 }

@@ -90,13 +90,6 @@ metric_family single(std::string name, std::string help, metric_type type, doubl
   return family;
 }
 
-double resident_bytes() {
-  std::ifstream file{"/proc/self/statm"};
-  double total = 0;
-  double resident = 0;
-  return file >> total >> resident ? resident * static_cast<double>(::sysconf(_SC_PAGESIZE)) : 0;
-}
-
 double open_files() {
   directory_listing listing{AT_FDCWD, "/proc/self/fd"};
   double count = 0;
@@ -167,13 +160,21 @@ std::vector<metric_family> families_of(const std::vector<pool_status>& pools) {
   return {std::move(slots), std::move(busy), std::move(waiting), std::move(abandoned)};
 }
 
-std::vector<metric_family> process_families() {
+process_totals read_process_totals() {
   rusage usage{};
   ::getrusage(RUSAGE_SELF, &usage);
-  auto cpu = static_cast<double>(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
-             static_cast<double>(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) * 1e-6;
-  return {single("process_cpu_seconds_total", "CPU time of the node.", metric_type::counter, cpu),
-          single("process_resident_memory_bytes", "Resident memory of the node.", metric_type::gauge, resident_bytes()),
+  uint64_t pages = 0;
+  std::ifstream{"/proc/self/statm"} >> pages >> pages; // the second number counts resident pages
+  return {static_cast<double>(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
+            static_cast<double>(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) * 1e-6,
+          pages * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE))};
+}
+
+std::vector<metric_family> process_families() {
+  const auto used = read_process_totals();
+  return {single("process_cpu_seconds_total", "CPU time of the node.", metric_type::counter, used.cpu_seconds),
+          single("process_resident_memory_bytes", "Resident memory of the node.", metric_type::gauge,
+                 static_cast<double>(used.resident_bytes)),
           single("process_open_fds", "Open file descriptors of the node.", metric_type::gauge, open_files())};
 }
 

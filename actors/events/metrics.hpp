@@ -33,6 +33,12 @@ std::vector<metric_family> families_of(const stats_reply& stats);
 std::vector<metric_family> families_of(const journal_stats& stats);
 std::vector<metric_family> families_of(const std::vector<pool_status>& pools);
 
+struct process_totals {
+  double cpu_seconds = 0;
+  uint64_t resident_bytes = 0;
+};
+process_totals read_process_totals();
+
 /// Memory, CPU time and open files of this process.
 std::vector<metric_family> process_families();
 

@@ -1,5 +1,6 @@
 #include "runtime/tasks/backup/selection.hpp"
 
+#include "config/fs/directories.hpp"
 #include "runtime/tasks/backup/entry.hpp"
 #include "runtime/snapshots/places.hpp"
 
@@ -33,13 +34,8 @@ bool is_link(const std::string& path) {
 std::string follow(const std::string& path, bool keeps_last, std::vector<std::string>& links) {
   std::vector<std::string> ahead; // components, the next one last
   auto add = [&](const std::string& text) {
-    for (auto end = text.size(); end > 0;) {
-      auto slash = text.rfind('/', end - 1);
-      auto from = slash == std::string::npos ? 0 : slash + 1;
-      if (end > from)
-        ahead.push_back(text.substr(from, end - from));
-      end = slash == std::string::npos ? 0 : slash;
-    }
+    const auto names = path_components(text);
+    ahead.insert(ahead.end(), names.rbegin(), names.rend());
   };
   add(path);
   std::string at;
