@@ -17,6 +17,8 @@
 
 namespace overwatch {
 
+struct any_request;
+
 struct router_options {
   std::string node;
   milliseconds request_timeout{30'000}; ///< of a request, with all tries, beside what it waits for on purpose
@@ -137,6 +139,12 @@ private:
   bool leads_alone(partition_id partition) const;
   partition_gateway_actor gateway_of(const std::string& node, partition_id partition) const;
   operation_ptr operation_of(partition_id partition, effect what, milliseconds extra = milliseconds{0}) const;
+  void pass_to_own(partition_id partition, caf::message request);
+  void pass_to_leader(partition_id partition, any_request x, effect what, milliseconds extra);
+  void pass_to_task(const task_id& id, any_request x, effect what, milliseconds extra);
+  void pass_to_worker(const std::string& worker, any_request x, milliseconds extra);
+  template <class Request, class Done, class Fail>
+  void send_request(const partition_gateway_actor& to, milliseconds limit, const Request& x, Done done, Fail fail);
   template <class Reply, class Request>
   void ask_leader(operation_ptr x, std::shared_ptr<Request> request, taker<Reply> done, failer fail);
   void go(const operation_ptr& x);

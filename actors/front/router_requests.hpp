@@ -13,6 +13,47 @@
 /// How the router passes requests on. Only for its own source files.
 namespace overwatch {
 
+/// A request without its type. The router passes most requests on unread, and one copy of that code serves them all.
+struct any_request {
+  using taker = std::function<void(caf::message&)>;
+  using failer = std::function<void(caf::error&)>;
+
+  caf::message content;
+  uint32_t protocol = 0; ///< since which nodes know the request
+  void (*send)(router_state::pointer, const caf::actor&, milliseconds, const caf::message&, taker, failer) = nullptr;
+};
+
+inline uint32_t needed_protocol(const any_request& x) { return x.protocol; }
+
+/// CAF delivers a reply only to a handler of its type.
+template <class Reply>
+void send_expecting(router_state::pointer self, const caf::actor& to, milliseconds limit, const caf::message& content,
+                    any_request::taker done, any_request::failer fail) {
+  self->request(to, limit, content)
+    .then(
+      [done = std::move(done)](Reply& reply) {
+        auto erased = caf::make_message(std::move(reply));
+        done(erased);
+      },
+      [fail = std::move(fail)](caf::error& why) { fail(why); });
+}
+
+/// Moves from `x`.
+template <class Reply, class Request>
+any_request erase_type(Request& x) {
+  const auto protocol = needed_protocol(x);
+  return {caf::make_message(std::move(x)), protocol, send_expecting<Reply>};
+}
+
+template <class Request, class Done, class Fail>
+void router_state::send_request(const partition_gateway_actor& to, milliseconds limit, const Request& x, Done done,
+                                Fail fail) {
+  if constexpr (std::is_same_v<Request, any_request>)
+    x.send(self_, caf::actor_cast<caf::actor>(to), limit, x.content, std::move(done), std::move(fail));
+  else
+    self_->request(to, limit, x).then(std::move(done), std::move(fail));
+}
+
 template <class Reply, class Request>
 void router_state::ask_leader(operation_ptr x, std::shared_ptr<Request> request, taker<Reply> done, failer fail) {
   if (partitions_ == 0) {
@@ -30,16 +71,16 @@ void router_state::ask_leader(operation_ptr x, std::shared_ptr<Request> request,
   x->ask = [this, weak, request, done = std::move(done)](const partition_gateway_actor& to, milliseconds left) {
     auto op = weak.lock();
     auto attempt = op->attempt;
-    self_->request(to, left, *request)
-      .then(
-        [this, op, attempt, done](Reply& reply) {
-          if (op->attempt == attempt && operations_.erase(op) > 0)
-            done(reply);
-        },
-        [this, op, attempt](caf::error& why) {
-          if (op->attempt == attempt && operations_.count(op) > 0)
-            not_done(op, std::move(why));
-        });
+    send_request(
+      to, left, *request,
+      [this, op, attempt, done](Reply& reply) {
+        if (op->attempt == attempt && operations_.erase(op) > 0)
+          done(reply);
+      },
+      [this, op, attempt](caf::error& why) {
+        if (op->attempt == attempt && operations_.count(op) > 0)
+          not_done(op, std::move(why));
+      });
   };
   x->number = ++newest_operation_;
   operations_.insert(x);
@@ -48,26 +89,22 @@ void router_state::ask_leader(operation_ptr x, std::shared_ptr<Request> request,
 
 template <class Reply, class Request>
 caf::result<Reply> router_state::here(Request& x) {
-  return self_->delegate(own_.front(), std::move(x));
+  pass_to_own(control_partition, caf::make_message(std::move(x)));
+  return caf::delegated<Reply>{};
 }
 
 template <class Reply, class Request>
 caf::result<Reply> router_state::to_leader(partition_id partition, Request& x, effect what, milliseconds extra) {
-  if (leads_alone(partition))
-    return self_->delegate(own_[partition], std::move(x));
-  auto promise = self_->make_response_promise<Reply>();
-  ask_leader<Reply>(
-    operation_of(partition, what, extra), std::make_shared<Request>(std::move(x)),
-    [promise](Reply& reply) mutable { promise.deliver(std::move(reply)); },
-    [promise](caf::error why) mutable { promise.deliver(std::move(why)); });
-  return promise;
+  pass_to_leader(partition, erase_type<Reply>(x), what, extra);
+  return caf::delegated<Reply>{};
 }
 
 template <class Reply, class Request>
 caf::result<Reply> router_state::read(partition_id partition, Request& x) {
-  if (x.level == consistency::local && partition < own_.size())
-    return self_->delegate(own_[partition], std::move(x));
-  return to_leader<Reply>(partition, x, effect::none);
+  if (x.level != consistency::local || partition >= own_.size())
+    return to_leader<Reply>(partition, x, effect::none);
+  pass_to_own(partition, caf::make_message(std::move(x)));
+  return caf::delegated<Reply>{};
 }
 
 // -- tasks -----------------------------------------------------------------------
@@ -98,71 +135,19 @@ void router_state::search(const task_id& id, std::shared_ptr<Request> request, e
 
 template <class Reply, class Request>
 caf::result<Reply> router_state::to_task(Request& x, effect what, milliseconds extra) {
-  if (partitions_ == 1)
-    return to_leader<Reply>(control_partition, x, what, extra);
-  auto promise = self_->make_response_promise<Reply>();
-  auto id = x.id;
-  search<Reply>(
-    id, std::make_shared<Request>(std::move(x)), what, extra,
-    [promise](partition_id, Reply& reply) mutable { promise.deliver(std::move(reply)); },
-    [promise](caf::error why) mutable { promise.deliver(std::move(why)); });
-  return promise;
+  const auto id = x.id;
+  pass_to_task(id, erase_type<Reply>(x), what, extra);
+  return caf::delegated<Reply>{};
 }
 
 // -- several nodes or partitions -----------------------------------------------------
 
 template <class Reply, class Request>
 caf::result<Reply> router_state::to_worker(Request& x) {
-  auto node = node_of_worker(x.worker);
-  auto to = gateway_of(node, control_partition);
-  if (node == options_.node || node.empty() || (!to && (peers_.count(node) > 0 || failover_terms_of(x.worker))))
-    return here<Reply>(x);
-  if (to && peers_.at(node).protocol < first_protocol<Request>::value)
-    return make_error(ec::unavailable, "this worker is registered at node " + node + ", which is too old: upgrade it");
-  auto promise = self_->make_response_promise<Reply>();
-  auto done = [promise](Reply& reply) mutable { promise.deliver(std::move(reply)); };
-  failer refuse = [promise](caf::error why) mutable { promise.deliver(std::move(why)); };
-  auto limit = options_.request_timeout + patience_of(x);
-  auto request = std::make_shared<Request>(std::move(x));
-  auto ask_here = [this, request, limit, done, refuse] {
-    self_->request(own_.front(), limit, *request).then(done, [refuse](caf::error& why) { refuse(std::move(why)); });
-  };
-  auto op = operation_of(control_partition, effect::once);
-  if (to) { // as an operation, it fails when the link to the node goes down
-    op->node = node;
-    op->number = ++newest_operation_;
-    op->fail = [this, node, refuse, ask_here](caf::error why) {
-      if (gateway_of(node, control_partition))
-        refuse(std::move(why));
-      else
-        ask_here();
-    };
-    operations_.insert(op);
-    self_->request(to, limit, *request)
-      .then(
-        [this, op, done](Reply& reply) mutable {
-          if (operations_.erase(op) > 0)
-            done(reply);
-        },
-        [this, op](caf::error& why) {
-          if (operations_.erase(op) > 0)
-            op->fail(std::move(why));
-        });
-    return promise;
-  }
-  // This worker cannot fail over, and a node that has just started may not have met its node yet: the members decide.
-  op->what = effect::none;
-  ask_leader<cluster_status>(
-    op, std::make_shared<cluster_request>(cluster_request{control_partition}),
-    [node, ask_here, refuse](const cluster_status& found) {
-      const auto& members = found.partitions.front().members;
-      if (std::any_of(members.begin(), members.end(), [&](const auto& member) { return member.node == node; }))
-        refuse(make_error(ec::unavailable, "node " + node + " is unreachable; try again, or register at another node"));
-      else
-        ask_here();
-    },
-    refuse);
-  return promise;
+  const auto worker = x.worker;
+  const auto extra = patience_of(x);
+  pass_to_worker(worker, erase_type<Reply>(x), extra);
+  return caf::delegated<Reply>{};
 }
 
 template <class Reply, class Request>
