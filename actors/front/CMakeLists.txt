@@ -28,5 +28,10 @@ overwatch_library(actors_front
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::actors_events
        overwatch::actors_execution overwatch::messages overwatch::config)
 
-# The slowest files of all to compile: in several units, so that no processor waits for another.
-set_target_properties(overwatch_actors_front PROPERTIES UNITY_BUILD_BATCH_SIZE 5)
+# The slowest files of all to compile: in several units, so that no processor waits for another. Unoptimized units are
+# larger, up to about 1 GB of compiler memory.
+if(CMAKE_UNITY_BUILD_BATCH_SIZE GREATER 16)
+  set_target_properties(overwatch_actors_front PROPERTIES UNITY_BUILD_BATCH_SIZE 9)
+else()
+  set_target_properties(overwatch_actors_front PROPERTIES UNITY_BUILD_BATCH_SIZE 5)
+endif()

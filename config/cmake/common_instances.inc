@@ -104,11 +104,6 @@ void use_message(T& x) {
 }
 
 template <class T>
-void use_request(T& x) {
-  caf::make_mailbox_element(nullptr, caf::make_message_id(), {}, std::as_const(x));
-}
-
-template <class T>
 void use_reply(caf::expected<T>& x) {
   caf::expected<T> value{std::move(*x)};
   caf::expected<T> error{caf::error{}};
@@ -122,6 +117,7 @@ template <class... Requests, class... Replies>
 void use_interface(
   caf::detail::type_list<caf::typed_mpi<caf::detail::type_list<Requests>, caf::output_tuple<Replies>>...> /*all*/) {
   (use_value(any<Requests>()), ...);
+  (caf::make_type_token<Requests>(), ...);
   (use_message(any<Replies>()), ...);
   (use_reply(any<caf::expected<Replies>>()), ...);
 }

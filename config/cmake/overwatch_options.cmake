@@ -51,6 +51,9 @@ endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Debug")
   # Otherwise CAF and RocksDB would call the program's unoptimized copies of inline functions instead of their own.
   set(CMAKE_VISIBILITY_INLINES_HIDDEN ON)
+  # Unoptimized objects are large, and most of their size is symbol names. `ar q` writes the index, so ranlib adds nothing.
+  add_compile_options($<$<CXX_COMPILER_ID:Clang>:-fno-unique-section-names>)
+  set(CMAKE_CXX_ARCHIVE_FINISH "")
 endif()
 if(OVERWATCH_SANITIZE)
   # CAF 0.17 forms references from null pointers in templates of its own headers: hence no `null`. Checks of every
