@@ -11,7 +11,7 @@
 namespace overwatch::bench {
 
 durable_file::durable_file(const std::string& path)
-  : fd_{open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0600)} {
+  : fd_{::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0600)} {
   if (!fd_)
     throw std::system_error{errno, std::generic_category(), "open " + path};
 }

@@ -22,11 +22,11 @@ std::string workflow_with(const std::string& rest, const std::string& tasks) {
          "}";
 }
 
-const std::string running = workflow_with(R"("status":"running","compensation":"ready","finished_at":null)",
-                                          R"([{"name":"a","id":"i1","status":"running","rollback":"none"},
+const std::string running_workflow = workflow_with(R"("status":"running","compensation":"ready","finished_at":null)",
+                                                   R"([{"name":"a","id":"i1","status":"running","rollback":"none"},
                                               {"name":"b","id":"i2","status":"pending","rollback":"none"}])");
 const std::string ended_at = R"("finished_at":"2026-11-22T05:06:17.000000Z")";
-const std::string failed =
+const std::string failed_workflow =
   workflow_with(R"("status":"failed","failed_task":"b","compensation":"done",)" + ended_at,
                 R"([{"name":"a","id":"i1","status":"completed","rollback":"done","depends_on":[]},
                     {"name":"b","id":"i2","status":"failed","rollback":"none","depends_on":["a"]}])");
@@ -59,7 +59,7 @@ TEST(WorkflowGraphTest, EachTaskIsDrawnOnceWhateverTheNodeAnswers) {
 
 TEST(WorkflowTest, SubmitSendsTheFile) {
   stub_node node;
-  node.on("POST /workflows", {200, running});
+  node.on("POST /workflows", {200, running_workflow});
   run_options options;
   options.input = R"({"name": "release", "tasks": []})";
   const auto run = run_command({"workflow", "submit", "-", "--url", node.url()}, options);
@@ -72,10 +72,10 @@ TEST(WorkflowTest, SubmitSendsTheFile) {
 
 TEST(WorkflowTest, WaitTellsEachChangeOnce) {
   stub_node node;
-  node.on("POST /workflows", {200, running});
-  node.on("GET /workflows/w1", {200, running});
-  node.on("GET /workflows/w1", {200, running});
-  node.on("GET /workflows/w1", {200, failed});
+  node.on("POST /workflows", {200, running_workflow});
+  node.on("GET /workflows/w1", {200, running_workflow});
+  node.on("GET /workflows/w1", {200, running_workflow});
+  node.on("GET /workflows/w1", {200, failed_workflow});
   node.on("GET /tasks/i1?wait=1", {200, "{}"});
   run_options options;
   options.input = "{}";
@@ -92,7 +92,7 @@ TEST(WorkflowTest, WaitTellsEachChangeOnce) {
 
 TEST(WorkflowTest, WaitWithJsonPrintsTheEndOnly) {
   stub_node node;
-  node.on("POST /workflows", {200, running});
+  node.on("POST /workflows", {200, running_workflow});
   node.on("GET /workflows/w1", {200, workflow_with(R"("status":"completed",)" + ended_at, "[]")});
   run_options options;
   options.input = "{}";
@@ -103,8 +103,8 @@ TEST(WorkflowTest, WaitWithJsonPrintsTheEndOnly) {
 
 TEST(WorkflowTest, AWaitHasALimit) {
   stub_node node;
-  node.on("POST /workflows", {200, running});
-  node.on("GET /workflows/w1", {200, running});
+  node.on("POST /workflows", {200, running_workflow});
+  node.on("GET /workflows/w1", {200, running_workflow});
   run_options options;
   options.input = "{}";
   const auto run = run_command({"workflow", "submit", "-", "--wait", "1ms", "--url", node.url()}, options);
@@ -125,7 +125,7 @@ TEST(WorkflowTest, ShowLeavesTheRollbackOutWhileThereIsNone) {
 
 TEST(WorkflowTest, CancelSaysHowFarItIs) {
   stub_node node;
-  node.on("POST /workflows/w1/cancel", {200, running});
+  node.on("POST /workflows/w1/cancel", {200, running_workflow});
   EXPECT_EQ(run_command({"workflow", "cancel", "w1", "--reason", "wrong", "--url", node.url()}).out,
             "w1  running, cancelling its tasks\n");
   EXPECT_EQ(node.last("POST ").body, R"({"reason":"wrong"})");
@@ -133,7 +133,7 @@ TEST(WorkflowTest, CancelSaysHowFarItIs) {
 
 TEST(WorkflowTest, ListIsATable) {
   stub_node node;
-  node.on("GET /workflows?limit=20", {200, R"({"workflows":[)" + failed + R"(],"next":"w0"})"});
+  node.on("GET /workflows?limit=20", {200, R"({"workflows":[)" + failed_workflow + R"(],"next":"w0"})"});
   node.on("GET /workflows?limit=20&cursor=w0", {200, R"({"workflows":[],"next":null})"});
   const auto run = run_command({"workflow", "--url", node.url()});
   EXPECT_EQ(run.out, "ID  STATUS  COMPENSATION  NAME     CREATED                    TOOK\n"

@@ -72,7 +72,7 @@ protected:
   key_pair second;
 };
 
-const std::string question = "GET /api/overwatch/health/live HTTP/1.1\r\nHost: a\r\n\r\n";
+const std::string live_request = "GET /api/overwatch/health/live HTTP/1.1\r\nHost: a\r\n\r\n";
 
 } // namespace
 
@@ -86,7 +86,7 @@ TEST_F(TlsTest, SubmitsAreServed) {
 
 TEST_F(TlsTest, OneAddressServesHttpsAndThisMachineInPlain) {
   start();
-  auto reply = say(question, "\r\n\r\n");
+  auto reply = say(live_request, "\r\n\r\n");
   EXPECT_THAT(reply.text, HasSubstr("200 OK"));
   EXPECT_THAT(reply.subject, HasSubstr("first"));
   EXPECT_EQ(call("GET", "/health/live").status, 200);
@@ -101,8 +101,8 @@ TEST_F(TlsTest, StreamsAndWaitsAreEncrypted) {
 
 TEST_F(TlsTest, OldVersionsAreRefused) {
   start();
-  EXPECT_TRUE(say(question, "\r\n\r\n", TLS1_2_VERSION).shook_hands);
-  EXPECT_FALSE(say(question, "\r\n\r\n", TLS1_1_VERSION).shook_hands);
+  EXPECT_TRUE(say(live_request, "\r\n\r\n", TLS1_2_VERSION).shook_hands);
+  EXPECT_FALSE(say(live_request, "\r\n\r\n", TLS1_1_VERSION).shook_hands);
 }
 
 TEST_F(TlsTest, SlowHandshakesHoldUpNobody) {
@@ -112,15 +112,15 @@ TEST_F(TlsTest, SlowHandshakesHoldUpNobody) {
     slow.push_back(std::make_unique<raw_client>(server->port()));
     slow.back()->send("\x16\x03\x01");
   }
-  EXPECT_THAT(say(question, "\r\n\r\n").text, HasSubstr("200 OK"));
+  EXPECT_THAT(say(live_request, "\r\n\r\n").text, HasSubstr("200 OK"));
 }
 
 TEST_F(TlsTest, ANewCertificateIsServedWithoutARestart) {
   start();
   write(second.certificate, first.key); // a moment in which the files do not fit
-  EXPECT_THAT(say(question, "\r\n\r\n").subject, HasSubstr("first"));
+  EXPECT_THAT(say(live_request, "\r\n\r\n").subject, HasSubstr("first"));
   write(second.certificate, second.key);
-  EXPECT_TRUE(wait_until([&] { return say(question, "\r\n\r\n").subject.find("second") != std::string::npos; }));
+  EXPECT_TRUE(wait_until([&] { return say(live_request, "\r\n\r\n").subject.find("second") != std::string::npos; }));
 }
 
 TEST_F(TlsTest, NobodyIsAskedForAPassphrase) {
