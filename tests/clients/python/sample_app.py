@@ -18,10 +18,25 @@ def publish(path, value):
     os.rename(f"{path}.tmp", path)
 
 
-def sleep_in_steps(started):
+def compute_forever(started):
     started.set()
     while True:
-        time.sleep(0.05)
+        pass
+
+
+def terminate_fork(after_start):
+    """Returns the exit code of a forked process that gets SIGTERM, and SIGKILL if it ignores that."""
+    context = multiprocessing.get_context("fork")
+    started = context.Event()
+    process = context.Process(target=compute_forever, args=(started,))
+    process.start()
+    if after_start:
+        started.wait()
+    process.terminate()
+    process.join(20)
+    process.kill()
+    process.join()
+    return process.exitcode
 
 
 @app.task
@@ -51,13 +66,7 @@ def isolated(ctx, action, directory=None):
     if action == "crash":
         os.kill(os.getpid(), signal.SIGKILL)
     if action == "fork":
-        forked = multiprocessing.get_context("fork").Event()
-        process = multiprocessing.get_context("fork").Process(target=sleep_in_steps, args=(forked,))
-        process.start()
-        forked.wait()
-        process.terminate()
-        process.join()
-        return process.exitcode
+        return [terminate_fork(after_start) for after_start in (True, False, False)]
     if action == "hang":
         publish(f"{directory}/started", f"{os.getpid()} {subprocess.Popen(['sleep', '600']).pid}")
         time.sleep(600)

@@ -72,7 +72,7 @@ class ChildProcessTest(ProcessTestCase):
         self.assertEqual(messages(first), ["in a child"])
         self.assertEqual(self.client.submit("isolated", {"action": "none"}).result(WAIT), first.result())
 
-        self.assertEqual(self.client.submit("isolated", {"action": "fork"}).result(WAIT), -signal.SIGTERM)
+        self.assertEqual(self.client.submit("isolated", {"action": "fork"}).result(WAIT), [-signal.SIGTERM] * 3)
 
         with self.assertRaisesRegex(overwatch.TaskFailedError, "killed by signal 9"):
             self.client.submit("isolated", {"action": "crash"}).result(WAIT)

@@ -11,12 +11,11 @@ from __future__ import annotations
 
 import json
 import os
-import signal
 import socket
 import subprocess
 import sys
-from collections.abc import Callable
-from typing import Any
+
+from ._stop_signals import on_stop_signals
 
 _BOOTSTRAP = "import sys; sys.path[:] = sys.argv[2:]; from overwatch.{} import main; main(int(sys.argv[1]))"
 
@@ -45,20 +44,6 @@ def spawn(module: str) -> tuple[subprocess.Popen[bytes], socket.socket]:
             ours.close()
             raise
     return process, ours
-
-
-def on_stop_signals(callback: Callable[[], None]) -> dict[int, Any]:
-    """Handles SIGTERM and SIGINT in this process, and returns the previous handlers."""
-    pid = os.getpid()
-
-    def handle(number: int, _: object) -> None:
-        if os.getpid() == pid:
-            callback()
-        else:  # a forked process, such as one of a `multiprocessing.Pool`, must still terminate
-            signal.signal(number, signal.SIG_DFL)
-            signal.raise_signal(number)
-
-    return {number: signal.signal(number, handle) for number in (signal.SIGTERM, signal.SIGINT)}
 
 
 def adopt(fd: int) -> socket.socket:

@@ -19,6 +19,7 @@ from ._app import App, check_slots, import_app
 from ._errors import NotFoundError, OverwatchError, UnavailableError, error_from_problem
 from ._executor import Executor, capture_logging
 from ._spec import TaskSpec, api_fields
+from ._stop_signals import on_stop_signals
 
 _STOP_POLL_SECONDS = 0.05
 
@@ -95,7 +96,7 @@ class Worker:
 
         It waits for an unreachable cluster, but raises `ApiError` if the first registration is refused.
         """
-        previous = _channel.on_stop_signals(self.stop) if threading.current_thread() is threading.main_thread() else {}
+        previous = on_stop_signals(self.stop) if threading.current_thread() is threading.main_thread() else {}
         try:
             asyncio.run(self.serve())
         finally:
