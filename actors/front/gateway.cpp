@@ -74,11 +74,7 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
   auto by_generator = [&context](auto& x, auto reply) {
     return context.read<typename decltype(reply)::type>(context.links.generator, x);
   };
-  auto by_sessions = [&context](auto& x, auto reply) -> caf::result<typename decltype(reply)::type> {
-    // A sync is too frequent for a timeout here, which wakes the clock thread twice. Its sender has one.
-    if constexpr (std::is_same_v<decltype(x), sync_request&>)
-      if (context.links.sessions && context.disk.state == disk_state::ok)
-        return context.self->delegate(context.links.sessions, std::move(x));
+  auto by_sessions = [&context](auto& x, auto reply) {
     return context.forward<typename decltype(reply)::type>(context.links.sessions, x, patience_of(x));
   };
   return behavior_of<gateway_state::interface::behavior_type>(

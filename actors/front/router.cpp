@@ -98,8 +98,11 @@ router_state::interface::behavior_type router(router_state::pointer self, router
       [&state](caf::join_atom, partition_id partition, const caf::strong_actor_ptr& own) {
         state.connect(partition, caf::actor_cast<partition_gateway_actor>(own));
       },
-      [&state](const leader_report& x) { state.set_leader(x); }, [&state](const peer_report& x) { state.set_peer(x); },
-      [&state](caf::tick_atom) { state.tick(); }));
+      [&state](caf::connect_atom, const caf::strong_actor_ptr& sessions) {
+        state.set_sessions(caf::actor_cast<caf::actor>(sessions));
+      },
+      [&state](const disk_report& x) { state.set_disk(x); }, [&state](const leader_report& x) { state.set_leader(x); },
+      [&state](const peer_report& x) { state.set_peer(x); }, [&state](caf::tick_atom) { state.tick(); }));
 }
 
 router_interface spawn_router(caf::actor_system& system, router_options options) {

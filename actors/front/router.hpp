@@ -36,6 +36,8 @@ public:
 
   void set_up(pointer self, router_options options);
   void connect(partition_id partition, partition_gateway_actor own);
+  void set_sessions(caf::actor sessions) { sessions_ = std::move(sessions); }
+  void set_disk(const disk_report& x) { disk_ = x.state; }
   void set_leader(const leader_report& x);
   void set_peer(const peer_report& x);
   void tick();
@@ -169,8 +171,10 @@ private:
   pointer self_ = nullptr;
   router_options options_;
   std::vector<partition_gateway_actor> own_; // by partition
-  uint32_t partitions_ = 0;                  // of the cluster; 0: that is not known yet
-  uint32_t format_ = first_format;           // in force in the control partition
+  caf::actor sessions_;                      // of this node's workers, or null
+  disk_state disk_ = disk_state::ok;
+  uint32_t partitions_ = 0;        // of the cluster; 0: that is not known yet
+  uint32_t format_ = first_format; // in force in the control partition
   task_id_generator ids_{1};
   partition_id spread_ = 0; // where the last request went whose tasks may go anywhere
   std::map<partition_id, leader_report> leaders_;

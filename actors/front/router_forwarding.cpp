@@ -45,6 +45,12 @@ void router_state::pass_to_task(const task_id& id, any_request x, effect what, m
 void router_state::pass_to_worker(const std::string& worker, any_request x, milliseconds extra) {
   auto node = node_of_worker(worker);
   auto to = gateway_of(node, control_partition);
+  // A sync is too frequent for the gateway's timeout, which wakes the clock thread twice, and its sender has a timeout
+  // of its own. While the disk is short of space, the gateway must be able to report that as the cause of a delay.
+  if (node == options_.node && sessions_ && disk_ == disk_state::ok && x.content.match_elements<sync_request>()) {
+    self_->delegate(sessions_, std::move(x.content));
+    return;
+  }
   if (node == options_.node || node.empty() || (!to && (peers_.count(node) > 0 || failover_terms_of(worker))))
     return pass_to_own(control_partition, std::move(x.content));
   const auto promise = self_->make_response_promise();

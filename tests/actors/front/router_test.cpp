@@ -1,6 +1,7 @@
 #include "actors/front/router.hpp"
 
 #include "messages/compensation.hpp"
+#include "messages/worker.hpp"
 #include "tests/support/deterministic_node.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -168,6 +169,26 @@ TEST_F(RouterTest, NodeThatDoesNotKnowWhoLeadsDeniesNothing) {
     EXPECT_TRUE(code == ec::not_leader || code == ec::unavailable) << to_string(code);
     leader("");
   }
+}
+
+TEST_F(RouterTest, LocalSyncsBypassTheGatewayWhileTheDiskHasSpace) {
+  auto sessions = keep(system_.spawn(
+    [](caf::event_based_actor*) -> caf::behavior { return {[](const sync_request&) { return sync_reply{7s}; }}; }));
+  // The gateway was never connected, so it refuses every request that reaches it.
+  auto bypasses = [this] {
+    auto answer = send<sync_reply>(sync_request{"own:1"});
+    EXPECT_TRUE(*answer);
+    return *answer && **answer && (**answer)->lease == 7s;
+  };
+  EXPECT_FALSE(bypasses());
+  caf::anon_send(router_, caf::connect_atom::value, caf::actor_cast<caf::strong_actor_ptr>(sessions));
+  EXPECT_TRUE(bypasses());
+  caf::anon_send(router_, disk_report{disk_state::full, 0});
+  EXPECT_FALSE(bypasses());
+  caf::anon_send(router_, disk_report{disk_state::ok, 1});
+  EXPECT_TRUE(bypasses());
+  caf::anon_send(router_, caf::connect_atom::value, caf::strong_actor_ptr{});
+  EXPECT_FALSE(bypasses()) << "while the sessions restart";
 }
 
 TEST_F(RouterTest, ANodeIsNotReadyBeforeItsRouterKnowsTheLeader) {
