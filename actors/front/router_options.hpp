@@ -21,10 +21,11 @@ struct router_options {
 
 using router_interface = partition_gateway_actor::extend<
   // The gateways of this node, one per partition: they answer for what this node leads.
-  caf::reacts_to<caf::join_atom, partition_id, caf::strong_actor_ptr>, caf::reacts_to<leader_report>,
-  caf::reacts_to<peer_report>,
+  caf::reacts_to<caf::join_atom, partition_id, caf::strong_actor_ptr>,
   // The worker sessions of this node, which get syncs directly while the journal reports enough disk space.
   caf::reacts_to<caf::connect_atom, caf::strong_actor_ptr>, caf::reacts_to<disk_report>,
+  // Changes of leaders and of the connections to other nodes.
+  caf::reacts_to<leader_report>, caf::reacts_to<peer_report>,
   // Internal: what waits tries again.
   caf::reacts_to<caf::tick_atom>>;
 
