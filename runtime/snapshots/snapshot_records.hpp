@@ -16,7 +16,7 @@
 ///       NAME/manifest              the snapshot exists once this does
 ///       NAME/until/N               the Nth expiry time; the last one is valid
 ///     NAME.files/content-ENTRY     a larger file
-///     NAME/                        a whole snapshot of release 0.2: `manifest`, `pack`, `content-ENTRY` and `keep`
+///     NAME/                        a whole snapshot of release 0.1.0: `manifest`, `pack`, `content-ENTRY` and `keep`
 namespace overwatch::snapshots {
 
 inline constexpr std::string_view database_name = "snapshots.db";

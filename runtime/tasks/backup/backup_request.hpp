@@ -52,7 +52,7 @@ struct backup_request {
   bool configured_sources = false; ///< they are the operator's own, not a payload's
 };
 
-/// The fields that a payload may have are in docs/built-in.md. Empty, or a sentence that names the field, the value and
+/// The fields that a payload may have are in docs/backup.md. Empty, or a sentence that names the field, the value and
 /// the way out.
 std::string parse_request(std::string_view payload, const settings& config, backup_request& request);
 

@@ -43,6 +43,7 @@ TEST(RestoreCommandTest, WarnsThatRevokedKeysAreValidAgain) {
     run_command({"--json", "restore", "--from", "/backups", "--backup", "3", "--data-dir", "/new"}, with_backups());
   EXPECT_EQ(run.code, 0) << run.err;
   EXPECT_THAT(run.err, HasSubstr("access keys revoked since 2026-11-18 11:06:40 UTC are valid again"));
+  EXPECT_THAT(run.err, HasSubstr("edge nodes removed and join tokens revoked since then are valid again"));
 }
 
 TEST(RestoreCommandTest, BeginsANewClusterWhenItIsTold) {

@@ -73,7 +73,8 @@ void add_monitor_options(CLI::App* command, monitor_options& place, bool kind_ne
     ->check(CLI::IsMember(texts_of(monitor_kind_names)));
   command->add_option("--target", place.target, "Path, process or address to check; * is a wildcard")
     ->type_name("TEXT");
-  command->add_option("--every", place.every, "Check interval, 1s to 1d [10s]")->type_name("DURATION");
+  command->add_option("--every", place.every, "Check interval, 1s to 1d; for a heartbeat, up to 32d [10s]")
+    ->type_name("DURATION");
   command->add_option("--timeout", place.timeout, "Timeout of one check [5s]")->type_name("DURATION");
   add_list_option(command, "--option", place.options, "Option of the monitor kind; repeatable", "KEY=VALUE");
   add_list_option(command, "--tag", place.tags, "Tag by which receivers select alerts; repeatable", "TAG");

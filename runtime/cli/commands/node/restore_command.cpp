@@ -69,6 +69,7 @@ void warn_of_old_state(const command_context& context, const node_backup& restor
   context.console.err
     << "warning: access keys revoked since " << local_time(restored.time)
     << " are valid again, and keys created since then are gone. Check `overwatch access list` before clients connect.\n"
+       "warning: edge nodes removed and join tokens revoked since then are valid again; newer nodes must join again.\n"
        "warning: tasks that were unfinished then run again. Pauses, gates and silences are as they were then.\n"
        "warning: tasks, schedules and monitors that name a node wait until a node has that name. This backup is of "
        "node "
