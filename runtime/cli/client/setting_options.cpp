@@ -4,6 +4,7 @@
 #include "config/settings/options.hpp"
 #include "runtime/cli/render/text.hpp"
 
+#include <algorithm>
 #include <ostream>
 
 namespace overwatch::cli {
@@ -58,6 +59,13 @@ std::shared_ptr<setting_options> add_setting_options(CLI::App* command) {
     flag->type_name(values_of(option))->group("Settings: " + section);
   }
   return result;
+}
+
+std::shared_ptr<setting_options> add_setting_options(CLI::App* command, const command_context& context) {
+  const bool needed = std::any_of(context.arguments.begin(), context.arguments.end(), [&](const std::string& word) {
+    return word == command->get_name() || word == "completion" || word == "man-pages";
+  });
+  return needed ? add_setting_options(command) : std::make_shared<setting_options>();
 }
 
 void report(const console& console, const load_result& loaded) {

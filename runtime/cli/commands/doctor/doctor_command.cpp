@@ -148,7 +148,7 @@ namespace overwatch::cli {
 
 void add_doctor_command(CLI::App& app, command_context& context) {
   auto* command = app.add_subcommand("doctor", "Diagnose a node and its machine, and suggest fixes");
-  auto given = add_setting_options(command);
+  auto given = add_setting_options(command, context);
   auto strict = std::make_shared<bool>(false);
   command->add_flag("--strict", *strict, "Treat warnings as problems (exit code 1)");
   command->footer(

@@ -102,7 +102,7 @@ void add_config_commands(CLI::App& app, command_context& context) {
   runs(check, context, [&context, file] { return check_file(context, *file); });
 
   auto* show = config->add_subcommand("show", "Show the settings that `start` would use, with the source of each");
-  auto given = add_setting_options(show);
+  auto given = add_setting_options(show, context);
   show->footer("Example:\n  OVERWATCH_LOG_LEVEL=debug overwatch config show --config-file node.conf");
   runs(show, context, [&context, given] { return show_settings(context, *given); });
 

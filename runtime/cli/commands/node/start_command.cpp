@@ -224,7 +224,7 @@ exit_code start_node(const command_context& context, const setting_options& give
 
 void add_start_command(CLI::App& app, command_context& context) {
   auto* command = app.add_subcommand("start", "Run a node, by default in the foreground until Ctrl-C");
-  auto given = add_setting_options(command);
+  auto given = add_setting_options(command, context);
   auto daemon = std::make_shared<bool>(false);
   command->add_flag("--daemon", *daemon,
                     "Run in the background; returns when the node is ready, or reports why it is not. Logs go to "
