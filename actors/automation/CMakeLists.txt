@@ -1,4 +1,4 @@
-overwatch_library(actors_automation LOOPS
+overwatch_library(actors_automation
   SOURCES
     cron.cpp
     document_changes.cpp

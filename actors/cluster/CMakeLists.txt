@@ -1,4 +1,4 @@
-overwatch_library(actors_cluster LOOPS
+overwatch_library(actors_cluster
   SOURCES
     founding.cpp
     identity.cpp

@@ -1,4 +1,4 @@
-overwatch_library(actors_events LOOPS
+overwatch_library(actors_events
   SOURCES
     alert_events.cpp
     change_facts.cpp

@@ -1,4 +1,4 @@
-overwatch_library(actors_execution LOOPS
+overwatch_library(actors_execution
   SOURCES
     output_queue.cpp
     pool.cpp

@@ -89,6 +89,7 @@ if(OVERWATCH_SANITIZE)
   endif()
   if(OVERWATCH_SANITIZE MATCHES address) # the same checks as calls: less code to generate
     add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,Clang>:-fsanitize-address-outline-instrumentation>)
+    add_link_options($<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-no-pie>) # saves a million relocations per test process
   endif()
   add_link_options(-fsanitize=${OVERWATCH_SANITIZE})
 endif()
