@@ -137,7 +137,7 @@ response list_rollouts(service& s, const request& x) {
   int64_t limit = 50;
   x.parameters.read_integer("limit", 1, 1000, limit, errors);
   const auto* cursor = x.parameters.find("cursor");
-  const auto before = cursor == nullptr ? std::nullopt : parse_task_id(*cursor);
+  const auto before = parse_task_id(cursor == nullptr ? std::string_view{} : *cursor);
   if (cursor != nullptr && !before)
     errors.add(place{place::document::query}.child("cursor"), "value_error",
                "expected the `next` value of the previous page");

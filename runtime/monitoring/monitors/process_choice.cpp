@@ -1,6 +1,7 @@
 #include "runtime/monitoring/monitors/process_choice.hpp"
 
 #include "config/text/glob.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/platform/system/system_program.hpp"
 
 #include <sys/stat.h>
@@ -242,9 +243,7 @@ chosen_processes unit_without_processes(const std::string& unit, const unit_stat
 
 unit_state parse_unit(std::string_view text) {
   unit_state result;
-  while (!text.empty()) {
-    auto end = std::min(text.find('\n'), text.size());
-    auto line = text.substr(0, end);
+  for (const auto& line : strings::split(text, "\n")) {
     auto equals = std::min(line.find('='), line.size());
     auto name = line.substr(0, equals);
     auto value = line.substr(std::min(equals + 1, line.size()));
@@ -262,7 +261,6 @@ unit_state parse_unit(std::string_view text) {
       result.parts = value;
     else if (name == "LoadState")
       result.loaded = value == "loaded";
-    text.remove_prefix(std::min(end + 1, text.size()));
   }
   return result;
 }
