@@ -80,7 +80,7 @@ class api_front_role final : public supervisor {
       dismiss(follower_, edge_host_);
     if (entries_.executor.history != before.executor.history)
       dismiss(edge_host_);
-    if (entries_.host.journal != before.host.journal)
+    if (setup_->router && entries_.host.journal != before.host.journal)
       self_->send(entries_.host.journal, caf::subscribe_atom::value, untyped(setup_->router));
     self_->send(setup_->router, caf::connect_atom::value, untyped(entries_.executor.sessions));
     update();
