@@ -34,15 +34,13 @@ public:
 
   void set_version(std::string version) { version_ = std::move(version); }
 
-  /// For people: machine, results with their share of this machine's limits, and the peers.
+  /// For people: the machine, and the results with their share of its limits.
   void print_table(std::ostream& out, const machine& on) const;
 
   /// One JSON object on one line.
   void print_json(std::ostream& out, const machine& on) const;
 
 private:
-  void print_peers(std::ostream& out) const;
-
   std::map<std::string, double> values_;
   std::string version_;
 };
