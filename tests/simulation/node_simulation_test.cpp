@@ -5,7 +5,7 @@
 #include "tests/simulation/worker_cluster.hpp"
 #include "tests/support/exhaustive.hpp"
 
-#include <gmock/gmock.h>
+#include <gtest/gtest.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -37,25 +37,14 @@ cluster_report run_monitoring(uint64_t seed, mutation fault = mutation::none) {
 
 using simulator = std::string (*)(uint64_t seed, mutation fault);
 
-/// What the first failing seed reports; empty if none fails.
-std::string finds(mutation fault, simulator simulate = run, uint64_t seeds_at_once = batch) {
-  auto result = run_seeds(
-    first_seed, seeds_for_mutation, time_for_mutation, [&](uint64_t seed) { return simulate(seed, fault); }, {},
-    seeds_at_once);
-  if (!result.failure)
-    return "";
-  std::cout << "found with seed " << result.failure->seed << "\n";
-  return result.failure->reason;
-}
+std::string monitoring(uint64_t seed, mutation fault) { return to_string(run_monitoring(seed, fault)); }
 
-/// Whether a seed fails for one of these reasons.
-bool shows(mutation fault, const std::vector<std::string>& symptoms) {
-  const auto simulate = [&](uint64_t seed) { return run(seed, fault); };
-  return find_symptom(symptoms, seeds_for_mutation, time_for_mutation, simulate, batch).has_value();
-}
-
-std::string finds_in_monitoring(mutation fault) {
-  return finds(fault, [](uint64_t seed, mutation bug) { return to_string(run_monitoring(seed, bug)); });
+/// Whether a seed fails for one of these reasons. A planted bug can break other rules too, and which one a seed
+/// breaks first changes with every change in the order of messages.
+bool shows(mutation fault, const std::vector<std::string>& symptoms, simulator simulate = run,
+           uint64_t seeds_at_once = batch) {
+  const auto with_fault = [&](uint64_t seed) { return simulate(seed, fault); };
+  return find_symptom(symptoms, seeds_for_mutation, time_for_mutation, with_fault, seeds_at_once).has_value();
 }
 
 /// Runs seeds without a bug for a third of the time. `name` is that of `simulation --of`.
@@ -157,7 +146,7 @@ TEST(NodeSimulationTest, FindsAGeneratorThatForgetsItsNewestSlot) {
 }
 
 TEST(NodeSimulationTest, FindsAGateThatIsClosedInOnePartition) {
-  EXPECT_NE(finds(mutation::hasty_gate).find(", and a client was told that gate"), std::string::npos);
+  EXPECT_TRUE(shows(mutation::hasty_gate, {", and a client was told that gate"}));
 }
 
 TEST(NodeSimulationTest, FindsSlotsThatAreNotStoredWithTheirTasks) {
@@ -177,43 +166,36 @@ TEST(WorkerSimulationTest, AttemptsSurviveTheirNodesAndNoNameIsHeldTwice) {
 }
 
 TEST(WorkerSimulationTest, FindsASchedulerThatIgnoresTheWorkersLease) {
-  const auto reason = finds(mutation::ignore_worker_lease, run_worker_cluster, 1);
-  EXPECT_TRUE(reason.find("held by more than one") != std::string::npos ||
-              reason.find("a healthy worker") != std::string::npos)
-    << reason;
+  EXPECT_TRUE(
+    shows(mutation::ignore_worker_lease, {"held by more than one", "a healthy worker"}, run_worker_cluster, 1));
 }
 
 TEST(StepsSimulationTest, NoStoredStepRunsAgainAndNoWakeUpIsLost) { expect_seeds_pass("steps", run_steps_cluster, 2); }
 
 TEST(StepsSimulationTest, FindsItsPlantedBugs) {
-  EXPECT_THAT(finds(mutation::skip_first_step, run_steps_cluster, 1), ::testing::HasSubstr("ran again"));
-  EXPECT_THAT(finds(mutation::misfile_signal, run_steps_cluster, 1), ::testing::HasSubstr("a wake-up was lost"));
+  EXPECT_TRUE(shows(mutation::skip_first_step, {"ran again"}, run_steps_cluster, 1));
+  EXPECT_TRUE(shows(mutation::misfile_signal, {"a wake-up was lost"}, run_steps_cluster, 1));
 }
 
 TEST(EdgeSimulationTest, WhatEdgeNodesDoArrivesExactlyOnce) { expect_seeds_pass("edges", run_edge_cluster, 1); }
 
 TEST(EdgeSimulationTest, FindsItsPlantedBugs) {
-  for (auto bug : {mutation::acknowledge_receipt, mutation::unsynced_outbox}) {
-    const auto reason = finds(bug, run_edge_cluster, 1);
-    EXPECT_TRUE(reason.find("its outcome was lost") != std::string::npos || reason.find(" slot") != std::string::npos)
-      << reason;
-  }
+  for (auto bug : {mutation::acknowledge_receipt, mutation::unsynced_outbox})
+    EXPECT_TRUE(shows(bug, {"its outcome was lost", " slot"}, run_edge_cluster, 1));
 }
 
 TEST(EdgeSimulationTest, FindsAStopControlThatDoesNotReachItsNode) {
-  EXPECT_THAT(finds(mutation::drop_stop_controls, run_edge_cluster, 1),
-              ::testing::HasSubstr("while it was paused, drained or removed"));
+  EXPECT_TRUE(shows(mutation::drop_stop_controls, {"while it was paused, drained or removed"}, run_edge_cluster, 1));
 }
 
 TEST(RolloutSimulationTest, LimitsHoldThroughFaults) { expect_seeds_pass("rollouts", run_rollout_cluster, 1); }
 
 TEST(RolloutSimulationTest, FindsProgressThatIsNotStored) {
-  EXPECT_THAT(finds(mutation::forget_rollout_nodes, run_rollout_cluster, 1), ::testing::HasSubstr("ran twice"));
+  EXPECT_TRUE(shows(mutation::forget_rollout_nodes, {"ran twice"}, run_rollout_cluster, 1));
 }
 
 TEST(RolloutSimulationTest, FindsATaskThatIsNotWithdrawn) {
-  EXPECT_THAT(finds(mutation::keep_rollout_tasks, run_rollout_cluster, 1),
-              ::testing::HasSubstr("after the failure limit"));
+  EXPECT_TRUE(shows(mutation::keep_rollout_tasks, {"after the failure limit"}, run_rollout_cluster, 1));
 }
 
 TEST(MonitoringSimulationTest, AlertsAndRepairsKeepTheirInvariants) {
@@ -234,15 +216,15 @@ TEST(MonitoringSimulationTest, AlertsAndRepairsKeepTheirInvariants) {
 }
 
 TEST(MonitoringSimulationTest, FindsAResolutionWithoutAGoodReading) {
-  EXPECT_NE(finds_in_monitoring(mutation::assume_healthy).find("without a good reading"), std::string::npos);
+  EXPECT_TRUE(shows(mutation::assume_healthy, {"without a good reading"}, monitoring));
 }
 
 TEST(MonitoringSimulationTest, FindsANotificationThatACrashLoses) {
-  EXPECT_NE(finds_in_monitoring(mutation::deliver_late).find("did not reach"), std::string::npos);
+  EXPECT_TRUE(shows(mutation::deliver_late, {"did not reach"}, monitoring));
 }
 
 TEST(MonitoringSimulationTest, FindsARepairOnTheWrongNode) {
-  EXPECT_NE(finds_in_monitoring(mutation::repair_anywhere).find("saw no confirmed failure"), std::string::npos);
+  EXPECT_TRUE(shows(mutation::repair_anywhere, {"saw no confirmed failure"}, monitoring));
 }
 
 } // namespace overwatch::simulation

@@ -41,8 +41,8 @@ uint64_t output_lines_of(const task_id& id, const fencing_token& fence) {
 }
 
 worker_actor play_worker(caf::actor_system& system, uint64_t number, pool_actor owner, const host& where,
-                         task_checker& checker) {
-  auto play = [&checker, number, owner, &where](worker_pointer self) -> caf::behavior {
+                         task_checker& checker, bool slow_retries) {
+  auto play = [&checker, number, owner, &where, slow_retries](worker_pointer self) -> caf::behavior {
     auto finish = [&checker, self, number, owner, &where](outcome how) {
       auto running = std::exchange(self->state.running, nullptr);
       const auto& id = running->task().id;
@@ -65,7 +65,8 @@ worker_actor play_worker(caf::actor_system& system, uint64_t number, pool_actor 
         checker.began(where.id(), attempt.task(), attempt.fence());
         attempt.log(log_level::info, "began");
         auto fate = fate_of(attempt.task().id, attempt.fence());
-        auto longest = fate % one_is_long == 0 ? very_long_ms : longest_ms;
+        const bool is_long = fate % one_is_long == 0 || (slow_retries && attempt.fence().attempt > 1);
+        auto longest = is_long ? very_long_ms : longest_ms;
         if (attempt.task().name == "blocker")
           return; // it holds its slot until it is stopped
         self->delayed_send(self, milliseconds{1 + (fate >> 8) % longest}, caf::tick_atom::value, ++self->state.turn);

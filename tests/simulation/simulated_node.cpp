@@ -43,7 +43,7 @@ pool_options make_played_pool(node_world& world, host& where, const std::string&
   x.slots = slots;
   x.clock = std::move(clock);
   x.make_worker = [&world, &where](caf::actor_system& system, uint64_t number, pool_actor owner) {
-    return play_worker(system, number, std::move(owner), where, world.checker);
+    return play_worker(system, number, std::move(owner), where, world.checker, world.fault == mutation::accept_stale);
   };
   return x;
 }
@@ -101,9 +101,14 @@ void simulated_node::run() {
 void simulated_node::tamper(caf::message& x) {
   const auto fault = world_.fault;
   // As a scheduler would that looks at no token: whatever comes counts for the newest attempt.
-  if (fault == mutation::accept_stale && x.match_elements<outcome_batch>())
-    for (auto& outcome : x.get_mutable_as<outcome_batch>(0).outcomes)
+  const auto renew_tokens = [this](outcome_batch& batch) {
+    for (auto& outcome : batch.outcomes)
       outcome.fence = world_.checker.newest_fence(outcome.id).value_or(outcome.fence);
+  };
+  if (fault == mutation::accept_stale && x.match_elements<outcome_batch>())
+    renew_tokens(x.get_mutable_as<outcome_batch>(0));
+  if (fault == mutation::accept_stale && x.match_elements<output_batch>())
+    renew_tokens(x.get_mutable_as<output_batch>(0).ended);
   // As a scheduler would that never says by which share it goes.
   if (fault == mutation::unheard_share && x.match_elements<slot_demand>())
     x.get_mutable_as<slot_demand>(0).heard = 0;
