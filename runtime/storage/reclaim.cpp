@@ -35,6 +35,10 @@ constexpr uint64_t dead_share_divisor = 8;
 // itself, so neighbours are merged here up to this size.
 constexpr uint64_t merged_level_zero_bytes = 4ULL << 20;
 
+// A compaction may always write this much. RocksDB 7.8 fails an assertion if it cannot write an output file without
+// entries, and Debian builds it with assertions.
+constexpr uint64_t small_output_bytes = 64 << 10;
+
 /// Decides whether an entry of an SST file can be dropped on its own, without merging the file with newer ones.
 struct liveness {
   rocksdb::DB* db = nullptr;
@@ -117,8 +121,10 @@ public:
 
   rocksdb::IOStatus Append(const rocksdb::Slice& data, const rocksdb::IOOptions& options,
                            rocksdb::IODebugContext* debug) override {
+    written_bytes_ += data.size();
     std::error_code failed;
-    if (const auto space = std::filesystem::space(path_, failed); !failed && space.available < margin_bytes_)
+    if (const auto space = std::filesystem::space(path_, failed);
+        !failed && space.available < margin_bytes_ && written_bytes_ > small_output_bytes)
       return rocksdb::IOStatus::NoSpace(path_);
     return FSWritableFileOwnerWrapper::Append(data, options, debug);
   }
@@ -131,6 +137,7 @@ public:
 private:
   std::string path_;
   uint64_t margin_bytes_;
+  uint64_t written_bytes_ = 0;
 };
 
 class reclaim_file_system final : public rocksdb::FileSystemWrapper {

@@ -10,6 +10,7 @@
 #include <chrono>
 #include <cstring>
 #include <fcntl.h>
+#include <filesystem>
 #include <random>
 #include <sys/mount.h>
 #include <thread>
@@ -116,6 +117,26 @@ TEST_F(FullDiskTest, SmallWritesGoOnWhileAnotherProgramTakesAllSpace) {
     EXPECT_EQ(store_->checkpoint(), store::write_result::no_space);
     ASSERT_EQ(store_->write(large_entry(i), true), store::write_result::done) << i;
   }
+}
+
+// RocksDB 7.8 fails an assertion if it cannot write the empty output file of a compaction.
+TEST_F(FullDiskTest, ACompactionThatKeepsNothingSucceedsOnALowDisk) {
+  const auto sst_files = [this] {
+    const std::filesystem::directory_iterator files{mount_point_.inside("data") + "/rocks"};
+    return std::count_if(begin(files), end(files), [](const auto& x) { return x.path().extension() == ".sst"; });
+  };
+  fill_disk(6 << 20);
+  constexpr int flushes = 12;
+  for (int i = 0; i < flushes; ++i) {
+    write_batch batch;
+    batch.erase_range(key_space::state, "a", "z");
+    ASSERT_EQ(store_->write(batch, false), store::write_result::done);
+    ASSERT_EQ(store_->checkpoint(), store::write_result::done);
+  }
+  const auto limit = std::chrono::steady_clock::now() + recovery_limit;
+  while (sst_files() >= flushes && std::chrono::steady_clock::now() < limit)
+    std::this_thread::yield();
+  EXPECT_LT(sst_files(), flushes);
 }
 
 TEST_F(FullDiskTest, TheReserveTakesAWriteThatNothingWasPreallocatedFor) {
