@@ -246,7 +246,10 @@ TEST_F(DiskFullTest, ANodeThatOutputHasFilledRecoversByItself) {
   talk();
 }
 
+// The Raft log is live data back to the last checkpoint. Without one it always holds all six outputs, so the store
+// shrinks from about twelve times 3 MB to seven.
 TEST_F(DiskFullTest, AStoppedNodeIsCompactedWithLittleRoom) {
+  options_.more_config = "storage {\n  min-free-mb = 16\n  write-buffer-mb = 8\n  checkpoint-mb = 64\n}\n";
   const auto ids = start_and_talk(6);
   const std::vector<std::string> compact{options_.binary, "store", "compact", "--data-dir", options_.data_dir};
   EXPECT_THAT(support::run_program(compact).output, testing::HasSubstr("is in use"));
@@ -257,7 +260,7 @@ TEST_F(DiskFullTest, AStoppedNodeIsCompactedWithLittleRoom) {
   node_->stop();
   const auto end = support::run_program(compact);
   EXPECT_EQ(end.exit_status, 0) << end.output;
-  EXPECT_GT(disk_->free_bytes(), 85 * megabyte) << end.output;
+  EXPECT_GT(disk_->free_bytes(), 70 * megabyte) << end.output;
   start();
   EXPECT_NE(client_->log_of(ids[0]).find("done"), std::string::npos);
 }
