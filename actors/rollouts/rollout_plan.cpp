@@ -180,8 +180,14 @@ private:
     }
   }
 
+  // False of a node that may only be reconnecting, as all do after a restart of their server.
+  bool is_away(const rollout_part& x) const {
+    const auto& absent = rollout_.header.absent;
+    return node_of(x).obstacle_lasts || std::binary_search(absent.begin(), absent.end(), x.shown.node);
+  }
+
   void skip(rollout_part& x) {
-    finish(x, cancelled_ ? node_phase::skipped : node_of(x).obstacle.value_or(node_phase::skipped),
+    finish(x, cancelled_ || !is_away(x) ? node_phase::skipped : node_of(x).obstacle.value_or(node_phase::skipped),
            fleet_.count(x.shown.node) > 0 ? "" : "the node was removed from the cluster");
   }
 
@@ -202,9 +208,7 @@ private:
     if (any_ready)
       return;
     for_each({node_phase::waiting}, [this](rollout_part& x) {
-      const auto& absent = rollout_.header.absent;
-      const auto is_away = node_of(x).obstacle_lasts || std::binary_search(absent.begin(), absent.end(), x.shown.node);
-      if (definition_.wait_offline ? fleet_.count(x.shown.node) == 0 : is_away)
+      if (definition_.wait_offline ? fleet_.count(x.shown.node) == 0 : is_away(x))
         skip(x);
     });
   }

@@ -121,6 +121,15 @@ TEST_F(RolloutBookTest, StopsAtTheFailureLimitAndResumesWhatDidNotComplete) {
   EXPECT_EQ(control(rollout_action::cancel).code, ec::conflict);
 }
 
+TEST_F(RolloutBookTest, ANodeThatIsReconnectingAtTheFailureLimitIsSkipped) {
+  definition.parallel = definition.max_failures = 1;
+  create();
+  disconnect("b", false);
+  disconnect("c");
+  run_on("a", violation::exception);
+  EXPECT_EQ(statuses(), "failed: failed skipped offline");
+}
+
 TEST_F(RolloutBookTest, AnAwaitedNodeGetsNoTaskAfterTheFailureLimit) {
   definition.max_failures = 1;
   definition.wait_offline = true;
