@@ -91,8 +91,11 @@ void worker_sessions_state::begin_stop(const stop_attempt& x) {
   auto i = attempts_.find({x.id, x.fence});
   if (i == attempts_.end() || i->second.how)
     return;
-  i->second.stop_by = self_->clock().now() + worker_limits::stop_grace;
-  sessions_.at(i->second.session).stopping.insert(i->first);
+  auto& held = i->second;
+  held.stop_by = self_->clock().now() + worker_limits::stop_grace;
+  if (must_not_run_twice(held.context->task())) // a worker that does not get the stop relies on its current lease
+    held.stop_by = std::max(held.stop_by, held.until);
+  sessions_.at(held.session).stopping.insert(i->first);
 }
 
 // -- finishing -------------------------------------------------------------------
@@ -249,15 +252,15 @@ void worker_sessions_state::watch_attempts(session& x, time_point time) {
   for (auto i = x.attempts.begin(); i != x.attempts.end();) {
     auto which = *i++;
     const auto& held = attempts_.at(which);
-    if (held.stop_by <= time)
+    if (held.until <= time)
+      give_up(x, which, violation::lost,
+              "worker " + x.what.name + " (" + x.id + ") sent no heartbeat for this attempt for " +
+                std::to_string(x.lease.count() / 1000) + " s");
+    else if (held.stop_by <= time)
       give_up(x, which,
               held.context->stop_cause() == cancellation::cause::shutdown ? violation::lost : violation::exception,
               "the handler did not stop within " + std::to_string(worker_limits::stop_grace.count() / 1000) +
                 " s and may still be running");
-    else if (held.until <= time)
-      give_up(x, which, violation::lost,
-              "worker " + x.what.name + " (" + x.id + ") sent no heartbeat for this attempt for " +
-                std::to_string(x.lease.count() / 1000) + " s");
   }
 }
 

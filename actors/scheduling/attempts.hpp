@@ -145,8 +145,9 @@ public:
                         std::function<void(bool accepted)> acknowledge);
 
   /// True if the pool reports a worker as silent whose lease may have been renewed here. The attempt then goes on
-  /// without the pool, and the outcome is settled.
-  bool outlives_pool(const attempt_outcome& x, const fleet::pool& from, time_point now);
+  /// without the pool, and the outcome is settled. `from` is null if the pool is not registered yet; it sends the
+  /// outcome again.
+  bool outlives_pool(const attempt_outcome& x, const fleet::pool* from, time_point now);
 
   /// The type of any attempt that the worker runs; empty if there is none.
   std::string task_type_of(const std::string& worker) const;

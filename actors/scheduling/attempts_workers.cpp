@@ -83,7 +83,8 @@ attempts::attempt* attempts::find_leased(const task_id& id, const fencing_token&
   return is_leased && permits_task(limits, *x.spec) ? &x : nullptr;
 }
 
-// The first stop grants a grace period, which nothing extends.
+// The first stop grants a grace period, which nothing extends. The response with the stop may be lost, so the lease of
+// an attempt that must not run twice is never shortened.
 std::optional<worker_report_reply::renewal> attempts::renew(const task_id& id, const fencing_token& fence,
                                                             const access_limits& limits, const moment& now) {
   auto* x = find_leased(id, fence, limits);
@@ -93,9 +94,12 @@ std::optional<worker_report_reply::renewal> attempts::renew(const task_id& id, c
   if (!x->stop) {
     x->stop = x->state.cancel_requested ? stop_reason::cancelled : exceeded_limit(*x, now);
     auto until = now.steady + (x->stop ? worker_limits::stop_grace : lease);
-    x->held_until = until;
+    auto never_before = [&](const std::optional<time_point>& earlier) {
+      return earlier && must_not_run_twice(*x->spec) ? std::max(until, *earlier) : until;
+    };
+    x->held_until = never_before(x->held_until);
     if (!x->pool)
-      lose_at(*x, x->stop || !must_not_run_twice(*x->spec) ? until : std::max(until, x->lost_at.value_or(until)));
+      lose_at(*x, never_before(x->lost_at));
   }
   return worker_report_reply::renewal{id, fence, lease, x->stop};
 }
@@ -125,7 +129,7 @@ bool attempts::take_from_worker(attempt_outcome& x, const access_limits& limits,
   return true;
 }
 
-bool attempts::outlives_pool(const attempt_outcome& x, const fleet::pool& from, time_point now) {
+bool attempts::outlives_pool(const attempt_outcome& x, const fleet::pool* from, time_point now) {
   auto* running = x.kind == violation::lost && x.started_at ? find_leased(x.id, x.fence, {}) : nullptr;
   if (!running || !running->held_until || *running->held_until <= now)
     return false;
@@ -133,7 +137,8 @@ bool attempts::outlives_pool(const attempt_outcome& x, const fleet::pool& from, 
     leave_pool(*running, *running->held_until);
   assignment_batch settled;
   settled.settled.push_back({x.id, x.fence, false});
-  talk_.tell(from, std::move(settled));
+  if (from)
+    talk_.tell(*from, std::move(settled));
   return true;
 }
 

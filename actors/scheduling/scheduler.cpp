@@ -796,7 +796,7 @@ void scheduler_state::finish(outcome_batch& x, const caf::strong_actor_ptr& from
   auto who = address_of(caf::actor_cast<caf::actor_addr>(from));
   auto* sender = fleet_.find(who);
   for (const auto& outcome : x.outcomes)
-    if (sender && lead_->running.outlives_pool(outcome, *sender, self_->clock().now()))
+    if (lead_->running.outlives_pool(outcome, sender, self_->clock().now()))
       arm_watch();
     else if (lead_->running.take(outcome, sender))
       end_attempt(outcome);

@@ -412,6 +412,52 @@ TEST_F(WorkerSessionsTest, AttemptOutlivesItsSessionUnderANewRegistration) {
   EXPECT_EQ(status_of(id), task_status::cancelled);
 }
 
+// A node that reconnects can deliver an outcome before the scheduler has registered its pool.
+TEST_F(WorkerSessionsTest, UnknownPoolCannotEndAnAttemptThatFailedOver) {
+  auto first = attach();
+  auto id = submit_exclusive();
+  auto attempt = claim_one(first);
+  auto second = attach();
+  beat(second, {attempt});
+  attempt_outcome silent;
+  silent.id = id;
+  silent.fence = attempt.fence;
+  silent.kind = violation::lost;
+  silent.requeue = true;
+  silent.started_at = time();
+  self_->send(links.scheduler, outcome_batch{{silent}});
+  pass(5s);
+  EXPECT_TRUE(beat(second, {attempt}).stops.empty());
+  EXPECT_FALSE(finish(second, done(attempt)));
+  EXPECT_EQ(status_of(id), task_status::completed);
+}
+
+// The worker learns of a stop from the response to its next heartbeat, which is due after a third of its lease.
+TEST_F(WorkerSessionsTest, StopKeepsAnExclusiveNameUntilTheWorkerMustHaveNoticed) {
+  for (const std::string_view where : {"at its node", "after failover", "after a restart"}) {
+    SCOPED_TRACE(where);
+    auto worker = attach_with(60s);
+    auto id = submit_exclusive();
+    auto attempt = claim_one(worker);
+    if (where == "after failover") {
+      worker = attach_with(60s);
+      pass(30s);
+    } else if (where == "after a restart") {
+      restart();
+      pass(40s);
+    }
+    beat(worker, {attempt});
+    ask<task_record>(gateway_handle, cancel_request{id, "enough"});
+    pass(1s);
+    if (where != "at its node")
+      beat(worker, {attempt}); // its response may be lost
+    pass(47s);
+    EXPECT_EQ(status_of(id), task_status::running);
+    pass(where == "after failover" ? 70s : 15s); // the end of its old session counts like the loss of its node
+    ASSERT_EQ(status_of(id), task_status::cancelled);
+  }
+}
+
 TEST_F(WorkerSessionsTest, TimeoutStillAppliesAfterFailover) {
   auto worker = attach();
   auto id = submit_resize(4s);
