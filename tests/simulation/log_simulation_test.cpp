@@ -4,14 +4,12 @@
 
 #include <gtest/gtest.h>
 
-#include <iostream>
-
 /// The replicated log in simulated clusters. `simulation --seeds N --from S` runs more of the same seeds.
 namespace overwatch::simulation {
 
 namespace {
 
-const std::chrono::seconds time_for_seeds{test::usual_or_exhaustive(8, 15)};
+const uint64_t seeds_without_bug = test::usual_or_exhaustive(512, 1'536);
 
 // Seeds within which each mistake of a driver is found.
 constexpr uint64_t seeds_for_mutation = 50;
@@ -27,12 +25,11 @@ bool shows(mutation fault, const std::vector<std::string>& symptoms, uint64_t se
 } // namespace
 
 TEST(LogSimulationTest, NothingIsLostAndAllAgreeInTheEnd) {
-  auto result =
-    run_seeds(first_seed_from_environment(), 1'000'000, time_for_seeds, [](uint64_t seed) { return run(seed); });
+  auto result = run_seeds(first_seed_from_environment(), seeds_without_bug, std::chrono::hours{1},
+                          [](uint64_t seed) { return run(seed); });
   if (result.failure)
-    FAIL() << "simulation --seeds 1 --from " << result.failure->seed << "\n" << result.failure->reason;
-  EXPECT_GE(result.done, 64u); // on a machine that does nothing else: some thousands
-  std::cout << result.done << " seeds passed\n";
+    FAIL() << "simulation --of log --seeds 1 --from " << result.failure->seed << "\n" << result.failure->reason;
+  EXPECT_EQ(result.done, seeds_without_bug);
 }
 
 TEST(LogSimulationTest, SeedsReplayExactly) {

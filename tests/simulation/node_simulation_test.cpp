@@ -8,8 +8,6 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <cstdlib>
-#include <iostream>
 #include <vector>
 
 /// Whole nodes in simulated clusters. `simulation --seeds N --from S` runs more of the same seeds.
@@ -22,12 +20,6 @@ constexpr uint64_t batch = 8; ///< seeds of one process
 constexpr std::chrono::minutes time_for_mutation{4};
 constexpr uint64_t seeds_for_mutation = 1'000; ///< within which each mistake is found; most with the first
 constexpr uint64_t monitoring_seeds = 16;
-
-// OVERWATCH_SIMULATION_SECONDS: another time for the seeds.
-std::chrono::seconds time_for_seeds() {
-  const auto* seconds = std::getenv("OVERWATCH_SIMULATION_SECONDS");
-  return std::chrono::seconds{seconds ? std::strtol(seconds, nullptr, 10) : test::usual_or_exhaustive(12, 25)};
-}
 
 std::string run(uint64_t seed, mutation fault = mutation::none) { return to_string(node_cluster{seed, fault}.run()); }
 
@@ -47,33 +39,22 @@ bool shows(mutation fault, const std::vector<std::string>& symptoms, simulator s
   return find_symptom(symptoms, seeds_for_mutation, time_for_mutation, with_fault, seeds_at_once).has_value();
 }
 
-/// Runs seeds without a bug for a third of the time. `name` is that of `simulation --of`.
-void expect_seeds_pass(const char* name, simulator simulate, uint64_t seeds_at_once) {
+/// Runs a fixed number of seeds without a bug, so that every machine tests the same runs. `name` is that of
+/// `simulation --of`.
+void expect_seeds_pass(const char* name, simulator simulate, uint64_t usual_count) {
+  const auto count = test::usual_or_exhaustive(usual_count, 3 * usual_count);
   auto result = run_seeds(
-    first_seed_from_environment(), 1'000'000, time_for_seeds() / 3,
-    [&](uint64_t seed) { return simulate(seed, mutation::none); }, {}, seeds_at_once);
+    first_seed_from_environment(), count, std::chrono::hours{1},
+    [&](uint64_t seed) { return simulate(seed, mutation::none); }, {}, batch);
   if (result.failure)
     FAIL() << "simulation --of " << name << " --seeds 1 --from " << result.failure->seed << "\n"
            << result.failure->reason;
-  EXPECT_GE(result.done, seeds_at_once);
+  EXPECT_EQ(result.done, count);
 }
 
 } // namespace
 
-TEST(NodeSimulationTest, NothingIsLostAndAllAgreeInTheEnd) {
-  uint64_t seed = first_seed_from_environment();
-  auto report = [&](const std::string& line) {
-    if (seed % 50 == 0)
-      std::cout << "seed " << seed << ": " << line << std::endl;
-    ++seed;
-  };
-  auto result = run_seeds(
-    seed, 1'000'000, time_for_seeds(), [](uint64_t x) { return run(x); }, report, batch);
-  if (result.failure)
-    FAIL() << "simulation --seeds 1 --from " << result.failure->seed << "\n" << result.failure->reason;
-  EXPECT_GE(result.done, batch);
-  std::cout << result.done << " seeds passed\n";
-}
+TEST(NodeSimulationTest, NothingIsLostAndAllAgreeInTheEnd) { expect_seeds_pass("nodes", run, 32); }
 
 TEST(NodeSimulationTest, SeedsReplayExactly) {
   for (uint64_t seed : {1, 3, 5, 18}) // 1, 3 and 5 nodes, 1 and 3 partitions
@@ -162,7 +143,7 @@ TEST(NodeSimulationTest, FindsARouterThatTrustsTheIdsOfClients) {
 }
 
 TEST(WorkerSimulationTest, AttemptsSurviveTheirNodesAndNoNameIsHeldTwice) {
-  expect_seeds_pass("workers", run_worker_cluster, 2);
+  expect_seeds_pass("workers", run_worker_cluster, 16);
 }
 
 TEST(WorkerSimulationTest, FindsASchedulerThatIgnoresTheWorkersLease) {
@@ -170,14 +151,14 @@ TEST(WorkerSimulationTest, FindsASchedulerThatIgnoresTheWorkersLease) {
     shows(mutation::ignore_worker_lease, {"held by more than one", "a healthy worker"}, run_worker_cluster, 1));
 }
 
-TEST(StepsSimulationTest, NoStoredStepRunsAgainAndNoWakeUpIsLost) { expect_seeds_pass("steps", run_steps_cluster, 2); }
+TEST(StepsSimulationTest, NoStoredStepRunsAgainAndNoWakeUpIsLost) { expect_seeds_pass("steps", run_steps_cluster, 8); }
 
 TEST(StepsSimulationTest, FindsItsPlantedBugs) {
   EXPECT_TRUE(shows(mutation::skip_first_step, {"ran again"}, run_steps_cluster, 1));
   EXPECT_TRUE(shows(mutation::misfile_signal, {"a wake-up was lost"}, run_steps_cluster, 1));
 }
 
-TEST(EdgeSimulationTest, WhatEdgeNodesDoArrivesExactlyOnce) { expect_seeds_pass("edges", run_edge_cluster, 1); }
+TEST(EdgeSimulationTest, WhatEdgeNodesDoArrivesExactlyOnce) { expect_seeds_pass("edges", run_edge_cluster, 8); }
 
 TEST(EdgeSimulationTest, FindsItsPlantedBugs) {
   for (auto bug : {mutation::acknowledge_receipt, mutation::unsynced_outbox})
@@ -188,7 +169,7 @@ TEST(EdgeSimulationTest, FindsAStopControlThatDoesNotReachItsNode) {
   EXPECT_TRUE(shows(mutation::drop_stop_controls, {"while it was paused, drained or removed"}, run_edge_cluster, 1));
 }
 
-TEST(RolloutSimulationTest, LimitsHoldThroughFaults) { expect_seeds_pass("rollouts", run_rollout_cluster, 1); }
+TEST(RolloutSimulationTest, LimitsHoldThroughFaults) { expect_seeds_pass("rollouts", run_rollout_cluster, 32); }
 
 TEST(RolloutSimulationTest, FindsProgressThatIsNotStored) {
   EXPECT_TRUE(shows(mutation::forget_rollout_nodes, {"ran twice"}, run_rollout_cluster, 1));
