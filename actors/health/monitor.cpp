@@ -17,6 +17,19 @@ void let_nothing_last(std::vector<metric_rule>& rules) {
     x.limits.lasting = milliseconds{0};
 }
 
+/// True if `known` has a failure that `own` lacks, because another node has confirmed it. To report `own` would resolve
+/// its alert without a good check.
+bool is_milder(const resource_state& own, const resource_state& known) {
+  auto is_missing = [&own](const metric_reading& x) {
+    return x.status != health_status::healthy &&
+           std::none_of(own.readings.begin(), own.readings.end(), [&x](const metric_reading& y) {
+             return y.metric == x.metric && worse(y.status, x.status) == y.status;
+           });
+  };
+  return worse(own.status, known.status) != own.status ||
+         std::any_of(known.readings.begin(), known.readings.end(), is_missing);
+}
+
 } // namespace
 
 void monitor_state::set_up(pointer self, monitor_options options, monitor_listener listener) {
@@ -37,13 +50,15 @@ void monitor_state::define(monitor_terms x) {
   }
   rules_ = std::make_shared<const limit_rules>(definition.limits, terms_.limits_of_kind, definition.time_zone);
   is_resumed_ = !terms_.counting.empty();
-  for (const auto& entry : std::exchange(terms_.counting, {}))
-    resources_.open(self_, entry.first, [&entry] { return entry.second; });
+  const auto counting = std::exchange(terms_.counting, {});
   for (auto& known : std::exchange(terms_.record.resources, {})) {
     known.node = options_.node;
     auto id = known.resource_id.substr(known.resource_id.rfind(node_mark(), 0) == 0 ? node_mark().size() : 0);
-    resources_.open(self_, id, [&known] { return std::make_shared<const checked_resource>(std::move(known)); });
+    if (auto own = counting.find(id); own == counting.end() || is_milder(own->second->state(), known))
+      resources_.open(self_, id, [&known] { return std::make_shared<const checked_resource>(std::move(known)); });
   }
+  for (const auto& entry : counting)
+    resources_.open(self_, entry.first, [&entry] { return entry.second; });
 }
 
 std::string monitor_state::node_mark() const {

@@ -13,12 +13,14 @@ caf::behavior news_listener(caf::event_based_actor*, std::vector<monitor_news>* 
 
 class MonitorTest : public watching {
 protected:
-  void run(const std::string& target, std::vector<resource_state> known = {}) {
+  void run(const std::string& target, std::vector<resource_state> known = {}, counting_resources counting = {}) {
     record_ = filesystem(target);
     record_.resources = std::move(known);
     auto listener = keep(system_.spawn(news_listener, &heard));
     monitor_options options{"here", [this] { return time(); }};
-    monitored = keep(system_.spawn(monitor, options, terms(target), caf::actor_cast<monitor_listener>(listener)));
+    auto first = terms(target);
+    first.counting = std::move(counting);
+    monitored = keep(system_.spawn(monitor, options, std::move(first), caf::actor_cast<monitor_listener>(listener)));
     settle();
   }
 
@@ -107,6 +109,20 @@ TEST_F(MonitorTest, GoesOnFromWhatIsKnownElsewhere) {
   set("/srv", 75);
   run("/srv", known);
   EXPECT_EQ(look().resources.at(0).status, health_status::degraded) << "72 clears it";
+}
+
+TEST_F(MonitorTest, FailureConfirmedElsewhereOverridesItsOwnCount) {
+  run("/mnt");
+  tell(look_missed{"no response for 6 s", true});
+  const auto confirmed = heard.back().resources;
+  auto identity = confirmed.at(0);
+  identity.problem.clear();
+  auto unconfirmed = std::make_shared<checked_resource>(std::move(identity));
+  unconfirmed->answer("no response for 6 s", {}, confirmation{3});
+  ASSERT_EQ(unconfirmed->state().status, health_status::healthy);
+  run("/mnt", confirmed, {{"/mnt", unconfirmed}});
+  tell(look_missed{"all threads are busy", false});
+  EXPECT_EQ(heard.back().resources.at(0).status, health_status::unhealthy) << "no check has succeeded";
 }
 
 TEST_F(MonitorTest, EachResourceHasAnActorForAsLongAsItExists) {
