@@ -82,8 +82,10 @@ watch_orders health_book::hear(const watch_report& x, timestamp now) {
   auto orders = plan_.hear(x, now);
   see_node(x.node, now);
   show_load(x);
+  // Two nodes confirm a failure at different times, so the reports of both would raise and resolve its alert in turn.
   for (const auto& state : x.resources)
-    take(state, now);
+    if (!plan_.has_moved(x.node, state.monitor))
+      take(state, now);
   for (const auto& key : x.gone) {
     const auto* known = resources_.find(key.first, key.second);
     if (!known || known->state.node != x.node)

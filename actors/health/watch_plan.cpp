@@ -92,6 +92,11 @@ bool watch_plan::looks(const std::string& node, const std::string& monitor) cons
   return node == any_node_for(monitor);
 }
 
+bool watch_plan::has_moved(const std::string& node, const std::string& monitor) const {
+  const auto* x = monitors_.find(monitor);
+  return x && x->node.empty() && !has_node_labels(*x) && !looks(node, monitor);
+}
+
 std::string watch_plan::any_node_for(const std::string& monitor) const {
   std::string best = own_;
   uint64_t highest = 0;

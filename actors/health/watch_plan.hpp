@@ -41,6 +41,9 @@ public:
   /// Shall this node look at the monitor's resources?
   bool looks(const std::string& node, const std::string& monitor) const;
 
+  /// True if any one node may run the monitor, and it is assigned to another than `node`.
+  bool has_moved(const std::string& node, const std::string& monitor) const;
+
   /// True if the sender of the report had this manager's current orders. Call `hear` first.
   bool has_current_orders(const watch_report& x) const;
 

@@ -265,6 +265,25 @@ TEST_F(AlertTrustTest, UnreportedResourceIsGoneOnlyAfterACompleteCheck) {
   EXPECT_TRUE(alerts().empty());
 }
 
+// A node that still has earlier orders reports "healthy" until it has confirmed the failure itself.
+TEST_F(AlertTrustTest, OnlyTheAssignedNodeDecidesAboutAMonitor) {
+  nodes = {{"n1", 0}, {"n2", 0}};
+  monitor("site");
+  lead();
+  advance(11s);
+  const auto* assigned = book->plan().looks("n1", "site") ? "n1" : "n2";
+  const auto* former = book->plan().looks("n1", "site") ? "n2" : "n1";
+  auto open_after = [&](health_status status, const char* node) {
+    set("site", status, node);
+    advance(2s);
+    return book->alerts().list({})->open;
+  };
+  EXPECT_EQ(open_after(health_status::unhealthy, former), 0u);
+  EXPECT_EQ(open_after(health_status::unhealthy, assigned), 1u);
+  EXPECT_EQ(open_after(health_status::healthy, former), 1u);
+  EXPECT_EQ(open_after(health_status::healthy, assigned), 0u);
+}
+
 TEST_F(AlertTrustTest, MetricThatACheckOmitsKeepsItsAlert) {
   set_metric("orders", "waiting", 99, health_status::critical);
   advance(1s);
@@ -322,12 +341,17 @@ TEST_F(AlertTrustTest, AlertBetweenTwoPassesIsStoredAtOnceAndSentLater) {
 TEST_F(AlertTrustTest, RepairRunsOnTheNodeThatSawTheFailure) {
   nodes["n2"] = 0;
   with_repair("web");
-  set("web", health_status::unhealthy, "n2");
+  report("n1");
+  report("n2");
+  const std::string first = book->plan().looks("n1", "web") ? "n1" : "n2";
+  set("web", health_status::unhealthy, first);
   advance(5s);
   ASSERT_EQ(repair_tasks().size(), 1U);
-  EXPECT_EQ(repair_tasks()[0].spec->placement.node, "n2");
+  EXPECT_EQ(repair_tasks()[0].spec->placement.node, first);
   EXPECT_TRUE(book->take_entry(now).unwanted.empty());
-  set("web", health_status::unhealthy, "n1");
+  down.insert(first);
+  book->plan().forget(first);
+  set("web", health_status::unhealthy, first == "n1" ? "n2" : "n1");
   advance(1s);
   EXPECT_EQ(book->take_entry(now).unwanted.size(), 1U) << "it must not wait for a node that may be gone";
 }

@@ -117,6 +117,8 @@ TEST_F(HealthSituationsTest, NodeWithThirtyMonitorsIsOneMessageEachWay) {
 
 TEST_F(HealthSituationsTest, NodeThatAnotherOneCannotReachIsOneAlert) {
   nodes["n2"] = 0;
+  monitor("n2", [](monitor_definition& x) { x.kind = monitor_kind::node; });
+  monitor("m", [](monitor_definition& x) { x.node = "n2"; });
   set("n2", health_status::healthy, "n2", "node");
   set("m", health_status::healthy, "n2", "process");
   advance(1min);
