@@ -197,8 +197,12 @@ private:
     auto any_ready = false;
     for_each({node_phase::waiting}, [&](rollout_part& x) {
       const auto has_slot = definition_.parallel == 0 || busy < definition_.parallel;
-      if ((any_ready && !has_slot) || node_of(x).obstacle)
+      if (any_ready && !has_slot)
         return;
+      if (node_of(x).obstacle) {
+        busy += is_away(x) ? 0 : 1; // it keeps its turn while it reconnects
+        return;
+      }
       any_ready = true;
       if (has_slot && !x.held) {
         start(x, new_id());

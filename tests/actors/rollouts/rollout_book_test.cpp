@@ -130,6 +130,16 @@ TEST_F(RolloutBookTest, ANodeThatIsReconnectingAtTheFailureLimitIsSkipped) {
   EXPECT_EQ(statuses(), "failed: failed skipped offline");
 }
 
+TEST_F(RolloutBookTest, ANodeThatIsReconnectingKeepsItsTurn) {
+  definition.parallel = 1;
+  create();
+  disconnect("b", false);
+  run_on("a");
+  EXPECT_EQ(statuses(), "running: completed waiting waiting");
+  disconnect("b");
+  EXPECT_EQ(statuses(), "running: completed offline queued");
+}
+
 TEST_F(RolloutBookTest, AnAwaitedNodeGetsNoTaskAfterTheFailureLimit) {
   definition.max_failures = 1;
   definition.wait_offline = true;
