@@ -1,6 +1,6 @@
+#include "tests/simulation/expect_seeds.hpp"
 #include "tests/simulation/log_cluster.hpp"
 #include "tests/simulation/seeds.hpp"
-#include "tests/support/exhaustive.hpp"
 
 #include <gtest/gtest.h>
 
@@ -8,8 +8,6 @@
 namespace overwatch::simulation {
 
 namespace {
-
-const uint64_t seeds_without_bug = test::usual_or_exhaustive(512, 1'536);
 
 // Seeds within which each mistake of a driver is found.
 constexpr uint64_t seeds_for_mutation = 50;
@@ -24,13 +22,7 @@ bool shows(mutation fault, const std::vector<std::string>& symptoms, uint64_t se
 
 } // namespace
 
-TEST(LogSimulationTest, NothingIsLostAndAllAgreeInTheEnd) {
-  auto result = run_seeds(first_seed_from_environment(), seeds_without_bug, std::chrono::hours{1},
-                          [](uint64_t seed) { return run(seed); });
-  if (result.failure)
-    FAIL() << "simulation --of log --seeds 1 --from " << result.failure->seed << "\n" << result.failure->reason;
-  EXPECT_EQ(result.done, seeds_without_bug);
-}
+TEST(LogSimulationTest, NothingIsLostAndAllAgreeInTheEnd) { expect_seeds_pass("log", run, 512, 64); }
 
 TEST(LogSimulationTest, SeedsReplayExactly) {
   for (uint64_t seed : {3, 11, 42})

@@ -1,4 +1,5 @@
 #include "tests/simulation/edge_cluster.hpp"
+#include "tests/simulation/expect_seeds.hpp"
 #include "tests/simulation/node_cluster.hpp"
 #include "tests/simulation/rollout_cluster.hpp"
 #include "tests/simulation/seeds.hpp"
@@ -37,19 +38,6 @@ bool shows(mutation fault, const std::vector<std::string>& symptoms, simulator s
            uint64_t seeds_at_once = batch) {
   const auto with_fault = [&](uint64_t seed) { return simulate(seed, fault); };
   return find_symptom(symptoms, seeds_for_mutation, time_for_mutation, with_fault, seeds_at_once).has_value();
-}
-
-/// Runs a fixed number of seeds without a bug, so that every machine tests the same runs. `name` is that of
-/// `simulation --of`.
-void expect_seeds_pass(const char* name, simulator simulate, uint64_t usual_count) {
-  const auto count = test::usual_or_exhaustive(usual_count, 3 * usual_count);
-  auto result = run_seeds(
-    first_seed_from_environment(), count, std::chrono::hours{1},
-    [&](uint64_t seed) { return simulate(seed, mutation::none); }, {}, batch);
-  if (result.failure)
-    FAIL() << "simulation --of " << name << " --seeds 1 --from " << result.failure->seed << "\n"
-           << result.failure->reason;
-  EXPECT_EQ(result.done, count);
 }
 
 } // namespace
