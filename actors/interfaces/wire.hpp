@@ -43,7 +43,8 @@ namespace overwatch {
 /// 7: durable steps and signals; linked retries and failure groups.
 /// 8: edge nodes (`edge.hpp`).
 /// 9: rollouts (`rollout.hpp`) and fleet tokens.
-inline constexpr uint32_t protocol_version = 9;
+/// 10: the requests of version 0.4.0, each of which names this number as its `since_protocol`.
+inline constexpr uint32_t protocol_version = 10;
 inline constexpr uint32_t subsystem_protocol = 3;
 inline constexpr uint32_t start_protocol = 3;
 inline constexpr uint32_t health_protocol = 4;

@@ -36,7 +36,12 @@ inline constexpr uint32_t retry_format = 9;        ///< tasks link to their retr
 inline constexpr uint32_t edge_format = 10;        ///< edge nodes are documents, and their tasks keep their own times
 inline constexpr uint32_t replay_format = 11;  ///< steps have extensions, signals form queues, retries resume children
 inline constexpr uint32_t rollout_format = 11; ///< rollouts are documents; join tokens can be fleet tokens
-inline constexpr uint32_t newest_format = 11;
+inline constexpr uint32_t large_values_format = 12; ///< payloads are stored apart from the fields that scheduling needs
+inline constexpr uint32_t queue_format = 12;        ///< tasks wait in one queue per set of constraints
+inline constexpr uint32_t held_format = 12;         ///< a task whose attempts are used up can be held
+inline constexpr uint32_t delivery_format = 12;     ///< alerts record what each receiver has accepted
+inline constexpr uint32_t runs_format = 12;         ///< heartbeats track their runs durably
+inline constexpr uint32_t newest_format = 12;
 
 inline constexpr std::string_view format_setting = "format";
 

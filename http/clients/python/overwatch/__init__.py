@@ -30,7 +30,7 @@ from ._steps import Child, First, step_key
 from ._values import register_codec
 from ._worker import Worker
 
-__version__ = "0.3.0"
+__version__ = "0.4.0"
 
 __all__ = [
     "AccessDeniedError",
