@@ -10,8 +10,10 @@ const LOG_BYTES_PER_REPORT = 400_000;
 const LOG_BUFFER_BYTES = 16 << 20;
 
 /** What a handler is told about its attempt. `key` identifies the attempt within the worker. */
-export type Assignment = Omit<Context, 'signal' | 'progress' | 'log' | 'rollingBack' | keyof DurableSteps> & {
+export type Assignment = Omit<Context, 'signal' | 'progress' | 'log' | 'rollingBack' | 'payload' | keyof DurableSteps> & {
   key: string;
+  /** A string is JSON that has not been parsed yet. */
+  payload: Context['payload'] | string;
   /** Whether it may have stored steps; `undefined` if the node has no steps. */
   resumed: boolean | undefined;
   /** The task whose undos it runs. */

@@ -46,7 +46,10 @@ export class Client {
     this.connection = new Connection(options);
   }
 
-  /** Submits a task and resolves when it is durable. Concurrent calls share requests, but succeed or fail alone. */
+  /**
+   * Submits a task and resolves when it is durable. Concurrent calls share requests, but succeed or fail alone. They
+   * are stored in the order of the calls.
+   */
   async submit<Result = unknown>(
     taskType: string,
     payload?: object,
@@ -54,13 +57,7 @@ export class Client {
   ): Promise<TaskHandle<Result>> {
     const spec = Object.assign({}, options, { taskType, payload }); // several times faster than a spread
     const { connection } = this;
-    const fields = connection.taskFields(spec);
-    try {
-      return new TaskHandle(connection, await connection.submitter.submit(fields), outputOf(spec));
-    } catch (error) {
-      await connection.declareOwnTypes([spec], error);
-      return new TaskHandle(connection, await connection.submitter.submit(fields), outputOf(spec));
-    }
+    return new TaskHandle(connection, await connection.submitter.submit(connection.taskFields(spec)), outputOf(spec));
   }
 
   /** Returns a handle for an existing task. It sends no request. */

@@ -6,11 +6,11 @@ import { encode } from './json';
 import { currentContext } from './current';
 import { Submitter } from './submitter';
 import { Semaphore } from './sync';
+import { TaskWaits } from './task-waits';
 import { type Reply, resolveSettings, type Settings, Transport } from './transport';
 import type { ClientOptions, TaskSpec } from './types';
 
 const MAX_REQUESTS = 32;
-const MAX_WAITS = 64;
 const NO_ROUTE = /^nothing is at /; // how the released nodes report an unknown route
 
 export interface Call {
@@ -22,8 +22,8 @@ export interface Call {
 export class Connection {
   readonly transport: Transport;
   readonly submitter: Submitter;
-  /** For long polls, so that they never hold up other requests. */
-  readonly waits = new Semaphore(MAX_WAITS);
+  /** It has its own connections, so that waiting never holds up other requests. */
+  readonly waits: TaskWaits;
   readonly onError: (error: unknown) => void;
   /** Task types with a handler in this program. They are not typos, so they are declared if the cluster lacks them. */
   ownTypes: { has(taskType: string): boolean } = new Set();
@@ -35,7 +35,9 @@ export class Connection {
   constructor(options: ClientOptions, settings = resolveSettings(options)) {
     this.#settings = settings;
     this.transport = new Transport(this.#settings);
-    this.submitter = new Submitter(this.transport);
+    const declareOwn = (taskType: string) => (this.ownTypes.has(taskType) ? this.declare(taskType) : undefined);
+    this.submitter = new Submitter(this.transport, declareOwn, options.overlapSubmits ?? false);
+    this.waits = new TaskWaits(this.transport);
     this.onError = options.onError ?? ((error) => console.error('overwatch:', error));
   }
 
@@ -100,16 +102,11 @@ export class Connection {
     try {
       return await action();
     } catch (error) {
-      await this.declareOwnTypes(specs, error);
+      const types = new Set(specs.map((spec) => spec.taskType).filter((type) => this.ownTypes.has(type)));
+      if (!(error instanceof ApiError && error.code === 'unknown_type' && types.size)) throw error;
+      for (const type of types) await this.declare(type);
       return action();
     }
-  }
-
-  /** Rethrows `error`, unless it is about an unknown task type and `specs` have own types to declare. */
-  async declareOwnTypes(specs: readonly TaskSpec[], error: unknown): Promise<void> {
-    const types = new Set(specs.map((spec) => spec.taskType).filter((type) => this.ownTypes.has(type)));
-    if (!(error instanceof ApiError && error.code === 'unknown_type' && types.size)) throw error;
-    for (const type of types) await this.declare(type);
   }
 
   /** Concurrent calls for one task type share a request. */

@@ -4,11 +4,10 @@ import { ConflictError, TaskCancelledError, TaskFailedError } from './errors';
 import { type Fields, fromApi, milliseconds, pathOf } from './fields';
 import { readValue, type Schema } from './schemas';
 import { forwardAbort } from './sync';
+import { isSettled } from './task-waits';
 import type { Duration, LogEntry, RetryOptions, RollbackStatus, Step, TaskInfo } from './types';
 import { toJson } from './values';
 
-const WAIT_MS = 5000;
-const CONTENDED_WAIT_MS = 250; // while other callers queue for a connection, so that they take turns
 const ROLLBACK_POLL_MS = 250;
 const LOG_PAGE = 10_000;
 const LEGACY_LOG_PAGE = 1000; // the maximum of nodes without `oldest`
@@ -121,34 +120,27 @@ export class TaskHandle<Result = unknown> {
     if (unfinished) yield unfinished;
   }
 
-  /** Returns the task when it has ended and meets the condition. */
+  /** Returns the task when it is settled and meets the condition. */
   async #waitUntil(what: string, { timeout, signal }: WaitOptions, condition: (task: TaskInfo) => boolean) {
+    const { waits } = this.#connection;
     const stop = new AbortController();
-    const expire = () => {
-      const error = new Error(`${what} has not finished after ${timeout}`);
-      stop.abort(Object.assign(error, { name: 'TimeoutError' }));
-    };
-    const timer = timeout === undefined ? undefined : setTimeout(expire, milliseconds('timeout', timeout));
+    const timer = timeout === undefined ? undefined : setTimeout(() => stop.abort(), milliseconds('timeout', timeout));
     const unlink = forwardAbort(signal, stop);
     try {
       for (;;) {
-        const task = await this.#poll(stop.signal);
-        if (!['completed', 'failed', 'cancelled'].includes(task.status)) continue;
+        const task = await waits.settled(this.id, stop.signal);
         if (condition(task)) return task;
         await sleep(ROLLBACK_POLL_MS);
       }
+    } catch (error) {
+      if (!stop.signal.aborted || signal?.aborted) throw error;
+      const task = await waits.lastRead(this.id);
+      if (task && isSettled(task) && condition(task)) return task;
+      throw Object.assign(new Error(`${what} has not finished after ${timeout}`), { name: 'TimeoutError' });
     } finally {
       clearTimeout(timer);
       unlink();
     }
-  }
-
-  #poll(signal: AbortSignal): Promise<TaskInfo<Result>> {
-    const { waits, transport } = this.#connection;
-    return waits.run(async () => {
-      const waitMs = waits.contended ? CONTENDED_WAIT_MS : WAIT_MS;
-      return fromApi((await transport.request('GET', `${this.#path}?wait=${waitMs}ms`, { waitMs, signal })).body);
-    }, signal);
   }
 }
 

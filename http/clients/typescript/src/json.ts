@@ -4,15 +4,22 @@ import { randomUUID } from 'node:crypto';
 
 const MARK = randomUUID(); // prefixes an integer while it is a string; never leaves the process
 const MARKED = new RegExp(`"${MARK}(-?\\d+)"`, 'g');
-const MANY_DIGITS = new RegExp('\\d'.repeat(16)); // several times faster than `\d{16}` and LONG_NUMBER
-const LONG_NUMBER = /(?:^|[:,[])\s*-?\d{16}/;
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 
 const fits64Bits = (value: bigint) => value >= -(2n ** 63n) && value < 2n ** 64n;
 
+function hasUnsafeNumber(value: unknown): boolean {
+  if (typeof value === 'number') return value > Number.MAX_SAFE_INTEGER || value < Number.MIN_SAFE_INTEGER;
+  if (typeof value !== 'object' || value === null) return false;
+  if (Array.isArray(value)) return value.some(hasUnsafeNumber);
+  for (const key in value) if (hasUnsafeNumber((value as Record<string, unknown>)[key])) return true;
+  return false;
+}
+
 /** Like `JSON.parse`, but a 64-bit integer that a number cannot hold safely becomes a bigint. */
 export function decode(text: string): unknown {
-  if (!MANY_DIGITS.test(text) || !LONG_NUMBER.test(text)) return JSON.parse(text);
+  const parsed: unknown = JSON.parse(text);
+  if (!hasUnsafeNumber(parsed)) return parsed; // this takes less time than searching the text for long numbers
   const marked = text.replace(STRING_OR_NUMBER, (token) =>
     /^-?\d{16,20}$/.test(token) && !Number.isSafeInteger(Number(token)) && fits64Bits(BigInt(token))
       ? `"${MARK}${token}"`

@@ -3,6 +3,7 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Attempt, type Claimed, keyOf, type Named, type Outcome, type SyncReply } from './attempt';
+import { decodeKeepingPayloads } from './claimed-payloads';
 import type { StopReason } from './context';
 import type { DirectEnd, DirectTerms } from './direct';
 import { ApiError, InvalidRequestError, messageOf, OutcomeUnknownError, UnavailableError } from './errors';
@@ -232,7 +233,7 @@ export class Session {
   /** One try. After a failure the transport uses the next address. */
   async #sync(members: string, waitMs?: number, signal?: AbortSignal): Promise<SyncReply> {
     const body = `{"worker":${encode(this.#id)}${members}}`;
-    const request = { body, retry: false, timeoutMs: this.#leaseMs / 3, waitMs, signal };
+    const request = { body, retry: false, timeoutMs: this.#leaseMs / 3, waitMs, signal, decode: decodeKeepingPayloads };
     const reply = (await this.#transport.request<SyncReply>('POST', '/workers/sync', request)).body;
     this.#lastWarning = '';
     return reply;

@@ -6,7 +6,7 @@ import type { Assignment, Report } from './attempt';
 import { AttemptStoppedError, type Context, describe, type StopReason, SuspendedError } from './context';
 import { currentContext, scopes } from './current';
 import { NonRetryableError } from './errors';
-import { encode } from './json';
+import { decode, encode } from './json';
 import type { StepCalls } from './step-calls';
 import { observeRaces } from './step-races';
 import type { StepHost, StepStore } from './step-records';
@@ -51,7 +51,7 @@ class RunContext implements Context {
   readonly #run: Run;
 
   constructor(run: Run, assignment: Assignment, report: (report: Report) => void) {
-    const { key } = assignment;
+    const { key, payload } = assignment;
     this.#run = run;
     this.id = assignment.rollbackOf ?? assignment.id;
     this.rollingBack = assignment.rollbackOf !== undefined;
@@ -62,7 +62,7 @@ class RunContext implements Context {
     this.subsystem = assignment.subsystem;
     this.priority = assignment.priority;
     this.tags = assignment.tags;
-    this.payload = assignment.payload;
+    this.payload = typeof payload === 'string' ? (decode(payload) as Context['payload']) : payload;
     this.context = assignment.context;
     this.parents = assignment.parents;
     this.timeoutMs = assignment.timeoutMs;

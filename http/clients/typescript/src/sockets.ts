@@ -10,6 +10,8 @@ const TCP_KEEP_ALIVE_MS = 60_000;
 // For all sockets of this thread: each read is parsed before the next.
 const READ_BUFFER = Buffer.allocUnsafe(65_536);
 
+export type Body = string | readonly Buffer[];
+
 /** Gets `onEnd` or `onError` once, and nothing after that. Neither is called during `SocketPool.send`. */
 export interface RequestListener extends ResponseListener {
   onEnd(): void;
@@ -31,7 +33,7 @@ export class HttpSocket {
   connected = false;
   idleSince = 0;
   #request: { listener: RequestListener; parser: ResponseParser } | undefined;
-  #firstRequest = '';
+  #firstRequest: string | Buffer = '';
 
   constructor(
     { url, ca, connectMs }: Destination,
@@ -63,7 +65,7 @@ export class HttpSocket {
       });
   }
 
-  send(request: string, listener: RequestListener): void {
+  send(request: string | Buffer, listener: RequestListener): void {
     this.#request = { listener, parser: new ResponseParser(listener) };
     if (this.connected) this.socket.ref().write(request);
     else this.#firstRequest = request;
@@ -113,9 +115,11 @@ export class SocketPool {
   }
 
   /** `path` is percent-encoded. The result belongs to this request until the listener's last call. */
-  send(method: string, path: string, body: string, listener: RequestListener): HttpSocket {
+  send(method: string, path: string, body: Body, listener: RequestListener): HttpSocket {
     const socket = this.#takeIdle() ?? new HttpSocket(this.#destination, this.#idle);
-    socket.send(`${method} ${path}${this.#afterPath}${Buffer.byteLength(body)}\r\n\r\n${body}`, listener);
+    const bytes = typeof body === 'string' ? Buffer.byteLength(body) : body.reduce((sum, { length }) => sum + length, 0);
+    const head = `${method} ${path}${this.#afterPath}${bytes}\r\n\r\n`;
+    socket.send(typeof body === 'string' ? head + body : Buffer.concat([Buffer.from(head), ...body]), listener);
     return socket;
   }
 

@@ -5,11 +5,14 @@ import { ApiError, errorFromProblem, OutcomeUnknownError, type Problem, Unavaila
 import type { Fields } from './fields';
 import { newId } from './ids';
 import { encode } from './json';
+import type { Body } from './sockets';
 import type { Transport } from './transport';
 
 const BATCH_TASKS = 1000;
 const BATCH_BYTES = 1_000_000; // below the default body limit of nginx
-const BATCHES_IN_FLIGHT = 2; // the node syncs one to disk while the other is on its way
+const OVERLAPPING_BATCHES = 2; // the node syncs one to disk while the other is on its way
+const EAGER_BYTES = 128 << 10; // such a batch leaves at once, so that the node stores it while callers encode the next
+const LARGE_TASK_CHARACTERS = 2048; // from here on, encoding a task as UTF-8 once is cheaper than measuring it twice
 const QUEUE_BYTES = 256 << 20;
 const ID_BYTES = 48;
 const RETRY_MS = 200;
@@ -20,20 +23,25 @@ const PARTITION_ZERO_FIELDS = ['unique_key', 'concurrency', 'resources', 'snapsh
 interface Pending {
   /** Assigned when the task is first sent, unless the caller chose one. */
   id: string | undefined;
-  body: string;
+  taskType: string;
+  /** JSON without the opening brace, which `head` has together with an assigned id. */
+  body: string | Buffer;
+  head: string;
   bytes: number;
   anyPartition: boolean;
   /** It can refer to an earlier submit or compete with one, so neither may overtake the other. */
   ordered: boolean;
   deadline: number;
   maybeStored: boolean;
+  /** The client has declared its task type after a refusal. */
+  declared?: boolean;
   resolve(id: string): void;
   reject(error: unknown): void;
 }
 
 /**
  * The submits of one turn of the event loop form a batch, as do those that arrive while no request is free. They are
- * stored in order. A later batch may overlap with an earlier one, unless either has an ordered task.
+ * stored in order, because only one batch is in flight. With `overlap` there may be two, unless either has an ordered task.
  */
 export class Submitter {
   readonly #transport: Transport;
@@ -44,14 +52,20 @@ export class Submitter {
   #dispatchQueued = false;
   #partitions = 0; // not known yet
 
-  constructor(transport: Transport) {
+  /** `declareOwn` declares a task type, or returns nothing if this program has no handler for it. */
+  constructor(
+    transport: Transport,
+    private readonly declareOwn: (taskType: string) => Promise<unknown> | undefined,
+    private readonly overlap: boolean,
+  ) {
     this.#transport = transport;
   }
 
   /** Resolves with the id of the stored task. */
   submit(fields: Fields): Promise<string> {
     return new Promise((resolve, reject) => {
-      const body = encode(fields);
+      const json = encode(fields);
+      const body = json.length < LARGE_TASK_CHARACTERS ? json.slice(1) : Buffer.from(json).subarray(1);
       const bytes = Buffer.byteLength(body) + ID_BYTES;
       if (this.#queue.length && this.#queuedBytes + bytes > QUEUE_BYTES) {
         throw new UnavailableError('256 MiB of submits are waiting to be sent; await some of them first', 'overloaded');
@@ -60,7 +74,8 @@ export class Submitter {
       const deadline = performance.now() + this.#transport.timeoutMs;
       const id = fields.id as string | undefined;
       const ordered = !anyPartition || id !== undefined || fields.priority === 'critical';
-      this.#queue.push({ id, body, bytes, anyPartition, ordered, deadline, maybeStored: false, resolve, reject });
+      const taskType = fields.task_type as string;
+      this.#queue.push({ id, taskType, head: '{', body, bytes, anyPartition, ordered, deadline, maybeStored: false, resolve, reject });
       this.#queuedBytes += bytes;
       this.#dispatchSoon();
     });
@@ -68,6 +83,7 @@ export class Submitter {
 
   /** It waits for the next turn, so that callers that were just resolved can join the batch. */
   #dispatchSoon(): void {
+    if (!this.#inFlight && this.#queuedBytes >= EAGER_BYTES) void this.#sendNext();
     if (this.#dispatchQueued) return;
     this.#dispatchQueued = true;
     setImmediate(() => {
@@ -78,7 +94,7 @@ export class Submitter {
 
   /** A queue of more than one batch is sent one batch at a time. */
   #mayOverlap(): boolean {
-    if (this.#sendingAlone || this.#inFlight >= BATCHES_IN_FLIGHT || !this.#partitions) return false;
+    if (!this.overlap || this.#sendingAlone || this.#inFlight >= OVERLAPPING_BATCHES || !this.#partitions) return false;
     return this.#queue.length <= BATCH_TASKS && this.#queuedBytes <= BATCH_BYTES && !this.#queue.some((task) => task.ordered);
   }
 
@@ -105,10 +121,12 @@ export class Submitter {
 
   /** Settles every task of the batch. */
   async #send(batch: Pending[]): Promise<void> {
-    const again: Pending[] = [];
+    const again = new Set<Pending>();
+    const unknown = new Map<Pending, unknown>();
     try {
-      await this.#assignIds(batch);
-      const body = `[${batch.map((task) => task.body).join()}]`;
+      if (!this.#partitions) await this.#countPartitions();
+      this.#assignIds(batch);
+      const body = batchBody(batch);
       type Receipts = { tasks: { id: string; error?: Problem }[] };
       const { tasks } = (await this.#transport.request<Receipts>('POST', '/tasks/batch', { body })).body;
       for (const [index, task] of batch.entries()) {
@@ -117,7 +135,8 @@ export class Submitter {
         const error = receipt.error && errorFromProblem(receipt.error);
         task.maybeStored ||= error instanceof OutcomeUnknownError;
         if (!error) task.resolve(receipt.id);
-        else if (error instanceof UnavailableError && performance.now() < task.deadline) again.push(task);
+        else if (error instanceof UnavailableError && performance.now() < task.deadline) again.add(task);
+        else if (receipt.error?.code === 'unknown_type' && !task.declared) unknown.set(task, error);
         else fail(task, error);
       }
     } catch (error) {
@@ -134,28 +153,55 @@ export class Submitter {
       }
       return;
     }
-    if (!again.length) return;
-    await sleep(RETRY_MS);
-    return this.#send(again);
+    if (again.size) await sleep(RETRY_MS);
+    // Later submits wait for this, or they would overtake the refused ones.
+    if (unknown.size) await Promise.all([...unknown].map(([task, error]) => this.#declareFor(task, error, again)));
+    if (again.size) await this.#send(batch.filter((task) => again.has(task)));
+  }
+
+  async #declareFor(task: Pending, refusal: unknown, again: Set<Pending>): Promise<void> {
+    try {
+      await (this.declareOwn(task.taskType) ?? Promise.reject(refusal));
+      task.declared = true;
+      again.add(task);
+    } catch (error) {
+      task.reject(error);
+    }
+  }
+
+  async #countPartitions(): Promise<void> {
+    try {
+      const cluster = await this.#transport.request<{ partitions: unknown[] }>('GET', '/cluster');
+      this.#partitions = cluster.body.partitions.length;
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error; // otherwise partition 0 does, and the submit reports the refusal
+    }
   }
 
   /** An id names its partition, so the client spreads the batches as a node would. */
-  async #assignIds(batch: Pending[]): Promise<void> {
-    if (!this.#partitions) {
-      try {
-        const cluster = await this.#transport.request<{ partitions: unknown[] }>('GET', '/cluster');
-        this.#partitions = cluster.body.partitions.length;
-      } catch (error) {
-        if (!(error instanceof ApiError)) throw error; // otherwise partition 0 does, and the submit reports the refusal
-      }
-    }
+  #assignIds(batch: Pending[]): void {
     const partition = Math.floor(Math.random() * this.#partitions);
     for (const task of batch) {
       if (task.id !== undefined) continue;
       task.id = newId(task.anyPartition ? partition : 0);
-      task.body = `{"id":"${task.id}",${task.body.slice(1)}`;
+      task.head = `{"id":"${task.id}",`;
     }
   }
+}
+
+function batchBody(batch: readonly Pending[]): Body {
+  const pieces: Buffer[] = [];
+  let text = '[';
+  for (const [index, { head, body }] of batch.entries()) {
+    text += index ? `,${head}` : head;
+    if (typeof body === 'string') {
+      text += body;
+    } else {
+      pieces.push(Buffer.from(text), body);
+      text = '';
+    }
+  }
+  return pieces.length ? [...pieces, Buffer.from(`${text}]`)] : `${text}]`;
 }
 
 function fail(task: Pending, error: unknown): void {

@@ -9,10 +9,6 @@ export class Semaphore {
     this.#free = permits;
   }
 
-  get contended(): boolean {
-    return this.#waiting.size > 0;
-  }
-
   async run<T>(action: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     signal?.throwIfAborted();
     if (this.#free > 0) this.#free--;

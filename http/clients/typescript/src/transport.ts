@@ -7,7 +7,7 @@ import { errorFromProblem, messageOf, OutcomeUnknownError, type Problem, Unavail
 import { milliseconds } from './fields';
 import { decode } from './json';
 import { headerOf } from './response-parser';
-import { SocketPool } from './sockets';
+import { type Body, SocketPool } from './sockets';
 import type { ClientOptions } from './types';
 
 const API = '/api/overwatch';
@@ -62,8 +62,10 @@ function normalizeUrl(text: string): string {
 }
 
 export interface RequestOptions {
-  /** JSON text. */
-  body?: string;
+  /** JSON text, or its bytes in pieces. */
+  body?: Body;
+  /** Replaces `decode` for a successful response. */
+  decode?: (text: string) => unknown;
   /** If false, the request is repeated only if it certainly had no effect. */
   idempotent?: boolean;
   /** If false, one address is tried, once. */
@@ -198,7 +200,7 @@ export class Transport {
             return;
           }
           if (pieces.length) text = Buffer.concat(pieces).toString();
-          const decoded = status === 204 ? null : tryDecode(text);
+          const decoded = status === 204 ? null : tryDecode(text, status < 300 ? options.decode : undefined);
           if (status < 300 && (decoded === undefined || stream)) {
             return resolve({ error: new OutcomeUnknownError(`not a response of Overwatch: ${text.slice(0, 80)}`) });
           }
@@ -216,9 +218,9 @@ export class Transport {
   }
 }
 
-function tryDecode(text: string): unknown {
+function tryDecode(text: string, parse = decode): unknown {
   try {
-    return decode(text);
+    return parse(text);
   } catch {
     return undefined;
   }

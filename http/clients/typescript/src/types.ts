@@ -23,6 +23,11 @@ export interface ClientOptions {
   caFile?: string;
   /** How long a request is retried across the addresses. Default: 30 s. */
   timeout?: Duration;
+  /**
+   * Sends a batch of submits while another is in flight. That shortens the wait of a submit, but it may be stored in
+   * front of an earlier one that was not awaited. Default: false.
+   */
+  overlapSubmits?: boolean;
   /** Receives the errors of background work, such as a lost event stream or heartbeat. Default: `console.error`. */
   onError?: (error: unknown) => void;
 }

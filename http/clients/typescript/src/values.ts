@@ -88,11 +88,37 @@ function mapMembers(container: object, change: (member: unknown, key: string | n
   return copy ?? container;
 }
 
+/** Whether `toJson` has nothing to convert or refuse. It allocates nothing, so ordinary data costs little. */
+function isPlainData(value: unknown, depth: number): boolean {
+  if (typeof value === 'string') return true;
+  if (typeof value === 'number') return Number.isFinite(value);
+  if (typeof value !== 'object') return typeof value !== 'function' && typeof value !== 'symbol';
+  if (value === null) return true;
+  if (depth >= MAX_DEPTH || (value as { toJSON?: unknown }).toJSON !== undefined) return false;
+  if (codecs.size) for (const codec of codecs.values()) if (codec.is(value)) return false;
+  if (Array.isArray(value)) {
+    for (let index = 0; index < value.length; index++) if (!isPlainData(value[index], depth + 1)) return false;
+    return true;
+  }
+  if (Object.getPrototypeOf(value) !== Object.prototype || Symbol.iterator in value) return false;
+  for (const key in value) if (!isPlainData((value as Record<string, unknown>)[key], depth + 1)) return false;
+  return true;
+}
+
+function hasCodecValue(json: unknown): boolean {
+  if (typeof json !== 'object' || json === null) return false;
+  if (Array.isArray(json)) return json.some(hasCodecValue);
+  if (!isPlain(json)) return false;
+  for (const key in json) if (key === TAG || hasCodecValue(json[key])) return true;
+  return false;
+}
+
 /**
  * @internal Returns what `encode` can write without loss, or throws `InvalidValueError`. `root` names the value in
  * that error. The argument is not changed, and a second conversion changes nothing.
  */
 export function toJson(original: unknown, root: string, flatten?: Flatten): unknown {
+  if (isPlainData(original, 0)) return original;
   const path: PropertyKey[] = [];
   const refuse = (message: string): never => {
     throw new InvalidValueError([{ field: fieldName(root, path), message }]);
@@ -129,8 +155,12 @@ export function toJson(original: unknown, root: string, flatten?: Flatten): unkn
 
 /** @internal Restores the values of codecs in decoded JSON. The argument is not changed. */
 export function fromJson(json: unknown, root: string): unknown {
+  return hasCodecValue(json) ? restoreCodecValues(json, root) : json;
+}
+
+function restoreCodecValues(json: unknown, root: string): unknown {
   if (!Array.isArray(json) && !isPlain(json)) return json;
-  const value = mapMembers(json, (member) => fromJson(member, root)) as Record<string, unknown>;
+  const value = mapMembers(json, (member) => restoreCodecValues(member, root)) as Record<string, unknown>;
   const name = value[TAG];
   if (typeof name !== 'string') return value;
   const codec = codecs.get(name);
