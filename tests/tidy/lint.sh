@@ -126,7 +126,8 @@ type_check_project() {
   if [[ $package == examples/* ]]; then # they import the library by its name
     library=$copy/$package/node_modules/@overwatch/client
     rm -rf -- "$library"
-    install -D -m 644 -t "$library" http/clients/typescript/src/*
+    mkdir -p -- "$library"
+    cp -r -- http/clients/typescript/src/. "$library"
     echo '{}' >"$library/package.json"
   fi
   output=$(cd "$copy" && "$package/node_modules/.bin/tsc" --project "$project" --strict --noEmit --listFiles) || status=1

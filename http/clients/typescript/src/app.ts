@@ -27,6 +27,11 @@ export type Middleware = (ctx: Context, next: () => Promise<unknown>) => unknown
 export interface AppOptions extends ClientOptions {
   /** 1 to 64 characters of `a-z`, `0-9`, `_` and `-`. Schedules need it, and it must be unique in the cluster. */
   name?: string;
+  /**
+   * Whether its tasks have strict steps, and each signal that it sends gets a message id. Default: whether
+   * `OVERWATCH_STRICT_STEPS` is 1.
+   */
+  strict?: boolean;
 }
 
 /**
@@ -39,6 +44,13 @@ export interface TaskDefinition extends Omit<TaskOptions, 'id'>, Partial<Pick<Ti
   /** Runs each attempt in a reusable child process, which is killed if it does not stop. */
   process?: boolean;
   rollback?: Rollback;
+  /** Refuses the durable calls that a replay could confuse. A task keeps the mode of its first step. Default: the app's. */
+  strict?: boolean;
+  /**
+   * Whether a worker keeps a suspended handler in memory, and continues it instead of replaying it. It then keeps what
+   * middleware has set up for its first attempt. Default: once the task has 32 records, if the app has no middleware.
+   */
+  keepAlive?: boolean;
 }
 
 /**
@@ -77,6 +89,8 @@ interface Registration {
   rollback: Rollback | undefined;
   slots: number | undefined;
   process: boolean;
+  strict: boolean;
+  keepAlive: boolean | undefined;
 }
 
 /** A set of task types, with a client to submit them. Define everything before a worker starts. */
@@ -91,6 +105,7 @@ export class App {
   readonly schedules: Record<string, Fields> = {};
   readonly name: string | undefined;
   readonly #submitHooks: ((spec: TaskSpec) => void)[] = [];
+  readonly #strict: boolean;
   #client!: Client;
 
   /** Sends no request. */
@@ -100,6 +115,7 @@ export class App {
       throw new TypeError(`the app's name is ${inspect(name)}; use 1 to 64 characters of a-z, 0-9, _ and -`);
     }
     this.name = name;
+    this.#strict = checkFlag('strict', options.strict) ?? strictByDefault();
     this.configure(options);
   }
 
@@ -112,6 +128,7 @@ export class App {
     this.#client = new Client(options);
     this.#client.connection.ownTypes = this.types;
     this.#client.connection.submitHooks = this.#submitHooks;
+    this.#client.connection.givesMessageIds = this.#strict;
   }
 
   /**
@@ -145,7 +162,9 @@ export class App {
     if (this.types.has(taskType)) throw new TypeError(`the task type '${taskType}' is already defined; rename one`);
     const { slots, process = false, rollback, input, output, ...rest }: TaskDefinition & TaskSchemas<Schema, Schema> =
       definition;
-    const { cron, interval, timeZone, missed, overlap, ...own } = rest;
+    const { cron, interval, timeZone, missed, overlap, strict = this.#strict, keepAlive, ...own } = rest;
+    checkFlag('strict', strict);
+    checkFlag('keepAlive', keepAlive);
     if (slots !== undefined) checkSlots(slots);
     checkSchema('input', input);
     checkSchema('output', output);
@@ -153,7 +172,7 @@ export class App {
     const timing = { cron, interval, timeZone, missed, overlap } as Timing;
     if (Object.values(timing).some((value) => value !== undefined)) this.schedule(taskType, task.spec(), timing);
     const converting = handlers.map((each) => withConversion(each, input, output));
-    this.types.set(taskType, { handlers: converting, rollback, slots, process });
+    this.types.set(taskType, { handlers: converting, rollback, slots, process, strict, keepAlive });
     return task;
   }
 
@@ -220,6 +239,17 @@ export class App {
   beforeSubmit(hook: (spec: TaskSpec & { context: Record<string, string> }) => void): void {
     this.#submitHooks.push(hook as (spec: TaskSpec) => void);
   }
+}
+
+function checkFlag(name: string, value: boolean | undefined): boolean | undefined {
+  if (value === undefined || typeof value === 'boolean') return value;
+  throw new TypeError(`${name} is ${inspect(value)}; give true or false`);
+}
+
+function strictByDefault(): boolean {
+  const value = process.env.OVERWATCH_STRICT_STEPS || '0';
+  if (value !== '0' && value !== '1') throw new TypeError(`OVERWATCH_STRICT_STEPS is '${value}'; set it to 1 or 0`);
+  return value === '1';
 }
 
 function checkName(what: string, name: string): void {

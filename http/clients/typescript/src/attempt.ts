@@ -20,6 +20,8 @@ export type Assignment = Omit<Context, 'signal' | 'progress' | 'log' | 'rollingB
   rollbackOf: string | undefined;
   /** The version of the steps protocol that the cluster speaks. */
   stepsProtocol: number;
+  /** Whether the cluster accepts the writes that hold a task and report skipped undos and unreached steps. */
+  canHold?: boolean;
 };
 
 /** `result` is JSON text. */
@@ -39,7 +41,8 @@ export type Report =
 export type Named = { id: string; token: string };
 
 /** An attempt in the response to a claim. */
-export type Claimed = Omit<Assignment, 'key' | 'taskType' | 'timeoutMs' | 'rollbackOf' | 'stepsProtocol'> & {
+export type Claimed = Omit<Assignment, 'key' | 'taskType' | 'timeoutMs' | 'rollbackOf' | 'stepsProtocol' | 'canHold'> & {
+  can_hold?: boolean;
   steps_protocol?: number;
   rollback_of?: string | null;
   task_type: string;
@@ -66,6 +69,7 @@ export function assignmentOf(claimed: Claimed): Assignment {
     resumed: claimed.resumed,
     rollbackOf: claimed.rollback_of ?? undefined,
     stepsProtocol: claimed.steps_protocol ?? 1,
+    canHold: claimed.can_hold,
     id,
     token,
     attempt,
@@ -90,7 +94,7 @@ export function packAssignments(assignments: readonly Assignment[]): unknown[] {
   for (const x of assignments) {
     values.push(x.id, x.token, x.attempt, x.taskType, x.name, x.subsystem, x.priority, x.timeoutMs, x.resumed);
     values.push(x.rollbackOf, x.payload, x.tags.length ? x.tags : undefined, x.parents.length ? x.parents : undefined);
-    values.push(Object.keys(x.context).length ? x.context : undefined, x.stepsProtocol);
+    values.push(Object.keys(x.context).length ? x.context : undefined, x.stepsProtocol, x.canHold);
   }
   return values;
 }
@@ -118,6 +122,7 @@ export function unpackAssignments(values: readonly unknown[]): Assignment[] {
       parents: next() ?? [],
       context: next() ?? {},
       stepsProtocol: next(),
+      canHold: next(),
     });
   }
   return assignments;

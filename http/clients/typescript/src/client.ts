@@ -1,6 +1,6 @@
 import { Connection } from './connection';
 import { openEvents } from './events';
-import { type Fields, fromApi, pathOf, taskFields, toApi } from './fields';
+import { checkDuration, type Fields, fromApi, pathOf, taskFields, toApi } from './fields';
 import { cancel, TaskHandle } from './handle';
 import { newId } from './ids';
 import { outputOf } from './schemas';
@@ -144,14 +144,15 @@ export class Client {
   }
 
   /** Retries the tasks of a failure group. It skips those whose retry is under way or has succeeded. */
-  async retryFailures(groupId: string, { fresh, force }: api.RetryOptions = {}): Promise<api.RetryReport> {
+  async retryFailures(groupId: string, { fresh, force, spread }: api.BulkRetryOptions = {}): Promise<api.RetryReport> {
     const path = `${pathOf('failures', groupId)}/retry`;
     const report: api.RetryReport = { matched: 0, done: 0, skipped: 0, failed: 0, failures: [] };
     let cursor: string | undefined;
     do {
-      const call = { body: { fresh, force, cursor }, idempotent: false };
+      const call = { body: { fresh, force, spread: spread && checkDuration('spread', spread), cursor }, idempotent: false };
       const page = await this.connection.sendNew<api.RetryReport & { next: string | null }>('POST', path, call);
       for (const count of ['matched', 'done', 'skipped', 'failed'] as const) report[count] += page[count];
+      if (page.superseded) report.superseded = (report.superseded ?? 0) + page.superseded;
       report.failures.push(...page.failures);
       cursor = page.next ?? undefined;
     } while (cursor);

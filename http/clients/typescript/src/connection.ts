@@ -4,6 +4,7 @@ import { ApiError, NotFoundError } from './errors';
 import { type Fields, fromApi, pathOf, taskFields, toApi, withQuery } from './fields';
 import { encode } from './json';
 import { currentContext } from './current';
+import { checkCompatibility } from './lenient/compatibility';
 import { Submitter } from './submitter';
 import { Semaphore } from './sync';
 import { TaskWaits } from './task-waits';
@@ -28,11 +29,14 @@ export class Connection {
   /** Task types with a handler in this program. They are not typos, so they are declared if the cluster lacks them. */
   ownTypes: { has(taskType: string): boolean } = new Set();
   submitHooks: readonly ((spec: TaskSpec) => void)[] = [];
+  /** Whether a signal without a message id gets one. */
+  givesMessageIds = false;
   readonly #settings: Settings;
   readonly #requests = new Semaphore(MAX_REQUESTS);
   readonly #declaring = new Map<string, Promise<unknown>>();
 
   constructor(options: ClientOptions, settings = resolveSettings(options)) {
+    checkCompatibility();
     this.#settings = settings;
     this.transport = new Transport(this.#settings);
     const declareOwn = (taskType: string) => (this.ownTypes.has(taskType) ? this.declare(taskType) : undefined);
@@ -48,8 +52,8 @@ export class Connection {
 
   /** Returns a connection of the same app with other settings. */
   withSettings(settings: Settings): Connection {
-    const { onError, ownTypes, submitHooks } = this;
-    return Object.assign(new Connection({ onError }, settings), { ownTypes, submitHooks });
+    const { onError, ownTypes, submitHooks, givesMessageIds } = this;
+    return Object.assign(new Connection({ onError }, settings), { ownTypes, submitHooks, givesMessageIds });
   }
 
   /** Returns the body of `POST /tasks`, after the submit hooks and with the running task as its origin. */
@@ -62,7 +66,7 @@ export class Connection {
     if (!parent) return fields;
     fields.origin = { kind: 'task', id: parent.id };
     const { traceparent, tracestate } = parent.context;
-    if (traceparent && !own.context?.traceparent) fields.context = { ...own.context, traceparent, tracestate };
+    if (traceparent && !own.context?.traceparent) fields.context = { ...(fields.context as object), traceparent, tracestate };
     return fields;
   }
 

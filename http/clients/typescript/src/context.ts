@@ -49,7 +49,7 @@ export type Json<T> = T extends NonNullable<CodecTypes[keyof CodecTypes]>
 
 /** What a step's function and its undo are told. */
 export interface StepInfo {
-  /** Repeated names are numbered: `charge`, `charge#2`. */
+  /** With an item it is `charge(ann)`. A lenient task numbers repeated names: `charge`, `charge#2`. */
   readonly name: string;
   /** An idempotency key. It is the same in every try and attempt, in a retry that keeps the steps, and in the undo. */
   readonly key: string;
@@ -59,13 +59,25 @@ export interface StepInfo {
 
 export type ErrorClass = abstract new (...parameters: never[]) => Error;
 
-export interface StepOptions<T, Stored = Json<Awaited<T>>> {
+export interface ItemOption {
   /**
-   * Runs on any worker if the task later fails for good or is cancelled, newest step first. It may run twice. If the
-   * step began and has no result, its effect may have happened: `result` is then `undefined`, so undo it by its key.
-   * An undo that fails on that is skipped with a warning if the step threw errors that suggest no lost response.
+   * In a strict task, it tells apart the calls of one name: the id of a loop's element, or the number of a round. Never
+   * use the position in a list that may change. It is not the idempotency key, but a part of it.
+   */
+  item?: string | number | bigint;
+}
+
+export interface StepOptions<T, Stored = Json<Awaited<T>>> extends ItemOption {
+  /**
+   * Runs on any worker if the task later fails for good or is cancelled, newest step first. It may run twice. In a
+   * strict task it runs only with a result. In a lenient one without `undoByKey`, `result` may be `undefined`.
    */
   undo?: (result: Stored, step: StepInfo) => unknown;
+  /**
+   * Like `undo`, for a step that began and has no result, and for one without `undo`. It finds the effect by the
+   * idempotency key, and does nothing if there is none. It does not run if the step's only error was `Refused`.
+   */
+  undoByKey?: (step: StepInfo) => unknown;
   /** How often the function is tried before its error reaches the handler, 1 to 10,000. Default: 1. */
   maxAttempts?: number;
   /** The backoff between tries, as for a task. A delay of more than 1 s suspends the task. */
@@ -74,14 +86,17 @@ export interface StepOptions<T, Stored = Json<Awaited<T>>> {
   timeout?: Duration;
   /** Validates the result, and restores the types in it that JSON lacks. */
   schema?: Schema;
-  /** Error classes whose methods a replayed failure needs before any `instanceof` test. */
+  /** The classes that the step's errors keep. A strict handler can go on after an error of its own classes only if listed. */
   errors?: readonly ErrorClass[];
 }
 
-export interface SignalOptions<Data = unknown> {
+export interface SignalOptions<Data = unknown> extends ItemOption {
   /** Up to 10 years. Default: none. */
   timeout?: Duration;
-  /** Validates the data. An invalid signal is taken from the queue, and the wait throws `NonRetryableError`. */
+  /**
+   * Validates the data. An invalid signal stays queued and holds a strict task. A lenient task takes it from the queue,
+   * and its wait throws `NonRetryableError`.
+   */
   schema?: Schema<unknown, Data>;
 }
 
@@ -94,7 +109,7 @@ export interface Child<Result = unknown> {
   result(): Promise<Result>;
 }
 
-export interface FirstOptions {
+export interface FirstOptions extends ItemOption {
   signals?: readonly string[];
   /** From `ctx.submit`. */
   children?: readonly Child[];
@@ -119,8 +134,8 @@ export interface Parent {
 
 /**
  * The durable steps of a task. Every attempt runs the handler from the top, and receives the stored outcomes in their
- * original order. Steps are found by their names, of 1 to 256 bytes. They may run concurrently, but not inside one
- * another. A call that has to wait suspends the task, which frees its slot, as soon as no other step is running.
+ * original order. Steps are found by their names, of 1 to 256 bytes, and their items. They may run concurrently, but
+ * not inside one another. A call that has to wait suspends the task, which frees its slot, as soon as no other step is running.
  */
 export interface DurableSteps {
   /** Whether the handler is repeating code that an earlier attempt has run. The task log omits its lines. */
@@ -137,10 +152,10 @@ export interface DurableSteps {
   ): Promise<Output>;
   step<T>(name: string, action: (step: StepInfo) => T, options?: StepOptions<T>): Promise<Json<Awaited<T>>>;
   /** Waits for up to 10 years, counted from the first call. */
-  sleep(name: string, duration: Duration): Promise<void>;
+  sleep(name: string, duration: Duration, options?: ItemOption): Promise<void>;
   /**
-   * Returns the data of the next signal with this name, which may have come earlier. Waits that are open at the same
-   * time share a signal. Throws `SignalTimeoutError` after `timeout`.
+   * Returns the data of the next signal with this name, which may have come earlier. A strict task refuses a second open
+   * wait for it; in a lenient one they share the signal. Throws `SignalTimeoutError` after `timeout`.
    */
   waitForSignal<Data = unknown>(name: string, options?: SignalOptions<Data>): Promise<Data>;
   /**
@@ -159,14 +174,14 @@ export interface DurableSteps {
    */
   continueAsNew(payload?: object): Promise<never>;
   /** Submits a child, once. It inherits `context` and `subsystem`, and is cancelled if this task does not complete. */
-  submit<Result>(name: string, spec: TaskSpec<Result>): Promise<Child<Result>>;
+  submit<Result>(name: string, spec: TaskSpec<Result>, options?: ItemOption): Promise<Child<Result>>;
   /** Submits a child and returns its result. Throws `ChildFailedError` if it has none. */
-  call<Result>(name: string, spec: TaskSpec<Result>): Promise<Result>;
+  call<Result>(name: string, spec: TaskSpec<Result>, options?: ItemOption): Promise<Result>;
   /**
    * Like `call` for many children, named `NAME[0]` and so on. It waits for all, then throws for the first failure. A
    * replay pairs each spec with the child that has the same type and payload.
    */
-  map<Result>(name: string, specs: Iterable<TaskSpec<Result>>): Promise<Result[]>;
+  map<Result>(name: string, specs: Iterable<TaskSpec<Result>>, options?: ItemOption): Promise<Result[]>;
 }
 
 /** One attempt of a task. */

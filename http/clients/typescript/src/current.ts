@@ -3,10 +3,22 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Context } from './context';
 
+/** The part of an attempt's steps that its input schema needs. */
+export interface InputKeeper {
+  readonly isWorthHolding: boolean;
+  keepDefaults(given: unknown, parsed: unknown): unknown;
+}
+
 export interface Scope {
-  readonly run: { readonly ctx: Context; readonly ended: boolean };
+  readonly run: {
+    readonly ctx: Context;
+    readonly ended: boolean;
+    readonly steps: InputKeeper & { readonly records: { readonly strict: boolean } };
+  };
   /** Names the surroundings if they are not the handler itself, such as a step. */
   readonly place: string | undefined;
+  /** The idempotency key of the step or undo. */
+  readonly key?: string;
 }
 
 export const scopes = new AsyncLocalStorage<Scope>();

@@ -68,8 +68,14 @@ export class TaskFailedError extends OverwatchError {
 /** The task was cancelled. */
 export class TaskCancelledError extends TaskFailedError {}
 
+/** The task is held: it keeps its steps and has not been undone. `retry()` resumes it, and `cancel()` undoes it. */
+export class TaskHeldError extends TaskFailedError {}
+
 /** Throw this in a handler to fail the task even if it has attempts left. */
 export class NonRetryableError extends OverwatchError {}
+
+/** Throw this in a step that has certainly had no effect, so that there is nothing to undo. It is not tried again. */
+export class Refused extends NonRetryableError {}
 
 /** `Context.waitForSignal` reached its timeout. Every later attempt would too, so uncaught it fails the task. */
 export class SignalTimeoutError extends NonRetryableError {

@@ -4,15 +4,17 @@ import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
 import { App } from './app';
-import type { Command, Outcome, Report } from './attempt';
+import type { Assignment, Command, Outcome, Report } from './attempt';
 import type { Connection } from './connection';
 import { AttemptStoppedError, describe, RetryAfterError, type StopReason } from './context';
 import { NonRetryableError } from './errors';
 import { Run } from './run';
 import { StepWriter } from './step-writer';
+import { WaitingRuns } from './waiting-runs';
 
 export class Executor {
   readonly #running = new Map<string, Run>();
+  readonly #waiting = new WaitingRuns();
   readonly #steps: StepWriter;
 
   /** `poll` delivers the commands that wait for the event loop. */
@@ -37,9 +39,10 @@ export class Executor {
     // It must not start inside the code that polls. Beside others it needs a turn of its own, or it delays an outcome.
     const alone = this.idle && command.assignments.length === 1;
     for (const assignment of command.assignments) {
-      const run = new Run(assignment, this.report, this.#steps, this.poll);
+      const waiting = this.#waiting.take(assignment);
+      const run = waiting ?? this.#newRun(assignment);
       this.#running.set(assignment.key, run);
-      const execute = () => this.#execute(assignment.key, run);
+      const execute = () => (waiting ? this.#continue(assignment, run) : this.#execute(assignment.key, run));
       if (alone) void Promise.resolve().then(execute);
       else setImmediate(execute);
     }
@@ -47,6 +50,18 @@ export class Executor {
 
   stopAll(reason: StopReason): void {
     for (const run of this.#running.values()) run.stop(reason);
+    this.#waiting.clear();
+  }
+
+  #newRun(assignment: Assignment): Run {
+    return new Run(assignment, this.report, this.#steps, this.poll);
+  }
+
+  async #continue(assignment: Assignment, waiting: Run): Promise<void> {
+    const run = (await waiting.continueAs(assignment)) ? waiting : this.#newRun(assignment);
+    if (waiting.stopped) run.stop((waiting.signal.reason as AttemptStoppedError).reason);
+    this.#running.set(assignment.key, run);
+    return this.#execute(assignment.key, run);
   }
 
   async #execute(key: string, run: Run): Promise<void> {
@@ -58,6 +73,7 @@ export class Executor {
       const cause = error instanceof Error && error.name === 'AbortError' ? error.cause : error;
       if (run.steps.suspended) {
         outcome = { suspended: true };
+        if (run.canContinue) this.#waiting.keep(run);
       } else if (cause instanceof AttemptStoppedError && run.stopped) {
         outcome = { message: `stopped: ${cause.reason}`, retryable: true };
       } else {

@@ -10,8 +10,10 @@ export type Fields = Record<string, unknown>;
 const VERBATIM = new Set(
   'payload metadata result data note context labels options by_type by_status metrics_by_status violations'.split(' '),
 );
-const DURATIONS = new Set('timeout base max unique_for ttl per keep_snapshot interval for step scan_time'.split(' '));
-const UNIT_MS: Record<string, number> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
+const DURATIONS = new Set('timeout base max unique_for ttl per keep_snapshot interval for step scan_time spread'.split(' '));
+const UNIT_MS: Record<string, number> = { ms: 1, s: 1000, m: 60_000, min: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
+const DURATION_PART = /(\d*\.?\d+)(ms|s|min|m|h|d|w)/g;
+const CONTEXT_VALUE_BYTES = 256;
 const MAX_TIMER_MS = 24 * 86_400_000; // longer timers overflow
 
 const snakeCase = (name: string) => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
@@ -29,9 +31,9 @@ export function checkDuration(name: string, duration: Duration): Duration {
 
 /** Parses a duration that the library itself times. */
 export function milliseconds(name: string, duration: Duration): number {
-  const [, amount, unit = ''] = /^(\d*\.?\d+)(ms|s|m|h|d)$/.exec(duration) ?? [];
-  const ms = Number(amount) * (UNIT_MS[unit] ?? Number.NaN);
-  if (Number.isNaN(ms)) throw invalidDuration(name, duration);
+  if (typeof duration !== 'string' || !duration || duration.replace(DURATION_PART, '')) throw invalidDuration(name, duration);
+  let ms = 0;
+  for (const [, amount, unit = ''] of duration.matchAll(DURATION_PART)) ms += Number(amount) * Number(UNIT_MS[unit]);
   if (ms > MAX_TIMER_MS) throw new RangeError(`${name} is '${duration}'; the maximum is '24d'`);
   return ms;
 }
@@ -82,12 +84,30 @@ export function mergeOptions(defaults: TaskOptions, options?: TaskOptions): Task
   return merged;
 }
 
+/** Shortens the W3C lists, which the application does not control, to the whole members that a node accepts. */
+function fitTracing(context: Record<string, string>): Record<string, string> {
+  const fitted = { ...context };
+  for (const key of ['baggage', 'tracestate']) {
+    const list = context[key];
+    if (typeof list !== 'string' || Buffer.byteLength(list) <= CONTEXT_VALUE_BYTES) continue;
+    const append = (kept: string, member: string) => {
+      const longer = kept ? `${kept},${member}` : member;
+      return Buffer.byteLength(longer) <= CONTEXT_VALUE_BYTES ? longer : kept;
+    };
+    fitted[key] = list.split(',').reduce(append, '');
+    if (!fitted[key]) delete fitted[key];
+  }
+  return fitted;
+}
+
 /** Returns the body of `POST /tasks`. */
 export function taskFields({ taskType, payload, name, maxAttempts, prefixKeys = true, ...options }: TaskSpec): Fields {
   if (options.id === null) options.id = undefined; // it would override the id that the submitter adds
   if (maxAttempts !== undefined) options.retry = { ...options.retry, maxAttempts };
   if (prefixKeys && options.uniqueKey) options.uniqueKey = `${taskType}:${options.uniqueKey}`;
   if (prefixKeys && options.cache?.key) options.cache = { ...options.cache, key: `${taskType}:${options.cache.key}` };
+  if (options.onExhausted === 'fail') options.onExhausted = undefined; // the default, which older nodes do not know
+  if (options.context) options.context = fitTracing(options.context);
   const fields = toApi(options);
   fields.name = name ?? taskType;
   fields.task_type = taskType;

@@ -1,12 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection } from './connection';
-import { ConflictError, TaskCancelledError, TaskFailedError } from './errors';
+import { ConflictError, TaskCancelledError, TaskFailedError, TaskHeldError } from './errors';
 import { type Fields, fromApi, milliseconds, pathOf } from './fields';
+import { newMessageId } from './message-ids';
 import { readValue, type Schema } from './schemas';
 import { forwardAbort } from './sync';
 import { isSettled } from './task-waits';
 import type { Duration, LogEntry, RetryOptions, RollbackStatus, Step, TaskInfo } from './types';
 import { toJson } from './values';
+
+let hasWarnedOfRepeat = false;
 
 const ROLLBACK_POLL_MS = 250;
 const LOG_PAGE = 10_000;
@@ -40,8 +43,8 @@ export class TaskHandle<Result = unknown> {
   }
 
   /**
-   * Waits for the task's result. Throws `TaskFailedError` or `TaskCancelledError` if it has none. After `timeout` it
-   * throws an error named `TimeoutError`, and after an abort the signal's reason. Neither cancels the task.
+   * Waits for the task's result. Throws `TaskFailedError`, `TaskCancelledError` or `TaskHeldError` if it has none. After
+   * `timeout` it throws an error named `TimeoutError`, and after an abort the signal's reason. Neither cancels the task.
    */
   async result(options: WaitOptions = {}): Promise<Result> {
     const task = await this.#waitUntil(`task ${this.id}`, options, () => true);
@@ -50,24 +53,37 @@ export class TaskHandle<Result = unknown> {
     if (task.status === 'failed') {
       throw new TaskFailedError(`${label} failed: ${task.error?.message}`, this.id, task.error?.kind ?? '');
     }
+    if (task.held) {
+      const message = `${label} is held: ${task.error?.message}; retry it to resume it, or cancel it to undo it`;
+      throw new TaskHeldError(message, this.id, task.error?.kind ?? '');
+    }
     const reason = task.cancelReason ? `: ${task.cancelReason}` : '';
     throw new TaskCancelledError(`${label} was cancelled${reason}`, this.id, 'cancelled');
   }
 
   /** Waits until the task and its undos have ended. `none` means that nothing was to undo. Options as for `result`. */
   async waitForRollback(options: WaitOptions = {}): Promise<Exclude<RollbackStatus, 'running'>> {
-    const task = await this.#waitUntil(`task ${this.id} or its rollback`, options, (x) => x.rollback !== 'running');
+    const task = await this.#waitUntil(`task ${this.id} or its rollback`, options, (x) => !x.held && x.rollback !== 'running');
     return task.rollback as Exclude<RollbackStatus, 'running'>;
   }
 
   /**
    * Stores a signal with JSON data of up to 1 MiB, and wakes the task if it waits for it. Signals of one name form a
-   * queue. A repeat with equal data changes nothing, unless it has a new `messageId`. Throws `ConflictError` if the
-   * task has ended without it.
+   * queue. A repeated `messageId` changes nothing, and the result then has `existing`. A strict app gives each call an
+   * id, which is stable inside a step; without an id, equal data counts as a repeat. Throws `ConflictError` if the task
+   * has ended without the signal.
    */
-  async signal(name: string, data: unknown = null, { messageId }: { messageId?: string } = {}): Promise<void> {
-    const call = { body: toJson(data, 'data'), query: { message_id: messageId } };
-    await this.#connection.sendNew('POST', this.#path + pathOf('signals', name), call);
+  async signal(name: string, data: unknown = null, { messageId }: { messageId?: string } = {}): Promise<{ existing: boolean }> {
+    const body = toJson(data, 'data');
+    const id = messageId ?? (this.#connection.givesMessageIds ? newMessageId(this.id, name, body) : undefined);
+    const path = this.#path + pathOf('signals', name);
+    const { existing = false } = await this.#connection.sendNew<{ existing?: boolean }>('POST', path, { body, query: { message_id: id } });
+    if (existing && id === undefined && !hasWarnedOfRepeat) {
+      hasWarnedOfRepeat = true;
+      const fix = 'to send equal data twice, give each signal a messageId or set strict: true on the app';
+      console.warn(`overwatch: task ${this.id} already has the signal '${name}' with this data, so it is ignored; ${fix}`);
+    }
+    return { existing };
   }
 
   /** Yields the task's durable steps and signals, oldest first. */
@@ -80,7 +96,10 @@ export class TaskHandle<Result = unknown> {
     }
   }
 
-  /** Runs a finished task again as a new one. If a retry is under way or has succeeded, it returns that one. */
+  /**
+   * Runs a finished task again as a new one. If a retry is under way or has succeeded, it returns that one. A held task
+   * resumes, and keeps its id.
+   */
   async retry({ fresh, force }: RetryOptions = {}): Promise<TaskHandle<Result>> {
     const call = { body: { fresh, force }, idempotent: false };
     const { id } = await this.#connection.call<TaskInfo>('POST', `${this.#path}/retry`, call);

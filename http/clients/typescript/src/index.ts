@@ -20,6 +20,7 @@ export {
   type ErrorClass,
   type First,
   type FirstOptions,
+  type ItemOption,
   type Json,
   type Parent,
   RetryAfterError,
@@ -41,9 +42,11 @@ export {
   NotFoundError,
   OutcomeUnknownError,
   OverwatchError,
+  Refused,
   SignalTimeoutError,
   TaskCancelledError,
   TaskFailedError,
+  TaskHeldError,
   UnavailableError,
 } from './errors';
 export type { TaskHandle } from './handle';

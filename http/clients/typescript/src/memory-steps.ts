@@ -119,7 +119,7 @@ export class MemorySteps implements StepStore {
     const known = this.#steps.get(labelOf(write));
     if (known && op === 'update') return [Object.assign(known, { final: final ?? known.final })];
     if (known && op === 'abandon') return [Object.assign(known, { status: 'cancelled' })];
-    if (op === 'begin') return [this.#put({ kind, name, status: 'started', undo, in_doubt: true })];
+    if (op === 'begin') return [this.#put({ kind, name, status: 'started', undo, in_doubt: true, note: write.note })];
     if (known && kind !== 'run') return [known];
     const step = this.#put(await this.#outcome(kind, write));
     if (kind !== 'mark' && step.status !== 'waiting' && !PAUSE.test(name)) {

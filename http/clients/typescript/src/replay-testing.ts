@@ -57,10 +57,5 @@ export async function replayTask(app: App, source: TaskHandle | ExportedTask): P
   const fields = { id, name, taskType, subsystem, priority, tags, context, payload, parents: [] };
   const attempt = { key: id, attempt: 1, token: '', timeoutMs: 1_800_000, resumed: true, rollbackOf: undefined };
   const run = new Run({ ...fields, ...attempt, stepsProtocol: 2 }, () => {}, store);
-  let differences: string[] | undefined;
-  run.rehearse = async (handler) => {
-    differences = await run.steps.findDifferences(handler, task.status === 'failed');
-  };
-  await run.execute(app);
-  return differences ?? ['the middleware did not call the handler'];
+  return run.findDifferences(app, task.status === 'failed' ? 'failed' : 'open');
 }

@@ -8,6 +8,7 @@ import { currentContext, scopes } from './current';
 import { NonRetryableError } from './errors';
 import { decode, encode } from './json';
 import type { StepCalls } from './step-calls';
+import type { StoredRun } from './step-dry-runs';
 import { observeRaces } from './step-races';
 import type { StepHost, StepStore } from './step-records';
 import { Steps } from './steps';
@@ -16,7 +17,11 @@ import { toJson } from './values';
 
 const CONSOLE_LEVELS = { debug: 'debug', log: 'info', info: 'info', warn: 'warning', error: 'error' } as const;
 
+const KEEP_ALIVE_RECORDS = 32; // a shorter history costs little to replay
+
 let installed = false;
+/** `TOPIC TASK_TYPE` of the warnings that this process has logged. */
+const advised = new Set<string>();
 
 /** Copies what handlers write to the console to their task logs. */
 function captureConsole(): void {
@@ -32,8 +37,8 @@ function captureConsole(): void {
 
 class RunContext implements Context {
   readonly id;
-  readonly attempt;
-  readonly token;
+  attempt;
+  token;
   readonly taskType;
   readonly name;
   readonly subsystem;
@@ -42,17 +47,19 @@ class RunContext implements Context {
   payload;
   readonly context;
   readonly parents;
-  readonly timeoutMs;
+  timeoutMs;
   readonly rollingBack;
   readonly progress: Context['progress'];
   readonly log: Context['log'];
   /** Like `log`, but also during a replay. */
   readonly append: Context['log'];
   readonly #run: Run;
+  #key: string;
 
   constructor(run: Run, assignment: Assignment, report: (report: Report) => void) {
     const { key, payload } = assignment;
     this.#run = run;
+    this.#key = key;
     this.id = assignment.rollbackOf ?? assignment.id;
     this.rollingBack = assignment.rollbackOf !== undefined;
     this.attempt = assignment.attempt;
@@ -68,14 +75,20 @@ class RunContext implements Context {
     this.timeoutMs = assignment.timeoutMs;
     this.progress = (percent, message = '') => {
       const clamped = Math.min(Math.max(percent, 0), 100) || 0;
-      report({ kind: 'progress', key, percent: clamped, message: shorten(String(message)) });
+      report({ kind: 'progress', key: this.#key, percent: clamped, message: shorten(String(message)) });
     };
     this.append = (message, { level = 'info', data } = {}) => {
-      report({ kind: 'log', key, entries: logEntries(message, level, data) });
+      report({ kind: 'log', key: this.#key, entries: logEntries(message, level, data) });
     };
     this.log = (message, options) => {
       if (!this.replaying) this.append(message, options);
     };
+  }
+
+  /** Makes it the context of a later attempt of the task. */
+  moveTo({ key, attempt, token, timeoutMs }: Assignment): void {
+    this.#key = key;
+    Object.assign(this, { attempt, token, timeoutMs });
   }
 
   get replaying(): boolean {
@@ -135,9 +148,11 @@ export class Run implements StepHost {
   readonly steps: Steps;
   ended = false;
   /** Replaces the run of the handler, for a replay in a test. */
-  rehearse: ((handler: () => unknown) => Promise<unknown>) | undefined;
+  #rehearse: ((handler: () => unknown) => Promise<unknown>) | undefined;
   #controller: AbortController | undefined; // created on demand: it costs more than the rest of a short attempt
   #stale = false;
+  /** The handler that an earlier attempt has started, and when. */
+  #started: { execute: () => unknown; at: number } | undefined;
   #rollback: Rollback | undefined;
 
   /** `poll` delivers a stop that waits for the event loop. */
@@ -172,8 +187,30 @@ export class Run implements StepHost {
     return scope?.run === this ? scope.place : undefined;
   }
 
-  within<T>(place: string | undefined, action: () => T): T {
-    return scopes.run({ run: this, place }, action);
+  within<T>(place: string | undefined, action: () => T, key?: string): T {
+    return scopes.run({ run: this, place, key }, action);
+  }
+
+  advise(topic: string, message: string): void {
+    const { taskType } = this.ctx;
+    if (this.ended || this.#rehearse || advised.has(`${topic} ${taskType}`)) return;
+    advised.add(`${topic} ${taskType}`);
+    this.ctx.append(message, { level: 'warning' });
+    scopes.exit(() => console.warn(`overwatch: task type '${taskType}': ${message}`));
+  }
+
+  /** Whether its handler waits and can go on. What that has set up, such as a login, gets no older than in one attempt. */
+  get canContinue(): boolean {
+    const isYoung = this.#started !== undefined && performance.now() - this.#started.at < this.ctx.timeoutMs;
+    return isYoung && !this.stopped && this.steps.canContinue;
+  }
+
+  /** Takes over a later attempt of the suspended task. Resolves with false if that needs a replay in a new run. */
+  async continueAs(assignment: Assignment): Promise<boolean> {
+    this.ctx.moveTo(assignment);
+    const canContinue = await this.steps.catchUp(assignment).catch(() => false); // the replay reports the error
+    this.ended = !canContinue;
+    return canContinue;
   }
 
   /** Resolves with the result as JSON. Rejects with `SuspendedError` if the task suspends. */
@@ -189,15 +226,29 @@ export class Run implements StepHost {
         if (this.ctx.rollingBack) this.ctx.payload = await this.steps.records.load();
         const result = await this.#call(app, 0);
         if (this.steps.suspended) throw new SuspendedError(); // middleware has caught it
+        if (this.steps.refusal) throw this.steps.refusal;
         return encodeResult(result);
       } catch (error) {
         if (this.steps.suspended) throw new SuspendedError();
-        await this.#undo(error);
-        throw error;
+        const { refusal } = this.steps;
+        if (refusal) await this.steps.hold();
+        await this.#undo(refusal ?? error);
+        throw refusal ?? error;
       } finally {
         this.ended = true;
       }
     });
+  }
+
+  /** Replays the handler, with its middleware, and describes how it differs from the stored steps. */
+  async findDifferences(app: App, stored: StoredRun): Promise<string[]> {
+    let differences: string[] | undefined;
+    this.#rehearse = async (handler) => {
+      differences = await this.steps.findDifferences(handler, stored);
+    };
+    // Middleware may fail on the missing result.
+    await this.execute(app).catch((error) => differences ?? Promise.reject(error));
+    return differences ?? ['the middleware did not call the handler'];
   }
 
   throwIfStopped(): void {
@@ -211,17 +262,27 @@ export class Run implements StepHost {
     if (middleware) return middleware(ctx, () => this.#call(app, depth + 1));
     const registration = app.types.get(ctx.taskType);
     if (!registration) throw new TypeError(`the app has no task type '${ctx.taskType}'; define it with app.task`);
+    const { strict, keepAlive } = registration;
+    this.steps.records.wantsStrict = strict;
+    // Middleware may give each attempt resources of its own, which a handler from an earlier attempt would not see.
+    if (keepAlive ?? !app.middleware.length) this.steps.continuesFrom = keepAlive ? 0 : KEEP_ALIVE_RECORDS;
+    if (this.#started && this.steps.canContinue) return this.#runHandler(this.#started.execute);
     for (const handler of registration.handlers) {
       if (handler.canHandle && !(await handler.canHandle(ctx, ctx.payload))) continue;
       const execute = () => handler.execute(ctx, ctx.payload);
-      if (this.rehearse) return this.rehearse(execute);
+      if (this.#rehearse) return this.#rehearse(execute);
       if (ctx.rollingBack) return this.steps.rollBack(execute);
       this.#rollback = handler.rollback?.bind(handler) ?? registration.rollback;
-      const result = await this.steps.runHandler(execute);
-      this.throwIfStopped(); // the result may be partial
-      return result;
+      this.#started = { execute, at: performance.now() };
+      return this.#runHandler(execute);
     }
     throw new Error(`no handler of the task type '${ctx.taskType}' can handle this task`);
+  }
+
+  async #runHandler(execute: () => unknown): Promise<unknown> {
+    const result = await this.steps.runHandler(execute);
+    this.throwIfStopped(); // the result may be partial
+    return result;
   }
 
   async #undo(error: unknown): Promise<void> {

@@ -2,15 +2,18 @@
 // `catch` can swallow a suspension and no `finally` mistakes it for the end of the task.
 
 import { inspect } from 'node:util';
-import type { Child, FirstOptions, SignalOptions, StepInfo, StepOptions } from './context';
+import type { Child, FirstOptions, ItemOption, SignalOptions, StepInfo, StepOptions } from './context';
 import { NonRetryableError } from './errors';
 import { encode } from './json';
-import { type ChildRef, Children, childResult, digest } from './step-children';
+import { digest } from './step-arguments';
+import { Backoffs } from './step-backoffs';
+import { type ChildRef, Children, childResult } from './step-children';
 import { ReplayError } from './step-errors';
+import { Identities } from './step-identities';
 import { checkName } from './step-names';
 import { derivedName, type StepRecords, type StoredStep } from './step-records';
 import { StepRunner } from './step-runner';
-import { type Call, type Condition, endOf, forever, type Outcome, Scheduler, type SchedulerListener } from './step-scheduler';
+import { type Call, type Condition, endOf, forever, type Identity, type Outcome, Scheduler, type SchedulerListener } from './step-scheduler';
 import { Waits } from './step-waits';
 import type { Duration, TaskSpec } from './types';
 import { isPlain, toJson } from './values';
@@ -18,11 +21,13 @@ import { isPlain, toJson } from './values';
 export interface CallListener extends SchedulerListener {
   /** The handler has called `continueAsNew`. `payload` is JSON. */
   onContinue(payload: string): void;
+  /** The handler is about to make a call. Returns the writes that must be durable before its effect. */
+  onCall?(): object[];
 }
 
 /** Follows a replay that runs no step and writes nothing. */
 export interface DryRun {
-  /** Whether a failure that is not final counts as unknown. */
+  /** Whether a failure that is not final counts as unknown, and in a strict task also a wait that has not ended. */
   readonly skipsFailures?: boolean;
   onStep(name: string, options: StepOptions<unknown>): void;
   /** Returns the outcome for a call that has none stored, or nothing to block it. */
@@ -36,6 +41,9 @@ export class StepCalls {
   readonly scheduler: Scheduler;
   readonly waits: Waits;
   readonly #children: Children;
+  readonly #backoffs: Backoffs;
+  /** Of a strict task. */
+  readonly #identities: Identities | undefined;
   readonly #refs = new WeakMap<Child, ChildRef>();
   readonly #versions = new Map<string, number>();
 
@@ -47,11 +55,29 @@ export class StepCalls {
     this.scheduler = new Scheduler(records, dryRun !== undefined, listener);
     this.#children = new Children(records);
     this.waits = new Waits(records, this.scheduler, this.#children, (...values) => this.#until(...values));
+    this.#backoffs = new Backoffs(records, this.scheduler);
+    this.#identities = records.strict ? new Identities(this.scheduler) : undefined;
+    this.#learn(records.all());
+  }
+
+  /** Prepares a handler that was kept alive for a new attempt. Returns false if the task has to be replayed. */
+  async catchUp(): Promise<boolean> {
+    const added = await this.records.catchUp();
+    if (!added || !this.scheduler.canContinue || !this.scheduler.catchUp()) return false;
+    this.#learn(added);
+    this.#children.forgetGroups();
+    return true;
+  }
+
+  #learn(records: readonly StoredStep[]): void {
+    for (const record of records) {
+      for (const part of [this.scheduler, this.#children, this.waits, this.#identities]) part?.learn(record);
+    }
   }
 
   step(name: string, action: (step: StepInfo) => unknown, options: StepOptions<unknown> = {}): Promise<unknown> {
-    return this.#call('run', name, true, async (call) => {
-      const runner = new StepRunner(this.records, this.scheduler, call, action, options ?? {});
+    return this.#call('run', name, options, true, async (call) => {
+      const runner = new StepRunner(this.records, this.scheduler, this.#backoffs, call, action, options ?? {});
       const record = this.scheduler.claim(call, 'run', call.name);
       if (!this.dryRun) return runner.run();
       this.dryRun.onStep(call.name, options ?? {});
@@ -60,12 +86,12 @@ export class StepCalls {
     });
   }
 
-  sleep(name: string, duration: Duration): Promise<unknown> {
-    return this.#call('sleep', name, false, (call) => this.waits.sleep(call, duration));
+  sleep(name: string, duration: Duration, options?: ItemOption): Promise<unknown> {
+    return this.#call('sleep', name, options, false, (call) => this.waits.sleep(call, duration));
   }
 
   waitForSignal(signal: string, options: SignalOptions = {}): Promise<unknown> {
-    return this.#call('wait', signal, false, (call) => this.waits.signal(call, signal, options));
+    return this.#call('wait', signal, options, false, (call) => this.waits.signal(call, signal, options));
   }
 
   waitForFirst(name: string, options: FirstOptions = {}): Promise<unknown> {
@@ -74,32 +100,32 @@ export class StepCalls {
       if (ref) return ref;
       throw new TypeError(`a child of '${name}' is ${inspect(child)}; give the value of await ctx.submit(...)`);
     };
-    return this.#call('first', name, false, async (call) => {
+    return this.#call('first', name, options, false, async (call) => {
       this.#requireProtocol('waitForFirst');
       return this.waits.first(call, options, refOf);
     });
   }
 
-  submit(name: string, spec: TaskSpec): Promise<unknown> {
-    return this.#call('child', name, true, async (call) => {
-      const ref = this.#children.single(call.name, spec);
+  submit(name: string, spec: TaskSpec, options?: ItemOption): Promise<unknown> {
+    return this.#call('child', name, options, true, async (call) => {
+      const ref = this.#children.single(call, spec);
       if (!this.scheduler.claim(call, 'child', ref.name) && !this.dryRun) await this.#children.write([ref]);
       const record = this.records.get('child', ref.name);
       if (!record) return undefined;
-      const result = () => this.#call('result', ref.name, false, (waiter) => this.#result(waiter, ref));
+      const result = () => this.#call('result', ref.name, undefined, false, (waiter) => this.#result(waiter, ref));
       const child = { id: record.child ?? '', name: ref.name, result };
       this.#refs.set(child, ref);
       return { record: { ...record, finished_at: record.started_at }, read: () => child };
     });
   }
 
-  call(name: string, spec: TaskSpec): Promise<unknown> {
-    return this.#call('child', name, false, async (call) => this.#result(call, this.#children.single(call.name, spec)));
+  call(name: string, spec: TaskSpec, options?: ItemOption): Promise<unknown> {
+    return this.#call('child', name, options, false, async (call) => this.#result(call, this.#children.single(call, spec)));
   }
 
-  map(name: string, specs: Iterable<TaskSpec>): Promise<unknown> {
-    return this.#call('child', name, false, async (call) => {
-      const children = this.#children.many(call.name, specs);
+  map(name: string, specs: Iterable<TaskSpec>, options?: ItemOption): Promise<unknown> {
+    return this.#call('child', name, options, false, async (call) => {
+      const children = this.#children.many(call, specs);
       const detail = digest(String(children.map(({ args }) => args).sort()));
       if ((call.entry.detail ?? detail) !== detail) {
         const fix = 'compute its list from the payload or inside a step';
@@ -111,7 +137,7 @@ export class StepCalls {
   }
 
   version(name: string, latest = 1): number {
-    this.#checkPlace(name);
+    this.#admit(name);
     this.#requireProtocol('version');
     checkName(name);
     if (!Number.isSafeInteger(latest) || latest < 1) {
@@ -136,7 +162,7 @@ export class StepCalls {
   }
 
   async continueAsNew(payload: object = {}): Promise<never> {
-    this.#checkPlace('continueAsNew');
+    this.#admit('continueAsNew');
     this.#requireProtocol('continueAsNew');
     const json = toJson(payload, 'payload');
     if (!isPlain(json)) throw new TypeError(`the payload of continueAsNew is ${inspect(payload)}; give an object`);
@@ -166,17 +192,28 @@ export class StepCalls {
   /** Returns false if a dry run has nothing stored to wait for. */
   async #until(call: Call, condition: Condition, isNew: boolean): Promise<boolean> {
     if (isNew && this.dryRun) return false;
+    // A loop with another order may have steps to undo behind this call.
+    if (this.dryRun?.skipsFailures && this.records.strict && !condition.met()) return false;
     if (isNew) await condition.announce();
     await this.scheduler.until(call, condition, isNew);
     return true;
   }
 
-  #checkPlace(given: string): void {
+  /** Throws if the caller may not make durable calls. */
+  #admit(given: string): void {
     const { place } = this.records.host;
-    if (place) throw new NonRetryableError(`step '${given}' is called inside ${place}; call it from the handler itself`);
+    if (place) {
+      const message = `step '${given}' is called inside ${place}; call it from the handler itself`;
+      if (!this.records.strict) throw new NonRetryableError(message);
+      const error = new ReplayError(message);
+      this.listener.onMismatch(error);
+      throw error;
+    }
     if (this.records.assignment.resumed === undefined) {
       throw new NonRetryableError(`step '${given}' needs durable steps, and the cluster is too old; upgrade Overwatch`);
     }
+    if (this.records.wantsStrict && !this.records.assignment.resumed) this.#requireProtocol('step in a strict task');
+    for (const write of this.listener.onCall?.() ?? []) this.scheduler.journal.add(write);
   }
 
   #requireProtocol(method: string): void {
@@ -184,17 +221,25 @@ export class StepCalls {
     throw new NonRetryableError(`ctx.${method} needs version 0.3.0 on every node of the cluster; upgrade Overwatch`);
   }
 
-  #call(kind: string, given: string, plain: boolean, body: Body): Promise<unknown> {
+  #identify(kind: string, given: string, item: unknown): Identity {
+    if (this.#identities) return this.#identities.take(kind, given, item);
+    // A task that began before its handler became strict ignores items, and so finds its numbered steps.
+    if (item === undefined || this.records.wantsStrict) return { name: given };
+    throw new NonRetryableError(`step '${given}' has an item; set strict: true on its task or app`);
+  }
+
+  #call(kind: string, given: string, options: ItemOption | undefined, plain: boolean, body: Body): Promise<unknown> {
     const { records, scheduler } = this;
     const complete = async (call: Call) => {
       if (!records.loaded) await records.load();
       return (await body(call)) ?? this.dryRun?.onUnknown(call) ?? scheduler.block<Outcome>(call);
     };
     try {
-      this.#checkPlace(given);
+      this.#admit(given);
       if (scheduler.closed) return forever();
       records.host.throwIfStopped();
-      return scheduler.call(kind, given, plain, complete);
+      if (scheduler.refusal) throw scheduler.refusal;
+      return scheduler.call(kind, this.#identify(kind, given, options?.item), plain, complete);
     } catch (error) {
       if (error instanceof ReplayError) this.listener.onMismatch(error);
       this.listener.onFailure();

@@ -1,39 +1,31 @@
 // A task's children: submitting them, pairing them with their stored records, and waiting for them.
 
-import { createHash } from 'node:crypto';
 import { inspect } from 'node:util';
 import { ChildFailedError } from './errors';
-import { decode, encode } from './json';
+import { encode } from './json';
 import { outputOf, readValue } from './schemas';
+import { type Arguments, areSame, argumentsOf } from './step-arguments';
 import { ReplayError } from './step-errors';
 import { batches, type StepRecords, type StoredStep } from './step-records';
-import type { Condition } from './step-scheduler';
+import type { Call, Condition } from './step-scheduler';
 import type { TaskSpec } from './types';
-import { toJson } from './values';
 
-export interface ChildRef {
+export interface ChildRef extends Arguments {
   readonly name: string;
   readonly spec: TaskSpec;
-  /** The fingerprint of `spec`. */
-  readonly args: string;
+  /** The name of its call without the item, if that has one. */
+  readonly base: string | undefined;
 }
 
 const FIX = 'compute the arguments of children from the payload or inside a step';
 
-export const digest = (text: string): string => createHash('sha256').update(text).digest('base64url').slice(0, 16);
-
-function sortKeys(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(sortKeys);
-  if (value === null || typeof value !== 'object') return value;
-  const members = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
-  return Object.fromEntries(members.map(([key, member]) => [key, sortKeys(member)]));
-}
-
-function childRef(name: string, spec: TaskSpec): ChildRef {
+function childRef(name: string, spec: TaskSpec, base: string | undefined): ChildRef {
   if (!spec?.taskType) throw new TypeError(`child '${name}' is ${inspect(spec)}; use task.spec(payload)`);
-  const payload = sortKeys(decode(encode(toJson(spec.payload ?? {}, 'payload'))));
-  return { name, spec, args: digest(`${spec.taskType} ${encode(payload)}`) };
+  return { name, spec, base, ...argumentsOf(spec) };
 }
+
+/** Makes the child stand for a stored one. */
+const pairedWith = (child: ChildRef, { name, note }: StoredStep): ChildRef => ({ ...child, name, args: note?.args ?? child.args });
 
 /** Returns a child's result, or throws its failure. */
 export function childResult({ name, status, child = '', error = '', result = null }: StoredStep, spec: TaskSpec): unknown {
@@ -43,32 +35,45 @@ export function childResult({ name, status, child = '', error = '', result = nul
 
 export class Children {
   /** The stored children of each map, by the map's name. */
-  #maps: Map<string, StoredStep[]> | undefined;
+  readonly #maps = new Map<string, StoredStep[]>();
   /** The node wakes the task when the awaited children of one group have all ended. */
   readonly #groups = new Map<string, number>();
 
   constructor(private readonly records: StepRecords) {}
 
+  /** Notes a record that another attempt has stored. */
+  learn(record: StoredStep): void {
+    const map = record.kind === 'child' ? /^(.*)\[\d+\]$/s.exec(record.name)?.[1] : undefined;
+    if (map !== undefined) append(this.#maps, map, record);
+  }
+
+  /** The numbers of groups belong to one attempt. */
+  forgetGroups(): void {
+    this.#groups.clear();
+  }
+
   /** Throws `ReplayError` if the stored child has other arguments. */
-  single(name: string, spec: TaskSpec): ChildRef {
-    const child = childRef(name, spec);
-    if ((this.records.get('child', name)?.note?.args ?? child.args) === child.args) return child;
+  single({ name, base }: Call, spec: TaskSpec): ChildRef {
+    const child = childRef(name, spec, base);
+    if (areSame(this.records.get('child', name)?.note, child)) return child;
     throw new ReplayError(`child '${name}' now has another task type or payload than when it was submitted; ${FIX}`);
   }
 
   /** Gives each spec the stored child with the same arguments, or a free name. */
-  many(name: string, specs: Iterable<TaskSpec>): ChildRef[] {
-    const wanted = Array.from(specs, (spec, index) => childRef(`${name}[${index}]`, spec));
-    const unpaired = new Map(this.#storedMap(name).map((record) => [record.name, record]));
+  many({ name, base }: Call, specs: Iterable<TaskSpec>): ChildRef[] {
+    const wanted = Array.from(specs, (spec, index) => childRef(`${name}[${index}]`, spec, base));
+    const unpaired = new Map(this.#maps.get(name)?.map((record) => [record.name, record]));
     const paired = wanted.map((child) => {
       const record = unpaired.get(child.name);
-      return record && (record.note?.args ?? child.args) === child.args && unpaired.delete(child.name) ? child : undefined;
+      return record && areSame(record.note, child) && unpaired.delete(child.name) ? pairedWith(child, record) : undefined;
     });
-    const byArgs = new Map<string | undefined, string[]>();
-    for (const { name, note } of unpaired.values()) append(byArgs, note?.args, name);
+    const byArgs = new Map<string | undefined, StoredStep[]>();
+    for (const record of unpaired.values()) append(byArgs, record.note?.varying?.rest ?? record.note?.args, record);
     for (const [index, child] of wanted.entries()) {
-      const moved = paired[index] ? undefined : byArgs.get(child.args)?.shift();
-      if (moved && unpaired.delete(moved)) paired[index] = { ...child, name: moved };
+      const candidates = (!paired[index] && byArgs.get(child.varying?.rest ?? child.args)) || [];
+      const found = candidates.findIndex(({ note }) => areSame(note, child));
+      const [moved] = found < 0 ? [] : candidates.splice(found, 1);
+      if (moved && unpaired.delete(moved.name)) paired[index] = pairedWith(child, moved);
     }
     const added = paired.indexOf(undefined);
     if (added >= 0 && unpaired.size) {
@@ -81,16 +86,6 @@ export class Children {
       while (!paired[index] && this.records.get('child', free)) free = `${name}[${spare++}]`;
       return paired[index] ?? { ...child, name: free };
     });
-  }
-
-  #storedMap(name: string): StoredStep[] {
-    if (!this.#maps) {
-      this.#maps = new Map();
-      for (const record of this.records.all()) {
-        if (record.kind === 'child') append(this.#maps, /^(.*)\[\d+\]$/s.exec(record.name)?.[1] ?? '', record);
-      }
-    }
-    return this.#maps.get(name) ?? [];
   }
 
   /** The condition that all of `children` have ended. */
@@ -111,11 +106,11 @@ export class Children {
     const { store, extended } = records;
     if (group !== undefined && !this.#groups.has(group)) this.#groups.set(group, this.#groups.size + 1);
     const waits = `"wait":${group !== undefined}${extended && group ? `,"group":${this.#groups.get(group)}` : ''}`;
-    const writes = children.map(({ name, spec, args }) => {
+    const writes = children.map(({ name, spec, args, varying, base }) => {
       const start = `{"kind":"child","name":${encode(name)},${waits}`;
       if (records.get('child', name)) return `${start}}`;
       const task = store.encodeTask({ ...spec, subsystem: spec.subsystem ?? records.assignment.subsystem });
-      return `${start},"task":${task}${extended ? `,"note":{"args":"${args}"}` : ''}}`;
+      return `${start},"task":${task}${extended ? `,"note":${encode({ args, varying, base })}` : ''}}`;
     });
     let done = 0;
     for (const batch of batches(writes)) {

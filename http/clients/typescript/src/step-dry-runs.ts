@@ -1,18 +1,20 @@
 // Replays that run no step and write nothing: the search for a failed task's undos, and the check of new code.
 
 import { describe, type StepOptions } from './context';
-import { OverwatchError } from './errors';
+import { NonRetryableError, OverwatchError } from './errors';
 import { encode } from './json';
+import { maySkipUndo } from './lenient/refusals';
 import { readValue } from './schemas';
 import { type DryRun, StepCalls } from './step-calls';
 import { causesOf, ReplayError } from './step-errors';
-import type { StepRecords, StoredStep } from './step-records';
+import { adviseStrict, type StepRecords, type StoredStep } from './step-records';
 import { containRejections } from './step-rejections';
-import { stepInfo, wasRefused } from './step-runner';
+import { stepInfo } from './step-runner';
 import type { Call, Outcome } from './step-scheduler';
 
 const GRACE_MS = 1000; // for branches that await something other than a step
 const MAX_PLACEHOLDERS = 1000;
+const MAX_STRICT_PLACEHOLDERS = 50_000; // a reordered loop may put as many calls as a task can have in front of a stored one
 
 type Ending = { how: string; error?: unknown };
 
@@ -83,6 +85,7 @@ export type Attach = (calls: StepCalls) => void;
 /** Replays the handler until it has called every owed step. Returns their options, and how the replay ended. */
 async function findUndos(records: StepRecords, owed: Set<string>, handler: () => unknown, attach: Attach) {
   const found = new Map<string, StepOptions<unknown>>();
+  const limit = records.strict ? MAX_STRICT_PLACEHOLDERS : MAX_PLACEHOLDERS;
   let how = '';
   // An added step may be what failed the task, and the handler may branch on its result.
   for (const round of ['as stored', 'past failures', 'with falsy results']) {
@@ -91,15 +94,16 @@ async function findUndos(records: StepRecords, owed: Set<string>, handler: () =>
     const rehearsal: Rehearsal = new Rehearsal(records, {
       skipsFailures: round !== 'as stored',
       onStep(name, options) {
-        if (options.undo && owed.has(name) && !found.has(name)) found.set(name, options);
+        if ((options.undo || options.undoByKey) && owed.has(name) && !found.has(name)) found.set(name, options);
         if (found.size === owed.size) rehearsal.finish();
       },
-      onUnknown: (call) => (++answered > MAX_PLACEHOLDERS ? undefined : { read: () => answer(call.name) }),
+      onUnknown: (call) => (++answered > limit ? undefined : { read: () => answer(call.name) }),
     });
     attach(rehearsal.calls);
     const ending = await rehearsal.run(handler);
     how ||= ending.how;
-    if (found.size === owed.size || !(answered || rehearsal.calls.scheduler.deliveredErrors.length)) break;
+    const mayDiffer = records.strict || answered || rehearsal.calls.scheduler.deliveredErrors.length;
+    if (found.size === owed.size || !mayDiffer) break;
   }
   return { found, how };
 }
@@ -115,12 +119,13 @@ export async function rollBack(records: StepRecords, handler: () => unknown, att
   if (!owed.length) return { undone: 0 };
   const { found, how } = await findUndos(records, new Set(owed.map(({ name }) => name)), handler, attach);
   const problems: string[] = [];
+  const doubts: string[] = [];
   const skipped: string[] = [];
   for (const step of owed.sort((a, b) => b.number - a.number)) {
     const { name, status, result = null, undo: undoName, until } = step;
-    const { undo, schema } = found.get(name) ?? {};
+    const { undo, undoByKey, schema } = found.get(name) ?? {};
     host.throwIfStopped();
-    if (!undo) {
+    if (!undo && !undoByKey) {
       const fix = 'deploy a handler that calls this step with its undo, then retry this task';
       problems.push(`cannot find the undo '${undoName}' of step '${name}': the replay ${how}; ${fix}`);
       continue;
@@ -129,42 +134,58 @@ export async function rollBack(records: StepRecords, handler: () => unknown, att
       problems.push(`step '${name}' may still be running, so it cannot be undone yet`);
       continue;
     }
+    if (records.strict && status !== 'completed' && !undoByKey) {
+      const fix = 'give it undoByKey, then retry this task. Throw Refused in a step that has had no effect';
+      doubts.push(`step '${name}' has no result and may have had an effect; ${fix}`);
+      continue;
+    }
+    let op: 'skip' | undefined;
     try {
-      const value = status === 'completed' ? await readValue(structuredClone(result), 'result', schema) : undefined;
-      await host.within(`the undo of step '${name}'`, () => undo(value, stepInfo(name, records)));
+      const info = stepInfo(name, records);
+      const byKey = undo && status === 'completed' ? undefined : undoByKey;
+      const value = status === 'completed' && !byKey ? await readValue(structuredClone(result), 'result', schema) : undefined;
+      await host.within(`the undo of step '${name}'`, () => (byKey ? byKey(info) : undo?.(value, info)), info.key);
     } catch (error) {
       if (status === 'completed') throw error; // the earlier steps may be what it depends on
-      if (!wasRefused(step) || !/\bundefined\b/.test(describe(error))) {
+      if (undoByKey || !maySkipUndo(step, error)) {
         problems.push(`step '${name}' has no result, and its undo failed with ${describe(error)}`);
         continue;
       }
-      // In version 0.2.0, an undo always got a result, and a step that threw an error had none to undo.
       host.ctx.log(`step '${name}' threw ${step.error}, so its undo, which needs a result, is skipped`, { level: 'warning' });
+      adviseStrict(host, `the text of its error suggests that step '${name}' had no effect`, 'throw Refused or give it undoByKey');
       skipped.push(name);
+      if (records.assignment.canHold) op = 'skip';
     }
-    await records.write(name, [encode({ kind: 'undo', name })]);
+    await records.write(name, [encode({ kind: 'undo', name, op })]);
   }
-  if (problems.length) throw new OverwatchError(problems.join('; '));
+  if (problems.length) throw new OverwatchError([...problems, ...doubts].join('; '));
+  if (doubts.length) throw new NonRetryableError(doubts.join('; '));
   return { undone: owed.length - skipped.length, ...(skipped.length > 0 && { skipped }) };
 }
+
+/** What is known about the stored run. Of a `whole` one, the replay must make no further call. */
+export type StoredRun = 'failed' | 'whole' | 'open';
 
 /** Returns one sentence for each difference between the handler's calls and the stored ones. */
 export async function findDifferences(
   records: StepRecords,
   handler: () => unknown,
   attach: Attach,
-  failed: boolean,
+  stored: StoredRun,
 ): Promise<string[]> {
   const differences: string[] = [];
+  let answered = 0;
   const hasUndo = (name: string) => records.get('run', name)?.undo;
   const onUnknown = (call: Call): Outcome | undefined => {
-    if (call.journaled || call.stored || !uncalled.size || differences.length >= MAX_PLACEHOLDERS) return undefined;
+    if (stored === 'whole' && !call.stored && !call.contested && !uncalled.size) differences.push(`'${call.name}' is new`);
+    if (call.journaled || call.stored || !uncalled.size || ++answered > MAX_PLACEHOLDERS) return undefined;
     if (call.contested && !call.inserted) return undefined; // a branch that had not come this far
-    differences.push(`'${call.name}' is new, and comes in front of stored steps`);
+    // A loop may come to a new item before the stored ones.
+    if (call.base === undefined || stored === 'whole') differences.push(`'${call.name}' is new, and comes in front of stored steps`);
     return { read: () => placeholder(call.name) };
   };
-  const onStep = (name: string, { undo }: StepOptions<unknown>) => {
-    if (hasUndo(name) && !undo) differences.push(`step '${name}' no longer has its undo '${hasUndo(name)}'`);
+  const onStep = (name: string, { undo, undoByKey }: StepOptions<unknown>) => {
+    if (hasUndo(name) && !undo && !undoByKey) differences.push(`step '${name}' no longer has its undo '${hasUndo(name)}'`);
   };
   const rehearsal = new Rehearsal(records, { onStep, onUnknown });
   const { scheduler } = rehearsal.calls;
@@ -172,7 +193,7 @@ export async function findDifferences(
   attach(rehearsal.calls);
   const { how, error } = await rehearsal.run(handler, () => !uncalled.size);
   const causes = causesOf(error);
-  const isStored = failed || scheduler.deliveredErrors.some((each) => causes.has(each));
+  const isStored = stored === 'failed' || scheduler.deliveredErrors.some((each) => causes.has(each));
   if (error instanceof ReplayError) return [...differences, error.message];
   if (error !== undefined && (uncalled.size || !isStored)) differences.push(`the replay ${how}`);
   for (const label of uncalled) {

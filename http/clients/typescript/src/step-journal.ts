@@ -35,24 +35,43 @@ export class Journal {
   last = 0;
   readonly entries = new Map<string, Entry>();
   /** The recorded deliveries that this replay has not repeated, highest order first. */
-  readonly #expected: Entry[];
+  readonly #expected: Entry[] = [];
   /** The labels of the stored entries whose calls the handler has not made. */
-  readonly #uncalled: Set<string>;
+  readonly #uncalled = new Set<string>();
   /** Those of these entries that have `interrupts`. */
-  readonly #interruptions: Set<Entry>;
+  readonly #interruptions = new Set<Entry>();
   readonly #changed = new Set<Entry>();
   #writes: string[] = [];
   #marks = 0;
 
   constructor(private readonly records: StepRecords) {
-    for (; records.get('mark', `order ${this.#marks + 1}`); this.#marks++) {
-      const stored = records.get('mark', `order ${this.#marks + 1}`)?.result as Entry[];
-      for (const entry of stored) this.entries.set(entry.label, { ...entry });
+    this.expect(this.readMarks());
+  }
+
+  /** Returns the latest form of the entries in the marks that it has not read or written yet. */
+  readMarks(): Entry[] {
+    const entries = new Map<string, Entry>();
+    for (; this.records.get('mark', `order ${this.#marks + 1}`); this.#marks++) {
+      const stored = this.records.get('mark', `order ${this.#marks + 1}`)?.result as Entry[];
+      for (const entry of stored) entries.set(entry.label, { ...entry });
     }
-    this.#uncalled = new Set(this.entries.keys());
-    this.#interruptions = new Set([...this.entries.values()].filter(({ interrupts }) => interrupts));
-    const delivered = [...this.entries.values()].filter(({ order }) => order !== undefined);
-    this.#expected = delivered.sort((a, b) => Number(b.order) - Number(a.order));
+    return [...entries.values()];
+  }
+
+  /** Takes stored entries, whose calls and deliveries the handler then has to repeat. */
+  expect(entries: readonly Entry[]): void {
+    for (const entry of entries) {
+      this.entries.set(entry.label, entry);
+      this.#uncalled.add(entry.label);
+      if (entry.interrupts) this.#interruptions.add(entry);
+      if (entry.order !== undefined) this.#expected.push(entry);
+    }
+    this.#expected.sort((a, b) => Number(b.order) - Number(a.order));
+  }
+
+  /** Whether it has changes that no write has taken. */
+  get isUnsaved(): boolean {
+    return this.#changed.size + this.#writes.length > 0;
   }
 
   /** Whether the replay has not yet made all recorded calls and deliveries. */
@@ -137,7 +156,7 @@ export class Journal {
 
   /** Returns the writes that store the changes. */
   takeWrites(): string[] {
-    if (!this.#changed.size && !this.#writes.length) return [];
+    if (!this.isUnsaved) return [];
     const writes = this.#writes;
     for (const batch of batches([...this.#changed].map(encode))) {
       writes.push(`{"kind":"mark","name":"order ${++this.#marks}","result":[${batch}]}`);

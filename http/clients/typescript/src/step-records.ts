@@ -5,25 +5,34 @@ import type { Assignment } from './attempt';
 import type { Context } from './context';
 import { ConflictError, InvalidRequestError, NonRetryableError, NotFoundError } from './errors';
 import { encode } from './json';
-import type { ErrorDetails } from './step-errors';
+import type { ErrorDetails } from './step-failures';
 import type { StepKind, StepStatus, TaskSpec } from './types';
 
 export const NAME_BYTES = 256;
 export const WRITE_STEPS = 1000;
 export const WRITE_BYTES = 400_000; // a write is closed after this, to fit the default limit of nginx
 
+const RECORD_BYTES = 400; // an estimate of a record in memory, without its result
+const STRICT_MARK = '{"kind":"mark","name":"strict","result":1}';
+
 export type RecordKind = StepKind | 'mark';
 
 /** What this library keeps with a record. */
 export interface Note {
+  /** Of a call with an item: its name without the item. */
+  base?: string;
+  /** That call is `waitForFirst`. */
+  first?: boolean;
   /** Of a step that will be tried again: its failed tries, and the sleep in front of the next. */
   tries?: number;
-  pause?: { name: string; seconds: number };
+  pause?: { name: string; seconds: number; endsAt?: number };
   error?: ErrorDetails;
   /** Of a step with an undo: every try threw an error that does not suggest a lost response. */
   refused?: boolean;
   /** The fingerprint of a child's type and payload. */
   args?: string;
+  /** The codec values in that payload whose form varies, and the fingerprint of the rest. */
+  varying?: { rest: string; values: unknown[] };
 }
 
 /** A step with the API's field names. */
@@ -55,6 +64,8 @@ export interface StoredStep {
 export interface StepPage {
   steps: StoredStep[];
   next?: number | null;
+  /** How many records the task has. */
+  total?: number;
   scope?: string;
   payload?: Record<string, unknown>;
 }
@@ -77,7 +88,10 @@ export interface StepHost {
   readonly signal: AbortSignal;
   /** Names the caller's surroundings if they must not have steps, such as another step. */
   readonly place: string | undefined;
-  within<T>(place: string | undefined, action: () => T): T;
+  /** `key` is the idempotency key of the step or undo that `action` is. */
+  within<T>(place: string | undefined, action: () => T, key?: string): T;
+  /** Logs a warning about the handler's code, once per task type, topic and process. */
+  advise(topic: string, message: string): void;
   stop(reason: 'stale'): void;
   throwIfStopped(): void;
 }
@@ -90,6 +104,14 @@ interface Part {
 }
 
 export const labelOf = ({ kind, name }: { kind: string; name: string }): string => `${kind}:${name}`;
+
+/** Whether an attempt has stored the record for a call of the handler. */
+export const isCall = ({ kind, supplied }: StoredStep): boolean => kind !== 'signal' && kind !== 'mark' && !supplied;
+
+/** Tells the developer that the library has inferred something for a lenient handler, and what strict mode asks for. */
+export function adviseStrict(host: StepHost, guess: string, form: string): void {
+  host.advise('strict', `${guess}; set strict: true on the task or app, and ${form}`);
+}
 
 /** Returns `name` with `suffix`, shortened in the middle so that it stays a valid name. */
 export function derivedName(name: string, suffix: string): string {
@@ -104,12 +126,19 @@ export class StepRecords {
   /** The prefix of the idempotency keys. */
   scope: string;
   loaded: boolean;
+  /** Whether the handler asks for strict steps. */
+  wantsStrict = false;
+  /** An estimate of the memory that the records take. */
+  bytes = 0;
   /** Returns the writes that must precede the next one. */
   takePreamble: () => string[] = () => [];
   readonly #stored = new Map<string, StoredStep>();
   readonly #queue: Part[] = [];
   #loading: Promise<Record<string, unknown>> | undefined;
   #readUpTo = 0;
+  #highestNumber = 0;
+  #total: number | undefined;
+  #strict: boolean | undefined;
   #writing: Promise<void> | undefined;
   #writingPreamble = false;
   /** Why a preamble was not stored. Nothing may be written after that. */
@@ -117,7 +146,7 @@ export class StepRecords {
 
   constructor(
     readonly host: StepHost,
-    readonly assignment: Assignment,
+    public assignment: Assignment,
     readonly store: StepStore,
   ) {
     this.extended = assignment.stepsProtocol >= 2;
@@ -125,8 +154,16 @@ export class StepRecords {
     this.loaded = !assignment.resumed && !assignment.rollbackOf;
   }
 
-  get isEmpty(): boolean {
-    return this.#stored.size === 0;
+  get size(): number {
+    return this.#stored.size;
+  }
+
+  /** A task keeps the mode of its first write. Until its records are loaded, it counts as lenient. */
+  get strict(): boolean {
+    if (this.#strict !== undefined || !this.loaded) return this.#strict ?? false;
+    if (this.get('mark', 'strict')) this.#strict = true;
+    else if (this.wantsStrict) this.#strict = this.extended && this.all().every((x) => x.kind === 'signal' || x.supplied);
+    return this.#strict ?? false;
   }
 
   get(kind: RecordKind, name: string): StoredStep | undefined {
@@ -158,10 +195,20 @@ export class StepRecords {
     return this.#loading;
   }
 
-  async readNewer(): Promise<Record<string, unknown>> {
+  /** Returns the records that this copy has lacked, or nothing if the task has started over. */
+  async catchUp(): Promise<StoredStep[] | undefined> {
+    const [scope, highestNumber] = [this.scope, this.#highestNumber];
+    const added: StoredStep[] = [];
+    await this.readNewer(added);
+    return this.scope === scope && Number(this.#total) >= highestNumber ? added : undefined;
+  }
+
+  /** `added` gets the records that are new to this copy. */
+  async readNewer(added: StoredStep[] = []): Promise<Record<string, unknown>> {
     let payload: Record<string, unknown> | undefined;
     for (let after: StepPage['next'] = this.#readUpTo; typeof after === 'number'; ) {
-      const page = await this.#send(`"after":${after}`, '');
+      const page = await this.#send(`"after":${after}`, '', added);
+      this.#total = page.total;
       payload ??= page.payload;
       this.scope = page.scope ?? this.scope;
       this.#readUpTo = page.steps.at(-1)?.number ?? this.#readUpTo;
@@ -196,6 +243,7 @@ export class StepRecords {
     while (this.#queue.length) {
       // After a stop nothing starts, and the node may accept only the outcome of a begun step.
       const preamble = this.host.stopped ? [] : this.takePreamble();
+      if (this.strict && !this.get('mark', 'strict')) preamble.unshift(STRICT_MARK);
       const parts = this.#queue.splice(0, this.host.stopped ? 1 : this.#partsThatFit());
       this.#writingPreamble = preamble.length > 0;
       await this.#writeParts(preamble, parts);
@@ -240,12 +288,22 @@ export class StepRecords {
     return `{"id":"${this.assignment.id}","token":${encode(this.assignment.token)},${members}}`;
   }
 
-  async #send(members: string, name: string): Promise<StepPage> {
+  /** `added` is given for a read. A concurrent write may have overtaken that, so it updates only what was waiting. */
+  #keep(step: StoredStep, added?: StoredStep[]): void {
+    const label = step.kind === 'signal' ? `signal:${step.position ?? 1}:${step.name}` : labelOf(step);
+    const known = this.#stored.get(label);
+    if (added && known && known.status !== 'waiting') return;
+    if (!known) added?.push(step);
+    if (!known) this.bytes += RECORD_BYTES;
+    if (step.result && !known?.result) this.bytes += encode(step.result).length;
+    this.#highestNumber = Math.max(this.#highestNumber, step.number);
+    this.#stored.set(label, step);
+  }
+
+  async #send(members: string, name: string, added?: StoredStep[]): Promise<StepPage> {
     try {
       const page = await this.store.send(this.#item(members), this.host);
-      for (const step of page.steps) {
-        this.#stored.set(step.kind === 'signal' ? `signal:${step.position ?? 1}:${step.name}` : labelOf(step), step);
-      }
+      for (const step of page.steps) this.#keep(step, added);
       return page;
     } catch (cause) {
       if (cause instanceof ConflictError || cause instanceof NotFoundError) this.host.stop('stale');

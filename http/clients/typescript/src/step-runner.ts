@@ -2,13 +2,17 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
-import { describe, RetryAfterError, type StepInfo, type StepOptions } from './context';
-import { NonRetryableError } from './errors';
+import { describe, type ErrorClass, RetryAfterError, type StepInfo, type StepOptions } from './context';
+import { NonRetryableError, Refused } from './errors';
 import { milliseconds } from './fields';
 import { encode } from './json';
+import { followsVersion02 } from './lenient/compatibility';
+import { isRefusal, wasRefused } from './lenient/refusals';
 import { checkSchema, readValue, writeValue } from './schemas';
-import { errorDetails, isRefusal, replayedError, StepTimeoutError, stepErrorText } from './step-errors';
-import { derivedName, NAME_BYTES, type Note, type StepRecords, type StoredStep } from './step-records';
+import type { Backoffs } from './step-backoffs';
+import { ReplayError, StepTimeoutError, stepErrorText } from './step-errors';
+import { errorDetails, type Restoring, replayedError, unlistedClass } from './step-failures';
+import { adviseStrict, derivedName, NAME_BYTES, type Note, type StepRecords, type StoredStep } from './step-records';
 import { type Call, endOf, type Outcome, type Scheduler } from './step-scheduler';
 import { shorten } from './text';
 
@@ -23,8 +27,12 @@ type Options = StepOptions<unknown>;
 /** `refused` means that the function threw an error that does not suggest a lost response. */
 type Failure = { error: unknown; refused?: boolean };
 
-/** Whether every try of the step was refused. */
-export const wasRefused = (record: StoredStep): boolean => record.status === 'failed' && record.note?.refused === true;
+const isErrorClass = (type: ErrorClass) => type === Error || type?.prototype instanceof Error;
+
+const originals = new WeakMap<object, unknown>();
+
+/** Returns what the step itself threw, if a strict handler got `error` in its place. It has more for logs and middleware. */
+export const originalError = (error: unknown): unknown => originals.get(error as object) ?? error;
 
 /** Returns the delay after the given number of failed tries, or nothing if they are used up. */
 function backoff(name: string, { maxAttempts: given, retry = {} }: Options): (tries: number) => number | undefined {
@@ -66,6 +74,10 @@ export function stepInfo(name: string, records: StepRecords, getSignal = () => r
 export class StepRunner {
   readonly #name: string;
   readonly #undo: string | undefined;
+  /** Whether the node knows of the step while its function runs. */
+  readonly #announced: boolean;
+  /** What every write of the step notes. */
+  readonly #note: Note | undefined;
   readonly #timeoutMs: number | undefined;
   readonly #delayMs: (tries: number) => number | undefined;
   /** The tries that have timed out and are still running. */
@@ -75,32 +87,64 @@ export class StepRunner {
   constructor(
     private readonly records: StepRecords,
     private readonly scheduler: Scheduler,
+    private readonly backoffs: Backoffs,
     private readonly call: Call,
     private readonly action: (step: StepInfo) => unknown,
     private readonly options: Options,
   ) {
     const { name } = call;
-    const { undo, errors, timeout, retry, maxAttempts, schema } = options;
-    if (typeof action !== 'function' || (undo !== undefined && typeof undo !== 'function')) {
+    const { undo, undoByKey, errors, timeout, retry, maxAttempts, schema } = options;
+    if (typeof action !== 'function' || [undo, undoByKey].some((each) => each !== undefined && typeof each !== 'function')) {
       throw new TypeError(`step '${name}' and its undo must be functions, such as () => charge(order)`);
     }
-    if (errors !== undefined && !(Array.isArray(errors) && errors.every((type) => type?.prototype instanceof Error))) {
+    if (errors !== undefined && !(Array.isArray(errors) && errors.every(isErrorClass))) {
       throw new TypeError(`the errors of step '${name}' are ${inspect(errors)}; give an array of subclasses of Error`);
     }
     checkSchema('schema', schema);
     this.#name = name;
-    this.#undo = undo && (undo.name.slice(0, NAME_BYTES / 4) || 'undo');
+    const reverts = undo ?? undoByKey;
+    this.#undo = reverts && (reverts.name.slice(0, NAME_BYTES / 4) || 'undo');
+    this.#announced = reverts !== undefined && records.extended && (undoByKey !== undefined || !followsVersion02());
+    this.#note = call.base === undefined ? undefined : { base: call.base };
     this.#timeoutMs = timeout === undefined ? undefined : milliseconds('timeout', timeout);
     this.#delayMs = retry === undefined && maxAttempts === undefined ? () => undefined : backoff(name, options);
   }
 
-  /** Returns the outcome of a record that has ended. Only the first delivery of a failure has the original error. */
+  /** Returns the outcome of a record that has ended. `failure` is given at its first delivery. */
   outcomeOf(record: StoredStep, failure?: Failure): Outcome {
     if (record.status === 'completed') {
       return { record, read: () => readValue(record.result ?? null, 'result', this.options.schema) };
     }
-    const error = failure ? failure.error : replayedError(record.error, record.note?.error, this.options.errors);
+    if (this.records.strict) return this.#strictFailure(record, failure);
+    const onClassGuess = (name: string) => {
+      const guess = `a replay matches the error of step '${this.#name}' with the class ${name} by its name`;
+      adviseStrict(this.records.host, guess, `give the step errors: [${name}]`);
+    };
+    const error = failure ? failure.error : this.#replayedError(record, { onLostRead() {}, onClassGuess });
     return { record, failed: [record], read: () => Promise.reject(error) };
+  }
+
+  /** The first run gets the replay's error. One of a class that is not listed may only end the attempt. */
+  #strictFailure(record: StoredStep, failure?: Failure): Outcome {
+    const { scheduler } = this;
+    const unlisted = scheduler.dry ? undefined : unlistedClass(record.note?.error, this.options.errors ?? []);
+    const problem = `the handler goes on after step '${this.#name}' threw ${record.error}`;
+    const refusal = unlisted === undefined ? undefined : new ReplayError(`${problem}; give the step errors: [${unlisted}]`);
+    if (refusal && !failure) throw refusal;
+    const error = refusal ? failure?.error : this.#replayedError(record, { onLostRead: (x) => scheduler.listener.onMismatch(x) });
+    if (error instanceof Error && failure?.error instanceof Error) {
+      error.stack = failure.error.stack;
+      originals.set(error, failure.error);
+    }
+    const read = () => {
+      scheduler.refusal ??= refusal;
+      return Promise.reject(error);
+    };
+    return { record, failed: [record], read };
+  }
+
+  #replayedError({ error, note }: StoredStep, callbacks: Omit<Restoring, 'step' | 'listed'>): unknown {
+    return replayedError(error, note?.error, { step: this.#name, listed: this.options.errors ?? [], ...callbacks });
   }
 
   /** Returns the stored outcome, or runs the step until it has one. */
@@ -109,19 +153,21 @@ export class StepRunner {
     if (stored && this.#hasEnded(stored)) return this.outcomeOf(stored);
     let { tries = 0, pause } = stored?.note ?? {};
     for (let first = true; ; first = false) {
-      if (pause) await this.#suspendFor(pause, !first);
+      if (pause) await this.backoffs.wait(this.call, pause, !first);
       if (this.scheduler.closed && (pause || !first)) return this.scheduler.block(this.call);
       const earlier = this.#record;
       const begun = this.#begin();
       if (begun) await begun;
       const startedAt = performance.now();
-      const failure = this.#record?.status === 'completed' ? undefined : await this.#tryOnce(startedAt);
+      const failure = this.#record?.status === 'completed' ? undefined : await this.#tryOnce(startedAt, earlier);
       if (!failure) return this.outcomeOf(this.#record as StoredStep);
       const delayMs = this.#delayAfter(++tries, failure);
       pause = delayMs === undefined ? undefined : this.#pauseFor(tries, delayMs);
-      const note: Note = { error: errorDetails(failure.error), ...(delayMs !== undefined && { tries, pause }) };
+      const note: Note = { ...this.#note, error: errorDetails(failure.error, this.records.strict) };
+      if (delayMs !== undefined) Object.assign(note, { tries, pause });
       if (this.#announced && failure.refused && (!earlier?.in_doubt || wasRefused(earlier))) note.refused = true;
-      await this.#storeFailure(failure, note, startedAt);
+      const inDoubt = !(failure.error instanceof Refused) || earlier?.in_doubt === true;
+      await this.#storeFailure(failure, note, startedAt, inDoubt);
       if (delayMs === undefined) return this.outcomeOf(this.#record as StoredStep, failure);
       if (!pause) await this.#waitFor(delayMs);
     }
@@ -129,11 +175,6 @@ export class StepRunner {
 
   get #record(): StoredStep | undefined {
     return this.records.get('run', this.#name);
-  }
-
-  /** Whether the node knows of the step while its function runs. */
-  get #announced(): boolean {
-    return this.#undo !== undefined && this.records.extended;
   }
 
   /** Version 0.2.0 did not record that a handler moved past a failure, but a step that started later shows it. */
@@ -152,15 +193,16 @@ export class StepRunner {
   #begin(): Promise<void> | undefined {
     const name = this.#name;
     if (!this.#announced) return this.scheduler.journal.barrier(name);
-    return this.records.write(name, [encode({ kind: 'run', name, op: 'begin', undo: this.#undo })]);
+    return this.records.write(name, [encode({ kind: 'run', name, op: 'begin', undo: this.#undo, note: this.#note })]);
   }
 
   /** Runs the function and stores its result, or returns why there is none. */
-  async #tryOnce(startedAt: number): Promise<Failure | undefined> {
+  async #tryOnce(startedAt: number, earlier: StoredStep | undefined): Promise<Failure | undefined> {
     const { host } = this.records;
     const name = this.#name;
     if (host.stopped && this.#announced) {
-      await this.records.writeAlone(encode({ kind: 'run', name, error: 'stopped before it started', note: {} }));
+      const doubt = earlier?.in_doubt && { in_doubt: true, undo: this.#undo };
+      await this.records.writeAlone(encode({ kind: 'run', name, error: 'stopped before it started', ...doubt, note: { ...this.#note } }));
     }
     host.throwIfStopped();
     let hasReturned = false;
@@ -168,18 +210,21 @@ export class StepRunner {
       const value = await this.#invoke();
       hasReturned = true;
       const result = await encodeResult(name, value, this.options);
-      await this.#put(`"result":${result}${this.#undo ? `,"undo":${encode(this.#undo)}` : ''}`, startedAt);
+      const others = this.#undo || this.#note ? `,${encode({ undo: this.#undo, note: this.#note }).slice(1, -1)}` : '';
+      await this.#put(`"result":${result}${others}`, startedAt);
       return undefined;
     } catch (error) {
-      return { error, refused: !hasReturned && !host.stopped && isRefusal(error) };
+      return { error, refused: !hasReturned && !host.stopped && !this.records.strict && isRefusal(error) };
     }
   }
 
   #invoke(): unknown {
     const { host } = this.records;
     const name = this.#name;
-    const start = (getSignal?: () => AbortSignal) =>
-      host.within(`step '${name}'`, () => this.action(stepInfo(name, this.records, getSignal)));
+    const start = (getSignal?: () => AbortSignal) => {
+      const info = stepInfo(name, this.records, getSignal);
+      return host.within(`step '${name}'`, () => this.action(info), info.key);
+    };
     if (this.#timeoutMs === undefined) return this.#announced ? this.#holding(start) : start();
     const controller = new AbortController();
     const forward = () => controller.abort(host.signal.reason);
@@ -234,9 +279,9 @@ export class StepRunner {
   }
 
   /** Throws if the attempt was stopped: the error may come from that, so the handler must not take it as final. */
-  async #storeFailure({ error }: Failure, note: Note, startedAt: number): Promise<void> {
+  async #storeFailure({ error }: Failure, note: Note, startedAt: number, inDoubt: boolean): Promise<void> {
     const { host, extended } = this.records;
-    const doubt = this.#announced && { in_doubt: true, undo: this.#undo };
+    const doubt = this.#announced && { in_doubt: inDoubt, undo: this.#undo };
     const text = shorten(stepErrorText(error, this.options.errors)) || 'no message';
     const members = encode({ error: text, ...doubt, ...(extended && { note }) }).slice(1, -1);
     try {
@@ -257,14 +302,7 @@ export class StepRunner {
     if (!records.extended || (delayMs <= SHORT_PAUSE_MS && !records.store.skipsTime)) return undefined;
     let name = derivedName(this.#name, ` (retry ${tries})`);
     for (let round = 2; records.get('sleep', name); round++) name = derivedName(this.#name, ` (retry ${tries})#${round}`);
-    return { name, seconds: Math.round(delayMs) / 1000 };
-  }
-
-  async #suspendFor({ name, seconds }: NonNullable<Note['pause']>, isNew: boolean): Promise<void> {
-    const { records } = this;
-    const announce = () => records.write(name, [encode({ kind: 'sleep', name, duration: seconds })]);
-    if (isNew) await announce();
-    await this.scheduler.until(this.call, { met: () => records.ended('sleep', name) !== undefined, announce }, isNew);
+    return { name, seconds: Math.round(delayMs) / 1000, endsAt: Date.now() + Math.round(delayMs) };
   }
 
   async #waitFor(delayMs: number): Promise<void> {

@@ -1,11 +1,13 @@
 // Delivers the outcomes of a handler's calls one at a time, and in a replay in the recorded order. Between two
 // deliveries the handler runs until it awaits again, so what it does depends only on that order.
 
+import { describe } from './context';
+import { BranchTags } from './lenient/branch-tags';
 import { causesOf, ReplayError } from './step-errors';
 import { type Entry, Journal } from './step-journal';
 import { StepNames } from './step-names';
 import { type Audience, WaitPromise } from './step-races';
-import { labelOf, type StepRecords, type StoredStep } from './step-records';
+import { adviseStrict, isCall, labelOf, type StepRecords, type StoredStep } from './step-records';
 
 const GRACE_MS = 1000; // for a recorded call that the handler has not made yet
 const PATIENT_GRACE_MS = 30_000; // if the handler awaited something else in front of that call
@@ -35,8 +37,18 @@ export interface Condition {
   poll?(): Promise<void>;
 }
 
-export interface Call {
+export interface Identity {
   readonly name: string;
+  /** Whether the name is final. Otherwise a repeated one is numbered. */
+  readonly exact?: boolean;
+  /** If the name includes an item: the name without it. */
+  readonly base?: string;
+}
+
+export interface Call {
+  readonly kind: string;
+  readonly name: string;
+  readonly base: string | undefined;
   /** `KIND:NAME` without the number. */
   readonly family: string;
   /** Its place in the order of calls. One that follows an inserted call has that call's place. */
@@ -45,7 +57,7 @@ export interface Call {
   /** A step or a submit. Alone and successful, it needs no entry. */
   readonly plain: boolean;
   /** An earlier attempt has made it, concurrently with others or with an outcome that needed an entry. */
-  readonly journaled: boolean;
+  journaled: boolean;
   /** The replay has met it in front of recorded calls, so it is delivered before them. */
   readonly inserted: boolean;
   /** Another call was open at the same time. */
@@ -74,6 +86,9 @@ type Blocked = { condition: Condition; resume(): void; fail(error: unknown): voi
 /** `calls` counts the calls before its delivery. It is 0 if an earlier attempt has moved past the failure. */
 type Failure = { entry: Entry; error: unknown; failed: readonly StoredStep[]; calls: number };
 
+/** The calls that a later attempt can take over, because their records hold their whole state. */
+const CONTINUABLE = ['child', 'result', 'sleep', 'wait'];
+
 export const forever = <T>(): Promise<T> => new Promise(() => {});
 
 export const endOf = (record: StoredStep | undefined): number =>
@@ -83,6 +98,12 @@ function graceMs({ lagMs = 0, interrupts }: Partial<Entry> = {}): number {
   return interrupts || lagMs > NO_LAG_MS ? PATIENT_GRACE_MS + 2 * lagMs : GRACE_MS;
 }
 
+function undecodable(name: string, cause: unknown): ReplayError {
+  if (cause instanceof ReplayError) return cause;
+  const fix = 'deploy code that accepts it, then retry the task';
+  return new ReplayError(`the stored result of '${name}' does not decode: ${describe(cause)}; ${fix}`, { cause });
+}
+
 export class Scheduler {
   readonly journal: Journal;
   closed = false;
@@ -90,7 +111,9 @@ export class Scheduler {
   replaying = false;
   /** The labels of the stored records that the handler has not asked for. */
   readonly uncalled = new Set<string>();
-  readonly #names: StepNames;
+  readonly names: StepNames;
+  /** The next call is refused with it. */
+  refusal: ReplayError | undefined;
   /** By label. A wait that has lost a race is not open. */
   readonly #open = new Map<string, Call>();
   /** The open calls that are neither blocked nor ready. */
@@ -106,6 +129,8 @@ export class Scheduler {
   readonly #failures: Failure[] = [];
   /** The labels of recorded deliveries that the replay has stopped waiting for. */
   readonly #skipped = new Set<string>();
+  /** How many of the failures were delivered in earlier attempts of a handler that was kept alive. */
+  #earlierFailures = 0;
   #calls = 0;
   #callsAtDelivery = 0;
   #requests = 0;
@@ -125,16 +150,61 @@ export class Scheduler {
   constructor(
     private readonly records: StepRecords,
     readonly dry: boolean,
-    private readonly listener: SchedulerListener,
+    readonly listener: SchedulerListener,
   ) {
     this.journal = new Journal(records);
     if (!dry) records.takePreamble = () => this.journal.takeWrites();
-    this.#names = new StepNames(this.journal, (label) => this.#open.has(label));
-    for (const record of records.all()) {
-      const isCall = record.kind !== 'signal' && record.kind !== 'mark' && !record.supplied;
-      if (isCall && !(record.kind === 'sleep' && PAUSE.test(record.name))) this.uncalled.add(labelOf(record));
+    const onTag = (label: string) => {
+      const guess = `concurrent branches share the name of ${label}, so a replay tells them apart by their stack traces`;
+      adviseStrict(records.host, guess, 'give each call an item');
+    };
+    const tags = records.strict ? undefined : new BranchTags(this.journal, onTag);
+    this.names = new StepNames(this.journal, (label) => this.#open.has(label), tags);
+  }
+
+  /** Notes a record that another attempt has stored. */
+  learn(record: StoredStep): void {
+    if (!isCall(record) || (record.kind === 'sleep' && PAUSE.test(record.name))) return;
+    this.uncalled.add(labelOf(record));
+    this.replaying = !this.closed;
+  }
+
+  /** Whether a later attempt can continue from here, instead of replaying the handler. */
+  get canContinue(): boolean {
+    const isPlain = (call: Call) => this.#isOpen(call) && !call.inserted && CONTINUABLE.includes(call.kind);
+    const isAtRest = this.#open.size === this.#blocked.size && !this.#running.size && !this.holdsOutcomes;
+    return isAtRest && !this.journal.isAhead && !this.refusal && [...this.#blocked.keys()].every(isPlain);
+  }
+
+  /**
+   * Takes the journal of the attempts that have run elsewhere since the suspension, so that the handler repeats only
+   * those. Returns false if they have done more than to go on from here.
+   */
+  catchUp(): boolean {
+    const entries = this.journal.readMarks();
+    const isPast = (label: string) => this.names.isTaken(label) && !this.#open.has(label);
+    // The winner of `waitForFirst` is looked up in records that this copy may still have as waiting.
+    if (entries.some((x) => x.retried || x.branch !== undefined || x.label.startsWith('first:') || isPast(x.label))) return false;
+    this.journal.expect(entries.map((entry) => Object.assign(this.#open.get(entry.label)?.entry ?? {}, entry)));
+    for (const call of this.#open.values()) {
+      call.stored = true;
+      call.journaled = this.journal.noteCall(call.entry) || this.journal.entries.has(call.entry.label);
     }
-    this.replaying = this.uncalled.size > 0;
+    return true;
+  }
+
+  /** Resumes the deliveries in a new attempt. */
+  reopen(): void {
+    this.closed = false;
+    this.replaying = true;
+    this.#earlierFailures = this.#failures.length;
+    this.announceAgain(this.#blocked.keys());
+  }
+
+  /** Makes these blocked calls tell the node again what they wait for. */
+  announceAgain(calls: Iterable<Call>): void {
+    for (const call of calls) this.#unannounced.add(call);
+    this.#schedule();
   }
 
   /** Whether an open call waits for the node, and nothing else can happen. */
@@ -165,10 +235,10 @@ export class Scheduler {
   }
 
   /** Numbers the call's name, starts `body`, and returns the promise for the handler. */
-  call<T>(kind: string, given: string, plain: boolean, body: (call: Call) => Promise<Outcome>): Promise<T> {
+  call<T>(kind: string, { name: given, exact, base }: Identity, plain: boolean, body: (call: Call) => Promise<Outcome>): Promise<T> {
     const { journal } = this;
     const lagMs = this.#restedAt === undefined ? 0 : Math.floor(performance.now() - this.#restedAt) + 1;
-    const entry = this.#names.take(kind, given, this.#restedAt === undefined);
+    const entry = exact ? this.names.takeExactly(kind, given) : this.names.take(kind, given, this.#restedAt === undefined);
     const name = entry.label.slice(kind.length + 1);
     if (lagMs && this.#skipped.has(entry.label)) {
       const fix = 'move what the handler awaits in front of it into a step';
@@ -182,7 +252,7 @@ export class Scheduler {
     const interrupts = (lagMs > 0 && this.#openAtRest) || undefined;
     if (!journaled) Object.assign(entry, { lagMs: lagMs || undefined, interrupts, after: this.#cause });
     if (!journaled && interrupts) journal.save(entry, true);
-    const call = { name, family, place, entry, plain, journaled, inserted, contested: false, stored: false } as Call;
+    const call = { kind, name, base, family, place, entry, plain, journaled, inserted, contested: false, stored: false } as Call;
     const isWait = kind === 'wait' || kind === 'sleep';
     const promise = new (isWait ? WaitPromise : Promise)<T>((resolve, reject) => Object.assign(call, { resolve, reject }));
     if (promise instanceof WaitPromise) {
@@ -232,8 +302,13 @@ export class Scheduler {
   reopenFailures(error: unknown): void {
     const causes = causesOf(error);
     const reopened = new Set<string | undefined>();
-    for (const { entry, failed, calls, error: delivered } of this.#failures.splice(0)) {
-      if (calls < this.#calls && !causes.has(delivered)) continue;
+    for (const [index, { entry, failed, calls, error: delivered }] of this.#failures.splice(0).entries()) {
+      const isPassed = calls < this.#calls || index < this.#earlierFailures;
+      if (isPassed && (this.records.strict || !causes.has(delivered))) continue;
+      if (isPassed) {
+        const guess = `the handler made other calls after ${entry.label} failed, and the next attempt runs it again`;
+        adviseStrict(this.records.host, guess, 'such an error is final');
+      }
       reopened.add(entry.label);
       this.journal.postpone(Object.assign(entry, { retried: true, detail: undefined }));
       for (const { kind, name, error } of failed) {
@@ -344,7 +419,8 @@ export class Scheduler {
       if (this.#blocked.size && !this.dry) this.#timer = setTimeout(() => this.#poll(), this.#pollMs);
     } else if (!this.#requests) {
       const held = this.#recorded[0] ?? this.#fresh[0];
-      if (held) this.#timer = setTimeout(() => this.#release(held), graceMs(this.#holder(held)));
+      if (held && this.#isReordered(held)) void this.#deliver(this.#queueOf(held).shift() as Call);
+      else if (held) this.#timer = setTimeout(() => this.#release(held), graceMs(this.#holder(held)));
       else if (this.#open.size) this.listener.onBlocked();
     }
   }
@@ -373,6 +449,15 @@ export class Scheduler {
 
   #holder({ entry, journaled }: Call): Entry | undefined {
     return journaled ? this.journal.precursorOf(entry) : undefined;
+  }
+
+  /**
+   * Whether the call is held by one that a strict handler makes later this time, as in a loop with another order. Had
+   * they been concurrent, both would have been made by now, unless one of them follows an `await` of something else.
+   */
+  #isReordered(call: Call): boolean {
+    const holder = this.records.strict ? this.#holder(call) : undefined;
+    return holder !== undefined && !this.names.isTaken(holder.label) && !holder.interrupts && !call.entry.interrupts;
   }
 
   /** The calls that hold this one did not come, so a deploy has removed them. */
@@ -412,7 +497,7 @@ export class Scheduler {
 
   async #deliver(call: Call): Promise<void> {
     const { entry } = call;
-    const { read, failed = [], detail } = call.outcome as Outcome;
+    const { read, record, failed = [], detail } = call.outcome as Outcome;
     let value: unknown;
     let threw = false;
     this.#delivering = true;
@@ -422,6 +507,7 @@ export class Scheduler {
       [value, threw] = [error, true];
     }
     this.#delivering = false;
+    if (threw && record && !failed.length && this.records.strict) this.listener.onMismatch(undecodable(call.name, value));
     if (this.closed) return;
     call.outcome = undefined;
     this.#open.delete(entry.label);

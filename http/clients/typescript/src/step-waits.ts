@@ -10,7 +10,7 @@ import { type ChildRef, type Children, childResult } from './step-children';
 import { ReplayError } from './step-errors';
 import { checkName } from './step-names';
 import { type Receipt, type SignalWaits, signalWaits } from './step-races';
-import { derivedName, labelOf, type StepRecords, type StoredStep } from './step-records';
+import { adviseStrict, derivedName, labelOf, type Note, type StepRecords, type StoredStep } from './step-records';
 import { type Call, type Condition, endOf, type Outcome, type Scheduler } from './step-scheduler';
 import type { Duration } from './types';
 
@@ -22,14 +22,26 @@ interface WaitWrite {
   signal?: string;
   position?: number;
   duration?: Duration;
+  note?: Note;
 }
 
 /** Waits until the condition is met. `isNew` means that no earlier attempt has stored what it waits for. */
 export type Await = (call: Call, condition: Condition, isNew: boolean) => Promise<boolean>;
 
+const NEVER: Condition = { met: () => false, announce: async () => {} };
+const ONE_PLACE = 'wait for it in one place, with a timeout or ctx.waitForFirst';
+
+function noteOf({ kind, base }: Call): Note | undefined {
+  return base === undefined ? undefined : { base, first: kind === 'first' || undefined };
+}
+
 export class Waits implements SignalWaits {
   /** By signal name: the position of the last signal that the handler has received. */
   readonly #received = new Map<string, number>();
+  /** `POSITION:SIGNAL` of each signal that the handler has received. */
+  readonly #delivered = new Set<string>();
+  /** By signal name: the stored waits with an item that hold a position. A reordered loop may call them later. */
+  readonly #reserved = new Map<string, Set<StoredStep>>();
   /** The sleeps and waits whose outcomes the handler has not received. */
   readonly #undelivered = new Map<Call, readonly WaitWrite[]>();
   /** Those of them that this attempt has announced to the node. */
@@ -46,6 +58,13 @@ export class Waits implements SignalWaits {
     signalWaits.set(records.host, this);
   }
 
+  /** Notes a record that another attempt has stored. */
+  learn(record: StoredStep): void {
+    const { kind, status, signal = '', note } = record;
+    if (kind !== 'wait' || note?.base === undefined || (status !== 'completed' && status !== 'waiting')) return;
+    this.#reserved.set(signal, (this.#reserved.get(signal) ?? new Set()).add(record));
+  }
+
   watchOpenWaits(): (() => Receipt | undefined) | undefined {
     const isOpen = ([call, writes]: [Call, readonly WaitWrite[]]) =>
       call.setAsideAt === undefined && writes.some(({ kind }) => kind === 'wait');
@@ -56,21 +75,24 @@ export class Waits implements SignalWaits {
       if (!last || !open.includes(last.call) || !this.scheduler.isReactingTo(last.call)) return undefined;
       if (Number(last.call.audience?.size) > 1) return undefined; // something else has received it too
       return {
-        giveBack: () => this.#received.set(last.signal, last.before),
+        giveBack: () => {
+          this.#received.set(last.signal, last.before);
+          this.#delivered.delete(`${last.position}:${last.signal}`);
+        },
         takeAgain: () => this.#take(last.signal, last.position),
       };
     };
   }
 
   async sleep(call: Call, duration: Duration): Promise<Outcome | undefined> {
-    const write = { kind: 'sleep', name: call.name, duration: checkDuration('duration', duration) } as const;
+    const write = { kind: 'sleep', name: call.name, duration: checkDuration('duration', duration), note: noteOf(call) } as const;
     return this.#single(call, write, (record) => ({ record, read: () => {} }));
   }
 
   async signal(call: Call, signal: string, { timeout, schema }: SignalOptions): Promise<Outcome | undefined> {
     checkSchema('schema', schema);
     const duration = timeout === undefined ? undefined : checkDuration('timeout', timeout);
-    return this.#single(call, { ...this.#waitWrite(call.name, signal), duration }, (record) => {
+    return this.#single(call, { ...this.#waitWrite(call, call.name, signal), duration }, (record) => {
       if (record.status === 'completed') return { record, read: () => this.#receive(call, signal, record, schema) };
       return { record, failed: [record], read: () => Promise.reject(new SignalTimeoutError(signal)) };
     });
@@ -93,9 +115,9 @@ export class Waits implements SignalWaits {
         await Promise.all([this.#announce(call, waits), ...conditions.map((each) => each.announce())]);
         asked = true;
       };
-      this.#undelivered.set(call, waits);
+      this.#open(call, waits);
       const isNew = waits.some(({ kind, name }) => !records.get(kind, name)) && !stored.length;
-      if (!(await this.until(call, { met: () => asked && ended().length > 0, announce }, isNew))) return undefined;
+      if (!(await this.until(call, { met: () => asked && ended().length > 0, announce }, isNew))) return this.#unknown(call);
       winner = await this.#earliest(ended());
     }
     const record = winner;
@@ -136,10 +158,11 @@ export class Waits implements SignalWaits {
     };
     const waits = [...new Set<string>(signals)].map((signal) => {
       checkName(signal);
-      return this.#waitWrite(nameFor('wait', `[${signal}]`), signal);
+      return this.#waitWrite(call, nameFor('wait', `[${signal}]`), signal);
     });
     if (timeout !== undefined) {
-      waits.push({ kind: 'sleep', name: nameFor('sleep', '[timeout]'), duration: checkDuration('timeout', timeout) });
+      const duration = checkDuration('timeout', timeout);
+      waits.push({ kind: 'sleep', name: nameFor('sleep', '[timeout]'), duration, note: noteOf(call) });
     }
     return { waits, children: children.map(refOf), stored };
   }
@@ -153,23 +176,61 @@ export class Waits implements SignalWaits {
     return pairs.sort(([, a], [, b]) => endOf(a) - endOf(b) || a.number - b.number)[0]?.[0] as StoredStep;
   }
 
-  #waitWrite(name: string, signal: string): WaitWrite {
-    const position = this.records.extended ? (this.#received.get(signal) ?? 0) + 1 : undefined;
-    return { kind: 'wait', name, signal, position };
+  #waitWrite(call: Call, name: string, signal: string): WaitWrite {
+    const { records } = this;
+    const position = records.extended ? (records.get('wait', name)?.position ?? this.#nextPosition(signal)) : undefined;
+    return { kind: 'wait', name, signal, position, note: noteOf(call) };
+  }
+
+  #nextPosition(signal: string): number {
+    let last = this.#received.get(signal) ?? 0;
+    const reserved = this.#reserved.get(signal);
+    for (const record of reserved ?? []) {
+      if (this.scheduler.uncalled.has(labelOf(record))) last = Math.max(last, record.position ?? 0);
+      else reserved?.delete(record);
+    }
+    return last + 1;
+  }
+
+  /** Waits that are open at once would share a signal, which a strict task refuses. */
+  #open(call: Call, writes: readonly WaitWrite[]): void {
+    const signals = writes.flatMap(({ signal }) => signal ?? []);
+    for (const [other, open] of signals.length ? this.#undelivered : []) {
+      const shared = other.setAsideAt === undefined && open.find(({ signal = '' }) => signals.includes(signal))?.signal;
+      if (!shared) continue;
+      const problem = `two waits for the signal '${shared}' are open at once`;
+      if (this.records.strict) throw new ReplayError(`${problem}; ${ONE_PLACE}`);
+      adviseStrict(this.records.host, `${problem}, so one signal goes to both`, ONE_PLACE);
+      break;
+    }
+    this.#undelivered.set(call, writes);
+  }
+
+  /** In a dry run, the call has no stored outcome. */
+  #unknown(call: Call): undefined {
+    this.#undelivered.delete(call);
+    return undefined;
   }
 
   #take(signal: string, position: number): void {
     this.#received.set(signal, Math.max(position, this.#received.get(signal) ?? 0));
+    this.#delivered.add(`${position}:${signal}`);
   }
 
   async #receive(call: Call, signal: string, record: StoredStep, schema?: Schema): Promise<unknown> {
     const { result = null, position = 1 } = record;
+    const { strict } = this.records;
+    if (strict && this.#delivered.has(`${position}:${signal}`)) {
+      throw new ReplayError(`two waits for the signal '${signal}' were open at once, and got the same one; ${ONE_PLACE}`);
+    }
     this.#last = { call, signal, position, before: this.#received.get(signal) ?? 0 };
     this.#take(signal, position);
     try {
       return await readValue(structuredClone(result), 'data', schema);
     } catch (cause) {
-      throw new NonRetryableError(`the signal '${signal}' is invalid: ${describe(cause)}`, { cause });
+      const problem = `the signal '${signal}' is invalid: ${describe(cause)}`;
+      if (!strict) throw new NonRetryableError(problem, { cause });
+      throw new ReplayError(`${problem}; it stays queued, so deploy code that accepts it and retry the task`, { cause });
     }
   }
 
@@ -177,11 +238,12 @@ export class Waits implements SignalWaits {
     const { kind, name } = write;
     const isNew = !this.scheduler.claim(call, kind, name);
     const met = () => this.records.ended(kind, name) !== undefined;
-    this.#undelivered.set(call, [write]);
-    if (!(await this.until(call, { met, announce: () => this.#announce(call, [write]) }, isNew))) return undefined;
+    this.#open(call, [write]);
+    if (!(await this.until(call, { met, announce: () => this.#announce(call, [write]) }, isNew))) return this.#unknown(call);
     const record = this.records.get(kind, name) as StoredStep;
     if (record.status === 'cancelled') {
-      if (this.scheduler.dry) return this.scheduler.block(call); // the task ended while it waited
+      // The task ended while it waited.
+      if (this.scheduler.dry) return (await this.until(call, NEVER, false)) ? undefined : this.#unknown(call);
       throw new NonRetryableError(`'${name}' was abandoned after it lost a race; start a new wait instead`);
     }
     const outcome = outcomeOf(record);

@@ -35,7 +35,7 @@ interface Group {
 }
 
 /** Whether waiting for the task is over. */
-export const isSettled = ({ status }: TaskInfo): boolean => ['completed', 'failed', 'cancelled'].includes(status);
+export const isSettled = ({ status, held }: TaskInfo): boolean => held || ['completed', 'failed', 'cancelled'].includes(status);
 
 export class TaskWaits {
   readonly #reads = new Semaphore(READS);

@@ -7,13 +7,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { App } from './app';
-import type { Report } from './attempt';
+import type { Assignment, Report } from './attempt';
 import type { Parent } from './context';
 import { NonRetryableError, OverwatchError } from './errors';
 import { decode, encode } from './json';
 import { MemorySteps, type Surroundings } from './memory-steps';
 import { Run } from './run';
 import { outputOf, readValue } from './schemas';
+import { ReplayError } from './step-errors';
 import { forwardAbort } from './sync';
 import { Transport } from './transport';
 import type { LogLevel, Progress, TaskSpec } from './types';
@@ -52,7 +53,9 @@ export interface RunOptions {
  * Runs one attempt in this process, without a node. Resolves with its result or rejects with the handler's error. As in
  * a worker, middleware, `canHandle` and rollback run, and the payload and the result pass through JSON.
  * Sleeps and backoffs end at once, a child runs when it is submitted, and `continueAsNew` starts the handler again.
- * After a failure, the undos run.
+ * After a failure, the undos run unless a node would hold the task. A strict handler that has stored steps and
+ * completes is replayed once, and the call
+ * rejects with `ReplayError` if the replay makes other calls.
  */
 export async function runTask<Result>(app: App, spec: TaskSpec<Result>, options: RunOptions = {}): Promise<Result> {
   return (await readValue(await runToJson(app, spec, options), 'result', outputOf(spec))) as Result;
@@ -84,8 +87,9 @@ async function runToJson(app: App, spec: TaskSpec, options: RunOptions): Promise
     const assignment = { ...fields, ...claim, payload: structuredClone(surroundings.payload) };
     const run = new Run({ ...assignment, rollbackOf: undefined }, report, store);
     const unlink = forwardAbort(signal, { abort: () => run.stop('cancelled') });
+    let result: string;
     try {
-      return decode(await run.execute(app).finally(unlink));
+      result = await run.execute(app).finally(unlink);
     } catch (error) {
       const next = store.successor();
       if (next && generation < MAX_GENERATIONS) {
@@ -93,12 +97,24 @@ async function runToJson(app: App, spec: TaskSpec, options: RunOptions): Promise
         continue;
       }
       if (next) throw new NonRetryableError(`the task has continued as new ${MAX_GENERATIONS} times; let it end in a test`);
-      if (store.hasUndos) await new Run({ ...assignment, rollbackOf: id }, report, store).execute(app);
+      const isHeld = run.steps.refusal !== undefined || (spec.onExhausted === 'hold' && !(error instanceof NonRetryableError));
+      if (store.hasUndos && (!isHeld || signal?.aborted)) await new Run({ ...assignment, rollbackOf: id }, report, store).execute(app);
       if (!run.steps.suspended) throw error;
       const missing = store.missingSignals.map((each) => `'${each}'`).join(' or ');
       throw new NonRetryableError(`the task would wait for the signal ${missing} forever; add it to signals`);
     }
+    if (run.steps.records.get('mark', 'strict')) {
+      await checkReplay(app, { ...assignment, payload: structuredClone(surroundings.payload), rollbackOf: undefined }, store);
+    }
+    return decode(result);
   }
+}
+
+async function checkReplay(app: App, assignment: Assignment, store: MemorySteps): Promise<void> {
+  const replay = new Run(assignment, () => {}, store);
+  const differences = await replay.findDifferences(app, 'whole');
+  if (!differences.length) return;
+  throw new ReplayError(`a replay takes another path: ${differences.join('; ')}; read values that can change inside a step`);
 }
 
 export interface LocalNodeOptions {

@@ -1,7 +1,7 @@
 // The data that the client sends and returns. Fields are those of the REST API, in camelCase.
 
 /** A duration always has a unit, such as `'250ms'` or `'5m'`. Durations that the cluster returns are in seconds. */
-export type Duration = `${number}${'ms' | 's' | 'm' | 'h' | 'd'}`;
+export type Duration = `${number}${'ms' | 's' | 'm' | 'min' | 'h' | 'd' | 'w'}`;
 
 /** A `Date`, an RFC 3339 string, or an offset from now such as `'+5m'`. The cluster returns RFC 3339 strings. */
 export type Time = Date | string;
@@ -53,6 +53,8 @@ export interface TaskOptions {
   /** Short for `retry.maxAttempts`. */
   maxAttempts?: number;
   retry?: { maxAttempts?: number; backoff?: 'fixed' | 'exponential'; base?: Duration; max?: Duration; jitter?: number };
+  /** With `hold`, a task whose attempts are used up keeps its steps and starts no undo, until it is retried or cancelled. */
+  onExhausted?: 'fail' | 'hold';
   /** While a task holds this key, a submit with it returns that task. */
   uniqueKey?: string;
   uniqueFor?: Duration;
@@ -120,6 +122,13 @@ export interface TaskInfo<Result = unknown> extends TaskSummary {
   cancelReason: string | null;
   /** Why it does not start, such as `gate:deploy`, `sleep:STEP`, `signal:NAME` or `children`. */
   waitsFor: string | null;
+  /** Whether it waits for a retry or a cancel after a failure. Its status is then `pending`. */
+  held?: boolean;
+  onExhausted?: 'fail' | 'hold';
+  /** The first 10 steps whose undo was skipped. */
+  skippedUndos?: string[];
+  /** The first 10 stored steps that its strict handler ended without reaching. */
+  unreachedSteps?: string[];
   createdAt: string;
   startedAt: string | null;
   finishedAt: string | null;
@@ -160,6 +169,7 @@ export interface TaskFilter {
   subsystem?: OneOrMore<string>;
   context?: Record<string, string>;
   workflow?: string;
+  held?: boolean;
   createdFrom?: Time;
   createdTo?: Time;
   /** A part of the name. */
@@ -193,6 +203,9 @@ export interface Step {
   final?: boolean;
   /** Whether it was interrupted, so that its effect may or may not have happened. */
   inDoubt?: boolean;
+  undoSkipped?: boolean;
+  /** Whether the handler ended without calling it. */
+  unreached?: boolean;
 }
 
 export interface RetryOptions {
@@ -202,11 +215,18 @@ export interface RetryOptions {
   force?: boolean;
 }
 
+export interface BulkRetryOptions extends RetryOptions {
+  /** Starts the retries evenly over this time, in their original order. Up to 30 days. */
+  spread?: Duration;
+}
+
 export interface RetryReport {
   matched: number;
   done: number;
   skipped: number;
   failed: number;
+  /** The tasks that were left out because a newer one has their unique key. Older nodes do not report it. */
+  superseded?: number;
   /** Why tasks could not be retried. */
   failures: { id: string; error: { code: string; message: string } }[];
 }
@@ -229,6 +249,8 @@ export interface FailureGroup {
   count: number;
   /** Of these, the tasks with a retry under way. */
   retrying: number;
+  /** Of these, the held tasks. */
+  held?: number;
   firstSeen: string;
   lastSeen: string;
   /** Failures per hour for the last 24 hours, oldest first. */

@@ -1,6 +1,7 @@
 // Converts the application's values (payloads, results, step results and signals) to JSON and back, without losing data.
 
 import { inspect, types } from 'node:util';
+import { followsVersion02 } from './lenient/compatibility';
 
 const TAG = '$overwatch';
 const MAX_DEPTH = 500;
@@ -74,6 +75,15 @@ function hidesData(value: object): boolean {
   return !Object.keys(value).length && Reflect.ownKeys(Object.getPrototypeOf(value)).length > 1;
 }
 
+/** @internal Whether no comparison can see the value's contents, as with an instance that has only private fields. */
+export function isOpaque(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null || isPlain(value) || Reflect.ownKeys(value).length) return false;
+  return ![types.isDate, types.isMap, types.isSet, types.isTypedArray].some((isComparable) => isComparable(value));
+}
+
+/** @internal */
+export const isCodecValue = (json: object): boolean => typeof (json as Record<string, unknown>)[TAG] === 'string';
+
 /** Applies `change` to the members. It copies the container only if one of them changes. */
 function mapMembers(container: object, change: (member: unknown, key: string | number) => unknown): unknown {
   const members = container as Record<string | number, unknown>;
@@ -123,6 +133,8 @@ export function toJson(original: unknown, root: string, flatten?: Flatten): unkn
   const refuse = (message: string): never => {
     throw new InvalidValueError([{ field: fieldName(root, path), message }]);
   };
+  // Version 0.2.0 left such values to `JSON.stringify`.
+  const lossy = (value: unknown, message: string) => (followsVersion02() ? value : refuse(message));
   const members = (container: object, isInstance = false) =>
     mapMembers(container, (member, key) => {
       if (isInstance && typeof member === 'function') return member; // a bound method
@@ -132,15 +144,15 @@ export function toJson(original: unknown, root: string, flatten?: Flatten): unkn
       return converted;
     });
   const convert = (value: unknown, mayHaveToJson = true): unknown => {
-    if (typeof value === 'number' && !Number.isFinite(value)) refuse(`JSON has no ${value}; use null or a string`);
-    if (typeof value === 'function' || typeof value === 'symbol') refuse(`JSON has no ${typeof value}; leave it out`);
+    if (typeof value === 'number' && !Number.isFinite(value)) return lossy(value, `JSON has no ${value}; use null or a string`);
+    if (typeof value === 'function' || typeof value === 'symbol') return lossy(value, `JSON has no ${typeof value}; leave it out`);
     if (typeof value !== 'object' || value === null) return value;
     for (const codec of codecs.values()) {
       if (codec.is(value)) return members({ [TAG]: codec.name, value: codec.encode(value) });
     }
     const flat = flatten?.(value, path);
     if (flat !== undefined) return convert(flat);
-    if (types.isDate(value) && Number.isNaN(value.getTime())) refuse('is an invalid Date');
+    if (types.isDate(value) && Number.isNaN(value.getTime())) return lossy(value, 'is an invalid Date');
     const { toJSON } = value as { toJSON?: unknown };
     if (mayHaveToJson && typeof toJSON === 'function') return convert(toJSON.call(value, String(path.at(-1) ?? '')), false);
     if (Array.isArray(value) || (isPlain(value) && !(Symbol.iterator in value))) return members(value);
@@ -148,7 +160,7 @@ export function toJson(original: unknown, root: string, flatten?: Flatten): unkn
     if (!hidesData(value)) return members(value, true);
     const type = value.constructor?.name || Object.prototype.toString.call(value).slice(8, -1);
     const fix = types.isPromise(value) ? 'await it' : 'convert it to plain data, declare it in a schema or use registerCodec';
-    return refuse(`JSON would lose the contents of this ${type}; ${fix}`);
+    return lossy(value, `JSON would lose the contents of this ${type}; ${fix}`);
   };
   return convert(original);
 }
@@ -165,5 +177,6 @@ function restoreCodecValues(json: unknown, root: string): unknown {
   if (typeof name !== 'string') return value;
   const codec = codecs.get(name);
   if (codec) return codec.decode(value.value);
+  if (followsVersion02()) return value; // the key was not reserved
   throw new TypeError(`${root} needs the codec '${name}'; call registerCodec for it in this program too`);
 }
