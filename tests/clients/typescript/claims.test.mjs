@@ -196,7 +196,7 @@ describe('prefetch', { concurrency: 4 }, () => {
 
 describe('submits', () => {
   /** Submits `later` while the response to `earlier` is held. Returns whether the two requests overlapped. */
-  async function overlap(t, earlier, later, isExpected) {
+  async function overlap(t, earlier, later, isExpected, options = { overlapSubmits: true }) {
     const held = [];
     let inFlight = 0;
     let overlapped = false;
@@ -208,7 +208,7 @@ describe('submits', () => {
       inFlight--;
       outgoing.end(JSON.stringify({ tasks: JSON.parse(body).map(({ id }) => ({ id })) }));
     });
-    const client = new Client({ url });
+    const client = new Client({ url, ...options });
     const submits = [client.submit('any', {}, earlier)];
     await until(() => held.length);
     submits.push(client.submit('any', {}, later));
@@ -219,7 +219,11 @@ describe('submits', () => {
     return overlapped;
   }
 
-  test('a batch leaves while another is in flight, unless either has a task whose order matters', async (t) => {
+  test('by default a batch waits for the one in flight', async (t) => {
+    assert.equal(await overlap(t, {}, {}, false, {}), false);
+  });
+
+  test('with overlapSubmits, a batch leaves while another is in flight, unless either has a task whose order matters', async (t) => {
     assert.equal(await overlap(t, {}, {}, true), true);
     for (const ordered of [{ concurrency: { key: 'account', limit: 1 } }, { uniqueKey: 'once' }, { priority: 'critical' }]) {
       assert.equal(await overlap(t, ordered, {}), false);

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { App, type Monitor, type Progress, type TaskFilter, type TaskHandler, Worker } from '@overwatch/client';
+import { App, type Monitor, type Progress, Refused, type TaskFilter, type TaskHandler, Worker } from '@overwatch/client';
 import { LocalNode, runTask } from '@overwatch/client/testing';
 
 const app = new App();
@@ -17,10 +17,14 @@ const resize = app.task('resize', { maxAttempts: 5 }, async (ctx, image: { path:
 const report = app.task('report', (ctx) => ctx.parents.map((parent) => parent.name));
 
 const bank = { charge: async (cents: number, id: string) => ({ id, cents, time: new Date() }), refund: (id: string) => id };
-const order = app.task('order', async (ctx, { cents }: { cents: number }) => {
-  const charge = await ctx.step('charge', ({ key }) => bank.charge(cents, key), { undo: (charge) => bank.refund(charge.id) });
+const order = app.task('order', { strict: true }, async (ctx, { cents }: { cents: number }) => {
+  const charge = await ctx.step('charge', ({ key }) => bank.charge(cents, key), {
+    undo: (charge) => bank.refund(charge.id),
+    undoByKey: ({ key }) => bank.refund(key),
+    errors: [Refused],
+  });
   const labels = await ctx.map('label', [64, 640].map((width) => resize.spec({ path: 'label.png', width })));
-  await ctx.sleep('cooling-off', '1h');
+  await ctx.sleep('cooling-off', '1h', { item: charge.id });
   const parcel = await ctx.waitForSignal<{ tracking: string }>('shipped', { timeout: '1d' });
   const time: string = charge.time; // a step's result has passed through JSON
   return [parcel.tracking, labels[1].width, typeof time];

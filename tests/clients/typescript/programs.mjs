@@ -54,6 +54,14 @@ export function generate(random, { depth = 2, undos = random.oneIn(2), isChild =
   return Array.from({ length: depth === 2 ? 4 : 2 }, () => random.pick(choices)());
 }
 
+/** Adds a loop whose order changes with every replay, which only a strict task supports. */
+export function withShuffledLoop(random, statements) {
+  const call = { kind: 'call', body: generate(random, { depth: 0, isChild: true }) };
+  const body = [...generate(random, { depth: random.below(2), undos: true, isChild: true }), random.oneIn(2) ? call : { kind: 'sleep' }];
+  const at = random.below(statements.length + 1);
+  return [...statements.slice(0, at), { kind: 'shuffled', body }, ...statements.slice(at)];
+}
+
 /** The outside world of one task and its children. A site is the path of a statement, with its loop counters. */
 export class Ledger {
   violations = [];
@@ -112,9 +120,9 @@ export class Ledger {
 }
 
 /** Runs statements as one attempt of the task at the site `task`. `childSpec` describes a child. */
-export function interpret(ctx, ledger, task, statements, childSpec) {
-  const { deployed, random } = ledger;
-  const isRoot = task === '';
+export function interpret(ctx, ledger, task, statements, childSpec, isRoot = task === '') {
+  const { deployed, random, strict } = ledger;
+  const itemOf = (site) => (strict ? { item: site } : {});
   const seen = [];
   const received = new Map();
   const alive = () => !ledger.dead.has(`${ctx.id}/${ctx.token}`) && !ctx.signal.aborted && !ctx.rollingBack;
@@ -135,7 +143,8 @@ export function interpret(ctx, ledger, task, statements, childSpec) {
       return `${site} #${visit}`;
     };
     const options = { maxAttempts, retry: { base: '5ms' }, undo: undo && isRoot ? (_, { key }) => ledger.undo(key) : undefined };
-    return ctx.step(name, action, options);
+    const undoByKey = options.undo && (({ key }) => ledger.undo(key));
+    return ctx.step(name, action, strict ? { ...options, item: site, errors: [Declined], undoByKey } : options);
   }
 
   async function signal(site, wait) {
@@ -165,22 +174,28 @@ export function interpret(ctx, ledger, task, statements, childSpec) {
       }
     },
     race: async ({ contenders }, site) => observe(site, await Promise.race(contenders.map((x, i) => step(x, `${site}|${i}`)))),
-    sleep: async (_, site) => observe(site, await ctx.sleep('nap', '20ms')),
-    signal: (_, site) => signal(site, (name) => ctx.waitForSignal(name)),
-    first: (_, site) => signal(site, async (name) => (await ctx.waitForFirst('first', { signals: [name], timeout: '60ms' })).value),
-    'raced signal': (_, site) => signal(site, (name) => Promise.race([ctx.waitForSignal(name), ctx.sleep('limit', '60ms')])),
+    sleep: async (_, site) => observe(site, await ctx.sleep('nap', '20ms', itemOf(site))),
+    signal: (_, site) => signal(site, (name) => ctx.waitForSignal(name, itemOf(site))),
+    first: (_, site) => signal(site, async (name) => (await ctx.waitForFirst('first', { signals: [name], timeout: '60ms', ...itemOf(site) })).value),
+    'raced signal': (_, site) => signal(site, (name) => Promise.race([ctx.waitForSignal(name), ctx.sleep('limit', '60ms', itemOf(site))])),
     async added({ previous }, site) {
       await kinds.step(previous, site);
-      if (deployed) await ctx.step('added', () => sleep(random.below(30)));
+      if (deployed) await ctx.step('added', () => sleep(random.below(30)), itemOf(site));
     },
-    versioned: (_, site) => deployed && ctx.version(site) > 0 && ctx.step('versioned', () => {}),
-    call: async ({ body }, site) => observe(site, await ctx.call('child', childSpec(site, body))),
-    map: async ({ body }, site) => observe(site, await ctx.map('children', [0, 1].map((i) => childSpec(`${site}[${i}]`, body)))),
+    versioned: (_, site) => deployed && ctx.version(site) > 0 && ctx.step('versioned', () => {}, itemOf(site)),
+    call: async ({ body }, site) => observe(site, await ctx.call('child', childSpec(site, body), itemOf(site))),
+    map: async ({ body }, site) => observe(site, await ctx.map('children', [0, 1].map((i) => childSpec(`${site}[${i}]`, body)), itemOf(site))),
     outage(_, site) {
       if (alive() && ledger.visit(site) === 1) throw new Error('outage');
     },
     all: ({ branches }, site) => Promise.all(branches.map((branch, i) => run(branch, `${site}|${i}`))),
     each: ({ body }, site) => kinds.all({ branches: [body, body] }, site),
+    async shuffled({ body }, site) {
+      for (const left = [0, 1, 2]; left.length; ) {
+        const [element] = left.splice(random.below(left.length), 1);
+        await interpret(ctx, ledger, `${site}~${element}`, body, childSpec, isRoot); // each element has its own observations
+      }
+    },
     async loop({ body }, site) {
       for (const round of [0, 1]) await run(body, `${site}@${round}`);
     },

@@ -6,7 +6,7 @@ import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { App, ConflictError, Worker } from '@overwatch/client';
 import { LocalNode } from '@overwatch/client/testing';
-import { generate, interpret, Ledger, Random } from './programs.mjs';
+import { generate, interpret, Ledger, Random, withShuffledLoop } from './programs.mjs';
 import { collect, defer, PATIENT_WORKER, serve, stepsProtocol, until } from './support.mjs';
 
 const [firstSeed, lastSeed] = (process.env.SEEDS ?? '1-24').split('-').map(Number);
@@ -77,7 +77,7 @@ async function disturb(handle, ledger, sent, isOver) {
     const askedAt = performance.now();
     const info = await handle.info();
     latencyMs = performance.now() - askedAt;
-    return (isOver() || (['completed', 'failed', 'cancelled'].includes(info.status) && info.rollback !== 'running')) && info;
+    return (isOver() || info.held || (['completed', 'failed', 'cancelled'].includes(info.status) && info.rollback !== 'running')) && info;
   }, PROGRAM_MS);
   return ended.catch(async (cause) => {
     const { status, waitsFor, rollback, payload } = await handle.info();
@@ -86,25 +86,27 @@ async function disturb(handle, ledger, sent, isOver) {
   });
 }
 
-/** Starts a worker. Returns the function that runs the programs of some seeds at once and returns their violations. */
-async function explorer(t, node, prefix, change = (write) => [write]) {
+/** Starts workers. Returns the function that runs the programs of some seeds at once and returns their violations. */
+async function explorer(t, node, prefix, { change = (write) => [write], strict = false, keepAlive = false } = {}) {
   const ledgers = new Map();
   const owners = new Map();
   const link = await unreliableLink(t, node.url, (id) => owners.get(id), change);
   const app = new App({ url: link.url, timeout: '90s' });
-  const program = app.task(`${prefix}.program`, { slots: 200 }, (ctx, { seed, site, statements }) => {
+  const program = app.task(`${prefix}.program`, { slots: 200, strict, keepAlive }, (ctx, { seed, site, statements }) => {
     owners.set(ctx.id, ledgers.get(seed));
     return interpret(ctx, ledgers.get(seed), site, statements, (at, body) => program.spec({ seed, site: at, statements: body }));
   });
-  const worker = new Worker(app, PATIENT_WORKER);
-  defer(t, () => worker.stop({ now: true }));
-  await worker.start();
+  // A handler that is kept alive has to catch up with the attempts of the other worker.
+  for (const worker of range(1, keepAlive ? 2 : 1).map(() => new Worker(app, PATIENT_WORKER))) {
+    defer(t, () => worker.stop({ now: true }));
+    await worker.start();
+  }
   const { client } = new App({ url: node.url, timeout: '90s' });
 
   async function play(seed, isOver) {
     const random = new Random(seed);
-    const payload = { seed, site: '', statements: generate(random) };
-    const ledger = Object.assign(new Ledger(random), { kills: random.below(4), cancels: Number(random.oneIn(3)) });
+    const payload = { seed, site: '', statements: strict ? withShuffledLoop(random, generate(random)) : generate(random) };
+    const ledger = Object.assign(new Ledger(random), { strict, kills: random.below(4), cancels: Number(random.oneIn(3)) });
     ledgers.set(seed, ledger);
     const options = { maxAttempts: random.pick([1, 20]), retry: { base: '10ms' } };
     let handle = await client.submit(program.taskType, payload, options);
@@ -141,9 +143,21 @@ describe('generated handlers', { concurrency: true }, () => {
     assert.deepEqual(await explore(range(firstSeed, lastSeed)), []);
   });
 
+  // Each gets a third of the seeds.
+  for (const [index, [name, options]] of [
+    ['in strict mode, with reordered loops', { strict: true }],
+    ['in strict mode, while two workers keep them alive', { strict: true, keepAlive: true }],
+    ['in lenient mode, while two workers keep them alive', { keepAlive: true }],
+  ].entries()) {
+    test(`keep the rule ${name}`, async (t) => {
+      const explore = await explorer(t, node, `mode-${index}`, options);
+      assert.deepEqual(await explore(range(firstSeed, lastSeed).filter((seed) => seed % 3 === index)), []);
+    });
+  }
+
   for (const [index, [name, bug]] of Object.entries(PLANTED_BUGS).entries()) {
     test(`reveal a planted bug: ${name}`, async (t) => {
-      const explore = await explorer(t, node, `bug-${index}`, bug.change);
+      const explore = await explorer(t, node, `bug-${index}`, { change: bug.change });
       const violations = [];
       const isFound = () => violations.some((violation) => bug.finds.test(violation));
       for (let seed = 1; seed <= BUG_SEEDS && !isFound(); seed += BUG_BATCH) {

@@ -58,7 +58,7 @@ run_suite() {
   [[ $2 != guide ]] || run_guide
   enter_temporary_project
   cp -a "$1/project/." .
-  cp "$here"/*.mjs .
+  cp "$here"/*.mjs "$here/../step_cases.json" .
   if [[ -f $here/../scenario/$2.test.mjs ]]; then
     NGINX_BINARY=$(PATH=$PATH:/usr/sbin command -v nginx) || skip "nginx is not installed"
     export NGINX_BINARY PYTHONPATH=$package/../python

@@ -1,0 +1,319 @@
+// Strict steps, and the remedies that apply in both modes. `held.test.mjs` covers what a refusal does to the task.
+
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { App, NonRetryableError, Refused, ReplayError, RetryAfterError, registerCodec, Worker } from '@overwatch/client';
+import { LocalNode, replayTask, runTask } from '@overwatch/client/testing';
+import * as z from 'zod';
+import { collect, defer, PATIENT_NODE, PATIENT_WORKER, stepsProtocol, until } from './support.mjs';
+
+const suspended = (handle, reason) => until(async () => (await handle.info()).waitsFor === reason);
+const warnings = async (handle) => (await collect(handle.logs())).filter(({ level }) => level === 'warning').map(({ message }) => message);
+const throwing = (error) => () => Promise.reject(error);
+
+class Declined extends Refused {}
+class GatewayError extends Error {}
+
+class Secret {
+  constructor(text) {
+    this.text = text;
+  }
+}
+
+registerCodec({ name: 'Secret', is: (x) => x instanceof Secret, encode: (x) => [randomUUID(), x.text], decode: ([, text]) => new Secret(text) });
+
+describe('with a node', { concurrency: 8 }, () => {
+  let node;
+  before(async () => {
+    node = await LocalNode.start({ args: PATIENT_NODE });
+    await stepsProtocol(node);
+  });
+  after(() => node.stop());
+
+  /** Starts a worker for one handler. `define` may add other task types and returns the handler. */
+  async function deploy(t, type, define, { strict = true, ...options } = {}) {
+    const app = new App({ url: node.url, timeout: '90s', strict });
+    const task = app.task(type, options, define(app));
+    const worker = new Worker(app, PATIENT_WORKER);
+    defer(t, () => worker.stop({ now: true }));
+    await worker.start();
+    return { app, task, worker };
+  }
+
+  test('a loop whose order changes charges each customer once', async (t) => {
+    const charged = [];
+    const { task } = await deploy(t, 'reordered', (app) => {
+      const greet = app.task('greet', (_, { customer }) => `dear ${customer}`);
+      return async (ctx, { customers }) => {
+        const results = {};
+        for (const item of ctx.attempt % 2 ? customers : [...customers].reverse()) {
+          await ctx.step('charge', ({ name }) => charged.push(name), { item });
+          results[item] = await ctx.call('greet', greet.spec({ customer: item }), { item });
+          await ctx.sleep('pause', '100ms', { item });
+        }
+        return results;
+      };
+    });
+    const handle = await task.submit({ customers: ['ann', 'bob', 'cem'] });
+    assert.deepEqual(await handle.result(), { ann: 'dear ann', bob: 'dear bob', cem: 'dear cem' });
+    assert.deepEqual(charged.sort(), ['charge(ann)', 'charge(bob)', 'charge(cem)']);
+    assert.deepEqual(await warnings(handle), []);
+  });
+
+  test('a rollback finds an undo behind a wait that the reordered loop now reaches first', async (t) => {
+    const undone = [];
+    const { task } = await deploy(t, 'undo-behind', () => async (ctx) => {
+      for (const item of ctx.rollingBack ? ['cem', 'bob', 'ann'] : ['ann', 'bob', 'cem']) {
+        await ctx.step('charge', () => item, { item, undo: (result) => undone.push(result) });
+        if (item === 'bob') await ctx.waitForSignal('go', { item });
+      }
+    });
+    const handle = await task.submit();
+    await suspended(handle, 'signal:go');
+    await handle.cancel();
+    assert.deepEqual([await handle.waitForRollback(), undone], ['done', ['bob', 'ann']]);
+  });
+
+  test('a task from before the handler became strict finds its numbered steps', async (t) => {
+    const ran = [];
+    const define = (hasItems) => () => async (ctx) => {
+      for (const item of ['ann', 'bob']) await ctx.step('charge', () => ran.push(item), hasItems ? { item } : {});
+      return ctx.waitForSignal('go');
+    };
+    const { task, worker } = await deploy(t, 'adopted', define(false), { strict: false });
+    const handle = await task.submit();
+    await suspended(handle, 'signal:go');
+    await worker.stop();
+    await deploy(t, 'adopted', define(true));
+    await handle.signal('go', 1);
+    assert.deepEqual([await handle.result(), ran], [1, ['ann', 'bob']]);
+  });
+
+  test('a changed item is reported by replayTask and in the task log', async (t) => {
+    const handler = (item) => (ctx) => ctx.step('charge', () => 1, { item }).then(() => ctx.waitForSignal('go'));
+    const { task, worker } = await deploy(t, 'renamed', () => handler('ann'));
+    const handle = await task.submit();
+    await suspended(handle, 'signal:go');
+    await worker.stop();
+    const { app } = await deploy(t, 'renamed', () => handler('ANN'));
+    assert.deepEqual(await replayTask(app, handle), ["the stored step 'charge(ann)' is no longer called"]);
+    await handle.signal('go');
+    await handle.result();
+    assert.match(String(await warnings(handle)), /without reaching the stored steps 'charge\(ann\)'/);
+  });
+
+  test('one approval cannot go to every branch that has lost a race', async (t) => {
+    const { task } = await deploy(t, 'approval', () => async (ctx) => {
+      const approved = async () => (await ctx.waitForSignal('approved')) && true;
+      while (!(await Promise.race([approved(), ctx.sleep('day', '50ms')])));
+    });
+    await assert.rejects((await task.submit()).result(), /two waits for the signal 'approved' are open at once/);
+  });
+
+  test('equal signals all arrive, but those of a step that runs again do not repeat', async (t) => {
+    const { task, app } = await deploy(t, 'inbox', () => async (ctx) => {
+      let count = 0;
+      while ((await ctx.waitForFirst('next', { signals: ['ping', 'end'] })).name === 'ping') count++;
+      return count;
+    });
+    const inbox = await task.submit();
+    await deploy(t, 'sender', (own) => async (ctx) => {
+      let tries = 0;
+      const send = async () => {
+        for (const _ of [1, 2]) await own.client.handle(inbox.id).signal('ping');
+        if (++tries === 1) throw new Error('lost');
+      };
+      await ctx.step('send', send, { maxAttempts: 2, retry: { base: '1ms' } });
+    });
+    for (const _ of [1, 2]) assert.deepEqual(await inbox.signal('ping'), { existing: false });
+    await (await app.client.submit('sender')).result();
+    await inbox.signal('end');
+    assert.equal(await inbox.result(), 4);
+  });
+
+  test('a lenient app learns that an equal signal was ignored', async () => {
+    const handle = await new App({ url: node.url }).task('unserved', () => {}).submit();
+    assert.deepEqual([await handle.signal('pause'), await handle.signal('pause')], [{ existing: false }, { existing: true }]);
+  });
+
+  for (const strict of [false, true]) {
+    const mode = strict ? 'strict' : 'lenient';
+
+    test(`the defaults of an input schema are the same in a ${mode} replay`, async (t) => {
+      const seen = [];
+      const line = z.object({ id: z.string().default(randomUUID) });
+      const input = z.object({ at: z.date().default(() => new Date()), lines: z.array(line) }).readonly();
+      const define = () => (ctx, order) => seen.push(order) && ctx.sleep('pause', '200ms');
+      const { task } = await deploy(t, `defaults-${mode}`, define, { strict, input });
+      await (await task.submit({ lines: [{}, { id: 'given' }] })).result();
+      assert.deepEqual(seen, [seen[0], seen[0]]);
+    });
+
+    test(`a ${mode} replay compares the encrypted arguments of children by their values`, async (t) => {
+      const define = (app) => {
+        const child = app.task(`reveal-${mode}`, (_, { secret }) => sleep(100, secret.text));
+        return async (ctx, { changes }) => {
+          const spec = (text) => child.spec({ secret: new Secret(text) });
+          const many = await ctx.map('many', (ctx.attempt % 2 ? ['a', 'b'] : ['b', 'a']).map(spec));
+          const one = await ctx.call('one', spec(changes ? String(ctx.attempt) : 'c'));
+          await ctx.sleep('pause', '200ms');
+          return [...(ctx.attempt % 2 ? many : many.reverse()), one];
+        };
+      };
+      const { task } = await deploy(t, `encrypted-${mode}`, define, { strict });
+      assert.deepEqual(await (await task.submit({})).result(), ['a', 'b', 'c']);
+      await assert.rejects((await task.submit({ changes: true })).result(), /child 'one' now has another task type or payload/);
+    });
+
+    test(`a ${mode} replay reads the status of a caught response, and refuses what was not stored`, async (t) => {
+      const seen = [];
+      const define = () => async (ctx, { readsHeaders }) => {
+        const error = Object.assign(new Error('not found'), { response: new Response('gone', { status: 404 }) });
+        const { response } = await ctx.step('get', throwing(error)).catch((caught) => caught);
+        await ctx.sleep('pause', '200ms');
+        seen.push(response.status, response.ok, response.absent);
+        return readsHeaders && response.headers.get('etag');
+      };
+      const { task } = await deploy(t, `response-${mode}`, define, { strict });
+      await (await task.submit({})).result();
+      assert.deepEqual(seen, [404, false, undefined]);
+      await assert.rejects((await task.submit({ readsHeaders: true })).result(), /step 'get' is stored without 'response.headers'/);
+    });
+  }
+
+  test('more steps back off at once than an attempt can await', async (t) => {
+    const tries = new Map();
+    const { task } = await deploy(t, 'outage', () => async (ctx) => {
+      const send = (item) => () => {
+        tries.set(item, [...(tries.get(item) ?? []), Date.now()]);
+        if (tries.get(item).length === 1) throw new Error('down');
+      };
+      const options = { maxAttempts: 2, retry: { base: '2s' }, timeout: '5min' };
+      await Promise.all(Array.from({ length: 150 }, (_, item) => ctx.step('send', send(item), { ...options, item })));
+    });
+    await (await task.submit()).result();
+    assert.equal([...tries.values()].filter(([first, second, third]) => second - first >= 1500 && !third).length, 150);
+  });
+
+  test('a lenient handler that relies on a guess gets one warning', async (t) => {
+    const define = () => async (ctx) => {
+      const error = await ctx.step('card', throwing(new GatewayError())).catch((caught) => caught);
+      await ctx.sleep('pause', '200ms');
+      return error instanceof GatewayError;
+    };
+    const { task } = await deploy(t, 'guessing', define, { strict: false });
+    const logged = [];
+    for (const _ of [1, 2]) {
+      const handle = await task.submit();
+      assert.equal(await handle.result(), true);
+      logged.push(...(await warnings(handle)));
+    }
+    assert.equal(logged.length, 1);
+    assert.match(logged[0], /set strict: true .* errors: \[GatewayError\]/);
+  });
+
+  test('long tracing lists lose whole members instead of failing the submit', async () => {
+    const context = { baggage: `user=7,${'x'.repeat(300)}=1,plan=pro`, tracestate: 'y'.repeat(300) };
+    const handle = await new App({ url: node.url }).task('traced', () => {}).submit({}, { context });
+    assert.deepEqual((await handle.info()).context, { baggage: 'user=7,plan=pro' });
+  });
+});
+
+describe('without a node', () => {
+  const run = (handler, options, strict = true) => {
+    const app = new App({ strict });
+    return runTask(app, app.task('local', handler).spec(), options);
+  };
+
+  test('the first run gets the error of a replay', async () => {
+    const original = Object.assign(new GatewayError('down', { cause: new TypeError('reset') }), { status: 502, at: new Date() });
+    const caught = (read) => (ctx) => ctx.step('pay', throwing(original), { errors: [GatewayError] }).catch(read);
+    const facts = (error) => [error === original, error instanceof GatewayError, error.status, error.cause instanceof TypeError];
+    assert.deepEqual(await run(caught(facts)), [false, true, 502, true]);
+    const swallowing = (error) => Promise.resolve().then(() => error.at).catch(() => 'swallowed');
+    await assert.rejects(run(caught(swallowing)), /stored without 'at'/);
+    await assert.rejects(run(caught((error) => Promise.reject(error))), (error) => error === original);
+    const later = new RetryAfterError('busy', '1m');
+    assert.equal(await run((ctx) => ctx.step('pay', throwing(later)).catch(({ delayMs }) => delayMs)), 60_000);
+  });
+
+  test('a handler cannot go on after an error of a class that is not listed', async () => {
+    const ran = [];
+    const handler = (errors) => (ctx) =>
+      ctx.step('pay', throwing(new Declined('no')), { errors }).catch(() => ctx.step('remind', () => ran.push(errors.length)));
+    await assert.rejects(run(handler([])), /give the step errors: \[Declined\]/);
+    for (const errors of [[Declined], [Error]]) await run(handler(errors));
+    assert.deepEqual(ran, [1, 1]);
+  });
+
+  test('only Refused leaves nothing to undo', async () => {
+    const undone = [];
+    const order = (error, undos) => (ctx) => ctx.step('charge', throwing(error), undos);
+    const undo = () => undone.push('undo');
+    await assert.rejects(run(order(new Declined('no'), { undo, undoByKey: undo })), Declined);
+    await assert.rejects(run(order(new Error('declined'), { undo })), /'charge' has no result and may have had an effect/);
+    await assert.rejects(run(order(new Error('cut off'), { undo, undoByKey: ({ name }) => undone.push(name) })), /cut off/);
+    assert.deepEqual(undone, ['charge']);
+  });
+
+  test('a refusal starts no undo, and neither the handler nor middleware can swallow it', async () => {
+    const undone = [];
+    for (const [pattern, mistake] of [
+      [/'charge' is called twice/, (ctx) => ctx.step('charge', () => {})],
+      [/item of step 'a' is \{ id: 1 \}; give a string or an integer/, (ctx) => ctx.sleep('a', '1s', { item: { id: 1 } })],
+      [/called inside step 'outer'/, (ctx) => ctx.step('outer', () => ctx.step('inner', () => {}).catch(() => {}))],
+      [/signal 'count' is invalid.*stays queued/, (ctx) => ctx.waitForSignal('count', { schema: z.int() })],
+      [/stored result of 'old' does not decode/, (ctx) => ctx.step('old', () => 1, { schema: z.int() })],
+    ]) {
+      const app = new App({ strict: true });
+      app.use((_, next) => next().catch(() => 'swallowed'));
+      const task = app.task('mistaken', async (ctx) => {
+        await ctx.step('charge', () => 1, { undo: () => undone.push(pattern) });
+        await mistake(ctx).catch(() => {});
+      });
+      const outcome = runTask(app, task.spec(), { signals: { count: 'five' }, steps: { old: 'text' } });
+      await assert.rejects(outcome, (error) => error instanceof ReplayError && pattern.test(error.message));
+    }
+    assert.deepEqual(undone, []);
+  });
+
+  test('runTask fails if a replay takes another path', async () => {
+    await assert.rejects(run((ctx) => ctx.step('send', () => {}, { item: randomUUID() })), /another path: .*is no longer called/);
+    let runs = 0;
+    const growing = (ctx) => ctx.step('first', () => {}).then(() => runs++ && ctx.step('second', () => {}));
+    await assert.rejects(run(growing), /another path: 'second' is new/);
+  });
+
+  test('continueAsNew warns that it drops an undo', async () => {
+    const logged = [];
+    const handler = (ctx, { isNext }) => isNext || ctx.step('hold', () => 1, { undo() {} }).then(() => ctx.continueAsNew({ isNext: true }));
+    await run(handler, { onLog: ({ message }) => logged.push(message) });
+    assert.match(String(logged), /continueAsNew drops the undo of step 'hold'/);
+  });
+
+  test('the environment selects strict mode, and the meanings of 0.2.0', async (t) => {
+    t.after(() => {
+      for (const name of ['OVERWATCH_STRICT_STEPS', 'OVERWATCH_COMPAT']) Reflect.deleteProperty(process.env, name);
+    });
+    const twice = (ctx) => ctx.step('a', () => 1).then(() => ctx.step('a', () => 2));
+    process.env.OVERWATCH_STRICT_STEPS = '1';
+    const app = new App();
+    await assert.rejects(runTask(app, app.task('default', twice).spec()), /called twice/);
+    assert.equal(await runTask(app, app.task('exempt', { strict: false }, twice).spec()), 2);
+
+    process.env.OVERWATCH_COMPAT = '0.2';
+    const undone = [];
+    const debit = async (ctx) => {
+      await ctx.step('reserve', () => ({ seat: 7, release() {} }), { undo: (result) => undone.push(result) });
+      await ctx.step('debit', throwing(new NonRetryableError('declined')), { undo: () => undone.push('credit') });
+    };
+    await assert.rejects(run(debit, {}, false), /declined/);
+    assert.deepEqual(undone, [{ seat: 7 }]);
+    await assert.rejects(run((ctx) => ctx.step('lossy', () => new Set())), /JSON would lose/);
+
+    process.env.OVERWATCH_COMPAT = '0.1';
+    assert.throws(() => new App(), /OVERWATCH_COMPAT is '0.1'; set it to 0.2/);
+  });
+});

@@ -1,0 +1,116 @@
+// Many submits and many `result()` calls of one client.
+
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { setMaxListeners } from 'node:events';
+import { after, before, describe, test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { App, Client, InvalidRequestError, NotFoundError, Worker } from '@overwatch/client';
+import { LocalNode } from '@overwatch/client/testing';
+import { collect, defer, PATIENT_NODE, PATIENT_WORKER, proxy, serve, until } from './support.mjs';
+
+const range = (length) => Array.from({ length }, (_, index) => index);
+
+describe('many tasks', () => {
+  let node;
+  before(async () => {
+    node = await LocalNode.start({ args: PATIENT_NODE });
+  });
+  after(() => node.stop());
+
+  async function start(t, app) {
+    const worker = new Worker(app, PATIENT_WORKER);
+    defer(t, () => worker.stop({ now: true }));
+    await worker.start();
+  }
+
+  /** A node of version 0.3.0, which cannot wait for many tasks. */
+  const olderNode = (t) =>
+    serve(t, async (incoming, outgoing) => {
+      const { method, url } = incoming;
+      const body = method === 'GET' ? undefined : Buffer.concat(await collect(incoming).catch(() => []));
+      if (url.endsWith('/tasks/wait')) return outgoing.writeHead(405).end();
+      const response = await fetch(node.url + url, { method, body }).catch(() => new Response(null, { status: 503 }));
+      outgoing.writeHead(response.status).end(await response.text());
+    });
+
+  test('submits that are not awaited run in the order of their calls, also while their type is declared', async (t) => {
+    const app = new App({ url: node.url, timeout: '90s' });
+    const ran = [];
+    const apply = app.task('apply', { slots: 1 }, (_, { index }) => ran.push(index));
+    const submits = [];
+    for (const index of range(150)) {
+      submits.push(apply.submit({ index, text: index % 7 ? '' : 'é'.repeat(40_000) }));
+      if (index % 11) await nextTurn();
+    }
+    await Promise.all(submits);
+    await start(t, app);
+    await until(() => ran.length === 150);
+    assert.deepEqual(ran, range(150));
+  });
+
+  test('a payload reaches its handler unchanged, whatever it resembles', async (t) => {
+    const app = new App({ url: node.url, timeout: '90s' });
+    const echo = app.task('echo', (ctx, payload) => [payload, ctx.context, ctx.parents.map(({ result }) => result[0])]);
+    await start(t, app);
+    const payload = { payload: { payload: [{}] }, text: '\\"}],"payload":{\\', ends: '\\\\', big: 2n ** 63n, long: '😀{['.repeat(2000) };
+    const context = { payload: '{"' };
+    const first = await echo.submit(payload, { context });
+    const second = await echo.submit({}, { dependsOn: [first.id] });
+    assert.deepEqual([await first.result(), await second.result()], [[payload, context, []], [{}, {}, [payload]]]);
+  });
+
+  for (const isOlder of [false, true]) {
+    test(`each caller gets its own outcome from ${isOlder ? 'an older' : 'this'} node`, async (t) => {
+      const app = new App({ url: node.url, timeout: '90s' });
+      const square = app.task(`square-${isOlder}`, (_, { index }) => index * index);
+      const client = new Client({ url: isOlder ? (await olderNode(t)).url : node.url, timeout: '90s' });
+      const handles = (await Promise.all(range(300).map((index) => square.submit({ index })))).map(({ id }) => client.handle(id));
+      const results = [...handles, client.handle(handles[299].id.toUpperCase())].map((handle) => handle.result());
+
+      const cancelled = await square.submit({ index: 0 });
+      await cancelled.cancel();
+      await assert.rejects(client.handle(cancelled.id).result({ timeout: '5s' }), { name: 'TaskCancelledError' });
+      await assert.rejects(client.handle(randomUUID()).result(), NotFoundError);
+      await assert.rejects(client.handle('no-id').result(), (error) => error instanceof NotFoundError || error instanceof InvalidRequestError);
+      await assert.rejects(handles[200].result({ timeout: '50ms' }), { name: 'TimeoutError' });
+      await assert.rejects(handles[201].result({ signal: AbortSignal.timeout(50) }), DOMException);
+
+      await start(t, app);
+      assert.deepEqual(await Promise.all(results), [...range(300), 299].map((index) => index * index));
+    });
+  }
+
+  test('10,000 pending results share a few connections', async (t) => {
+    const open = new Set();
+    const { url } = await serve(t, async (incoming, outgoing) => {
+      const body = Buffer.concat(await collect(incoming).catch(() => [])).toString();
+      const request = { count: body ? JSON.parse(body).ids.length : 1 };
+      if (!outgoing.destroyed) open.add(request);
+      outgoing.on('close', () => open.delete(request));
+    });
+    const client = new Client({ url, timeout: '90s' });
+    const stop = new AbortController();
+    setMaxListeners(0, stop.signal);
+    const results = [];
+    for (const _ of range(100)) {
+      results.push(Promise.allSettled(range(100).map(() => client.handle(randomUUID()).result({ signal: stop.signal }))));
+      await nextTurn();
+    }
+    await until(() => [...open].reduce((sum, { count }) => sum + count, 0) === 10_000);
+    assert.ok(open.size <= 16, `${open.size} connections`);
+    stop.abort();
+    await Promise.all(results);
+    await until(() => !open.size);
+  });
+
+  test('a finished task does not time out while its response is held up', async (t) => {
+    const link = await proxy(t, node.url);
+    const handle = await new App({ url: node.url }).task('held-up', () => {}).submit();
+    await handle.cancel();
+    link.frozen = true;
+    const result = new Client({ url: link.url }).handle(handle.id).result({ timeout: '500ms' });
+    setTimeout(() => Object.assign(link, { frozen: false }), 400);
+    await assert.rejects(result, { name: 'TaskCancelledError' });
+  });
+});
