@@ -4,7 +4,7 @@ import { appendFile } from 'node:fs/promises';
 import { App } from '@overwatch/client';
 import * as z from 'zod';
 
-export const app = new App({ name: 'newsletter' });
+export const app = new App({ name: 'newsletter', strict: true });
 
 /** Stands in for a mail provider. A real one takes `key` as an idempotency key, because a step can run twice. */
 async function sendMail(to: string, subject: string, key: string): Promise<void> {
@@ -29,6 +29,6 @@ export const subscribe = app.task(
 app.task('digest', { cron: '0 8 * * mon', timeZone: 'Europe/Berlin' }, async (ctx) => {
   for await (const { key: entry } of app.client.listKeys('subscribers/')) {
     const email = entry.slice('subscribers/'.length);
-    await ctx.step(email, ({ key }) => sendMail(email, 'This week', key));
+    await ctx.step('send', ({ key }) => sendMail(email, 'This week', key), { item: email });
   }
 });
