@@ -6,6 +6,7 @@
 #include "actors/automation/open_hours.hpp"
 #include "actors/events/all_stats.hpp"
 #include "actors/state/gate_setting.hpp"
+#include "actors/state/stored_gate.hpp"
 #include "messages/codec.hpp"
 #include "messages/guarded_name.hpp"
 
@@ -107,11 +108,10 @@ void gate_manager_state::when_loaded(std::function<void()> what) {
 
 /// What the log has; null: nothing.
 void gate_manager_state::take(const std::string& name, const std::string* value) {
-  gate_record record;
   if (value == nullptr)
     gates_.erase(name);
-  else if (decode(*value, record))
-    adopt(name, std::move(record));
+  else
+    adopt(name, read_gate(name, *value));
 }
 
 void gate_manager_state::applied(const applied_entry& entry) {

@@ -4,6 +4,7 @@
 #include "actors/events/all_stats.hpp"
 #include "actors/state/declared_types.hpp"
 #include "actors/state/submission_rules.hpp"
+#include "actors/state/stored_gate.hpp"
 #include "config/log/log.hpp"
 #include "messages/codec.hpp"
 
@@ -207,13 +208,12 @@ void generator_state::load_all(std::vector<document_kind> kinds) {
 }
 
 void generator_state::take_document(document_kind kind, const document& x) {
-  gate_record gate;
   rule_record rule;
   schedule_record schedule;
   if (kind == document_kind::edge)
     schedules_->load_edge(x.name, *x.value);
-  else if (kind == document_kind::gate && decode(*x.value, gate))
-    rules_->load(gate);
+  else if (kind == document_kind::gate)
+    rules_->load(read_gate(x.name, *x.value));
   else if (kind == document_kind::rule && decode(*x.value, rule))
     rules_->load(rule);
   else if (kind == document_kind::schedule && decode(*x.value, schedule))

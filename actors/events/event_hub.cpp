@@ -2,8 +2,7 @@
 
 #include "actors/events/alert_events.hpp"
 #include "actors/events/task_events.hpp"
-#include "actors/seams/invariant.hpp"
-#include "messages/codec.hpp"
+#include "actors/state/stored_gate.hpp"
 #include "messages/gate.hpp"
 #include "messages/workflow.hpp"
 
@@ -88,7 +87,7 @@ std::optional<event> event_hub_state::event_of_gate(const document_change& chang
   gate_record gate; // one that was removed counts as open
   std::string cause = "removed";
   if (change.value) {
-    invariant(decode(*change.value, gate), "the log holds a gate that can be read");
+    gate = read_gate(change.name, *change.value);
     cause = gate.history.empty() ? std::string{} : gate.history.front().reason + " (" + gate.history.front().by + ")";
   }
   // Not seen since the start: its own history says what it was; a new gate was open.

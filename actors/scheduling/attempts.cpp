@@ -4,6 +4,7 @@
 #include "actors/state/edge_documents.hpp"
 #include "actors/state/keys.hpp"
 #include "actors/state/retry.hpp"
+#include "actors/state/stored_gate.hpp"
 #include "messages/codec.hpp"
 #include "messages/gate.hpp"
 #include "messages/worker.hpp"
@@ -194,8 +195,8 @@ std::vector<cancel_command> attempts::follow(const document_change& change) {
   std::vector<cancel_command> result;
   if (change.kind != document_kind::gate)
     return result;
-  gate_record gate;
-  if (!change.value || !decode(*change.value, gate) || gate.open || gate.definition.kind == gate_kind::approval) {
+  const auto gate = change.value ? read_gate(change.name, *change.value) : gate_record{};
+  if (gate.open || gate.definition.kind == gate_kind::approval) {
     closed_gates_.erase(change.name);
     return result;
   }

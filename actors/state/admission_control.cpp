@@ -1,6 +1,7 @@
 #include "actors/state/admission_control.hpp"
 
 #include "actors/state/keys.hpp"
+#include "actors/state/stored_gate.hpp"
 #include "actors/state/wait_reason.hpp"
 #include "messages/codec.hpp"
 #include "messages/task_rank.hpp"
@@ -254,8 +255,7 @@ std::vector<std::string> admission_control::closed_gates() const {
 }
 
 void admission_control::set_gate(const std::string& name, const std::string* value, applied_entry& out) {
-  gate_record gate;
-  if (value && decode(*value, gate) && !gate.open) {
+  if (auto gate = value ? read_gate(name, *value) : gate_record{}; !gate.open) {
     gate.history.clear();
     gates_.insert_or_assign(name, std::move(gate));
     return;

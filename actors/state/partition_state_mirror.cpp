@@ -1,5 +1,6 @@
 #include "actors/state/command_replies.hpp"
 #include "actors/state/partition_state.hpp"
+#include "actors/state/stored_gate.hpp"
 #include "messages/codec.hpp"
 
 #include <set>
@@ -14,9 +15,9 @@ std::optional<mirrored_value> mirrored_of(document_kind kind, const std::string&
   if (kind != document_kind::gate)
     return std::nullopt;
   mirrored_value result{mirrored_kind::gate, name, {}};
-  gate_record whole;
-  if (!value || !decode(*value, whole))
+  if (!value)
     return result;
+  const auto whole = read_gate(name, *value);
   gate_record small;
   small.name = name;
   small.definition.kind = whole.definition.kind;

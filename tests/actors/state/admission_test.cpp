@@ -24,6 +24,16 @@ class AdmissionTest : public ::testing::Test, public played_partition {};
 
 // -- gates ---------------------------------------------------------------------
 
+TEST_F(AdmissionTest, AnUnreadableGateIsClosed) {
+  apply({put_command{document_kind::gate, "g", "\x7F", {}}});
+  apply({submit(1, [](task_spec& x) { x.required_gates = {"g"}; })});
+  EXPECT_EQ(task(1).error.kind, violation::gate);
+  const auto copy = state->mirrored().values.at(0).value;
+  gate_record mirrored;
+  ASSERT_TRUE(copy && decode(*copy, mirrored));
+  EXPECT_FALSE(mirrored.open);
+}
+
 TEST_F(AdmissionTest, ClosedGateFailsTheTaskWhenItStarts) {
   apply({gate("g", false)});
   apply({submit(1, [](task_spec& x) { x.required_gates = {"g"}; })});
