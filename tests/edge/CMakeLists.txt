@@ -6,6 +6,7 @@ overwatch_test(edge
     local_schedules_test.cpp
     login_test.cpp
     outbox_test.cpp
+    released_records_test.cpp
     schedule_conformance_test.cpp
     tls_stream_test.cpp
     ../actors/edge/agent_test.cpp
@@ -14,3 +15,4 @@ overwatch_test(edge
     ../actors/rollouts/rollout_book_test.cpp
     ../actors/scheduling/edge_scheduling_test.cpp
   LINK overwatch::actors overwatch::edge overwatch_test_support)
+target_compile_definitions(test_edge PRIVATE RELEASED_RECORDS="${CMAKE_CURRENT_SOURCE_DIR}/released")
