@@ -3,7 +3,7 @@ add_executable(overwatch-bench
   main.cpp report.cpp machine.cpp histogram.cpp load_generator.cpp interrupt.cpp noop_load.cpp
   measure_limits.cpp measure_http.cpp measure_caf.cpp measure_end_to_end.cpp measure_start.cpp measure_deep.cpp
   measure_kill.cpp measure_snapshot.cpp measure_backup.cpp bench_tree.cpp measure_decisions.cpp measure_scan.cpp measure_series.cpp
-  measure_listeners.cpp measure_output.cpp
+  measure_listeners.cpp measure_output.cpp measure_soak.cpp
   bench_cluster.cpp measure_log.cpp measure_cluster.cpp measure_fail_over.cpp measure_catch_up.cpp measure_idle.cpp
   submit_scripts.cpp
   peers/aims.cpp peers/comparison.cpp peers/durable_file.cpp peers/limit_contenders.cpp peers/limit_servers.cpp

@@ -25,6 +25,7 @@ struct bench_options {
   uint64_t listeners = 10'000;   ///< clients that are told of every task
   uint32_t fail_overs = 50;      ///< leaders that are killed
   std::chrono::seconds idle{30}; ///< of an idle cluster
+  std::chrono::seconds soak{0};  ///< 0: no soak
 };
 
 /// Tasks in a batch, over HTTP and CAF.
@@ -103,6 +104,9 @@ void measure_catch_up(const bench_options& options, report& results);
 
 /// Processor time and memory of the nodes of an idle cluster.
 void measure_idle(const bench_options& options, report& results);
+
+/// Memory, disk and stored tasks under a lasting load of mixed sizes, with a short retention.
+void measure_soak(const bench_options& options, report& results);
 
 /// kill -9 under load, with every acknowledged task accounted for.
 void measure_kill(const bench_options& options, report& results);

@@ -55,6 +55,7 @@ struct command_line {
   bool cluster = false;
   unsigned seconds = 5;
   unsigned idle_seconds = 30;
+  unsigned soak_seconds = 0;
   bool json = false;
   std::string json_file;
   bool peers = false;
@@ -115,6 +116,9 @@ void declare(CLI::App& app, command_line& line) {
   app.add_option("--listeners", line.options.listeners, "Clients that are told of every task")
     ->check(CLI::Range(2, 100'000));
   app.add_option("--connections", line.options.connections, "HTTP connections")->check(CLI::Range(1, 64));
+  app
+    .add_option("--soak", line.soak_seconds, "Only this: so many seconds of tasks of mixed sizes, with short retention")
+    ->check(CLI::Range(4, 7 * 86'400));
   app.add_option("--kill", line.options.kill_rounds,
                  "Only this: so many rounds of kill -9 under load, then a count of what is there");
 }
@@ -163,6 +167,8 @@ int run(const command_line& line) {
   };
   if (line.options.kill_rounds > 0)
     measure({"kill", measure_kill});
+  else if (line.soak_seconds > 0)
+    measure({"soak", measure_soak});
   else
     for (const auto& x : chosen(line))
       measure(x);
@@ -201,6 +207,7 @@ int main(int argc, char** argv) {
   bench::declare(app, line);
   CLI11_PARSE(app, argc, argv);
   line.options.duration = std::chrono::seconds{line.seconds};
+  line.options.soak = std::chrono::seconds{line.soak_seconds};
   line.options.idle = std::chrono::seconds{line.idle_seconds};
   if (line.limit_server.empty() && line.options.binary.empty()) {
     std::cerr << "overwatch-bench: no node found in this build; name one with --overwatch PATH\n";
