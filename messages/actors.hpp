@@ -24,6 +24,8 @@ using front_requests = caf::typed_actor<
   caf::replies_to<log_request>::with<log_page>, caf::replies_to<output_request>::with<output_page>,
   // What was captured before its newest attempt.
   caf::replies_to<get_snapshot_request>::with<snapshot_record>,
+  // Only the statuses of many tasks.
+  caf::replies_to<task_statuses_request>::with<task_statuses_reply>,
   // Tasks newest first.
   caf::replies_to<list_request>::with<task_page>,
   // Failed tasks, grouped by type and error.

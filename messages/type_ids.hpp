@@ -21,6 +21,7 @@
 #include "messages/schedule.hpp"
 #include "messages/steps.hpp"
 #include "messages/task_output.hpp"
+#include "messages/task_statuses.hpp"
 #include "messages/worker.hpp"
 #include "messages/workflow.hpp"
 
@@ -184,6 +185,8 @@ OVERWATCH_MESSAGE(overwatch, overwatch::revoke_join_token_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::join_tokens_reply)
 OVERWATCH_MESSAGE(overwatch, overwatch::schedule_nodes_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::schedule_nodes_reply)
+OVERWATCH_MESSAGE(overwatch, overwatch::task_statuses_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::task_statuses_reply)
 CAF_END_TYPE_ID_BLOCK(overwatch)
 
 namespace caf {

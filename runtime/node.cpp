@@ -212,7 +212,7 @@ http_options make_http_options(const settings& config, const probe_registry& pro
   x.certificate = config.http.certificate;
   x.key = config.http.key;
   x.threads = config.http.threads;
-  x.max_long_requests = config.http.max_long_requests;
+  x.max_long_requests = affordable_long_requests(config);
   x.max_body_bytes = static_cast<size_t>(config.http.max_body_mb) << 20;
   x.max_gathered = config.tasks.max_in_flight_tasks;
   x.request_timeout = config.http.request_timeout;

@@ -69,13 +69,21 @@ void allow_open_files(const settings& config) {
   rlimit files{};
   if (::getrlimit(RLIMIT_NOFILE, &files) != 0)
     return;
-  files.rlim_cur = std::max(files.rlim_cur, std::min(files.rlim_max, config.http.max_long_requests + others));
+  files.rlim_cur =
+    std::max(files.rlim_cur, std::min(files.rlim_max, 2 * rlim_t{config.http.max_long_requests} + others));
   ::setrlimit(RLIMIT_NOFILE, &files);
 }
 
 } // namespace
 
 // -- the process ---------------------------------------------------------------
+
+uint32_t affordable_long_requests(const settings& config) {
+  rlimit files{};
+  if (::getrlimit(RLIMIT_NOFILE, &files) != 0)
+    return config.http.max_long_requests;
+  return static_cast<uint32_t>(std::min<rlim_t>(config.http.max_long_requests, files.rlim_cur - files.rlim_cur / 4));
+}
 
 void prepare_process(const settings& config) {
   start_keeper();

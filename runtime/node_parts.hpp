@@ -18,6 +18,9 @@ namespace overwatch {
 /// Call it first, while the process has one thread.
 void prepare_process(const settings& config);
 
+/// `http.max-long-requests`, or less if that many connections would leave workers and the store no file descriptors.
+uint32_t affordable_long_requests(const settings& config);
+
 /// Also logs the warnings of the configuration.
 void start_node_log(const load_result& loaded);
 

@@ -1,14 +1,14 @@
 #include "actors/events/event_ring.hpp"
 
 #include "actors/seams/invariant.hpp"
+#include "actors/state/task_memory.hpp"
 
 #include <algorithm>
 
 namespace overwatch {
 
 size_t bytes_of(const event& x) {
-  return sizeof(event) + x.message.size() + x.error.message.size() +
-         (x.spec ? sizeof(task_spec) + x.spec->name.size() + x.spec->description.size() : 0);
+  return sizeof(event) + x.message.size() + x.error.message.size() + (x.spec ? memory_bytes(*x.spec) : 0);
 }
 
 void event_ring::begin(partition_id partition, uint64_t index) {

@@ -26,24 +26,11 @@ struct edge_run_upload {
 
 using edge_run_upload_ptr = std::shared_ptr<edge_run_upload>;
 
-void propose_run_part(const edge_run_upload_ptr& x, std::vector<command> commands, size_t bytes,
+void propose_run_part(const edge_run_upload_ptr& x, std::vector<command> commands,
                       const std::function<void(const command_result&)>& then) {
-  if (auto fault = x->intake.cannot_take(1, bytes)) {
-    x->promise.deliver(make_error(fault));
-    return;
-  }
-  auto land = x->intake.take_off(1, bytes);
-  auto& gateway = x->gateway;
-  gateway.self->request(gateway.links.scheduler, gateway.options.request_timeout, propose_request{std::move(commands)})
-    .then(
-      [land, then](const propose_reply& done) {
-        land();
-        then(done.results.front());
-      },
-      [land, x](caf::error& error) {
-        land();
-        x->promise.deliver(std::move(error));
-      });
+  x->intake.propose(
+    std::move(commands), 1, [then](const propose_reply& done) { then(done.results.front()); },
+    [x](caf::error why) { x->promise.deliver(std::move(why)); });
 }
 
 void store_run_output(const edge_run_upload_ptr& x) {
@@ -51,10 +38,7 @@ void store_run_output(const edge_run_upload_ptr& x) {
     x->promise.deliver(edge_receipt{});
     return;
   }
-  size_t bytes = 0;
-  for (const auto& one : x->output)
-    bytes += std::get<output_command>(one).chunk.lines.size();
-  propose_run_part(x, std::move(x->output), bytes, [x](const command_result&) { x->promise.deliver(edge_receipt{}); });
+  propose_run_part(x, std::move(x->output), [x](const command_result&) { x->promise.deliver(edge_receipt{}); });
 }
 
 // A missing task and that of another node get the same error.
@@ -86,8 +70,7 @@ void store_run_task(const edge_run_upload_ptr& x) {
     x->promise.deliver(std::move(run.error()));
     return;
   }
-  auto bytes = run->task.payload->size() + (run->result ? run->result->size() : 0) + 1024;
-  propose_run_part(x, {std::move(*run)}, bytes, [x](const command_result& stored) {
+  propose_run_part(x, {std::move(*run)}, [x](const command_result& stored) {
     if (stored.error)
       x->promise.deliver(make_error(stored.error));
     else if (stored.existing)

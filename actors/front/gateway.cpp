@@ -85,6 +85,9 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       [&state](const log_request& x) { return state.partition.log(x); },
       [&state](const output_request& x) { return state.partition.output(x); },
       [&state](const get_snapshot_request& x) { return state.partition.snapshot(x); },
+      [&context](const task_statuses_request& x) {
+        return context.read<task_statuses_reply>(context.links.replica, x);
+      },
       [&state](const list_request& x) { return state.partition.list(x); },
       [&state](const failures_request& x) { return state.partition.failures(x); },
       [&state](const retry_task_request& x) { return state.retries.retry(x); },

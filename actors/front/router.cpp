@@ -55,6 +55,7 @@ router_state::interface::behavior_type router(router_state::pointer self, router
       [&state](get_request& x) { return state.get(x); }, [&state](log_request& x) { return state.log(x); },
       [&state](output_request& x) { return state.output(x); },
       [&state](get_snapshot_request& x) { return state.snapshot(x); },
+      [&state](const task_statuses_request& x) { return state.statuses(x); },
       [&state](list_request& x) {
         auto merge = [limit = x.limit](task_page& all, task_page&& one) { add_tasks(all, std::move(one), limit); };
         return state.from_partitions<task_page>(x, merge);

@@ -140,6 +140,46 @@ caf::result<task_record> router_state::get(get_request& x) {
   return promise;
 }
 
+// Each partition is asked for the ids that name it, and the control partition for all, because it may have any task.
+caf::result<task_statuses_reply> router_state::statuses(const task_statuses_request& x) {
+  if (x.ids.size() > max_task_statuses)
+    return make_error(ec::too_large,
+                      std::to_string(x.ids.size()) + " ids; at most " + std::to_string(max_task_statuses) +
+                        " are allowed: split the request",
+                      "/ids");
+  std::map<partition_id, std::vector<task_id>> parts{{control_partition, x.ids}};
+  for (const auto& id : x.ids)
+    if (auto named = named_partition(id, partitions_); named != control_partition)
+      parts[named].push_back(id);
+  auto promise = self_->make_response_promise<task_statuses_reply>();
+  auto all = std::make_shared<task_statuses_reply>();
+  auto missing = std::make_shared<size_t>(parts.size());
+  auto add = [promise, all, missing](task_statuses_reply& one) mutable {
+    all->tasks.insert(all->tasks.end(), one.tasks.begin(), one.tasks.end());
+    all->held.insert(all->held.end(), one.held.begin(), one.held.end());
+    if (*missing > 0 && --*missing == 0)
+      promise.deliver(std::move(*all));
+  };
+  auto add_receipts = [add](submit_reply& one) mutable {
+    task_statuses_reply converted{std::move(one.receipts), {}};
+    add(converted);
+  };
+  auto fail = [promise, missing](caf::error why) mutable {
+    if (std::exchange(*missing, 0) > 0)
+      promise.deliver(std::move(why));
+  };
+  for (auto& [partition, ids] : parts)
+    if (format_ >= held_format)
+      ask_leader<task_statuses_reply>(operation_of(partition, effect::none),
+                                      std::make_shared<task_statuses_request>(task_statuses_request{std::move(ids)}),
+                                      add, fail);
+    else // the leader may not know the newer request, and no task can be held yet
+      ask_leader<submit_reply>(operation_of(partition, effect::none),
+                               std::make_shared<receipts_request>(receipts_request{partition, std::move(ids)}),
+                               add_receipts, fail);
+  return promise;
+}
+
 // The gateway of the control partition speaks for the node; it does not know how the other partitions are.
 caf::result<node_status> router_state::status(status_request& x) {
   auto promise = self_->make_response_promise<node_status>();

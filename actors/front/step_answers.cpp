@@ -119,34 +119,23 @@ std::shared_ptr<task_spec> child_spec(const task_spec& x, const task_spec& paren
 } // namespace
 
 template <class Reply, class Convert>
-void step_answers::propose(command x, size_t tasks, size_t bytes, caf::typed_response_promise<Reply> promise,
-                           Convert convert) {
-  if (auto fault = intake_.cannot_take(tasks, bytes)) {
-    promise.deliver(make_error(fault));
-    return;
-  }
-  auto land = intake_.take_off(tasks, bytes);
-  propose_request request;
-  request.commands.push_back(std::move(x));
-  gateway_.self->request(gateway_.links.scheduler, gateway_.options.request_timeout, std::move(request))
-    .then(
-      [land, promise, convert](propose_reply& done) mutable {
-        land();
-        if (auto& result = done.results.front(); result.error)
-          promise.deliver(make_error(result.error));
-        else
-          promise.deliver(convert(result));
-      },
-      [this, land, promise](caf::error& why) mutable {
-        land();
-        promise.deliver(blame_full_disk(gateway_, std::move(why)));
-      });
+void step_answers::propose(command x, size_t tasks, caf::typed_response_promise<Reply> promise, Convert convert) {
+  std::vector<command> commands;
+  commands.push_back(std::move(x));
+  intake_.propose(
+    std::move(commands), tasks,
+    [promise, convert](propose_reply& done) mutable {
+      if (auto& result = done.results.front(); result.error)
+        promise.deliver(make_error(result.error));
+      else
+        promise.deliver(convert(result));
+    },
+    [promise](caf::error why) mutable { promise.deliver(std::move(why)); });
 }
 
 void step_answers::store(write_steps_request x, page_promise promise) {
-  const auto bytes = size_of_steps(x);
   const auto count = x.steps.size();
-  propose(std::move(x), count, bytes, std::move(promise),
+  propose(std::move(x), count, std::move(promise),
           [](command_result& done) { return step_page{std::move(done.steps)}; });
 }
 
@@ -248,8 +237,7 @@ caf::result<signal_receipt> step_answers::signal(signal_request& x) {
     if (fault)
       return make_error(fault);
   auto promise = gateway_.self->make_response_promise<signal_receipt>();
-  const auto bytes = x.data.size();
-  propose(std::move(x), 1, bytes, promise, [](const command_result& done) {
+  propose(std::move(x), 1, promise, [](const command_result& done) {
     return signal_receipt{done.existing, done.status};
   });
   return promise;

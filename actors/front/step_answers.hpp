@@ -24,7 +24,7 @@ private:
   void store(write_steps_request x, page_promise promise);
 
   template <class Reply, class Convert>
-  void propose(command x, size_t tasks, size_t bytes, caf::typed_response_promise<Reply> promise, Convert convert);
+  void propose(command x, size_t tasks, caf::typed_response_promise<Reply> promise, Convert convert);
 
   gateway_context& gateway_;
   task_intake& intake_;

@@ -106,7 +106,6 @@ void task_import::store(import_request& x, import_promise promise) {
   import_reply reply;
   std::vector<command> commands;
   std::vector<size_t> places;
-  size_t bytes = 0;
   for (auto& one : x.tasks) {
     auto& receipt = reply.receipts.emplace_back();
     if (one.task.spec)
@@ -129,8 +128,6 @@ void task_import::store(import_request& x, import_promise promise) {
       command.log[i].attempt = command.state.fence.attempt;
       command.log[i].sequence = keys::sequence_of_line(command.log[i].attempt, i + 1);
     }
-    bytes +=
-      command.task.payload->size() + (command.result ? command.result->size() : 0) + size_of_log(command.log) + 512;
     commands.emplace_back(std::move(command));
     places.push_back(reply.receipts.size() - 1);
   }
@@ -139,24 +136,14 @@ void task_import::store(import_request& x, import_promise promise) {
     return;
   }
   auto count = commands.size();
-  if (auto fault = intake_.cannot_take(count, bytes)) {
-    promise.deliver(make_error(fault));
-    return;
-  }
-  auto land = intake_.take_off(count, bytes);
-  gateway_.self
-    ->request(gateway_.links.scheduler, gateway_.options.request_timeout, propose_request{std::move(commands)})
-    .then(
-      [land, promise, reply = std::move(reply), places = std::move(places)](const propose_reply& done) mutable {
-        land();
-        for (size_t i = 0; i < places.size(); ++i)
-          reply.receipts[places[i]] = {done.results[i].id, done.results[i].existing, done.results[i].error};
-        promise.deliver(std::move(reply));
-      },
-      [land, promise](caf::error& error) mutable {
-        land();
-        promise.deliver(std::move(error));
-      });
+  intake_.propose(
+    std::move(commands), count,
+    [promise, reply = std::move(reply), places = std::move(places)](const propose_reply& done) mutable {
+      for (size_t i = 0; i < places.size(); ++i)
+        reply.receipts[places[i]] = {done.results[i].id, done.results[i].existing, done.results[i].error};
+      promise.deliver(std::move(reply));
+    },
+    [promise](caf::error why) mutable { promise.deliver(std::move(why)); });
 }
 
 } // namespace overwatch

@@ -3,6 +3,7 @@
 #include "actors/front/gateway_requests.hpp"
 #include "actors/state/format.hpp"
 #include "actors/state/submission_rules.hpp"
+#include "actors/state/task_memory.hpp"
 #include "actors/state/wrong_clock.hpp"
 
 #include <algorithm>
@@ -47,6 +48,29 @@ std::function<void()> task_intake::take_off(size_t tasks, size_t bytes) {
   };
 }
 
+void task_intake::propose(std::vector<command> commands, size_t tasks, std::function<void(propose_reply&)> then,
+                          std::function<void(caf::error)> failed) {
+  size_t bytes = 0;
+  for (const auto& x : commands)
+    bytes += encoded_size(x);
+  if (auto fault = cannot_take(tasks, bytes)) {
+    failed(make_error(fault));
+    return;
+  }
+  auto land = take_off(tasks, bytes);
+  on_reply(
+    gateway_.self->request(gateway_.links.scheduler, gateway_.options.request_timeout,
+                           propose_request{std::move(commands)}),
+    [land, then = std::move(then)](propose_reply& done) {
+      land();
+      then(done);
+    },
+    [this, land, failed = std::move(failed)](caf::error& why) {
+      land();
+      failed(blame_full_disk(gateway_, std::move(why)));
+    });
+}
+
 caf::result<submit_reply> task_intake::submit(submit_request& x) {
   auto promise = gateway_.self->make_response_promise<submit_reply>();
   auto known = [this](const submit_request& y) {
@@ -82,7 +106,7 @@ void task_intake::admit(submit_request& x, submit_promise promise) {
 void task_intake::store(submit_request& x, submit_promise promise, const receipts_by_id& known) {
   size_t bytes = 0;
   for (const auto& task : x.tasks)
-    bytes += task.payload ? task.payload->size() + 512 : 0;
+    bytes += task.spec && task.payload ? memory_bytes(*task.spec) + task.payload->size() : 0;
   if (auto fault = cannot_take(x.tasks.size(), bytes)) {
     promise.deliver(make_error(fault));
     return;

@@ -16,8 +16,10 @@ public:
   /// Why so much can not be stored now, if so.
   failure cannot_take(size_t tasks, size_t bytes) const;
 
-  /// They are on their way into the log now; what it returns is called when they are there, or have failed.
-  std::function<void()> take_off(size_t tasks, size_t bytes);
+  /// Proposes commands that count as `tasks` tasks and with their encoded size until they are applied. Calls `then`, or
+  /// `failed` with the reason, which may be that of `cannot_take`.
+  void propose(std::vector<command> commands, size_t tasks, std::function<void(propose_reply&)> then,
+               std::function<void(caf::error)> failed);
 
   /// Answers those whose time is over.
   void end_overdue();
@@ -42,6 +44,8 @@ private:
     }
   };
 
+  // They are on their way into the log now; what it returns is called when they are there, or have failed.
+  std::function<void()> take_off(size_t tasks, size_t bytes);
   std::shared_ptr<flight> begin(submit_promise promise, size_t tasks, size_t bytes);
   void admit(submit_request& x, submit_promise promise);
   void take_any_ids(std::shared_ptr<submit_request> x, submit_promise promise);

@@ -66,16 +66,14 @@ failure workflow_answers::check(const submit_workflow_request& x) const {
     return {ec::invalid, "/tasks",
             std::to_string(x.tasks.size()) + " tasks; a workflow has 1 to " +
               std::to_string(task_limits::workflow_tasks)};
-  size_t bytes = 0;
   for (size_t i = 0; i < x.tasks.size(); ++i) {
     const auto& task = x.tasks[i].task;
     if (auto fault = check_step(task)) {
       fault.field = "/tasks/" + std::to_string(i) + fault.field;
       return fault;
     }
-    bytes += task.payload->size() + 512;
   }
-  return intake_.cannot_take(x.tasks.size(), bytes);
+  return {};
 }
 
 caf::result<workflow_record> workflow_answers::submit(submit_workflow_request& x) {
@@ -135,7 +133,19 @@ void workflow_answers::store(submit_workflow_request& x, caf::typed_response_pro
     command.tasks.push_back({std::move(spec), member.task.payload});
   }
   auto id = record.id;
-  gateway_.change_and_get(std::move(command), get_workflow_request{id}, promise);
+  std::vector<overwatch::command> commands;
+  commands.emplace_back(std::move(command));
+  intake_.propose(
+    std::move(commands), x.tasks.size(),
+    [this, id, promise](const propose_reply& done) mutable {
+      if (const auto& fault = done.results.front().error)
+        promise.deliver(make_error(fault));
+      else
+        gateway_.ask(
+          gateway_.links.replica, get_workflow_request{id},
+          [promise](workflow_record& stored) mutable { promise.deliver(std::move(stored)); }, promise);
+    },
+    [promise](caf::error why) mutable { promise.deliver(std::move(why)); });
 }
 
 caf::result<workflow_record> workflow_answers::cancel(const cancel_workflow_request& x) {

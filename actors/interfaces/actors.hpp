@@ -51,7 +51,8 @@ using mirror_actor = caf::typed_actor<
 /// Commands from clients. Answered when they are applied, with one result each.
 struct propose_request {
   std::vector<command> commands;
-  bool together = false; ///< all in one log entry: all or none of them survive a crash
+  bool together = false;   ///< all in one log entry: all or none of them survive a crash
+  bool background = false; ///< small commands of mass work, which other requests may overtake
 };
 
 struct propose_reply {

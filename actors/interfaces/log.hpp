@@ -149,6 +149,11 @@ struct finished_request {
   std::optional<timestamp> failed_before{}; ///< tasks that failed later are left out, but count towards `limit`
 };
 
+/// A task without its payload, result and history, none of which is read.
+struct get_fields_request {
+  task_id id;
+};
+
 struct id_page {
   std::vector<task_id> ids;
   std::string next{}; ///< where the next page begins; empty: this is the last one
@@ -286,6 +291,8 @@ using replica_actor = caf::typed_actor<
   // Live values of running attempts, already checked against their fence.
   caf::reacts_to<progress_batch>, caf::replies_to<get_request>::with<task_record>,
   caf::replies_to<wait_request>::with<task_record>, caf::replies_to<stats_request>::with<stats_reply>,
+  caf::replies_to<get_fields_request>::with<task_record>,
+  caf::replies_to<task_statuses_request>::with<task_statuses_reply>,
   // Writes the state gathered in memory; answers with its position once it is in the store.
   caf::replies_to<flush_request>::with<uint64_t>,
   // Reads for the scheduler: flushed, read by the task_reader, and kept in memory.
@@ -324,6 +331,7 @@ using replica_actor = caf::typed_actor<
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::journal_write)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::journal_done)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::get_fields_request)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::checkpoint_done)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::checkpoint_request)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::disk_report)

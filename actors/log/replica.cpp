@@ -361,6 +361,12 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
         return std::move(*record);
       return no_task(x.id);
     },
+    [=](const get_fields_request& x) -> caf::result<task_record> {
+      if (auto task = self->state.machine->tasks().peek(x.id))
+        return task_record{*task->spec, std::move(task->state), {}, {}};
+      return no_task(x.id);
+    },
+    [=](const task_statuses_request& x) { return self->state.machine->tasks().statuses_of(x.ids); },
     [=](const wait_request& x) { return wait_for(self, x); },
     [=](const stats_request&) { return self->state.machine->stats(); },
     [=](const flush_request&) -> caf::result<uint64_t> {
@@ -401,7 +407,7 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
     [=](const get_snapshot_request& x) { return read_saved(*self->state.machine, x.id); },
     [=](const control_state_request&) { return self->state.machine->mirrored(); },
     [=](const statuses_request& x) { return self->state.machine->tasks().statuses(x.ids); },
-    [=](const receipts_request& x) { return submit_reply{self->state.machine->tasks().receipts(x.ids)}; },
+    [=](const receipts_request& x) { return submit_reply{self->state.machine->tasks().statuses_of(x.ids).tasks}; },
     [=](const steps_request& x) -> caf::result<step_page> { return self->state.machine->steps(x); },
     [=](const remote_parents_request& x) { return read_remote_parents(*self->state.machine, x); },
     [=](caf::subscribe_atom, const caf::strong_actor_ptr& who) {

@@ -8,7 +8,6 @@
 #include "messages/codec.hpp"
 
 #include <algorithm>
-#include <numeric>
 
 namespace overwatch {
 
@@ -111,53 +110,52 @@ log_page read_log(const store_reader& db, const log_request& x) {
 
 // -- pages for the scheduler ---------------------------------------------------
 
-// The values of sorted keys that lie close together: a walk is several times cheaper than a look-up for each.
-std::vector<std::optional<std::string>> read_near(const store_reader& db, const std::vector<std::string>& sorted) {
-  constexpr int steps_before_a_seek = 16;
-  std::vector<std::optional<std::string>> values(sorted.size());
-  if (sorted.empty())
-    return values;
-  auto cursor = db.scan(key_space::state, sorted.front(), sorted.back() + '\0');
-  for (size_t i = 0; i < sorted.size() && cursor->valid(); ++i) {
-    for (int step = 0; cursor->valid() && cursor->key() < sorted[i]; ++step)
-      if (step < steps_before_a_seek)
-        cursor->next();
-      else
-        cursor->seek(sorted[i]);
-    if (cursor->valid() && cursor->key() == sorted[i])
-      values[i] = std::string{cursor->value()};
-  }
-  return values;
-}
+// Reads single keys of one kind. Where they lie close together and ascend, a walk is several times cheaper than a
+// look-up for each.
+class nearby_values {
+public:
+  /// `first` is the smallest key that will be asked for: the keys before it may be many deleted ones.
+  nearby_values(const store_reader& db, const std::string& first)
+    : cursor_{db.scan(key_space::state, first, keys::after_prefix(first.substr(0, prefix_bytes)))} {}
 
-// Reads the tasks of a page; one that has enough bytes ends there. Tasks queued one after the other have ids one after
-// the other, mostly.
-void load_tasks(const store_reader& db, ready_page& page, const task_reader_options& options) {
-  std::vector<std::string> spec_keys;
-  std::vector<std::string> state_keys;
-  std::vector<size_t> by_id(page.items.size());
-  std::iota(by_id.begin(), by_id.end(), size_t{0});
-  std::sort(by_id.begin(), by_id.end(), [&](size_t x, size_t y) { return page.items[x].id < page.items[y].id; });
-  for (auto i : by_id) {
-    spec_keys.push_back(keys::spec(options.partition, page.items[i].id));
-    state_keys.push_back(keys::state(options.partition, page.items[i].id));
+  /// Valid until the next call.
+  std::optional<std::string_view> find(const std::string& key) {
+    constexpr int steps_before_a_seek = 4;
+    for (int step = 0; step < steps_before_a_seek && cursor_->valid() && cursor_->key() < key; ++step)
+      cursor_->next();
+    if (!is_at(key))
+      cursor_->seek(key);
+    return is_at(key) ? std::optional{cursor_->value()} : std::nullopt;
   }
-  auto specs = read_near(db, spec_keys);
-  auto states = read_near(db, state_keys);
-  std::vector<size_t> place(by_id.size()); // of an item in the lists above
-  for (size_t i = 0; i < by_id.size(); ++i)
-    place[by_id[i]] = i;
+
+private:
+  static constexpr size_t prefix_bytes = 3; // partition and kind
+
+  bool is_at(const std::string& key) const { return cursor_->valid() && cursor_->key() == key; }
+
+  std::unique_ptr<store_cursor> cursor_;
+};
+
+// Reads the tasks of a page, without the payloads that have their own keys. The page ends once it has read enough
+// bytes. Tasks that were queued one after the other mostly have ascending ids.
+void load_tasks(const store_reader& db, ready_page& page, const task_reader_options& options) {
+  if (page.items.empty())
+    return;
+  auto by_id = [](const auto& x, const auto& y) { return x.id < y.id; };
+  const auto first = std::min_element(page.items.begin(), page.items.end(), by_id)->id;
+  nearby_values specs{db, keys::spec(options.partition, first)};
+  nearby_values states{db, keys::state(options.partition, first)};
   size_t bytes = 0;
   std::vector<ready_page::item> found;
   found.reserve(page.items.size());
-  for (size_t i = 0; i < page.items.size(); ++i) {
+  for (auto& item : page.items) {
     if (bytes >= options.page_bytes) {
       page.exhausted = false;
       page.reached.emplace(found.back().order, found.back().id);
       break;
     }
-    const auto& spec_record = specs[place[i]];
-    const auto& state_record = states[place[i]];
+    const auto spec_record = specs.find(keys::spec(options.partition, item.id));
+    const auto state_record = states.find(keys::state(options.partition, item.id));
     if (!spec_record || !state_record)
       continue; // it ended while we read
     auto spec = std::make_shared<task_spec>();
@@ -165,10 +163,10 @@ void load_tasks(const store_reader& db, ready_page& page, const task_reader_opti
     decode_spec(*spec_record, *spec, payload.get());
     if (!page.subsystems.has(spec->subsystem))
       continue;
-    decode_state(*state_record, page.items[i].state);
+    decode_state(*state_record, item.state);
     bytes += spec_record->size();
-    page.items[i].task = {std::move(spec), std::move(payload)};
-    found.push_back(std::move(page.items[i]));
+    item.task = {std::move(spec), std::move(payload)};
+    found.push_back(std::move(item));
   }
   page.items = std::move(found);
 }
@@ -320,7 +318,7 @@ expired_page read_expired(const store_reader& db, const expired_request& x, part
 
 outline_page read_outlines(const store_reader& db, const outline_request& x, partition_id partition) {
   outline_page page;
-  std::vector<std::string> without_spec;
+  nearby_values specs{db, keys::spec(partition, x.first)};
   auto add = [&](std::string_view spec_record) {
     task_spec spec;
     decode_spec(spec_record, spec, nullptr);
@@ -335,14 +333,11 @@ outline_page read_outlines(const store_reader& db, const outline_request& x, par
       break;
     }
     task_state state;
-    if (auto whole = decode_state(cursor->value(), state); whole.empty())
-      without_spec.push_back(keys::spec(partition, id));
-    else
+    if (auto whole = decode_state(cursor->value(), state); !whole.empty())
       add(whole);
-  }
-  for (const auto& record : read_near(db, without_spec))
-    if (record)
+    else if (auto record = specs.find(keys::spec(partition, id)))
       add(*record);
+  }
   return page;
 }
 

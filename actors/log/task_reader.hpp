@@ -16,7 +16,7 @@ namespace overwatch {
 struct task_reader_options {
   partition_id partition = 0;
   milliseconds list_limit{5000};   ///< a search that takes longer is cut short and can be continued
-  size_t page_bytes = 16ULL << 20; ///< payloads that one page of ready tasks brings along
+  size_t page_bytes = 16ULL << 20; ///< of stored specs that one page of ready tasks reads
 };
 
 using task_reader_interface = task_reader_actor::extend<

@@ -53,7 +53,8 @@ struct leadership {
   captured_files files;
   rollbacks undone;
   remote_parents parents;
-  alarm<timestamp> next_time;                                ///< of what waits
+  size_t deadline_lookups = 0; ///< tasks past their deadline that the replica is being asked for
+  alarm<timestamp> next_time;  ///< of what waits
   alarm<std::chrono::steady_clock::time_point> next_parents; ///< when other partitions are asked
 };
 

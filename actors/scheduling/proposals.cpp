@@ -1,29 +1,24 @@
 #include "actors/scheduling/proposals.hpp"
 
+#include "actors/seams/replicated_log.hpp"
+
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 namespace overwatch {
 
 namespace {
 
-size_t bytes_of(const command& x) {
-  if (const auto* submit = std::get_if<submit_command>(&x))
-    return submit->task.payload->size() + 512;
-  if (const auto* drive = std::get_if<drive_command>(&x))
-    return (drive->result ? drive->result->size() : 0) + 128;
-  if (const auto* import = std::get_if<import_command>(&x))
-    return import->task.payload->size() + (import->result ? import->result->size() : 0) + size_of_log(import->log) +
-           32 * import->log.size() + 1024;
-  if (const auto* output = std::get_if<output_command>(&x))
-    return output->chunk.lines.size() + 128;
-  if (const auto* series = std::get_if<series_command>(&x))
-    return series->bytes();
-  if (const auto* steps = std::get_if<write_steps_request>(&x))
-    return size_of_steps(*steps);
-  if (const auto* signal = std::get_if<signal_request>(&x))
-    return signal->data.size() + 128;
-  return 128;
+constexpr size_t max_atomic_bytes = max_entry_bytes - batch_header_bytes;
+
+// Starts and background commands are small and bounded in number, so they fit into the other half of an entry.
+constexpr size_t max_shared_bytes = max_entry_bytes / 2;
+
+caf::error too_large_for_the_log(size_t bytes) {
+  return make_error(ec::too_large, "the request must be stored at once and takes " + std::to_string(bytes) +
+                                     " bytes; at most " + std::to_string(max_atomic_bytes) +
+                                     " are allowed: split it, or keep large values elsewhere");
 }
 
 } // namespace
@@ -40,42 +35,61 @@ proposals::entry& proposals::open_entry(size_t commands, size_t bytes) {
   return gathered_.back();
 }
 
-void proposals::put(entry& to, command x) {
+void proposals::put(entry& to, command x, const std::shared_ptr<client>& owner, size_t result) {
   if (const auto* one = std::get_if<cancel_command>(&x))
     to.cancels.insert(one->id);
   else if (const auto* all = std::get_if<cancel_workflow_command>(&x))
     to.cancels.insert(all->id);
+  if (owner) {
+    const auto position = to.batch.commands.size();
+    auto& parts = to.clients;
+    if (parts.empty() || parts.back().owner != owner || parts.back().first_command + parts.back().count != position)
+      parts.push_back({owner, position, result, 0});
+    ++parts.back().count;
+  }
   to.batch.commands.push_back(std::move(x));
+}
+
+void proposals::add(command x) {
+  auto& to = open_entry(1, encoded_size(x));
+  put(to, std::move(x));
   wake_();
 }
 
-void proposals::add(command x, size_t bytes) { put(open_entry(1, bytes), std::move(x)); }
+void proposals::add_background(command x) {
+  background_.push_back({std::move(x), nullptr, 0});
+  wake_();
+}
 
-void proposals::add_first(command x) { put(gathered_.emplace_front(), std::move(x)); }
+void proposals::add_first(command x) {
+  put(gathered_.emplace_front(), std::move(x));
+  wake_();
+}
 
 void proposals::add(propose_request&& x, answer done) {
   if (x.commands.empty()) {
     done(propose_reply{});
     return;
   }
+  std::vector<size_t> sizes(x.commands.size());
+  std::transform(x.commands.begin(), x.commands.end(), sizes.begin(), encoded_size);
+  const auto atomic_bytes =
+    x.together ? std::accumulate(sizes.begin(), sizes.end(), size_t{0}) : *std::max_element(sizes.begin(), sizes.end());
+  if (atomic_bytes > max_atomic_bytes) {
+    done(too_large_for_the_log(atomic_bytes));
+    return;
+  }
   auto owner = std::make_shared<client>();
   owner->done = std::move(done);
   owner->reply.results.resize(x.commands.size());
   owner->missing = x.commands.size();
-  entry* all = nullptr;
-  if (x.together) {
-    size_t bytes = 0;
-    for (const auto& one : x.commands)
-      bytes += bytes_of(one);
-    all = &open_entry(x.commands.size(), bytes);
-  }
-  for (size_t i = 0; i < x.commands.size(); ++i) {
-    auto& to = all ? *all : open_entry(1, bytes_of(x.commands[i]));
-    if (to.clients.empty() || to.clients.back().owner != owner)
-      to.clients.push_back({owner, to.batch.commands.size(), i, 0});
-    ++to.clients.back().count;
-    put(to, std::move(x.commands[i]));
-  }
+  auto* all = x.together ? &open_entry(x.commands.size(), atomic_bytes) : nullptr;
+  for (size_t i = 0; i < x.commands.size(); ++i)
+    if (x.background && !all)
+      background_.push_back({std::move(x.commands[i]), owner, i});
+    else
+      put(all ? *all : open_entry(1, sizes[i]), std::move(x.commands[i]), owner, i);
+  wake_();
 }
 
 // -- on their way --------------------------------------------------------------
@@ -84,8 +98,19 @@ bool proposals::may_go() const {
   if (in_flight_.empty())
     return true;
   auto commands = gathered_.empty() ? 0 : gathered_.front().batch.commands.size();
-  auto is_worth_it = gathered_.size() > 1 || commands >= options_.worth_overlap;
+  auto is_worth_it = gathered_.size() > 1 || commands + background_.size() >= options_.worth_overlap;
   return in_flight_.size() < options_.max_in_flight && is_worth_it;
+}
+
+// The slice grows with the entry, so retention can delete tasks faster than the other commands create and finish them.
+void proposals::add_background_slice(entry& to) {
+  auto left = std::max(options_.background_slice, 2 * to.batch.commands.size());
+  for (; left > 0 && !background_.empty() && to.bytes <= max_shared_bytes; --left) {
+    auto& [what, owner, result] = background_.front();
+    to.bytes += encoded_size(what);
+    put(to, std::move(what), owner, result);
+    background_.pop_front();
+  }
 }
 
 std::optional<proposal> proposals::next(uint64_t number, const std::function<void(command_batch&)>& add_starts) {
@@ -96,8 +121,10 @@ std::optional<proposal> proposals::next(uint64_t number, const std::function<voi
     x = std::move(gathered_.front());
     gathered_.pop_front();
   }
+  add_background_slice(x);
   x.first_start = x.batch.commands.size();
-  add_starts(x.batch);
+  if (x.bytes <= max_shared_bytes)
+    add_starts(x.batch);
   if (x.batch.commands.empty())
     return std::nullopt;
   proposal result{number, std::exchange(x.batch, {})};
@@ -126,20 +153,26 @@ bool proposals::cancels(const task_spec& x) const {
 }
 
 void proposals::give_up() {
-  auto fail = [](entry& x, const failure& why) {
-    for (auto& part : x.clients)
-      if (std::exchange(part.owner->missing, 0))
-        part.owner->done(make_error(why));
+  auto fail = [](const std::shared_ptr<client>& owner, const failure& why) {
+    if (owner && std::exchange(owner->missing, 0))
+      owner->done(make_error(why));
   };
-  for (auto& [number, x] : in_flight_)
-    fail(x, {ec::timed_out,
-             {},
-             "this node lost the partition's leadership during the request; the outcome is unknown: check the result, "
-             "or retry with the same id"});
-  for (auto& x : gathered_)
-    fail(x, {ec::not_leader, {}, "this node is not the partition's leader; try again"});
+  const failure unknown{ec::timed_out,
+                        {},
+                        "this node lost the partition's leadership during the request; the outcome is unknown: check "
+                        "the result, or retry with the same id"};
+  const failure not_proposed{ec::not_leader, {}, "this node is not the partition's leader; try again"};
+  for (const auto& [number, x] : in_flight_)
+    for (const auto& part : x.clients)
+      fail(part.owner, unknown);
+  for (const auto& x : gathered_)
+    for (const auto& part : x.clients)
+      fail(part.owner, not_proposed);
+  for (const auto& x : background_)
+    fail(x.owner, not_proposed);
   in_flight_.clear();
   gathered_.clear();
+  background_.clear();
 }
 
 } // namespace overwatch

@@ -16,6 +16,10 @@ namespace overwatch {
 /// What is on its way into the log. Commands gather in entries while earlier ones are under way; once an entry is
 /// applied, each client gets the results of its own commands.
 ///
+/// Entries are filled by the encoded size of their commands. Mass work of the node itself, such as retention and due
+/// timers, waits in a background queue of which each entry takes a slice, so that it neither holds up clients nor is
+/// starved by them.
+///
 /// Owns: the entries that were proposed and are not applied, those that gather, and who waits for which result.
 class proposals {
 public:
@@ -25,6 +29,7 @@ public:
     size_t max_bytes = 1ULL << 20; ///< a larger entry would hold up heartbeats on a slow line
     size_t worth_overlap = 256; ///< commands that go although an entry is on its way: fewer would cost a synced write
                                 ///< of their own, and with the next ones they cost none
+    size_t background_slice = 500; ///< background commands in an entry; twice its other commands, if that is more
   };
   using answer = std::function<void(caf::expected<propose_reply>)>;
 
@@ -33,13 +38,18 @@ public:
     options x, std::function<void()> wake = [] {})
     : options_{x}, wake_{std::move(wake)} {}
 
-  /// Nobody waits for the result. `bytes`: of what is large in it.
-  void add(command x, size_t bytes = 0);
+  /// Nobody waits for the result. The caller has bounded the size of the command.
+  void add(command x);
+
+  /// Likewise, for a small command that later ones may overtake. Background commands keep their order.
+  void add_background(command x);
+  size_t background_size() const { return background_.size(); }
 
   /// In an entry of its own, before all that has gathered.
   void add_first(command x);
 
-  /// `done` gets one result for each command, once all of them are there.
+  /// `done` gets one result for each command, once all of them are there. It gets `ec::too_large`, and nothing is
+  /// proposed, if a command or a request that must stay together does not fit into a log entry.
   void add(propose_request&& x, answer done);
 
   /// The next entry: what gathered first, and behind it the starts that `add_starts` puts there. None: there is nothing
@@ -57,7 +67,7 @@ public:
   bool cancels(const task_spec& x) const;
 
   /// Nothing is on its way, and nothing gathers.
-  bool empty() const { return in_flight_.empty() && gathered_.empty(); }
+  bool empty() const { return in_flight_.empty() && gathered_.empty() && background_.empty(); }
 
   /// Another node leads. What was proposed may become true all the same: that node knows.
   void give_up();
@@ -85,14 +95,22 @@ private:
     size_t first_start = 0;
   };
 
+  struct background_command {
+    command what;
+    std::shared_ptr<client> owner; // null: nobody waits for the result
+    size_t result = 0;             // its position in the owner's request
+  };
+
   bool may_go() const;
   entry& open_entry(size_t commands, size_t bytes);
-  void put(entry& to, command x);
+  static void put(entry& to, command x, const std::shared_ptr<client>& owner = nullptr, size_t result = 0);
+  void add_background_slice(entry& to);
 
   options options_;
   std::function<void()> wake_;
   std::map<uint64_t, entry> in_flight_; // without their commands
   std::deque<entry> gathered_;          // the last one is open
+  std::deque<background_command> background_;
 };
 
 } // namespace overwatch

@@ -13,8 +13,12 @@ namespace overwatch {
 namespace {
 
 constexpr auto look_timeout = std::chrono::seconds{60}; // of each question and proposal
-constexpr uint32_t removals_per_page = 10'000;          // every 10 s: 1,000 tasks/s of a partition
+constexpr uint32_t removals_per_page = 10'000;
 constexpr uint32_t values_per_page = 2'000;
+
+// Old tasks that must stay, such as failed ones, are examined by every look. One look is left out for this many of
+// them, which bounds their share of the processor.
+constexpr uint64_t passed_over_per_look = 50'000;
 
 } // namespace
 
@@ -67,51 +71,65 @@ void retention_state::remove_finished(const retention_terms& by) {
   auto keep = by.keep.value_or(options_.keep);
   if (keep.count() == 0)
     return;
+  if (passed_over_ >= passed_over_per_look) {
+    passed_over_ -= passed_over_per_look;
+    wait_ = options_.interval;
+    return;
+  }
+  passed_over_ = 0;
   auto time = options_.clock();
   auto old = older_than(keep, by.clock, time);
   auto old_if_failed = older_than(std::max(keep, options_.keep_failed), by.clock, time);
   for (size_t i = 0; i < old.size(); ++i) {
     const auto& [from, to] = old[i];
-    finished_request wanted{to, removals_per_page, from, next_page_[from], from};
+    finished_request wanted{to, removals_per_page, from, {}, from};
     if (i < old_if_failed.size())
       wanted.failed_before = old_if_failed[i].to;
-    ++under_way_;
-    self_->request(replica_, look_timeout, std::move(wanted))
-      .then(
-        [this, from = from](const id_page& page) {
-          --under_way_;
-          next_page_[from] = page.next;
-          if (page.next.empty())
-            next_page_.erase(from);
-          else
-            wait_ = options_.interval;
-          remove_unless_kept({page.ids.begin(), page.ids.end()});
-        },
-        [this](const caf::error&) { --under_way_; });
+    remove_from(wanted);
   }
 }
 
+void retention_state::remove_from(const finished_request& wanted) {
+  ++under_way_;
+  self_->request(replica_, look_timeout, wanted)
+    .then(
+      [this, next = wanted](const id_page& page) mutable {
+        --under_way_;
+        next.after = page.next;
+        if (!page.next.empty())
+          passed_over_ += removals_per_page - page.ids.size();
+        remove_unless_kept({page.ids.begin(), page.ids.end()}, [this, next] {
+          if (leads_ && !next.after.empty())
+            remove_from(next);
+        });
+      },
+      [this](const caf::error&) { --under_way_; });
+}
+
 // Reads the schedules page by page. Their tasks are in the partition that has their documents.
-void retention_state::remove_unless_kept(std::set<task_id> ids, std::string after_schedule) {
-  if (ids.empty())
+void retention_state::remove_unless_kept(std::set<task_id> ids, std::function<void()> then,
+                                         std::string after_schedule) {
+  if (ids.empty()) {
+    then();
     return;
+  }
   ++under_way_;
   self_->request(replica_, look_timeout, documents_request{document_kind::schedule, {}, std::move(after_schedule)})
     .then(
-      [this, ids = std::move(ids)](const document_page& page) mutable {
+      [this, ids = std::move(ids), then = std::move(then)](const document_page& page) mutable {
         --under_way_;
         for (const auto& one : page.documents)
           if (schedule_record schedule; decode(*one.value, schedule))
             for (const auto& id : kept_runs(schedule))
               ids.erase(id);
         if (page.more && !page.documents.empty()) {
-          remove_unless_kept(std::move(ids), page.documents.back().name);
+          remove_unless_kept(std::move(ids), then, page.documents.back().name);
           return;
         }
         std::vector<command> found;
         for (const auto& id : ids)
           found.emplace_back(remove_command{id});
-        propose(std::move(found));
+        propose(std::move(found), then);
       },
       [this](const caf::error&) { --under_way_; });
 }
@@ -131,21 +149,31 @@ void retention_state::forget_expired(const retention_terms& by) {
         for (auto& [kind, name] : page.names)
           found.emplace_back(forget_command{kind, std::move(name)});
         auto many = found.size() > values_per_page / 4;
-        propose(std::move(found));
-        if (many)
-          forget_expired(by);
+        propose(std::move(found), [this, by, many] {
+          if (many)
+            forget_expired(by);
+        });
       },
       [this](const caf::error&) { --under_way_; });
 }
 
-// What is refused is found again.
-void retention_state::propose(std::vector<command> x) {
-  if (x.empty())
+// What is refused is found again by a later look. `then` is called unless the proposal fails.
+void retention_state::propose(std::vector<command> x, std::function<void()> then) {
+  if (x.empty()) {
+    then();
     return;
+  }
   wait_ = options_.interval;
   ++under_way_;
-  self_->request(scheduler_, look_timeout, propose_request{std::move(x)})
-    .then([this](const propose_reply&) { --under_way_; }, [this](const caf::error&) { --under_way_; });
+  propose_request request{std::move(x)};
+  request.background = true;
+  self_->request(scheduler_, look_timeout, std::move(request))
+    .then(
+      [this, then = std::move(then)](const propose_reply&) {
+        --under_way_;
+        then();
+      },
+      [this](const caf::error&) { --under_way_; });
 }
 
 retention_state::interface::behavior_type retention(retention_state::pointer self, retention_options options,

@@ -16,7 +16,7 @@ struct retention_options {
 /// newest runs, and values that were kept until a time.
 ///
 /// There is one for each partition; it looks while the partition leads here, and proposes what it finds by name,
-/// so that every replica removes the same.
+/// so that every replica removes the same. A look goes on page by page until nothing old is left.
 ///
 /// Owns: when it looks next, and where in what it looks over bit by bit. Talks to the replica and the scheduler of its
 /// partition, and ends with the node's other components.
@@ -39,9 +39,10 @@ public:
 private:
   void look_later();
   void remove_finished(const retention_terms& by);
-  void remove_unless_kept(std::set<task_id> ids, std::string after_schedule = {});
+  void remove_from(const finished_request& wanted);
+  void remove_unless_kept(std::set<task_id> ids, std::function<void()> then, std::string after_schedule = {});
   void forget_expired(const retention_terms& by);
-  void propose(std::vector<command> x);
+  void propose(std::vector<command> x, std::function<void()> then);
 
   pointer self_ = nullptr;
   retention_options options_;
@@ -51,9 +52,8 @@ private:
   std::chrono::seconds wait_{0}; // before the next look but one
   uint64_t alarm_ = 0;           // the timer that is in force
   uint32_t under_way_ = 0;       // questions and proposals of the last look
-  // By the start of a range of time. Finished tasks that are still needed stay, and must not hide those behind them.
-  std::map<timestamp, std::string> next_page_;
-  std::string look_on_at_; // of the values whose time may have passed
+  uint64_t passed_over_ = 0;     // finished tasks that the last look examined and kept, less those made up for since
+  std::string look_on_at_;       // of the values whose time may have passed
 };
 
 retention_state::interface::behavior_type retention(retention_state::pointer self, retention_options options,

@@ -33,6 +33,9 @@ constexpr auto clock_check = std::chrono::microseconds{std::chrono::seconds{5}};
 
 constexpr size_t max_early = 1'000; // requests that wait for a newer format
 
+// Due timers stay in their window while this many are waiting for a log entry. Retention alone does not reach it.
+constexpr size_t max_background_backlog = 12'000;
+
 constexpr std::string_view slots_prefix = "slots."; // of settings; a task type follows
 
 std::string slots_setting(const std::string& task_type) { return std::string{slots_prefix} + task_type; }
@@ -41,13 +44,6 @@ std::string slots_setting(const std::string& task_type) { return std::string{slo
 std::optional<timestamp> drain_end(const std::string& setting) {
   auto seconds = std::stoll(setting);
   return seconds > 0 ? std::optional{timestamp{std::chrono::seconds{seconds}}} : std::nullopt;
-}
-
-size_t bytes_of(const statuses_reply& x) {
-  size_t bytes = 16 * x.missing.size();
-  for (const auto& parent : x.ended)
-    bytes += 64 + parent.name.size() + (parent.result ? parent.result->size() : 0);
-  return bytes;
 }
 
 /// Whether the outcome is what the log says of the attempt. Only the newest attempt is known: of an older one, no.
@@ -502,9 +498,11 @@ void scheduler_state::time_comes(uint64_t alarm) {
   look_at_clock();
   if (lead_->times.moving())
     return;
-  for (const auto& due : lead_->waiting.take_due(options_.clock())) {
+  // While timers are held back, each applied entry and each lookup that ends sets the alarm again.
+  const auto holds_timers = lead_->deadline_lookups > 0 || lead_->entries.background_size() >= max_background_backlog;
+  for (const auto& due : holds_timers ? std::vector<timer_queue::timer>{} : lead_->waiting.take_due(options_.clock())) {
     if (due.kind == keys::timer_kind::eligible)
-      lead_->entries.add(promote_command{due.id});
+      lead_->entries.add_background(promote_command{due.id});
     else if (!lead_->running.starts_or_runs(due.id)) // else its pool watches the deadline
       miss_deadline(due.id);
   }
@@ -512,12 +510,18 @@ void scheduler_state::time_comes(uint64_t alarm) {
     if (lead_->running.take(late, nullptr))
       end_attempt(std::move(late));
   let_go();
-  set_alarm();
+  if (!holds_timers)
+    set_alarm();
   schedule_send();
 }
 
 void scheduler_state::miss_deadline(const task_id& id) {
-  ask<task_record>(lead_->replica, page_timeout, get_request{id}, [this, id](task_record& record) { // else deleted
+  ++lead_->deadline_lookups;
+  auto end_lookup = [this] {
+    if (--lead_->deadline_lookups == 0)
+      set_alarm();
+  };
+  auto found = [this, id, end_lookup](task_record& record) {
     const auto& spec = record.spec;
     violate_command missed{id, violation::rejected, {}};
     if (record.state.fence.attempt > 0 || fleet_.serves(spec.task_type, spec.subsystem))
@@ -526,8 +530,11 @@ void scheduler_state::miss_deadline(const task_id& id) {
       missed.message = "the deadline passed and no worker served the task type";
     else
       missed.message = "the deadline passed and no worker served the subsystem " + spec.subsystem;
-    lead_->entries.add(std::move(missed));
-  });
+    lead_->entries.add_background(std::move(missed));
+    end_lookup();
+  };
+  auto deleted = [end_lookup](const caf::error&) { end_lookup(); };
+  ask<task_record>(lead_->replica, page_timeout, get_fields_request{id}, found, deleted);
 }
 
 // -- parents in other partitions -----------------------------------------------
@@ -556,10 +563,8 @@ void scheduler_state::ask_for_parents() {
       options_.router, parents_timeout, std::move(question),
       [this, partition](statuses_reply& reply) {
         lead_->parents.answered(partition, reply, self_->clock().now());
-        if (!reply.ended.empty() || !reply.missing.empty()) {
-          auto bytes = bytes_of(reply);
-          lead_->entries.add(parents_ended_command{std::move(reply.ended), std::move(reply.missing)}, bytes);
-        }
+        if (!reply.ended.empty() || !reply.missing.empty())
+          lead_->entries.add(parents_ended_command{std::move(reply.ended), std::move(reply.missing)});
         ask_for_parents();
       },
       [this, partition](const caf::error&) {
@@ -956,8 +961,7 @@ void scheduler_state::end_attempt(attempt_outcome x) {
 
 void scheduler_state::finish_attempt(const attempt_outcome& x, rollback_status rollback, std::string message) {
   auto random = [this] { return std::uniform_real_distribution<double>{}(random_); };
-  lead_->entries.add(lead_->running.finish(x, rollback, std::move(message), options_.clock(), random),
-                     x.result ? x.result->size() : 0);
+  lead_->entries.add(lead_->running.finish(x, rollback, std::move(message), options_.clock(), random));
 }
 
 void scheduler_state::progress(progress_batch& x) {

@@ -34,6 +34,7 @@ overwatch_library(actors_state LOOPS
     task_codec.cpp
     task_filter.cpp
     task_lifecycle.cpp
+    task_memory.cpp
     task_outline.cpp
     task_resumption.cpp
     task_retries.cpp

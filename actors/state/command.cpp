@@ -182,14 +182,6 @@ size_t size_of_log(const std::vector<log_entry>& log) {
   return bytes;
 }
 
-size_t size_of_steps(const write_steps_request& x) {
-  size_t bytes = 0;
-  for (const auto& step : x.steps)
-    bytes += step.name.size() + step.result.size() + step.error.size() + step.note.size() + 64 +
-             (step.task.payload ? step.task.payload->size() + 512 : 0);
-  return bytes;
-}
-
 namespace {
 
 /// 1: commands of the first release, one behind the other. 2: each with its length before it, so that it may grow.
@@ -270,6 +262,16 @@ bool needs_edge_format(const command& x) {
   return document->value && decode(*document->value, schedule) && spec && spec->further.get(on_each_node);
 }
 
+// Writes the tag and the length of the command to `f`, and leaves the bytes that follow them in `body`.
+void encode_command(encoder& f, const command& x, std::string& body) {
+  f.put_size(x.index());
+  body.clear();
+  encoder inner{body};
+  std::visit(
+    [&](const auto& alternative) { inspect(inner, const_cast<std::decay_t<decltype(alternative)>&>(alternative)); }, x);
+  f.put_size(body.size());
+}
+
 } // namespace
 
 uint32_t needed_format(const command& x) {
@@ -298,6 +300,14 @@ uint32_t needed_format(const command& x) {
   return is_of_clock ? clock_format : first_format;
 }
 
+size_t encoded_size(const command& x) {
+  std::string head;
+  std::string body;
+  encoder f{head};
+  encode_command(f, x, body);
+  return head.size() + body.size();
+}
+
 std::string encode_batch(const command_batch& batch) {
   std::string out;
   out.reserve(64 + batch.commands.size() * 256);
@@ -307,13 +317,8 @@ std::string encode_batch(const command_batch& batch) {
   f.put_size(batch.commands.size());
   std::string bytes;
   for (const auto& x : batch.commands) {
-    f.put_size(x.index());
-    bytes.clear();
-    encoder inner{bytes};
-    std::visit(
-      [&](const auto& alternative) { inspect(inner, const_cast<std::decay_t<decltype(alternative)>&>(alternative)); },
-      x);
-    f(bytes);
+    encode_command(f, x, bytes);
+    out += bytes;
   }
   return out;
 }

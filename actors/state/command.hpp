@@ -208,9 +208,6 @@ typename Inspector::result_type inspect(Inspector& f, output_command& x) {
 /// How many bytes the texts of a task's log have.
 size_t size_of_log(const std::vector<log_entry>& log);
 
-/// Roughly the bytes that they take in a log entry.
-size_t size_of_steps(const write_steps_request& x);
-
 /// Its place is part of the format: append only. A node that is older than a command refuses entries with it.
 using command =
   std::variant<submit_command, start_command, finish_command, violate_command, cancel_command, promote_command,
@@ -228,6 +225,12 @@ struct command_batch {
   timestamp time; ///< the leader's clock
   std::vector<command> commands;
 };
+
+/// The bytes that the command adds to an encoded batch. It is encoded to find out.
+size_t encoded_size(const command& x);
+
+/// An upper bound of the bytes that an encoded batch has besides its commands.
+inline constexpr size_t batch_header_bytes = 32;
 
 std::string encode_batch(const command_batch& batch);
 [[nodiscard]] bool decode_batch(std::string_view bytes, command_batch& batch);

@@ -79,6 +79,7 @@ std::string log_snapshot(partition_id partition) { return prefix(partition, 's')
 std::string meta(partition_id partition) { return prefix(partition, 'm'); }
 std::string spec(partition_id partition, const task_id& id) { return with_id(partition, 's', id); }
 std::string state(partition_id partition, const task_id& id) { return with_id(partition, 't', id); }
+std::string payload(partition_id partition, const task_id& id) { return with_id(partition, 'P', id); }
 std::string result(partition_id partition, const task_id& id) { return with_id(partition, 'r', id); }
 std::string odd_time(partition_id partition, const task_id& id) { return with_id(partition, 'k', id); }
 

@@ -19,6 +19,7 @@
 /// | log | partition `s` | position, members | journal | replica at start |
 /// | state | partition `m` | position, totals | partition_state | the same at start |
 /// | state | partition `s` id | spec, payload (*) | task_table | task_reader, the same |
+/// | state | partition `P` id | a large payload, which the `s` value then lacks | task_table | the same |
 /// | state | partition `t` id | task state (*) | task_table | task_reader, the same |
 /// | state | partition `r` id | result | task_table | the same |
 /// | state | partition `i` type NUL status id | - | task_table | task_reader (lists) |
@@ -92,6 +93,7 @@ std::string log_snapshot(partition_id partition);
 std::string meta(partition_id partition);
 std::string spec(partition_id partition, const task_id& id);
 std::string state(partition_id partition, const task_id& id);
+std::string payload(partition_id partition, const task_id& id);
 std::string result(partition_id partition, const task_id& id);
 std::string odd_time(partition_id partition, const task_id& id);
 std::string index_prefix(partition_id partition, std::string_view task_type, task_status status);

@@ -83,11 +83,11 @@ uint64_t partition_state::digest() const {
   auto last = keys::prefix(context_.partition, '\x7F');
   for (auto i = context_.base.scan(key_space::state, first, last); i->valid(); i->next()) {
     auto kind = i->key()[2];
-    // A spec comes with its state: whether it has a key of its own depends on when it was flushed. Likewise when a
-    // flow without tasks is forgotten. What an older program does not write follows from the specs: the keys of tasks
-    // whose ids say no time, their outlines, the failure index, how many are parked, and the subsystem beside a ready
-    // task.
-    if (kind == 's' || kind == 'k' || kind == 'O' || kind == 'B' || kind == 'E' || kind == 'F' ||
+    // A spec and a payload come with their state: whether they have keys of their own depends on when it was flushed.
+    // Likewise when a flow without tasks is forgotten. What an older program does not write follows from the specs: the
+    // keys of tasks whose ids say no time, their outlines, the failure index, how many are parked, and the subsystem
+    // beside a ready task.
+    if (kind == 's' || kind == 'P' || kind == 'k' || kind == 'O' || kind == 'B' || kind == 'E' || kind == 'F' ||
         (kind == 'n' && admission_.flows().is_idle(i->key(), i->value())))
       continue;
     mix(i->key());
@@ -99,10 +99,9 @@ uint64_t partition_state::digest() const {
     }
     task_spec spec;
     task_state state;
-    std::string payload;
-    invariant(read_task(context_.base, context_.partition, keys::id_of(i->key()), spec, state, &payload),
+    invariant(read_task(context_.base, context_.partition, keys::id_of(i->key()), spec, state, nullptr),
               "a task that has a state has a spec");
-    mix(encode_task(state, spec, payload));
+    mix(encode_task(state, spec, read_payload(context_.base, context_.partition, spec.id)));
   }
   return hash;
 }

@@ -142,7 +142,7 @@ caf::expected<step_page> step_commands::page(const steps_request& x) const {
     return make_error(ec::invalid, "the task that this one rolls back was deleted, and its steps with it", "/id");
   auto page = steps_.page(owner->spec->id, x.after);
   if (undone && x.after == 0)
-    page.payload = *owner->payload;
+    page.payload = *tasks_.payload_of(*owner);
   for (auto& step : page.steps)
     if (is_terminal(owner->state.status) && step.status == step_status::waiting && step.kind != step_kind::child) {
       step.status = step_status::cancelled;

@@ -75,4 +75,14 @@ bool read_task(const store_reader& db, partition_id partition, const task_id& id
   return true;
 }
 
+std::string read_payload(const store_reader& db, partition_id partition, const task_id& id) {
+  if (auto apart = db.get(key_space::state, keys::payload(partition, id)))
+    return std::move(*apart);
+  task_spec spec;
+  task_state state;
+  std::string payload;
+  read_task(db, partition, id, spec, state, &payload);
+  return payload;
+}
+
 } // namespace overwatch

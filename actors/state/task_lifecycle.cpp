@@ -156,7 +156,7 @@ failure task_lifecycle::begin_attempt(task_entry& x, std::string node, std::stri
   state.usage = {};
   ++context_.totals.attempts;
   auto& change = tasks_.touch_and_report(change_kind::started, x, before, out);
-  change.payload = x.payload;
+  change.payload = tasks_.payload_of(x);
   change.parents = dependencies_.results_of_parents(*x.spec);
   return {};
 }
@@ -258,7 +258,7 @@ bool task_lifecycle::start_over(task_entry& x) {
   auto payload = steps_.start_over(x.spec->id, x.state.fence.attempt);
   if (!payload)
     return false;
-  x.payload = std::make_shared<const std::string>(std::move(*payload));
+  tasks_.set_payload(x, std::move(*payload));
   auto& fields = tasks_.edit_spec(x).further;
   fields.set(task_generation, fields.get(task_generation).value_or(0) + 1);
   fields.take(resumed_from);
@@ -330,6 +330,7 @@ void task_lifecycle::complete_with(task_entry& x, const task_id& other, std::sha
                                    applied_entry& out) {
   x.state.cached_from = other;
   x.state.percent = 100;
+  context_.dirty_bytes += result ? result->size() : 0;
   x.result = std::move(result);
   end(x, task_status::completed, out);
 }

@@ -21,10 +21,10 @@ void prepend_ancestor(std::vector<task_id>& ancestors, const task_id& id) {
 }
 
 // A task that has started over no longer has the payload that it was submitted with.
-bool is_same_child(const task_entry& earlier, const submission& child) {
+bool is_same_child(const task_table& tasks, const task_entry& earlier, const submission& child) {
   const auto& spec = *earlier.spec;
   return spec.task_type == child.spec->task_type && (spec.further.get(parent_task) || spec.further.get(retry_of)) &&
-         (spec.further.get(task_generation) || *earlier.payload == *child.payload);
+         (spec.further.get(task_generation) || *tasks.payload_of(earlier) == *child.payload);
 }
 
 } // namespace
@@ -53,8 +53,8 @@ command_result task_resumption::add_retry(task_entry& source, task_spec spec, bo
   if (auto generation = source.spec->further.get(task_generation))
     spec.further.set(task_generation, *generation);
   const auto waits = keep_steps && context_.format >= replay_format && !is_settled(source);
-  auto result =
-    lifecycle_.add_task({std::make_shared<const task_spec>(std::move(spec)), source.payload}, false, out, waits);
+  auto result = lifecycle_.add_task({std::make_shared<const task_spec>(std::move(spec)), tasks_.payload_of(source)},
+                                    false, out, waits);
   if (result.error || result.existing)
     return result;
   if (waits) {
@@ -122,7 +122,7 @@ command_result task_resumption::add_child(const submission& child, const earlier
   const auto newest = std::find_if(earlier.ids.begin(), earlier.ids.end(),
                                    [this](const task_id& id) { return tasks_.lookup(id) != nullptr; });
   auto* const first = newest != earlier.ids.end() ? tasks_.lookup(*newest) : nullptr;
-  if (first == nullptr || !is_same_child(*first, child) ||
+  if (first == nullptr || !is_same_child(tasks_, *first, child) ||
       (first->state.status == task_status::completed && earlier.rolled_back))
     return lifecycle_.add_task(child, false, out);
   auto* source = first;

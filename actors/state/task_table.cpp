@@ -3,6 +3,7 @@
 #include "actors/seams/invariant.hpp"
 #include "actors/state/keys.hpp"
 #include "actors/state/task_codec.hpp"
+#include "actors/state/task_memory.hpp"
 #include "actors/state/wait_reason.hpp"
 #include "messages/codec.hpp"
 
@@ -13,8 +14,9 @@ namespace overwatch {
 
 namespace {
 
-constexpr size_t max_clean_tasks = 16'384; // above this, a written task is evicted unless it is running
-constexpr uint64_t rank_step = 60'000'000; // microseconds of waiting that equal one priority
+constexpr size_t max_clean_tasks = 16'384;       // above this, a written task is evicted unless it is running
+constexpr size_t max_cached_bytes = 64ULL << 20; // of written tasks that do not run
+constexpr uint64_t rank_step = 60'000'000;       // microseconds of waiting that equal one priority
 
 // The start of the retention period.
 std::optional<timestamp> kept_from(const task_spec& spec, const task_state& state) {
@@ -34,6 +36,17 @@ task_entry::stored_keys stored_as(const std::shared_ptr<const task_spec>& spec, 
           parked_rank(*spec, state),
           rolling_back,
           failure_entry_of(*spec, state)};
+}
+
+size_t bytes_in_memory(const task_entry& x) {
+  return sizeof(x) + memory_bytes(*x.spec) + (x.cached_payload ? x.cached_payload->size() : 0);
+}
+
+// `stored` is the payload in the record of the spec: none if it has its own key, and of any size in older formats.
+void use_stored_payload(task_entry& x, std::shared_ptr<const std::string> stored) {
+  x.has_payload_key = stored->empty();
+  if (!stored->empty() && stored->size() <= max_inline_payload_bytes)
+    x.cached_payload = std::move(stored);
 }
 
 } // namespace
@@ -88,7 +101,7 @@ std::optional<task_entry> task_table::load(const task_id& id) const {
   if (!read_task(context_.base, context_.partition, id, *spec, result.state, payload.get()))
     return std::nullopt;
   result.spec = std::move(spec);
-  result.payload = std::move(payload);
+  use_stored_payload(result, std::move(payload));
   result.spec_stored = !is_terminal(result.state.status);
   result.stored = stored_as(result.spec, result.state);
   return result;
@@ -101,11 +114,13 @@ task_entry& task_table::add(const submission& submitted) {
     if (task.removed && task.stored.spec)
       replaced_.push_back(task); // its keys are still to be erased
     auto dirty = task.dirty;     // then `dirty_` already has it
+    cached_bytes_ -= task.cached_bytes;
     task = {};
     task.dirty = dirty;
   }
   task.spec = submitted.spec;
-  task.payload = submitted.payload;
+  task.cached_payload = submitted.payload;
+  task.payload_changed = true;
   return task;
 }
 
@@ -114,7 +129,7 @@ void task_table::touch(task_entry& x) {
     return;
   x.dirty = true;
   dirty_.push_back(&x);
-  context_.dirty_bytes += 512 + (x.stored.spec ? 0 : x.payload->size());
+  context_.dirty_bytes += bytes_in_memory(x);
 }
 
 void task_table::count(const task_entry& x, int step) {
@@ -132,9 +147,16 @@ task_spec& task_table::edit_spec(task_entry& x) {
   auto spec = std::make_shared<task_spec>(*x.spec);
   x.spec = spec;
   x.spec_stored = false;
-  context_.dirty_bytes += x.payload->size();
   touch(x);
   return *spec;
+}
+
+void task_table::set_payload(task_entry& x, std::string payload) {
+  context_.dirty_bytes += payload.size();
+  x.cached_payload = std::make_shared<const std::string>(std::move(payload));
+  x.payload_changed = true;
+  x.spec_stored = false;
+  touch(x);
 }
 
 task_id task_table::unused_id(task_id id) {
@@ -146,8 +168,34 @@ task_id task_table::unused_id(task_id id) {
 void task_table::evict_unchanged() {
   for (const auto& id : std::exchange(loaded_, {}))
     if (auto i = entries_.find(id);
-        i != entries_.end() && !i->second.dirty && i->second.state.status != task_status::running)
+        i != entries_.end() && !i->second.dirty && i->second.state.status != task_status::running) {
+      cached_bytes_ -= i->second.cached_bytes;
       entries_.erase(i);
+    }
+}
+
+void task_table::charge(task_entry& x) {
+  cached_bytes_ -= x.cached_bytes;
+  x.cached_bytes = x.state.status == task_status::running ? 0 : bytes_in_memory(x);
+  cached_bytes_ += x.cached_bytes;
+}
+
+task_table::entry_map::iterator task_table::evict(entry_map::iterator place) {
+  for (auto& [reading, forgotten] : readings_)
+    forgotten.insert(place->first);
+  cached_bytes_ -= place->second.cached_bytes;
+  return entries_.erase(place);
+}
+
+// Everything goes at once, so the cost is paid once per budget of tasks, and tasks that never start do not occupy the
+// cache for good. A task that is missed is loaded again when it starts.
+void task_table::evict_idle() {
+  for (auto i = entries_.begin(); i != entries_.end();) {
+    auto& x = i->second;
+    cached_bytes_ -= std::exchange(x.cached_bytes, 0);
+    const auto is_idle = !x.dirty && x.flush_number <= newest_flushed_ && x.state.status != task_status::running;
+    i = is_idle ? evict(i) : std::next(i);
+  }
 }
 
 // -- queries -------------------------------------------------------------------
@@ -162,7 +210,7 @@ std::optional<task_entry> task_table::peek(const task_id& id) const {
 std::optional<task_record> task_table::find(const task_id& id) const {
   auto record_of = [&](const task_entry& x) {
     auto result = result_of(x);
-    task_record record{*x.spec, x.state, *x.payload, result ? *result : std::string{}};
+    task_record record{*x.spec, x.state, *payload_of(x), result ? *result : std::string{}};
     if (auto history = history_of(x))
       record.spec.further.set(past_attempts, *history);
     else
@@ -189,6 +237,12 @@ std::optional<saved_keys> task_table::find_saved(const task_id& id) const {
                                  "stored keys of a snapshot are readable");
 }
 
+std::shared_ptr<const std::string> task_table::payload_of(const task_entry& x) const {
+  if (x.cached_payload)
+    return x.cached_payload;
+  return std::make_shared<const std::string>(read_payload(context_.base, context_.partition, x.spec->id));
+}
+
 std::shared_ptr<const std::string> task_table::result_of(const task_entry& x) const {
   if (x.result || !x.stored.spec)
     return x.result;
@@ -206,22 +260,24 @@ std::shared_ptr<const task_history> task_table::history_of(const task_entry& x) 
   return stored ? std::make_shared<const task_history>(std::move(*stored)) : nullptr;
 }
 
-std::vector<submit_receipt> task_table::receipts(const std::vector<task_id>& ids) const {
-  std::vector<submit_receipt> result;
+task_statuses_reply task_table::statuses_of(const std::vector<task_id>& ids) const {
+  task_statuses_reply reply;
+  auto add = [&](const task_id& id, const task_state& state) {
+    reply.tasks.push_back({id, state.status, true, {}});
+    if (state.waits_for == "held")
+      reply.held.push_back(id);
+  };
   for (const auto& id : ids) {
-    task_state state;
     if (auto known = entries_.find(id); known != entries_.end()) {
-      if (known->second.removed)
-        continue;
-      state.status = known->second.state.status;
+      if (!known->second.removed)
+        add(id, known->second.state);
     } else if (auto record = context_.base.get(key_space::state, keys::state(context_.partition, id))) {
+      task_state state;
       decode_state(*record, state);
-    } else {
-      continue;
+      add(id, state);
     }
-    result.push_back({id, state.status, true, {}});
   }
-  return result;
+  return reply;
 }
 
 statuses_reply task_table::statuses(const std::vector<task_id>& ids) const {
@@ -301,15 +357,18 @@ uint64_t task_table::begin_reading() {
 
 void task_table::keep(uint64_t reading, const task_id& id, std::shared_ptr<const task_spec> spec,
                       std::shared_ptr<const std::string> payload, task_state state) {
+  if (cached_bytes_ >= max_cached_bytes)
+    evict_idle();
   if (readings_.at(reading).count(id) > 0)
     return;
   task_entry x;
   x.stored = stored_as(spec, state);
   x.spec_stored = true;
   x.spec = std::move(spec);
-  x.payload = std::move(payload);
+  use_stored_payload(x, std::move(payload));
   x.state = std::move(state);
-  entries_.emplace(id, std::move(x)); // an existing entry is newer
+  if (auto [place, is_new] = entries_.emplace(id, std::move(x)); is_new) // an existing entry is newer
+    charge(place->second);
 }
 
 // -- writing -------------------------------------------------------------------
@@ -329,6 +388,7 @@ bool task_table::extend_failure_index() {
 
 void task_table::flush(write_batch& batch, uint64_t number) {
   failures_.begin_flush(batch);
+  has_local_logs_.reset();
   for (auto& x : std::exchange(replaced_, {}))
     write_entry(x, batch);
   for (auto* x : dirty_) {
@@ -342,6 +402,32 @@ void task_table::flush(write_batch& batch, uint64_t number) {
     return i == entries_.end() ? std::nullopt : std::optional{i->second.stored.failure_entry};
   });
   unacknowledged_.emplace_back(number, std::exchange(dirty_, {}));
+}
+
+// Returns what belongs into the record of the spec. It is valid until the entry changes.
+std::string_view task_table::write_payload(task_entry& x, write_batch& batch) {
+  if (x.has_payload_key && !x.payload_changed)
+    return {};
+  x.payload_changed = false;
+  x.cached_payload = payload_of(x);
+  const auto is_apart = context_.format >= large_values_format && x.cached_payload->size() > max_inline_payload_bytes;
+  if (is_apart)
+    batch.put(key_space::state, keys::payload(context_.partition, x.spec->id), *x.cached_payload);
+  else if (x.has_payload_key)
+    batch.erase(key_space::state, keys::payload(context_.partition, x.spec->id));
+  x.has_payload_key = is_apart;
+  return is_apart ? std::string_view{} : *x.cached_payload;
+}
+
+// Only formats before `output_format` keep log lines outside the state. A range deletion for each removed task would
+// cost more than the rest of its removal, and slow down all reads of that key space.
+bool task_table::may_have_local_logs() {
+  if (!has_local_logs_) {
+    const auto all = keys::log_lines_of({}).substr(0, 1);
+    has_local_logs_ =
+      context_.format < output_format || context_.base.scan(key_space::series, all, keys::after_prefix(all))->valid();
+  }
+  return *has_local_logs_;
 }
 
 void task_table::write_entry(task_entry& x, write_batch& batch) {
@@ -387,10 +473,11 @@ void task_table::write_entry(task_entry& x, write_batch& batch) {
   if (exists) {
     // A task that is first written in its final form has one key. Otherwise, its spec and payload have their own.
     auto whole = !x.spec_stored && is_terminal(x.state.status) && !old_spec;
+    const auto payload = x.spec_stored ? std::string_view{} : write_payload(x, batch);
     if (!x.spec_stored && !whole)
-      batch.put(key_space::state, keys::spec(partition, id), encode_spec(spec, *x.payload));
+      batch.put(key_space::state, keys::spec(partition, id), encode_spec(spec, payload));
     batch.put(key_space::state, keys::state(partition, id),
-              whole ? encode_task(x.state, spec, *x.payload) : encode_state(x.state));
+              whole ? encode_task(x.state, spec, payload) : encode_state(x.state));
     x.spec_stored |= !whole;
     if (!old_spec || (old.spec != x.spec && old_spec->tags != spec.tags))
       outlines_.add(spec);
@@ -406,12 +493,14 @@ void task_table::write_entry(task_entry& x, write_batch& batch) {
     outlines_.removed();
     batch.erase(key_space::state, keys::spec(partition, id));
     batch.erase(key_space::state, keys::state(partition, id));
+    if (x.has_payload_key)
+      batch.erase(key_space::state, keys::payload(partition, id));
     batch.erase(key_space::state, keys::result(partition, id));
     batch.erase(key_space::state, keys::captured(partition, id));
     if (x.state.fence.attempt > 0)
       batch.erase(key_space::state, keys::history(partition, id));
-    auto lines = keys::log_lines_of(id);
-    batch.erase_range(key_space::series, lines, keys::after_prefix(lines));
+    if (const auto lines = keys::log_lines_of(id); may_have_local_logs())
+      batch.erase_range(key_space::series, lines, keys::after_prefix(lines));
   }
   x.stored = std::move(next);
   if (!exists)
@@ -436,14 +525,15 @@ void task_table::flushed(uint64_t number) {
       if (x->dirty || x->flush_number != unacknowledged_.front().first)
         continue; // a later flush includes it
       x->history.reset();
+      if (x->cached_payload && x->cached_payload->size() > max_inline_payload_bytes)
+        x->cached_payload.reset();
+      charge(*x);
       auto finished = x->removed || is_terminal(x->state.status);
-      if (finished || (x->state.status != task_status::running && entries_.size() > max_clean_tasks)) {
-        auto id = x->spec->id;
-        for (auto& [reading, forgotten] : readings_)
-          forgotten.insert(id);
-        entries_.erase(id);
-      }
+      auto is_full = entries_.size() > max_clean_tasks || cached_bytes_ > max_cached_bytes;
+      if (finished || (x->state.status != task_status::running && is_full))
+        evict(entries_.find(x->spec->id));
     }
+  newest_flushed_ = number;
   outlines_.flushed(number);
 }
 

@@ -5,6 +5,7 @@
 #include "actors/state/outline_table.hpp"
 #include "actors/state/partition_context.hpp"
 #include "messages/task_history.hpp"
+#include "messages/task_statuses.hpp"
 
 #include <array>
 #include <deque>
@@ -52,14 +53,17 @@ struct task_entry {
   };
 
   std::shared_ptr<const task_spec> spec;
-  std::shared_ptr<const std::string> payload;
-  std::shared_ptr<const std::string> result;   ///< null: see the store
-  std::shared_ptr<const saved_keys> saved;     ///< likewise
-  std::shared_ptr<const task_history> history; ///< likewise
-  std::vector<log_entry> log;                  ///< imported before `output_format`, until it is written
+  std::shared_ptr<const std::string> cached_payload; ///< null: see the store; read it with `payload_of`
+  std::shared_ptr<const std::string> result;         ///< null: see the store
+  std::shared_ptr<const saved_keys> saved;           ///< likewise
+  std::shared_ptr<const task_history> history;       ///< likewise
+  std::vector<log_entry> log;                        ///< imported before `output_format`, until it is written
   task_state state;
   stored_keys stored;
-  uint64_t flush_number = 0; ///< of the newest flush that wrote it
+  uint64_t flush_number = 0;    ///< of the newest flush that wrote it
+  size_t cached_bytes = 0;      ///< what it counts towards the budget of the cache
+  bool has_payload_key = false; ///< its payload, or an earlier one, is stored apart
+  bool payload_changed = false; ///< since it was last written
   bool dirty = false;
   bool removed = false;
   bool spec_stored = false;
@@ -83,6 +87,8 @@ bool asks_for_resources(const task_spec& spec);
 
 /// The tasks of a partition, with their indexes and counts: a write-behind cache over the store. It holds the tasks
 /// that have changed recently, are running or will run soon. A task that ends between two flushes is written once.
+///
+/// Unchanged tasks that do not run have a budget in bytes. Large payloads stay in memory only until they are written.
 class task_table {
 public:
   /// Loads the counts and the running tasks.
@@ -101,16 +107,18 @@ public:
   void count(const task_entry& x, int step); ///< adds `step` to the count of its type, status and priority
   void set_status(task_entry& x, task_status next);
   task_spec& edit_spec(task_entry& x); ///< replaces the spec with a copy, because reported changes share it
-  task_id unused_id(task_id id);       ///< the first free id from `id` on
-  void evict_unchanged();              ///< drops the tasks that `lookup` loaded and nothing changed
+  void set_payload(task_entry& x, std::string payload);
+  task_id unused_id(task_id id); ///< the first free id from `id` on
+  void evict_unchanged();        ///< drops the tasks that `lookup` loaded and nothing changed
 
   // Queries. They load nothing into the cache.
   std::optional<task_entry> peek(const task_id& id) const;
   std::optional<task_record> find(const task_id& id) const;      ///< with its `past_attempts`
   std::optional<saved_keys> find_saved(const task_id& id) const; ///< the KV keys captured before its latest attempt
+  std::shared_ptr<const std::string> payload_of(const task_entry& x) const;
   std::shared_ptr<const std::string> result_of(const task_entry& x) const;
-  std::shared_ptr<const task_history> history_of(const task_entry& x) const;   ///< null: none
-  std::vector<submit_receipt> receipts(const std::vector<task_id>& ids) const; ///< of those that exist
+  std::shared_ptr<const task_history> history_of(const task_entry& x) const; ///< null: none
+  task_statuses_reply statuses_of(const std::vector<task_id>& ids) const;
   statuses_reply statuses(const std::vector<task_id>& ids) const;
   std::vector<const task_spec*> running() const;
   std::vector<task_count> counts() const;
@@ -122,7 +130,7 @@ public:
   void add_progress(task_page& page) const;
 
   /// `keep` caches a task that another thread read from the store after `begin_reading`, which returns `reading`. It
-  /// ignores a task that was evicted meanwhile, because the copy may be stale.
+  /// ignores a task that was evicted meanwhile, because the copy may be stale. `payload` is what `decode_spec` gives.
   uint64_t begin_reading();
   void keep(uint64_t reading, const task_id& id, std::shared_ptr<const task_spec> spec,
             std::shared_ptr<const std::string> payload, task_state state);
@@ -140,14 +148,21 @@ public:
 private:
   using type_counts = std::array<std::array<uint64_t, priority_names.size()>, task_status_names.size()>;
 
+  using entry_map = std::unordered_map<task_id, task_entry>;
+
   std::optional<task_entry> load(const task_id& id) const;
+  void charge(task_entry& x);
+  entry_map::iterator evict(entry_map::iterator place);
+  void evict_idle();
+  std::string_view write_payload(task_entry& x, write_batch& batch);
+  bool may_have_local_logs();
   void write_entry(task_entry& x, write_batch& batch);
   void write_saved(task_entry& x, write_batch& batch);
 
   partition_context& context_;
   outline_table outlines_{context_.base, context_.partition, context_.totals.applied};
   failure_index failures_{context_.base, context_.partition, context_.totals.applied};
-  std::unordered_map<task_id, task_entry> entries_;
+  entry_map entries_;
   std::map<std::string, type_counts, std::less<>> counts_; // by task type
   std::vector<task_entry*> dirty_;
   std::vector<task_entry> replaced_; // removed but still stored, and a new task has their id
@@ -155,6 +170,9 @@ private:
   std::deque<std::pair<uint64_t, std::vector<task_entry*>>> unacknowledged_; // by flush number
   std::map<uint64_t, std::unordered_set<task_id>> readings_;                 // the tasks evicted during each
   uint64_t newest_reading_ = 0;
+  uint64_t newest_flushed_ = 0;
+  size_t cached_bytes_ = 0;            // the sum over all entries
+  std::optional<bool> has_local_logs_; // found out at most once per flush
 };
 
 } // namespace overwatch

@@ -62,18 +62,7 @@ constexpr std::array<bulk_rule, 9> bulk_rules{{
        x.action = value;
    }},
   filter_rule,
-  {"ids",
-   [](const input& in, bulk_request& x) {
-     const auto* list = in.value.if_array();
-     if (list == nullptr || list->empty() || list->size() > max_named) {
-       in.refuse("an array of 1 to " + std::to_string(max_named) + " ids");
-       return;
-     }
-     for (size_t i = 0; i < list->size(); ++i) {
-       auto at = in.at.child(i);
-       read_id({(*list)[i], at, in.errors}, x.ids.emplace_back());
-     }
-   }},
+  {"ids", [](const input& in, bulk_request& x) { read_ids(in, max_named, x.ids); }},
   {"priority",
    [](const input& in, bulk_request& x) {
      priority value{};

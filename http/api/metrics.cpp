@@ -11,7 +11,7 @@ response metrics(service& s, const request& x) {
   if (!reply)
     return error_response(reply.error());
   auto families = std::move(reply->families);
-  for (auto& family : s.metrics.families(s.long_ones.count()))
+  for (auto& family : s.metrics.families(s.long_ones.count() + s.claims->count()))
     families.push_back(std::move(family));
   for (auto& family : edge_metrics(s))
     families.push_back(std::move(family));

@@ -11,7 +11,7 @@ const std::vector<route>& native_routes() {
                        stats_routes,    config_routes,  pool_routes,        worker_routes,         resource_routes,
                        cluster_routes,  event_routes,   metrics_routes,     health_summary_routes, health_routes,
                        access_routes,   door_routes,    vehicle_routes,     bulk_routes,           task_type_routes,
-                       step_routes,     failure_routes, edge_routes,        rollout_routes})
+                       step_routes,     failure_routes, edge_routes,        rollout_routes,        task_wait_routes})
       for (auto& row : rows())
         out.push_back(row);
     return out;
@@ -22,6 +22,17 @@ const std::vector<route>& native_routes() {
 response too_many_long_requests() {
   return error_response(503, "unavailable",
                         "too many open event streams and long polls; try again, or raise http.max-long-requests");
+}
+
+response hold_place(long_requests& places, std::function<void(const client_ptr&)> later) {
+  auto permit = places.enter();
+  if (!permit)
+    return too_many_long_requests();
+  response out;
+  out.ends_with_connection = true;
+  out.later = [later = std::move(later), held = std::make_shared<long_requests::permit>(std::move(*permit))](
+                const client_ptr& client) { later(client); };
+  return out;
 }
 
 std::optional<task_id> id_of(const request& x) { return parse_task_id(x.values.front()); }

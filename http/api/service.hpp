@@ -15,6 +15,8 @@
 
 namespace overwatch::http {
 
+class task_watch;
+
 /// Event streams and waits under way, counted and bounded.
 class long_requests {
 public:
@@ -45,6 +47,7 @@ public:
   }
 
   size_t count() const { return count_.load(); }
+  size_t limit() const { return limit_; }
 
 private:
   const size_t limit_;
@@ -61,6 +64,9 @@ struct service {
   std::shared_ptr<connection_thread> thread = nullptr; ///< that serves the clients whose answer comes later
   /// Further metric families for `/metrics`; may be null.
   std::vector<metric_family> (*more_metrics)(service&) = nullptr;
+  /// The claims of workers have places of their own, so that clients who wait for results cannot lock them out.
+  std::shared_ptr<long_requests> claims = std::make_shared<long_requests>(long_ones.limit());
+  std::shared_ptr<task_watch> watched_tasks = nullptr; ///< used only on `thread`; see `task_watch.hpp`
 
   /// Asks the gateway, with the usual timeout.
   template <class Reply, class Request>
@@ -105,20 +111,19 @@ inline constexpr std::string_view api_root = "/api/overwatch";
 /// The answer when `max_long_requests` are under way.
 response too_many_long_requests();
 
-/// The answer to a client that waits for the reply to one request: `answer_to` makes it of the reply.
+/// The response for a client that only waits. It takes one of `places` until it ends or its connection is closed.
+response hold_place(long_requests& places, std::function<void(const client_ptr&)> later);
+
+/// The answer to a client that waits for the reply to one request: `answer_to` makes it of the reply. It takes one of
+/// `places`, by default of `long_ones`.
 template <class Reply, class Request>
 response wait_for(service& s, Request request, milliseconds limit,
-                  std::function<response(const caf::expected<Reply>&)> answer_to) {
-  auto permit = s.long_ones.enter();
-  if (!permit)
-    return too_many_long_requests();
-  response out;
-  out.later = [&s, request = std::make_shared<Request>(std::move(request)), limit, answer_to = std::move(answer_to),
-               held = std::make_shared<long_requests::permit>(std::move(*permit))](const client_ptr& client) {
+                  std::function<response(const caf::expected<Reply>&)> answer_to, long_requests* places = nullptr) {
+  return hold_place(places ? *places : s.long_ones, [&s, request = std::make_shared<Request>(std::move(request)), limit,
+                                                     answer_to = std::move(answer_to)](const client_ptr& client) {
     s.ask_for<Reply>(client, std::move(*request), limit,
                      [client, answer_to](const caf::expected<Reply>& reply) { client->answer(answer_to(reply)); });
-  };
-  return out;
+  });
 }
 
 /// The task that the path names; nothing when the segment is no UUID.
@@ -161,6 +166,7 @@ const std::vector<route>& native_routes();
 
 /// The rows of each resource; `native_routes` puts them together.
 std::vector<route> task_routes();
+std::vector<route> task_wait_routes();
 std::vector<route> task_action_routes();
 std::vector<route> task_log_routes();
 std::vector<route> task_control_routes();

@@ -1,6 +1,7 @@
 #include "http/api/door_limits.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/service.hpp"
+#include "http/api/task_wait.hpp"
 #include "http/json/task_conditions.hpp"
 #include "http/json/task_json.hpp"
 #include "http/json/task_reader.hpp"
@@ -12,8 +13,6 @@
 namespace overwatch::http {
 
 namespace {
-
-constexpr std::chrono::seconds max_wait{60};
 
 std::string task_location(const task_id& id) { return std::string{api_root} + "/tasks/" + to_string(id); }
 
@@ -130,11 +129,6 @@ response list_tasks(service& s, const request& x) {
   return out;
 }
 
-// `?wait=30`: answers when the task has ended, or after that many seconds with the task as it is.
-response wait_for_task(service& s, const task_id& id, milliseconds limit) {
-  return wait_for<task_record>(s, wait_request{id, limit}, limit, task_response);
-}
-
 response get_task(service& s, const request& x) {
   auto id = id_of(x);
   if (!id)
@@ -143,7 +137,7 @@ response get_task(service& s, const request& x) {
   if (const auto* text = x.parameters.find("wait")) {
     error_list errors;
     auto duration = parse_duration(*text);
-    if (!duration || *duration > max_wait) {
+    if (!duration || *duration > max_task_wait) {
       place root{place::document::query};
       errors.add(root.child("wait"), "value_error", "expected seconds from 0 to 60, got \"" + *text + "\"");
       return error_response(errors);

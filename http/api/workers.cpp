@@ -198,10 +198,11 @@ response wait_for_claim(service& s, Request message, bool is_own, Answer answer)
   auto worker = message.worker;
   auto limit = message.wait;
   auto answered = std::make_shared<bool>(false); // then the connection may close normally
-  auto out = wait_for<Reply>(s, std::move(message), limit, [answered, answer](const caf::expected<Reply>& reply) {
+  auto answer_to = [answered, answer](const caf::expected<Reply>& reply) {
     *answered = true;
     return answer(reply);
-  });
+  };
+  auto out = wait_for<Reply>(s, std::move(message), limit, answer_to, s.claims.get());
   if (!out.later)
     return out;
   auto withdraw = [gateway = s.gateway.line(), worker, answered] {

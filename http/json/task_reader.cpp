@@ -286,6 +286,18 @@ void read_id(const input& in, task_id& out) {
   out = *id;
 }
 
+void read_ids(const input& in, size_t most, std::vector<task_id>& out) {
+  const auto* list = in.value.if_array();
+  if (list == nullptr || list->empty() || list->size() > most) {
+    in.refuse("an array of 1 to " + std::to_string(most) + " ids");
+    return;
+  }
+  for (size_t i = 0; i < list->size(); ++i) {
+    auto at = in.at.child(i);
+    read_id({(*list)[i], at, in.errors}, out.emplace_back());
+  }
+}
+
 // Seeds number priorities from 0, the most urgent, to 4.
 bool read_priority(const input& in, priority& out) {
   if (!number_of(in.value))

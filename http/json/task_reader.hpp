@@ -30,6 +30,9 @@ void read_context(const input& in, std::map<std::string, std::string>& out);
 /// The id of a task or workflow: any UUID.
 void read_id(const input& in, task_id& out);
 
+/// An array of 1 to `most` of them.
+void read_ids(const input& in, size_t most, std::vector<task_id>& out);
+
 /// A name, or its number from 0, the most urgent.
 bool read_priority(const input& in, priority& out);
 

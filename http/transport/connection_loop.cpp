@@ -187,9 +187,15 @@ private:
       else if ((events & (EPOLLERR | EPOLLHUP)) != 0 || (x->heeds_end() && (events & EPOLLRDHUP) != 0))
         end(*x);
       else
-        flush(*x);
+        probe_and_flush(*x, events);
       return;
     }
+  }
+
+  void probe_and_flush(held& x, uint32_t events) {
+    if ((events & EPOLLRDHUP) != 0)
+      x.probe();
+    flush(x);
   }
 
   void listen(held& x, uint32_t events) {
@@ -377,7 +383,7 @@ private:
     if (answer->later) {
       x->expect_answer(client, std::move(*answer), std::move(record));
       if (!x->watched)
-        watch(*x, 0);
+        watch(*x, x->wants_probe() ? uint32_t{EPOLLRDHUP} : 0u);
       x->ask();
     } else {
       x->expect_answer(client, {}, std::move(record));
@@ -402,7 +408,7 @@ private:
       else
         watch(x, result);
     } else if (!x.ended()) {
-      watch(x, x.speaks() ? uint32_t{EPOLLIN} : x.heeds_end() ? uint32_t{EPOLLRDHUP} : 0u);
+      watch(x, x.speaks() ? uint32_t{EPOLLIN} : x.heeds_end() || x.wants_probe() ? uint32_t{EPOLLRDHUP} : 0u);
       x.go_on();
     } else if (x.keeps() && !stopping_) {
       --answering_;

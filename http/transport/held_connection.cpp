@@ -9,6 +9,7 @@ namespace {
 
 constexpr size_t kept_capacity = 16 * 1024; // of an outbox that is empty: there are thousands
 constexpr int received_in_a_row = 16;       // pieces of what one client says; then the others have their turn
+constexpr std::string_view start_of_every_response = "HTTP/1.1 ";
 
 } // namespace
 
@@ -18,8 +19,7 @@ void held_connection::answer(response x) {
   keep_ = keep_ && !x.close;
   x.headers.insert(0, answer_.headers);
   last_ = true;
-  auto text = text_of(x, keep_, head_only_);
-  outbox_ = outbox_.empty() ? std::move(text) : outbox_ + text;
+  add_head(text_of(x, keep_, head_only_));
   tell(x.status);
   owner_.flush(*this);
 }
@@ -30,7 +30,7 @@ void held_connection::open(response head) {
   keep_ = false;
   streams_ = true;
   head.headers.insert(0, answer_.headers);
-  outbox_ += open_head_of(head);
+  add_head(open_head_of(head));
   tell(head.status);
   if (!head_only_)
     return; // it goes with the first piece
@@ -65,7 +65,7 @@ void held_connection::upgrade(std::string headers, std::function<void(std::strin
   keep_ = false;
   streams_ = true;
   received_ = std::make_shared<const std::function<void(std::string_view)>>(std::move(received));
-  outbox_ += "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\n" + answer_.headers + headers + "\r\n";
+  add_head("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\n" + answer_.headers + headers + "\r\n");
   tell(101);
   owner_.flush(*this);
 }
@@ -130,6 +130,19 @@ progress held_connection::send() {
   if (result == progress::done || (speaks() && !last_))
     deadline = never;
   return result;
+}
+
+void held_connection::probe() {
+  if (!is_open() || !wants_probe())
+    return;
+  probed_ = true;
+  outbox_ += start_of_every_response;
+}
+
+void held_connection::add_head(std::string text) {
+  if (probed_)
+    text.erase(0, start_of_every_response.size());
+  outbox_ = outbox_.empty() ? std::move(text) : outbox_ + text;
 }
 
 // What the socket does not take stays in the outbox, in front of the response.

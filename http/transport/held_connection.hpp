@@ -70,6 +70,11 @@ public:
   /// Sends what it can of what was written.
   progress send();
 
+  /// The client has ended its side. It has either closed the connection or still reads, and only a write tells which:
+  /// so the first bytes of the response are sent ahead, to which a closed socket responds with a reset.
+  void probe();
+  bool wants_probe() const { return answer_.ends_with_connection && !probed_; }
+
   /// Sends `100 Continue`.
   void send_continue();
 
@@ -110,6 +115,7 @@ public:
 
 private:
   bool is_open() const { return connection.fd() >= 0 && at == stage::answer && !last_; }
+  void add_head(std::string text);
   void tell(int status);
   void call(const std::function<void()>& x);
 
@@ -121,6 +127,7 @@ private:
   bool drained_ = false;
   bool streams_ = false;
   bool last_ = false;
+  bool probed_ = false;
   std::string outbox_;
   size_t sent_ = 0;           // of the outbox
   size_t unacknowledged_ = 0; // when the deadline was last set

@@ -34,6 +34,7 @@ struct response {
   std::function<void(const client_ptr&)> later; ///< when set, the answer comes later, from here, and no thread waits
                                                 ///< for it; of the others only `headers` count
   interruption interrupt; ///< ends a `later` response whose caller lost access; empty: it ends with that error
+  bool ends_with_connection = false; ///< a `later` response that does no work is given up when its client has closed
 
   response& header(std::string_view name, std::string_view value);
 };

@@ -109,6 +109,7 @@ overwatch_test(actors
     state/format_test.cpp
     state/imported_state_test.cpp
     state/keys_test.cpp
+    state/large_payload_test.cpp
     state/liveness_test.cpp
     state/mirrored_state_test.cpp
     state/needed_parents_test.cpp

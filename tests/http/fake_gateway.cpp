@@ -216,6 +216,15 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
       return {
         [self](submit_request& x) { return submit(self, x); },
         [self](get_request& x) { return answer<task_record>(self, [&](fake_node& node) { return find(node, x.id); }); },
+        [self](task_statuses_request& x) {
+          return answer<task_statuses_reply>(self, [&](fake_node& node) -> caf::result<task_statuses_reply> {
+            task_statuses_reply reply;
+            for (const auto& id : x.ids)
+              if (auto found = node.tasks.find(id); found != node.tasks.end())
+                reply.tasks.push_back({id, found->second.state.status, true, {}});
+            return reply;
+          });
+        },
         [self](wait_request& x) {
           return answer<task_record>(self, [&](fake_node& node) { return find(node, x.id); });
         },

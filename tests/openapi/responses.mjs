@@ -156,6 +156,8 @@ async function checkBulk() {
   if (counted.value?.matched !== 3) api.report("POST tasks/bulk", "three tasks match, not " + counted.value?.matched);
   await call("POST", path, { content: { action: "priority", priority: "low", ids: ids.slice(1) } });
   await call("POST", path, { content: { action: "cancel", ids: [ids[0], nobody], reason: "enough" } });
+  await call("POST", root + "/tasks/wait", { content: { ids: [...ids, nobody], wait: 5 } });
+  for (const content of [{}, { ids: [] }, { ids: ["x"] }]) await call("POST", root + "/tasks/wait", { content, expect: 422 });
   await call("POST", path, { content: { action: "cancel", filter, cursor: null } });
   await call("POST", path, { content: { action: "retry", filter: { tags: "bulk" } } });
   await call("POST", path, { content: { action: "delete", filter: { tags: "bulk" } } });

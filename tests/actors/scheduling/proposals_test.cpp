@@ -1,5 +1,7 @@
 #include "actors/scheduling/proposals.hpp"
 
+#include "actors/seams/replicated_log.hpp"
+
 #include <gtest/gtest.h>
 
 namespace overwatch::test {
@@ -122,6 +124,63 @@ TEST_F(ProposalsTest, EntriesHaveABoundInBytes) {
   ask("ann", {submit(1, 6'000), submit(2, 6'000), submit(3, 100)});
   EXPECT_EQ(next()->batch.commands.size(), 1u);
   EXPECT_EQ(next()->batch.commands.size(), 2u);
+}
+
+TEST_F(ProposalsTest, EveryKindOfCommandCountsWithItsEncodedSize) {
+  const std::string text(6'000, 'x');
+  auto described = submit(1, 0);
+  auto spec = std::make_shared<task_spec>();
+  spec->description = text;
+  std::get<submit_command>(described).task.spec = spec;
+  const workflow_command workflow{{}, {std::get<submit_command>(submit(2, text.size())).task}};
+  const std::vector<command> all{described, workflow, put_command{document_kind::key, "k", text, {}},
+                                 cancel_command{{3, 1}, text}};
+  ask("ann", all);
+  for (const auto& one : all) {
+    auto entry = next();
+    ASSERT_EQ(entry->batch.commands.size(), 1u);
+    const auto bytes = encode_batch(entry->batch).size();
+    EXPECT_GT(bytes, encoded_size(one));
+    EXPECT_LE(bytes, encoded_size(one) + batch_header_bytes);
+    apply(*entry);
+  }
+}
+
+TEST_F(ProposalsTest, WhatMustBeAtomicAndDoesNotFitIsRefusedWhole) {
+  const auto half = submit(1, max_entry_bytes / 2);
+  ask("together", {half, half}, true);
+  ask("single", {cancel(1), submit(2, max_entry_bytes)});
+  EXPECT_EQ(failures, (decltype(failures){{"together", ec::too_large}, {"single", ec::too_large}}));
+  EXPECT_TRUE(subject.empty());
+  ask("fits", {submit(2, max_entry_bytes - 1'000)});
+  const auto entry = next(std::vector<command>(100, start_command{{7, 1}, std::string(100, 'n'), "noop"}));
+  EXPECT_LE(encode_batch(entry->batch).size(), max_entry_bytes) << "starts wait for the next entry";
+}
+
+TEST_F(ProposalsTest, BackgroundWorkSharesEachEntryAndHoldsUpNobody) {
+  subject = proposals{{1, 3, 10'000, 0, 2}};
+  propose_request mass;
+  mass.background = true;
+  for (uint64_t n = 11; n <= 20; ++n)
+    mass.commands.push_back(cancel(n));
+  std::vector<uint64_t> results;
+  subject.add(std::move(mass), [&](const caf::expected<propose_reply>& reply) {
+    for (const auto& x : reply->results)
+      results.push_back(x.id.high);
+  });
+  auto apply_next = [this] {
+    auto entry = next();
+    apply(*entry);
+    return entry->batch.commands.size();
+  };
+  EXPECT_EQ(apply_next(), 2u);
+  ask("ann", {cancel(1), cancel(2), cancel(3)});
+  EXPECT_EQ(apply_next(), 9u) << "a busier entry takes a larger slice";
+  EXPECT_EQ(answers["ann"], (std::vector<uint64_t>{1, 2, 3}));
+  EXPECT_TRUE(results.empty());
+  EXPECT_EQ(apply_next(), 2u);
+  EXPECT_EQ(results, (std::vector<uint64_t>{11, 12, 13, 14, 15, 16, 17, 18, 19, 20}));
+  EXPECT_TRUE(subject.empty());
 }
 
 TEST_F(ProposalsTest, NothingAskedForIsAnsweredAtOnce) {

@@ -127,8 +127,10 @@ protected:
       return {[this](const retention_request&) { return terms; },
               [this](const finished_request& x) {
                 ++looks;
-                asked_after = x.after;
-                return found;
+                auto page = found;
+                if (const auto number = x.after.size() + 1; number < pages)
+                  page.next.assign(number, '.');
+                return page;
               },
               [](const documents_request&) { return document_page{}; },
               [](const expired_request&) { return expired_page{}; },
@@ -161,19 +163,25 @@ protected:
   caf::actor played;
   retention_terms terms;
   id_page found;
-  std::string asked_after;
+  size_t pages = 1; // each with the ids of `found`
   unsigned looks = 0;
   size_t proposed = 0;
 };
 
-TEST_F(LooksAtWhatIsOldTest, ContinueBehindAPageOfTasksThatAreStillNeeded) {
-  found.next = "behind them";
+TEST_F(LooksAtWhatIsOldTest, GoOnUntilNothingOldIsLeft) {
+  pages = 3;
+  found.ids.push_back({1, 1});
   lead(true);
-  EXPECT_EQ(looks_within(20s), 2u);
-  EXPECT_EQ(asked_after, "behind them");
-  found.next.clear();
-  looks_within(2min);
-  EXPECT_EQ(asked_after, "");
+  EXPECT_EQ(looks_within(10s), 3u);
+  EXPECT_EQ(proposed, 3u);
+}
+
+TEST_F(LooksAtWhatIsOldTest, PassManyTasksThatAreStillNeededButLessOften) {
+  pages = 21; // 200,000 tasks
+  lead(true);
+  EXPECT_EQ(looks_within(10s), 21u);
+  EXPECT_EQ(looks_within(40s), 0u);
+  EXPECT_EQ(looks_within(20s), 21u);
 }
 
 TEST_F(LooksAtWhatIsOldTest, BecomeRareWhereThereIsNothing) {

@@ -68,7 +68,7 @@ TEST_F(TaskTableTest, StaleCopyDoesNotReplaceATaskThatWasEvictedDuringTheRead) {
   write([&](write_batch& batch) { tasks.flush(batch, 1); });
   tasks.flushed(1);
   EXPECT_EQ(tasks.dirty_tasks(), 0U);
-  tasks.keep(reading, id_of(1), stale.spec, stale.payload, stale.state);
+  tasks.keep(reading, id_of(1), stale.spec, stale.cached_payload, stale.state);
   EXPECT_EQ(tasks.find(id_of(1))->state.status, task_status::completed);
   ASSERT_EQ(tasks.counts().size(), 1U);
   EXPECT_EQ(tasks.counts()[0].status, task_status::completed);
