@@ -40,6 +40,7 @@ void membership_state::change_roster(const node_roster& x) {
   auto before = removed_;
   auto known_before = roster();
   members_[x.partition] = x.members;
+  snapshot_failures_[x.partition] = x.snapshot_failures;
   if (x.partition == control_partition)
     told_to_go_ = {x.removed.begin(), x.removed.end()};
   removed_ = told_to_go_;

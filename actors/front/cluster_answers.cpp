@@ -78,6 +78,7 @@ void cluster_answers::describe(caf::typed_response_promise<cluster_status> promi
     own.protocol = protocol_version;
     own.format = format_version;
     own.up = true;
+    own.problem = x.problem;
     own.since = gateway_.options.status.started_at;
     result->nodes.push_back(std::move(own));
     for (const auto& peer : x.peers)

@@ -123,6 +123,7 @@ struct node_roster {
   partition_id partition = control_partition; ///< only the control partition's says more than its members:
   std::vector<std::string> members{};         ///< by name, committed or not: whose votes it may still need
   uint32_t format = first_format;             ///< that is in force: who does not know it is refused
+  std::map<std::string, std::string> snapshot_failures{}; ///< by node: why it cannot receive this partition's state
 };
 
 /// Who wants to hear of peers, and of the node's own identity.

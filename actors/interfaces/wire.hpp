@@ -180,7 +180,7 @@ struct peer_status {
   uint64_t bytes_sent = 0;                   ///< of log messages, since this node started (likewise below)
   uint64_t bytes_received = 0;
   uint64_t dropped = 0; ///< log messages that were not sent because the peer took no more
-  std::string problem;  ///< why it is not up
+  std::string problem;  ///< why it is not up, or why it cannot catch up
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, peer_status& x) {
@@ -205,6 +205,7 @@ struct peers_reply {
   uint32_t partitions = 0;
   std::string waiting_for;        ///< why it is in no cluster yet
   std::vector<peer_status> peers; ///< by name
+  std::string problem{};          ///< of this node itself; not sent to other nodes
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, peers_reply& x) {

@@ -10,6 +10,8 @@ overwatch_library(actors_log LOOPS
     replica.cpp
     replica_group.cpp
     replica_store.cpp
+    snapshot_changes.cpp
+    snapshot_failures.cpp
     state_receiver.cpp
     state_shipper.cpp
     stored_log.cpp

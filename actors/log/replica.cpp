@@ -2,6 +2,7 @@
 
 #include "actors/log/replica_group.hpp"
 #include "actors/log/replica_store.hpp"
+#include "actors/log/snapshot_changes.hpp"
 #include "actors/state/access_setting.hpp"
 #include "actors/state/drain_setting.hpp"
 #include "actors/state/keys.hpp"
@@ -208,6 +209,7 @@ void answer_confirmations(replica_pointer self) {
 void after_event(replica_pointer self) {
   propose_refused(self);
   answer_confirmations(self);
+  replica_group::review_snapshot_failure(self);
   tick_when_due(self);
   replica_group::keep_looking(self);
 }
@@ -277,10 +279,19 @@ void checkpointed(replica_pointer self, uint64_t applied) {
 
 } // namespace
 
-// The state that was installed takes the place of the one in memory. Whoever waits asks again.
+// The state that was installed takes the place of the one in memory. Whoever waits asks again. Subscribers get the
+// difference in front of any later entry, so none of them needs a way of its own to notice a snapshot.
 void replica_group::restart_machine(replica_pointer self) {
   auto& state = self->state;
-  state.machine = std::make_unique<partition_state>(*state.links.db, state.options.partition, state.options.partitions);
+  auto installed =
+    std::make_unique<partition_state>(*state.links.db, state.options.partition, state.options.partitions);
+  auto changes = snapshot_changes(state.options.partition, *state.machine, *installed);
+  changes.time = state.options.clock();
+  state.machine = std::move(installed);
+  const applied_ptr shared = std::make_shared<applied_entry>(std::move(changes));
+  for (const auto* watchers : {&state.watchers, &state.control_watchers})
+    for (const auto& watcher : *watchers)
+      self->send(watcher, shared);
   for (auto& [id, wait] : std::exchange(state.waits, {}))
     wait.promise.deliver(make_error(ec::not_leader, "this node fell behind and installed a Raft snapshot; try again"));
   state.log->installed();
@@ -327,7 +338,9 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
       after_event(self);
     },
     [=](const log_delivery& x) {
-      if (!self->state.group.disks.receive(x.bytes, steady_now(self)))
+      if (self->state.group.failures.receive(x.bytes))
+        replica_group::tell_roster(self);
+      else if (!self->state.group.disks.receive(x.bytes, steady_now(self)))
         self->state.log->receive(steady_now(self), x.bytes);
       after_event(self);
     },

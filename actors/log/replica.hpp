@@ -5,6 +5,7 @@
 #include "actors/interfaces/cluster.hpp"
 #include "actors/log/log_driver.hpp"
 #include "actors/log/member_disks.hpp"
+#include "actors/log/snapshot_failures.hpp"
 #include "actors/log/state_receiver.hpp"
 #include "actors/state/partition_state.hpp"
 #include "messages/access.hpp"
@@ -80,6 +81,7 @@ struct replica_state {
     std::optional<format_report> formats; ///< that the scheduler was told, in this leadership
     std::optional<timestamp> leaderless_since;
     member_disks disks;
+    snapshot_failures failures;
   } group;
   log_maker make_log;
 };

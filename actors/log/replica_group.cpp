@@ -3,6 +3,7 @@
 #include "actors/log/group_plan.hpp"
 #include "actors/state/drain_setting.hpp"
 #include "actors/state/node_document.hpp"
+#include "config/log/log.hpp"
 #include "messages/codec.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -61,6 +62,14 @@ void send_disk_notice(replica_pointer self) {
     for (const auto& [node, peer] : state.group.peers)
       if (peer.protocol >= pre_vote_protocol)
         send(self, {peer.member, *notice});
+}
+
+void report_snapshot_failure(replica_pointer self) {
+  const auto& state = self->state;
+  for (const auto& [node, peer] : state.group.peers)
+    if (peer.protocol >= snapshot_failures::since_protocol)
+      send(self, {peer.member, state.group.failures.notice(state.options.self)});
+  tell_roster(self);
 }
 
 group_view view_of(replica_pointer self) {
@@ -137,7 +146,10 @@ void peer_changed(replica_pointer self, const peer_report& x) {
   auto now = steady_now(self);
   if (is_anew && known != group.peers.end())
     self->state.log->reach(now, known->second.member, false); // that process has ended, whether or not this one is up
+  auto had_failed = known != group.peers.end() && (is_anew || !x.up) && group.failures.forget(known->second.member);
   group.peers[x.node] = x;
+  if (had_failed)
+    tell_roster(self);
   self->state.log->reach(now, x.member, x.up);
   group.looked = false;
   if (is_anew)
@@ -261,6 +273,9 @@ void tell_roster(replica_pointer self) {
       else
         roster.nodes.push_back({node, document.address});
   }
+  for (const auto& [id, reason] : state.group.failures.reasons())
+    if (const auto* peer = find_peer(self, id); peer || id == state.options.self)
+      roster.snapshot_failures[peer ? peer->node : state.options.node] = reason;
   self->send(state.links.roster_listener, std::move(roster));
 }
 
@@ -421,7 +436,8 @@ void take_offer(replica_pointer self, const state_offer& x) {
   auto& state = self->state;
   auto& group = state.group;
   const auto* peer = find_peer(self, x.from);
-  if (state.log->log().leads() || x.applied <= state.machine->applied() || !peer || !peer->up)
+  if (state.log->log().leads() || x.applied <= state.machine->applied() || !peer || !peer->up ||
+      !group.failures.may_receive(steady_now(self)))
     return;
   if (group.arriving) {
     if (group.arriving->offer.from == x.from || group.arriving->installing)
@@ -457,9 +473,19 @@ void take_report(replica_pointer self, const receive_report& x) {
     restart_machine(self);
     break;
   case receive_phase::failed:
+    log_line(severity::warning, "replica", "cannot receive a Raft snapshot; retrying after a pause",
+             {{"partition", self->state.options.partition}, {"reason", x.reason}});
+    group.failures.fail(self->state.options.self, x.reason, group.arriving->offer.applied, steady_now(self));
     group.arriving.reset();
+    report_snapshot_failure(self);
     break;
   }
+}
+
+void review_snapshot_failure(replica_pointer self) {
+  auto& state = self->state;
+  if (state.group.failures.catch_up(state.options.self, state.machine->applied()))
+    report_snapshot_failure(self);
 }
 
 void install_when_quiet(replica_pointer self) {

@@ -48,4 +48,7 @@ void install_when_quiet(replica_pointer self);
 /// In replica.cpp: reads the state that was installed.
 void restart_machine(replica_pointer self);
 
+/// Reports the end of a failure to receive a Raft snapshot, once the replica has caught up in any way.
+void review_snapshot_failure(replica_pointer self);
+
 } // namespace overwatch::replica_group

@@ -80,6 +80,9 @@ struct applied_entry {
   std::vector<task_id> watched;   ///< parents and children in other partitions whose end a task here needs to know
   std::vector<task_id> forsaken_parents; ///< in other partitions; no task waits for them any more
   std::optional<clock_record> clock;     ///< when it changed
+  /// It stands for all entries that an installed Raft snapshot replaced, and has only their net effect on `settings`
+  /// and `documents`.
+  bool is_snapshot = false;
 };
 
 using applied_ptr = std::shared_ptr<const applied_entry>;

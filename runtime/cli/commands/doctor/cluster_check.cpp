@@ -43,7 +43,9 @@ void judge_group(const json::value& group, report& out) {
   const auto partition = "partition " + text_of(group, "partition");
   if (text_of(group, "leader").empty()) {
     out.fail("no leader for " + partition + " since " + short_time(text_of(group, "leaderless_since")) +
-             ", so its tasks cannot progress: a quorum (more than half of its nodes) must be up and connected");
+             ", so its tasks cannot progress: a quorum (more than half of its nodes) must be up and connected"
+             ". If most of their disks are lost for good, create a new cluster from a survivor with `overwatch store "
+             "recover`");
     return;
   }
   if (!is_true(group, "leads"))
