@@ -216,11 +216,59 @@ void add_last_look(object_writer& json, const json::object& kept) {
   add_members(json, silent != nullptr ? silent : object_in(kept, "report"), last_look);
 }
 
+// The vehicle itself, and its codes. The ids of an edge node begin with its name.
+bool is_about(const resource_state& x, const std::string& vehicle, const known_vehicle& known) {
+  const auto id = known.on_edge ? known.node + ':' + vehicle : vehicle;
+  return x.resource_type == name_of(monitor_kind::vehicle) &&
+         (known.named_by_node ? x.node == known.node : x.resource_id == id || x.resource_id.rfind(id + '/', 0) == 0);
+}
+
+// The id of a trouble code's resource ends with it, as in `van/P0301`. Empty for other resources.
+std::string trouble_code_of(const resource_state& x) {
+  constexpr size_t code_length = 5;
+  const auto slash = x.resource_id.rfind('/');
+  auto code = slash == std::string::npos ? std::string{} : x.resource_id.substr(slash + 1);
+  const auto is_code = code.size() == code_length && code.find_first_of("PCBU") == 0 &&
+                       code.find_first_not_of("0123456789ABCDEF", 1) == std::string::npos;
+  return is_code ? code : std::string{};
+}
+
+void add_trouble_code(json::object& kept, const std::string& code, const std::string& description) {
+  auto& report = kept["report"];
+  auto& list = (report.is_object() ? report.get_object() : report.emplace_object())["diagnostic_codes"];
+  auto& codes = list.is_array() ? list.get_array() : list.emplace_array();
+  const auto is_it = [&](const json::value& x) { return x.is_object() && text_in(x.get_object(), "code") == code; };
+  if (std::none_of(codes.begin(), codes.end(), is_it))
+    codes.push_back(json::object{{"code", code}, {"description", description}});
+}
+
+/// A monitor on an edge node stores no report, so the codes that it finds are added to those of the newest one.
+caf::error add_monitored_codes(service& s, std::map<std::string, known_vehicle>& vehicles) {
+  std::multimap<std::string, std::string> by_node;
+  for (const auto& [name, vehicle] : vehicles)
+    if (vehicle.on_edge)
+      by_node.emplace(vehicle.node, name);
+  if (by_node.empty())
+    return {};
+  auto monitors = s.ask<monitors_reply>(monitors_request{});
+  if (!monitors)
+    return std::move(monitors.error());
+  for (const auto& monitor : monitors->monitors)
+    for (const auto& resource : monitor.resources)
+      for (auto [i, last] = by_node.equal_range(resource.node); i != last; ++i)
+        if (const auto code = trouble_code_of(resource);
+            !code.empty() && is_about(resource, i->second, vehicles[i->second]))
+          add_trouble_code(vehicles[i->second].kept, code, resource.problem);
+  return {};
+}
+
 response list_vehicles(service& s, const request&) {
   auto found = find_vehicles(s, {});
   if (!found)
     return error_response(found.error());
   if (auto error = add_edge_reports(s, *found))
+    return error_response(error);
+  if (auto error = add_monitored_codes(s, *found))
     return error_response(error);
   response out;
   object_writer json{out.body};
@@ -234,13 +282,6 @@ response list_vehicles(service& s, const request&) {
   });
   json.close();
   return out;
-}
-
-// The vehicle itself, and its codes. The ids of an edge node begin with its name.
-bool is_about(const resource_state& x, const std::string& vehicle, const known_vehicle& known) {
-  const auto id = known.on_edge ? known.node + ':' + vehicle : vehicle;
-  return x.resource_type == name_of(monitor_kind::vehicle) &&
-         (known.named_by_node ? x.node == known.node : x.resource_id == id || x.resource_id.rfind(id + '/', 0) == 0);
 }
 
 response get_vehicle(service& s, const request& x) {

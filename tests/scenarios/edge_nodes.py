@@ -145,6 +145,8 @@ class VanTest(Scenario):
         [listed], shown = self.server.get("vehicles")["vehicles"], self.server.get("vehicles/van")
         self.assertEqual((listed["diagnostic_codes"], shown["task"]), (report["result"]["diagnostic_codes"], run["id"]))
         self.assertIn("van:van/P0301", [resource["resource_id"] for resource in shown["watched"]])
+        self.server.call("DELETE", f"tasks/{run['id']}")
+        self.assertIn("P0301", self.server.cli("vehicles"), "its monitor finds the code, too")
         [alert] = self.alerts("monitor=van")
         self.assertEqual(alert["resource_id"], "van:van/P0301")
         self.assertTrue(cut < seconds(alert["started_at"]) < killed, alert)
