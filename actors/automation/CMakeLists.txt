@@ -22,6 +22,7 @@ overwatch_library(actors_automation
     schedule_targets.cpp
     fan_out.cpp
     node_histories.cpp
+    node_records.cpp
     schedule_keeper_nodes.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::actors_events
        overwatch::messages overwatch::config dep::date)

@@ -36,11 +36,9 @@ void schedule_keeper::prune_node_histories(const std::string& name) {
 }
 
 void schedule_keeper::follow_edge(const document_change& x) {
-  const auto node = setting_suffix(x.name, edge_node_prefix);
-  if (!node)
-    return;
   targets_.set(x.name, x.value.get());
-  if (!loaded_)
+  const auto node = setting_suffix(x.name, edge_node_prefix);
+  if (!node || !loaded_)
     return;
   for (const auto& name : nodes_.schedules())
     if (!x.value || !has_node_history({name, *node}))

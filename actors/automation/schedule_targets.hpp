@@ -1,9 +1,9 @@
 #pragma once
 
+#include "actors/automation/node_records.hpp"
 #include "messages/control.hpp"
 #include "messages/schedule.hpp"
 
-#include <map>
 #include <string>
 #include <vector>
 
@@ -27,11 +27,11 @@ struct schedule_target {
   bool fires_itself = false; ///< an edge node that starts the slots without the cluster
 };
 
-/// Follows the documents of edge nodes, and finds the nodes that a schedule targets.
+/// Follows the records of the nodes, and finds the nodes that a schedule targets.
 class schedule_targets {
 public:
   /// A document of the kind `edge`; a null value: it was removed.
-  void set(const std::string& name, const std::string* value);
+  void set(const std::string& name, const std::string* value) { nodes_.set(name, value); }
 
   /// True if the schedule names one edge node, which starts its slots.
   bool is_fired_on_edge(const schedule_definition& x) const;
@@ -46,7 +46,7 @@ public:
   std::vector<schedule_target> of(const schedule_definition& x, const node_census& census) const;
 
 private:
-  std::map<std::string, std::map<std::string, std::string>> edge_labels_;
+  node_records nodes_;
 };
 
 } // namespace overwatch

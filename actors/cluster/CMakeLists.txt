@@ -9,6 +9,7 @@ overwatch_library(actors_cluster
     membership_roster.cpp
     peer_rules.cpp
     refounding.cpp
+    server_registrar.cpp
     succession.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::actors_log
        overwatch::messages overwatch::config)

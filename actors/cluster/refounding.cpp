@@ -4,9 +4,13 @@
 #include "actors/log/group_plan.hpp"
 #include "actors/log/stored_log.hpp"
 #include "actors/seams/log_codec.hpp"
+#include "actors/state/attempt_verdict.hpp"
 #include "actors/state/drain_setting.hpp"
+#include "actors/state/edge_documents.hpp"
 #include "actors/state/keys.hpp"
 #include "actors/state/partition_state.hpp"
+#include "actors/state/server_document.hpp"
+#include "messages/codec.hpp"
 
 #include <algorithm>
 #include <set>
@@ -47,23 +51,40 @@ caf::error catch_up(store& db, partition_id partition, partition_state& machine)
   });
 }
 
-// What the old cluster's nodes were told.
-command_batch forget_nodes(const partition_state& machine, timestamp time) {
+// The servers of the old cluster are forgotten, and its edge nodes stay. Only the control partition knows which names
+// are those of edge nodes, so `edges` has them for all partitions.
+command_batch forget_servers(const partition_state& machine, const std::set<std::string>& edges, timestamp time) {
   command_batch result;
   result.time = time;
-  auto [first, last] = machine.documents().with_prefix(document_kind::node, {});
-  for (; first != last; ++first)
-    if (first->second.value)
-      result.commands.emplace_back(put_command{document_kind::node, first->first.second, {}, {}});
+  auto remove_all = [&](document_kind kind, std::string_view prefix) {
+    for (auto [i, last] = machine.documents().with_prefix(kind, std::string{prefix}); i != last; ++i)
+      result.commands.emplace_back(put_command{kind, i->first.second, {}, {}});
+  };
+  remove_all(document_kind::node, {});
+  remove_all(document_kind::edge, server_document_prefix);
   for (const auto& [key, value] : machine.settings())
-    if (drained_node(key))
+    if (const auto node = drained_node(key); node && edges.count(*node) == 0)
       result.commands.emplace_back(setting_command{key, {}});
   return result;
 }
 
+// An edge node forgets an attempt once its outcome is acknowledged, and this store may lack that outcome. So a node
+// that returns without an attempt no longer proves that it never began.
+void keep_edge_nodes(const partition_state& machine, timestamp time, std::set<std::string>& names,
+                     std::vector<command>& out) {
+  for (auto [i, last] = machine.documents().with_prefix(document_kind::edge, std::string{edge_node_prefix}); i != last;
+       ++i)
+    if (edge_node_document x; decode(*i->second.value, x)) {
+      names.insert(x.record.node);
+      x.remembers_since = time;
+      out.emplace_back(put_command{document_kind::edge, i->first.second, encode(x), {}});
+    }
+}
+
 // Left running, they would wait for their nodes, and those with file snapshots would fail for lack of them. The state
 // must be flushed.
-void requeue_running(const store& db, partition_id partition, partition_state& machine, std::vector<command>& out) {
+void interrupt_running(const store& db, partition_id partition, partition_state& machine, timestamp time,
+                       std::vector<command>& out) {
   std::set<std::string> types;
   for (const auto& count : machine.stats().counts)
     types.insert(count.task_type);
@@ -73,12 +94,19 @@ void requeue_running(const store& db, partition_id partition, partition_state& m
       auto task = machine.find(keys::id_of(i->key()));
       if (!task || is_driven(task->state))
         continue;
+      attempt_facts facts;
+      facts.message = "the task was running on node " + task->state.node + " in the cluster that this one replaces";
+      facts.excused = true;
+      facts.on_edge = offline_allowance_of(task->state.worker).has_value();
+      auto verdict = decide_attempt(task->spec, task->state, facts, time, 0, 0);
       finish_command finish;
+      finish.requeue = verdict.next == attempt_verdict::action::requeue;
+      if (facts.on_edge && !finish.requeue)
+        continue; // its node may still deliver the outcome; otherwise the scheduler finds it lost
       finish.id = task->spec.id;
       finish.fence = task->state.fence;
-      finish.kind = violation::lost;
-      finish.message = "the task was running on node " + task->state.node + " in the cluster that this one replaces";
-      finish.requeue = true;
+      finish.kind = verdict.error.kind;
+      finish.message = std::move(verdict.error.message);
       out.emplace_back(std::move(finish));
     }
   }
@@ -86,7 +114,7 @@ void requeue_running(const store& db, partition_id partition, partition_state& m
 
 // As if the next entry of the log had said that this node is its only member.
 caf::error refound_partition(store& db, partition_id partition, const node_identity& before, member_id self,
-                             const refounding_options& options) {
+                             const refounding_options& options, std::set<std::string>& edges) {
   auto log = read_log(db, partition);
   if (!log)
     return log.error();
@@ -102,8 +130,11 @@ caf::error refound_partition(store& db, partition_id partition, const node_ident
   if (auto error = flush(db, machine))
     return error;
   auto next = machine.applied() + 1;
-  auto changes = forget_nodes(machine, options.time);
-  requeue_running(db, partition, machine, changes.commands);
+  std::vector<command> of_edges;
+  keep_edge_nodes(machine, options.time, edges, of_edges);
+  auto changes = forget_servers(machine, edges, options.time);
+  changes.commands.insert(changes.commands.end(), of_edges.begin(), of_edges.end());
+  interrupt_running(db, partition, machine, options.time, changes.commands);
   if (options.forget_more)
     for (auto& x : options.forget_more(machine.documents(), options.time))
       changes.commands.push_back(std::move(x));
@@ -161,8 +192,9 @@ caf::expected<node_identity> refound(store& db, const refounding_options& option
   node_identity next{identity_number(options.random()), identity_number(options.random()), before.partitions, true};
   if (options.replaces)
     next.cluster = successor_of(before.cluster, next.cluster);
+  std::set<std::string> edges; // from the control partition, which is the first
   for (uint32_t i = 0; i < next.partitions; ++i)
-    if (auto error = refound_partition(db, static_cast<partition_id>(i), before, next.member, options))
+    if (auto error = refound_partition(db, static_cast<partition_id>(i), before, next.member, options, edges))
       return error;
   write_batch batch;
   batch.put(key_space::log, keys::node_identity(), encode_identity(next));

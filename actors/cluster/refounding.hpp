@@ -22,8 +22,8 @@ struct refounding_options {
 /// promised since, and so could elect a leader that lacks what a majority had acknowledged.
 ///
 /// Whatever the log holds is applied: what was acknowledged is in there, and what had not got so far yet (its outcome
-/// was unknown) becomes real. What commands said of the nodes of the old cluster is forgotten. Tasks that ran on
-/// those nodes return to the queue, without counting as a failure.
+/// was unknown) becomes real. The servers of the old cluster are forgotten, and its edge nodes keep their drains.
+/// Running attempts are interrupted without fault; see `decide_attempt`.
 ///
 /// Only for a store that nobody else uses. After an error or a crash, call it again before a node starts on the store.
 caf::expected<node_identity> refound(store& db, const refounding_options& options);

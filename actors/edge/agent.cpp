@@ -101,6 +101,11 @@ void edge_agent_state::after_commit(needs what, std::function<void()> action) {
 
 // Ends the handling of every message that changed something.
 void edge_agent_state::settle(bool sync) {
+  for (const auto& task :
+       attempts_->cancel_unwanted([this](const task_spec& x) { return why_not_to_start(x); }, options_.clock())) {
+    own_task_ended(task);
+    sync = true;
+  }
   if (!drain_.promise && rollbacks_ == 0)
     for (auto& one : attempts_->take_startable(options_.clock(), [this](const auto& x) { return holds_back(x); })) {
       const auto what = needs_of(*attempts_->find(one.task.spec->id, one.fence));
@@ -222,15 +227,17 @@ void edge_agent_state::finish(const attempt_outcome& x, const std::optional<rest
   assignment_batch settled;
   settled.settled.push_back({x.id, x.fence});
   tell_pool(held->what.task.spec->task_type, std::move(settled));
-  auto task = attempts_->end(x, restored, options_.clock());
-  if (!task)
-    return;
-  run_schedules([&](timestamp now, edge_effects& out) { schedules_->task_ended(*task, now, out); });
+  if (const auto task = attempts_->end(x, restored, options_.clock()))
+    own_task_ended(*task);
+}
+
+void edge_agent_state::own_task_ended(const task_record& task) {
+  run_schedules([&](timestamp now, edge_effects& out) { schedules_->task_ended(task, now, out); });
   auto out = effects();
-  monitors_->task_ended(*task, options_.clock(), out);
+  monitors_->task_ended(task, options_.clock(), out);
   apply(std::move(out));
-  if (captures(task->spec))
-    after_commit(needs::disk, [this, release = release_snapshot{x.id, task->state.snapshot_until}] {
+  if (captures(task.spec))
+    after_commit(needs::disk, [this, release = release_snapshot{task.spec.id, task.state.snapshot_until}] {
       self_->send(options_.snapshotter, release);
     });
 }
@@ -254,6 +261,7 @@ watch_orders edge_agent_state::hear(const watch_report& x) {
   auto out = effects();
   auto orders = monitors_->hear(x, options_.clock(), out);
   apply(std::move(out));
+  enforce_orders(); // a repair that waits for a slot may no longer be wanted
   settle();
   return orders;
 }

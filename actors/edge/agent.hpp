@@ -69,6 +69,7 @@ private:
   void interrupt(const attempt_book::record& x, cancellation::cause why);
   void conclude(attempt_outcome x);
   void finish(const attempt_outcome& x, const std::optional<restore_reply>& restored);
+  void own_task_ended(const task_record& task);
   void roll_back(const task_id& repair);
   bool captures(const task_spec& x) const;
   void settle(bool sync = true);
@@ -79,6 +80,7 @@ private:
   void take_charter(const edge_charter& x);
   void take_refusal(const edge_welcome& x);
   void enforce_orders();
+  std::string_view why_not_to_start(const task_spec& own);
   bool follows_schedules() const;
   bool holds_back(const task_spec& x) const;
   std::chrono::seconds schedule_shift() const; // the cluster's clock minus this node's, as far as it knows

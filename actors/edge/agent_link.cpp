@@ -37,6 +37,10 @@ void edge_agent_state::dial() {
   edge_hello hello{identity.node,    identity.credential, identity.offers_token ? identity.token : std::string{},
                    options_.version, options_.clock(),    outbox_->dropped(),
                    incarnation_,     link_.was_admitted,  standing_.epoch};
+  if (standing_.refused && !identity.offers_token && !charter_.removed) { // the cluster may be from an older backup
+    hello.token = identity.token;
+    hello.rejoins = true;
+  }
   self_->send(options_.port, edge_dial{++link_.number, link_.address, identity.fingerprint});
   self_->send(options_.port, edge_frame{link_.number, seal(encode(hello))});
   self_->send(options_.port, edge_ready{link_.number, max_hello_bytes});

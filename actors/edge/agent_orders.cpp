@@ -1,4 +1,5 @@
 #include "actors/edge/agent.hpp"
+#include "actors/state/unwanted_run.hpp"
 #include "config/log/log.hpp"
 
 #include <utility>
@@ -54,7 +55,9 @@ void edge_agent_state::enforce_orders() {
       interrupt(x, cancellation::cause::cancelled);
     else if (is_in_pool && x.own && is_past_drain)
       interrupt(x, cancellation::cause::shutdown);
-    else if (is_in_pool && x.own && (standing_.refused || charter_.holds_back(x.what.task.spec->task_type)))
+    else if (is_in_pool && x.own &&
+             (standing_.refused || charter_.holds_back(x.what.task.spec->task_type) ||
+              !why_not_to_start(*x.what.task.spec).empty()))
       interrupt(x, cancellation::cause::gate); // takes it back only if it still waits for a slot
   }
   for (auto& x : unstarted) {
@@ -63,6 +66,11 @@ void edge_agent_state::enforce_orders() {
     x.message = "edge node " + options_.identity.node + " was removed";
     finish(x, {});
   }
+}
+
+std::string_view edge_agent_state::why_not_to_start(const task_spec& own) {
+  return why_unwanted(own, {[this](const std::string& name) { return schedules_->has(name); },
+                            [this](const task_id& id) { return monitors_->wants_repair(id, options_.clock()); }});
 }
 
 bool edge_agent_state::follows_schedules() const {

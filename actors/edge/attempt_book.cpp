@@ -1,8 +1,7 @@
 #include "actors/edge/attempt_book.hpp"
 
-#include "actors/interfaces/at_most_once.hpp"
+#include "actors/interfaces/outcome_facts.hpp"
 #include "actors/state/edge_documents.hpp"
-#include "actors/state/retry.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -223,45 +222,64 @@ std::optional<task_record> attempt_book::end_own(const std::string& value, recor
                    : restored->found ? rollback_status::done
                                      : rollback_status::none;
   state.rollback_message = restored ? restored->error.message : std::string{};
-  const auto is_clean = state.rollback != rollback_status::failed; // else a retry would begin on what this one left
-  auto goes_on = outcome.requeue && is_clean;
   state.error = {};
-  const auto is_final = would_run_twice(spec, outcome);
-  if (is_final) {
-    state.error = {violation::lost, not_repeated_message(outcome)};
-    goes_on = false;
-  } else if (outcome.kind != violation::none && !goes_on) {
-    auto decision = decide_retry(spec, state, outcome.kind, outcome.retryable, now, options_.max_lost,
-                                 std::uniform_real_distribution<double>{}(random_));
-    state.error = {decision.kind, outcome.message};
-    state.lost_in_a_row = outcome.kind == violation::lost ? state.lost_in_a_row + 1 : 0;
-    state.failures += outcome.kind == violation::lost ? 0 : 1;
-    goes_on = decision.retry_at && is_clean;
-    state.due = goes_on ? decision.retry_at : std::nullopt;
+  state.status = task_status::completed;
+  if (outcome.kind != violation::none || outcome.requeue) {
+    using action = attempt_verdict::action;
+    auto verdict = decide_attempt(spec, state, facts_of(outcome, true, state.rollback), now, options_.max_lost,
+                                  std::uniform_real_distribution<double>{}(random_));
+    state.status = verdict.next == action::fail ? task_status::failed : task_status::retrying;
+    if (verdict.next != action::requeue) {
+      const auto is_lost = outcome.kind == violation::lost || verdict.error.kind == violation::lost;
+      state.lost_in_a_row = is_lost ? state.lost_in_a_row + 1 : 0;
+      state.failures += is_lost ? 0 : 1;
+      state.error = std::move(verdict.error);
+      state.due = verdict.retry_at;
+    }
   }
   state.node = options_.node;
   state.worker = "edge";
-  state.status = goes_on                                        ? task_status::retrying
-                 : outcome.kind == violation::none && !is_final ? task_status::completed
-                                                                : task_status::failed;
   auto ended = newest_attempt(state);
   ended.finished_at = now;
   ended.execution = state.execution;
   ended.error = state.error;
   ended.next = state.status;
   x.history.add(std::move(ended));
-  if (goes_on) {
+  if (state.status == task_status::retrying) {
     x.stage = phase::waiting;
     store(value, x);
     return std::nullopt;
   }
-  state.finished_at = now;
-  if (!is_clean)
+  if (state.rollback == rollback_status::failed)
     state.snapshot_until = now + keep_failed_rollback;
   else if (state.status == task_status::completed && spec.keep_snapshot.count() > 0)
     state.snapshot_until = now + spec.keep_snapshot;
+  return report_own(value, x, outcome.result ? *outcome.result : std::string{}, now);
+}
+
+std::vector<task_record> attempt_book::cancel_unwanted(const std::function<std::string_view(const task_spec&)>& why,
+                                                       timestamp now) {
+  std::vector<task_record> result;
+  for (auto i = records_.begin(); i != records_.end();) {
+    auto& [value, x] = *i++;
+    const auto reason = x.own && x.stage == phase::waiting ? why(*x.what.task.spec) : std::string_view{};
+    if (reason.empty())
+      continue;
+    x.state.status = task_status::cancelled;
+    x.state.cancel_requested = true;
+    x.state.cancel_reason = reason;
+    x.state.node = options_.node;
+    x.state.due.reset();
+    result.push_back(report_own(std::string{value}, x, {}, now));
+  }
+  return result;
+}
+
+task_record attempt_book::report_own(const std::string& value, record& x, std::string result, timestamp now) {
+  auto& state = x.state;
+  state.finished_at = now;
   const auto& payload = x.what.task.payload;
-  task_record task{spec, state, payload ? *payload : std::string{}, outcome.result ? *outcome.result : std::string{}};
+  task_record task{*x.what.task.spec, state, payload ? *payload : std::string{}, std::move(result)};
   if (state.fence.attempt > 1)
     task.spec.further.set(past_attempts, x.history);
   auto entry = options_.stamp({edge_entry_kind::run, {}});

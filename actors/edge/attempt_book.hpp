@@ -72,6 +72,9 @@ public:
   /// Returns the task if it is an own one that has ended for good.
   std::optional<task_record> end(const attempt_outcome& x, const std::optional<restore_reply>& restored, timestamp now);
 
+  /// Cancels and returns the waiting own tasks for which `why` gives a reason.
+  std::vector<task_record> cancel_unwanted(const std::function<std::string_view(const task_spec&)>& why, timestamp now);
+
   /// The cluster has acknowledged the outcome that this value owns.
   void forget(const std::string& value);
 
@@ -84,6 +87,8 @@ private:
   bool competes(const record& x) const;
   std::optional<task_record> end_own(const std::string& value, record& x, const attempt_outcome& outcome,
                                      const std::optional<restore_reply>& restored, timestamp now);
+  /// Moves a finished own task to the outbox, which invalidates `x`.
+  task_record report_own(const std::string& value, record& x, std::string result, timestamp now);
 
   options options_;
   edge_outbox& outbox_;

@@ -23,15 +23,18 @@ uint32_t rivalries_after(const edge_node_document& node, const edge_hello& hello
 
 } // namespace
 
+bool note_refused_rival(edge_record& x, timestamp now) {
+  if (x.cloned_at && now - *x.cloned_at < clone_recorded_each)
+    return false;
+  x.cloned_at = now;
+  return true;
+}
+
 rival_verdict check_rivals(edge_node_document& node, const edge_hello& hello, timestamp now) {
   auto& record = node.record;
   const auto is_other = hello.incarnation == 0 || hello.incarnation != node.incarnation;
-  if (is_other && record.online && is_cloned(record, now)) {
-    if (now - *record.cloned_at < clone_recorded_each)
-      return rival_verdict::refuse;
-    record.cloned_at = now;
-    return rival_verdict::record;
-  }
+  if (is_other && record.online && is_cloned(record, now))
+    return note_refused_rival(record, now) ? rival_verdict::record : rival_verdict::refuse;
   node.rivalries = rivalries_after(node, hello, now);
   if (node.rivalries >= rivalries_of_a_clone) {
     node.rivalries = 0;

@@ -16,4 +16,7 @@ enum class rival_verdict : uint8_t {
 /// For a login with a valid credential, before the document records it. Updates what the document knows of rivals.
 rival_verdict check_rivals(edge_node_document& node, const edge_hello& hello, timestamp now);
 
+/// Notes that a second machine with this node's name is refused. False: that was noted a moment ago; nothing changed.
+bool note_refused_rival(edge_record& x, timestamp now);
+
 } // namespace overwatch

@@ -2,6 +2,7 @@
 
 #include "actors/automation/document_log.hpp"
 #include "actors/state/node_history_document.hpp"
+#include "actors/state/server_document.hpp"
 #include "config/log/log.hpp"
 
 #include <algorithm>
@@ -92,7 +93,8 @@ void edge_host_state::applied(const applied_entry& x) {
 
 void edge_host_state::follow(document_kind kind, const std::string& document, const std::string* value,
                              uint64_t version) {
-  if (kind == document_kind::edge && read_node_history_name(document))
+  if (kind == document_kind::edge &&
+      (read_node_history_name(document) || setting_suffix(document, server_document_prefix)))
     return;
   take(kind, document, value, version);
   const auto node = kind == document_kind::edge ? setting_suffix(document, edge_node_prefix) : std::nullopt;
@@ -205,6 +207,8 @@ void edge_host_state::greet(const edge_frame& x) {
     return;
   }
   next.hello = std::move(*hello);
+  if (next.hello.rejoins && controls_.is_removed(next.hello.node))
+    next.hello.token.clear();
   if (next.hello.token.empty()) {
     log_in(std::move(next));
   } else if (joins_.size() >= max_waiting_joins) {

@@ -203,6 +203,8 @@ void local_monitors::flush(edge_effects& out) {
 
 void local_monitors::task_ended(const task_record& task, timestamp now, edge_effects& out) {
   follow_clock(now);
+  if (task.state.status == task_status::cancelled) // it was no longer wanted
+    repairs::withdrawn(alerts_, task.spec.id, now);
   for (const auto& id : alerts_.alerts_of_task(task.spec.id))
     for (auto& repair : alerts_.edit(id).memory.repairs)
       if (repair.task == task.spec.id && !repair.ended_at) {
@@ -210,6 +212,11 @@ void local_monitors::task_ended(const task_record& task, timestamp now, edge_eff
         repair.completed = task.state.status == task_status::completed;
       }
   store(now, out);
+}
+
+bool local_monitors::wants_repair(const task_id& task, timestamp now) {
+  const auto unwanted = repairs_.take_due(alerts_, now, [](const kept_alert&) { return true; }).unwanted;
+  return !alerts_.alerts_of_task(task).empty() && std::find(unwanted.begin(), unwanted.end(), task) == unwanted.end();
 }
 
 void local_monitors::tick(timestamp now, edge_effects& out) {

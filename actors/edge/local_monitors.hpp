@@ -36,6 +36,9 @@ public:
   /// One of the node's own tasks has ended, after all of its attempts.
   void task_ended(const task_record& task, timestamp now, edge_effects& out);
 
+  /// Whether an unfinished repair may still start.
+  bool wants_repair(const task_id& task, timestamp now);
+
   /// Called at least every 5 s.
   void tick(timestamp now, edge_effects& out);
 

@@ -32,6 +32,8 @@ public:
   /// One of the node's own tasks has ended, after all of its attempts.
   void task_ended(const task_record& task, timestamp now, edge_effects& out);
 
+  bool has(const std::string& name) const { return schedules_->count(name) > 0; }
+
   /// When `tick` has something to do; may be in the past.
   std::optional<timestamp> next_due() const;
 

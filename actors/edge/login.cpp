@@ -40,6 +40,20 @@ std::optional<uint64_t> generation_of(const edge_node_document& node, const edge
 
 login_step refuse_login(std::string why) { return {{ec::invalid, {}, std::move(why)}, {}, {}, {}}; }
 
+login_step refuse_credential() {
+  return refuse_login("the cluster does not accept this node's credential, probably because the node was removed; "
+                      "start it with a new --join-file");
+}
+
+// Another device took the name while this one was offline, so two machines claim it. The record raises the alert.
+login_step refuse_displaced(const edge_registry::versioned<edge_node_document>& holder, timestamp now) {
+  auto node = holder.value;
+  if (note_refused_rival(node.record, now))
+    return {{}, {edge_document_name(edge_node_prefix, node.record.node), encode(node), holder.version}, {}, {}};
+  return refuse_login("another machine has taken the name " + node.record.node +
+                      ". Delete node.edge in this one's data directory, and let it join under another name");
+}
+
 login_step admit(edge_node_document node, uint64_t version, uint64_t generation, const edge_hello& hello,
                  const std::string& server, timestamp now, const edge_crypto& crypto) {
   const auto verdict = check_rivals(node, hello, now);
@@ -78,7 +92,9 @@ login_step join(const edge_registry& known, const edge_hello& hello, const std::
       return admit(node.value, node.version, 0, hello, server, now, crypto);
   auto found = known.tokens.find(crypto.digest(hello.token));
   if (found == known.tokens.end() || found->second.value.expires_at <= now)
-    return refuse_login("the join token has expired or is unknown; create one with `overwatch cluster join-token`");
+    return hello.rejoins
+             ? refuse_credential()
+             : refuse_login("the join token has expired or is unknown; create one with `overwatch cluster join-token`");
   auto token = found->second.value;
   const auto& name = token.node.empty() ? hello.node : token.node;
   if (!is_node_name(name))
@@ -95,6 +111,9 @@ login_step join(const edge_registry& known, const edge_hello& hello, const std::
     return refuse_login("the node name " + name +
                         " is taken: choose another with --name, or remove the old node with " +
                         "`overwatch cluster remove " + name + '`');
+  // A replacement continues the count of logins, so only a device that is ahead of a restored cluster has a higher one.
+  if (replaces && hello.rejoins && hello.epoch <= old->second.value.epoch)
+    return refuse_displaced(old->second, now);
   if (replaces && old->second.value.record.online) {
     auto step = refuse_login(
       "the node " + name + " is online: this device takes its name once it is offline, or choose another with --name");
@@ -143,8 +162,7 @@ login_step plan_login(const edge_registry& known, const edge_hello& hello, const
       return admit(found->second.value, found->second.version, *generation, hello, server, now, crypto);
   if (!hello.token.empty())
     return join(known, hello, server, now, crypto);
-  return refuse_login("the cluster does not accept this node's credential, probably because the node was removed; "
-                      "start it with a new --join-file");
+  return refuse_credential();
 }
 
 } // namespace overwatch

@@ -73,10 +73,11 @@ struct edge_hello {
   uint64_t incarnation = 0; ///< random for each start of the node; 0: it runs 0.2.0
   bool returns = false;     ///< a server has admitted this incarnation before
   uint64_t epoch = 0;       ///< of the newest welcome that the node knows of
+  bool rejoins = false;     ///< its credential was refused, so it offers the token that it joined with again
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, edge_hello& x) {
-  return f(x.node, x.credential, x.token, x.version, x.clock, x.dropped, x.incarnation, x.returns, x.epoch);
+  return f(x.node, x.credential, x.token, x.version, x.clock, x.dropped, x.incarnation, x.returns, x.epoch, x.rejoins);
 }
 
 struct edge_welcome {

@@ -358,9 +358,18 @@ std::vector<monitor_record> health_book::list_monitors(const std::string& name) 
   std::vector<monitor_record> result;
   auto nodes = plan_.nodes();
   nodes.insert(options_.node);
+  auto is_down = [this](const std::string& node) {
+    const auto* edge = edges_.find(node);
+    return edge != nullptr ? !edge->record.online : plan_.is_away(node);
+  };
   auto add = [&](const std::string& monitor) {
     auto& record = result.emplace_back(monitors_.record_of(monitor));
     record.resources = resources_of(record);
+    for (auto& x : record.resources)
+      if (x.status == health_status::healthy && !is_pushed(record.definition) && is_down(x.node)) {
+        x.status = health_status::no_data;
+        x.problem = "node " + x.node + ", which checks it, is offline; the last check was healthy";
+      }
     const auto& node = record.definition.node;
     if (edges_.find(node))
       say_what_is_unknown(record, {node});

@@ -92,8 +92,8 @@ void health_manager_state::load() {
   book_.emplace(std::move(x));
   auto take_settings = [this](const auto& settings) {
     learn(settings);
-    load_kinds({document_kind::schedule, document_kind::alert, document_kind::silence, document_kind::monitor,
-                document_kind::edge});
+    load_kinds({document_kind::node, document_kind::schedule, document_kind::alert, document_kind::silence,
+                document_kind::monitor, document_kind::edge});
   };
   self_->request(scheduler_, options_.request_timeout, scheduler_status_request{})
     .then(
@@ -141,6 +141,12 @@ void health_manager_state::take(document_kind kind, const std::string& name, con
     readable = value == nullptr || book_->load_alert(*value, options_.clock());
   } else if (kind == document_kind::schedule) {
     readable = book_->schedules().set(name, value);
+  } else if (kind == document_kind::node) {
+    removed_servers_.erase(name);
+    if (node_document node; value != nullptr && decode(*value, node) && node.removed) {
+      removed_servers_.insert(name);
+      book_->forget_node(name, options_.clock());
+    }
   } else if (kind == document_kind::silence) {
     silence what;
     if (value == nullptr)
@@ -253,9 +259,8 @@ void health_manager_state::applied(const applied_entry& entry) {
       if (loaded_)
         wake_in(busy_interval);
     }
-    node_document node;
-    if (loaded_ && x.kind == document_kind::node && x.value && decode(*x.value, node) && node.removed)
-      book_->forget_node(x.name, entry.time);
+    if (x.kind == document_kind::node)
+      take(x.kind, x.name, x.value.get());
   }
   if (!loaded_)
     return; // what ended is asked for
@@ -528,10 +533,10 @@ void health_manager_state::tell_watcher(std::vector<pushed_metric> samples) {
 }
 
 watch_orders health_manager_state::hear(const watch_report& x) {
-  if (!loaded_) {
+  if (!loaded_ || removed_servers_.count(x.node) > 0) { // a removed server reports until it has left every partition
     watch_orders reply;
     reply.version = x.orders;
-    reply.report_all = true; // once more
+    reply.report_all = !loaded_; // once more
     return reply;
   }
   auto reply = book_->hear(x, options_.clock());

@@ -97,6 +97,7 @@ private:
   std::optional<document_changes> monitor_changes_;
   std::optional<document_changes> silence_changes_;
   std::set<std::string> stored_nodes_;
+  std::set<std::string> removed_servers_;
   uint32_t format_ = first_format;
   std::optional<uint64_t> tokens_revision_; ///< of the monitors, when all heartbeats had a ping token
   std::set<task_id> withdrawing_;           ///< repairs

@@ -1,5 +1,6 @@
 #include "actors/cluster/leader_balance.hpp"
 #include "actors/cluster/identity.hpp"
+#include "actors/cluster/server_registrar.hpp"
 #include "actors/log/group_plan.hpp"
 #include "actors/log/mirror.hpp"
 #include "actors/log/task_reader.hpp"
@@ -47,6 +48,23 @@ class replica_host_role final : public supervisor {
       start_partitions();
     if (setup_->singletons && partitions_.front().leader.here && !own_.generator)
       start_singletons();
+    if (!registrar_ && own_.membership && setup_->router && !setup_->address.empty() &&
+        partitions_.front().leader.format >= fleet_format)
+      start_registrar();
+  }
+
+  server_document own_record() const {
+    const auto& status = setup_->gateway.status;
+    return {setup_->capacity.labels, setup_->membership ? setup_->membership->instance : status.instance,
+            status.started_at, status.version};
+  }
+
+  void start_registrar() {
+    const auto router = caf::actor_cast<partition_gateway_actor>(setup_->router);
+    registered_labels_ = setup_->capacity.labels;
+    registrar_ =
+      watch("server_registrar",
+            spawn_server_registrar(system(), {setup_->node, identity_->member, own_record(), router, own_.replicas}));
   }
 
   void start_scheduler() {
@@ -163,9 +181,7 @@ class replica_host_role final : public supervisor {
     own_.gates = watch("gate_manager", spawn_gate_manager(system(), std::move(gates), control, own_.replicas));
     generating.alerts = [board] { return board->open_alerts(); };
     generating.seed = setup_->seed();
-    own_.rollouts =
-      watch("rollout_manager", spawn_rollout_manager(system(), {generating.clock, ~generating.seed},
-                                                     handle_for("rollout_manager", control), own_.replicas.front()));
+    rollout_manager_options rolling{generating.clock, ~generating.seed, own_record(), own_.membership, {}};
     own_.generator = watch(
       "generator", spawn_generator(system(), std::move(generating), handle_for("generator", control), own_.replicas));
     health.watcher = entries_.executor.watcher;
@@ -173,6 +189,10 @@ class replica_host_role final : public supervisor {
     own_.health =
       watch("health_manager", spawn_health_manager(system(), std::move(health), handle_for("health_manager", control),
                                                    own_.replicas.front()));
+    rolling.health = own_.health;
+    own_.rollouts =
+      watch("rollout_manager", spawn_rollout_manager(system(), std::move(rolling),
+                                                     handle_for("rollout_manager", control), own_.replicas.front()));
   }
 
   // Their successors read the documents again, as after a change of leader.
@@ -185,7 +205,12 @@ class replica_host_role final : public supervisor {
       stop(own_.gates, own_.generator, own_.health, own_.mirror, own_.rollouts);
       return;
     }
+    if (failed == "server_registrar") {
+      registrar_ = nullptr;
+      return;
+    }
     stop_all();
+    registrar_ = nullptr;
     own_ = {};
     partitions_.clear();
     peers_.clear();
@@ -214,6 +239,8 @@ class replica_host_role final : public supervisor {
     for (const auto& one : partitions_)
       self_->send(one.retention, caf::update_atom::value, static_cast<uint64_t>(setup_->retention.keep.count()),
                   static_cast<uint64_t>(setup_->retention.keep_failed.count()));
+    if (setup_->capacity.labels != registered_labels_)
+      dismiss(registrar_);          // its successor stores the new ones
     if (x.singletons && !x.watcher) // else the new watcher restarts them
       dismiss_singletons();
   }
@@ -333,6 +360,8 @@ class replica_host_role final : public supervisor {
   std::optional<node_identity> identity_;
   std::vector<partition> partitions_; // the first one exists before the node is in a cluster
   state_shipper_actor shipper_;
+  caf::actor registrar_;
+  std::map<std::string, std::string> registered_labels_;
   std::map<std::string, peer> peers_;
   caf::actor_clock::time_point leaders_changed_;
   std::optional<caf::actor_clock::time_point> handing_over_until_;

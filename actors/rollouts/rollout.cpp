@@ -4,6 +4,7 @@
 #include "messages/front_bytes.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace overwatch {
@@ -26,8 +27,7 @@ failure check_rollout_task(const task_spec& x) {
 }
 
 bool is_selected(const rollout_definition& x, const std::string& name, const fleet_node& node) {
-  return (x.nodes.empty() || x.nodes.count(name) > 0) &&
-         std::includes(node.labels.begin(), node.labels.end(), x.labels.begin(), x.labels.end());
+  return (x.nodes.empty() || x.nodes.count(name) > 0) && (node.labels_unknown || has_labels(node, x));
 }
 
 void note_absent_nodes(rollout_header& x, const fleet_view& fleet) {
@@ -66,6 +66,21 @@ put_command rollout::store(rollout_part& x) const {
   return {document_kind::rollout, document_name(x), encode(x), {}};
 }
 
+bool has_labels(const fleet_node& node, const rollout_definition& x) {
+  return std::includes(node.labels.begin(), node.labels.end(), x.labels.begin(), x.labels.end());
+}
+
+bool is_repetition(const rollout_definition& x, const rollout& stored) {
+  const auto terms_of = [](const rollout_definition& y) {
+    const auto& spec = *y.task.spec;
+    return std::tie(spec.name, spec.task_type, spec.subsystem, spec.timeout, spec.retry.max_attempts, *y.task.payload,
+                    y.labels, y.parallel, y.max_failures, y.wait_offline, y.wait_restart);
+  };
+  const auto& nodes = stored.header.nodes;
+  return terms_of(x) == terms_of(stored.header.record.definition) &&
+         (x.nodes.empty() || std::equal(x.nodes.begin(), x.nodes.end(), nodes.begin(), nodes.end()));
+}
+
 caf::expected<rollout> make_rollout(create_rollout_request x, const fleet_view& fleet, timestamp now) {
   const auto& definition = x.definition;
   if (auto fault = check_rollout_task(*definition.task.spec))
@@ -74,8 +89,11 @@ caf::expected<rollout> make_rollout(create_rollout_request x, const fleet_view& 
   for (const auto& [name, node] : fleet) {
     if (!is_selected(definition, name, node))
       continue;
-    if (definition.wait_restart && !node.is_edge)
-      return make_error(ec::invalid, name + " is a server, and a rollout can wait only for the restart of edge nodes",
+    if (definition.wait_restart && !node.is_edge && node.incarnation == 0)
+      return make_error(ec::invalid,
+                        "server " + name +
+                          " has not recorded its start, so a rollout cannot wait for its restart: it must be up, and "
+                          "every server must run 0.4.0 or later",
                         "/wait_restart");
     header.nodes.push_back(name);
   }

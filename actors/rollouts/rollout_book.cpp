@@ -134,9 +134,16 @@ void rollout_book::prune() {
   rollouts_.erase(rollouts_.find(oldest.header.record.id));
 }
 
+rollout* rollout_book::find_unreported() {
+  const auto found = std::find_if(rollouts_.begin(), rollouts_.end(),
+                                  [](const auto& x) { return x.second.header.result_due && !x.second.is_running(); });
+  return found == rollouts_.end() ? nullptr : &found->second;
+}
+
 bool rollout_book::is_idle() const {
   return garbage_.empty() &&
-         std::none_of(rollouts_.begin(), rollouts_.end(), [](const auto& x) { return x.second.is_running(); }) &&
+         std::none_of(rollouts_.begin(), rollouts_.end(),
+                      [](const auto& x) { return x.second.is_running() || x.second.header.result_due; }) &&
          std::none_of(held_.begin(), held_.end(), [](const auto& x) { return x.second.part->stale; });
 }
 

@@ -36,7 +36,10 @@ public:
   /// Advances the running rollouts, and removes the oldest finished ones beyond the limits.
   void advance(const fleet_view& fleet, timestamp now, const std::function<task_id()>& new_id, rollout_changes& out);
 
-  bool is_idle() const; ///< nothing is running, stale or left to remove
+  /// A finished rollout whose result must still raise or resolve its alert; null: none.
+  rollout* find_unreported();
+
+  bool is_idle() const; ///< nothing is running, stale, unreported or left to remove
   bool awaits_restarts() const;
 
 private:

@@ -1,6 +1,7 @@
 #include "actors/rollouts/rollout_manager.hpp"
 
 #include "actors/automation/document_log.hpp"
+#include "actors/automation/node_records.hpp"
 #include "actors/rollouts/rollout_book.hpp"
 #include "actors/state/edge_documents.hpp"
 #include "config/log/log.hpp"
@@ -25,6 +26,7 @@ constexpr milliseconds rollout_delay{10};             // gathers the tasks that 
 constexpr milliseconds rollout_retry_delay{250};      // after an error
 constexpr std::chrono::seconds reconnect_grace{30};   // an edge node notices a dead server within 25 s
 constexpr std::chrono::seconds selection_patience{5}; // for the nodes to report to a new leader
+constexpr std::chrono::seconds report_retry_delay{5};
 constexpr size_t max_waiting_rollout_requests = 1'000;
 constexpr size_t max_task_reads = 250; // per round
 constexpr uint32_t output_tail_lines = 10;
@@ -59,8 +61,14 @@ public:
   }
 
   void create(create_rollout_request x, record_promise promise) {
-    if (book_.find(x.id) != nullptr) {
-      get(x.id, promise);
+    if (const auto* stored = book_.find(x.id)) {
+      if (is_repetition(x.definition, *stored))
+        get(x.id, promise);
+      else
+        answer(promise, make_error(ec::conflict,
+                                   "rollout " + to_string(x.id) +
+                                     " exists with another task, other nodes or other limits: use a new id",
+                                   "/id"));
       return;
     }
     survey([this, x = std::move(x), promise]() mutable {
@@ -232,57 +240,88 @@ private:
 
   // -- nodes
 
+  struct survey_answers {
+    std::vector<std::string> servers;
+    node_records records;
+    std::map<std::string, std::string> instances; // of the servers' running processes
+  };
+  using survey_ptr = std::shared_ptr<survey_answers>;
+
+  // Connections are read last, so a server that restarts meanwhile shows as lagging or offline.
   void survey(const std::function<void()>& then) {
-    ask(replica_, group_request{}, [this, then](group_status& group) {
-      const documents_request edges{document_kind::edge, std::string{edge_node_prefix}, {}, max_edge_nodes};
-      ask(replica_, edges, [this, then, group = std::move(group)](document_page& page) {
-        ask(scheduler_, resources_request{}, [this, then, group, page = std::move(page)](const resources_reply& x) {
-          take_survey(group, page, x);
+    const auto found = std::make_shared<survey_answers>();
+    const auto with_instances = [this, found, then] {
+      ask(scheduler_, resources_request{}, [this, found, then](const resources_reply& x) {
+        take_survey(*found, x);
+        then();
+      });
+    };
+    ask(replica_, group_request{}, [this, found, with_instances](const group_status& group) {
+      for (const auto& member : group.members)
+        found->servers.push_back(member.node);
+      read_records(found, edge_node_prefix, [this, found, with_instances] { survey_servers(found, with_instances); });
+    });
+  }
+
+  void read_records(const survey_ptr& found, std::string_view prefix, const std::function<void()>& then) {
+    ask(replica_, documents_request{document_kind::edge, std::string{prefix}, {}, max_edge_nodes},
+        [found, then](const document_page& page) {
+          for (const auto& one : page.documents)
+            found->records.set(one.name, one.value.get());
           then();
         });
+  }
+
+  void survey_servers(const survey_ptr& found, const std::function<void()>& then) {
+    if (found->servers.size() == 1) { // it leads, so it has caught up
+      const auto own = encode(options_.own);
+      found->records.set(edge_document_name(server_document_prefix, found->servers.front()), &own);
+      then();
+      return;
+    }
+    read_records(found, server_document_prefix, [this, found, then] {
+      ask(options_.membership, peers_request{}, [found, then](const peers_reply& x) {
+        found->instances[x.node] = x.instance;
+        for (const auto& peer : x.peers)
+          found->instances[peer.node] = peer.up ? peer.instance : std::string{};
+        then();
       });
     });
   }
 
-  void take_survey(const group_status& group, const document_page& edges, const resources_reply& resources) {
+  void take_survey(const survey_answers& found, const resources_reply& resources) {
     const auto time = self_->clock().now();
-    std::set<std::string> expected; // to be connected
-    fleet_.clear();
-    for (const auto& member : group.members) {
-      fleet_[member.node].obstacle = rollout_node_status::offline;
-      expected.insert(member.node);
-    }
-    for (const auto& one : edges.documents)
-      if (edge_node_document x; decode(*one.value, x)) {
-        const auto incarnation = x.incarnation != 0 ? x.incarnation : x.epoch; // a node of 0.2.0 has only its logins
-        fleet_[x.record.node] = {
-          std::move(x.record.terms.labels), rollout_node_status::offline, false, true, incarnation, x.record.version};
-        if (x.record.online)
-          expected.insert(x.record.node);
-      }
-    for (const auto& x : resources.nodes) {
-      const auto found = fleet_.find(x.node);
-      if (found == fleet_.end())
-        continue;
-      auto& node = found->second;
-      if (!node.is_edge)
-        node.labels = x.labels;
-      if (!x.present)
-        continue;
-      expected.erase(x.node);
-      node.obstacle = x.draining ? std::optional{rollout_node_status::draining} : std::nullopt;
-      node.obstacle_lasts = x.draining;
-    }
-    nodes_are_reporting_ = !expected.empty() && time - started_ < selection_patience;
-    if (time - surveyed_ > reconnect_grace) // a node may have been online meanwhile
+    if (time - surveyed_ > reconnect_grace) { // a node may have been online meanwhile
       offline_since_.clear();
-    std::map<std::string, steady_time> offline;
-    for (auto& [node_name, node] : fleet_)
-      if (node.obstacle == rollout_node_status::offline) {
-        const auto since = offline[node_name] = offline_since_.try_emplace(node_name, time).first->second;
-        node.obstacle_lasts = time - since >= reconnect_grace;
+      lagging_since_.clear();
+    }
+    const auto offline_before = std::exchange(offline_since_, {});
+    const auto lagging_before = std::exchange(lagging_since_, {});
+    const auto lasts = [time](const auto& before, auto& since, const std::string& node) {
+      const auto known = before.find(node);
+      return time - (since[node] = known == before.end() ? time : known->second) >= reconnect_grace;
+    };
+    nodes_are_reporting_ = false;
+    fleet_.clear();
+    for (auto& [node_name, x] : found.records.all(found.servers, resources.nodes)) {
+      auto& node = fleet_[node_name];
+      node.labels_unknown = !x.labels;
+      if (x.labels)
+        node.labels = std::move(*x.labels);
+      node.is_edge = x.is_edge;
+      node.incarnation = x.incarnation;
+      node.version = std::move(x.version);
+      node.started_at = x.started_at;
+      if (!x.present || x.draining) {
+        node.obstacle = x.present ? rollout_node_status::draining : rollout_node_status::offline;
+        node.obstacle_lasts = x.present || lasts(offline_before, offline_since_, node_name);
       }
-    offline_since_ = std::move(offline);
+      const auto running = found.instances.find(node_name);
+      const auto is_outdated = !x.instance.empty() && running != found.instances.end() && running->second != x.instance;
+      node.lags = !x.is_edge && (!x.present || is_outdated);
+      node.lag_lasts = node.lags && lasts(lagging_before, lagging_since_, node_name);
+      nodes_are_reporting_ |= x.expected && !x.present && time - started_ < selection_patience;
+    }
     surveyed_ = time;
   }
 
@@ -295,7 +334,37 @@ private:
 
   // -- rounds
 
+  // The alert is that of a pushed resource. Pushing again after a change of leader does no harm. Rollouts continue
+  // while the health manager refuses, so its errors only delay the report.
+  void report_result(rollout& x) {
+    const auto failed = std::count_if(x.parts.begin(), x.parts.end(), [](const rollout_part& part) {
+      return part.shown.status != rollout_node_status::completed;
+    });
+    metric_limits limits;
+    limits.critical = 1;
+    const pushed_metric metric{
+      "rollout", x.document_name(), "incomplete_nodes", static_cast<double>(failed), {}, limits, {}};
+    const auto pushed = [this, &x](const resources_state_reply&) {
+      x.header.result_due = false;
+      ask(scheduler_, propose_request{{x.store()}, true}, [this](const propose_reply&) { advance(); });
+    };
+    on_reply(self_->request(options_.health, rollout_request_timeout, push_metrics_request{{metric}}), pushed,
+             [this, id = metric.resource_id](caf::error& why) {
+               log_line(severity::warning, "rollouts", "cannot report the result of a rollout; retrying",
+                        {{"id", id}, {"reason", describe(why).message}});
+               report_at_ = self_->clock().now() + report_retry_delay;
+               advance();
+             });
+  }
+
   void round() {
+    if (auto* finished = book_.find_unreported(); finished != nullptr && self_->clock().now() >= report_at_)
+      report_result(*finished);
+    else
+      advance();
+  }
+
+  void advance() {
     if (!std::exchange(subscribed_, true)) // a cluster without rollouts saves a message for each log entry
       self_->send(replica_, caf::subscribe_atom::value, caf::actor_cast<caf::strong_actor_ptr>(self_));
     if (self_->clock().now() - surveyed_ >= rollout_interval || fleet_.empty() || book_.awaits_restarts())
@@ -376,9 +445,12 @@ private:
   bool loaded_ = false;                     // `book_` equals the documents, plus the change under way
   std::map<task_id, std::string> refusals_; // of submitted tasks, until they are read
 
+  steady_time report_at_; // of the next result, after an error
+
   fleet_view fleet_;
   steady_time surveyed_;
   std::map<std::string, steady_time> offline_since_;
+  std::map<std::string, steady_time> lagging_since_;
   bool nodes_are_reporting_ = false;
 
   std::deque<request> requests_;

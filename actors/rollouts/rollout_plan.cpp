@@ -1,11 +1,14 @@
 #include "actors/rollouts/rollout_plan.hpp"
 
+#include "actors/state/attempt_verdict.hpp"
+#include "actors/state/edge_incarnation.hpp"
 #include "actors/state/rollout_hold.hpp"
 #include "messages/codec.hpp"
 #include "messages/front_bytes.hpp"
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 #include <utility>
 
 namespace overwatch {
@@ -15,6 +18,7 @@ namespace {
 using node_phase = rollout_node_status;
 
 constexpr size_t max_last_line_bytes = 512;
+constexpr std::chrono::seconds shutdown_patience{30}; // a server that has stopped its commands is gone by then
 
 put_command change_hold(const rollout_part& x, std::optional<std::string> value) {
   return {document_kind::rollout, rollout_hold_name(x.shown.task), std::move(value), {}};
@@ -72,10 +76,13 @@ void record_task_end(const rollout& x, rollout_part& part, const task_record& ta
     return;
   }
   copy_task_result(shown, task, output);
-  if (shown.status == node_phase::completed && x.header.record.definition.wait_restart) {
+  part.restart_by = now + task.spec.timeout;
+  part.started_at = state.started_at.value_or(part.started_at);
+  part.incarnation = task.spec.further.get(started_in_incarnation).value_or(part.incarnation);
+  if (state.error.kind == violation::lost)
+    part.interrupted_at = now;
+  if (shown.status == node_phase::completed && x.header.record.definition.wait_restart)
     shown.status = node_phase::restarting;
-    part.restart_by = now + task.spec.timeout;
-  }
 }
 
 /// One call of `advance_rollout`.
@@ -98,6 +105,8 @@ public:
     if (count({node_phase::waiting, node_phase::queued, node_phase::running, node_phase::restarting}) > 0)
       return;
     rollout_.header.record.finished_at = now_;
+    const auto is_complete = count({node_phase::completed}) == rollout_.parts.size();
+    rollout_.header.result_due = is_complete ? rollout_.header.record.resumes > 0 : !cancelled_;
     out_.commands.emplace_back(rollout_.store());
   }
 
@@ -153,14 +162,21 @@ private:
     }
   }
 
+  // A server stores its record some time after its start, so it may have got the task under the previous one.
+  static bool has_restarted(const rollout_part& x, const fleet_node& node) {
+    return node.incarnation != x.incarnation && (!node.started_at || *node.started_at > x.started_at);
+  }
+
   void check_restart(rollout_part& x) {
     const auto& node = node_of(x);
     const auto is_offline = node.obstacle == node_phase::offline;
-    if (!is_offline && node.incarnation != x.incarnation)
+    if (!is_offline && !node.lags && has_restarted(x, node))
       finish(x, node_phase::completed, "restarted with version " + node.version);
     else if (cancelled_)
       finish(x, node_phase::cancelled, "the command completed, and the node has not restarted yet");
-    else if (now_ >= x.restart_by && !is_offline)
+    else if (now_ >= x.restart_by && !is_offline && node.lag_lasts)
+      finish(x, node_phase::failed, "the command completed, but the server did not catch up within the timeout");
+    else if (now_ >= x.restart_by && !is_offline && !node.lags)
       finish(x, node_phase::failed, "the command completed, but the node did not restart within the timeout");
     else if (now_ >= x.restart_by && node.obstacle_lasts)
       finish(x, node_phase::failed, "the command completed, but the node did not return within the timeout");
@@ -191,10 +207,44 @@ private:
            fleet_.count(x.shown.node) > 0 ? "" : "the node was removed from the cluster");
   }
 
+  struct missing_servers {
+    std::set<std::string> names;
+    size_t lasting = 0; // of them, for which the wait is over
+  };
+
+  // The servers that hold a slot against other servers, although their own turn is over or has not come. Otherwise a
+  // command that takes its server down would cost the quorum. A rollout that restarts servers counts every server.
+  missing_servers find_missing_servers() const {
+    missing_servers result;
+    if (definition_.parallel == 0)
+      return result;
+    const auto& nodes = rollout_.header.nodes;
+    for (const auto& [name, node] : fleet_) {
+      if (node.is_edge)
+        continue;
+      const auto at = std::lower_bound(nodes.begin(), nodes.end(), name);
+      const auto* x =
+        at != nodes.end() && *at == name ? &rollout_.parts[static_cast<size_t>(at - nodes.begin())] : nullptr;
+      if (x != nullptr && is_in(*x, {node_phase::queued, node_phase::running, node_phase::restarting}))
+        continue; // it holds its own slot
+      const auto had_turn =
+        x != nullptr && is_in(*x, {node_phase::completed, node_phase::failed, node_phase::cancelled});
+      const auto may_be_stopping =
+        had_turn && x->interrupted_at && now_ < *x->interrupted_at + shutdown_patience && !has_restarted(*x, node);
+      if (!may_be_stopping && !(node.lags && (had_turn || definition_.wait_restart)))
+        continue;
+      result.names.insert(name);
+      if (node.lag_lasts && !definition_.wait_offline && (!had_turn || now_ >= x->restart_by))
+        ++result.lasting;
+    }
+    return result;
+  }
+
   // Nodes with an obstacle are skipped last, because they may return meanwhile.
   void start_waiting(const std::function<task_id()>& new_id) {
     auto busy = count({node_phase::queued, node_phase::running, node_phase::restarting});
     auto any_ready = false;
+    const auto missing = find_missing_servers();
     for_each({node_phase::waiting}, [&](rollout_part& x) {
       const auto has_slot = definition_.parallel == 0 || busy < definition_.parallel;
       if (any_ready && !has_slot)
@@ -203,8 +253,21 @@ private:
         busy += is_away(x) ? 0 : 1; // it keeps its turn while it reconnects
         return;
       }
+      const auto& node = node_of(x);
+      // Edge nodes keep their turn whatever their labels have become.
+      if (!node.is_edge && !has_labels(node, definition_)) {
+        finish(x, node_phase::skipped, "the server does not have the labels");
+        return;
+      }
+      const auto others = node.is_edge ? 0 : missing.names.size() - missing.names.count(x.shown.node);
+      if (others > 0 && std::min(others, missing.lasting) >= definition_.parallel) {
+        const auto other = std::find_if(missing.names.begin(), missing.names.end(),
+                                        [&](const std::string& name) { return name != x.shown.node; });
+        finish(x, node_phase::skipped, "server " + *other + " is down or has not caught up");
+        return;
+      }
       any_ready = true;
-      if (has_slot && !x.held) {
+      if (has_slot && !x.held && (others == 0 || busy + others < definition_.parallel)) {
         start(x, new_id());
         ++busy;
       }
@@ -223,12 +286,15 @@ private:
     spec->id = id;
     spec->placement = {x.shown.node, {}};
     spec->tags.push_back(rollout_tag(rollout_.header.record.id));
+    if (spec->retry.max_attempts == 1)
+      spec->further.set(starts_once, true);
     if (spec->deadline)
       spec->deadline = now_ + (*spec->deadline - spec->created_at);
     spec->created_at = now_;
     x.shown = {x.shown.node, node_phase::queued, {}, id, {}, {}, {}};
     x.held = x.stale = true;
     x.withdrawn = x.cancel_requested = false;
+    x.interrupted_at.reset();
     x.incarnation = node_of(x).incarnation;
     out_.task_bytes += encode(*spec).size() + pattern.payload->size();
     out_.commands.emplace_back(change_hold(x, std::string{active_hold}));

@@ -1,9 +1,8 @@
 #include "actors/scheduling/attempts.hpp"
 
-#include "actors/interfaces/at_most_once.hpp"
+#include "actors/interfaces/outcome_facts.hpp"
 #include "actors/state/edge_documents.hpp"
 #include "actors/state/keys.hpp"
-#include "actors/state/retry.hpp"
 #include "actors/state/stored_gate.hpp"
 #include "messages/codec.hpp"
 #include "messages/gate.hpp"
@@ -287,7 +286,8 @@ attempts::outcomes attempts::agree(fleet::pool& pool, const pool_offer& x) {
       continue;
     if (!earlier && running.held_until)
       leave_pool(running, *running.held_until);
-    else if (pool.is_edge() && runs_at_most_once(*running.spec) && running.state.started_at < pool.edge.remembers_since)
+    else if (pool.is_edge() && begins_at_most_once(*running.spec, true) &&
+             running.state.started_at < pool.edge.remembers_since)
       gone.push_back(lost_attempt(running, "the edge node has returned without a record of the attempt"));
     else if (!earlier || pool.is_edge()) // an edge node stores an assignment before it starts it
       gone.push_back(sent_back(running, "the pool did not receive the assignment"));
@@ -480,40 +480,30 @@ finish_command attempts::finish(const attempt_outcome& x, rollback_status rollba
   command.result = x.result;
   command.percent = x.percent;
   command.progress = x.progress;
-  // Only the worker knew whether a prefetched attempt had begun. The next attempt is not prefetched, so its loss
-  // counts.
-  auto is_excused = x.kind == violation::lost && may_be_prefetched(running);
-  command.requeue =
-    (x.requeue || is_excused) && rollback != rollback_status::failed; // else it would run on what it left
   command.started_at = x.started_at;
   command.execution = x.execution;
   command.usage = x.usage;
   command.rollback = rollback;
   command.rollback_message = std::move(message);
   command.log_lines = running.log_lines;
-  if (offline_allowance_of(running.state.worker) && would_run_twice(*running.spec, x)) {
-    command.kind = violation::lost;
-    command.message = not_repeated_message(x);
-    command.requeue = false;
+  if (x.kind == violation::none && !x.requeue)
     return command;
-  }
-  if (x.kind == violation::none || command.requeue)
-    return command;
-  auto clean = rollback != rollback_status::failed; // else another attempt would begin on what the failed one left
+  auto facts = facts_of(x, offline_allowance_of(running.state.worker).has_value(), rollback);
+  // Only the worker knew whether a prefetched attempt had begun. The next attempt is not prefetched, so its loss
+  // counts.
+  facts.excused = facts.excused || (x.kind == violation::lost && may_be_prefetched(running));
   // A task that shared its worker may be the victim of another one, so it gets a few more chances to run alone.
   constexpr uint32_t losses_with_neighbours = 3;
   auto had_neighbours = !is_driven(running.state) && !node_of_worker(running.state.worker).empty() &&
                         running.demand.isolated != isolation::alone && options_.max_lost > 0;
   auto max_lost = options_.max_lost + (had_neighbours ? losses_with_neighbours : 0);
-  auto decision = decide_retry(*running.spec, running.state, x.kind, x.retryable && clean, now, max_lost, random());
-  if (decision.retry_at && x.retry_after)
-    decision.retry_at = now + std::clamp(*x.retry_after, milliseconds{0}, worker_limits::retry_after);
-  command.kind = decision.kind;
-  if (clean)
-    command.retry_at = decision.retry_at;
-  if (decision.kind == violation::poison)
-    command.message = "attempts were lost " + std::to_string(running.state.lost_in_a_row + 1) +
-                      " times in a row; last error: " + x.message;
+  auto verdict = decide_attempt(*running.spec, running.state, facts, now, max_lost, random());
+  command.requeue = verdict.next == attempt_verdict::action::requeue;
+  command.kind = verdict.error.kind;
+  command.message = std::move(verdict.error.message);
+  command.retry_at = verdict.retry_at;
+  if (verdict.retry_at && x.retry_after)
+    command.retry_at = now + std::clamp(*x.retry_after, milliseconds{0}, worker_limits::retry_after);
   return command;
 }
 

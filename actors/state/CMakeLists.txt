@@ -1,6 +1,7 @@
 overwatch_library(actors_state LOOPS
   SOURCES
     admission_control.cpp
+    attempt_verdict.cpp
     command.cpp
     dependency_graph.cpp
     document_name.cpp

@@ -2,8 +2,11 @@
 
 #include "actors/state/command_replies.hpp"
 #include "actors/state/edge_documents.hpp"
+#include "actors/state/edge_incarnation.hpp"
 #include "actors/state/rollout_hold.hpp"
+#include "actors/state/unwanted_run.hpp"
 #include "actors/state/wait_reason.hpp"
+#include "messages/codec.hpp"
 #include "messages/key_value.hpp"
 #include "messages/task_history.hpp"
 
@@ -30,6 +33,25 @@ timestamp end_of_attempt(const task_state& x, uint32_t format, timestamp arrival
   if (!is_measured || !offline_allowance_of(x.worker) || *x.started_at < timestamp{} || x.execution->count() < 0)
     return arrival;
   return *x.started_at + std::min(*x.execution, arrival - *x.started_at);
+}
+
+// Only the control partition has the schedules, and their runs.
+std::string_view why_not_to_start(const task_spec& x, const partition_context& context,
+                                  const document_table& documents) {
+  if (context.format < fleet_format || context.partition != control_partition)
+    return {};
+  return why_unwanted(
+    x, {[&](const std::string& name) { return documents.find(document_kind::schedule, name) != nullptr; }});
+}
+
+// A login is committed before its session gets an attempt, so the document describes the process that gets this one.
+std::optional<uint64_t> incarnation_for_rollout(const start_command& x, const partition_context& context,
+                                                const document_table& documents) {
+  if (context.format < fleet_format || !offline_allowance_of(x.worker) || !is_held_by_rollout(documents, x.id))
+    return std::nullopt;
+  const auto* stored = documents.find(document_kind::edge, edge_document_name(edge_node_prefix, x.node));
+  edge_node_document node;
+  return stored != nullptr && decode(*stored->value, node) ? std::optional{incarnation_of(node)} : std::nullopt;
 }
 
 // The KV prefixes of a snapshot, without those that another one includes.
@@ -119,6 +141,11 @@ command_result task_lifecycle::run(const start_command& x, task_entry& task, app
     cancel(task, std::string{withdrawal_reason}, out);
     return refused(x.id, wrong_status(x.id, state.status, "its rollout withdrew it"));
   }
+  // A run that has recorded steps continues, so that it is not left half done.
+  if (const auto why = why_not_to_start(*task.spec, context_, documents_); !why.empty() && !steps_.summary(x.id)) {
+    cancel(task, std::string{why}, out);
+    return refused(x.id, wrong_status(x.id, state.status, std::string{why}));
+  }
   if (const auto* gate = admission_.closed_gate(task); gate && task.spec->on_closed_gate == gate_policy::fail) {
     fail(task, violation::gate, "gate " + *gate + " is closed", out);
     return refused(x.id, wrong_status(x.id, state.status, "gate " + *gate + " is closed"));
@@ -128,6 +155,8 @@ command_result task_lifecycle::run(const start_command& x, task_entry& task, app
     admission_.park_queued(task, std::move(reason), out);
     return refused(x.id, std::move(fault));
   }
+  if (const auto incarnation = incarnation_for_rollout(x, context_, documents_))
+    tasks_.edit_spec(task).further.set(started_in_incarnation, *incarnation);
   if (auto fault = begin_attempt(task, x.node, x.worker, out))
     return refused(x.id, std::move(fault));
   if (context_.format >= ordering_format) // tasks may be parked only because this one was in front of them

@@ -33,6 +33,7 @@ overwatch_test(actors
     cluster/membership_test.cpp
     cluster/peer_rules_test.cpp
     cluster/refounding_test.cpp
+    cluster/server_registrar_test.cpp
     events/event_hub_peers_test.cpp
     events/event_hub_test.cpp
     events/event_ring_test.cpp
@@ -66,6 +67,7 @@ overwatch_test(actors
     log/outline_search_test.cpp
     log/replica_sleep_test.cpp
     log/replica_test.cpp
+    log/snapshot_changes_test.cpp
     log/state_receiver_test.cpp
     log/state_shipper_test.cpp
     log/task_reader_test.cpp
@@ -99,6 +101,7 @@ overwatch_test(actors
     scheduling/window_test.cpp
     seams/handler_test.cpp
     state/admission_test.cpp
+    state/attempt_verdict_test.cpp
     state/cache_test.cpp
     state/command_test.cpp
     state/dependencies_test.cpp
@@ -132,6 +135,7 @@ overwatch_test(actors
     state/task_filter_test.cpp
     state/task_outline_test.cpp
     state/task_history_test.cpp
+    state/unwanted_run_test.cpp
     state/workflow_order_test.cpp
     state/workflow_state_test.cpp
     state/wrong_clock_test.cpp

@@ -21,8 +21,12 @@ protected:
 
   /// Commits the steps of a login, and returns the last.
   login_step log_in(const std::string& node, const edge_credential& credential, const std::string& token = {}) {
+    return log_in({node, credential, token, "1", time});
+  }
+
+  login_step log_in(const edge_hello& hello) {
     for (;;) {
-      auto step = plan_login(registry, {node, credential, token, "1", time}, "server", time, crypto);
+      auto step = plan_login(registry, hello, "server", time, crypto);
       if (!step.refusal)
         registry.set(step.put.name, &step.put.value, ++version);
       if (step.refusal || step.admitted)
@@ -92,6 +96,22 @@ TEST_F(LoginTest, AFleetTokenLetsANewDeviceReplaceAnOfflineNodeOfItsFleet) {
   log_in("bus", {"first"}, "token");
   registry.nodes.at("bus").value.record.online = false;
   EXPECT_TRUE(log_in("bus", {"second"}, "van").admitted) << "the token grants the same labels";
+}
+
+TEST_F(LoginTest, ARefusedDeviceRejoinsARestoredClusterButDoesNotTakeItsNameBack) {
+  const auto token = encode(edge_token_document{{}, {}, 1, time + credential_lifetime, {}, true});
+  registry.set(edge_document_name(edge_token_prefix, crypto.digest("fleet")), &token, ++version);
+  const auto backup = registry;
+  const auto first = log_in("van", {"own"}, "fleet").renewed.value();
+  const edge_hello again{"van", first, "fleet", "1", time, 0, 1, false, 1, true};
+  registry = backup;
+  EXPECT_TRUE(log_in(again).admitted);
+
+  registry.nodes.at("van").value.record.online = false;
+  EXPECT_TRUE(log_in("van", {"namesake"}, "fleet").admitted);
+  registry.nodes.at("van").value.record.online = false;
+  EXPECT_THAT(log_in(again).refusal.message, HasSubstr("another machine has taken the name"));
+  EXPECT_EQ(registry.nodes.at("van").value.record.cloned_at, time) << "which raises the alert";
 }
 
 TEST_F(LoginTest, ACredentialWorksOnlyForItsNodeUntilThatIsRemoved) {

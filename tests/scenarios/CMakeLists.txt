@@ -15,4 +15,7 @@ endforeach()
 add_test(NAME scenarios.rollouts
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/rollouts.py $<TARGET_FILE:overwatch>)
 set_tests_properties(scenarios.rollouts PROPERTIES LABELS process SKIP_RETURN_CODE 77 TIMEOUT 600)
+add_test(NAME scenarios.server_rollouts
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/server_rollouts.py $<TARGET_FILE:overwatch>)
+set_tests_properties(scenarios.server_rollouts PROPERTIES LABELS process SKIP_RETURN_CODE 77 TIMEOUT 600)
 add_custom_target(scenarios_node ALL DEPENDS overwatch)

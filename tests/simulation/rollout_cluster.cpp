@@ -39,6 +39,7 @@ public:
     join_shops();
     stop_at_failure_limit();
     survive_faults();
+    restart_servers();
     return std::to_string(executions_) + " executions, history " + std::to_string(world_.net.digest());
   }
 
@@ -91,6 +92,33 @@ private:
     }
   }
 
+  // The servers are the targets. Each one crashes when its command has completed, and returns a while later.
+  void restart_servers() {
+    succeeded_.clear();
+    begun_.clear();
+    restarts_servers_ = true;
+    await("no cluster forms", [this] { return servers_.is_formed(); });
+    create_rollout({task_for("reboot", 10min), {}, {"n1", "n2", "n3"}, 1, 0, true, true});
+    std::set<std::string> restarted;
+    const auto has_ended = [&] {
+      const auto x = current();
+      for (size_t i = 0; i < x.nodes.size(); ++i)
+        if (x.nodes[i].status == rollout_node_status::restarting && restarted.insert(x.nodes[i].node).second) {
+          servers_.at(i).crash();
+          elapse(world_.random.between(1s, 4s));
+          servers_.heal();
+        }
+      return x.status != rollout_status::running;
+    };
+    for (await("a rollout on servers does not end", has_ended); await_end().status != rollout_status::completed;
+         await("a resumed rollout on servers does not end", has_ended)) {
+      begun_ = succeeded_;
+      request<rollout_record>(control_rollout_request{id_, rollout_action::resume, {}});
+    }
+    if (restarted.size() != three_nodes::size)
+      throw broken_rule{"a server counts as restarted although it was not"};
+  }
+
   void disturb() {
     auto& dice = world_.random;
     if (dice.one_in(30))
@@ -104,16 +132,22 @@ private:
       servers_.heal();
   }
 
-  void start_rollout(const char* name, milliseconds timeout, uint32_t max_failures) {
+  static submission task_for(const char* name, milliseconds timeout) {
     auto spec = std::make_shared<task_spec>();
     spec->name = name;
     spec->task_type = simulated_edge::task_type;
     spec->timeout = timeout;
-    begun_.clear();
+    return {std::move(spec), std::make_shared<const std::string>("{}")};
+  }
+
+  void create_rollout(rollout_definition x) {
     id_ = ids_.next(test::virtual_beginning + world_.time.now(), control_partition);
-    const submission task{std::move(spec), std::make_shared<const std::string>("{}")};
-    request<rollout_record>(
-      create_rollout_request{id_, {task, {{"role", "shop"}}, {}, shops_at_a_time, max_failures, true, false}, {}});
+    request<rollout_record>(create_rollout_request{id_, std::move(x), {}});
+  }
+
+  void start_rollout(const char* name, milliseconds timeout, uint32_t max_failures) {
+    begun_.clear();
+    create_rollout({task_for(name, timeout), {{"role", "shop"}}, {}, shops_at_a_time, max_failures, true, false});
   }
 
   // -- the invariants
@@ -128,6 +162,9 @@ private:
       world_.checker.fail("the command began on " + node + " after the failure limit was reached");
     if (!begun_.insert(node).second)
       world_.checker.fail("the command ran twice on " + node);
+    for (size_t i = 0; restarts_servers_ && i < three_nodes::size; ++i)
+      if (!servers_.at(i).is_up())
+        world_.checker.fail("the command began on " + node + " while another server was down");
     if (executing_.size() > shops_at_a_time)
       world_.checker.fail("the command runs on more nodes than the rollout allows");
   }
@@ -198,6 +235,7 @@ private:
   std::set<std::string> begun_;              // nodes that must not run the command again
   std::set<std::string> succeeded_;
   bool stopped_ = false;
+  bool restarts_servers_ = false;
   uint64_t executions_ = 0;
   edge_network links_{world_}; // outlives the hosts, whose ports refer to it
   three_nodes servers_{world_};

@@ -214,6 +214,7 @@ void simulated_node::set_options(node_setup& x) {
   x.gateway.max_concurrent_tasks = slots_of_node;
   x.gateway.request_timeout = request_timeout * 9 / 10;
   x.gateway.seed = seed();
+  x.gateway.status.started_at = wall_clock();
   joining.address = x.address;
   joining.version = "simulated";
   joining.instance = name_ + "#" + std::to_string(host_->id());
@@ -249,7 +250,7 @@ void simulated_node::set_options(node_setup& x) {
 }
 
 void simulated_node::check(const applied_entry& x) {
-  if (!host_->is_alive())
+  if (!host_->is_alive() || x.is_snapshot) // the checkers saw the entries that it stands for on other nodes
     return;
   world_.checker.applied(name_, x);
   world_.schedules.applied(x);

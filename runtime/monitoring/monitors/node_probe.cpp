@@ -51,8 +51,9 @@ public:
     std::vector<probe_finding> result{about_this(*status, *cluster)};
     auto leads = std::any_of(cluster->partitions.begin(), cluster->partitions.end(),
                              [](const group_status& x) { return x.partition == 0 && x.leads; });
+    const auto& removed = cluster->removed;
     for (const auto& x : cluster->nodes)
-      if (leads && !x.up && x.node != cluster->node)
+      if (leads && !x.up && x.node != cluster->node && std::count(removed.begin(), removed.end(), x.node) == 0)
         result.push_back(about_lost(x));
     return result;
   }
@@ -68,6 +69,9 @@ private:
     auto is_expected = status.stopping || now() - status.started_at < time_to_start;
     if (!status.ready && !is_expected)
       result.problem = status.problem.empty() ? status.node + " is not ready" : status.problem;
+    for (const auto& x : cluster.nodes)
+      if (x.node == cluster.node && !x.problem.empty())
+        result.problem = x.node + ' ' + x.problem;
     uint64_t lag = 0;
     double leaderless = 0;
     for (const auto& x : cluster.partitions) {

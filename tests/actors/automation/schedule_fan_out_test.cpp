@@ -2,6 +2,7 @@
 
 #include "actors/state/edge_documents.hpp"
 #include "actors/state/edge_run.hpp"
+#include "actors/state/server_document.hpp"
 #include "config/text/run_note.hpp"
 #include "tests/actors/automation/played_log.hpp"
 #include "tests/actors/automation/played_schedules.hpp"
@@ -181,6 +182,15 @@ TEST_F(ScheduleFanOutTest, EachTargetGetsOnePinnedTask) {
   EXPECT_TRUE(tells_time(spec.id, spec.created_at));
   EXPECT_FALSE(is_edge_run_id(spec.id));
   EXPECT_EQ(history().size(), 3U);
+}
+
+TEST_F(ScheduleFanOutTest, AServerThatThisLeaderHasNeverSeenIsATargetByItsRecord) {
+  census.servers.emplace_back("web-3");
+  const auto record = encode(server_document{{{"role", "web"}}, "instance", beginning, "1"});
+  keeper->applied({document_kind::edge, "member/web-3", 1, std::make_shared<const std::string>(record)});
+  put(overlap_policy::skip);
+  next_slot();
+  EXPECT_EQ(per_node(), (counts{{"web-1", 1}, {"web-2", 1}, {"web-3", 1}}));
 }
 
 TEST_F(ScheduleFanOutTest, OverlapIsDecidedPerNode) {

@@ -2,6 +2,8 @@
 
 #include "actors/log/group_plan.hpp"
 #include "actors/seams/log_codec.hpp"
+#include "actors/state/attempt_verdict.hpp"
+#include "actors/state/edge_documents.hpp"
 #include "actors/state/keys.hpp"
 #include "actors/state/node_document.hpp"
 #include "tests/actors/state/played_partition.hpp"
@@ -94,6 +96,22 @@ TEST_F(RefoundingTest, WhatWasSaidOfTheOldNodesIsForgotten) {
   partition_state now{old_.db, here};
   EXPECT_FALSE(now.documents().find(document_kind::node, "c"));
   EXPECT_EQ(now.settings(), (std::map<std::string, std::string>{{"retention", "60"}}));
+}
+
+TEST_F(RefoundingTest, AnEdgeNodeKeepsItsDrainAndNoCommandOfARolloutStartsAgain) {
+  edge_node_document van;
+  van.record.node = "van";
+  const auto once = [](task_spec& x) { x.further.set(starts_once, true); };
+  log({put_command{document_kind::edge, "node/van", encode(van), {}}, setting_command{"drain.van", "0"},
+       submit(1, once), submit(2, once), start_command{id_of(1), "b", "noop"},
+       start_command{id_of(2), "van", edge_worker(std::chrono::seconds{600})}});
+  ASSERT_TRUE(refound());
+  partition_state now{old_.db, here};
+  EXPECT_EQ(now.settings().count("drain.van"), 1U);
+  EXPECT_EQ(now.find(id_of(1))->state.status, task_status::failed);
+  EXPECT_EQ(now.find(id_of(2))->state.status, task_status::running) << "its outcome may be in the node's outbox";
+  ASSERT_TRUE(decode(*now.documents().find(document_kind::edge, "node/van")->value, van));
+  EXPECT_EQ(van.remembers_since, beginning);
 }
 
 TEST_F(RefoundingTest, CopyOfAMemberIsRefusedUnlessItIsMeant) {

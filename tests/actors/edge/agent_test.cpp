@@ -111,6 +111,40 @@ TEST_F(EdgeAgentTest, APausedTaskTypeHoldsItsSchedulesAlsoOfflineAndAfterARestar
   EXPECT_EQ(runs(), 1U);
 }
 
+TEST_F(EdgeAgentTest, TheWaitingRunOfADeletedScheduleIsReportedAsCancelled) {
+  boot();
+  welcome();
+  edge_charter paused;
+  paused.held = true;
+  receive_charter(paused);
+  advance(15s);
+  edge_orders resumed;
+  resumed.charter = std::make_shared<edge_charter>();
+  receive(resumed);
+  ASSERT_EQ(runs(), 1U);
+  edge_run_request run;
+  ASSERT_TRUE(decode(sent<edge_report>().entries.at(0).body, run));
+  EXPECT_EQ(run.task->state.status, task_status::cancelled);
+  EXPECT_EQ(run.task->state.fence.attempt, 0U);
+}
+
+TEST_F(EdgeAgentTest, ARefusedNodeOffersItsTokenAgainUnlessItWasRemoved) {
+  boot();
+  welcome();
+  reconnect();
+  EXPECT_EQ(sent<edge_hello>().token, "");
+  edge_welcome refusal;
+  refusal.refusal = {ec::invalid, {}, "unknown credential"};
+  receive(refusal);
+  boot();
+  EXPECT_EQ(sent<edge_hello>().token, "join");
+  EXPECT_TRUE(sent<edge_hello>().rejoins);
+  refusal.removed = true;
+  receive(refusal);
+  boot();
+  EXPECT_EQ(sent<edge_hello>().token, "");
+}
+
 TEST_F(EdgeAgentTest, AfterAStartItsOwnWorkWaitsForOrdersButNotForever) {
   boot();
   welcome();

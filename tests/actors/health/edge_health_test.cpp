@@ -287,6 +287,24 @@ TEST_F(EdgeHealthTest, ARepairRunsOfflineAndAppearsInTheTimeline) {
   EXPECT_TRUE(tasks.empty()) << "no second repair, and no notification";
 }
 
+TEST_F(EdgeHealthTest, AWaitingRepairIsNoLongerWantedOnceTheResourceHasRecovered) {
+  with_repair();
+  is_down = true;
+  ended = 1; // the repair waits
+  run(10s);
+  const auto repair = started.at(0).spec->id;
+  EXPECT_TRUE(local->wants_repair(repair, now));
+  is_down = false;
+  run(5s);
+  EXPECT_FALSE(local->wants_repair(repair, now));
+}
+
+TEST_F(EdgeHealthTest, TheResourcesOfAnOfflineNodeAreNotListedAsHealthy) {
+  EXPECT_EQ(book->list_monitors("web").at(0).resources.at(0).status, health_status::healthy);
+  set_online(false);
+  EXPECT_EQ(book->list_monitors("web").at(0).resources.at(0).status, health_status::no_data);
+}
+
 TEST_F(EdgeHealthTest, TheLimitOfRepairsSurvivesPowerCuts) {
   with_repair();
   is_down = true;

@@ -1,5 +1,7 @@
 #include "actors/rollouts/rollout_book.hpp"
 
+#include "actors/state/attempt_verdict.hpp"
+#include "actors/state/edge_documents.hpp"
 #include "tests/actors/state/played_partition.hpp"
 
 #include <gmock/gmock.h>
@@ -12,7 +14,7 @@ namespace overwatch::test {
 class RolloutBookTest : public ::testing::Test, public played_partition {
 protected:
   RolloutBookTest() {
-    apply({setting_command{std::string{format_setting}, std::to_string(rollout_format)}});
+    apply({setting_command{std::string{format_setting}, std::to_string(fleet_format)}});
     for (const auto* name : {"a", "b", "c"})
       fleet[name].is_edge = true;
     definition.task = test::task(0, [](task_spec& x) { x.timeout = 60s; });
@@ -102,7 +104,125 @@ protected:
   uint64_t last_id = 0;
 };
 
-TEST_F(RolloutBookTest, StopsAtTheFailureLimitAndResumesWhatDidNotComplete) {
+/// The parameter is true for edge nodes, and false for servers.
+class RolloutKindsTest : public RolloutBookTest, public ::testing::WithParamInterface<bool> {
+protected:
+  RolloutKindsTest() {
+    for (auto& [name, node] : fleet) {
+      node.is_edge = GetParam();
+      node.incarnation = 1;
+    }
+  }
+};
+
+INSTANTIATE_TEST_SUITE_P(EdgeNodesAndServers, RolloutKindsTest, ::testing::Bool());
+
+class ServerRolloutTest : public RolloutBookTest {
+protected:
+  ServerRolloutTest() {
+    definition.parallel = 1;
+    for (auto& [name, node] : fleet) {
+      node.is_edge = false;
+      node.incarnation = 1;
+    }
+  }
+};
+
+TEST_F(ServerRolloutTest, TheNextServerWaitsUntilTheLastOneHasCaughtUp) {
+  create();
+  fleet["a"].lags = true;
+  run_on("a");
+  EXPECT_EQ(statuses(), "running: completed waiting waiting");
+  fleet["a"].lags = false;
+  settle();
+  fleet["b"].lags = fleet["b"].lag_lasts = true;
+  run_on("b");
+  EXPECT_EQ(statuses(), "running: completed completed waiting");
+  time += 60s;
+  EXPECT_EQ(statuses(), "failed: completed completed skipped");
+  EXPECT_EQ(record().nodes[2].last_line, "server b is down or has not caught up");
+}
+
+TEST_F(ServerRolloutTest, AServerThatInterruptedItsCommandMayBeAboutToStop) {
+  create();
+  run_on("a", violation::lost);
+  EXPECT_EQ(statuses(), "running: failed waiting waiting");
+  time += 30s;
+  EXPECT_EQ(statuses(), "running: failed queued waiting");
+}
+
+TEST_F(ServerRolloutTest, NoServerIsRestartedWhileAnotherOneIsDown) {
+  definition.wait_restart = true;
+  definition.nodes = {"a", "b"};
+  fleet["c"].lags = true;
+  create();
+  EXPECT_EQ(statuses(), "running: waiting waiting");
+  fleet["c"].lag_lasts = true;
+  EXPECT_EQ(statuses(), "failed: skipped skipped");
+}
+
+TEST_F(ServerRolloutTest, OnlyAProcessThatStartedAfterTheCommandIsARestart) {
+  definition.wait_restart = true;
+  create();
+  fleet["a"].incarnation = 2;
+  fleet["a"].started_at = time - 1s;
+  run_on("a");
+  EXPECT_EQ(statuses(), "running: restarting waiting waiting");
+  fleet["a"].incarnation = 3;
+  fleet["a"].started_at = time + 1s;
+  EXPECT_EQ(statuses(), "running: completed queued waiting");
+}
+
+TEST_F(ServerRolloutTest, AServerWithUnknownLabelsIsReportedAndRunsNothingWithoutThem) {
+  definition.labels = fleet["a"].labels = {{"role", "db"}};
+  disconnect("b");
+  fleet["b"].labels_unknown = true;
+  create();
+  reconnect("b");
+  fleet["b"].labels_unknown = false;
+  run_on("a");
+  EXPECT_EQ(statuses(), "failed: completed skipped");
+}
+
+TEST_F(RolloutBookTest, ARestartOfAnEdgeNodeBeforeItsCommandDoesNotCount) {
+  definition.wait_restart = true;
+  create();
+  edge_node_document restarted;
+  restarted.incarnation = fleet["a"].incarnation = 2;
+  apply({put_command{document_kind::edge, "node/a", encode(restarted), {}},
+         start_command{tasks["a"].back(), "a", edge_worker(600s)}});
+  apply({ending("a")});
+  EXPECT_EQ(statuses(), "running: restarting queued queued");
+}
+
+TEST_F(RolloutBookTest, AFailureAndItsRepairAreDueToBeReported) {
+  definition.nodes = {"a"};
+  create();
+  run_on("a", violation::exception);
+  auto* failed = book.find_unreported();
+  ASSERT_NE(failed, nullptr);
+  failed->header.result_due = false;
+  apply({failed->store()});
+  control(rollout_action::resume);
+  EXPECT_EQ(book.find_unreported(), nullptr);
+  run_on("a");
+  EXPECT_NE(book.find_unreported(), nullptr);
+}
+
+TEST_F(RolloutBookTest, OnlyTheSameRequestIsARepetition) {
+  create();
+  EXPECT_TRUE(is_repetition(definition, *book.find(id)));
+  definition.task.payload = std::make_shared<const std::string>(R"({"command":"other"})");
+  EXPECT_FALSE(is_repetition(definition, *book.find(id)));
+}
+
+TEST_P(RolloutKindsTest, ATaskWithOneAttemptStartsOnce) {
+  definition.task = test::task(0, [](task_spec& x) { x.retry.max_attempts = 1; });
+  create();
+  EXPECT_TRUE(begins_at_most_once(state->find(tasks["a"].back())->spec, GetParam()));
+}
+
+TEST_P(RolloutKindsTest, StopsAtTheFailureLimitAndResumesWhatDidNotComplete) {
   definition.parallel = definition.max_failures = 1;
   output = {{{}, log_level::info, 1, 1, "no space", {}}, {{}, log_level::info, 2, 1, "ended", "{}"}};
   create();
@@ -121,7 +241,7 @@ TEST_F(RolloutBookTest, StopsAtTheFailureLimitAndResumesWhatDidNotComplete) {
   EXPECT_EQ(control(rollout_action::cancel).code, ec::conflict);
 }
 
-TEST_F(RolloutBookTest, ANodeThatIsReconnectingAtTheFailureLimitIsSkipped) {
+TEST_P(RolloutKindsTest, ANodeThatIsReconnectingAtTheFailureLimitIsSkipped) {
   definition.parallel = definition.max_failures = 1;
   create();
   disconnect("b", false);
@@ -130,7 +250,7 @@ TEST_F(RolloutBookTest, ANodeThatIsReconnectingAtTheFailureLimitIsSkipped) {
   EXPECT_EQ(statuses(), "failed: failed skipped offline");
 }
 
-TEST_F(RolloutBookTest, ANodeThatIsReconnectingKeepsItsTurn) {
+TEST_P(RolloutKindsTest, ANodeThatIsReconnectingKeepsItsTurn) {
   definition.parallel = 1;
   create();
   disconnect("b", false);
@@ -140,7 +260,7 @@ TEST_F(RolloutBookTest, ANodeThatIsReconnectingKeepsItsTurn) {
   EXPECT_EQ(statuses(), "running: completed offline queued");
 }
 
-TEST_F(RolloutBookTest, AnAwaitedNodeGetsNoTaskAfterTheFailureLimit) {
+TEST_P(RolloutKindsTest, AnAwaitedNodeGetsNoTaskAfterTheFailureLimit) {
   definition.max_failures = 1;
   definition.wait_offline = true;
   disconnect("c");
@@ -153,7 +273,7 @@ TEST_F(RolloutBookTest, AnAwaitedNodeGetsNoTaskAfterTheFailureLimit) {
   EXPECT_EQ(tasks.count("c"), 0U);
 }
 
-TEST_F(RolloutBookTest, ATaskThatNeverReachedItsNodeDoesNotStartAfterTheFailureLimit) {
+TEST_P(RolloutKindsTest, ATaskThatNeverReachedItsNodeDoesNotStartAfterTheFailureLimit) {
   definition.max_failures = 1;
   create();
   ASSERT_TRUE(begin("b"));
@@ -165,7 +285,7 @@ TEST_F(RolloutBookTest, ATaskThatNeverReachedItsNodeDoesNotStartAfterTheFailureL
   EXPECT_EQ(statuses(), "failed: failed skipped skipped");
 }
 
-TEST_F(RolloutBookTest, OnlyALastingAbsenceSkipsANodeThatWasOnline) {
+TEST_P(RolloutKindsTest, OnlyALastingAbsenceSkipsANodeThatWasOnline) {
   definition.parallel = 1;
   disconnect("c", false);
   create();
@@ -179,7 +299,7 @@ TEST_F(RolloutBookTest, OnlyALastingAbsenceSkipsANodeThatWasOnline) {
   EXPECT_EQ(statuses(), "failed: offline completed offline");
 }
 
-TEST_F(RolloutBookTest, ASilentNodeKeepsItsSlotUntilTheTimeoutAndItsLateSuccessCounts) {
+TEST_P(RolloutKindsTest, ASilentNodeKeepsItsSlotUntilTheTimeoutAndItsLateSuccessCounts) {
   definition.parallel = 1;
   create();
   ASSERT_TRUE(begin("a"));
@@ -199,7 +319,7 @@ TEST_F(RolloutBookTest, ASilentNodeKeepsItsSlotUntilTheTimeoutAndItsLateSuccessC
   EXPECT_EQ(tasks["a"].size(), 1U);
 }
 
-TEST_F(RolloutBookTest, DoesNotWaitForARemovedNode) {
+TEST_P(RolloutKindsTest, DoesNotWaitForARemovedNode) {
   definition.wait_offline = true;
   definition.nodes = {"a"};
   disconnect("a");
@@ -209,7 +329,7 @@ TEST_F(RolloutBookTest, DoesNotWaitForARemovedNode) {
   EXPECT_EQ(statuses(), "failed: offline");
 }
 
-TEST_F(RolloutBookTest, ANodeHoldsItsSlotUntilItHasRestarted) {
+TEST_P(RolloutKindsTest, ANodeHoldsItsSlotUntilItHasRestarted) {
   definition.parallel = definition.max_failures = 1;
   definition.wait_restart = true;
   create();
@@ -223,7 +343,7 @@ TEST_F(RolloutBookTest, ANodeHoldsItsSlotUntilItHasRestarted) {
   EXPECT_EQ(statuses(), "failed: completed failed skipped");
 }
 
-TEST_F(RolloutBookTest, ATaskCanBeRemovedOnlyAfterItsResultIsRecorded) {
+TEST_P(RolloutKindsTest, ATaskCanBeRemovedOnlyAfterItsResultIsRecorded) {
   create();
   ASSERT_TRUE(begin("a"));
   apply({ending("a")});

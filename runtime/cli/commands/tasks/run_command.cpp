@@ -141,10 +141,12 @@ void add_run_command(CLI::App& app, command_context& context) {
   command->add_flag("--wait-offline", x->run.wait_offline,
                     "Wait for nodes that are offline or draining instead of skipping them");
   command->add_flag("--wait-restart", x->run.wait_restart,
-                    "Count an edge node as completed only when it has restarted after the command");
+                    "Count a node as completed only when it has restarted after the command");
   command->add_flag("--detach", x->detach, "Print the rollout's id and return at once");
   command->add_option("--payload", x->task.payload, "JSON object for the command's standard input")
     ->type_name("JSON|@FILE|-");
+  command->add_option("--subsystem", x->task.subsystem,
+                      "Subsystem of the tasks, as a limited access key requires [core]");
   command->add_option("--timeout", x->task.timeout, "Timeout on each node [30m]")->type_name("DURATION");
   command->footer("Each node gets one task. Ctrl-C cancels those that have not finished.\n"
                   "The cluster runs the rollout, so it continues if the terminal closes; see `overwatch rollouts`.\n"
