@@ -32,6 +32,8 @@ using front_requests = caf::typed_actor<
   caf::replies_to<failures_request>::with<failure_page>,
   // Retries a finished task; falls back to `retry_request` while a node runs an older release.
   caf::replies_to<retry_task_request>::with<submit_receipt>,
+  // Task types whose work fails.
+  caf::replies_to<type_health_request>::with<type_health_reply>,
   // Counters.
   caf::replies_to<stats_request>::with<stats_reply>,
   // The node's own state, and what all nodes have.
@@ -51,7 +53,7 @@ using task_requests = caf::typed_actor<
   // Stops a task in any unfinished status.
   caf::replies_to<cancel_request>::with<task_record>,
   // Submits a finished task again.
-  caf::replies_to<retry_request>::with<submit_receipt>,
+  caf::replies_to<retry_request>::with<submit_receipt>, caf::replies_to<delayed_retry_request>::with<submit_receipt>,
   // Deletes a finished task; answers with what it was.
   caf::replies_to<remove_request>::with<task_record>,
   // Says what an unfinished task waits for.

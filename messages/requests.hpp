@@ -70,7 +70,7 @@ struct get_request {
   consistency level = consistency::current;
 };
 
-/// The whole task once it has ended, or as it is after `limit` (at most 60 s).
+/// The whole task once it has ended, or as it is after `limit` (at most 60 s). For a held task it waits at most 1 s.
 struct wait_request {
   static constexpr bool only_reads = true;
   task_id id;

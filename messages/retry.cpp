@@ -18,6 +18,10 @@ void remove_task_links(task_spec& spec) {
   fields.take(has_step_extensions);
   fields.take(task_generation);
   fields.take(resumed_from);
+  fields.take(held_task);
+  fields.take(accepts_step_reports);
+  fields.take(skipped_undos);
+  fields.take(unreached_steps);
 }
 
 task_spec spec_for_retry(const task_spec& original, timestamp time) {

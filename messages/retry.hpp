@@ -1,6 +1,8 @@
 #pragma once
 
 #include "messages/access.hpp"
+#include "messages/envelope.hpp"
+#include "messages/held_tasks.hpp"
 #include "messages/task.hpp"
 
 #include <cstdint>
@@ -66,8 +68,10 @@ inline constexpr std::string_view retry_limits_field = "/limits";
 /// Retries a finished task. If an earlier retry prevents that, the receipt names it and is `existing`. A failed or
 /// cancelled task of a workflow is rerun in the workflow, with the failed tasks before it and the tasks after it.
 ///
-/// Fails with `conflict` for an unfinished task; for a workflow's task, see `retry_workflow_request`. While some node
-/// runs an older release, the options are ignored and the retry is an unlinked copy outside any workflow.
+/// A held task is resumed instead, and the receipt has its own id.
+///
+/// Fails with `conflict` for any other unfinished task; for a workflow's task, see `retry_workflow_request`. While some
+/// node runs an older release, the options are ignored and the retry is an unlinked copy outside any workflow.
 struct retry_task_request {
   static constexpr uint32_t since_protocol = 7;
 
@@ -79,6 +83,21 @@ struct retry_task_request {
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, retry_task_request& x) {
   return f(x.id, x.options, x.known_retry);
+}
+
+/// A retry that starts later.
+struct delayed_retry_request {
+  static constexpr uint32_t since_protocol = held_protocol;
+
+  task_id id;
+  retry_options options{};
+  task_id known_retry{};
+  std::chrono::microseconds delay{0}; ///< 0 to 30 days
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, delayed_retry_request& x) {
+  return in_envelope(f, {}, x.id, x.options, x.known_retry, x.delay);
 }
 
 /// Reruns the failed, cancelled and rolled-back tasks of a workflow, and all tasks after them. The workflow keeps its

@@ -13,9 +13,17 @@ constexpr std::string_view record_extension_marker{"\0\xFF\x01", 3};
 // Older nodes refuse a write of this kind. Its `signal` has the real kind and signal, and the extensions.
 constexpr auto extended_write_kind = static_cast<step_kind>(0x7F);
 
+bool has_step_reports(const step_record& x) { return x.undo_skipped || x.unreached; }
+
+// A record without reports has the bytes that older replicas store.
 template <class Coder, class Record>
 bool code_record_extensions(Coder coder, Record& x) {
-  return coder(x.note, x.is_final, x.in_doubt, x.position, x.message_id);
+  if (!coder(x.note, x.is_final, x.in_doubt, x.position, x.message_id))
+    return false;
+  if constexpr (Coder::writes_state)
+    return coder.rest().empty() || coder(x.undo_skipped, x.unreached);
+  else
+    return !has_step_reports(x) || coder(x.undo_skipped, x.unreached);
 }
 
 template <class Coder, class Write>
@@ -27,7 +35,7 @@ bool code_write_extensions(Coder coder, Write& x) {
 
 std::string packed_signal(const step_record& x) {
   auto bytes = x.signal;
-  if (x.note.empty() && !x.is_final && !x.in_doubt && x.position == 1 && x.message_id.empty())
+  if (x.note.empty() && !x.is_final && !x.in_doubt && x.position == 1 && x.message_id.empty() && !has_step_reports(x))
     return bytes;
   bytes += record_extension_marker;
   code_record_extensions(encoder{bytes}, x);
@@ -46,6 +54,8 @@ bool is_extended(const step_write& x) {
   return x.kind > step_kind::undo || x.operation != step_operation::put || !x.note.empty() || x.is_final.has_value() ||
          x.in_doubt || x.position != 0 || x.group != 0;
 }
+
+bool is_step_report(const step_write& x) { return x.kind == step_kind::hold || x.operation > step_operation::abandon; }
 
 std::pair<step_kind, std::string> packed_kind_and_signal(const step_write& x) {
   if (!is_extended(x))

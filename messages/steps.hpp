@@ -32,6 +32,8 @@ inline constexpr size_t note_bytes = 4'096;
 inline constexpr size_t total_bytes = size_t{64} << 20; ///< of one task's results, notes and signal data
 inline constexpr size_t writes = 1'000;                 ///< in one request
 inline constexpr size_t waits = 100;                    ///< sleeps and signals that one attempt waits for at once
+inline constexpr size_t reported_names = 10;            ///< in `skipped_undos` and in `unreached_steps`
+inline constexpr size_t message_ids = 10'000;           ///< of delivered signals, kept when a task starts over
 inline constexpr size_t page_steps = 1'000;
 inline constexpr size_t page_bytes = size_t{4} << 20; ///< a page ends with the step that exceeds this
 inline constexpr milliseconds duration = std::chrono::hours{24 * 3650};
@@ -52,10 +54,11 @@ enum class step_kind : uint8_t {
   undo,         ///< only in a write of a rollback task: the undo of the `run` step with this name has finished
   mark,         ///< a value that a worker library stores for its replay
   continuation, ///< the payload with which the task starts over, without steps, when this attempt suspends
-  rollback      ///< only in a write: the attempt's own rollback callback has ended, with `error` if it failed
+  rollback,     ///< only in a write: the attempt's own rollback callback has ended, with `error` if it failed
+  hold          ///< only in a write: if this attempt fails and is not retried, the task is held
 };
-inline constexpr std::array<std::string_view, 9> step_kind_names{"run",  "sleep", "wait",     "child",   "signal",
-                                                                 "undo", "mark",  "continue", "rollback"};
+inline constexpr std::array<std::string_view, 10> step_kind_names{"run",  "sleep", "wait",     "child",    "signal",
+                                                                  "undo", "mark",  "continue", "rollback", "hold"};
 inline std::string_view name_of(step_kind x) { return step_kind_names.at(static_cast<size_t>(x)); }
 
 /// `started`: a `run` step with an undo has begun, and has not reported its end.
@@ -93,6 +96,12 @@ inline constexpr further_field<earlier_runs> resumed_from{54};
 /// Only in the submission of a child to another partition: the ids that it may have had in its parent's earlier runs.
 inline constexpr further_field<earlier_runs> earlier_children{55};
 
+/// The names of the first steps whose undo a rollback skipped.
+inline constexpr further_field<std::vector<std::string>> skipped_undos{56};
+
+/// The names of the first stored steps that a handler ended without reaching.
+inline constexpr further_field<std::vector<std::string>> unreached_steps{57};
+
 struct step_record {
   uint32_t number = 0; ///< from 1, in the order of their first write
   step_kind kind = step_kind::run;
@@ -110,10 +119,12 @@ struct step_record {
   std::optional<timestamp> undone_at;
   std::string note{}; ///< extension: JSON as text that belongs to the worker library, or empty
   std::optional<bool>
-    is_final{};             ///< extension: whether the handler has moved past this outcome, so that retries keep it
-  bool in_doubt = false;    ///< extension: the step has no result, but its effect may have happened
-  uint32_t position = 1;    ///< extension: of a signal among those with its name; of a wait, that of its signal
-  std::string message_id{}; ///< extension: of a signal
+    is_final{};              ///< extension: whether the handler has moved past this outcome, so that retries keep it
+  bool in_doubt = false;     ///< extension: the step has no result, but its effect may have happened
+  uint32_t position = 1;     ///< extension: of a signal among those with its name; of a wait, that of its signal
+  std::string message_id{};  ///< extension: of a signal
+  bool undo_skipped = false; ///< extension: it has `undone_at`, but its undo did not run
+  bool unreached = false;    ///< extension: a handler ended without reaching it
 };
 
 /// Whether a rollback has to undo the step.
@@ -142,12 +153,15 @@ typename Inspector::result_type inspect(Inspector& f, step_record& x) {
 }
 
 enum class step_operation : uint8_t {
-  put,    ///< creates the step, or ends a `run` step
-  begin,  ///< registers the undo of a `run` step before its effect
-  update, ///< changes only `note`, `is_final` and the hold of an existing step
-  abandon ///< cancels a sleep or a wait, even one that has ended; its signal counts as not delivered
+  put,      ///< creates the step, or ends a `run` step
+  begin,    ///< registers the undo of a `run` step before its effect
+  update,   ///< changes only `note`, `is_final` and the hold of an existing step
+  abandon,  ///< cancels a sleep or a wait, even one that has ended; its signal counts as not delivered
+  skip,     ///< of an `undo`: the rollback goes on without running it
+  unreached ///< the handler is about to end without having reached this step
 };
-inline constexpr std::array<std::string_view, 4> step_operation_names{"put", "begin", "update", "abandon"};
+inline constexpr std::array<std::string_view, 6> step_operation_names{"put",     "begin", "update",
+                                                                      "abandon", "skip",  "unreached"};
 
 /// Creates a step unless it exists: the first write wins, except over a `run` step that has only started, or has failed
 /// and is not final.
@@ -177,6 +191,9 @@ struct step_write {
 
 /// Whether the write has an extension or a kind that needs `has_step_extensions`.
 bool is_extended(const step_write& x);
+
+/// Whether the write is a `hold`, `skip` or `unreached`, which need `accepts_step_reports`.
+bool is_step_report(const step_write& x);
 
 /// Returns `kind` and `signal` as they are sent and stored. `unpack_extensions` reverses that.
 std::pair<step_kind, std::string> packed_kind_and_signal(const step_write& x);
@@ -242,7 +259,7 @@ typename Inspector::result_type inspect(Inspector& f, step_page& x) {
 
 /// Appends a signal to the task's queue for its name, and wakes the task if it waits for it. Idempotent: a signal with
 /// the `message_id` of an earlier one, or without an id but with the data of an earlier one, is not stored again.
-/// `conflict`: the task ended without it.
+/// A task that failed or was cancelled passes the signal to its newest retry. `conflict`: the task ended without it.
 struct signal_request {
   static constexpr uint32_t since_protocol = 7;
   task_id id;

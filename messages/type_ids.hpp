@@ -22,6 +22,7 @@
 #include "messages/steps.hpp"
 #include "messages/task_output.hpp"
 #include "messages/task_statuses.hpp"
+#include "messages/type_health.hpp"
 #include "messages/worker.hpp"
 #include "messages/workflow.hpp"
 
@@ -187,6 +188,9 @@ OVERWATCH_MESSAGE(overwatch, overwatch::schedule_nodes_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::schedule_nodes_reply)
 OVERWATCH_MESSAGE(overwatch, overwatch::task_statuses_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::task_statuses_reply)
+OVERWATCH_MESSAGE(overwatch, overwatch::delayed_retry_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::type_health_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::type_health_reply)
 CAF_END_TYPE_ID_BLOCK(overwatch)
 
 namespace caf {

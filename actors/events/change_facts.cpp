@@ -1,10 +1,13 @@
 #include "actors/events/change_facts.hpp"
 
+#include "actors/state/wait_reason.hpp"
+
 namespace overwatch {
 
 bool broke_a_rule(const task_change& change) {
   auto failed = change.kind == change_kind::ended && change.state.status == task_status::failed;
-  return (failed || change.kind == change_kind::retrying) && change.state.error.kind != violation::none;
+  auto held = change.kind == change_kind::parked && change.state.waits_for == wait_reason::held;
+  return (failed || held || change.kind == change_kind::retrying) && change.state.error.kind != violation::none;
 }
 
 rollback_status rollback_told_by(const task_change& change) {

@@ -91,6 +91,9 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       [&state](const list_request& x) { return state.partition.list(x); },
       [&state](const failures_request& x) { return state.partition.failures(x); },
       [&state](const retry_task_request& x) { return state.retries.retry(x); },
+      [&context](const type_health_request& x) {
+        return context.read<type_health_reply>(context.links.replica, x, x.level);
+      },
       [&context](const stats_request& x) { return context.read<stats_reply>(context.links.replica, x, x.level); },
       [&state](const status_request&) { return state.node.status(); },
       [&state](const pools_request&) { return state.node.pools(); },
@@ -106,6 +109,7 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
         return state.partition.change(cancel_command{x.id, x.reason}, x.id);
       },
       [&state](const retry_request& x) { return state.retries.retry(retry_task_request{x.id}); },
+      [&state](const delayed_retry_request& x) { return state.retries.retry(x); },
       [&state](const remove_request& x) { return state.partition.remove(x); },
       [&context](const why_request& x) { return context.read<why_reply>(context.links.scheduler, x); },
       [&state](const patch_request& x) {

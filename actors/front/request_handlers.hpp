@@ -70,7 +70,14 @@ template <class Request>
 uint32_t needed_protocol(const Request&) {
   return first_protocol<Request>::value;
 }
+inline uint32_t needed_protocol(const submit_request& x) {
+  auto holds = [](const submission& y) { return y.spec && holds_when_exhausted(*y.spec); };
+  return std::any_of(x.tasks.begin(), x.tasks.end(), holds) ? held_protocol : 0;
+}
 inline uint32_t needed_protocol(const submit_workflow_request& x) {
+  auto holds = [](const workflow_task& y) { return y.task.spec && holds_when_exhausted(*y.task.spec); };
+  if (std::any_of(x.tasks.begin(), x.tasks.end(), holds))
+    return held_protocol;
   auto is_compensated = [](const workflow_task& y) { return y.task.spec && has_compensating_task(*y.task.spec); };
   return std::any_of(x.tasks.begin(), x.tasks.end(), is_compensated) ? compensation_protocol : 0;
 }

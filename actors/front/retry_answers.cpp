@@ -9,6 +9,12 @@
 namespace overwatch {
 
 caf::result<submit_receipt> retry_answers::retry(const retry_task_request& x) {
+  return retry(delayed_retry_request{x.id, x.options, x.known_retry});
+}
+
+caf::result<submit_receipt> retry_answers::retry(const delayed_retry_request& x) {
+  if (x.delay.count() < 0 || x.delay > task_limits::max_timeout)
+    return make_error(ec::invalid, "must be between 0 and 30 days", "/delay");
   auto promise = gateway_.self->make_response_promise<submit_receipt>();
   gateway_.look_up(
     gateway_.links.replica, get_request{x.id}, [this, x, promise](task_record& task) { retry(x, task, promise); },
@@ -23,11 +29,11 @@ caf::result<workflow_record> retry_answers::retry(const retry_workflow_request& 
   return promise;
 }
 
-void retry_answers::retry(const retry_task_request& x, task_record& task, receipt_promise promise) {
-  if (!is_terminal(task.state.status)) {
+void retry_answers::retry(const delayed_retry_request& x, task_record& task, receipt_promise promise) {
+  if (!is_terminal(task.state.status) && !is_held(task.spec)) {
     promise.deliver(make_error(ec::conflict,
                                "task " + to_string(x.id) + " is " + std::string{name_of(task.state.status)} +
-                                 "; only a finished task can be retried",
+                                 "; only a finished task can be retried, or a held one",
                                "/status"));
     return;
   }
@@ -36,22 +42,28 @@ void retry_answers::retry(const retry_task_request& x, task_record& task, receip
     return;
   }
   auto id = gateway_.ids.next(gateway_.options.clock(), gateway_.options.partition);
-  auto change = std::make_shared<retry_command>(retry_command{x.id, id, x.options, x.known_retry, {}});
+  auto change = std::make_shared<retry_command>(retry_command{x.id, id, x.options, x.known_retry, {}, x.delay});
   if (task.state.fence.attempt == 0 || task.spec.on_dependency_failure == dependency_policy::run)
     change->parents = task.spec.depends_on; // otherwise all of them have completed
-  if (has_format_) {
+  if (has_format_ && asking_ == 0) {
     follow_parents(change, 0, promise);
     return;
   }
   auto choose = [this, change, promise,
                  held = std::make_shared<task_record>(std::move(task))](const scheduler_status& scheduler) {
+    --asking_;
     has_format_ = format_of(scheduler.settings) >= retry_format;
-    if (has_format_)
+    if (has_format_ || change->delay.count() > 0) // the scheduler refuses a delay that the cluster does not know
       follow_parents(change, 0, promise);
     else
       submit_copy(*held, promise);
   };
-  gateway_.ask(gateway_.links.scheduler, scheduler_status_request{}, choose, promise);
+  ++asking_;
+  gateway_.self->request(gateway_.links.scheduler, gateway_.options.request_timeout, scheduler_status_request{})
+    .then(choose, [this, promise](caf::error& why) mutable {
+      --asking_;
+      promise.deliver(std::move(why));
+    });
 }
 
 // Replaces `parents` from `position` on: each by its retry if it is in another partition and did not complete,

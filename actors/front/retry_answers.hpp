@@ -13,18 +13,20 @@ public:
   explicit retry_answers(gateway_context& gateway) : gateway_{gateway} {}
 
   caf::result<submit_receipt> retry(const retry_task_request& x);
+  caf::result<submit_receipt> retry(const delayed_retry_request& x);
   caf::result<workflow_record> retry(const retry_workflow_request& x);
 
 private:
   using receipt_promise = caf::typed_response_promise<submit_receipt>;
 
-  void retry(const retry_task_request& x, task_record& task, receipt_promise promise);
+  void retry(const delayed_retry_request& x, task_record& task, receipt_promise promise);
   void follow_parents(const std::shared_ptr<retry_command>& x, size_t position, receipt_promise promise);
   void submit_copy(task_record& task, receipt_promise promise);
   void propose(command x, receipt_promise promise);
 
   gateway_context& gateway_;
   bool has_format_ = false; // `retry_format` is known to be active
+  size_t asking_ = 0;       // retries that wait for the format; later ones must not overtake them
 };
 
 } // namespace overwatch

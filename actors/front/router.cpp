@@ -62,6 +62,7 @@ router_state::interface::behavior_type router(router_state::pointer self, router
       },
       [&state](failures_request& x) { return state.from_partitions<failure_page>(x, add_failures); },
       [&state](retry_task_request& x) { return state.retry(x); },
+      [&state](type_health_request& x) { return state.from_partitions<type_health_reply>(x, add_type_health); },
       [&state](stats_request& x) { return state.from_partitions<stats_reply>(x, add_stats); },
       [&state](status_request& x) { return state.status(x); },
       [&state](pools_request& x) { return state.from_all<pools_reply>(x, add_pools); },

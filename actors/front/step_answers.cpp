@@ -23,8 +23,12 @@ failure check_step_name(const std::string& name) {
 
 failure check_step_extensions(const step_write& x) {
   const auto is_timed = x.kind == step_kind::sleep || x.kind == step_kind::wait;
-  if (x.operation > step_operation::abandon)
-    return {ec::invalid, "/op", "is not one of put, begin, update, abandon"};
+  if (x.operation > step_operation::unreached)
+    return {ec::invalid, "/op", "is not one of put, begin, update, abandon, skip, unreached"};
+  if (x.operation == step_operation::skip && x.kind != step_kind::undo)
+    return {ec::invalid, "/op", "skip is valid only for a step of kind undo"};
+  if (x.operation == step_operation::unreached && x.kind > step_kind::child)
+    return {ec::invalid, "/op", "unreached is valid only for a step of kind run, sleep, wait or child"};
   if (x.operation == step_operation::begin && (x.kind != step_kind::run || x.undo.empty()))
     return {ec::invalid, "/op", "begin is valid only for a step of kind run that has an undo"};
   if (x.operation == step_operation::abandon && !is_timed)
@@ -39,8 +43,8 @@ failure check_step_extensions(const step_write& x) {
 }
 
 failure check_step_write(const step_write& x) {
-  if (x.kind == step_kind::signal || x.kind > step_kind::rollback)
-    return {ec::invalid, "/kind", "is not one of run, sleep, wait, child, undo, mark, continue, rollback"};
+  if (x.kind == step_kind::signal || x.kind > step_kind::hold)
+    return {ec::invalid, "/kind", "is not one of run, sleep, wait, child, undo, mark, continue, rollback, hold"};
   if (auto fault = check_step_extensions(x))
     return fault;
   if (x.kind == step_kind::sleep && x.operation == step_operation::put && !x.duration)

@@ -293,6 +293,7 @@ using replica_actor = caf::typed_actor<
   caf::replies_to<wait_request>::with<task_record>, caf::replies_to<stats_request>::with<stats_reply>,
   caf::replies_to<get_fields_request>::with<task_record>,
   caf::replies_to<task_statuses_request>::with<task_statuses_reply>,
+  caf::replies_to<type_health_request>::with<type_health_reply>,
   // Writes the state gathered in memory; answers with its position once it is in the store.
   caf::replies_to<flush_request>::with<uint64_t>,
   // Reads for the scheduler: flushed, read by the task_reader, and kept in memory.

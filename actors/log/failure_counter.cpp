@@ -4,6 +4,7 @@
 #include "actors/state/task_codec.hpp"
 #include "actors/state/task_filter.hpp"
 #include "messages/codec.hpp"
+#include "messages/held_tasks.hpp"
 
 #include <algorithm>
 #include <set>
@@ -18,12 +19,15 @@ bool failure_counter::can_answer(const store_reader& db, partition_id partition,
   rest.task_types.clear();
   rest.created_from.reset();
   rest.created_to.reset();
-  return request.text.empty() && encode(rest) == encode(task_filter{}) && has_failure_index(db, partition);
+  task_filter plain;
+  if (selects_held(rest))
+    select_held(plain);
+  return request.text.empty() && encode(rest) == encode(plain) && has_failure_index(db, partition);
 }
 
 failure_counter::failure_counter(const store_reader& db, partition_id partition, failures_request request)
-  : db_{&db}, partition_{partition}, request_{std::move(request)} {
-  request_.filter.statuses = {task_status::failed};
+  : db_{&db}, partition_{partition}, request_{std::move(request)}, only_held_{selects_held(request_.filter)} {
+  request_.filter.statuses = {task_status::failed, task_status::pending}; // the index has only held ones of the latter
   const auto& group = request_.group;
   std::set<std::string> prefixes;
   if (request_.filter.task_types.empty())
@@ -69,7 +73,7 @@ void failure_counter::read_keys() {
 // The keys of a group are adjacent, newest first.
 void failure_counter::count(const indexed_failure& failure) {
   const auto& filter = request_.filter;
-  if ((filter.created_from && failure.created_at < *filter.created_from) ||
+  if ((only_held_ && !failure.held) || (filter.created_from && failure.created_at < *filter.created_from) ||
       (filter.created_to && failure.created_at >= *filter.created_to))
     return;
   ++page_.examined;

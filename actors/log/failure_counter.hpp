@@ -13,7 +13,7 @@ namespace overwatch {
 /// Groups the failed tasks of one partition from the failure index, in small steps. It reads one task per group.
 class failure_counter {
 public:
-  /// True if the index is complete and the request filters only by task type, creation time and group.
+  /// True if the index is complete and the request filters only by task type, creation time, group and being held.
   static bool can_answer(const store_reader& db, partition_id partition, const failures_request& request);
 
   /// `db` must outlive it.
@@ -34,6 +34,7 @@ private:
   const store_reader* db_;
   partition_id partition_;
   failures_request request_;
+  bool only_held_;
   std::vector<std::string> prefixes_; // of the group ids that remain to be read
   std::unique_ptr<store_cursor> cursor_;
   uint64_t read_ = 0;                  // keys

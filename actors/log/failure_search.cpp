@@ -2,6 +2,7 @@
 
 #include "actors/log/output_reader.hpp"
 #include "actors/state/output_search.hpp"
+#include "messages/held_tasks.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -29,8 +30,11 @@ failure_search::failure_search(const store_reader& db, partition_id partition, f
   const auto& wanted = request_.filter.task_types;
   for (auto& task_type : indexed_types(db, partition))
     if ((wanted.empty() || std::find(wanted.begin(), wanted.end(), task_type) != wanted.end()) &&
-        (request_.group.empty() || may_be_in_group(task_type, request_.group)))
-      scans_.push_back({std::move(task_type), std::nullopt});
+        (request_.group.empty() || may_be_in_group(task_type, request_.group))) {
+      scans_.push_back({task_type, std::nullopt, true});
+      if (!selects_held(request_.filter))
+        scans_.push_back({std::move(task_type), std::nullopt});
+    }
 }
 
 bool failure_search::step() {
@@ -59,7 +63,9 @@ void failure_search::read_tasks() {
   scans_.pop_front();
   if (!scan.tasks) {
     list_request list{request_.filter, UINT32_MAX, std::nullopt, request_.level};
-    list.filter.statuses = {task_status::failed};
+    list.filter.statuses = {scan.held ? task_status::pending : task_status::failed};
+    if (scan.held)
+      select_held(list.filter);
     list.filter.task_types = {scan.task_type};
     scan.tasks.emplace(*db_, partition_, std::move(list));
   }
@@ -97,7 +103,7 @@ void failure_search::add(const task_record& task) {
   auto id = failure_group_id(task.spec.task_type, kind, error_pattern(message));
   if (!request_.group.empty() && id != request_.group)
     return;
-  auto time = task.state.finished_at.value_or(task.spec.created_at);
+  auto time = failure_time(task.spec, task.state);
   auto place = places_.find(id);
   if (place == places_.end()) {
     if (page_.groups.size() == failure_limits::groups) {

@@ -34,6 +34,7 @@ private:
   struct task_type_scan {
     std::string task_type;
     std::optional<task_search> tasks; // none: not begun
+    bool held = false;                // of its held tasks instead of the failed ones
   };
 
   void read_tasks();

@@ -381,6 +381,7 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
     },
     [=](const task_statuses_request& x) { return self->state.machine->tasks().statuses_of(x.ids); },
     [=](const wait_request& x) { return wait_for(self, x); },
+    [=](const type_health_request&) { return self->state.machine->type_health(); },
     [=](const stats_request&) { return self->state.machine->stats(); },
     [=](const flush_request&) -> caf::result<uint64_t> {
       auto promise = self->make_response_promise<uint64_t>();

@@ -114,7 +114,9 @@ caf::result<task_record> wait_for(replica_pointer self, const wait_request& x) {
   if (state.waits.size() >= state.options.max_waits)
     return make_error(ec::overloaded, "too many clients are waiting for tasks; try again in a second");
   auto promise = self->make_response_promise<task_record>();
-  state.waits.emplace(x.id, replica_state::wait{promise, self->clock().now() + x.limit});
+  // A client that does not know held tasks asks again at once, so it must not get its response at once.
+  const auto limit = is_held(record->spec) ? std::min(x.limit, milliseconds{800}) : x.limit;
+  state.waits.emplace(x.id, replica_state::wait{promise, self->clock().now() + limit});
   keep_ticking(self);
   return promise;
 }
@@ -124,7 +126,8 @@ void answer_waits(replica_pointer self, const applied_entry& entry) {
   if (waits.empty())
     return;
   for (const auto& change : entry.changes) {
-    if (change.kind != change_kind::ended && change.kind != change_kind::removed)
+    if (change.kind != change_kind::ended && change.kind != change_kind::removed &&
+        (change.kind != change_kind::parked || !is_held(*change.spec)))
       continue;
     auto [first, last] = waits.equal_range(change.spec->id);
     if (first == last)

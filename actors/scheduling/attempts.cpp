@@ -82,6 +82,8 @@ std::shared_ptr<const task_spec> attempts::spec_for_attempt(std::shared_ptr<cons
     return spec;
   auto copy = std::make_shared<task_spec>(*spec);
   copy->further.set(has_step_extensions, true);
+  if (format >= held_format)
+    copy->further.set(accepts_step_reports, true);
   return copy;
 }
 
@@ -504,6 +506,9 @@ finish_command attempts::finish(const attempt_outcome& x, rollback_status rollba
   command.retry_at = verdict.retry_at;
   if (verdict.retry_at && x.retry_after)
     command.retry_at = now + std::clamp(*x.retry_after, milliseconds{0}, worker_limits::retry_after);
+  const auto is_retryable = x.retryable && (command.kind == violation::exception || command.kind == violation::timeout);
+  command.exhausted = !command.requeue && !command.retry_at && holds_when_exhausted(*running.spec) &&
+                      (is_retryable || command.kind == violation::poison);
   return command;
 }
 

@@ -389,6 +389,12 @@ why_reply explain(const task_record& record, const scheduler_view& by) {
   }
   if (state.status == task_status::running)
     return explain_run(record, by);
+  if (state.waits_for == wait_reason::held)
+    return {record.spec.id,
+            state.status,
+            wait_kind::dependency,
+            "The task is held after a failure (" + state.error.message + "). Retry it to resume, or cancel it.",
+            {{"waits_for", state.waits_for}}};
   if (wait_reason::suspends(state.waits_for))
     return explain_suspension(record, by);
   return state.waits_for.empty() ? explain_queue(record, by) : explain_wait(record, by);

@@ -20,6 +20,11 @@ constexpr uint32_t values_per_page = 2'000;
 // them, which bounds their share of the processor.
 constexpr uint64_t passed_over_per_look = 50'000;
 
+// While both options have their defaults, a failure outlasts a weekend.
+std::chrono::seconds failed_retention(std::chrono::seconds keep, std::chrono::seconds keep_failed) {
+  return keep_failed.count() == 0 && keep == retention_options{}.keep ? std::chrono::hours{7 * 24} : keep_failed;
+}
+
 } // namespace
 
 void retention_state::set_up(pointer self, retention_options options, scheduler_actor scheduler) {
@@ -79,7 +84,7 @@ void retention_state::remove_finished(const retention_terms& by) {
   passed_over_ = 0;
   auto time = options_.clock();
   auto old = older_than(keep, by.clock, time);
-  auto old_if_failed = older_than(std::max(keep, options_.keep_failed), by.clock, time);
+  auto old_if_failed = older_than(std::max(keep, failed_retention(keep, options_.keep_failed)), by.clock, time);
   for (size_t i = 0; i < old.size(); ++i) {
     const auto& [from, to] = old[i];
     finished_request wanted{to, removals_per_page, from, {}, from};

@@ -2,6 +2,7 @@
 
 #include "messages/cluster.hpp"
 #include "messages/monitor.hpp"
+#include "messages/type_health.hpp"
 
 #include <caf/expected.hpp>
 
@@ -56,6 +57,7 @@ struct probe_services {
   std::function<caf::expected<node_status>()> status;
   std::function<caf::expected<cluster_status>()> cluster;
   std::function<caf::expected<task_page>(const list_request&)> tasks = nullptr; ///< may be missing
+  std::function<caf::expected<type_health_reply>()> type_health = nullptr;      ///< may be missing
 };
 
 struct probe_kind {

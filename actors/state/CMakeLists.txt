@@ -35,11 +35,13 @@ overwatch_library(actors_state LOOPS
     task_codec.cpp
     task_filter.cpp
     task_lifecycle.cpp
+    task_lifecycle_held.cpp
     task_memory.cpp
     task_outline.cpp
     task_resumption.cpp
     task_retries.cpp
     task_table.cpp
+    type_health_table.cpp
     workflow_order.cpp
     workflow_table.cpp
     wrong_clock.cpp

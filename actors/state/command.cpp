@@ -126,14 +126,16 @@ void inspect(encoder& f, finish_command& x) {
   static const std::string none;
   f(x.id, x.fence, x.kind, x.message, x.result ? *x.result : none, x.retry_at, x.percent, x.progress, x.requeue,
     x.started_at, x.execution, x.usage, x.rollback, x.rollback_message);
-  if (x.log_lines > 0)
+  if (x.log_lines > 0 || x.exhausted)
     f(x.log_lines);
+  if (x.exhausted)
+    f(x.exhausted);
 }
 
 bool inspect(decoder& f, finish_command& x) {
   std::string result;
   auto done = f(x.id, x.fence, x.kind, x.message, result, x.retry_at, x.percent, x.progress, x.requeue, x.started_at,
-                x.execution, x.usage, x.rollback, x.rollback_message, x.log_lines);
+                x.execution, x.usage, x.rollback, x.rollback_message, x.log_lines, x.exhausted);
   x.result = result.empty() ? nullptr : std::make_shared<const std::string>(std::move(result));
   return done;
 }
@@ -272,9 +274,29 @@ void encode_command(encoder& f, const command& x, std::string& body) {
   f.put_size(body.size());
 }
 
+bool needs_held_format(const command& x) {
+  const auto holds = [](const submission& task) { return task.spec && holds_when_exhausted(*task.spec); };
+  if (const auto* submit = std::get_if<submit_command>(&x))
+    return holds(submit->task);
+  if (const auto* workflow = std::get_if<workflow_command>(&x))
+    return std::any_of(workflow->tasks.begin(), workflow->tasks.end(), holds);
+  if (const auto* write = std::get_if<write_steps_request>(&x))
+    return std::any_of(write->steps.begin(), write->steps.end(),
+                       [&](const step_write& step) { return is_step_report(step) || holds(step.task); });
+  if (const auto* retry = std::get_if<retry_command>(&x))
+    return retry->delay.count() > 0;
+  const auto* document = std::get_if<put_command>(&x);
+  if (document == nullptr || document->kind != document_kind::schedule || !document->value)
+    return false;
+  schedule_record schedule;
+  return decode(*document->value, schedule) && holds(schedule.definition.task);
+}
+
 } // namespace
 
 uint32_t needed_format(const command& x) {
+  if (needs_held_format(x))
+    return held_format;
   if (std::holds_alternative<park_command>(x) || needs_edge_format(x))
     return edge_format;
   if (needs_retry_format(x))

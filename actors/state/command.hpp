@@ -53,6 +53,7 @@ struct finish_command {
   rollback_status rollback = rollback_status::none; ///< of the files in its scope; the keys are put back here
   std::string rollback_message;
   uint32_t log_lines = 0; ///< of the attempt; before `history_format` nobody reads it
+  bool exhausted = false; ///< of a task with `on_exhausted`: the failure would be retried if an attempt were left
 };
 
 /// Fails a task that does not run: its deadline passed, or what it waits for failed.

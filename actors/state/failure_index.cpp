@@ -30,6 +30,10 @@ std::optional<failure_index_record> read_failure_index_record(const store_reader
                                            "the record of the failure index is readable");
 }
 
+// The last byte of an entry.
+constexpr char retrying_flag = '\1';
+constexpr char held_flag = '\2';
+
 // Reverses the order of signed numbers, which imported times before 1970 are.
 constexpr auto newest_first_mask = static_cast<uint64_t>(INT64_MAX);
 
@@ -44,13 +48,14 @@ timestamp read_newest_first(std::string_view bytes) {
 } // namespace
 
 std::string failure_entry_of(const task_spec& spec, const task_state& state) {
-  if (state.status != task_status::failed || !is_open_failure(spec))
+  const auto held = state.status == task_status::pending && is_held(spec);
+  if (!held && (state.status != task_status::failed || !is_open_failure(spec)))
     return {};
   auto entry = failure_group_id(spec.task_type, state.error.kind, error_pattern(state.error.message));
-  append_newest_first(entry, state.finished_at.value_or(spec.created_at));
+  append_newest_first(entry, failure_time(spec, state));
   keys::append_id(entry, {~spec.id.high, ~spec.id.low});
   append_newest_first(entry, spec.created_at);
-  entry.push_back(has_unfinished_retry(spec) ? '\1' : '\0');
+  entry.push_back(held ? held_flag : has_unfinished_retry(spec) ? retrying_flag : '\0');
   return entry;
 }
 
@@ -62,8 +67,9 @@ indexed_failure read_failure_key(std::string_view key) {
   constexpr size_t id_bytes = 16;
   auto rest = key.substr(prefix_bytes + failure_group_id_bytes);
   auto id = keys::read_id(rest.substr(time_bytes));
-  return {key.substr(prefix_bytes, failure_group_id_bytes), read_newest_first(rest), task_id{~id.high, ~id.low},
-          read_newest_first(rest.substr(time_bytes + id_bytes)), key.back() != '\0'};
+  return {
+    key.substr(prefix_bytes, failure_group_id_bytes),      read_newest_first(rest),     task_id{~id.high, ~id.low},
+    read_newest_first(rest.substr(time_bytes + id_bytes)), key.back() == retrying_flag, key.back() == held_flag};
 }
 
 bool has_failure_index(const store_reader& db, partition_id partition) {

@@ -18,10 +18,11 @@ struct indexed_failure {
   task_id id;
   timestamp created_at;
   bool retrying = false; ///< it has an unfinished retry
+  bool held = false;
 };
 
-/// The entry of a task in the index: its key without `failure_index_prefix`. Empty unless the task is an open failure.
-/// Entries sort by group, then newest first.
+/// The entry of a task in the index: its key without `failure_index_prefix`. Empty unless it is an open failure or
+/// held. Entries sort by group, then newest first.
 std::string failure_entry_of(const task_spec& spec, const task_state& state);
 
 std::string failure_index_prefix(partition_id partition);

@@ -37,6 +37,7 @@
 /// | state | partition `c` id | ended attempts, if its state does not tell them | task_table | the same |
 /// | state | partition `p` id | captured keys | task_table | the same |
 /// | state | partition `x` id | - | task_table | admission_control at start, task_reader |
+/// | state | partition `Y` type | recent outcomes, held tasks | type_health_table | the same at start |
 /// | state | partition `a` cache key | id, time, until, result | submission_keys | the same |
 /// | state | partition `g` rate key | when it is full | admission_control | the same |
 /// | state | partition `n` type NUL priority fairness key | place given last | flow_table | the same at start |

@@ -43,7 +43,7 @@ template <class Command>
 command_result partition_state::run(const Command& x, applied_entry& out) {
   if constexpr (is_one_of<Command, submit_command>)
     return step_commands_.run(x, out);
-  else if constexpr (is_one_of<Command, retry_command, retry_workflow_command>)
+  else if constexpr (is_one_of<Command, retry_workflow_command>)
     return retries_.run(x, out);
   else if constexpr (is_one_of<Command, compensated_command>)
     return workflows_.finish_compensation(x, out);
@@ -93,6 +93,11 @@ command_result partition_state::run(const violate_command& x, task_entry& task, 
   return accepted(x.id, task.state.status);
 }
 
+command_result partition_state::run(const retry_command& x, applied_entry& out) {
+  auto* task = tasks_.lookup(x.id);
+  return task != nullptr && is_held(*task->spec) ? lifecycle_.resume(*task, x, out) : retries_.run(x, out);
+}
+
 command_result partition_state::run(const park_command& x, task_entry& task, applied_entry& out) {
   if (task.state.status != task_status::queued || !task.state.waits_for.empty())
     return refused(x.id, wrong_status(x.id, task.state.status, "only a queued task can be parked"));
@@ -108,6 +113,8 @@ command_result partition_state::run(const promote_command& x, task_entry& task, 
     before == task_status::pending || before == task_status::retrying || (before == task_status::queued && parked);
   if (!waits)
     return refused(x.id, wrong_status(x.id, before, "only a waiting task can be queued"));
+  if (state.waits_for == wait_reason::held) // the timer of an earlier sleep
+    return refused(x.id, wrong_status(x.id, before, "it is held until it is retried"));
   if (state.due && *state.due > context_.now()) { // it has another time now, which is watched anew
     report_change(change_kind::parked, task, before, out);
     return refused(x.id, wrong_status(x.id, before, "it is not due yet"));

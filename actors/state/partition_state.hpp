@@ -49,6 +49,7 @@ public:
   std::optional<task_record> find(const task_id& id) const { return tasks_.find(id); }
   caf::expected<step_page> steps(const steps_request& x) const { return step_commands_.page(x); }
   stats_reply stats() const;
+  type_health_reply type_health() const { return lifecycle_.health().all(); }
 
   /// Takes out the tasks that an unfinished child or workflow, an owed undo or a possible retry still needs.
   void exclude_needed(std::vector<task_id>& ids);
@@ -112,6 +113,7 @@ private:
   command_result run(const patch_command& x, task_entry& task, applied_entry& out);
   command_result run(const approve_command& x, task_entry& task, applied_entry& out);
   command_result run(const rollback_command& x, task_entry& task, applied_entry& out);
+  command_result run(const retry_command& x, applied_entry& out);
   command_result run(const workflow_command& x, applied_entry& out);
   command_result run(const cancel_workflow_command& x, applied_entry& out);
   command_result run(const compensate_command& x, task_entry& step, applied_entry& out);

@@ -23,6 +23,8 @@ failure partition_state::begin_driven(task_entry& x, const std::string& driver, 
     return {ec::conflict, "/id",
             "task " + to_string(id) +
               " has files in its snapshot, which are captured only for tasks that run on a worker"};
+  if (is_held(*x.spec))
+    return wrong_status(id, state.status, "it is held: retry it first");
   if (state.parents_left > 0)
     return wrong_status(id, state.status, "it is waiting for its dependencies");
   if (const auto* gate = admission_.closed_gate(x); gate && x.spec->on_closed_gate == gate_policy::fail) {

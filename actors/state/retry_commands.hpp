@@ -14,11 +14,14 @@ struct retry_command {
   retry_options options{};
   task_id known_retry{};
   std::vector<task_id> parents{}; ///< by position in `depends_on`: the retry of a parent in another partition, or nil
+  std::chrono::microseconds delay{0}; ///< until the retry starts; needs `held_format`
 };
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, retry_command& x) {
-  return f(x.id, x.retry, x.options, x.known_retry, x.parents);
+  if (!Inspector::writes_state && x.delay.count() == 0) // the bytes that older nodes read
+    return f(x.id, x.retry, x.options, x.known_retry, x.parents);
+  return f(x.id, x.retry, x.options, x.known_retry, x.parents, x.delay);
 }
 
 /// See `retry_workflow_request`.

@@ -51,9 +51,11 @@ command_result step_commands::run(const write_steps_request& x, task_entry& task
       fault = write_undo(owner, step);
     else if (!fault && step.kind == step_kind::rollback)
       record_callback(task, x.fence.attempt, step.error, out);
+    else if (!fault && step.kind == step_kind::hold)
+      steps_.request_task_hold(x.id, x.fence.attempt);
     else if (!fault)
       fault = no_access ? write_late(task, x.fence.attempt, step, out) : write_step(task, step, out);
-    if (!fault && step.kind != step_kind::rollback) {
+    if (!fault && step.kind != step_kind::rollback && step.kind != step_kind::hold) {
       const auto& stored = *steps_.find(owner, undone ? step_kind::run : step.kind, step.name);
       bytes += result.steps.emplace_back(steps_.view(owner, stored)).result.size();
       if (bytes > step_limits::total_bytes)
@@ -71,8 +73,13 @@ failure step_commands::write_step(task_entry& task, const step_write& x, applied
   if (x.kind == step_kind::undo)
     return {ec::invalid, "/kind", "only a rollback task records an undo"};
   const auto* known = steps_.find(id, x.kind, x.name);
-  if (known == nullptr && x.operation == step_operation::update)
+  if (known == nullptr && (x.operation == step_operation::update || x.operation == step_operation::unreached))
     return {ec::invalid, "/name", "there is no such step to update: write it first"};
+  if (x.operation == step_operation::unreached) {
+    steps_.mark_unreached(id, known->record.number);
+    report_step(task, unreached_steps, x.name);
+    return {};
+  }
   if (x.operation != step_operation::update && (known == nullptr || is_replaceable(known->record)))
     if (auto fault = store_step(task, x, known, out))
       return fault;
@@ -106,6 +113,15 @@ failure step_commands::store_step(task_entry& task, const step_write& x, const s
   return {};
 }
 
+void step_commands::report_step(task_entry& task, further_field<std::vector<std::string>> list,
+                                const std::string& name) {
+  auto names = task.spec->further.get(list).value_or(std::vector<std::string>{});
+  if (names.size() >= step_limits::reported_names || std::find(names.begin(), names.end(), name) != names.end())
+    return;
+  names.push_back(name);
+  tasks_.edit_spec(task).further.set(list, names);
+}
+
 // A task that makes progress is not poison, however often its workers die.
 void step_commands::forget_losses(task_entry& task, applied_entry& out) {
   if (std::exchange(task.state.lost_in_a_row, 0) == 0)
@@ -115,9 +131,25 @@ void step_commands::forget_losses(task_entry& task, applied_entry& out) {
   change.old_order = task.state.order;
 }
 
-command_result step_commands::run(const signal_request& x, task_entry& task, applied_entry& out) {
-  if (!permits_task(x.limits, *task.spec))
-    return refused(x.id, no_such_task(x.id));
+// Senders know only the id that their submit returned.
+task_entry& step_commands::receiver_of_signals(task_entry& task) {
+  auto* receiver = &task;
+  while (context_.format >= held_format && receiver->state.status != task_status::completed) {
+    const auto link = receiver->spec->further.get(retried_by);
+    auto* retry = link ? tasks_.lookup(link->id) : nullptr;
+    if (retry == nullptr)
+      break;
+    receiver = retry;
+  }
+  return *receiver;
+}
+
+command_result step_commands::run(const signal_request& sent, task_entry& addressed, applied_entry& out) {
+  auto& task = receiver_of_signals(addressed);
+  if (!permits_task(sent.limits, *addressed.spec) || !permits_task(sent.limits, *task.spec))
+    return refused(sent.id, no_such_task(sent.id));
+  auto x = sent;
+  x.id = task.spec->id;
   const auto& status = task.state.status;
   if (steps_.has_signal(x))
     return accepted(x.id, status, true);

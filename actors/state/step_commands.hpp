@@ -16,7 +16,7 @@ public:
   /// Adds any task. One that is the child of a retry in another partition may resume an earlier child.
   command_result run(const submit_command& x, applied_entry& out);
   command_result run(const write_steps_request& x, task_entry& task, applied_entry& out);
-  command_result run(const signal_request& x, task_entry& task, applied_entry& out);
+  command_result run(const signal_request& sent, task_entry& addressed, applied_entry& out);
 
   /// A page of a task's steps; for a rollback task, of the task that it rolls back.
   caf::expected<step_page> page(const steps_request& x) const;
@@ -41,6 +41,8 @@ private:
 
   failure write_step(task_entry& task, const step_write& x, applied_entry& out);
   failure store_step(task_entry& task, const step_write& x, const stored_step* known, applied_entry& out);
+  void report_step(task_entry& task, further_field<std::vector<std::string>> list, const std::string& name);
+  task_entry& receiver_of_signals(task_entry& task);
   void forget_losses(task_entry& task, applied_entry& out);
   failure add_child(task_entry& parent, const step_write& x, applied_entry& out);
   void cancel_child(task_entry& child, const task_id& parent, applied_entry& out);

@@ -13,6 +13,16 @@ namespace {
 
 constexpr retry_policy undo_retry{10, backoff_kind::exponential};
 
+std::string finished_rollback_message(const task_entry* task) {
+  const auto skipped = task != nullptr ? task->spec->further.get(skipped_undos) : std::nullopt;
+  if (!skipped)
+    return "all steps with an undo were undone";
+  std::string names;
+  for (const auto& name : *skipped)
+    names += (names.empty() ? "\"" : ", \"") + name + '"';
+  return "the rollback skipped the undo of " + names + ": check that these steps had no effect";
+}
+
 } // namespace
 
 // -- steps that outlive their attempt --------------------------------------------
@@ -115,7 +125,12 @@ failure step_commands::write_undo(const task_id& owner, const step_write& x) {
   const auto* step = steps_.find(owner, step_kind::run, x.name);
   if (step == nullptr || (!owes_undo(step->record) && !step->record.undone_at))
     return {ec::invalid, "/name", "task " + to_string(owner) + " has no step with this name whose undo is owed"};
-  steps_.mark_undone(owner, step->record.number);
+  const auto skips = x.operation == step_operation::skip && !step->record.undone_at;
+  steps_.mark_undone(owner, step->record.number, skips);
+  if (auto* task = skips ? tasks_.lookup(owner) : nullptr) {
+    report_step(*task, skipped_undos, x.name);
+    lifecycle_.health().add_skipped_undo(task->spec->task_type, owner);
+  }
   return {};
 }
 
@@ -125,7 +140,7 @@ void step_commands::end_undo(const task_id& owner, const task_entry& rollback_ta
   if (all == nullptr || all->rollback_task != rollback_task.spec->id)
     return;
   if (all->open_undos == 0) {
-    lifecycle_.set_undo_status(owner, rollback_status::done, "all steps with an undo were undone", out);
+    lifecycle_.set_undo_status(owner, rollback_status::done, finished_rollback_message(tasks_.lookup(owner)), out);
     return;
   }
   const auto cause = rollback_task.state.status == task_status::completed ? "its worker does not run undos"

@@ -340,10 +340,12 @@ std::vector<task_id> step_table::open_children(const task_id& id) {
 
 // -- undo ------------------------------------------------------------------------
 
-void step_table::mark_undone(const task_id& id, uint32_t number) {
+void step_table::mark_undone(const task_id& id, uint32_t number, bool skipped) {
   if (at(id, number).record.undone_at)
     return;
-  edit(id, number).record.undone_at = context_.now();
+  auto& record = edit(id, number).record;
+  record.undone_at = context_.now();
+  record.undo_skipped = skipped;
   --edit_summary(id).open_undos;
 }
 
@@ -398,6 +400,11 @@ std::string step_table::owed_names(const task_id& id) {
 }
 
 void step_table::erase(const task_id& id) {
+  erase_messages(id);
+  erase_steps(id);
+}
+
+void step_table::erase_steps(const task_id& id) {
   const auto* all = summary(id);
   if (all == nullptr)
     return;

@@ -58,16 +58,33 @@ struct step_summary {
   std::string callback_error;
   task_id waits_to_resume; ///< the task whose steps this one takes over once that has ended and was rolled back
   task_id resumed_by;      ///< the task that waits for this one in that way
+
+  uint32_t hold_attempt = 0; ///< the newest attempt that asked for the task to be held
+  uint64_t message_ids = 0;  ///< how many were ever remembered; the newest `step_limits::message_ids` are stored
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, step_summary& x) {
-  if (!Inspector::writes_state && x.groups.empty() && !x.annotated && x.callback_attempt == 0 &&
-      x.waits_to_resume.is_nil() && x.resumed_by.is_nil()) // as for `stored_step`; marks imply `annotated`
+  if (Inspector::writes_state || x.hold_attempt != 0 || x.message_ids != 0)
+    return f(x.scope, x.count, x.signals, x.bytes, x.open_children, x.open_undos, x.rollback_task, x.retried, x.attempt,
+             x.waits, x.awaited_children, x.woken, x.groups, x.marks, x.annotated, x.callback_attempt, x.callback_error,
+             x.waits_to_resume, x.resumed_by, x.hold_attempt, x.message_ids);
+  if (x.groups.empty() && !x.annotated && x.callback_attempt == 0 && x.waits_to_resume.is_nil() &&
+      x.resumed_by.is_nil()) // as for `stored_step`; marks imply `annotated`
     return f(x.scope, x.count, x.signals, x.bytes, x.open_children, x.open_undos, x.rollback_task, x.retried, x.attempt,
              x.waits, x.awaited_children, x.woken);
   return f(x.scope, x.count, x.signals, x.bytes, x.open_children, x.open_undos, x.rollback_task, x.retried, x.attempt,
            x.waits, x.awaited_children, x.woken, x.groups, x.marks, x.annotated, x.callback_attempt, x.callback_error,
            x.waits_to_resume, x.resumed_by);
+}
+
+/// Identifies a signal that was delivered before its task started over.
+struct delivered_message {
+  std::string name;
+  std::string message_id;
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, delivered_message& x) {
+  return f(x.name, x.message_id);
 }
 
 /// What an attempt has asked to wait for.
@@ -106,6 +123,7 @@ public:
   void add_signal(const signal_request& x);
 
   /// If the attempt wrote a continuation: erases all steps but the undelivered signals, and returns the new payload.
+  /// The message ids of the delivered signals are remembered.
   std::optional<std::string> start_over(const task_id& id, uint32_t attempt);
 
   /// Ends the attempt's waits that are due. Nothing if the attempt has not waited.
@@ -115,7 +133,9 @@ public:
   void end_child(const task_id& id, const parent_result& child, const std::string& error);
   std::vector<task_id> open_children(const task_id& id);
 
-  void mark_undone(const task_id& id, uint32_t number);
+  void mark_undone(const task_id& id, uint32_t number, bool skipped = false);
+  void mark_unreached(const task_id& id, uint32_t number) { edit(id, number).record.unreached = true; }
+  void request_task_hold(const task_id& id, uint32_t attempt) { edit_summary(id).hold_attempt = attempt; }
   void set_rollback_task(const task_id& id, const task_id& rollback_task);
 
   void set_callback(const task_id& id, uint32_t attempt, const std::string& error);
@@ -163,6 +183,10 @@ private:
   uint32_t choose_position(const task_id& id, uint32_t attempt, const std::string& signal);
   void index_signals(const task_id& id, const step_record& x);
   void erase_signal_indexes(const task_id& id, const step_record& x);
+  void remember_message(const task_id& id, const delivered_message& x);
+  void copy_messages(const task_id& from, const task_id& to);
+  void erase_messages(const task_id& id);
+  void erase_steps(const task_id& id);
   bool end_if_due(const task_id& id, uint32_t number);
   void end_due_waits(const task_id& id);
 
@@ -170,6 +194,7 @@ private:
   stored_table<step_summary> summaries_{context_, keys::prefix(context_.partition, 'S') + 's'};
   stored_table<stored_step> steps_{context_, keys::prefix(context_.partition, 'S') + 'r'};
   stored_table<step_numbers> indexes_{context_, keys::prefix(context_.partition, 'S') + 'i'};
+  stored_table<delivered_message> messages_{context_, keys::prefix(context_.partition, 'S') + 'm'}; // a ring per task
 };
 
 } // namespace overwatch

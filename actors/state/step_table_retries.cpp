@@ -68,10 +68,13 @@ bool step_table::copy_finished(const task_id& from, const task_id& to, bool with
     if (x.kind == step_kind::signal ? !with_signals : number >= first_undone || !retry_keeps_step(x, seems_passed))
       continue;
     step.record.attempt = 0;
+    step.record.unreached = false;
     step.awaited_in = 0;
     step.grouped_in = 0;
     append(to, std::move(step));
   }
+  if (with_signals)
+    copy_messages(from, to);
   return undone;
 }
 
@@ -80,6 +83,7 @@ void step_table::copy_signals(const task_id& from, const task_id& to) {
   for (uint32_t number = 1; original != nullptr && number <= original->count; ++number)
     if (const auto& step = at(from, number); step.record.kind == step_kind::signal)
       append(to, step);
+  copy_messages(from, to);
 }
 
 void step_table::link_resumption(const task_id& source, const task_id& retry, bool waits) {

@@ -27,6 +27,15 @@ std::string signal_content_key(const task_id& id, const std::string& name, const
 // Names the wait that most recently took a signal of this name.
 std::string signal_taker_key(const task_id& id, const std::string& name) { return row_name(id) + 't' + name; }
 
+std::string delivered_message_key(const task_id& id, const delivered_message& x) {
+  return row_name(id) + 'd' + encode(x);
+}
+
+// The position in the ring of the message id that was remembered after `count` others.
+uint32_t message_slot(uint64_t count) { return static_cast<uint32_t>(count % step_limits::message_ids); }
+
+uint64_t oldest_message(uint64_t count) { return count - std::min<uint64_t>(count, step_limits::message_ids); }
+
 } // namespace
 
 const stored_step* step_table::find_signal(const task_id& id, const std::string& name, uint32_t position) {
@@ -37,6 +46,8 @@ const stored_step* step_table::find_signal(const task_id& id, const std::string&
 }
 
 bool step_table::has_signal(const signal_request& x) {
+  if (!x.message_id.empty() && indexes_.find(delivered_message_key(x.id, {x.name, x.message_id})) != nullptr)
+    return true;
   const auto* first = find_signal(x.id, x.name, 1);
   if (first == nullptr || context_.format < replay_format)
     return first != nullptr;
@@ -102,6 +113,34 @@ uint32_t step_table::choose_position(const task_id& id, uint32_t attempt, const 
   return may_be_concurrent && find_signal(id, signal, taken + 1) == nullptr ? taken : taken + 1;
 }
 
+void step_table::remember_message(const task_id& id, const delivered_message& x) {
+  const auto key = step_key(id, message_slot(edit_summary(id).message_ids++));
+  if (const auto* oldest = messages_.find(key))
+    indexes_.erase(delivered_message_key(id, *oldest));
+  messages_.put(key, x);
+  indexes_.put(delivered_message_key(id, x), {});
+  context_.dirty_bytes += 2 * (key.size() + x.name.size() + x.message_id.size());
+}
+
+void step_table::copy_messages(const task_id& from, const task_id& to) {
+  const auto* all = summary(from);
+  const auto count = all != nullptr ? all->message_ids : 0;
+  for (auto i = oldest_message(count); i < count; ++i)
+    if (const auto message = messages_.peek(step_key(from, message_slot(i))))
+      remember_message(to, *message);
+}
+
+void step_table::erase_messages(const task_id& id) {
+  const auto* all = summary(id);
+  const auto count = all != nullptr ? all->message_ids : 0;
+  for (auto i = oldest_message(count); i < count; ++i) {
+    const auto key = step_key(id, message_slot(i));
+    if (const auto* message = messages_.find(key))
+      indexes_.erase(delivered_message_key(id, *message));
+    messages_.erase(key);
+  }
+}
+
 std::optional<std::string> step_table::start_over(const task_id& id, uint32_t attempt) {
   const auto* continuation = find(id, step_kind::continuation, std::string{name_of(step_kind::continuation)});
   if (continuation == nullptr || continuation->record.attempt != attempt)
@@ -117,13 +156,17 @@ std::optional<std::string> step_table::start_over(const task_id& id, uint32_t at
     else if (step.record.kind == step_kind::wait && step.record.status == step_status::completed)
       delivered[step.record.signal] = std::max(delivered[step.record.signal], step.record.position);
   }
-  erase(id);
+  const auto message_ids = summary(id)->message_ids;
+  erase_steps(id);
+  edit_summary(id).message_ids = message_ids;
   edit_summary(id).scope =
     task_id_generator{old_scope.high ^ old_scope.low ^ attempt}.next(context_.now(), context_.partition);
   for (auto& signal : signals)
     if (const auto count = delivered[signal.record.name]; signal.record.position > count) {
       signal.record.position -= count;
       append(id, std::move(signal));
+    } else if (context_.format >= held_format && !signal.record.message_id.empty()) {
+      remember_message(id, {signal.record.name, signal.record.message_id});
     }
   return payload;
 }

@@ -1,4 +1,5 @@
 #include "actors/state/submission_rules.hpp"
+#include "messages/held_tasks.hpp"
 #include "messages/worker.hpp"
 
 #include <algorithm>
@@ -193,6 +194,8 @@ failure check_submission(const submission& x, const std::set<std::string>& types
        {check_named("/priority", spec.importance, priority_names),
         check_named("/on_closed_gate", spec.on_closed_gate, gate_policy_names),
         check_named("/on_dependency_failure", spec.on_dependency_failure, dependency_policy_names),
+        check_named("/on_exhausted", spec.further.get(on_exhausted).value_or(exhaustion_policy::fail),
+                    exhaustion_policy_names),
         check_named("/retry/backoff", spec.retry.backoff, backoff_kind_names),
         check_named("/origin/kind", spec.origin.kind, origin_kind_names),
         check_text("/name", spec.name, limits::name_bytes),

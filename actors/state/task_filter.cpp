@@ -1,5 +1,7 @@
 #include "actors/state/task_filter.hpp"
 
+#include "messages/held_tasks.hpp"
+
 #include <algorithm>
 
 namespace overwatch {
@@ -23,6 +25,8 @@ bool contains(const std::string& text, const std::string& part) {
 bool matches(const task_filter& filter, const task_spec& spec, task_status status) {
   auto tag_matches = [&](const std::string& tag) { return allows(filter.tags, tag); };
   auto context_matches = [&](const auto& pair) {
+    if (further_fields::is_reserved(pair.first))
+      return selects_held(filter) && is_held(spec);
     auto i = spec.context.find(pair.first);
     return i != spec.context.end() && i->second == pair.second;
   };

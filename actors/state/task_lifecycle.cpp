@@ -222,8 +222,11 @@ command_result task_lifecycle::run(const finish_command& x, task_entry& task, ap
   std::optional<suspension> wait;
   if (suspends)
     wait = start_over(task) ? suspension{} : steps_.suspension_of(x.id, x.fence.attempt);
+  const auto holds = should_hold(task, x);
   if (wait)
     remember_attempt(task, task_status::pending, {}, x.log_lines);
+  else if (holds)
+    remember_attempt(task, task_status::pending, {x.kind, x.message}, x.log_lines);
   else
     remember_attempt(task, status_after(x, state.cancel_requested), {x.kind, x.message}, x.log_lines);
   settle_rollback(task, x, out);
@@ -268,6 +271,8 @@ command_result task_lifecycle::run(const finish_command& x, task_entry& task, ap
     ++state.failures;
   if (state.cancel_requested) {
     end(task, task_status::cancelled, out);
+  } else if (holds) {
+    hold(task, out);
   } else if (!x.retry_at) {
     end(task, task_status::failed, out);
   } else {
@@ -339,6 +344,11 @@ void task_lifecycle::end(task_entry& x, task_status status, applied_entry& out) 
   auto finished_at = end_of_attempt(x.state, context_.format, context_.now());
   if (finished_at < context_.now() - std::chrono::seconds{1}) // retention counts from the arrival
     tasks_.edit_spec(x).further.set(kept_since, context_.now());
+  const auto cause = x.state.error.kind; // a task that a dependency or a gate stopped has not failed itself
+  if (status == task_status::completed ||
+      (status == task_status::failed && cause != violation::dependency && cause != violation::gate))
+    health_.add_outcome(x.spec->task_type, status == task_status::failed);
+  end_hold(x);
   const auto& spec = *x.spec;
   tasks_.set_status(x, status);
   admission_.set_waits(x, {});

@@ -5,6 +5,7 @@
 #include "actors/state/document_table.hpp"
 #include "actors/state/step_table.hpp"
 #include "actors/state/submission_keys.hpp"
+#include "actors/state/type_health_table.hpp"
 
 #include <deque>
 #include <utility>
@@ -36,6 +37,12 @@ public:
   command_result cancel(task_entry& x, const std::string& reason, applied_entry& out);
   void fail(task_entry& x, violation kind, std::string message, applied_entry& out);
 
+  /// Gives a held task all of its attempts again.
+  command_result resume(task_entry& x, const retry_command& how, applied_entry& out);
+
+  type_health_table& health() { return health_; }
+  const type_health_table& health() const { return health_; }
+
   /// Completes a waiting task with the result of another one, which may be null.
   void complete_with(task_entry& x, const task_id& other, std::shared_ptr<const std::string> result,
                      applied_entry& out);
@@ -64,6 +71,9 @@ private:
   void end(task_entry& x, task_status status, applied_entry& out);
   void cancel_driven(task_entry& x, applied_entry& out);
   void suspend(task_entry& x, suspension wait, applied_entry& out);
+  bool should_hold(const task_entry& x, const finish_command& how);
+  void hold(task_entry& x, applied_entry& out);
+  void end_hold(task_entry& x);
   bool start_over(task_entry& x);
   void link_steps(const task_spec& x, applied_entry& out);
   failure save_keys(task_entry& x);
@@ -76,6 +86,7 @@ private:
   dependency_graph& dependencies_;
   document_table& documents_;
   step_table& steps_;
+  type_health_table health_{context_};
   std::deque<std::pair<task_id, task_status>> ended_;
 };
 

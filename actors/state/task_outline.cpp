@@ -1,5 +1,7 @@
 #include "actors/state/task_outline.hpp"
 
+#include "messages/held_tasks.hpp"
+
 #include <algorithm>
 
 namespace overwatch {
@@ -20,7 +22,7 @@ std::string folded(std::string_view text) {
 }
 
 // What a mark stands for. Stored: a value keeps its meaning.
-enum class marked : char { tag = 't', assigned_to = 'a', context = 'c', workflow = 'w', origin = 'o' };
+enum class marked : char { tag = 't', assigned_to = 'a', context = 'c', workflow = 'w', origin = 'o', held = 'h' };
 
 // 35 bits of a hash (FNV-1a) in five bytes above those of ASCII.
 std::string mark(marked what, std::string_view text, std::string_view more = {}) {
@@ -54,6 +56,8 @@ std::string outline_of(const task_spec& spec) {
     result += mark(marked::workflow, to_string(spec.workflow));
   if (!spec.origin.id.empty())
     result += mark(marked::origin, spec.origin.id);
+  if (is_held(spec))
+    result += mark(marked::held, {});
   return result;
 }
 
@@ -70,7 +74,8 @@ outline_pattern pattern_of(const task_filter& filter) {
   add_any(marked::tag, filter.tags);
   add_any(marked::assigned_to, filter.assigned_to);
   for (const auto& [key, value] : filter.context)
-    result.marks.push_back({mark(marked::context, key, value)});
+    result.marks.push_back(
+      {further_fields::is_reserved(key) ? mark(marked::held, {}) : mark(marked::context, key, value)});
   if (filter.workflow && !filter.workflow->is_nil())
     result.marks.push_back({mark(marked::workflow, to_string(*filter.workflow))});
   if (!filter.origin_id.empty())

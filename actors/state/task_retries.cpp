@@ -101,7 +101,7 @@ command_result task_retries::run(const retry_command& x, applied_entry& out) {
   const auto* member = workflow != nullptr ? member_of(workflow->record, original->id) : nullptr;
   if (member == nullptr)
     return retry_alone(*source, x, out);
-  if (auto fault = rerun(*workflow, original->id, x.retry, x.options, out))
+  if (auto fault = rerun(*workflow, original->id, x.retry, x.options, out, x.delay))
     return refused(x.id, std::move(fault));
   return accepted(member->id, tasks_.lookup(member->id)->state.status);
 }
@@ -110,6 +110,8 @@ command_result task_retries::retry_alone(task_entry& source, const retry_command
   auto spec = spec_for_retry(*source.spec, context_.now());
   spec.id = tasks_.unused_id(x.retry);
   spec.origin.id = to_string(x.id);
+  if (x.delay.count() > 0)
+    spec.scheduled_at = context_.now() + x.delay;
   for (size_t i = 0; i < spec.depends_on.size(); ++i) {
     auto& parent = spec.depends_on[i];
     parent = i < x.parents.size() && !x.parents[i].is_nil() ? x.parents[i] : newest_parent(parent);
@@ -200,7 +202,7 @@ failure task_retries::plan_rerun(const workflow_record& record, const workflow_m
 
 // Changes nothing if it fails. `only`: see `tasks_to_rerun`. The new ids are derived from `seed`.
 failure task_retries::rerun(workflow_state& workflow, const task_id& only, const task_id& seed,
-                            const retry_options& options, applied_entry& out) {
+                            const retry_options& options, applied_entry& out, std::chrono::microseconds delay) {
   auto& record = workflow.record;
   if (auto fault = check_rollbacks(record, options.mode))
     return fault;
@@ -228,6 +230,8 @@ failure task_retries::rerun(workflow_state& workflow, const task_id& only, const
       return cannot_rerun(record, "task " + member.name + " is outside the limits of the access key",
                           retry_limits_field);
     spec.id = id;
+    if (delay.count() > 0)
+      spec.scheduled_at = std::max(spec.scheduled_at.value_or(timestamp{}), context_.now() + delay);
   }
   if (specs.empty())
     return cannot_rerun(record, "none of its tasks has failed or was cancelled");

@@ -29,7 +29,7 @@ private:
   failure plan_rerun(const workflow_record& record, const workflow_member& member, const planned_ids& ids,
                      task_spec& spec);
   failure rerun(workflow_state& workflow, const task_id& only, const task_id& seed, const retry_options& options,
-                applied_entry& out);
+                applied_entry& out, std::chrono::microseconds delay = {});
   void rerun_member(workflow_member& member, task_spec spec, bool fresh, applied_entry& out);
 
   partition_context& context_;

@@ -21,6 +21,7 @@ inline constexpr std::string_view parents = "parents";          ///< unfinished 
 inline constexpr std::string_view sleep = "sleep:";             ///< a step of its own
 inline constexpr std::string_view signal = "signal:";           ///< a signal that has not arrived
 inline constexpr std::string_view children = "children";        ///< unfinished tasks that it submitted
+inline constexpr std::string_view held = "held";                ///< a retry or a cancel; not parked
 
 inline std::string make(std::string_view word, std::string_view name) {
   std::string result{word};
@@ -34,7 +35,9 @@ inline bool is(std::string_view reason, std::string_view word) { return reason.s
 inline bool suspends(std::string_view reason) { return is(reason, sleep) || is(reason, signal) || reason == children; }
 
 /// True when a task with this `waits_for` is parked: it waits for something named that other tasks may wait for, too.
-inline bool parks(std::string_view reason) { return !reason.empty() && reason != parents && !suspends(reason); }
+inline bool parks(std::string_view reason) {
+  return !reason.empty() && reason != parents && reason != held && !suspends(reason);
+}
 
 /// True for names and keys whose parked tasks start one after the other, by their rank.
 inline bool is_ordered(std::string_view reason) {

@@ -1,4 +1,5 @@
 #include "http/api/door_limits.hpp"
+#include "http/api/retry_plan.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/retries.hpp"
 #include "http/api/service.hpp"
@@ -30,11 +31,14 @@ constexpr std::array<std::string_view, 4> action_names{"cancel", "retry", "delet
 struct bulk_request {
   std::optional<bulk_action> action;
   std::optional<task_filter> filter;
+  std::string filter_json; // as the client sent it
   std::vector<task_id> ids;
   std::optional<priority> importance;
   std::string reason;
   bool dry_run = false;
   std::optional<task_id> before;
+  std::optional<retry_cursor> resume_at;
+  milliseconds spread{0};
   bool fresh = false;
   bool force = false;
   std::string group; // of failures; empty: any task
@@ -42,19 +46,26 @@ struct bulk_request {
 
 using bulk_rule = field_rule<bulk_request>;
 
-constexpr bulk_rule filter_rule{"filter",
-                                [](const input& in, bulk_request& x) { read_conditions(in, x.filter.emplace()); }};
+constexpr bulk_rule filter_rule{"filter", [](const input& in, bulk_request& x) {
+                                  if (read_conditions(in, x.filter.emplace()))
+                                    x.filter_json = json_of(in.value);
+                                }};
 constexpr bulk_rule dry_run_rule{"dry_run", [](const input& in, bulk_request& x) { read_boolean(in, x.dry_run); }};
 constexpr bulk_rule cursor_rule{"cursor", [](const input& in, bulk_request& x) {
-                                  if (!in.value.is_null())
+                                  x.resume_at = parse_retry_cursor(if_text(in.value).value_or(""));
+                                  if (!in.value.is_null() && !x.resume_at)
                                     read_id(in, x.before.emplace());
                                 }};
 constexpr bulk_rule fresh_rule{"fresh", [](const input& in, bulk_request& x) { read_boolean(in, x.fresh); }};
 constexpr bulk_rule force_rule{"force", [](const input& in, bulk_request& x) { read_boolean(in, x.force); }};
+constexpr bulk_rule spread_rule{"spread", [](const input& in, bulk_request& x) {
+                                  read_duration(in, milliseconds{0}, task_limits::max_timeout, x.spread);
+                                }};
 
-constexpr std::array<bulk_rule, 5> group_rules{{filter_rule, dry_run_rule, cursor_rule, fresh_rule, force_rule}};
+constexpr std::array<bulk_rule, 6> group_rules{
+  {filter_rule, dry_run_rule, cursor_rule, fresh_rule, force_rule, spread_rule}};
 
-constexpr std::array<bulk_rule, 9> bulk_rules{{
+constexpr std::array<bulk_rule, 10> bulk_rules{{
   {"action",
    [](const input& in, bulk_request& x) {
      bulk_action value{};
@@ -74,6 +85,7 @@ constexpr std::array<bulk_rule, 9> bulk_rules{{
   cursor_rule,
   fresh_rule,
   force_rule,
+  spread_rule,
 }};
 
 void check_together(const bulk_request& x, error_list& errors) {
@@ -84,14 +96,21 @@ void check_together(const bulk_request& x, error_list& errors) {
     errors.add(root.child("filter"), "value_error", "send either filter ({} matches all tasks) or ids");
   if (x.action == bulk_action::set_priority && !x.importance)
     refuse_missing(root, errors, "priority");
-  if (x.action && x.action != bulk_action::retry && (x.fresh || x.force))
-    errors.add(root.child(x.fresh ? "fresh" : "force"), "value_error",
-               "only the action retry takes this field; omit it");
+  if (x.action && x.action != bulk_action::retry && (x.fresh || x.force || x.spread.count() > 0))
+    errors.add(root.child(x.fresh   ? "fresh"
+                          : x.force ? "force"
+                                    : "spread"),
+               "value_error", "only the action retry takes this field; omit it");
+  if (x.action && x.action != bulk_action::retry && x.resume_at)
+    errors.add(root.child("cursor"), "value_error",
+               "this cursor belongs to a retry; send the `next` of the same action");
 }
 
 // -- which tasks ---------------------------------------------------------------
 
-bool allows(bulk_action action, task_status status) {
+bool allows(bulk_action action, task_status status, bool held) {
+  if (held && action == bulk_action::retry)
+    return status == task_status::pending;
   auto wants_ended = action == bulk_action::retry || action == bulk_action::remove;
   return is_terminal(status) == wants_ended;
 }
@@ -112,7 +131,7 @@ bool narrow(std::vector<T>& wanted, const std::vector<T>& allowed) {
 bool narrow(task_filter& filter, bulk_action action, const caller& who) {
   std::vector<task_status> statuses;
   for (size_t i = 0; i < task_status_names.size(); ++i)
-    if (auto status = static_cast<task_status>(i); allows(action, status))
+    if (auto status = static_cast<task_status>(i); allows(action, status, selects_held(filter)))
       statuses.push_back(status);
   if (!narrow(filter.statuses, statuses))
     return false;
@@ -133,7 +152,8 @@ struct bulk_outcome {
   uint64_t failed = 0;
   std::optional<uint64_t> skipped = 0; // none: not counted
   std::vector<std::pair<task_id, problem>> failures;
-  std::optional<task_id> next;
+  uint64_t superseded = 0;
+  std::string next; // the cursor; empty: none
 
   void fail(const task_id& id, problem why) {
     ++failed;
@@ -189,10 +209,11 @@ std::vector<verdict> act(service& s, const request& x, const bulk_request& what,
 }
 
 // Parents first, so that the retry of a child depends on that of its parent.
-void retry_all(service& s, const request& x, const bulk_request& what, std::vector<bulk_task> tasks,
-               bulk_outcome& out) {
+void retry_all(service& s, const request& x, const bulk_request& what, retry_plan& plan, bulk_outcome& out) {
   using retried = std::variant<problem, submit_receipt>;
-  uint64_t skipped = what.force ? 0 : remove_retried(tasks);
+  auto batch = plan.take(what.force, what.spread);
+  out.matched += batch.matched;
+  out.next = batch.next ? to_string(*batch.next) : std::string{};
   auto options = retry_options_of(x.who, what.fresh, what.force ? retry_mode::force : retry_mode::bulk);
   auto ask = [&](const bulk_task& task) {
     // Rerunning one task of a workflow reruns others, which `force` must not repeat.
@@ -201,29 +222,33 @@ void retry_all(service& s, const request& x, const bulk_request& what, std::vect
       request.options.mode = retry_mode::bulk;
     return request;
   };
+  auto ask_delayed = [&](const bulk_task& task) {
+    auto request = ask(task);
+    return delayed_retry_request{task.id, std::move(request.options), request.known_retry, task.delay};
+  };
   auto judge = [](const submit_receipt& y) { return y.error ? retried{retry_problem(y.error)} : retried{y}; };
   if (what.dry_run)
-    tasks.clear();
-  for (const auto& round : in_dependency_order(std::move(tasks))) {
-    auto results = ask_each<submit_receipt>(s, round, ask, judge);
+    batch.tasks.clear();
+  const auto is_spread = !batch.tasks.empty() && batch.tasks.back().delay.count() > 0;
+  for (const auto& round : in_dependency_order(std::move(batch.tasks))) {
+    auto results = is_spread ? ask_each<submit_receipt>(s, round, ask_delayed, judge)
+                             : ask_each<submit_receipt>(s, round, ask, judge);
     for (size_t i = 0; i < round.size(); ++i) {
       if (auto* refusal = std::get_if<problem>(&results[i]))
         out.fail(round[i].id, std::move(*refusal));
-      else if (std::get<submit_receipt>(results[i]).existing && !round[i].in_workflow)
-        ++skipped;
-      else
+      else if (!std::get<submit_receipt>(results[i]).existing || round[i].in_workflow)
         ++out.done;
+      else // without a retry, only a later task that holds the unique key can be in the way
+        ++(round[i].retry || round[i].unique_key.empty() ? batch.skipped : batch.superseded);
     }
   }
-  out.skipped = skipped;
+  out.skipped = batch.skipped;
+  out.superseded = batch.superseded;
 }
 
-void act_on(service& s, const request& x, const bulk_request& what, std::vector<bulk_task> tasks, bulk_outcome& out) {
+void act_on(service& s, const request& x, const bulk_request& what, const std::vector<bulk_task>& tasks,
+            bulk_outcome& out) {
   out.matched += tasks.size();
-  if (what.action == bulk_action::retry) {
-    retry_all(s, x, what, std::move(tasks), out);
-    return;
-  }
   if (what.dry_run)
     return;
   auto verdicts = act(s, x, what, tasks);
@@ -236,11 +261,12 @@ void act_on(service& s, const request& x, const bulk_request& what, std::vector<
 
 // Those that are named: each that cannot be meant is a failure.
 void act_on_named(service& s, const request& x, const bulk_request& what, bulk_outcome& out) {
-  auto judge = [action = *what.action, who = x.who](const task_record& task) -> std::variant<problem, bulk_task> {
+  using spec_ptr = std::shared_ptr<const task_spec>;
+  auto judge = [action = *what.action, who = x.who](const task_record& task) -> std::variant<problem, spec_ptr> {
     if (auto refused = refuse_spec(who, task.spec))
       return std::move(*refused);
-    if (allows(action, task.state.status))
-      return bulk_task{task.spec};
+    if (allows(action, task.state.status, is_held(task.spec)))
+      return std::make_shared<const task_spec>(task.spec);
     return problem{409,
                    "conflict",
                    "task " + to_string(task.spec.id) + " is " + std::string{name_of(task.state.status)} +
@@ -250,12 +276,19 @@ void act_on_named(service& s, const request& x, const bulk_request& what, bulk_o
   auto verdicts = ask_each<task_record>(
     s, what.ids, [](const task_id& id) { return get_request{id}; }, judge);
   std::vector<bulk_task> allowed;
+  retry_plan plan{max_named, std::nullopt};
+  const auto retries = what.action == bulk_action::retry;
   for (size_t i = 0; i < what.ids.size(); ++i)
     if (auto* refusal = std::get_if<problem>(&verdicts[i]))
       out.fail(what.ids[i], std::move(*refusal));
+    else if (retries)
+      plan.add(*std::get<spec_ptr>(verdicts[i]));
     else
-      allowed.push_back(std::get<bulk_task>(std::move(verdicts[i])));
-  act_on(s, x, what, std::move(allowed), out);
+      allowed.emplace_back(*std::get<spec_ptr>(verdicts[i]));
+  if (retries)
+    retry_all(s, x, what, plan, out);
+  else
+    act_on(s, x, what, allowed, out);
 }
 
 // Counters tell how many there are, however many: if the filter asks for nothing else.
@@ -284,42 +317,89 @@ bool is_in_group(const task_record& task, const std::string& group) {
   return is_open_failure(task.spec) && failure_group_id(task.spec.task_type, kind, error_pattern(message)) == group;
 }
 
-// Page by page, newest first. Retries follow at the end, when the parents among the tasks are known.
-caf::error act_on_matching(service& s, const request& x, const bulk_request& what, bulk_outcome& out) {
+// Page by page, newest first.
+caf::error act_on_matching(service& s, const request& x, const bulk_request& what, list_request list,
+                           bulk_outcome& out) {
+  auto most = what.dry_run ? max_counted : max_acted_on;
+  auto end = std::chrono::steady_clock::now() + longest_work;
+  do {
+    list.limit = static_cast<uint32_t>(std::min<uint64_t>(page_tasks, most - out.matched));
+    auto page = s.ask<task_page>(list);
+    if (!page && out.matched == 0)
+      return page.error();
+    if (!page)
+      break; // what was done is told; the client meets the error when it goes on
+    std::vector<bulk_task> tasks;
+    for (const auto& task : page->tasks)
+      tasks.emplace_back(task.spec);
+    act_on(s, x, what, tasks, out);
+    list.before = page->next;
+  } while (list.before && out.matched < most && std::chrono::steady_clock::now() < end);
+  out.next = list.before ? to_string(*list.before) : std::string{};
+  return {};
+}
+
+caf::error add_to_plan(service& s, const bulk_request& what, list_request list, retry_plan& plan) {
+  list.limit = page_tasks;
+  do {
+    auto page = s.ask<task_page>(list);
+    if (!page)
+      return page.error();
+    for (const auto& task : page->tasks)
+      plan.add(task.spec, what.group.empty() || is_in_group(task, what.group));
+    if (plan.is_overfull())
+      return make_error(ec::invalid,
+                        "matches too many tasks to retry them in order: narrow it with created_from and created_to, "
+                        "and retry the oldest range first",
+                        "/filter");
+    list.before = page->next;
+  } while (list.before);
+  return {};
+}
+
+// A failure group has failed and held tasks, which no single filter selects.
+caf::error retry_matching(service& s, const request& x, const bulk_request& what, list_request list,
+                          bulk_outcome& out) {
+  retry_plan plan{what.dry_run ? max_counted : max_acted_on, what.resume_at};
+  if (auto error = add_to_plan(s, what, list, plan))
+    return error;
+  if (!what.group.empty() && !selects_held(list.filter)) {
+    list.filter.statuses = {task_status::pending};
+    select_held(list.filter);
+    if (auto error = add_to_plan(s, what, list, plan))
+      return error;
+  }
+  retry_all(s, x, what, plan, out);
+  return {};
+}
+
+caf::error act_on_filter(service& s, const request& x, const bulk_request& what, bulk_outcome& out) {
   list_request list;
   list.filter = *what.filter;
   list.before = what.before;
   if (!narrow(list.filter, *what.action, x.who))
     return {};
   const auto retries = what.action == bulk_action::retry;
-  const auto skips = retries && !what.force; // only the tasks themselves tell how many
-  if (what.dry_run && !what.before && what.group.empty())
-    if (auto count = count_at_once(s, list.filter); count && (!skips || *count > max_acted_on)) {
+  if (what.dry_run && !what.before && !what.resume_at && what.group.empty()) // only the tasks show what a retry skips
+    if (auto count = count_at_once(s, list.filter); count && (!retries || what.force || *count > max_acted_on)) {
       out.matched = *count;
-      if (skips)
+      if (retries && !what.force)
         out.skipped.reset();
       return {};
     }
-  auto most = what.dry_run ? max_counted : max_acted_on;
-  auto end = std::chrono::steady_clock::now() + longest_work;
-  std::vector<bulk_task> tasks;
-  do {
-    list.limit = static_cast<uint32_t>(std::min<uint64_t>(page_tasks, most - out.matched - tasks.size()));
-    auto page = s.ask<task_page>(list);
-    if (!page && out.matched + tasks.size() == 0)
-      return page.error();
-    out.next = list.before;
-    if (!page)
-      break; // what was done is told; the client meets the error when it goes on
-    for (const auto& task : page->tasks)
-      if (what.group.empty() || is_in_group(task, what.group))
-        tasks.emplace_back(task.spec);
-    if (!retries)
-      act_on(s, x, what, std::exchange(tasks, {}), out);
-    out.next = list.before = page->next;
-  } while (out.next && out.matched + tasks.size() < most && std::chrono::steady_clock::now() < end);
-  act_on(s, x, what, std::move(tasks), out);
-  return {};
+  return retries ? retry_matching(s, x, what, std::move(list), out) : act_on_matching(s, x, what, std::move(list), out);
+}
+
+std::string audit_details(const bulk_request& what, const bulk_outcome& x) {
+  std::string out;
+  object_writer json{out};
+  json.text("action", action_names[static_cast<size_t>(*what.action)])
+    .raw("filter", what.filter_json)
+    .boolean("dry_run", what.dry_run)
+    .integer("matched", x.matched)
+    .integer("done", x.done)
+    .close();
+  return out;
 }
 
 response bulk_answer(const bulk_request& what, const bulk_outcome& x) {
@@ -336,8 +416,9 @@ response bulk_answer(const bulk_request& what, const bulk_outcome& x) {
     append_problem(failure.text("id", to_string(one.first)).member("error"), one.second);
     failure.close();
   });
-  json.text_or_null("next", x.next ? to_string(*x.next) : "");
+  json.text_or_null("next", x.next).integer("superseded", x.superseded);
   json.raw("skipped", x.skipped ? std::to_string(*x.skipped) : "").close();
+  out.audit = audit_details(what, x);
   return out;
 }
 
@@ -348,7 +429,7 @@ response run_bulk(service& s, const request& x, const bulk_request& what) {
   bulk_outcome out;
   if (!what.filter)
     act_on_named(s, x, what, out);
-  else if (auto error = act_on_matching(s, x, what, out))
+  else if (auto error = act_on_filter(s, x, what, out))
     return error_response(error);
   return bulk_answer(what, out);
 }
@@ -375,10 +456,12 @@ response retry_group(service& s, const request& x) {
     return error_response(stats.error());
   std::vector<std::string> types;
   for (const auto& count : stats->counts)
-    if (count.status == task_status::failed && may_be_in_group(count.task_type, what.group))
+    if ((count.status == task_status::failed || count.status == task_status::pending) &&
+        may_be_in_group(count.task_type, what.group))
       types.push_back(count.task_type);
   auto& filter = what.filter ? *what.filter : what.filter.emplace();
-  if (types.empty() || !narrow(filter.task_types, types) || !narrow(filter.statuses, {task_status::failed}))
+  if (types.empty() || !narrow(filter.task_types, types) ||
+      !narrow(filter.statuses, {selects_held(filter) ? task_status::pending : task_status::failed}))
     return bulk_answer(what, {});
   return run_bulk(s, x, what);
 }

@@ -1,3 +1,4 @@
+#include "http/api/retries.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/service.hpp"
 #include "http/json/task_conditions.hpp"
@@ -5,6 +6,7 @@
 #include "messages/failure_groups.hpp"
 
 #include <algorithm>
+#include <map>
 #include <tuple>
 #include <utility>
 
@@ -32,7 +34,7 @@ bool read_failure_query(const query& parameters, failures_request& out, error_li
   return errors.empty();
 }
 
-void append_failure_group(std::string& out, const failure_group& x) {
+void append_failure_group(std::string& out, const failure_group& x, uint64_t held) {
   object_writer json{out};
   json.text("id", x.id)
     .text("task_type", x.task_type)
@@ -40,6 +42,7 @@ void append_failure_group(std::string& out, const failure_group& x) {
     .text("pattern", x.pattern)
     .integer("count", x.count)
     .integer("retrying", x.retrying)
+    .integer("held", held)
     .time("first_seen", x.first_seen)
     .time("last_seen", x.newest.front().time);
   append_array(json.member("trend"), x.trend, [&](uint64_t count) { append_number(out, count); });
@@ -52,6 +55,18 @@ void append_failure_group(std::string& out, const failure_group& x) {
   append_array(json.member("task_ids"), x.newest,
                [&](const failed_task& task) { append_quoted(out, to_string(task.id)); });
   json.close();
+}
+
+// By group.
+caf::expected<std::map<std::string, uint64_t>> count_held(service& s, failures_request search) {
+  select_held(search.filter);
+  const auto page = s.ask<failure_page>(search);
+  if (!page)
+    return page.error();
+  std::map<std::string, uint64_t> counts;
+  for (const auto& group : page->groups)
+    counts[group.id] = group.count;
+  return counts;
 }
 
 response list_failures(service& s, const request& x) {
@@ -68,6 +83,13 @@ response list_failures(service& s, const request& x) {
   if (!page)
     return error_response(page.error());
   auto& groups = page->groups;
+  std::map<std::string, uint64_t> held;
+  if (has_held_tasks(s)) {
+    auto counts = count_held(s, search);
+    if (!counts)
+      return error_response(counts.error());
+    held = std::move(*counts);
+  }
   std::sort(groups.begin(), groups.end(), [](const failure_group& a, const failure_group& b) {
     return std::tie(b.count, b.newest.front().time, b.id) < std::tie(a.count, a.newest.front().time, a.id);
   });
@@ -78,7 +100,8 @@ response list_failures(service& s, const request& x) {
   groups.resize(std::min(total_groups, static_cast<size_t>(limit)));
   response out;
   object_writer json{out.body};
-  append_array(json.member("groups"), groups, [&](const failure_group& one) { append_failure_group(out.body, one); });
+  append_array(json.member("groups"), groups,
+               [&](const failure_group& one) { append_failure_group(out.body, one, held[one.id]); });
   json.integer("total", total)
     .integer("total_groups", total_groups)
     .time("time", search.time)
@@ -93,7 +116,7 @@ response list_failures(service& s, const request& x) {
 std::vector<route> failure_routes() {
   return {{"GET", "/api/overwatch/failures", needs::viewer,
            "task_type priority tags assigned_to subsystem context.* origin origin_id workflow created_from created_to "
-           "q group scan_time limit consistency",
+           "q held group scan_time limit consistency",
            list_failures}};
 }
 

@@ -19,7 +19,21 @@ constexpr std::array<field_rule<retry_body>, 2> retry_body_rules{{
   {"force", [](const input& in, retry_body& x) { read_boolean(in, x.force); }},
 }};
 
+// Ids have milliseconds, and those of one batch ascend. A retry knows only the id of its first original.
+original_position position_of(const task_spec& spec) {
+  constexpr uint64_t time_ordered_version = 7;
+  const auto ancestors = spec.further.get(retry_ancestors).value_or(std::vector<task_id>{});
+  if (!ancestors.empty() && ((ancestors.back().high >> 12U) & 0xFU) == time_ordered_version)
+    return {timestamp{milliseconds{static_cast<int64_t>(ancestors.back().high >> 16U)}}, ancestors.back()};
+  return {std::chrono::floor<milliseconds>(spec.created_at), spec.id};
+}
+
 } // namespace
+
+bool has_held_tasks(service& s) {
+  const auto reply = s.ask<type_health_reply>(type_health_request{});
+  return reply && std::any_of(reply->types.begin(), reply->types.end(), [](const auto& x) { return x.held > 0; });
+}
 
 retry_options retry_options_of(const caller& who, bool fresh, retry_mode mode) {
   return {fresh, mode, who.key ? who.key->limits : access_limits{}};
@@ -39,9 +53,9 @@ problem retry_problem(const failure& x) {
 }
 
 bulk_task::bulk_task(const task_spec& spec)
-  : id{spec.id}, created_at{spec.created_at}, parents{spec.workflow.is_nil() ? spec.depends_on
-                                                                             : std::vector<task_id>{}},
-    in_workflow{!spec.workflow.is_nil()}, retry{spec.further.get(retried_by)} {}
+  : id{spec.id}, position{position_of(spec)},
+    parents{spec.workflow.is_nil() ? spec.depends_on : std::vector<task_id>{}}, in_workflow{!spec.workflow.is_nil()},
+    unique_key{in_workflow || is_held(spec) ? std::string{} : spec.unique_key}, retry{spec.further.get(retried_by)} {}
 
 size_t remove_retried(std::vector<bulk_task>& tasks) {
   std::unordered_set<task_id> chains; // by their newest task
@@ -58,8 +72,6 @@ size_t remove_retried(std::vector<bulk_task>& tasks) {
 }
 
 std::vector<std::vector<bulk_task>> in_dependency_order(std::vector<bulk_task> tasks) {
-  std::stable_sort(tasks.begin(), tasks.end(),
-                   [](const auto& a, const auto& b) { return a.created_at < b.created_at; });
   std::unordered_map<task_id, size_t> places; // a child may name any task of its parent's chain
   for (size_t i = 0; i < tasks.size(); ++i) {
     places.emplace(tasks[i].id, i);
@@ -81,6 +93,7 @@ std::vector<std::vector<bulk_task>> in_dependency_order(std::vector<bulk_task> t
   std::vector<std::vector<bulk_task>> rounds;
   while (!round.empty()) {
     rounds.emplace_back();
+    std::sort(round.begin(), round.end());
     for (auto i : std::exchange(round, {})) {
       rounds.back().push_back(std::move(tasks[i]));
       for (auto child : children[i])

@@ -4,6 +4,8 @@
 #include "messages/retry.hpp"
 
 #include <optional>
+#include <string>
+#include <utility>
 #include <vector>
 
 /// What the routes that retry tasks and workflows share.
@@ -18,14 +20,22 @@ std::optional<response> read_retry_body(const request& x, retry_options& out);
 /// Like `to_problem`, but 403 if the limits of the access key are the cause.
 problem retry_problem(const failure& x);
 
+/// False also while the leader of a partition runs an older release, or does not respond.
+bool has_held_tasks(service& s);
+
+/// Where a task, or the first task of its chain of retries, stands in the order of submission.
+using original_position = std::pair<timestamp, task_id>;
+
 /// What a bulk action needs to know of a task.
 struct bulk_task {
   explicit bulk_task(const task_spec& spec);
 
   task_id id;
-  timestamp created_at;
+  original_position position;
   std::vector<task_id> parents; ///< empty for a task of a workflow, which the server reruns in order
   bool in_workflow = false;
+  std::string unique_key;             ///< empty for a held task, which still has its key, and for a task of a workflow
+  std::chrono::microseconds delay{0}; ///< of its retry
   std::optional<retry_link> retry;
 };
 
@@ -33,7 +43,7 @@ struct bulk_task {
 /// how many it removed.
 size_t remove_retried(std::vector<bulk_task>& tasks);
 
-/// Splits tasks into rounds, so that each comes in a later round than its parents.
+/// Splits tasks into rounds, so that each comes in a later round than its parents. A round keeps their order.
 std::vector<std::vector<bulk_task>> in_dependency_order(std::vector<bulk_task> tasks);
 
 } // namespace overwatch::http

@@ -47,6 +47,10 @@ void append_step(std::string& out, const step_record& x) {
     json.text("message_id", x.message_id);
   if (x.in_doubt)
     json.boolean("in_doubt", true);
+  if (x.undo_skipped)
+    json.boolean("undo_skipped", true);
+  if (x.unreached)
+    json.boolean("unreached", true);
   if (x.is_final)
     json.boolean("final", *x.is_final);
   if (!x.note.empty())

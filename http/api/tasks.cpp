@@ -177,7 +177,7 @@ std::vector<route> task_routes() {
      audited::no, create_task_promptly},
     {"GET", "/api/overwatch/tasks", needs::viewer,
      "status task_type priority tags assigned_to subsystem context.* origin origin_id workflow created_from created_to "
-     "q limit cursor consistency",
+     "q held limit cursor consistency",
      list_tasks},
     {"GET", "/api/overwatch/tasks/{id}", needs::viewer, "wait consistency", get_task},
     {"DELETE", "/api/overwatch/tasks/{id}", needs::task_operator, "", remove_task},

@@ -164,7 +164,8 @@ void append_claimed(std::string& out, const claimed_attempt& x) {
   const auto undone = spec.further.get(rollback_of);
   json.boolean("resumed", x.fence.attempt > 1 || undone || spec.further.get(retry_of))
     .text_or_null("rollback_of", text_of(undone.value_or(task_id{})))
-    .integer("steps_protocol", spec.further.get(has_step_extensions) ? 2 : 1);
+    .integer("steps_protocol", spec.further.get(has_step_extensions) ? 2 : 1)
+    .boolean("can_hold", spec.further.get(accepts_step_reports).has_value());
   json.close();
 }
 

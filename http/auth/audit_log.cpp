@@ -1,6 +1,7 @@
 #include "http/auth/audit_log.hpp"
 
 #include "config/fs/durable_files.hpp"
+#include "http/json/json_reader.hpp"
 #include "http/json/json_text.hpp"
 
 #include <fcntl.h>
@@ -21,15 +22,17 @@ constexpr size_t max_path_bytes = 500;
 
 std::string audit_line(const audit_log::entry& x) {
   std::string out;
-  object_writer{out}
-    .time("time", x.time)
+  object_writer json{out};
+  json.time("time", x.time)
     .text_or_null("key", x.key)
     .text_or_null("role", x.role)
     .text("address", x.address)
     .text("method", x.method)
     .text("path", x.path.substr(0, max_path_bytes))
-    .integer("status", x.status)
-    .close();
+    .integer("status", x.status);
+  if (!x.details.empty())
+    json.raw("details", x.details);
+  json.close();
   return out += '\n';
 }
 
@@ -38,7 +41,7 @@ std::deque<std::string> last_lines(const std::string& file, size_t count) {
   std::deque<std::string> out;
   std::ifstream in{file};
   for (std::string line; std::getline(in, line);) {
-    if (line.empty() || line.back() != '}')
+    if (line.empty() || line.back() != '}' || !is_json(line))
       continue;
     out.push_back(std::move(line));
     if (out.size() > count)

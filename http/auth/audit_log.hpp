@@ -25,6 +25,7 @@ public:
     std::string_view method;
     std::string_view path; ///< without the query
     int status = 0;
+    std::string_view details{}; ///< a JSON object; empty: none
   };
 
   /// Makes the directory of `file`, which only its owner can read; empty: nothing is kept.

@@ -390,7 +390,7 @@ response door::sign_out(const caller& who) {
 
 // -- the audit log ---------------------------------------------------------------
 
-void door::record(const visitor& x, const caller& who, bool is_traffic, int status) {
+void door::record(const visitor& x, const caller& who, bool is_traffic, int status, std::string_view details) {
   bool refused = status == 401 || status == 403 || status == 421;
   if (!refused && (only_reads(x.method) || is_traffic || status == 429))
     return;
@@ -398,7 +398,7 @@ void door::record(const visitor& x, const caller& who, bool is_traffic, int stat
   if (refused && !refusals_.take(shared_address(who.address), recorded_refusals).allowed)
     return;
   keep({now(), who.key ? std::string_view{who.key->name} : std::string_view{},
-        who.role ? name_of(*who.role) : std::string_view{}, who.address, x.method, x.path, status});
+        who.role ? name_of(*who.role) : std::string_view{}, who.address, x.method, x.path, status, details});
 }
 
 void door::keep(const audit_log::entry& x) {

@@ -56,7 +56,7 @@ public:
 
   /// Adds an answered request to the audit log: those that were refused here, and all that change something unless
   /// `is_traffic` (the work itself, which the tasks tell of).
-  void record(const visitor& x, const caller& who, bool is_traffic, int status);
+  void record(const visitor& x, const caller& who, bool is_traffic, int status, std::string_view details = {});
 
   /// Starts a session for the key with this secret. The cookie to send, or the refusal.
   response sign_in(const caller& who, std::string_view secret);

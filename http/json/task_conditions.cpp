@@ -1,6 +1,7 @@
 #include "http/json/task_conditions.hpp"
 
 #include "config/text/percent.hpp"
+#include "messages/held_tasks.hpp"
 
 namespace overwatch::http {
 
@@ -15,6 +16,8 @@ std::string query_of(const input& in) {
       return;
     if (auto text = if_text(value); text && text->find_first_not_of(',') != std::string_view::npos)
       out += percent_encode(name) + '=' + percent_encode(*text) + '&';
+    else if (value.is_bool() && name == "held")
+      out += value.get_bool() ? "held=true&" : "held=false&";
     else
       input{value, at, in.errors}.refuse("a non-empty string, or an array of non-empty strings");
   };
@@ -49,6 +52,13 @@ bool read_conditions(const query& parameters, task_filter& filter, error_list& e
     errors.add(root.child("origin"), "value_error", "expected exactly one origin kind");
   else if (origins.size() == 1)
     filter.origin = origins.front();
+  if (bool held = false; parameters.find("held") != nullptr && parameters.read_boolean("held", held, errors)) {
+    if (held)
+      select_held(filter);
+    else
+      errors.add(root.child("held"), "value_error",
+                 "expected true; omit it to match tasks whether or not they are held");
+  }
   if (const auto* id = parameters.find("origin_id"))
     filter.origin_id = *id;
   if (const auto* text = parameters.find("q"))

@@ -117,7 +117,8 @@ void append_spec(object_writer& json, const task_spec& spec) {
     .time("deadline", spec.deadline)
     .seconds("timeout", spec.timeout);
   append_retry(json.member("retry"), spec.retry);
-  json.texts("required_gates", spec.required_gates)
+  json.text("on_exhausted", name_of(holds_when_exhausted(spec) ? exhaustion_policy::hold : exhaustion_policy::fail))
+    .texts("required_gates", spec.required_gates)
     .text("on_closed_gate", name_of(spec.on_closed_gate))
     .boolean("cancel_on_gate_close", spec.cancel_on_gate_close);
   append_ids(json.member("depends_on"), spec.depends_on);
@@ -189,6 +190,9 @@ void append_links(object_writer& json, const further_fields& fields) {
     .text_or_null("compensated_by", text_of(fields.get(compensated_by).value_or(task_id{})))
     .text_or_null("parent", text_of(fields.get(parent_task).value_or(task_id{})))
     .text_or_null("rollback_of", text_of(fields.get(rollback_of).value_or(task_id{})));
+  json.boolean("held", fields.get(held_task).has_value())
+    .texts("skipped_undos", fields.get(skipped_undos).value_or(std::vector<std::string>{}))
+    .texts("unreached_steps", fields.get(unreached_steps).value_or(std::vector<std::string>{}));
   if (auto generation = fields.get(task_generation))
     json.integer("generation", *generation);
 }

@@ -1,6 +1,7 @@
 #include "http/json/task_reader.hpp"
 
 #include "http/json/vehicle_task.hpp"
+#include "messages/held_tasks.hpp"
 
 namespace overwatch::http {
 
@@ -166,7 +167,34 @@ void read_time(const input& in, draft& x, std::optional<timestamp>& out, uint8_t
     x.relative |= bit;
 }
 
-constexpr std::array<field_rule<draft>, 31> task_rules{{
+void read_exhaustion_policy(const input& in, draft& x) {
+  auto policy = exhaustion_policy::fail;
+  if (read_name(in, exhaustion_policy_names, policy) && policy != exhaustion_policy::fail)
+    x.spec.further.set(on_exhausted, policy);
+}
+
+// W3C `baggage` and `tracestate` are lists, whose members may be dropped. Tracing must not fail a submit.
+void shorten_trace_lists(json::object& context) {
+  for (const auto* name : {"baggage", "tracestate"}) {
+    const auto* value = context.if_contains(name);
+    auto rest = value != nullptr ? if_text(*value).value_or("") : std::string_view{};
+    if (rest.size() <= limits::label_bytes)
+      continue;
+    std::string kept;
+    while (!rest.empty()) {
+      const auto member = rest.substr(0, rest.find(','));
+      rest.remove_prefix(std::min(rest.size(), member.size() + 1));
+      if (!member.empty() && kept.size() + (kept.empty() ? 0 : 1) + member.size() <= limits::label_bytes)
+        kept.append(kept.empty() ? "" : ",").append(member);
+    }
+    if (kept.empty())
+      context.erase(name);
+    else
+      context[name] = kept;
+  }
+}
+
+constexpr std::array<field_rule<draft>, 32> task_rules{{
   {"name",
    [](const input& in, draft& x) {
      x.has_name = true;
@@ -189,6 +217,7 @@ constexpr std::array<field_rule<draft>, 31> task_rules{{
   {"deadline", [](const input& in, draft& x) { read_time(in, x, x.spec.deadline, 2); }},
   {"timeout", [](const input& in, draft& x) { read_duration(in, shortest, limits::max_timeout, x.spec.timeout); }},
   {"retry", [](const input& in, draft& x) { read_object(in, retry_rules, x.spec.retry); }},
+  {"on_exhausted", read_exhaustion_policy},
   {"id",
    [](const input& in, draft& x) {
      if (!in.value.is_null())
@@ -270,7 +299,14 @@ void refuse_fields(const input& in, const std::vector<std::string_view>& names, 
 
 // Here and not only where tasks are taken: on its way to another node such a name would become the field itself.
 void read_context(const input& in, std::map<std::string, std::string>& out) {
-  read_text_map(in, limits::list_entries, limits::label_bytes, out);
+  if (const auto* object = in.value.if_object();
+      object != nullptr && (object->contains("baggage") || object->contains("tracestate"))) {
+    json::value shortened(*object);
+    shorten_trace_lists(shortened.get_object());
+    read_text_map({shortened, in.at, in.errors}, limits::list_entries, limits::label_bytes, out);
+  } else {
+    read_text_map(in, limits::list_entries, limits::label_bytes, out);
+  }
   for (const auto& [name, text] : out)
     if (further_fields::is_reserved(name))
       in.errors.add(in.at.child(name), "value_error", std::string{further_fields::refusal});

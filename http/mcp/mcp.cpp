@@ -151,7 +151,7 @@ response call_tool(service& s, const request& x, const mcp_tool& tool, json::obj
   visitor seen;
   seen.method = tool.method;
   seen.path = call.path;
-  s.entrance.record(seen, x.who, route->log == audited::no, answer.status);
+  s.entrance.record(seen, x.who, route->log == audited::no, answer.status, answer.audit);
   return answer;
 }
 

@@ -35,6 +35,7 @@ struct response {
                                                 ///< for it; of the others only `headers` count
   interruption interrupt; ///< ends a `later` response whose caller lost access; empty: it ends with that error
   bool ends_with_connection = false; ///< a `later` response that does no work is given up when its client has closed
+  std::string audit;                 ///< a JSON object that the audit log stores as `details`; it is not sent
 
   response& header(std::string_view name, std::string_view value);
 };

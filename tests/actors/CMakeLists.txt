@@ -110,6 +110,7 @@ overwatch_test(actors
     state/driven_state_test.cpp
     state/flow_table_test.cpp
     state/format_test.cpp
+    state/held_tasks_test.cpp
     state/imported_state_test.cpp
     state/keys_test.cpp
     state/large_payload_test.cpp

@@ -4,10 +4,12 @@
 import json
 import subprocess
 import sys
+import time
 import unittest
 import urllib.error
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime, timedelta
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "http/clients/python"))
@@ -225,6 +227,96 @@ class ResumeTest(unittest.TestCase):
         self.work()
         self.work(message="no truck")
         self.assertEqual([self.work(), self.work()], [["refund", "charge"], ["undo reserve", "reserve"]])
+
+    def submit_batch(self, tasks):
+        self.call("POST", "/tasks/batch", {"tasks": tasks})
+
+    def test_a_held_task_is_listed_and_resumed_with_its_group(self):
+        held = self.submit("held", on_exhausted="hold")
+        self.work(message="KeyError: 'vat'")
+        refused = self.submit("refused", on_exhausted="hold")
+        self.work(message="KeyError: 'vat'", retryable=False)
+        self.submit("later", scheduled_at="+1h")
+        task = self.call("GET", f"/tasks/{held}?wait={WAIT_SECONDS}")
+        self.assertEqual([task["status"], task["held"], task["error_message"]], ["pending", True, "KeyError: 'vat'"])
+        self.assertEqual(self.call("GET", f"/tasks/{refused}")["status"], "failed")
+        self.assertIn("pending (held)", self.cli("show", held))
+        self.assertIn("is held", self.cli("why", held))
+        listed = json.loads(self.cli("--json", "list-tasks", "--held", "--type", self.type))
+        self.assertEqual([x["id"] for x in listed], [held])
+        for query in ["", "&q=vat"]:
+            [group] = self.failures(query)
+            self.assertEqual([group["count"], group["held"]], [2, 1])
+        self.assertIn("retried 2 of 2", self.cli("failures", "retry", group["id"]))
+        self.assertCountEqual(self.work() + self.work(), ["held", "refused"])
+        self.assertEqual(self.call("GET", f"/tasks/{held}")["status"], "completed")
+        self.assertEqual(self.failures(), [])
+
+    def test_a_bulk_retry_resumes_held_tasks_only_when_asked(self):
+        held = self.submit("held", on_exhausted="hold")
+        self.work(message="down")
+        body = {"action": "retry", "filter": {"task_type": self.type}}
+        self.assertEqual(self.call("POST", "/tasks/bulk", body)["matched"], 0)
+        body["filter"]["held"] = True
+        self.assertEqual(self.call("POST", "/tasks/bulk", body)["done"], 1)
+        details = next(x["details"] for x in self.call("GET", "/access/log")["entries"] if "details" in x)
+        self.assertEqual(details, {**body, "dry_run": False, "matched": 1, "done": 1})
+        self.work(message="down")
+        self.assertEqual(self.call("POST", "/tasks/bulk", {"action": "retry", "ids": [held]})["done"], 1)
+        self.work(message="down")
+        self.assertIn("resumed", self.cli("retry", held))
+
+    def test_a_held_task_raises_a_warning(self):
+        self.call("PUT", "/monitors/task_queue", {"kind": "task_queue", "interval": 1})
+
+        def await_alerts(wanted):
+            end = time.monotonic() + WAIT_SECONDS
+            while True:
+                alerts = self.call("GET", "/alerts")["alerts"]
+                found = [(x["metric"], x["severity"]) for x in alerts if x["resource_id"] == f"type:{self.type}"]
+                if found == wanted or time.monotonic() > end:
+                    return self.assertEqual(found, wanted)
+                time.sleep(0.1)
+
+        held = self.submit("held", on_exhausted="hold")
+        self.work(message="down")
+        await_alerts([("held_tasks", "degraded")])
+        self.cli("status", "--ready")
+        self.cli("status")
+        self.cli("cancel", held)
+        await_alerts([])
+
+    def test_a_bulk_retry_keeps_the_order_of_a_batch(self):
+        names = [str(i) for i in range(30)]
+        self.submit_batch([self.task(x, concurrency={"key": self.type, "limit": 1}) for x in names])
+        self.assertEqual([self.work(message="down")[0] for _ in names], names)
+        self.retry_failed()
+        self.assertEqual([self.work()[0] for _ in names], names)
+
+    def test_a_group_retry_takes_the_newest_of_a_unique_key(self):
+        for name in ["v1", "v2", "v3"]:
+            self.submit(name, unique_key=self.type)
+            self.work(message="down")
+        [group] = self.failures()
+        self.assertIn("left out 2", self.cli("failures", "retry", group["id"]))
+        self.assertEqual(self.work(), ["v3"])
+        self.assertIn("retried 0 of 2", self.cli("failures", "retry", group["id"]))
+
+    def test_a_bulk_retry_can_be_spread(self):
+        for name in ["first", "second"]:
+            second = self.submit(name)
+            self.work(message="down")
+        self.retry_failed(spread="2h")
+        self.assertEqual(self.work(), ["first"])
+        retry = self.call("GET", f"/tasks/{second}")["retried_by"]["id"]
+        task = self.call("GET", f"/tasks/{retry}")
+        delay = datetime.fromisoformat(task["scheduled_at"]) - datetime.fromisoformat(task["created_at"])
+        self.assertEqual(delay, timedelta(hours=1))
+
+    def test_long_baggage_keeps_the_members_that_fit(self):
+        context = {"baggage": f"a=1,b={'x' * 300},c=3", "tracestate": "d=" + "x" * 300}
+        self.assertEqual(self.call("POST", "/tasks", self.task("t", context=context))["context"], {"baggage": "a=1,c=3"})
+        self.call("POST", "/tasks", self.task("t", context={"other": "x" * 300}), status=422)
 
 
 if __name__ == "__main__":

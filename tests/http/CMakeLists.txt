@@ -1,5 +1,6 @@
 overwatch_test(http
-  SOURCES api/access_test.cpp api/alerts_test.cpp auth/audit_log_test.cpp transport/bridge_test.cpp api/bulk_test.cpp transport/connection_loop_test.cpp
+  SOURCES api/access_test.cpp api/alerts_test.cpp auth/audit_log_test.cpp transport/bridge_test.cpp api/bulk_test.cpp api/retry_plan_test.cpp
+    transport/connection_loop_test.cpp
     auth/door_hosts_test.cpp auth/door_test.cpp api/events_test.cpp every_route_test.cpp compat/executor_test.cpp fake_access.cpp
     fake_control.cpp fake_gateway.cpp fake_health.cpp fake_workers.cpp api/gates_test.cpp compat/heady_live_tasks_test.cpp
     compat/heady_live_test.cpp compat/heady_test.cpp api/health_summary_test.cpp transport/held_connection_test.cpp compat/import_test.cpp

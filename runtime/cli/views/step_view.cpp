@@ -36,11 +36,13 @@ std::string step_details(const boost::json::value& step) {
   if (text_of(step, "status") == "waiting")
     add("until ", short_time(text_of(step, "until")));
   if (const auto undone = text_of(step, "undone_at"); !undone.empty())
-    add("undone ", short_time(undone));
+    add(is_true(step, "undo_skipped") ? "undo skipped " : "undone ", short_time(undone));
   else
     add("undo: ", text_of(step, "undo"));
   if (is_true(step, "in_doubt") && text_of(step, "status") != "started")
     add("", "in doubt");
+  if (is_true(step, "unreached"))
+    add("", "not reached");
   add("", text_of(step, "error"));
   if (const auto* result = find_field(step, "result"); result != nullptr && !result->is_null())
     add("", json_of(*result));

@@ -165,6 +165,8 @@ void add_control_facts(fact_list& facts, const boost::json::value& task) {
 
 // What a list says beside the status.
 std::string note_of(const boost::json::value& task) {
+  if (is_true(task, "held"))
+    return "held";
   if (const auto reason = text_of(task, "waits_for"); !reason.empty())
     return "waits for " + reason;
   if (const auto rollback = text_of(task, "rollback"); !rollback.empty() && rollback != "none")
@@ -295,10 +297,16 @@ void print_task(const console& console, const boost::json::value& task) {
   facts.add("description", text_of(task, "description"));
   const auto& attempts = list_of(task, "attempts");
   const bool suspended = status == "pending" && !attempts.empty() && was_suspended(task, attempts.back());
-  facts.add("status", suspended ? "pending (suspended)" : status, colour_of_status(status));
+  const bool held = is_true(task, "held");
+  if (held)
+    facts.add("status", "pending (held): retry it to resume, or cancel it", colour::red);
+  else
+    facts.add("status", suspended ? "pending (suspended)" : status, colour_of_status(status));
   facts.add("error", error_of(task), colour::red);
-  facts.add("waits for", text_of(task, "waits_for"), colour::yellow);
+  facts.add("waits for", held ? "" : text_of(task, "waits_for"), colour::yellow);
   facts.add("rollback", rollback_of(task), text_of(task, "rollback") == "failed" ? colour::red : colour::plain);
+  facts.add("skipped undos", joined(task, "skipped_undos"), colour::red);
+  facts.add("unreached steps", joined(task, "unreached_steps"), colour::yellow);
   facts.add("progress", progress_of(task));
   facts.add("type", text_of(task, "task_type"));
   facts.add("priority", text_of(task, "priority"));
@@ -335,7 +343,7 @@ rest_reply wait_for_task(const rest_client& client, const std::string& id, std::
   for (;;) {
     const auto wait = next_wait(end, longest_wait);
     auto reply = client.request("GET", "/tasks/" + percent_encode(id) + wait_query(wait), {}, longest_wait);
-    if (is_ended(content_of(reply)) || (end && steady::now() >= *end))
+    if (const auto task = content_of(reply); is_ended(task) || is_true(task, "held") || (end && steady::now() >= *end))
       return reply;
   }
 }
@@ -370,7 +378,7 @@ rest_reply follow_task(const command_context& context, const rest_client& client
       if (!told)
         context.console.out << paint(context.console, colour::cyan, printable(progress)) << '\n' << std::flush;
     }
-    if (is_ended(task) || (end && steady::now() >= *end))
+    if (is_ended(task) || is_true(task, "held") || (end && steady::now() >= *end))
       return reply;
   }
 }

@@ -5,6 +5,7 @@ overwatch_library(monitors
     database_probe.cpp
     disk_probe.cpp
     dns_look.cpp
+    failing_types.cpp
     filesystem_probe.cpp
     git_repository.cpp
     http_look.cpp

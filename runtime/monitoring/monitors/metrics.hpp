@@ -92,6 +92,11 @@ inline constexpr metric all_metrics[]{
   {monitor_kind::task_queue, "failure_percent", "%", "failed tasks among those that ended in the last 5 minutes"},
   {monitor_kind::task_queue, "completed_per_minute", "", "completed tasks in the last minute"},
   {monitor_kind::task_queue, "failed_per_minute", "", "failed tasks in the last minute"},
+  {monitor_kind::task_queue, "recent_failure_percent", "%", "failed or held tasks among the last 20 outcomes of a type",
+   above, 55, std::nullopt, std::chrono::seconds{30}},
+  {monitor_kind::task_queue, "held_tasks", "", "held tasks of a type", above, 1},
+  {monitor_kind::task_queue, "undo_skipped", "bool", "1 if a rollback of the type skipped an undo in the last hour",
+   above, 1},
 
   {monitor_kind::vehicle, "coolant_temp", "C", "coolant temperature", above, 110, 120},
   {monitor_kind::vehicle, "battery_voltage", "V", "battery voltage at the diagnostic socket", below, 12, 11.5,

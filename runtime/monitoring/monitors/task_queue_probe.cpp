@@ -3,6 +3,7 @@
 
 #include "actors/automation/failure_share.hpp"
 #include "messages/error_code.hpp"
+#include "runtime/monitoring/monitors/failing_types.hpp"
 #include "runtime/monitoring/monitors/kinds.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"
 #include "runtime/monitoring/monitors/oldest_waiting.hpp"
@@ -17,6 +18,15 @@ public:
   explicit task_queue_probe(const probe_services& services) : services_{services} {}
 
   std::vector<probe_finding> look(milliseconds) override {
+    std::vector<probe_finding> result{check_queue()};
+    if (services_.type_health)
+      for (auto& type : types_.find(services_.type_health(), now()))
+        result.push_back(std::move(type));
+    return result;
+  }
+
+private:
+  probe_finding check_queue() {
     probe_finding result;
     result.resource_id = "cluster";
     auto add = [&result](std::string_view name, std::optional<double> value, const std::string& note = {}) {
@@ -26,7 +36,7 @@ public:
     if (!stats) {
       result.unreachable = true;
       result.problem = "cannot read the task counts: " + describe(stats.error()).message;
-      return {std::move(result)};
+      return result;
     }
     uint64_t waiting = 0;
     uint64_t running = 0;
@@ -53,10 +63,9 @@ public:
       add("completed_per_minute", static_cast<double>(current.completed - start->completed) / minutes);
       add("failed_per_minute", static_cast<double>(current.failed - start->failed) / minutes);
     }
-    return {std::move(result)};
+    return result;
   }
 
-private:
   struct outcome_counters {
     timestamp time;
     uint64_t completed = 0;
@@ -82,6 +91,7 @@ private:
   const probe_services services_;
   oldest_waiting oldest_;
   failure_share failures_;
+  failing_types types_;
   /// Oldest first, and at least a second apart.
   std::deque<outcome_counters> checks_;
 };

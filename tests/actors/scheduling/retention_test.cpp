@@ -69,6 +69,21 @@ TEST_F(RetentionTest, FailedTasksCanStayLonger) {
   EXPECT_FALSE(exists(failed));
 }
 
+TEST_F(RetentionTest, ByDefaultFailedTasksStayForAWeek) {
+  retaining.interval = retaining.idle_interval = 6h;
+  start();
+  auto pool = offer("noop", 10);
+  auto failed = submit("bad").id;
+  finish(take_assigned(pool).at(0), violation::exception, "broken");
+  auto completed = submit("good").id;
+  run_to_the_end(pool);
+  advance(6 * 24h);
+  EXPECT_FALSE(exists(completed));
+  EXPECT_TRUE(exists(failed));
+  advance(2 * 24h);
+  EXPECT_FALSE(exists(failed));
+}
+
 TEST_F(RetentionTest, NewestRunsOfAScheduleStayAsLongAsItDoes) {
   retaining.keep = 1h;
   start();

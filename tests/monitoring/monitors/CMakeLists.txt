@@ -4,6 +4,7 @@ overwatch_test(monitors
     database_probe_test.cpp
     disk_probe_test.cpp
     filesystem_probe_test.cpp
+    failing_types_test.cpp
     git_repository_test.cpp
     node_probe_test.cpp
     options_test.cpp

@@ -25,6 +25,9 @@ export interface Task {
   progress: {percent: number; message: string};
   origin: {kind: string; id: string | null};
   waits_for: string | null;
+  held: boolean;
+  skipped_undos: string[];
+  unreached_steps: string[];
   rollback: string;
   rollback_message: string | null;
   approvals: {gate: string; by: string; reason: string; time: string}[];
@@ -79,6 +82,7 @@ export interface FailureGroup {
   pattern: string;
   count: number;
   retrying: number;
+  held: number;
   first_seen: string;
   last_seen: string;
   trend: number[];

@@ -44,7 +44,7 @@ function Incomplete({page, path, query}) {
  * @param {{groups: FailureGroup[], columns: Column<FailureGroup>[], none: unknown}} props
  */
 function GroupTable({groups, columns, none}) {
-  const {rows, hold} = useStill(groups, (group) => ({...group, count: 0, retrying: 0}));
+  const {rows, hold} = useStill(groups, (group) => ({...group, count: 0, retrying: 0, held: 0}));
   return html`<div ...${hold}><${Table} label="Failure groups" columns=${columns} rows=${rows} none=${none} /></div>`;
 }
 
@@ -62,7 +62,8 @@ function Groups({query}) {
       <small class="quiet clip">Latest: <a href=${link(['tasks', group.example.id])}>${group.example.name}</a> · ${group.kind.replace('_', ' ')}</small>`},
     {name: 'Type', class: 'tight bare', sort: (group) => group.task_type, of: (group) => html`<span class="tag">${group.task_type}</span>`},
     {name: 'Tasks', class: 'number', sort: (group) => group.count, of: (group) => html`<b>${count(group.count)}</b>${
-      group.retrying > 0 && html` <${Status} value="retrying" word="${count(group.retrying)} retrying" />`}`},
+      group.retrying > 0 && html` <${Status} value="retrying" word="${count(group.retrying)} retrying" />`}${
+      group.held > 0 && html` <${Status} value="degraded" word="${count(group.held)} held" />`}`},
     {name: 'Last 24 h', class: 'bare', of: (group) => html`<${Sparkline} bars tone="bad" values=${group.trend}
       label="${plural(group.trend.reduce((a, b) => a + b, 0), 'failure')} in the last 24 hours" />`},
     {name: 'First seen', class: 'optional', sort: (group) => group.first_seen, of: (group) => html`<${Time} value=${group.first_seen} />`},
@@ -91,7 +92,7 @@ function NewestTasks({group}) {
   const columns = [
     {name: 'Task', of: (task) => task.name},
     {name: 'Error', class: 'wide bare', of: (task) => html`<span class="clip" title=${task.error?.message}>${task.error?.message}</span>`},
-    {name: 'Failed', class: 'tight', of: (task) => html`<${Time} value=${task.finished_at} /> ${task.retried_by?.status === 'unfinished' && html`<${Status} value="retrying" />`}`},
+    {name: 'Failed', class: 'tight', of: (task) => html`${task.held ? html`<${Status} value="degraded" word="held" />` : html`<${Time} value=${task.finished_at} />`} ${task.retried_by?.status === 'unfinished' && html`<${Status} value="retrying" />`}`},
   ];
   const [example] = found.data ?? [];
   return html`${example && html`<${Panel} title="Log of ${example.name}" flush actions=${html`<a href=${link(['tasks', example.id])}>View task</a>`}>

@@ -40,8 +40,10 @@ function Failure({task: x, step}) {
   const retry = x.retried_by;
   const outcomes = {unfinished: ['busy', 'A retry is under way.'], completed: ['good', 'A retry succeeded.'], failed: ['bad', 'The latest retry failed.']};
   const [tone, text] = outcomes[retry?.status] ?? ['quiet', 'The latest retry was cancelled.'];
-  return html`${x.error && html`<${Notice} tone=${x.status === 'failed' ? 'bad' : 'warn'} label="Error">
+  return html`${x.error && html`<${Notice} tone=${x.status === 'failed' || x.held ? 'bad' : 'warn'} label="Error">
       <p><strong>${step ? `Step ${step.name} ${step.status.replace('_', ' ')}` : `Error: ${x.error.kind.replace('_', ' ')}`}</strong></p><p class="mono message">${x.error.message}</p></${Notice}>`}
+    ${x.skipped_undos?.length > 0 && html`<${Notice} tone="warn" label="Skipped undos"><p>The rollback skipped the undo of ${x.skipped_undos.join(', ')}. Check that these steps had no effect.</p></${Notice}>`}
+    ${x.unreached_steps?.length > 0 && html`<${Notice} tone="warn" label="Unreached steps"><p>The handler ended without reaching the stored steps ${x.unreached_steps.join(', ')}. If they were renamed, their effects ran twice.</p></${Notice}>`}
     ${retry && html`<${Notice} tone=${tone}><p>${text} ${task(retry.id, 'View the retry')}</p></${Notice}>`}`;
 }
 
@@ -56,6 +58,10 @@ function Actions({task: x, steps, reload}) {
   const again = async (fresh = succeeded) => go(link(['tasks', (await post(`tasks/${x.id}/retry`, fresh && hasSteps ? {fresh} : {})).id]));
   const cancel = async () => {
     await post(`tasks/${x.id}/cancel`);
+    reload();
+  };
+  const resume = async () => {
+    await post(`tasks/${x.id}/retry`);
     reload();
   };
   const drop = async () => {
@@ -76,6 +82,7 @@ function Actions({task: x, steps, reload}) {
   return html`${over && !covered && html`<${Action} class=${succeeded ? '' : 'main'} act=${again}>${verb}</${Action}>
       ${hasSteps && !succeeded && html`<${Action} act=${() => again(true)}
         ask=${{text: `Restart ${x.name}?`, detail: 'Every step runs again, including those that completed.', yes: 'Restart'}}>Restart</${Action}>`}`}
+    ${x.held && html`<${Action} class="main" act=${resume}>Resume</${Action}>`}
     <a class="button" href=${edit}>Edit and run again</a>
     ${succeeded && x.snapshot_until && x.rollback === 'none' && html`<button onClick=${undo}>Roll back</button>`}
     ${over ? html`<${Action} class="danger" act=${drop} ask=${{text: `Delete ${x.name} and its log?`, yes: 'Delete'}}>Delete</${Action}>` : html`
@@ -172,7 +179,7 @@ export function Task({id, line, search}) {
   const parent = x?.workflow ? {href: link(['workflows', x.workflow]), title: 'Workflow'} : {href: '#/tasks', title: 'Tasks'};
   if (x?.deleted) return html`<${PageHeader} title=${x.name} parent=${parent} /><${Empty} title="This task was deleted." />`;
   if (!x) return html`${found.error && html`<${PageHeader} title="Task" parent=${parent} />`}<${Loaded} of=${found} />`;
-  const badge = isSuspended(x) ? html`<${Status} value="pending" word="waiting for ${awaited(x)}" />`
+  const badge = x.held ? html`<${Status} value="degraded" word="held" />` : isSuspended(x) ? html`<${Status} value="pending" word="waiting for ${awaited(x)}" />`
     : html`<${Status} value=${x.status} word=${x.cancel_requested && !ended(x) ? 'cancelling' : undefined} /><${Progress} task=${x} />`;
   return html`<${PageHeader} title=${x.name} parent=${parent} badge=${badge} meta=${x.description}>${may && html`<${Actions} task=${x} steps=${steps} reload=${reload} />`}</${PageHeader}>
     <${Loaded} of=${found}><div class="stack">

@@ -9,7 +9,7 @@ import {Form} from './form.js';
 
 /** @import {FailureGroup, Task, Workflow} from '../core/types.js' */
 /** @typedef {{id: string, error: {message: string}}} Rejection */
-/** @typedef {{matched: number, done: number, failed: number, skipped: number, failures: Rejection[]}} BulkResult */
+/** @typedef {{matched: number, done: number, failed: number, skipped: number, superseded: number, failures: Rejection[]}} BulkResult */
 
 /**
  * Repeats a bulk request until the node has handled every match, and adds up the results. It keeps the first 100 failures.
@@ -18,20 +18,21 @@ import {Form} from './form.js';
  * @returns {Promise<BulkResult>}
  */
 export async function runBulk(path, body) {
-  const sum = /** @type {BulkResult} */ ({matched: 0, done: 0, failed: 0, skipped: 0, failures: []});
+  const sum = /** @type {BulkResult} */ ({matched: 0, done: 0, failed: 0, skipped: 0, superseded: 0, failures: []});
   /** @type {string | undefined} */
   let cursor;
   do {
     const part = await post(path, {...body, cursor});
-    for (const name of /** @type {const} */ (['matched', 'done', 'failed', 'skipped'])) sum[name] += part[name] ?? 0;
+    for (const name of /** @type {const} */ (['matched', 'done', 'failed', 'skipped', 'superseded'])) sum[name] += part[name] ?? 0;
     sum.failures = [...sum.failures, ...part.failures].slice(0, 100);
     cursor = part.next ?? undefined;
   } while (cursor);
   return sum;
 }
 
-/** @type {(skipped: number) => string} */
-export const skippedText = (skipped) => (skipped ? `Skipping ${plural(skipped, 'task')} whose retry is under way or succeeded.` : '');
+/** @type {(counts: BulkResult) => string} */
+export const skippedText = ({skipped, superseded}) => [skipped && `Skipping ${plural(skipped, 'task')} whose retry is under way or succeeded.`,
+  superseded && `Skipping ${plural(superseded, 'task')} whose unique key a newer task has.`].filter(Boolean).join(' ');
 
 /**
  * The tasks that a bulk action could not change, each with the reason.
@@ -51,11 +52,13 @@ export function RetryGroup({group, filter, done, class: look}) {
   const [rejected, setRejected] = useState(/** @type {BulkResult | null} */ (null));
   const retry = async () => {
     const path = `failures/${group.id}/retry`;
-    const {matched, skipped} = await runBulk(path, {filter, dry_run: true});
+    const counts = await runBulk(path, {filter, dry_run: true});
+    const {matched} = counts;
+    const skipped = counts.skipped + counts.superseded;
     if (matched === skipped) {
-      say('Every task of this group has already been retried.');
+      say(counts.superseded ? skippedText(counts) : 'Every task of this group has already been retried.');
     } else if (await confirm({text: `Retry ${plural(matched - skipped, 'task')}?`, yes: 'Retry',
-      detail: html`${group.task_type}: <code>${group.pattern}</code> ${skippedText(skipped)}
+      detail: html`${group.task_type}: <code>${group.pattern}</code> ${skippedText(counts)}
         ${matched > group.count && html`<p>This is the whole group, which has more tasks than the list counted.</p>`}`})) {
       const result = await runBulk(path, {filter});
       say(`Retrying ${plural(result.done, 'task')}.`);
@@ -89,6 +92,7 @@ export const isSuspended = (task) => task?.status === 'pending' && /^(signal:|sl
 /** What a pending task waits for, such as `signal shipped`. @type {(task: Task) => string | undefined} */
 export function awaited({waits_for: reason}) {
   if (reason === 'parents') return 'dependencies';
+  if (reason === 'held') return 'a retry';
   if (reason === 'children') return 'child tasks';
   return reason?.replace(/^sleep:/, 'the end of sleep:').replace(':', ' ');
 }

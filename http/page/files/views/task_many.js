@@ -14,10 +14,12 @@ export function Chosen({rows, chosen, choose, all: every, setAll, filter, clear,
   const act = (action, more = {}) => async () => {
     const [verb, past, yes] = actions[action];
     const body = {...(every ? {filter} : {ids: [...chosen]}), action, ...more};
-    const {matched, skipped} = await runBulk('tasks/bulk', {...body, dry_run: true});
-    if (matched === skipped) return say(`None of the selected tasks can be ${past}. ${skippedText(skipped)}`, true);
+    const counts = await runBulk('tasks/bulk', {...body, dry_run: true});
+    const {matched} = counts;
+    const skipped = counts.skipped + counts.superseded;
+    if (matched === skipped) return say(`None of the selected tasks can be ${past}. ${skippedText(counts)}`, true);
     const danger = action === 'cancel' || action === 'delete';
-    if (!(await confirm({text: `${verb} ${plural(matched - skipped, 'task')}?`, detail: skippedText(skipped), yes, no: action === 'cancel' ? 'Keep them' : 'Cancel', danger})))
+    if (!(await confirm({text: `${verb} ${plural(matched - skipped, 'task')}?`, detail: skippedText(counts), yes, no: action === 'cancel' ? 'Keep them' : 'Cancel', danger})))
       return undefined;
     const result = await runBulk('tasks/bulk', body);
     say(`${plural(result.done, 'task')} ${past}.`);

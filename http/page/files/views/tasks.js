@@ -175,7 +175,7 @@ function Filters({filter, set, stats, rows}) {
 }
 
 function detailOf(x) {
-  if (x.error && !isSuspended(x)) return html`<small class="clip ${x.status === 'failed' ? 'problem' : 'quiet'}" title=${x.error.message.slice(0, 1000)}>${x.error.message.slice(0, 300)}</small>`;
+  if (x.error && !isSuspended(x)) return html`<small class="clip ${x.status === 'failed' || x.held ? 'problem' : 'quiet'}" title=${x.error.message.slice(0, 1000)}>${x.held && 'Held: '}${x.error.message.slice(0, 300)}</small>`;
   if (x.status !== 'pending') return html`<${Progress} task=${x} />`;
   if (x.waits_for) return html`<small class="quiet">Waiting for ${awaited(x)}</small>`;
   return x.scheduled_at && html`<small class="quiet">Due <${Time} value=${x.scheduled_at} /></small>`;

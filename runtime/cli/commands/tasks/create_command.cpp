@@ -63,6 +63,8 @@ exit_code create_task(const command_context& context, create_options options, bo
     context.print_raw(reply.body);
   else
     print_task(context.console, ended);
+  if (is_true(ended, "held"))
+    throw command_failure{exit_code::failed, "the task is held; `overwatch retry " + printable(id) + "` resumes it"};
   if (!is_ended(ended))
     throw command_failure{exit_code::server, "the wait timed out and the task continues; `overwatch why " +
                                                printable(id) + "` shows what it is waiting for"};

@@ -28,7 +28,7 @@ struct failure_list_options {
 };
 
 struct group_retry_options {
-  std::string group, since;
+  std::string group, since, spread;
   retry_flags flags;
   bool dry_run = false;
 };
@@ -57,6 +57,7 @@ void print_failure_groups(const console& console, const boost::json::value& page
   table result{{{"GROUP", false, true},
                 {"COUNT", true, true},
                 {"RETRYING", true, true, 2},
+                {"HELD", true, true, 2},
                 {"24 HOURS", false, true, 3},
                 {"FIRST SEEN", false, true, 5},
                 {"LAST SEEN", false, true, 1},
@@ -69,6 +70,7 @@ void print_failure_groups(const console& console, const boost::json::value& page
     result.add({text_of(group, "id"),
                 format_count(count_of(group, "count")),
                 format_count(count_of(group, "retrying")),
+                format_count(count_of(group, "held")),
                 failure_trend(list_of(group, "trend")),
                 short_time(text_of(group, "first_seen")),
                 short_time(text_of(group, "last_seen")),
@@ -109,7 +111,9 @@ exit_code retry_failure_group(const command_context& context, const group_retry_
   body["dry_run"] = options.dry_run;
   if (!options.since.empty())
     body["filter"] = boost::json::object{{"created_from", failures_since(options.since)}};
-  std::map<std::string, uint64_t> sums{{"matched", 0}, {"done", 0}, {"failed", 0}, {"skipped", 0}};
+  if (!options.spread.empty())
+    body["spread"] = seconds_of(options.spread, "--spread");
+  std::map<std::string, uint64_t> sums{{"matched", 0}, {"done", 0}, {"failed", 0}, {"skipped", 0}, {"superseded", 0}};
   boost::json::array failures;
   for (auto more = true; more;) {
     const auto page =
@@ -129,9 +133,13 @@ exit_code retry_failure_group(const command_context& context, const group_retry_
     context.print_raw(json_of(all));
   } else {
     context.console.out << (options.dry_run ? "would retry " : "retried ")
-                        << format_count(options.dry_run ? sums["matched"] - sums["skipped"] : sums["done"]) << " of "
-                        << format_count(sums["matched"]) << " tasks; skipped " << format_count(sums["skipped"])
-                        << " that were already retried\n";
+                        << format_count(options.dry_run ? sums["matched"] - sums["skipped"] - sums["superseded"]
+                                                        : sums["done"])
+                        << " of " << format_count(sums["matched"]) << " tasks; skipped "
+                        << format_count(sums["skipped"]) << " that were already retried\n";
+    if (sums["superseded"] > 0)
+      context.console.out << "left out " << format_count(sums["superseded"])
+                          << " because a newer task has the same unique key\n";
     for (const auto& one : failures)
       if (const auto* error = find_field(one, "error"))
         context.console.err << "overwatch: " << printable(text_of(one, "id")) << ": "
@@ -145,7 +153,7 @@ exit_code retry_failure_group(const command_context& context, const group_retry_
 void add_failure_commands(CLI::App& app, command_context& context) {
   constexpr const char* since_meaning = "Only tasks that were created within this time";
   auto list = std::make_shared<failure_list_options>();
-  auto* failures = add_group(app, context, "failures", "List failed tasks, grouped by type and error",
+  auto* failures = add_group(app, context, "failures", "List failed and held tasks, grouped by type and error",
                              [&context, list] { return list_failure_groups(context, *list); });
   add_list_option(failures, "--type", list->types, "Filter by task type");
   failures->add_option("--search", list->text, "Text in the error, the task's name or its output");
@@ -164,6 +172,7 @@ void add_failure_commands(CLI::App& app, command_context& context) {
   auto* retry = failures->add_subcommand("retry", "Retry the tasks of a failure group");
   retry->add_option("GROUP", options->group, "Group id")->required();
   retry->add_option("--since", options->since, since_meaning)->type_name("DURATION");
+  retry->add_option("--spread", options->spread, "Start the retries evenly over this time")->type_name("DURATION");
   retry->add_flag("--dry-run", options->dry_run, "Count the tasks without retrying them");
   options->flags.add_to(retry, "Also retry tasks whose retry is in progress");
   retry->footer("Example:\n  overwatch failures retry 9f2c41d07be35a10c4d2");

@@ -22,6 +22,7 @@ struct list_options {
   uint32_t limit = 20;
   std::vector<std::string> statuses, types, priorities, tags, assigned_to, subsystems, context;
   std::string origin, origin_id, workflow, from, to, text, cursor;
+  bool held = false;
 };
 
 std::string past_time_text(const std::string& text, const char* flag) {
@@ -59,6 +60,7 @@ std::string query_of(const list_options& options) {
   add("created_from", percent_encode(past_time_text(options.from, "--from")));
   add("created_to", percent_encode(past_time_text(options.to, "--to")));
   add("q", percent_encode(options.text));
+  add("held", options.held ? "true" : "");
   add("cursor", percent_encode(options.cursor));
   return result;
 }
@@ -92,6 +94,7 @@ void add_list_command(CLI::App& app, command_context& context) {
     ->check(CLI::Range(1U, most_per_request))
     ->capture_default_str();
   list("--status", options->statuses, "Filter by status")->check(CLI::IsMember(texts_of(task_status_names)));
+  command->add_flag("--held", options->held, "Only held tasks");
   list("--type", options->types, "Filter by task type");
   list("--priority", options->priorities, "Filter by priority")->check(CLI::IsMember(texts_of(priority_names)));
   list("--tag", options->tags, "Filter by tag");

@@ -59,6 +59,8 @@ exit_code retry_task(const command_context& context, const std::string& text, co
   else if (reply.headers.count("overwatch-existing") > 0)
     context.console.out << "task " << printable(text_of(content_of(reply), "id")) << "  exists already and is "
                         << printable(text_of(content_of(reply), "status")) << "; --force retries regardless\n";
+  else if (text_of(content_of(reply), "id") == id)
+    context.console.out << "task " << printable(id) << "  resumed\n";
   else
     context.console.out << "task " << printable(text_of(content_of(reply), "id")) << "  tries " << printable(id)
                         << " again\n";
@@ -136,7 +138,7 @@ void add_cancel_command(CLI::App& app, command_context& context) {
 void add_retry_command(CLI::App& app, command_context& context) {
   auto id = std::make_shared<std::string>();
   auto flags = std::make_shared<retry_flags>();
-  auto* command = app.add_subcommand("retry", "Resubmit a finished task as a new task");
+  auto* command = app.add_subcommand("retry", "Resubmit a finished task as a new task, or resume a held one");
   command->add_option("ID", *id, "Task id")->required();
   flags->add_to(command, "Retry even if a retry is in progress or has completed");
   command->footer("A failed task of a workflow runs again in its workflow, followed by the tasks after it.\n"

@@ -1,5 +1,6 @@
 #include "runtime/cli/commands/tasks/task_options.hpp"
 
+#include "messages/held_tasks.hpp"
 #include "messages/task.hpp"
 #include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/client/command.hpp"
@@ -43,6 +44,10 @@ void add_attempt_options(CLI::App* command, task_options& options) {
     ->capture_default_str();
   command->add_option("--backoff", options.backoff, "Delay between attempts: fixed:1s, exponential:1s:10m [fixed:1s]")
     ->type_name("KIND[:DELAY[:LONGEST]]");
+  command
+    ->add_option("--on-exhausted", options.on_exhausted,
+                 "After the last attempt: fail, or hold the task until it is retried or cancelled [fail]")
+    ->check(CLI::IsMember(texts_of(exhaustion_policy_names)));
 }
 
 void add_gate_options(CLI::App* command, task_options& options) {
@@ -254,6 +259,7 @@ json::object task_of(const task_options& options, std::istream& standard_input) 
   add_text("assigned_to", options.assigned_to);
   add_text("unique_key", options.unique_key);
   add_text("fairness_key", options.fairness_key);
+  add_text("on_exhausted", options.on_exhausted);
   add_text("on_closed_gate", options.on_closed_gate);
   add_text("on_dependency_failure", options.on_dependency_failure);
   add_texts("tags", options.tags);

@@ -1,0 +1,54 @@
+#include "actors/state/command_replies.hpp"
+#include "actors/state/task_lifecycle.hpp"
+#include "actors/state/wait_reason.hpp"
+
+/// Held tasks; see `messages/held_tasks.hpp`.
+namespace overwatch {
+
+// After a failed restore, another attempt would begin on what this one left behind.
+bool task_lifecycle::should_hold(const task_entry& x, const finish_command& how) {
+  const auto& spec = *x.spec;
+  if (context_.format < held_format || how.kind == violation::none || how.requeue || how.retry_at ||
+      x.state.cancel_requested || how.rollback == rollback_status::failed ||
+      (spec.deadline && *spec.deadline <= context_.now()))
+    return false;
+  if (how.exhausted && holds_when_exhausted(spec))
+    return true;
+  const auto* all = steps_.summary(spec.id);
+  return all != nullptr && all->hold_attempt != 0 && all->hold_attempt == x.state.fence.attempt;
+}
+
+void task_lifecycle::hold(task_entry& x, applied_entry& out) {
+  tasks_.edit_spec(x).further.set(held_task, true);
+  health_.count_held(x.spec->task_type, 1);
+  health_.add_outcome(x.spec->task_type, true);
+  suspend(x, {std::string{wait_reason::held}, std::nullopt}, out);
+}
+
+void task_lifecycle::end_hold(task_entry& x) {
+  if (x.state.waits_for != wait_reason::held)
+    return;
+  tasks_.edit_spec(x).further.take(held_task);
+  health_.count_held(x.spec->task_type, -1);
+  admission_.set_waits(x, {});
+}
+
+command_result task_lifecycle::resume(task_entry& x, const retry_command& how, applied_entry& out) {
+  auto& state = x.state;
+  if (how.options.fresh)
+    return refused(how.id, {ec::conflict, "/fresh",
+                            "task " + to_string(how.id) +
+                              " is held and keeps its steps: retry it without `fresh`, or cancel it first"});
+  end_hold(x);
+  state.failures = 0;
+  state.lost_in_a_row = 0;
+  if (how.delay.count() > 0) {
+    state.due = context_.now() + how.delay;
+    tasks_.touch_and_report(change_kind::parked, x, state.status, out);
+  } else {
+    admission_.admit_and_report(x, state.status, out);
+  }
+  return accepted(how.id, state.status);
+}
+
+} // namespace overwatch

@@ -1,0 +1,29 @@
+#include "messages/type_health.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace overwatch {
+
+void add_type_health(type_health_reply& all, type_health_reply&& one) {
+  auto added = std::move(one);
+  const auto is_before = [](const type_health& a, const type_health& b) { return a.task_type < b.task_type; };
+  for (auto& from : added.types) {
+    const auto to = std::lower_bound(all.types.begin(), all.types.end(), from, is_before);
+    if (to == all.types.end() || to->task_type != from.task_type) {
+      all.types.insert(to, std::move(from));
+      continue;
+    }
+    to->held += from.held;
+    if (from.recent_failures > to->recent_failures) {
+      to->recent_failures = from.recent_failures;
+      to->failed_at = from.failed_at;
+    }
+    if (from.undo_skipped_at > to->undo_skipped_at) {
+      to->undo_skipped_at = from.undo_skipped_at;
+      to->undo_skipped_in = from.undo_skipped_in;
+    }
+  }
+}
+
+} // namespace overwatch
