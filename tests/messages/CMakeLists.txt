@@ -8,6 +8,8 @@ overwatch_test(messages
     inline_actors_test.cpp
     metric_test.cpp
     network_test.cpp
+    step_cases_test.cpp
     task_id_test.cpp
     task_spread_test.cpp
-  LINK overwatch::client)
+  LINK overwatch::client dep::json)
+target_compile_definitions(test_messages PRIVATE STEP_CASES_FILE="${PROJECT_SOURCE_DIR}/tests/clients/step_cases.json")
