@@ -23,6 +23,13 @@ void note_slot(schedule_record& record, schedule_slot slot) {
   if (history.size() <= max_schedule_history)
     return;
   auto kept = kept_runs(record);
+  // The oldest run that a later one has overtaken stays, so that its alert does not end while it hangs.
+  const auto ended =
+    std::find_if(history.begin(), history.end(), [](const auto& x) { return !x.task.is_nil() && !x.note.empty(); });
+  const auto overtaken = std::find_if(history.rbegin(), std::make_reverse_iterator(ended),
+                                      [](const auto& x) { return !x.task.is_nil() && x.note.empty(); });
+  if (record.definition.overlap == overlap_policy::allow && overtaken.base() != ended)
+    kept.push_back(overtaken->task);
   auto may_go = [&](const auto& x) { return std::find(kept.begin(), kept.end(), x.task) == kept.end(); };
   history.erase(std::next(std::find_if(history.rbegin(), history.rend(), may_go)).base());
 }

@@ -15,7 +15,13 @@ namespace {
 constexpr auto longest_start_delay = std::chrono::minutes{10};
 constexpr auto longest_start_delay_behind = std::chrono::minutes{1}; // once a later run is due as well
 constexpr auto late_run_interval = std::chrono::seconds{10};         // between two requests for one schedule
-constexpr size_t max_late_runs = 200;                                // requests at once
+
+// Where runs may overlap, one is hung once it has lasted this long, and either number of later runs is reached.
+constexpr auto shortest_hang = std::chrono::minutes{1};
+constexpr std::ptrdiff_t later_runs_due = 10;
+constexpr std::ptrdiff_t later_runs_ended = 3;
+
+constexpr size_t max_late_runs = 200; // requests at once
 
 /// Neither member is set if the history allows no conclusion.
 struct schedule_verdict {
@@ -189,16 +195,21 @@ void schedule_alerts::entry::follow_runs(const schedule_record& x) {
   const auto before = std::exchange(unstarted, {});
   const auto started_before = std::exchange(started, {});
   const auto& spec = *x.definition.task.spec;
-  if (spec.required_gates.empty() && spec.depends_on.empty()) { // otherwise its runs are meant to wait
+  const auto may_overlap = x.definition.overlap == overlap_policy::allow;
+  is_meant_to_wait = !spec.required_gates.empty() || !spec.depends_on.empty();
+  overlapping.clear();
+  if (may_overlap || !is_meant_to_wait) {
     auto is_oldest = [&](const schedule_slot& slot) { return slot.task == before.front().task; };
     if (!before.empty() && std::none_of(x.history.begin(), x.history.end(), is_oldest))
       unstarted.push_back(before.front()); // it has waited for longer than the history reaches back
     for (auto slot = x.history.rbegin(); slot != x.history.rend(); ++slot) {
       newest_slot = std::max(newest_slot, slot->time);
+      if (may_overlap && !slot->task.is_nil() && !slot->by_hand)
+        overlapping[slot->time] |= !slot->note.empty();
       if (slot->task.is_nil() || !slot->note.empty())
         continue;
-      if (started_before.count(slot->task) > 0)
-        started.insert(slot->task);
+      if (const auto run = started_before.find(slot->task); run != started_before.end())
+        started.insert(*run);
       else
         unstarted.push_back(*slot);
     }
@@ -214,6 +225,18 @@ bool schedule_alerts::entry::is_late(timestamp since, timestamp now) const {
 bool schedule_alerts::entry::may_be_stalled(timestamp now) const {
   return oldest == start_state::stalled ||
          (oldest == start_state::unknown && !unstarted.empty() && is_late(unstarted.front().time, now));
+}
+
+std::optional<schedule_alerts::problem> schedule_alerts::entry::hung_run() const {
+  for (const auto& [task, run] : started) {
+    if (!run.since || newest_slot - *run.since < shortest_hang)
+      continue;
+    const auto later = overlapping.upper_bound(*run.since);
+    if (std::distance(later, overlapping.end()) >= later_runs_due ||
+        std::count_if(later, overlapping.end(), [](const auto& x) { return x.second; }) >= later_runs_ended)
+      return problem{"a run has lasted for several periods and may be hung", run.slot, task};
+  }
+  return std::nullopt;
 }
 
 std::vector<schedule_alerts::late_run> schedule_alerts::take_late_runs(timestamp now) {
@@ -234,20 +257,21 @@ std::vector<schedule_alerts::late_run> schedule_alerts::take_late_runs(timestamp
   return result;
 }
 
-void schedule_alerts::take_run_state(const late_run& x, std::optional<timestamp> waits_since, timestamp now) {
+void schedule_alerts::take_run_state(const late_run& x, const run_state& state, timestamp now) {
   const auto found = schedules_.find(x.schedule);
   if (found == schedules_.end() || found->second.unstarted.empty() || found->second.unstarted.front().task != x.task)
     return;
   auto& known = found->second;
   changed_.insert(x.schedule);
-  if (!waits_since) {
-    known.started.insert(x.task);
+  if (!state.waits_since) {
+    known.started[x.task] = {known.unstarted.front().time, state.runs_since};
     known.unstarted.erase(known.unstarted.begin());
     known.oldest = start_state::unknown;
     known.ask_at = now;
     return;
   }
-  known.oldest = known.is_late(*waits_since, now) ? start_state::stalled : start_state::waits;
+  known.oldest =
+    !known.is_meant_to_wait && known.is_late(*state.waits_since, now) ? start_state::stalled : start_state::waits;
   if (const auto slot = known.unstarted.front().time; known.oldest == start_state::stalled && known.problem_slot < slot)
     known.to_raise =
       problem{"a run has not started; `overwatch why " + to_string(x.task) + "` shows what it waits for", slot, x.task};
@@ -289,6 +313,10 @@ void schedule_alerts::update(const std::string& name, alert_book& alerts, timest
       known.to_raise = std::move(problem); // until there is room
     if (known.to_raise || known.to_resolve)
       changed_.insert(name);
+  } else if (const auto hung = known.hung_run()) {
+    if (!known.problem_slot && known.oldest != start_state::stalled &&
+        !raise_for_schedule(name, {}, *hung, alerts, now))
+      changed_.insert(name); // until there is room
   } else if (!known.may_be_stalled(now) && std::exchange(known.to_resolve, false)) {
     report_schedule(name, {}, {}, alerts, now);
   }

@@ -22,8 +22,8 @@ inline bool is_schedule_alert(const alert_record& x) {
 /// The task of the run that a schedule's alert describes; nil if there is none.
 task_id run_of(const alert_record& x);
 
-/// Keeps one alert open for each schedule whose newest run failed, was missed, overruns or does not start. A schedule
-/// that runs on each node has one for each node.
+/// Keeps one alert open for each schedule whose newest run failed, was missed, overruns or does not start, or that has
+/// a hung run. A schedule that runs on each node has one for each node.
 ///
 /// The alert follows from the schedule's stored history and the state of its tasks, so a new leader reaches the same
 /// result.
@@ -54,8 +54,13 @@ public:
   /// start.
   std::vector<late_run> take_late_runs(timestamp now);
 
-  /// `waits_since`: when the run became due; none: it has started, or its task is gone.
-  void take_run_state(const late_run& x, std::optional<timestamp> waits_since, timestamp now);
+  /// Neither is set if the run has ended, or its task is gone.
+  struct run_state {
+    std::optional<timestamp> waits_since; ///< when it became due
+    std::optional<timestamp> runs_since;
+  };
+
+  void take_run_state(const late_run& x, const run_state& state, timestamp now);
 
   /// True if the next `look` has work.
   bool has_changed() const { return !changed_.empty(); }
@@ -66,6 +71,11 @@ public:
 private:
   enum class start_state : uint8_t { unknown, waits, stalled };
 
+  struct started_run {
+    timestamp slot;
+    std::optional<timestamp> since; // none: it has ended, and its outcome is not in the history yet
+  };
+
   struct entry {
     std::vector<std::string> tags;
     bool is_per_node = false;
@@ -74,14 +84,17 @@ private:
     std::optional<timestamp> problem_slot; // of the problem that the history shows
 
     std::vector<schedule_slot> unstarted;      // unfinished runs that are not known to have started, oldest first
-    std::set<task_id> started;                 // the other unfinished runs
+    std::map<task_id, started_run> started;    // the other unfinished runs
     start_state oldest = start_state::unknown; // of `unstarted`
     timestamp newest_slot;
     timestamp ask_at;
+    bool is_meant_to_wait = false;         // for a gate or another task
+    std::map<timestamp, bool> overlapping; // if runs may overlap: the slots in the history, and whether a run has ended
 
     void follow_runs(const schedule_record& x);
     bool is_late(timestamp since, timestamp now) const;
     bool may_be_stalled(timestamp now) const;
+    std::optional<problem> hung_run() const;
   };
 
   /// What the history of a node has shown since the last `look`.

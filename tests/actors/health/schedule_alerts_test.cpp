@@ -237,10 +237,27 @@ TEST_F(ScheduleAlertsTest, FailureIsReportedEvenIfALaterRunSucceededFirst) {
     auto hung = next_run();
     for (size_t i = 0; i < later_runs; ++i)
       succeed(next_run());
-    EXPECT_THAT(alerts(), IsEmpty()) << "overlap is allowed";
+    EXPECT_EQ(alerts().empty(), later_runs == 1) << "overlap is allowed, but not for ever";
     fail(hung);
     EXPECT_EQ(run_of(alerts().at(0)), hung.task.spec->id);
+    EXPECT_THAT(alerts().at(0).message, testing::HasSubstr("a run failed"));
   }
+}
+
+TEST_F(ScheduleAlertsTest, HungRunAlertsUntilItEndsAlthoughLaterRunsSucceed) {
+  store([](schedule_definition& x) { x.overlap = overlap_policy::allow; });
+  auto hung = next_run();
+  for (size_t i = 0; i < max_schedule_history + 2; ++i) {
+    EXPECT_EQ(alerts().size(), i < 3 ? 0U : 1U) << i;
+    succeed(next_run());
+  }
+  stop_manager();
+  start_manager();
+  succeed(next_run());
+  EXPECT_EQ(run_of(alerts().at(0)), hung.task.spec->id);
+  EXPECT_THAT(sent(), ElementsAre("mail: new"));
+  succeed(hung);
+  EXPECT_THAT(sent(), ElementsAre("mail: resolved"));
 }
 
 TEST_F(ScheduleAlertsTest, RunThatGetsNoSlotRaisesAnAlertThatANewLeaderKeeps) {
