@@ -201,7 +201,7 @@ class SysadminTest(unittest.TestCase):
         self.await_mail(6)
         self.overwatch("notify", "test", "ops")
 
-        web = f"service http://127.0.0.1:{self.nginx.port}/ on host"
+        web = "service web on host"
         db = f"database postgresql://127.0.0.1:{self.postgres.port}/postgres on host"
         self.assertEqual(
             [(mail["To"], mail["Subject"]) for mail in self.mails()],

@@ -76,6 +76,18 @@ std::string fitted_text(const alert_message& x, size_t limit, std::string (*esca
   return escape(text_of(x, budget), limit);
 }
 
+/// Discord does not recognize a link with backslashes in it.
+std::string discord_text(const alert_message& x) {
+  auto result = fitted_text(x, discord_description, for_discord);
+  for (const auto& alert : x.alerts) {
+    const auto link = link_of(alert, x.web_ui);
+    const auto as_text = '\n' + for_discord(link, SIZE_MAX);
+    if (const auto at = result.find(as_text); !link.empty() && at != std::string::npos)
+      result.replace(at, as_text.size(), '\n' + link);
+  }
+  return result;
+}
+
 json::object plain_text(std::string text) {
   return {{"type", "plain_text"}, {"text", std::move(text)}, {"emoji", false}};
 }
@@ -141,7 +153,7 @@ std::string discord_body(const alert_message& x) {
   constexpr int orange = 0xF79009;
   constexpr int green = 0x12B76A;
   json::object embed{{"title", for_discord(title_of(x), discord_title)},
-                     {"description", fitted_text(x, discord_description, for_discord)},
+                     {"description", discord_text(x)},
                      {"color", is_all_over(x)    ? green
                                : has_critical(x) ? red
                                                  : orange}};

@@ -67,7 +67,9 @@ struct errand {
   const alert_message& message;
   const std::string& api;
 
-  server_access server() const { return {secrets.url, receiver.user, secrets.password, receiver.ca_file}; }
+  server_access server() const {
+    return {secrets.url, receiver.user, secrets.password, receiver.ca_file, message.trial};
+  }
 
   web_request request(std::string url, std::string body) const {
     web_request result;

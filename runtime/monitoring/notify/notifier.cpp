@@ -142,7 +142,9 @@ void notifier_state::send(uint64_t number) {
   auto found = waiting_.find(number);
   if (found == waiting_.end())
     return;
-  self_->request(alerts_.runner_for(self_), alerts_limit, errand_for(found->second.message))
+  self_
+    ->request(alerts_[found->second.message.receiver].runner_for(self_), alerts_limit,
+              errand_for(found->second.message))
     .then(
       [this, number](const errand_reply& reply) {
         if (reply.result.taken && reply.result.deferred.empty())

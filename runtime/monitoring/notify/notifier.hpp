@@ -61,8 +61,8 @@ private:
   pointer self_ = nullptr;
   notifier_options options_;
   std::shared_ptr<const courier> courier_;
-  errand_desk trials_; ///< a dead receiver of alerts must not hold a trial up
-  errand_desk alerts_;
+  errand_desk trials_;                        ///< a dead receiver of alerts must not hold a trial up
+  std::map<std::string, errand_desk> alerts_; ///< by receiver, because a mail server may take minutes
   task_id_generator ids_{1};
   size_t trials_under_way_ = 0;
   std::map<std::string, told_alert> told_; ///< by receiver, resource and metric

@@ -91,11 +91,9 @@ std::string repair_lines(const alert_record& x) {
   return result;
 }
 
-std::string link_line(const alert_record& x, const std::string& web_ui) {
-  if (web_ui.empty() || x.id.is_nil())
-    return {};
-  auto run = is_over(x) ? task_id{} : run_of(x);
-  return web_ui + (run.is_nil() ? "/#/health/alerts/" + to_string(x.id) : "/#/tasks/" + to_string(run)) + "\n";
+// A service is known by the name of its monitor; its resource id is an address.
+const std::string& subject_of(const alert_record& x) {
+  return x.resource_type == name_of(monitor_kind::service) && !x.monitor.empty() ? x.monitor : x.resource_id;
 }
 
 // Indented, so that a program's output cannot pass for a line of the notification.
@@ -114,7 +112,7 @@ std::string resource_list(const alert_message& x) {
   std::vector<std::string> names;
   std::string result;
   for (const auto& alert : x.alerts) {
-    auto name = one_line(alert.resource_type + " " + alert.resource_id, 60);
+    auto name = one_line(alert.resource_type + " " + subject_of(alert), 60);
     if (std::find(names.begin(), names.end(), name) != names.end())
       continue;
     if (names.size() == most_named)
@@ -161,10 +159,17 @@ std::string one_line(std::string_view text, size_t max_bytes) {
   return shortened(result, max_bytes);
 }
 
+std::string link_of(const alert_record& x, const std::string& web_ui) {
+  if (web_ui.empty() || x.id.is_nil())
+    return {};
+  auto run = is_over(x) ? task_id{} : run_of(x);
+  return web_ui + (run.is_nil() ? "/#/health/alerts/" + to_string(x.id) : "/#/tasks/" + to_string(run));
+}
+
 std::string headline_of(const alert_record& x) {
   auto result = std::string{word_of(x)} + ": " + one_line(x.resource_type, 60);
   if (!x.resource_id.empty() && x.resource_id != x.resource_type)
-    result += " " + one_line(x.resource_id, 120);
+    result += " " + one_line(subject_of(x), 120);
   if (!x.node.empty() && x.node != x.resource_id)
     result += " on " + one_line(x.node, 64);
   return result;
@@ -182,7 +187,9 @@ std::string details_of(const alert_record& x, const std::string& web_ui) {
   result += repair_lines(x);
   if (!x.id.is_nil())
     result += "Details: overwatch alerts show " + to_string(x.id) + "\n";
-  return result + link_line(x, web_ui) + output_block(x);
+  if (const auto link = link_of(x, web_ui); !link.empty())
+    result += link + "\n";
+  return result + output_block(x);
 }
 
 std::string title_of(const alert_message& x) {
@@ -192,6 +199,8 @@ std::string title_of(const alert_message& x) {
     return headline_of(x.alerts.front());
   if (x.group == group_of_many)
     return count_line(x) + ": " + resource_list(x);
+  if (!x.alerts.empty() && x.group == x.alerts.front().resource_type + ' ' + x.alerts.front().resource_id)
+    return one_line(x.alerts.front().resource_type + ' ' + subject_of(x.alerts.front()), 150) + ": " + count_line(x);
   return (x.group.empty() ? "" : one_line(x.group, 150) + ": ") + count_line(x);
 }
 

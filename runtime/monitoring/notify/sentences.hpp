@@ -18,6 +18,9 @@ std::string text_of(const alert_message& x, size_t max_bytes);
 /// The lines about one alert, without its headline. With the address of the web UI, they include a link.
 std::string details_of(const alert_record& x, const std::string& web_ui = {});
 
+/// The address of the alert or its run in the web UI; empty if there is none.
+std::string link_of(const alert_record& x, const std::string& web_ui);
+
 /// `Critical: disk /srv on db1`
 std::string headline_of(const alert_record& x);
 

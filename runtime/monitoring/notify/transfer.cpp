@@ -18,12 +18,13 @@ int watch_progress(void* context, curl_off_t, curl_off_t, curl_off_t, curl_off_t
   return stop && stop() ? 1 : 0;
 }
 
-curl_ptr open(const server_access& server, const char* protocols, milliseconds limit, const stop_check& stop) {
+curl_ptr open(const server_access& server, const char* protocols, milliseconds connect_limit, milliseconds limit,
+              const stop_check& stop) {
   auto result = make_curl_handle();
   if (!result)
     return result;
   auto* handle = result.get();
-  curl_options options{server.url, connect_limit, limit, server.ca_file};
+  curl_options options{server.url, connect_limit, server.is_awaited ? awaited_limit : limit, server.ca_file};
   options.protocols = protocols;
   configure_curl(handle, options);
   set_progress_callback(handle, watch_progress, &stop);
@@ -87,6 +88,7 @@ struct mail_talk {
   std::string answer;
   std::vector<std::string> refused;
   std::vector<std::string> deferred;
+  bool has_tried_login = false;
   bool over = false; // what comes now is a farewell
 };
 
@@ -110,6 +112,7 @@ int listen(CURL*, curl_infotype kind, char* data, size_t size, void* context) {
   auto line = without_line_end({data, size});
   if (kind == CURLINFO_HEADER_OUT) {
     talk.over = talk.over || line == "QUIT";
+    talk.has_tried_login = talk.has_tried_login || line.substr(0, 5) == "AUTH ";
     talk.asked = line.substr(0, recipient.size()) == recipient ? line.substr(recipient.size()) : std::string_view{};
   } else if (kind == CURLINFO_HEADER_IN && line.size() > 3 && !talk.over) {
     talk.answer = line.substr(0, max_answer_bytes);
@@ -131,7 +134,7 @@ web_reply ask_web(const web_request& x, const stop_check& stop) {
   auto headers = x.headers;
   headers.emplace_back("Expect:"); // else larger bodies wait for the server's 100-continue
   auto list = make_curl_list(headers);
-  auto opened = open(x.server, "http,https", web_limit, stop);
+  auto opened = open(x.server, "http,https", web_connect_limit, web_limit, stop);
   if (!opened)
     return {0, {}, {}, "cannot initialize libcurl"};
   auto* handle = opened.get();
@@ -140,7 +143,7 @@ web_reply ask_web(const web_request& x, const stop_check& stop) {
   curl_easy_setopt(handle, CURLOPT_WRITEDATA, &into);
   if (x.method == "POST")
     set_request_body(handle, x.body);
-  auto code = curl_easy_perform(handle);
+  auto code = perform_transfer(handle);
   long status = 0;
   curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
   // An answer that is too long is one all the same.
@@ -166,7 +169,7 @@ mail_reply send_mail(const mail_request& x, const stop_check& stop) {
   auto server = x.server;
   if (parsed_url{server.url}.get(CURLUPART_PATH) == "/") // libcurl sends the path with EHLO
     server.url = server.url.substr(0, server.url.find_last_not_of('/') + 1) + '/' + x.greeting;
-  auto opened = open(server, "smtp,smtps", mail_limit, stop);
+  auto opened = open(server, "smtp,smtps", mail_greeting_limit, mail_limit, stop);
   if (!opened)
     return {false, false, {}, {}, "cannot initialize libcurl"};
   auto* handle = opened.get();
@@ -180,7 +183,19 @@ mail_reply send_mail(const mail_request& x, const stop_check& stop) {
   curl_easy_setopt(handle, CURLOPT_VERBOSE, 1L);
   curl_easy_setopt(handle, CURLOPT_DEBUGFUNCTION, listen);
   curl_easy_setopt(handle, CURLOPT_DEBUGDATA, &talk);
-  auto code = curl_easy_perform(handle);
+  curl_easy_setopt(handle, CURLOPT_SERVER_RESPONSE_TIMEOUT, static_cast<long>(mail_limit.count() / 1'000));
+  // libcurl tries only the strongest mechanism on offer. GSSAPI ignores the password, and servers offer challenges that
+  // their hashed passwords cannot answer. So PLAIN and LOGIN come first, unless they would reveal the password.
+  constexpr const char* plain = "AUTH=PLAIN;AUTH=LOGIN";
+  constexpr const char* challenges = "AUTH=DIGEST-MD5;AUTH=CRAM-MD5;AUTH=NTLM";
+  auto code = CURLE_OK;
+  for (const auto* mechanisms : {x.encrypted ? plain : challenges, x.encrypted ? challenges : plain}) {
+    curl_easy_setopt(handle, CURLOPT_LOGIN_OPTIONS, mechanisms);
+    talk.over = false;
+    code = perform_transfer(handle);
+    if (code != CURLE_LOGIN_DENIED || talk.has_tried_login)
+      break;
+  }
   mail_reply reply;
   reply.taken = code == CURLE_OK;
   reply.answer = talk.answer;
@@ -191,6 +206,10 @@ mail_reply send_mail(const mail_request& x, const stop_check& stop) {
   // The answers of servers begin with 4 when another try may help, with 5 when it will not.
   auto refused = talk.answer.size() > 3 && (talk.answer.front() == '4' || talk.answer.front() == '5');
   reply.for_good = refused && talk.answer.front() == '5' && reply.deferred.empty();
+  if (code == CURLE_LOGIN_DENIED && !talk.has_tried_login) {
+    reply.problem = parsed_url{x.server.url}.host() + " offers no login with a password; enable PLAIN or LOGIN there";
+    return reply;
+  }
   reply.problem = refused && code != CURLE_LOGIN_DENIED ? parsed_url{x.server.url}.host() + " rejected the email"
                                                         : explain(code, x.server.url);
   return reply;

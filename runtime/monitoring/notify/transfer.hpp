@@ -17,7 +17,8 @@ struct server_access {
   std::string url;
   std::string user;
   std::string password;
-  std::string ca_file; ///< empty: who the machine trusts
+  std::string ca_file;     ///< empty: who the machine trusts
+  bool is_awaited = false; ///< a client waits for the result, so `awaited_limit` applies
 };
 
 struct web_request {
@@ -54,9 +55,11 @@ struct mail_reply {
 };
 
 inline constexpr size_t max_answer_bytes = 4'096;
-inline constexpr milliseconds connect_limit{5'000};
-inline constexpr milliseconds web_limit{15'000};
-inline constexpr milliseconds mail_limit{20'000};
+inline constexpr milliseconds web_connect_limit{30'000}; ///< includes DNS, which waits 5 s for each dead name server
+inline constexpr milliseconds web_limit{45'000};
+inline constexpr milliseconds mail_greeting_limit{300'000}; ///< RFC 5321, section 4.5.3.2.1
+inline constexpr milliseconds mail_limit{660'000};          ///< includes the 10 minutes of section 4.5.3.2.6
+inline constexpr milliseconds awaited_limit{25'000};        ///< below the default of `http.request-timeout`
 inline constexpr std::chrono::seconds longest_retry_after{600};
 
 web_reply ask_web(const web_request& x, const stop_check& stop);

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <clocale>
 #include <cstdlib>
 
 namespace overwatch {
@@ -30,6 +31,14 @@ void configure_curl(CURL* handle, const curl_options& x) {
   curl_easy_setopt(handle, CURLOPT_CAPATH, x.ca_file.empty() ? or_null(cas.directory) : nullptr);
   curl_easy_setopt(handle, CURLOPT_PROXY_CAINFO, or_null(cas.file));
   curl_easy_setopt(handle, CURLOPT_PROXY_CAPATH, or_null(cas.directory));
+}
+
+CURLcode perform_transfer(CURL* handle) {
+  static auto* const utf8 = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr); // if null, the thread keeps its locale
+  auto* const before = ::uselocale(utf8);
+  const auto result = curl_easy_perform(handle);
+  ::uselocale(before);
+  return result;
 }
 
 void set_progress_callback(CURL* handle, curl_xferinfo_callback callback, const void* context) {

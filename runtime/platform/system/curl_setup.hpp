@@ -33,6 +33,9 @@ curl_ptr make_curl_handle();
 /// Prepares the next transfer. libcurl's defaults stay: it verifies certificates and follows no redirects.
 void configure_curl(CURL* handle, const curl_options& x);
 
+/// `curl_easy_perform`, which reads an international host name as UTF-8 whatever the locale is.
+CURLcode perform_transfer(CURL* handle);
+
 /// libcurl calls `callback` at least once a second, and aborts the transfer if it returns nonzero.
 void set_progress_callback(CURL* handle, curl_xferinfo_callback callback, const void* context);
 
@@ -61,6 +64,8 @@ public:
   bool set(CURLUPart part, const std::string& text, unsigned flags = 0) {
     return curl_url_set(url_.get(), part, text.c_str(), flags) == CURLUE_OK;
   }
+
+  void clear(CURLUPart part) { curl_url_set(url_.get(), part, nullptr, 0); }
 
   /// Empty if the URL is invalid or has no such part.
   std::string get(CURLUPart part, unsigned flags = 0) const;

@@ -249,6 +249,23 @@ TEST(CourierTest, MailIsEncryptedOrNotSent) {
   EXPECT_TRUE(plain.told().empty());
 }
 
+TEST(CourierTest, MailLoginUsesThePasswordWhateverElseIsOffered) {
+  certificates made;
+  auto log_in = [&](const char* mechanisms, const char* encryption) {
+    outside server{made.with({"mail", "--user", "ann@example.org:" + secret, "--mechanisms", mechanisms})};
+    auto x = mailbox(server);
+    x.encryption = encryption;
+    x.ca_file = made.ca();
+    x.user = "ann@example.org";
+    x.password = secret;
+    return deliver(x);
+  };
+  EXPECT_EQ(log_in("GSSAPI NTLM CRAM-MD5 XOAUTH2 PLAIN", "required").problem, "");
+  EXPECT_EQ(log_in("GSSAPI PLAIN", "none").problem, "");
+  EXPECT_THAT(log_in("CRAM-MD5", "required").problem, HasSubstr("rejected the user name or password"));
+  EXPECT_THAT(log_in("GSSAPI", "required").problem, HasSubstr("offers no login with a password"));
+}
+
 TEST(CourierTest, CommandGetsTheMessageAsJson) {
   courier_options options;
   options.receivers["ops"].kind = "command";

@@ -70,7 +70,7 @@ class Mail(socketserver.StreamRequestHandler):
         if options.tls and not self.encrypted:
             lines.append("STARTTLS")
         if options.user:
-            lines.append("AUTH PLAIN")
+            lines.append("AUTH " + options.mechanisms)
         for line in lines[:-1]:
             self.reply("250-" + line)
         self.reply("250 " + lines[-1])
@@ -122,6 +122,8 @@ class Mail(socketserver.StreamRequestHandler):
                 self.extensions()
             elif verb == "STARTTLS":
                 self.start_tls()
+            elif verb == "AUTH" and line.split()[1] != "PLAIN":
+                self.reply("535 5.7.8 this mechanism does not work here")
             elif verb == "AUTH":
                 self.log_in(line.split()[2:])
             elif verb == "MAIL":
@@ -159,6 +161,7 @@ def main():
     parser.add_argument("--defer-once", action="append", default=[])
     parser.add_argument("--retry-after")
     parser.add_argument("--user")
+    parser.add_argument("--mechanisms", default="PLAIN")
     parser.add_argument("--tls", nargs=2)
     parser.add_argument("--port", type=int, default=0)
     options = parser.parse_args()

@@ -267,3 +267,23 @@ TEST(ChatTest, EscapingDoesNotCutOffTheCountOfOmittedAlerts) {
               testing::EndsWith("more\\: overwatch alerts"));
   EXPECT_THAT(text_at(json::parse(slack_body(x)), "/blocks/1/text/text"), testing::EndsWith("more: overwatch alerts"));
 }
+
+TEST(SentencesTest, ServiceIsNamedAfterItsMonitor) {
+  auto x = full_disk();
+  x.monitor = "shop";
+  x.resource_type = "service";
+  x.resource_id = "https://shop.example.org/health";
+  auto message = message_of({x});
+  EXPECT_EQ(title_of(message), "Critical: service shop on db1");
+  message.alerts.push_back(x);
+  message.group = "service " + x.resource_id;
+  EXPECT_EQ(title_of(message), "service shop: 2 critical");
+}
+
+TEST(SentencesTest, LinkForDiscordIsNotEscaped) {
+  auto message = message_of({full_disk()});
+  message.web_ui = "https://my-node.test:8765";
+  const auto link = link_of(message.alerts.front(), message.web_ui);
+  ASSERT_NE(link, "");
+  EXPECT_THAT(discord_body(message), HasSubstr(link));
+}
