@@ -82,7 +82,7 @@ constexpr std::string_view signal_input =
   "id": {"type": "string", "description": "The task's id, a UUID."},
   "name": {"type": "string", "maxLength": 256, "description": "The signal's name. why_task names the one that a task waits for."},
   "message_id": {"type": "string", "maxLength": 256, "description": "Identifies the signal, so that the same data can be sent again."},
-  "data": {"type": ["object", "array", "string", "number", "boolean", "null"], "description": "What the task receives: any JSON of at most 1 MiB."}}})";
+  "data": {"type": ["object", "array", "string", "number", "boolean", "null"], "items": {}, "description": "What the task receives: any JSON of at most 1 MiB."}}})";
 
 constexpr std::string_view approve_input =
   R"({"type": "object", "required": ["id", "reason"], "additionalProperties": false, "properties": {
@@ -116,15 +116,15 @@ const std::vector<mcp_tool>& mcp_tools() {
      "ones.",
      "POST", "/api/overwatch/tasks", submit_input},
     {"list_tasks", "List tasks", "Lists the tasks that match all filters, newest first, without payloads and results.",
-     "GET", "/api/overwatch/tasks", list_input, false, false, "limit=20"},
+     "GET", "/api/overwatch/tasks", list_input, false, "limit=20"},
     {"show_task", "Show a task", "Returns one task with its status, progress, payload, result and error.", "GET",
      "/api/overwatch/tasks/{id}", id_only},
     {"wait_for_task", "Wait for a task",
      "Waits until the task finishes and returns its result or error. If the wait times out, call it again.", "GET",
-     "/api/overwatch/tasks/{id}", wait_input, false, true},
+     "/api/overwatch/tasks/{id}", wait_input, true},
     {"cancel_task", "Cancel a task",
      "Cancels an unfinished task. This cannot be undone; retry_task creates a new task.", "POST",
-     "/api/overwatch/tasks/{id}/cancel", cancel_input, true},
+     "/api/overwatch/tasks/{id}/cancel", cancel_input},
     {"retry_task", "Retry a task",
      "Retries a finished task as a new task with its own id. If it has a retry that is in progress or has fixed the "
      "failure, returns that one. A failed task of a workflow resumes the workflow.",
@@ -144,7 +144,7 @@ const std::vector<mcp_tool>& mcp_tools() {
      "its latest change.",
      "GET", "/api/overwatch/gates", no_arguments},
     {"set_gate", "Open or close a gate", "A closed gate blocks or fails every task in the cluster that requires it.",
-     "PUT", "/api/overwatch/gates/{name}", gate_input, true},
+     "PUT", "/api/overwatch/gates/{name}", gate_input},
     {"list_task_types", "List task types",
      "Lists the task types that are served now, each with a description, and those that have no worker.", "GET",
      "/api/overwatch/pools", no_arguments},
@@ -154,7 +154,7 @@ const std::vector<mcp_tool>& mcp_tools() {
     {"signal_task", "Send a signal to a task",
      "Delivers a named signal with data, and resumes the task if it waits for it. Signals with one name form a queue. "
      "A repeat with the same data is ignored unless it has a new message_id.",
-     "POST", "/api/overwatch/tasks/{id}/signals/{name}", signal_input, false, false, "", "data"},
+     "POST", "/api/overwatch/tasks/{id}/signals/{name}", signal_input, false, "", "data"},
     {"list_edge_nodes", "List edge nodes",
      "Lists the machines and vehicles that run tasks for the cluster, with their labels and status: online, offline, "
      "or overdue (offline for longer than allowed).",
@@ -185,7 +185,7 @@ std::string listed_tool(const mcp_tool& x) {
   json.raw("inputSchema", json_of(parsed(x.input)));
   object_writer hints{json.member("annotations")};
   hints.boolean("readOnlyHint", x.method == "GET")
-    .boolean("destructiveHint", x.destroys)
+    .boolean("destructiveHint", x.method != "GET") // each starts, resumes or stops tasks, which can run commands
     .boolean("openWorldHint", false);
   hints.close();
   json.close();

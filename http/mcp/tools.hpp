@@ -14,7 +14,6 @@ struct mcp_tool {
   std::string_view method;
   std::string_view path;  ///< `{id}` is the argument `id`. The others are the query of a GET, or else the body
   std::string_view input; ///< JSON schema of the arguments
-  bool destroys = false;  ///< what it ends or closes does not come back by itself
   bool waits = false;     ///< answers when the task has ended
   std::string_view usual_query = {};   ///< what counts unless an argument says otherwise
   std::string_view body_argument = {}; ///< if set, this argument alone is the body

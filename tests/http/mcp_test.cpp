@@ -168,6 +168,11 @@ TEST_F(McpTest, EveryToolHasARouteAndASchema) {
       for (const auto& name : required->as_array())
         EXPECT_TRUE(schema.at("properties").as_object().contains(name.as_string())) << tool;
     EXPECT_FALSE(tool.at("description").as_string().empty());
+    for (const auto& property : schema.at("properties").as_object())
+      if (json::serialize(property.value().at("type")).find("array") != std::string::npos) {
+        EXPECT_TRUE(property.value().as_object().contains("items")) << property.key();
+      }
+    EXPECT_NE(tool.at("annotations").at("destructiveHint"), tool.at("annotations").at("readOnlyHint")) << tool;
   }
   for (const auto& tool : http::mcp_tools()) {
     const auto& routes = http::all_routes();
