@@ -117,7 +117,7 @@ int run_edge_node(const load_result& loaded, const handler_registry& own) {
   auto system = std::make_unique<system_config>(config);
   caf::actor_system actors{*system};
   const node_parts parts{**db, std::make_shared<obd2::buses>(actors), make_snapshots(config),
-                         std::make_shared<access_view>()};
+                         std::make_shared<access_view>(), std::make_shared<check_memory>(config)};
   const auto port = agent.port = start_edge_port(actors);
   log_line(severity::info, "node", "running as an edge node",
            {{"node", agent.identity.node}, {"data_dir", directory}, {"pid", ::getpid()}});

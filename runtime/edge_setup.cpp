@@ -143,6 +143,7 @@ void edge_setup::configure() {
   probes.erase(monitor_kind::task_queue);
   configure_executor(setup_, config_, handlers_, nullptr, std::make_shared<const probe_registry>(std::move(probes)));
   setup_.watcher->edge = true;
+  setup_.watcher->unconfirmed = parts_.checks->failures;
   auto& pools = setup_.pools;
   auto notifies = [](const pool_options& one) { return one.task_type == notification_type; };
   pools.erase(std::remove_if(pools.begin(), pools.end(), notifies), pools.end());

@@ -154,7 +154,7 @@ node_setup make_fixed_setup(const settings& config, const handler_registry& own,
   singletons.generator.native_rules = own.rules();
   singletons.generator.default_rules = default_rules();
   singletons.generator.parse_task = task_of_json;
-  x.watcher.emplace();
+  x.watcher.emplace().unconfirmed = parts.checks->failures;
   if (config.caf.port > 0) {
     x.address = own_address(config);
     x.watcher->sample = singletons.gates.sample;
@@ -288,7 +288,7 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
   auto system = std::make_unique<system_config>(config);
   caf::actor_system actors{*system};
   const node_parts parts{**db, std::make_shared<obd2::buses>(actors), make_snapshots(config),
-                         std::make_shared<access_view>()};
+                         std::make_shared<access_view>(), std::make_shared<check_memory>(config)};
   auto identity = open_identity(**db, config.cluster.nodes.empty(), config.cluster.partitions, random_seed);
   if (auto refusal = identity ? check_name(**db, *identity, node_name(config)) : identity.error())
     return fail_start(describe(refusal));

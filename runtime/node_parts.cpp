@@ -178,7 +178,9 @@ std::shared_ptr<const probe_registry> make_node_probes(const settings& config, c
   auto probes =
     make_probes({config.commands,
                  node_name(config),
-                 {config.vehicles, parts.adapters, config.cluster.nodes.empty() && config.edge.join_file.empty()}});
+                 {config.vehicles, parts.adapters, config.cluster.nodes.empty() && config.edge.join_file.empty()},
+                 parts.checks->mounts,
+                 parts.checks->certificates});
   set_limits(probes.at(monitor_kind::system).limits, config);
   return std::make_shared<const probe_registry>(std::move(probes));
 }

@@ -4,6 +4,7 @@
 #include "actors/roles/root.hpp"
 #include "actors/seams/probe.hpp"
 #include "config/settings/loader.hpp"
+#include "runtime/check_memory.hpp"
 #include "runtime/platform/init_system/supervised_node.hpp"
 #include "runtime/storage/rocks_store.hpp"
 #include "runtime/tasks/obd2/diagnostic.hpp"
@@ -51,6 +52,7 @@ struct node_parts {
   std::shared_ptr<obd2::buses> adapters;
   std::shared_ptr<file_snapshots> files;
   std::shared_ptr<access_view> access;
+  std::shared_ptr<check_memory> checks;
 };
 
 std::shared_ptr<file_snapshots> make_snapshots(const settings& config);

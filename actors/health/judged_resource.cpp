@@ -130,6 +130,13 @@ bool judged_resource::awaits_checks(uint32_t checks) const {
          });
 }
 
+bool judged_resource::counts_like(const judged_resource& other) const {
+  return failures_ == other.failures_ && failing_since_ == other.failing_since_ &&
+         answers_.is_equivalent(other.answers_) &&
+         std::equal(metrics_.begin(), metrics_.end(), other.metrics_.begin(), other.metrics_.end(),
+                    [](const auto& x, const auto& y) { return x.judged.is_equivalent(y.judged); });
+}
+
 bool judged_resource::known() const {
   return is_wrong() || is_unconfirmed() ||
          (answers_.known() &&

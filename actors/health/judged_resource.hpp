@@ -35,6 +35,9 @@ public:
   /// True if the newest check was bad, and fewer than `checks` in a row have been.
   bool awaits_checks(uint32_t checks) const;
 
+  /// True if both have the same counts of bad checks, since the same times.
+  bool counts_like(const judged_resource& other) const;
+
   /// Without status and readings.
   const resource_state& identity() const { return identity_; }
   void assign(std::string monitor, std::string node);

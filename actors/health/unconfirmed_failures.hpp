@@ -13,8 +13,8 @@ namespace overwatch {
 using counting_resources = std::map<std::string, std::shared_ptr<const checked_resource>>;
 
 /// Keeps the failures that have not lasted long enough for an alert while the watcher is replaced, as it is by a
-/// reload. The health manager knows only confirmed failures. Thread-safe, because the old and the new watcher may
-/// overlap.
+/// reload, and across a restart through `save` and `restore`. The health manager knows only confirmed failures.
+/// Thread-safe, because the old and the new watcher may overlap.
 class unconfirmed_failures {
 public:
   using time_point = std::chrono::steady_clock::time_point;
@@ -28,6 +28,18 @@ public:
   /// Frees what `find` no longer returns.
   void prune(time_point now);
 
+  /// Grows whenever a count or its start changes.
+  uint64_t revision() const;
+
+  /// Everything, encoded; empty if nothing is kept.
+  std::string save(const look_time& at) const;
+
+  /// Takes the result of `save` from an earlier process, whose steady clock may have been another. The time in between
+  /// counts as part of a failure, so what is older than `longest_node_restart` is dropped. False: it is damaged.
+  bool restore(std::string_view saved, const look_time& at);
+
+  static constexpr std::chrono::minutes longest_node_restart{20};
+
 private:
   struct entry {
     std::string definition; // encoded
@@ -37,6 +49,7 @@ private:
 
   mutable std::mutex mutex_;
   std::map<std::string, entry> monitors_;
+  uint64_t revision_ = 0;
 };
 
 } // namespace overwatch

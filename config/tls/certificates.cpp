@@ -5,6 +5,7 @@
 #include "config/text/text_file.hpp"
 
 #include <openssl/bio.h>
+#include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/x509.h>
@@ -13,6 +14,8 @@
 #include <arpa/inet.h>
 #include <sys/stat.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstring>
 #include <ctime>
@@ -46,13 +49,23 @@ void check_pem(const std::string& file, const std::string& path, const std::stri
     result.push_back({file, '"' + path + "\" " + cause, false});
 }
 
-certificate_ptr read_certificate(const std::string& file, const std::string& path, findings& result) {
+using certificate_list = std::vector<certificate_ptr>;
+
+certificate_list read_certificates(const std::string& file, const std::string& path, findings& result) {
+  certificate_list all;
   auto in = open_file(file, path, result);
   if (!in)
-    return nullptr;
-  certificate_ptr x{PEM_read_bio_X509(in.get(), nullptr, no_passphrase, nullptr)};
-  check_pem(file, path, x ? "" : "contains no PEM certificate", result);
-  return x;
+    return all;
+  while (certificate_ptr x{PEM_read_bio_X509(in.get(), nullptr, no_passphrase, nullptr)})
+    all.push_back(std::move(x));
+  ERR_clear_error(); // the end of the file
+  check_pem(file, path, all.empty() ? "contains no PEM certificate" : "", result);
+  return all;
+}
+
+certificate_ptr read_certificate(const std::string& file, const std::string& path, findings& result) {
+  auto all = read_certificates(file, path, result);
+  return all.empty() ? nullptr : std::move(all.front());
 }
 
 key_ptr read_key(const std::string& path, findings& result) {
@@ -75,29 +88,68 @@ std::string time_text(const ASN1_TIME* time) {
   return {text, static_cast<size_t>(size)};
 }
 
-void check_time(const std::string& file, const std::string& path, X509* x, std::chrono::system_clock::time_point now,
+void check_time(const std::string& file, const std::string& what, X509* x, std::chrono::system_clock::time_point now,
                 findings& result) {
   auto at = std::chrono::system_clock::to_time_t(now);
   auto soon = std::chrono::system_clock::to_time_t(now + certificate_notice);
   const auto* end = X509_get0_notAfter(x);
   if (ASN1_TIME_cmp_time_t(X509_get0_notBefore(x), at) > 0)
-    result.push_back({file, "\"" + path + "\" is not valid before " + time_text(X509_get0_notBefore(x))});
+    result.push_back({file, what + " is not valid before " + time_text(X509_get0_notBefore(x))});
   if (ASN1_TIME_cmp_time_t(end, at) <= 0)
-    result.push_back({file, "\"" + path + "\" expired on " + time_text(end) + ": issue a new one"});
+    result.push_back({file, what + " expired on " + time_text(end) + ": issue a new one"});
   else if (ASN1_TIME_cmp_time_t(end, soon) <= 0)
-    result.push_back({file, "\"" + path + "\" expires on " + time_text(end) + ": issue a new one", false});
+    result.push_back({file, what + " expires on " + time_text(end) + ": issue a new one", false});
 }
 
-// Time is judged by itself, with a better sentence.
-std::string why_not_issued(X509* certificate, X509* ca) {
-  std::unique_ptr<X509_STORE, openssl_free> trusted{X509_STORE_new()};
-  std::unique_ptr<X509_STORE_CTX, openssl_free> context{X509_STORE_CTX_new()};
-  X509_STORE_add_cert(trusted.get(), ca);
-  X509_STORE_set_flags(trusted.get(), X509_V_FLAG_NO_CHECK_TIME);
-  X509_STORE_CTX_init(context.get(), trusted.get(), certificate, nullptr);
-  if (X509_verify_cert(context.get()) == 1)
-    return {};
-  return X509_verify_cert_error_string(X509_STORE_CTX_get_error(context.get()));
+struct certificate_chain {
+  std::vector<X509*> links; // from the first of `own` upwards, as far as issuers were found; owned by the two lists
+  std::string problem;      // why it does not end at a trusted root
+};
+
+// As a peer builds it: the rest of `own` are untrusted intermediates. Without `now`, validity periods are ignored.
+certificate_chain build_chain(const certificate_list& own, const certificate_list& cas, std::optional<time_t> now) {
+  const std::unique_ptr<X509_STORE, openssl_free> trusted{X509_STORE_new()};
+  const std::unique_ptr<STACK_OF(X509), void (*)(STACK_OF(X509)*)> untrusted{
+    sk_X509_new_null(), [](STACK_OF(X509) * x) { sk_X509_free(x); }};
+  const std::unique_ptr<X509_STORE_CTX, openssl_free> context{X509_STORE_CTX_new()};
+  for (const auto& x : cas)
+    X509_STORE_add_cert(trusted.get(), x.get());
+  for (const auto& x : own)
+    sk_X509_push(untrusted.get(), x.get());
+  X509_STORE_CTX_init(context.get(), trusted.get(), own.front().get(), untrusted.get());
+  if (now)
+    X509_STORE_CTX_set_time(context.get(), 0, *now);
+  else
+    X509_STORE_CTX_set_flags(context.get(), X509_V_FLAG_NO_CHECK_TIME);
+  certificate_chain result;
+  if (X509_verify_cert(context.get()) != 1)
+    result.problem = X509_verify_cert_error_string(X509_STORE_CTX_get_error(context.get()));
+  if (X509_STORE_CTX_get_error(context.get()) == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT)
+    result.problem += "; add the root CA to that file";
+  const auto* links = X509_STORE_CTX_get0_chain(context.get());
+  for (int i = 0; i < sk_X509_num(links); ++i)
+    result.links.push_back(sk_X509_value(links, i));
+  ERR_clear_error();
+  return result;
+}
+
+// A file may have an expired CA beside its successor. Times are evaluated separately, with a better message.
+certificate_chain best_chain(const certificate_list& own, const certificate_list& cas,
+                             std::chrono::system_clock::time_point now) {
+  auto valid = build_chain(own, cas, std::chrono::system_clock::to_time_t(now));
+  return valid.problem.empty() ? valid : build_chain(own, cas, std::nullopt);
+}
+
+bool is_listed(const X509* x, const certificate_list& list) {
+  return std::any_of(list.begin(), list.end(), [x](const auto& one) { return one.get() == x; });
+}
+
+std::string subject_name_of(const X509* x) {
+  std::array<char, 128> name{};
+  X509_NAME_get_text_by_NID(X509_get_subject_name(x), NID_commonName, name.data(), int{name.size()});
+  std::replace_if(
+    name.begin(), name.end(), [](char c) { return static_cast<unsigned char>(c) > '~'; }, '?');
+  return name.data();
 }
 
 std::string address_text(const ASN1_OCTET_STRING* bytes) {
@@ -144,18 +196,51 @@ bool is_certificate_for(const std::string& path, const std::string& host) {
 std::vector<certificate_finding> check_certificates(const certificate_files& files,
                                                     std::chrono::system_clock::time_point now) {
   findings result;
-  auto certificate = read_certificate("certificate", files.certificate, result);
-  auto key = read_key(files.key, result);
-  auto ca = files.ca.empty() ? nullptr : read_certificate("ca", files.ca, result);
-  if (certificate)
-    check_time("certificate", files.certificate, certificate.get(), now, result);
-  if (ca)
-    check_time("ca", files.ca, ca.get(), now, result);
-  if (certificate && key && X509_check_private_key(certificate.get(), key.get()) != 1)
+  const auto own = read_certificates("certificate", files.certificate, result);
+  const auto key = read_key(files.key, result);
+  const auto cas = files.ca.empty() ? certificate_list{} : read_certificates("ca", files.ca, result);
+  if (own.empty())
+    return result;
+  check_time("certificate", '"' + files.certificate + '"', own.front().get(), now, result);
+  if (key && X509_check_private_key(own.front().get(), key.get()) != 1)
     result.push_back({"key", "\"" + files.key + "\" is not the private key of \"" + files.certificate + "\""});
-  if (certificate && ca)
-    if (auto why = why_not_issued(certificate.get(), ca.get()); !why.empty())
-      result.push_back({"certificate", "\"" + files.certificate + "\" was not issued by \"" + files.ca + "\": " + why});
+  if (cas.empty())
+    return result;
+  const auto chain = best_chain(own, cas, now);
+  for (size_t i = 1; i < chain.links.size(); ++i) {
+    auto* x = chain.links[i];
+    const auto is_own = is_listed(x, own);
+    const auto name = is_own || cas.size() > 1 ? "the CA \"" + subject_name_of(x) + "\" in " : std::string{};
+    check_time(is_own ? "certificate" : "ca", name + '"' + (is_own ? files.certificate : files.ca) + '"', x, now,
+               result);
+  }
+  if (!chain.problem.empty())
+    result.push_back(
+      {"certificate", "\"" + files.certificate + "\" was not issued by \"" + files.ca + "\": " + chain.problem});
+  return result;
+}
+
+std::optional<chain_expiry> first_expiry(const certificate_files& files, std::chrono::system_clock::time_point now) {
+  findings ignored;
+  const auto own = read_certificates("certificate", files.certificate, ignored);
+  const auto key = read_key(files.key, ignored);
+  const auto cas = files.ca.empty() ? certificate_list{} : read_certificates("ca", files.ca, ignored);
+  const auto is_usable =
+    !own.empty() && key && cas.empty() == files.ca.empty() && X509_check_private_key(own.front().get(), key.get()) == 1;
+  ERR_clear_error();
+  if (!is_usable)
+    return std::nullopt;
+  std::optional<chain_expiry> result;
+  for (const auto* x : best_chain(own, cas, now).links) {
+    std::tm parts{};
+    if (ASN1_TIME_to_tm(X509_get0_notAfter(x), &parts) != 1)
+      continue;
+    // A certificate without an end has the year 9999, which the system clock cannot represent.
+    const auto latest = std::chrono::system_clock::to_time_t(std::chrono::system_clock::time_point::max());
+    const auto end = std::chrono::system_clock::from_time_t(std::min(::timegm(&parts), latest));
+    if (!result || end < result->end)
+      result = {end, subject_name_of(x), is_listed(x, own) ? files.certificate : files.ca};
+  }
   return result;
 }
 

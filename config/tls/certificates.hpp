@@ -9,9 +9,9 @@ namespace overwatch {
 
 /// Paths of PEM files.
 struct certificate_files {
-  std::string certificate;
+  std::string certificate; ///< intermediate CAs may follow it in the file
   std::string key;
-  std::string ca; ///< empty: whoever looks at the certificate knows the authority
+  std::string ca; ///< the trusted CAs; empty: whoever looks at the certificate knows the authority
 };
 
 /// What is wrong with one of them.
@@ -27,6 +27,16 @@ inline constexpr std::chrono::hours certificate_notice{24 * 30};
 /// Reads the files: can they be read, do they belong together, was the one issued by the other, and when do they end?
 std::vector<certificate_finding> check_certificates(const certificate_files& files,
                                                     std::chrono::system_clock::time_point now);
+
+struct chain_expiry {
+  std::chrono::system_clock::time_point end;
+  std::string subject; ///< the common name
+  std::string path;
+};
+
+/// The first to expire among the certificate and the CAs that it depends on. Nothing if a file is unreadable, or the
+/// private key does not match.
+std::optional<chain_expiry> first_expiry(const certificate_files& files, std::chrono::system_clock::time_point now);
 
 /// What a certificate says of itself.
 struct certificate_content {

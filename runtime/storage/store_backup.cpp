@@ -71,15 +71,16 @@ uint64_t missing_bytes(rocks_store& store, const std::map<std::string, uint64_t>
   return result;
 }
 
-/// The node's own small files. Not its lock, process id, boot id and log; and not its snapshots: they are directories.
+/// The node's own small files. Not its lock, process id, boot id, log and check state; and not its snapshots: they are
+/// directories.
 std::vector<fs::path> node_files(const fs::path& data_directory) {
   std::vector<fs::path> result;
   for (const auto& file : list_directory(data_directory).paths) {
     auto name = file.filename().string();
     std::error_code unknown;
     if (name.rfind("node.", 0) == 0 && name != "node.pid" && name != "node.reload" && name != "node.boot" &&
-        name.rfind("node.log", 0) != 0 && fs::is_regular_file(fs::symlink_status(file, unknown)) &&
-        fs::file_size(file, unknown) <= small_file_bytes)
+        name.rfind("node.log", 0) != 0 && name.rfind("node.checks", 0) != 0 &&
+        fs::is_regular_file(fs::symlink_status(file, unknown)) && fs::file_size(file, unknown) <= small_file_bytes)
       result.push_back(file);
   }
   return result;

@@ -32,5 +32,9 @@ overwatch_library(monitors
     nagios_output.cpp
     ping.cpp
     service_options.cpp
+    dns_query.cpp
+    known_mounts.cpp
+    own_certificates.cpp
   LINK overwatch::obd2 overwatch::system overwatch::user_task overwatch::actors_seams overwatch::config overwatch::text
        dep::json dep::sqlite overwatch::curl_setup OpenSSL::SSL)
+target_link_libraries(overwatch_monitors PRIVATE dep::cares)

@@ -1,6 +1,7 @@
 #include "config/text/glob.hpp"
 #include "runtime/monitoring/monitors/host_mounts.hpp"
 #include "runtime/monitoring/monitors/kinds.hpp"
+#include "runtime/monitoring/monitors/known_mounts.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"
 #include "runtime/monitoring/monitors/options.hpp"
 #include "runtime/monitoring/monitors/path_probe.hpp"
@@ -10,6 +11,7 @@
 
 #include <limits.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -22,6 +24,7 @@ namespace {
 using std::chrono::steady_clock;
 
 constexpr double bytes_per_mb = 1024 * 1024;
+constexpr double nearly_full_percent = 90;
 
 bool has_word(const std::string& options, const std::string& word) {
   return ("," + options + ",").find("," + word + ",") != std::string::npos;
@@ -39,8 +42,9 @@ std::string device_name(const procfs::mount& mount) {
 /// One resource for each device, under the shortest of its mount points.
 class disk_probe : public path_probe {
 public:
-  disk_probe(const monitor_definition& x, std::string prefix)
-    : target_{x.target}, wanted_{x.target}, prefix_{std::move(prefix)} {
+  disk_probe(const monitor_definition& x, std::string prefix, std::shared_ptr<known_mounts> known)
+    : target_{x.target}, wanted_{x.target}, prefix_{std::move(prefix)}, known_{std::move(known)}, owner_{"disk " +
+                                                                                                         x.target} {
     for (const auto& pattern : list_option(x, "except"))
       except_.emplace_back(pattern);
   }
@@ -48,6 +52,7 @@ public:
 private:
   std::vector<place> prepare(milliseconds) override {
     auto mounts = procfs::read("/proc/self/mountinfo", procfs::parse_mountinfo);
+    const auto missing = known_->missing(owner_, mounts);
     auto leave_out = [&mounts](auto is_left_out) {
       mounts.erase(std::remove_if(mounts.begin(), mounts.end(), is_left_out), mounts.end());
     };
@@ -69,21 +74,39 @@ private:
       result.push_back({mount.point, {}});
       mounts_.insert_or_assign(mount.point, mount);
     }
+    for (const auto& point : missing)
+      if (!names_one() && !is_excepted({{}, {}, point, {}, {}, {}}))
+        result.push_back({point, {}});
     return result.empty() && names_one() ? places_of(target_) : result;
   }
 
   path_check check_of(const std::string& point, std::any&) override {
     auto mount = mounts_.find(point);
+    if (mount == mounts_.end() && !names_one())
+      return [id = prefix_ + point, point, known = known_, owner = owner_]() -> std::optional<probe_finding> {
+        if (access_error(point, F_OK) != ENOENT)
+          return unusable(id, point + " is no longer mounted; mount it, remove the directory, or add it to the option "
+                                      "except");
+        known->remove(owner, point); // as container runtimes and desktops do when they unmount on purpose
+        return std::nullopt;
+      };
     if (mount == mounts_.end())
       return [id = prefix_ + point, point] {
         return unusable(id, "no disk is mounted at " + point + "; to monitor a directory, use the kind filesystem");
       };
-    return [id = prefix_ + point, mount = mount->second, rates = rates_,
+    return [id = prefix_ + point, mount = mount->second, rates = rates_, known = known_, owner = owner_,
+            is_named = !target_.empty(),
             may_repeat_root = has_overlay_root_ && point != "/"]() -> std::optional<probe_finding> {
       auto usage = read_usage(mount.point);
       const space answer{usage ? 0 : errno, usage.value_or(filesystem_usage{})};
       if (!is_disk(mount, answer) || (may_repeat_root && usage && is_shown_by_root(*usage)))
         return std::nullopt;
+      // Among all disks are those that someone mounts for a moment.
+      if (is_named || !usage || std::max(usage->used_percent, usage->inodes_percent) >= nearly_full_percent ||
+          is_mounted_at_boot(mount.point))
+        known->add(owner, mount.point);
+      else
+        known->remove(owner, mount.point);
       return judge(id, mount, answer, *rates);
     };
   }
@@ -167,6 +190,8 @@ private:
   const glob_pattern wanted_;
   std::vector<glob_pattern> except_;
   const std::string prefix_;
+  const std::shared_ptr<known_mounts> known_;
+  const std::string owner_;
   std::map<std::string, procfs::mount> mounts_; // of this check, by mount point
   bool has_overlay_root_ = false;
   std::vector<procfs::disk_counters> counters_;
@@ -176,12 +201,12 @@ private:
 
 } // namespace
 
-made_probe make_disk_probe(const monitor_definition& x, std::string prefix) {
+made_probe make_disk_probe(const monitor_definition& x, std::string prefix, std::shared_ptr<known_mounts> mounts) {
   if (!x.target.empty() && x.target.front() != '/' && !is_pattern(x.target))
     return wrong_target(x, "a mount point or a pattern, such as /home or /mnt/*; omit it to monitor all disks");
   if (auto fault = wrong_pattern(x.target); !fault.empty())
     return wrong_target(x, "a simpler pattern: " + fault);
-  return std::unique_ptr<probe>{std::make_unique<disk_probe>(x, std::move(prefix))};
+  return std::unique_ptr<probe>{std::make_unique<disk_probe>(x, std::move(prefix), std::move(mounts))};
 }
 
 } // namespace overwatch::monitors

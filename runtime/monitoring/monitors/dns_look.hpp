@@ -11,7 +11,7 @@ namespace overwatch::monitors {
 
 struct dns_answer {
   std::string problem;
-  std::vector<std::string> addresses; ///< IPv4 and IPv6, sorted
+  std::vector<std::string> addresses; ///< IPv4 and IPv6, or the records of another type; sorted
   double latency_ms = 0;
 };
 

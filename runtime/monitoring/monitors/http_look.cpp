@@ -67,7 +67,7 @@ public:
     configure_curl(handle_.get(), {url, left, left, trust_.ca_file, use_proxy});
     result.body.clear();
     result.truncated = false;
-    if (auto code = curl_easy_perform(handle_.get()); code != CURLE_OK && !result.truncated) {
+    if (auto code = perform_transfer(handle_.get()); code != CURLE_OK && !result.truncated) {
       result.latency_ms.reset();
       result.status.reset();
       result.unreachable = !handle_ || code == CURLE_SSL_CACERT_BADFILE;
@@ -226,6 +226,7 @@ http_look look_at_http(const http_question& x, milliseconds limit) {
     auto location = redirect_location(result);
     if (location.empty() || x.redirects == 0)
       break;
+    url.clear(CURLUPART_FRAGMENT); // libcurl would append a reference such as `?lang=en` to it
     if (redirects == x.redirects)
       result.problem = "more than " + std::to_string(x.redirects) + " redirects";
     else if (!url.set(CURLUPART_URL, location, CURLU_URLENCODE | CURLU_ALLOW_SPACE))

@@ -19,9 +19,9 @@ using made_probe = caf::expected<std::unique_ptr<probe>>;
 std::unique_ptr<probe> make_system_probe(std::string id, std::string root = {});
 
 /// `prefix` stands before the mount points in the ids of resources.
-made_probe make_disk_probe(const monitor_definition& x, std::string prefix);
+made_probe make_disk_probe(const monitor_definition& x, std::string prefix, std::shared_ptr<known_mounts> mounts);
 
-made_probe make_filesystem_probe(const monitor_definition& x);
+made_probe make_filesystem_probe(const monitor_definition& x, std::shared_ptr<known_mounts> mounts);
 
 /// `table` is shared by all monitors of processes.
 made_probe make_process_probe(const monitor_definition& x, std::shared_ptr<process_table> table);
@@ -31,7 +31,10 @@ made_probe make_workspace_probe(const monitor_definition& x);
 
 made_probe make_database_probe(const monitor_definition& x);
 made_probe make_service_probe(const monitor_definition& x);
-std::unique_ptr<probe> make_node_probe(const probe_services& services);
+
+/// `certificates` may be null.
+std::unique_ptr<probe> make_node_probe(const probe_services& services, std::shared_ptr<own_certificates> certificates);
+
 std::unique_ptr<probe> make_task_queue_probe(const probe_services& services);
 
 made_probe make_vehicle_probe(const monitor_definition& x, const vehicle_access& access);

@@ -76,7 +76,7 @@ inline constexpr metric all_metrics[]{
   {monitor_kind::service, "status_code", "", "HTTP status code after all redirects"},
   {monitor_kind::service, "certificate_days", "days", "time until the first certificate in the chain expires", below,
    21, 7},
-  {monitor_kind::service, "addresses", "", "number of addresses that the name resolves to"},
+  {monitor_kind::service, "addresses", "", "number of addresses or other records that the name resolves to"},
   {monitor_kind::service, "packet_loss_percent", "%", "ping: echo requests without a reply"},
 
   {monitor_kind::node, "up", "bool", "1 if the node is ready (this node) or reachable (other nodes)"},
@@ -85,6 +85,10 @@ inline constexpr metric all_metrics[]{
   {monitor_kind::node, "clock_offset_ms", "ms", "clock offset from the majority of nodes", above, 500, 5000},
   {monitor_kind::node, "data_free_mb", "MB", "free space for the data directory"},
   {monitor_kind::node, "restarts", "", "component restarts since the previous check", above, 1},
+  {monitor_kind::node, "certificate_days", "days", "time until the HTTPS certificate or an intermediate expires", below,
+   21, 7},
+  {monitor_kind::node, "cluster_certificate_days", "days",
+   "time until the cluster certificate or one of its CAs expires", below, 30, 7},
 
   {monitor_kind::task_queue, "queue_depth", "", "tasks waiting for a slot"},
   {monitor_kind::task_queue, "running_tasks", "", "running tasks"},

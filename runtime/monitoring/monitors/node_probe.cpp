@@ -1,6 +1,7 @@
 #include "messages/error_code.hpp"
 #include "runtime/monitoring/monitors/kinds.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"
+#include "runtime/monitoring/monitors/own_certificates.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -34,7 +35,8 @@ double clock_offset_ms(const cluster_status& cluster) {
 /// so that it is said once.
 class node_probe : public probe {
 public:
-  explicit node_probe(const probe_services& services) : services_{services} {}
+  node_probe(const probe_services& services, std::shared_ptr<own_certificates> certificates)
+    : services_{services}, certificates_{std::move(certificates)} {}
 
   std::vector<probe_finding> look(milliseconds) override {
     auto status = services_.status();
@@ -86,6 +88,9 @@ private:
     add(result, "data_free_mb", static_cast<double>(status.disk_free_bytes) / (1024 * 1024));
     auto same = instance_ == status.instance;
     add(result, "restarts", same && status.restarts > restarts_ ? status.restarts - restarts_ : 0);
+    if (certificates_)
+      for (auto& value : certificates_->measure(std::chrono::system_clock::now()))
+        result.values.push_back(std::move(value));
     instance_ = status.instance;
     restarts_ = status.restarts;
     return result;
@@ -100,6 +105,7 @@ private:
   }
 
   const probe_services services_;
+  const std::shared_ptr<own_certificates> certificates_;
   std::string name_;
   std::string instance_;
   uint32_t restarts_ = 0; // of components, when it was looked at last
@@ -107,8 +113,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<probe> make_node_probe(const probe_services& services) {
-  return std::make_unique<node_probe>(services);
+std::unique_ptr<probe> make_node_probe(const probe_services& services, std::shared_ptr<own_certificates> certificates) {
+  return std::make_unique<node_probe>(services, std::move(certificates));
 }
 
 } // namespace overwatch::monitors

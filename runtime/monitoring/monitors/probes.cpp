@@ -2,6 +2,7 @@
 
 #include "config/text/monitor_options.hpp"
 #include "runtime/monitoring/monitors/kinds.hpp"
+#include "runtime/monitoring/monitors/known_mounts.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"
 #include "runtime/monitoring/monitors/options.hpp"
 #include "runtime/monitoring/monitors/process_table.hpp"
@@ -55,10 +56,12 @@ probe_registry make_probes(const probe_options& options) {
   add(monitor_kind::system, [node = options.node](const auto&, const auto&) -> made_probe {
     return monitors::make_system_probe(node.empty() ? "system" : node);
   });
-  add(monitor_kind::disk, [node = options.node](const auto& x, const auto&) -> made_probe {
-    return monitors::make_disk_probe(x, node.empty() ? "" : node + ":");
+  const auto mounts = options.mounts ? options.mounts : std::make_shared<monitors::known_mounts>();
+  add(monitor_kind::disk, [node = options.node, mounts](const auto& x, const auto&) -> made_probe {
+    return monitors::make_disk_probe(x, node.empty() ? "" : node + ":", mounts);
   });
-  without_services(monitor_kind::filesystem, monitors::make_filesystem_probe);
+  add(monitor_kind::filesystem,
+      [mounts](const auto& x, const auto&) { return monitors::make_filesystem_probe(x, mounts); });
   add(monitor_kind::process, [table = std::make_shared<monitors::process_table>()](const auto& x, const auto&) {
     return monitors::make_process_probe(x, table);
   });
@@ -66,8 +69,9 @@ probe_registry make_probes(const probe_options& options) {
   without_services(monitor_kind::workspace, monitors::make_workspace_probe);
   without_services(monitor_kind::database, monitors::make_database_probe);
   without_services(monitor_kind::service, monitors::make_service_probe);
-  add(monitor_kind::node,
-      [](const auto&, const auto& services) -> made_probe { return monitors::make_node_probe(services); });
+  add(monitor_kind::node, [certificates = options.certificates](const auto&, const auto& services) -> made_probe {
+    return monitors::make_node_probe(services, certificates);
+  });
   add(monitor_kind::task_queue,
       [](const auto&, const auto& services) -> made_probe { return monitors::make_task_queue_probe(services); });
   add(monitor_kind::custom,

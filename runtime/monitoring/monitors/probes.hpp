@@ -13,6 +13,11 @@ namespace obd2 {
 class buses; // runtime/tasks/obd2/buses.hpp
 }
 
+namespace monitors {
+class known_mounts;
+class own_certificates;
+} // namespace monitors
+
 /// The vehicles whose adapters this node has.
 struct vehicle_access {
   std::map<std::string, vehicle_settings> vehicles;
@@ -25,6 +30,8 @@ struct probe_options {
   std::string
     node; ///< its name, with which ids of resources begin that every node has (`n1`, `n1:/home`); empty: without
   vehicle_access vehicles;
+  std::shared_ptr<monitors::known_mounts> mounts{};           ///< null: the registry has its own, in memory
+  std::shared_ptr<monitors::own_certificates> certificates{}; ///< null: the node has none
 };
 
 /// All kinds of monitors that this program can look at: vehicles only with `adapters`.

@@ -145,45 +145,42 @@ private:
   std::tuple<pid_t, uint64_t, time_t> confirmed_{}; // not compared again, so a change of the clock has no effect
 };
 
-/// Asks systemd only when the main process is another one than before.
 class unit_choice {
 public:
   explicit unit_choice(std::string unit) : unit_{std::move(unit)} {}
 
   chosen_processes operator()(const process_list& list) {
-    if (auto known = list.processes.find(state_.main);
-        known == list.processes.end() || known->second.start_ticks != started_) {
-      auto answer = ask_program(-1,
-                                {"systemctl", "show", "--property",
-                                 "MainPID,ControlGroup,ActiveState,Result,LoadState,Type,ConsistsOf", "--", unit_},
-                                systemctl_limit);
-      if (!answer.problem.empty() || answer.exit_status != 0)
-        return unknown_processes(answer.problem.empty() ? "systemctl: " + answer.complaint() : answer.problem);
-      state_ = parse_unit(answer.output);
-    }
-    if (!state_.loaded)
+    auto answer =
+      ask_program(-1,
+                  {"systemctl", "show", "--property",
+                   "MainPID,ControlGroup,ActiveState,SubState,Result,LoadState,Type,ConsistsOf", "--", unit_},
+                  systemctl_limit);
+    if (!answer.problem.empty() || answer.exit_status != 0)
+      return unknown_processes(answer.problem.empty() ? "systemctl: " + answer.complaint() : answer.problem);
+    const auto state = parse_unit(answer.output);
+    if (!state.loaded && state.state != "active" && state.state != "failed") // a unit outlives its file
       return none("unit " + unit_ + " does not exist");
-    auto main = list.processes.find(state_.main);
-    auto all = state_.control_group.empty() ? std::set<pid_t>{} : members_of(state_.control_group, list);
-    if (main != list.processes.end()) {
-      started_ = main->second.start_ticks;
-      all.insert(state_.main);
-    }
-    if (all.empty())
-      return unit_without_processes(unit_, state_, had_processes_);
-    had_processes_ = had_processes_ || state_.state == "active";
+    const auto has_main = list.processes.count(state.main) > 0;
+    auto all = state.control_group.empty() ? std::set<pid_t>{} : members_of(state.control_group, list);
+    if (has_main)
+      all.insert(state.main);
+    if (all.empty() || is_down(state))
+      return unit_without_processes(unit_, state, had_processes_);
+    had_processes_ = had_processes_ || state.state == "active";
     auto result = chosen(std::move(all), list);
-    if (main != list.processes.end())
-      result.first = {state_.main};
+    if (has_main)
+      result.first = {state.main};
     return result;
   }
 
 private:
   std::string unit_;
-  unit_state state_;
-  uint64_t started_ = 0;       // ticks after boot, of the main process
   bool had_processes_ = false; // while it was active
 };
+
+bool awaits_restart(const unit_state& state) {
+  return state.step.rfind("auto-restart", 0) == 0 || state.step.find("before-auto-restart") != std::string::npos;
+}
 
 } // namespace
 
@@ -225,11 +222,16 @@ process_choice processes_of_pid_file(std::string path) { return pid_file_choice{
 
 process_choice processes_of_unit(std::string unit) { return unit_choice{std::move(unit)}; }
 
+bool is_down(const unit_state& state) {
+  return state.state == "failed" || state.state == "inactive" || state.state == "deactivating" || awaits_restart(state);
+}
+
 chosen_processes unit_without_processes(const std::string& unit, const unit_state& state, bool had_processes) {
   if (state.state != "active") {
-    auto result = none("unit " + unit + " is " + state.state +
-                       (state.result.empty() || state.result == "success" ? "" : " (" + state.result + ")"));
-    result.failed = state.state == "failed";
+    const auto has_failed = !state.result.empty() && state.result != "success";
+    auto result = none("unit " + unit + " is " + (awaits_restart(state) ? "waiting for a restart" : state.state) +
+                       (has_failed ? " (" + state.result + ")" : ""));
+    result.failed = state.state == "failed" || (has_failed && awaits_restart(state));
     return result;
   }
   if (had_processes || (!state.type.empty() && state.type != "oneshot"))
@@ -253,6 +255,8 @@ unit_state parse_unit(std::string_view text) {
       result.control_group = value;
     else if (name == "ActiveState")
       result.state = value;
+    else if (name == "SubState")
+      result.step = value;
     else if (name == "Result")
       result.result = value;
     else if (name == "Type")

@@ -31,7 +31,8 @@ process_choice processes_with_command_line(std::string pattern);
 /// another one with the same id.
 process_choice processes_of_pid_file(std::string path);
 
-/// The main process of a unit of systemd, with all in its control group.
+/// The main process of a unit of systemd, with all in its control group. A unit that systemd reports as down has none,
+/// whatever it left behind.
 process_choice processes_of_unit(std::string unit);
 
 /// What `systemctl show` says of a unit.
@@ -39,6 +40,7 @@ struct unit_state {
   pid_t main = 0;
   std::string control_group;
   std::string state; ///< active, failed, inactive, ...
+  std::string step;  ///< its SubState: running, auto-restart, ...
   std::string result;
   std::string type;  ///< of a service: simple, forking, oneshot, ...
   std::string parts; ///< units that are started and stopped with it, separated by blanks
@@ -46,7 +48,10 @@ struct unit_state {
 };
 unit_state parse_unit(std::string_view text);
 
-/// Why a loaded unit has no processes. `had_processes`: an earlier check found some while it was active.
+/// True if the unit has stopped or failed, or waits to be restarted.
+bool is_down(const unit_state& state);
+
+/// Why a loaded unit has no processes, or is down. `had_processes`: an earlier check found some while it was active.
 chosen_processes unit_without_processes(const std::string& unit, const unit_state& state, bool had_processes);
 
 /// The ids among `processes` whose parents are not.

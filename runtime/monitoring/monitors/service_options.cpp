@@ -67,7 +67,9 @@ caf::error service_option_error(const std::string& name, const std::string& reas
 
 // Empty if the option applies to `protocol`; otherwise the targets to which it does apply.
 std::string targets_of_option(const std::string& name, service_protocol protocol) {
-  if (name == "address")
+  if (name == "text" && protocol == service_protocol::dns)
+    return {};
+  if (name == "address" || name == "lookup" || name == "record" || name == "resolver")
     return protocol == service_protocol::dns ? "" : "dns:NAME";
   if (name == "count")
     return protocol == service_protocol::ping ? "" : "ping:HOST";
@@ -135,6 +137,27 @@ caf::error read_http_expectations(const monitor_definition& x, http_expectations
                                : wrong_option(x, "text", "omitted: a response to HEAD has no body");
 }
 
+// A monitor from before the option `lookup` has none of these options.
+caf::error read_dns_question(const monitor_definition& x, service_check& check) {
+  const auto lookup = text_option(x, "lookup");
+  const auto record = text_option(x, "record");
+  const auto resolver = text_option(x, "resolver");
+  const auto has_dns_option = !record.empty() || !resolver.empty();
+  if (lookup == "system" && has_dns_option)
+    return wrong_option(x, "lookup", "dns with the options record and resolver");
+  if (lookup != "dns" && !has_dns_option)
+    return {};
+  if (!is_alphanumeric_or(check.endpoint, ".-_*") || !plain_address(check.endpoint).empty())
+    return wrong_target(x, "dns:NAME with a name in ASCII (the xn-- form of an international one), or have the option "
+                           "lookup=system");
+  if (!check.address.empty() && !record.empty() && record != "A" && record != "AAAA")
+    return service_option_error("address", "is for A and AAAA records; use the option text");
+  check.query = {check.endpoint, record, parse_dns_server(resolver)};
+  if (!resolver.empty() && !check.query->server)
+    return wrong_option(x, "resolver", "an IP address with an optional port, such as 192.0.2.1 or [2001:db8::1]:5353");
+  return {};
+}
+
 } // namespace
 
 caf::expected<service_check> read_service_check(const monitor_definition& x) {
@@ -165,6 +188,8 @@ caf::expected<service_check> read_service_check(const monitor_definition& x) {
   result.address = plain_address(text_option(x, "address"));
   if (result.address.empty() && !text_option(x, "address").empty())
     return wrong_option(x, "address", "an IP address");
+  if (auto error = read_dns_question(x, result))
+    return error;
   result.ping_count = static_cast<size_t>(number_option(x, "count"));
   return result;
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "messages/monitor.hpp"
+#include "runtime/monitoring/monitors/dns_query.hpp"
 #include "runtime/monitoring/monitors/http_response.hpp"
 
 #include <caf/expected.hpp>
@@ -14,11 +15,12 @@ enum class service_protocol : uint8_t { http, tcp, tls, dns, ping };
 /// The target and options of a `service` monitor.
 struct service_check {
   service_protocol protocol = service_protocol::http;
-  std::string endpoint;       ///< the target after its scheme
-  http_question request;      ///< HTTP; its `trust` also applies to TLS
-  http_expectations expected; ///< HTTP
-  std::string server_name;    ///< TLS; empty: the target's host
-  std::string address;        ///< DNS: an address that the name must have; empty: any
+  std::string endpoint;              ///< the target after its scheme
+  http_question request;             ///< HTTP; its `trust` also applies to TLS
+  http_expectations expected;        ///< HTTP; its `text` also applies to DNS
+  std::string server_name;           ///< TLS; empty: the target's host
+  std::string address;               ///< DNS: an address that the name must have; empty: any
+  std::optional<dns_question> query; ///< DNS; none: the system's lookup
   size_t ping_count = 0;
 };
 

@@ -1,4 +1,5 @@
 #include "config/text/address.hpp"
+#include "messages/front_bytes.hpp"
 #include "runtime/monitoring/monitors/dns_look.hpp"
 #include "runtime/monitoring/monitors/kinds.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"
@@ -69,18 +70,25 @@ private:
   }
 
   void resolve(probe_finding& result, milliseconds limit) {
-    auto answer = dns_.ask(check_.endpoint, limit);
+    const auto answer = check_.query ? query_dns(*check_.query, limit) : dns_.ask(check_.endpoint, limit);
+    const auto& found = answer.addresses;
     result.problem = answer.problem;
-    add(result, "addresses", static_cast<double>(answer.addresses.size()));
+    add(result, "addresses", static_cast<double>(found.size()));
     if (!result.problem.empty())
       return;
     add(result, "latency_ms", answer.latency_ms);
-    if (check_.address.empty() ||
-        std::find(answer.addresses.begin(), answer.addresses.end(), check_.address) != answer.addresses.end())
+    const auto& text = check_.expected.text;
+    if (!check_.address.empty() && std::find(found.begin(), found.end(), check_.address) == found.end())
+      result.problem = "expected the address " + check_.address;
+    else if (std::none_of(found.begin(), found.end(), [&](const auto& x) { return x.find(text) != std::string::npos; }))
+      result.problem = "expected a record that contains \"" + text + '"';
+    else
       return;
-    result.problem = "expected the address " + check_.address + ", but the name resolves to";
-    for (const auto& address : answer.addresses)
-      result.problem += " " + address;
+    std::string all;
+    for (const auto& record : found)
+      all += (all.empty() ? "" : ", ") + record;
+    constexpr size_t max_shown_bytes = 500;
+    result.problem.append(", but the name resolves to ").append(front_bytes(all, max_shown_bytes));
   }
 
   // Prefers IPv4, because many hosts with an IPv6 address cannot be reached over IPv6 from here.

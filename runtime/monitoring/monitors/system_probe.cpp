@@ -6,6 +6,7 @@
 #include <poll.h>
 
 #include <algorithm>
+#include <filesystem>
 
 namespace overwatch::monitors {
 
@@ -17,7 +18,7 @@ constexpr milliseconds first_span{250};
 // What is less than this many clock ticks of all cores is only noise.
 constexpr uint64_t least_ticks = 10;
 
-/// CPU, memory, load and pressure. Where a control group limits the node, that is what 100 % is.
+/// CPU, memory, load and pressure. In a container, 100 % is the container's limit.
 class system_probe : public probe {
 public:
   system_probe(std::string id, std::string root) : id_{std::move(id)}, root_{std::move(root)} {}
@@ -33,17 +34,20 @@ public:
     auto add = [&result](std::string_view name, const std::optional<double>& value, std::string note = {}) {
       result.values.push_back(measured(monitor_kind::system, name, value, std::move(note)));
     };
-    if (seen.shares)
-      add("cpu_percent", std::min(100.0, seen.of_quota.value_or(seen.shares->busy())), of_limit(seen.groups.cpus_from));
-    else
-      add("cpu_percent", std::nullopt, "/proc/stat reports no CPU time since the previous check");
+    auto add_usage = [&](std::string_view name, std::optional<double> of_machine, std::optional<double> of_limit,
+                         const std::string& limit_file, const char* why_unknown) {
+      if (prefers_limit(of_machine, of_limit, limit_file))
+        add(name, of_limit, "relative to the limit in " + limit_file);
+      else
+        add(name, of_machine, of_machine ? "" : why_unknown);
+    };
+    auto capped = [](double percent) { return std::optional{std::min(100.0, percent)}; };
+    add_usage("cpu_percent", seen.shares ? capped(seen.shares->busy()) : std::nullopt,
+              seen.shares && seen.of_quota ? capped(*seen.of_quota) : std::nullopt, seen.groups.cpus_from,
+              "/proc/stat reports no CPU time since the previous check");
     auto memory = procfs::read(root_ + "/proc/meminfo", procfs::parse_meminfo);
-    auto in_group = share_of_limit(seen.groups);
-    add("memory_percent",
-        in_group ? in_group
-        : memory ? std::optional{used_percent(*memory)}
-                 : std::nullopt,
-        in_group || memory ? of_limit(seen.groups.memory_from) : "/proc/meminfo cannot be read");
+    add_usage("memory_percent", memory ? std::optional{used_percent(*memory)} : std::nullopt,
+              share_of_limit(seen.groups), seen.groups.memory_from, "/proc/meminfo cannot be read");
     if (memory && memory->swap_total > 0)
       add("swap_percent", 100.0 * static_cast<double>(memory->swap_total - memory->swap_free) /
                             static_cast<double>(memory->swap_total));
@@ -58,17 +62,22 @@ public:
   }
 
 private:
-  static std::string of_limit(const std::string& file) {
-    return file.empty() ? "" : "relative to the limit in " + file;
+  // A container's limit replaces the machine. The limit of a systemd service or slice is only a second way to run out.
+  static bool prefers_limit(std::optional<double> of_machine, std::optional<double> of_limit,
+                            const std::string& limit_file) {
+    const auto group_type = std::filesystem::path{limit_file}.parent_path().extension();
+    return of_limit && (of_limit >= of_machine || (group_type != ".service" && group_type != ".slice"));
   }
 
-  // Of the control group that has a limit, else of the machine.
   std::optional<double> pressure_of(const std::string& name, const std::string& limited_by) const {
-    auto file = limited_by.substr(0, limited_by.rfind('/') + 1) + name + ".pressure";
-    auto found = limited_by.empty() ? std::nullopt : procfs::read(file, procfs::parse_pressure);
-    if (!found)
-      found = procfs::read(root_ + "/proc/pressure/" + name, procfs::parse_pressure);
-    return found ? std::optional{found->some_10s} : std::nullopt;
+    auto read = [](const std::string& file) {
+      const auto found = procfs::read(file, procfs::parse_pressure);
+      return found ? std::optional{found->some_10s} : std::nullopt;
+    };
+    const auto of_machine = read(root_ + "/proc/pressure/" + name);
+    const auto of_group =
+      limited_by.empty() ? std::nullopt : read(limited_by.substr(0, limited_by.rfind('/') + 1) + name + ".pressure");
+    return prefers_limit(of_machine, of_group, limited_by) ? of_group : of_machine;
   }
 
   const std::string id_;

@@ -19,4 +19,7 @@ overwatch_test(monitors
     workspace_probe_test.cpp
     ${PROJECT_SOURCE_DIR}/tests/config/tls/made_certificates.cpp
     service_checks_test.cpp
+    dns_query_test.cpp
+    known_mounts_test.cpp
+    own_certificates_test.cpp
   LINK overwatch::monitors overwatch_process_support)

@@ -229,3 +229,12 @@ TEST(ProcessChoiceTest, ChildrenAreNotCountedAsFirst) {
   }
   EXPECT_EQ(monitors::without_children({10, 11, 12}, list), (std::set<pid_t>{10, 12}));
 }
+
+TEST(ProcessChoiceTest, SystemdDecidesWhetherAUnitIsDown) {
+  for (const auto* down : {"failed", "inactive", "deactivating", "activating\nSubState=auto-restart"})
+    EXPECT_TRUE(monitors::is_down(monitors::parse_unit(std::string{"ActiveState="} + down))) << down;
+  for (const auto* up : {"active", "reloading", "activating\nSubState=start"})
+    EXPECT_FALSE(monitors::is_down(monitors::parse_unit(std::string{"ActiveState="} + up))) << up;
+  const auto crashed = monitors::parse_unit("ActiveState=activating\nSubState=auto-restart\nResult=signal\n");
+  EXPECT_TRUE(monitors::unit_without_processes("db.service", crashed, true).failed);
+}

@@ -155,3 +155,17 @@ TEST(ServiceProbeTest, StatusRangesAreRead) {
   for (const auto* wrong : {"", "20", "200-", "-200", "299-200", "200,,300", "600"})
     EXPECT_FALSE(monitors::parse_statuses(wrong)) << wrong;
 }
+
+TEST(ServiceProbeTest, FragmentPlaysNoPartInARedirect) {
+  answering_server server{[](const std::string& request) {
+    return request.rfind("GET /shop?lang=en ", 0) == 0 ? http_text("200 OK", "")
+                                                       : http_text("302 Found", "", "Location: ?lang=en\r\n");
+  }};
+  EXPECT_EQ(look_at("http://127.0.0.1:" + std::to_string(server.port()) + "/shop#second").problem, "");
+}
+
+TEST(ServiceProbeTest, InternationalHostNameIsEncoded) {
+  answering_server server{pages};
+  // libcurl resolves every name below localhost itself.
+  EXPECT_EQ(look_at("http://bücher.localhost:" + std::to_string(server.port()) + "/ok").problem, "");
+}

@@ -45,3 +45,15 @@ TEST(SystemProbeTest, LimitOfTheControlGroupIsWhatHundredPercentAre) {
   EXPECT_DOUBLE_EQ(number(found, "memory_pressure_percent"), 12.5);
   EXPECT_FALSE(has(found, "swap_percent")) << "there is none";
 }
+
+TEST(SystemProbeTest, LimitOfTheServiceDoesNotHideTheMachine) {
+  made_up_machine machine;
+  machine.boot();
+  machine.write("proc/self/cgroup", "0::/overwatch.service\n");
+  machine.write("sys/fs/cgroup/overwatch.service/memory.max", "1000000\n");
+  auto probe = monitors::make_system_probe("system", machine.root());
+  for (const auto& [used, percent] : {std::pair{"100000\n", 50}, {"900000\n", 90}}) {
+    machine.write("sys/fs/cgroup/overwatch.service/memory.current", used);
+    EXPECT_NEAR(number(only(probe->look(usual_limit)), "memory_percent"), percent, 0.1);
+  }
+}
