@@ -113,6 +113,10 @@ std::optional<response> dispatcher::respond(routed_exchange& x) {
   }
   if (!x.admission) {
     x.route = router_.find(head.method(), page_path(head.path(), head.header("Accept")));
+    if (const auto path = head.path(); route_at(x) == nullptr && path.size() > 1 && path.back() == '/')
+      if (auto found = router_.find(head.method(), path.substr(0, path.size() - 1));
+          found.position != router::none && is_ping_route(routes_[found.position]))
+        x.route = std::move(found); // a script would not follow the redirect
     if (x.route.damaged)
       x.route.position = router::none;
     x.admission = service_.entrance.admit(x.client, route_at(x) == nullptr ? needs::any_role : route_at(x)->role);
@@ -143,7 +147,7 @@ response dispatcher::handle(routed_exchange& x, const route& row) {
   error_list errors;
   call.parameters = query{head.query_text(), errors};
   call.parameters.check(row.query, errors);
-  if (!errors.empty())
+  if (!errors.empty() && !is_ping_route(row))
     return error_response(errors);
   return x.fast ? row.prompt(service_, call) : run_route(service_, row, call);
 }

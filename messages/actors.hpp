@@ -113,6 +113,8 @@ using health_requests = caf::typed_actor<
   caf::replies_to<remove_monitor_request>::with<monitor_record>,
   // Values that programs bring.
   caf::replies_to<push_metrics_request>::with<resources_state_reply>,
+  // The runs of heartbeats.
+  caf::replies_to<ping_request>::with<resources_state_reply>, caf::replies_to<pings_request>::with<pings_reply>,
   // What the nodes see, and what they have to look at.
   caf::replies_to<watch_report>::with<watch_orders>,
   // Alerts.

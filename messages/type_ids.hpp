@@ -9,6 +9,7 @@
 #include "messages/event.hpp"
 #include "messages/failure_groups.hpp"
 #include "messages/gate.hpp"
+#include "messages/heartbeat.hpp"
 #include "messages/import.hpp"
 #include "messages/key_value.hpp"
 #include "messages/message_type.hpp"
@@ -191,6 +192,9 @@ OVERWATCH_MESSAGE(overwatch, overwatch::task_statuses_reply)
 OVERWATCH_MESSAGE(overwatch, overwatch::delayed_retry_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::type_health_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::type_health_reply)
+OVERWATCH_MESSAGE(overwatch, overwatch::ping_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::pings_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::pings_reply)
 CAF_END_TYPE_ID_BLOCK(overwatch)
 
 namespace caf {

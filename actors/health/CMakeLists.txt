@@ -37,6 +37,7 @@ overwatch_library(actors_health
     alert_selection.cpp
     schedule_alerts.cpp
     resource_suffix.cpp
+    heartbeat_runs.cpp
     edge_book.cpp
     edge_rules.cpp
     health_book_edges.cpp

@@ -76,13 +76,16 @@ public:
   /// Takes the rest of the request, after its changes. Fails with `not_found` for an unknown node.
   caf::expected<watch_orders> hear(const edge_watch_request& x, timestamp now);
 
-  /// These two begin a round of the actors of pushed resources, and `finish_round` evaluates the alerts against its
+  /// These three begin a round of the actors of pushed resources, and `finish_round` evaluates the alerts against its
   /// reports. See `pushed_resources`.
   pushed_resources::round advance_pushed(timestamp now);
   caf::expected<pushed_resources::round> push(std::vector<pushed_metric> metrics, timestamp now) {
     return pushed_.push(std::move(metrics), now);
   }
+  caf::expected<pushed_resources::round> ping(ping_request x, timestamp now) { return pushed_.ping(std::move(x), now); }
   pushed_resources::round_result finish_round(std::vector<pushed_resources::report> reports, timestamp now);
+
+  caf::expected<pings_reply> pings(const pings_request& x) const { return pushed_.pings(x.resource_id); }
 
   /// The pushed resources that changed since the last call. Call it after each round.
   pushed_update take_pushed_update() { return std::exchange(update_, {}); }

@@ -26,6 +26,7 @@ constexpr milliseconds write_again{1'000};
 constexpr milliseconds read_again{250};
 constexpr milliseconds labels_interval{10'000};
 constexpr size_t ping_tokens_at_once = 100;
+constexpr std::array runs_format_options{"lookup", "record", "resolver", "require-mount"}; // older nodes refuse them
 
 struct known_nodes {
   std::vector<std::string> names;
@@ -200,22 +201,25 @@ void health_manager_state::ask_for_tasks() {
 // A schedule's history does not show whether an unfinished run has started.
 void health_manager_state::ask_for_late_runs(timestamp now) {
   for (const auto& run : book_->schedules().take_late_runs(now)) {
-    auto answer = [this, run](std::optional<timestamp> waits_since) {
-      book_->schedules().take_run_state(run, waits_since, options_.clock());
+    auto answer = [this, run](const schedule_alerts::run_state& state) {
+      book_->schedules().take_run_state(run, state, options_.clock());
       look_soon();
     };
     self_->request(replica_, options_.request_timeout, get_request{run.task})
       .then(
         [answer](const task_record& task) {
           const auto& spec = task.spec;
-          if (task.state.fence.attempt > 0 || is_terminal(task.state.status))
-            answer(std::nullopt);
+          const auto due = std::max(spec.created_at, spec.scheduled_at.value_or(spec.created_at));
+          if (is_terminal(task.state.status))
+            answer({});
+          else if (task.state.fence.attempt > 0)
+            answer({std::nullopt, task.state.started_at.value_or(due)});
           else
-            answer(std::max(spec.created_at, spec.scheduled_at.value_or(spec.created_at)));
+            answer({due, std::nullopt});
         },
         [answer](const caf::error& error) {
           if (describe(error).code == ec::not_found) // after any other error, the run is asked for again
-            answer(std::nullopt);
+            answer({});
         });
   }
 }
@@ -308,6 +312,11 @@ caf::expected<monitor_document> health_manager_state::document_of(put_monitor_re
     return make_error(ec::unavailable,
                       "node labels need a newer Overwatch on all nodes of the cluster: upgrade them, or name a node",
                       "/node_labels");
+  for (const auto* option : runs_format_options)
+    if (document && format_ < runs_format && x.definition.options.count(option) > 0)
+      return make_error(ec::unavailable,
+                        std::string{"the option "} + option + " needs a newer Overwatch on all nodes of the cluster",
+                        std::string{"/options/"} + option);
   if (!document || format_ < pushed_format || !has_ping_url(x.name, x.definition))
     return document;
   return with_ping_token(std::move(*document), token.empty() ? options_.make_ping_token() : token);
@@ -450,13 +459,19 @@ void health_manager_state::store_nodes() {
 
 // -- what nodes see ----------------------------------------------------------------
 
-caf::result<resources_state_reply> health_manager_state::push(push_metrics_request& x) {
+caf::result<resources_state_reply> health_manager_state::push(push_or_ping x) {
   if (waiting_pushes_.size() >= max_waiting_pushes)
     return loaded_ ? make_error(ec::overloaded, "too many pushes are pending; try again") : make_error(not_loaded());
   auto promise = self_->make_response_promise<resources_state_reply>();
   waiting_pushes_.emplace_back(std::move(x), promise);
   begin_round();
   return promise;
+}
+
+caf::result<pings_reply> health_manager_state::pings(const pings_request& x) {
+  if (auto fault = not_loaded())
+    return make_error(fault);
+  return book_->pings(x);
 }
 
 void health_manager_state::begin_round() {
@@ -467,7 +482,9 @@ void health_manager_state::begin_round() {
       return;
     auto [request, promise] = std::move(waiting_pushes_.front());
     waiting_pushes_.pop_front();
-    if (auto round = book_->push(std::move(request.metrics), now)) {
+    auto* ping = std::get_if<ping_request>(&request);
+    if (auto round = ping ? book_->ping(std::move(*ping), now)
+                          : book_->push(std::move(std::get<push_metrics_request>(request).metrics), now)) {
       round_push_ = std::move(promise);
       send_orders(std::move(*round));
     } else {
@@ -783,7 +800,9 @@ health_manager_interface::behavior_type health_manager(health_manager_state::poi
     [=](const monitors_request& x) { return self->state.monitors(x); },
     [=](const put_monitor_request& x) { return self->state.put(x); },
     [=](const remove_monitor_request& x) { return self->state.remove(x); },
-    [=](push_metrics_request& x) { return self->state.push(x); },
+    [=](push_metrics_request& x) { return self->state.push(std::move(x)); },
+    [=](ping_request& x) { return self->state.push(std::move(x)); },
+    [=](const pings_request& x) { return self->state.pings(x); },
     [=](const watch_report& x) { return self->state.hear(x); },
     [=](edge_watch_request& x) { return self->state.hear(x); },
     [=](const alerts_request& x) { return self->state.alerts(x); },

@@ -11,6 +11,7 @@
 #include <caf/typed_response_promise.hpp>
 
 #include <deque>
+#include <variant>
 
 namespace overwatch {
 
@@ -34,7 +35,9 @@ public:
   caf::result<monitors_reply> monitors(const monitors_request& x);
   caf::result<monitor_record> put(const put_monitor_request& request);
   caf::result<monitor_record> remove(const remove_monitor_request& request);
-  caf::result<resources_state_reply> push(push_metrics_request& x);
+  using push_or_ping = std::variant<push_metrics_request, ping_request>;
+  caf::result<resources_state_reply> push(push_or_ping x);
+  caf::result<pings_reply> pings(const pings_request& x);
   void take(pushed_resources::report& x);
   void resource_down(const caf::down_msg& x);
   watch_orders hear(const watch_report& x);
@@ -104,9 +107,9 @@ private:
   bool loaded_ = false;
 
   resource_supervisor<pushed_resources::key, pushed_resource> resources_;
-  std::deque<std::pair<push_metrics_request, push_promise>> waiting_pushes_; ///< for the documents, or for a round
-  std::vector<pushed_resources::report> reports_;                            ///< of the current round
-  std::optional<push_promise> round_push_;                                   ///< that the current round evaluates
+  std::deque<std::pair<push_or_ping, push_promise>> waiting_pushes_; ///< for the documents, or for a round
+  std::vector<pushed_resources::report> reports_;                    ///< of the current round
+  std::optional<push_promise> round_push_;                           ///< that the current round evaluates
   bool round_changes_terms_ = false;
 
   struct answer {

@@ -18,6 +18,7 @@ constexpr const char* heartbeat_runtime_option = "max-runtime";
 constexpr milliseconds default_cron_grace = std::chrono::hours{1};
 constexpr milliseconds min_heartbeat_duration = std::chrono::seconds{1};
 constexpr milliseconds max_heartbeat_duration = std::chrono::hours{24 * 32};
+constexpr milliseconds max_report_lead = std::chrono::minutes{1};
 constexpr milliseconds max_heartbeat_slack = std::chrono::seconds{30};
 
 const std::string* heartbeat_option(const monitor_definition& x, const char* name) {
@@ -47,7 +48,7 @@ std::optional<report_window> next_cron_window(const monitor_definition& x, times
   auto due = *first;
   for (auto left = failures_needed(x); left > 1; --left)
     due = cron->next(due, *zone).value_or(due);
-  return report_window{*first, due + heartbeat_grace(x)};
+  return report_window{*first, *first, due + heartbeat_grace(x)};
 }
 
 std::string whole_seconds_text(milliseconds x) {
@@ -60,7 +61,16 @@ report_window next_report_window(const monitor_definition& x, timestamp last) {
   if (const auto window = next_cron_window(x, last))
     return *window;
   // An interval usually includes a margin, such as 25 hours for a daily run.
-  return {last + x.interval - x.interval / 10, last + x.interval * failures_needed(x) + heartbeat_grace(x)};
+  return {last + x.interval - x.interval / 10, last + x.interval,
+          last + x.interval * failures_needed(x) + heartbeat_grace(x)};
+}
+
+timestamp credited_report_time(const monitor_definition& x, timestamp time) {
+  const auto next = next_cron_window(x, time);
+  if (!next || next->due - time > std::min(max_report_lead, heartbeat_grace(x) / 2))
+    return time;
+  const auto following = next_cron_window(x, next->due);
+  return !following || next->due - time <= (following->due - next->due) / 10 ? next->due : time;
 }
 
 std::optional<milliseconds> max_runtime_of(const monitor_definition& x) {

@@ -11,11 +11,16 @@ namespace overwatch {
 /// The time in which a report is expected.
 struct report_window {
   timestamp opens;    ///< a report usually arrives from here on
+  timestamp due;      ///< the cron time, or the end of the interval
   timestamp deadline; ///< includes the grace time and the option `failures`
 };
 
 /// The window that follows a report at `last`.
 report_window next_report_window(const monitor_definition& x, timestamp last);
+
+/// The time for which a report at `time` counts. That is the next cron time if the report is only slightly early, as it
+/// is when the sender's clock is ahead.
+timestamp credited_report_time(const monitor_definition& x, timestamp time);
 
 /// How long after its start a run must have ended; none: no limit.
 std::optional<milliseconds> max_runtime_of(const monitor_definition& x);

@@ -1,7 +1,6 @@
 #include "actors/health/pushed_resource.hpp"
 
 #include "config/settings/values.hpp"
-#include "config/text/number.hpp"
 #include "messages/heartbeat.hpp"
 
 #include <algorithm>
@@ -23,13 +22,26 @@ constexpr const char* downtime_marker = "ping:downtime";
 look_time on_wall_clock(timestamp now) { return {now, std::chrono::steady_clock::time_point{now.time_since_epoch()}}; }
 
 /// Why the run failed, in the form that `take_run_output` reads; empty: it succeeded.
-std::string problem_of_ping(const pushed_metric& x) {
-  const auto output = x.unit.empty() ? std::string{} : '\n' + x.unit;
-  if (x.metric == ping_fail)
-    return "the run reported a failure" + output;
-  if (x.metric == ping_exit && x.value && *x.value != 0)
-    return "the run exited with code " + short_number(*x.value) + output;
-  return {};
+std::string problem_of_ping(const ping_request& x) {
+  if (x.kind != ping_kind::failure)
+    return {};
+  return (x.exit_code ? "the run exited with code " + std::to_string(*x.exit_code) : "the run reported a failure") +
+         (x.output.empty() ? std::string{} : '\n' + x.output);
+}
+
+/// Every value that is pushed to a heartbeat is a ping without a run id.
+ping_request ping_of_push(const pushed_metric& x) {
+  ping_request result;
+  const auto code = x.metric == ping_exit ? x.value : std::nullopt;
+  if (code && *code >= 0 && *code <= UINT8_MAX)
+    result.exit_code = static_cast<uint8_t>(*code);
+  if (x.metric == ping_start) {
+    result.kind = ping_kind::start;
+  } else if (x.metric == ping_fail || code.value_or(0) != 0) {
+    result.kind = ping_kind::failure;
+    result.output = x.unit;
+  }
+  return result;
 }
 
 } // namespace
@@ -52,6 +64,8 @@ void pushed_resource::set_loaded(timestamp now, std::chrono::microseconds clock_
   up_until_ = up_until;
   heard_ = std::min(heard_, now); // the previous leader's clock may have been ahead
   loaded_at_ = now;
+  if (started_ && !runs_.oldest_start())
+    runs_.assume_start(*started_);
   clock_shift_ = clock_shift;
 }
 
@@ -76,21 +90,19 @@ pushed_resource::outcome pushed_resource::apply(order& x) {
     follow(x, result);
   if (is_first_order && loaded_at_ && awaits_heartbeat() && may_have_lost_report(*loaded_at_)) {
     metrics_[downtime_marker].newest = *loaded_at_;
-    started_.reset();
+    runs_.resume(*loaded_at_);
     result.essential = true;
   }
-  if (x.metrics.empty() && awaits_heartbeat() && *next() <= x.now) {
+  if (x.metrics.empty() && !x.ping && awaits_heartbeat() && *next() <= x.now) {
     missed_ = result.missed = result.changed = result.essential = true;
-    const auto& definition = terms_->record.definition;
-    const auto limit = max_runtime_of(definition);
-    judged_.answer(limit && started_ && *started_ + *limit <= x.now
-                     ? "the run started, and did not end within " +
-                         duration_text(std::chrono::duration_cast<std::chrono::seconds>(*limit))
-                     : missed_report_text(definition),
-                   on_wall_clock(x.now));
+    const auto overdue = overdue_run_text(x.now);
+    judged_.answer(overdue.empty() ? missed_report_text(terms_->record.definition) : overdue, on_wall_clock(x.now));
   }
+  if (x.ping)
+    take_ping(*x.ping, x.now, result);
   for (auto& pushed : x.metrics)
     take(std::move(pushed), x.now, result);
+  started_ = runs_.oldest_start();
   return result;
 }
 
@@ -99,16 +111,45 @@ timestamp pushed_resource::awaited_since() const {
   return marker == metrics_.end() ? heard_ : std::max(heard_, marker->second.newest);
 }
 
+report_window pushed_resource::awaited_window() const {
+  const auto& definition = terms_->record.definition;
+  return next_report_window(
+    definition, std::max(awaited_since(), has_reported_ ? credited_report_time(definition, heard_) : heard_));
+}
+
+timestamp pushed_resource::report_deadline() const {
+  return awaited_window().deadline + (loaded_at_ ? terms_->heartbeat_slack() : milliseconds{0});
+}
+
 std::optional<timestamp> pushed_resource::run_deadline() const {
-  const auto limit = started_ ? max_runtime_of(terms_->record.definition) : std::nullopt;
-  return limit ? std::optional<timestamp>{*started_ + *limit} : std::nullopt;
+  return runs_.deadline(max_runtime_of(terms_->record.definition));
+}
+
+// Empty if no run is overdue.
+std::string pushed_resource::overdue_run_text(timestamp now) const {
+  const auto limit = max_runtime_of(terms_->record.definition);
+  if (!limit || runs_.deadline(limit).value_or(timestamp::max()) > now)
+    return {};
+  return "the run started, and did not end within " +
+         duration_text(std::chrono::duration_cast<std::chrono::seconds>(*limit));
+}
+
+pings_reply pushed_resource::pings() const {
+  pings_reply result;
+  if (!paused_) {
+    result.due_at = awaited_window().due;
+    result.deadline = report_deadline();
+  }
+  result.running = runs_.unfinished(max_runtime_of(terms_->record.definition));
+  result.pings = runs_.pings();
+  return result;
 }
 
 // Only one downtime counts between two reports, so restarts cannot postpone an alert for ever.
 bool pushed_resource::may_have_lost_report(timestamp loaded_at) const {
   if (awaited_since() > heard_)
     return false;
-  const auto window = next_report_window(terms_->record.definition, heard_);
+  const auto window = awaited_window();
   const auto was_down = up_until_ && loaded_at - *up_until_ > shortest_downtime;
   if (loaded_at <= window.deadline + terms_->heartbeat_slack())
     return was_down && (loaded_at > window.opens || run_deadline());
@@ -118,12 +159,13 @@ bool pushed_resource::may_have_lost_report(timestamp loaded_at) const {
 void pushed_resource::move_times(std::chrono::microseconds by) {
   clock_shift_ += by;
   heard_ += by;
-  for (auto* time : {&started_, &loaded_at_, &up_until_})
+  for (auto* time : {&loaded_at_, &up_until_})
     if (*time)
       **time += by;
   for (auto& [name, known] : metrics_)
     known.newest += by;
   judged_.move_times(by);
+  runs_.move_times(by);
 }
 
 void pushed_resource::follow(const order& x, outcome& out) {
@@ -132,7 +174,8 @@ void pushed_resource::follow(const order& x, outcome& out) {
   out.changed = !terms_ || out.essential || identity().node != x.terms->node;
   if (paused_ && !record.definition.paused) { // no heartbeat was due during the pause
     heard_ = x.now;
-    started_.reset();
+    has_reported_ = false;
+    runs_.forget_unfinished();
   }
   paused_ = record.definition.paused;
   judged_.assign(record.name, x.terms->node);
@@ -140,40 +183,49 @@ void pushed_resource::follow(const order& x, outcome& out) {
 }
 
 void pushed_resource::take(pushed_metric pushed, timestamp now, outcome& out) {
-  const auto is_heartbeat = terms_->is_heartbeat();
-  if (is_heartbeat && pushed.metric == ping_start) {
-    started_ = now;
-    out.essential = true;
-    return;
-  }
-  heard_ = now;
-  missed_ = false;
-  loaded_at_.reset();
-  if (is_heartbeat)
-    take_heartbeat(pushed, now, out);
-  else
+  if (terms_->is_heartbeat()) {
+    take_ping(ping_of_push(pushed), now, out);
+    if (pushed.metric == ping_start || pushed.metric == ping_exit)
+      return;
+  } else {
+    heard_ = now;
+    missed_ = false;
+    loaded_at_.reset();
     judged_.answer({}, on_wall_clock(now));
-  if (pushed.value && !(is_heartbeat && pushed.metric == ping_exit))
+  }
+  if (pushed.value)
     take_value(std::move(pushed), now, out);
 }
 
-void pushed_resource::take_heartbeat(const pushed_metric& pushed, timestamp now, outcome& out) {
-  const auto problem = problem_of_ping(pushed);
+void pushed_resource::take_ping(const ping_request& ping, timestamp now, outcome& out) {
+  const auto& definition = terms_->record.definition;
+  const auto had_runs = runs_.oldest_start().has_value();
+  const auto duration_s = runs_.take(ping, max_runtime_of(definition), now);
+  if (ping.kind == ping_kind::log)
+    return;
+  out.essential = out.essential || had_runs || ping.kind == ping_kind::start;
+  if (ping.kind == ping_kind::start)
+    return;
+  heard_ = now;
+  has_reported_ = true;
+  missed_ = false;
+  loaded_at_.reset();
+  auto problem = problem_of_ping(ping);
   out.run_failed = !problem.empty();
+  if (problem.empty()) // the success of one run does not end another
+    problem = overdue_run_text(now);
   // The first report after a downtime is stored at once, because it makes the next downtime count.
   const auto follows_downtime = metrics_.erase(downtime_marker) > 0;
-  if (judged_.answer(problem, on_wall_clock(now), {failures_needed(terms_->record.definition)}) || follows_downtime)
+  if (judged_.answer(problem, on_wall_clock(now), {failures_needed(definition)}) || follows_downtime)
     out.essential = true;
-  auto started = std::exchange(started_, std::nullopt);
-  if (!started)
-    return;
-  out.essential = true;
-  pushed_metric duration;
-  duration.metric = "duration_s";
-  duration.unit = "s";
-  duration.value = std::max(0.0, std::chrono::duration<double>(now - *started).count());
-  if (metrics_.size() < max_metrics_of_resource || has_metric(duration.metric))
-    take_value(std::move(duration), now, out);
+  take_measured("duration_s", "s", duration_s, now, out);
+  take_measured("latency_ms", "ms", ping.latency_ms, now, out);
+}
+
+void pushed_resource::take_measured(const char* name, const char* unit, std::optional<double> value, timestamp now,
+                                    outcome& out) {
+  if (value && (metrics_.size() < max_metrics_of_resource || has_metric(name)))
+    take_value({{}, {}, name, value, unit, std::nullopt, std::nullopt}, now, out);
 }
 
 void pushed_resource::take_value(pushed_metric pushed, timestamp now, outcome& out) {
@@ -198,10 +250,7 @@ void pushed_resource::take_value(pushed_metric pushed, timestamp now, outcome& o
 std::optional<timestamp> pushed_resource::next() const {
   if (!terms_ || !terms_->is_heartbeat())
     return heard_ + forget_pushed_after;
-  auto deadline = next_report_window(terms_->record.definition, awaited_since()).deadline;
-  if (loaded_at_)
-    deadline += terms_->heartbeat_slack();
-  deadline = std::min(deadline, run_deadline().value_or(deadline));
+  auto deadline = std::min(report_deadline(), run_deadline().value_or(timestamp::max()));
   if (loaded_at_)
     deadline = std::max<timestamp>(deadline, *loaded_at_ + takeover_grace);
   if (awaits_heartbeat())

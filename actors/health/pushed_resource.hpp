@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/health/heartbeat_runs.hpp"
 #include "actors/health/heartbeat_times.hpp"
 #include "actors/health/judged_resource.hpp"
 
@@ -31,12 +32,13 @@ struct pushed_terms {
 /// those of the push, else those of the monitor, else those of an earlier push. Has no clock or I/O.
 class pushed_resource {
 public:
-  /// Without metrics, the resource evaluates its deadline.
+  /// Without metrics or a ping, the resource evaluates its deadline.
   struct order {
     std::shared_ptr<const pushed_terms> terms;
     std::chrono::microseconds clock_shift{0}; ///< the sum of all clock corrections
     timestamp now;
     std::vector<pushed_metric> metrics;
+    std::optional<ping_request> ping{}; ///< only for a heartbeat
   };
 
   struct outcome {
@@ -76,16 +78,19 @@ public:
   /// The deadline of the heartbeat, else when the resource expires. None: it never does.
   std::optional<timestamp> next() const;
 
+  /// Of a heartbeat that has its terms.
+  pings_reply pings() const;
+
   const judged_resource& judged() const { return judged_; }
   const resource_state& identity() const { return judged_.identity(); }
   timestamp heard() const { return heard_; }
   size_t metric_count() const { return metrics_.size(); }
   bool has_metric(const std::string& name) const { return metrics_.count(name) > 0; }
 
-  /// The stored document, so these fields cannot change.
+  /// The stored document, so it can only grow at its end.
   template <class Inspector>
   friend typename Inspector::result_type inspect(Inspector& f, pushed_resource& x) {
-    return f(x.judged_, x.metrics_, x.heard_, x.started_, x.missed_, x.paused_);
+    return f(x.judged_, x.metrics_, x.heard_, x.started_, x.missed_, x.paused_, x.runs_, x.has_reported_);
   }
 
 private:
@@ -102,18 +107,24 @@ private:
   void move_times(std::chrono::microseconds by);
   void follow(const order& x, outcome& out);
   timestamp awaited_since() const;
+  report_window awaited_window() const;
+  timestamp report_deadline() const;
+  std::string overdue_run_text(timestamp now) const;
   std::optional<timestamp> run_deadline() const;
   bool may_have_lost_report(timestamp loaded_at) const;
   void take(pushed_metric pushed, timestamp now, outcome& out);
-  void take_heartbeat(const pushed_metric& pushed, timestamp now, outcome& out);
+  void take_ping(const ping_request& ping, timestamp now, outcome& out);
+  void take_measured(const char* name, const char* unit, std::optional<double> value, timestamp now, outcome& out);
   void take_value(pushed_metric pushed, timestamp now, outcome& out);
 
   judged_resource judged_;
   std::map<std::string, metric> metrics_;
   timestamp heard_;
-  std::optional<timestamp> started_; // of a run that has not ended
+  std::optional<timestamp> started_; // the oldest start in `runs_`; all that a node before `runs_format` keeps
   bool missed_ = false;
   bool paused_ = false; // its monitor
+  heartbeat_runs runs_;
+  bool has_reported_ = false; // `heard_` is the time of a report, not that of the creation or the end of a pause
 
   // Not stored.
   std::shared_ptr<const pushed_terms> terms_;

@@ -27,6 +27,11 @@ std::string pushed_document_name(const pushed_resources::key& x) {
   return std::string{pushed_document_prefix} + std::to_string(x.first.size()) + '/' + x.first + '/' + x.second;
 }
 
+caf::error unknown_heartbeat(const std::string& id) {
+  return make_error(ec::not_found, "there is no heartbeat \"" + id.substr(0, max_pushed_name_bytes) + '"',
+                    "/resource_id");
+}
+
 /// Which of two monitors with one target applies. Only an earlier release can have stored both.
 bool is_stricter_monitor(const monitor_definition& x, const monitor_definition& y) {
   return std::tie(x.paused, x.interval) < std::tie(y.paused, y.interval);
@@ -254,6 +259,32 @@ caf::expected<pushed_resources::round> pushed_resources::push(std::vector<pushed
   ordered_ = result.orders.size();
   is_push_ = true;
   return result;
+}
+
+caf::expected<pushed_resources::round> pushed_resources::ping(ping_request x, timestamp now) {
+  if (x.kind > ping_kind::log)
+    return make_error(ec::invalid, "must be success, failure, start or log", "/kind");
+  if (x.run.size() > max_run_id_bytes)
+    return make_error(ec::invalid, "must have at most " + std::to_string(max_run_id_bytes) + " bytes", "/run");
+  if (x.output.size() > max_run_output_bytes)
+    return make_error(ec::invalid, "must have at most " + std::to_string(max_run_output_bytes) + " bytes", "/output");
+  if (!std::isfinite(x.latency_ms.value_or(0)))
+    return make_error(ec::invalid, "must be a finite number", "/latency_ms");
+  if (find_terms(heartbeat_type, x.resource_id) == no_monitor_)
+    return unknown_heartbeat(x.resource_id);
+  auto result = push({{heartbeat_type, x.resource_id, {}, std::nullopt, {}, std::nullopt, std::nullopt}}, now);
+  if (result) {
+    result->orders.front().what.metrics.clear();
+    result->orders.front().what.ping = std::move(x);
+  }
+  return result;
+}
+
+caf::expected<pings_reply> pushed_resources::pings(const std::string& id) const {
+  const auto found = resources_.find({heartbeat_type, id});
+  if (found == resources_.end() || !found->second.state->terms() || !found->second.state->terms()->is_heartbeat())
+    return unknown_heartbeat(id);
+  return found->second.state->pings();
 }
 
 pushed_resources::round_result pushed_resources::finish(std::vector<report> reports, timestamp now) {

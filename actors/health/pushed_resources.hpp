@@ -59,6 +59,12 @@ public:
   /// Begins a round. Call `pass_time` first, until it has no orders. After an error nothing has changed.
   caf::expected<round> push(std::vector<pushed_metric> metrics, timestamp now);
 
+  /// The same for a ping.
+  caf::expected<round> ping(ping_request x, timestamp now);
+
+  /// Of the heartbeat with this resource id.
+  caf::expected<pings_reply> pings(const std::string& id) const;
+
   struct round_result {
     std::vector<resource_state> resources; ///< all of a push; else those loaded, missed or affected by their monitor
     std::vector<pushed_metric> samples;    ///< for the history, each with a value and a time

@@ -2,12 +2,14 @@
 
 #include "config/text/encoding.hpp"
 #include "config/text/percent.hpp"
+#include "http/json/json_text.hpp"
 #include "messages/heartbeat.hpp"
 
 #include <sodium.h>
 
 #include <algorithm>
 #include <charconv>
+#include <cmath>
 
 namespace overwatch::http {
 
@@ -19,17 +21,16 @@ bool is_ping_token_of(const monitor_record& x, const std::string& token) {
          stored->second.size() == token.size() && sodium_memcmp(stored->second.data(), token.data(), token.size()) == 0;
 }
 
-// False: `signal` is not `start`, `fail` or an exit code.
-bool read_ping_signal(const std::string& signal, pushed_metric& out) {
-  if (signal == "start" || signal == "fail") {
-    out.metric = signal == "start" ? ping_start : ping_fail;
+// False: `signal` is not `start`, `fail`, `log` or an exit code.
+bool read_ping_signal(const std::string& signal, ping_request& out) {
+  if (signal == "start" || signal == "fail" || signal == "log") {
+    out.kind = signal == "start" ? ping_kind::start : signal == "fail" ? ping_kind::failure : ping_kind::log;
     return true;
   }
-  uint8_t code = 0;
+  auto& code = out.exit_code.emplace();
   const auto* last = signal.data() + signal.size();
   auto [end, error] = std::from_chars(signal.data(), last, code);
-  out.metric = ping_exit;
-  out.value = code;
+  out.kind = code == 0 ? ping_kind::success : ping_kind::failure;
   return error == std::errc{} && end == last;
 }
 
@@ -53,6 +54,81 @@ std::string end_of_ping_body(std::string_view body) {
   return text;
 }
 
+// `rid` is a parameter of healthchecks.io, and the others are those of Uptime Kuma, which ignores a wrong `ping` too.
+void read_ping_parameters(const request& x, ping_request& out) {
+  out.run = x.parameters.text("rid");
+  if (const auto* status = x.parameters.find("status"); status && *status != "up" && out.kind == ping_kind::success)
+    out.kind = ping_kind::failure;
+  const auto latency = x.parameters.text("ping");
+  if (double ms = 0;
+      std::from_chars(latency.data(), latency.data() + latency.size(), ms).ec == std::errc{} && std::isfinite(ms))
+    out.latency_ms = ms;
+  if (out.kind == ping_kind::failure || out.kind == ping_kind::log)
+    out.output = end_of_ping_body(x.body);
+  if (out.output.empty())
+    out.output = end_of_ping_body(x.parameters.text("msg"));
+}
+
+// For a leader that knows no `ping_request`, and therefore no run ids and no log pings.
+caf::error push_ping(service& s, const ping_request& x) {
+  if (x.kind == ping_kind::log)
+    return {};
+  pushed_metric ping;
+  ping.resource_type = name_of(monitor_kind::heartbeat);
+  ping.resource_id = x.resource_id;
+  if (x.kind == ping_kind::start) {
+    ping.metric = ping_start;
+  } else if (x.kind == ping_kind::failure) {
+    ping.metric = x.exit_code.value_or(0) != 0 ? ping_exit : ping_fail;
+    ping.value = ping.metric == ping_exit ? std::optional<double>{x.exit_code} : std::nullopt;
+    ping.unit = x.output;
+  }
+  auto pushed = s.ask<resources_state_reply>(push_metrics_request{{ping}});
+  if (!pushed && describe(pushed.error()).field == "/metrics/0/unit") { // it takes no output either
+    ping.unit.clear();
+    pushed = s.ask<resources_state_reply>(push_metrics_request{{ping}});
+  }
+  return pushed ? caf::error{} : pushed.error();
+}
+
+// The router's refusal, which has no code of its own.
+bool is_from_older_leader(const caf::error& error) {
+  const auto x = describe(error);
+  return x.code == ec::unavailable && x.message.find("too old for this request") != std::string::npos;
+}
+
+// The clients of each service expect its response, and those of earlier releases expect 204.
+response ping_response(const request& x, const ping_request& ping) {
+  if (x.parameters.find("status") || x.parameters.find("msg") || x.parameters.find("ping"))
+    return json_response(R"({"ok":true})");
+  response out;
+  if (ping.run.empty() && ping.kind != ping_kind::log && !x.parameters.find("create")) {
+    out.status = 204;
+  } else {
+    out.body = "OK";
+    out.content_type = "text/plain; charset=utf-8";
+  }
+  return out;
+}
+
+const std::string& heartbeat_id_of(const monitor_record& x) {
+  return x.definition.target.empty() ? x.name : x.definition.target;
+}
+
+void append_ping(std::string& out, const ping_record& x) {
+  object_writer json{out};
+  json.time("time", x.time).text("kind", name_of(x.kind)).text_or_null("run", x.run);
+  if (x.exit_code)
+    json.integer("exit_code", *x.exit_code);
+  else
+    json.null("exit_code");
+  if (x.duration_s)
+    json.number("duration", *x.duration_s);
+  else
+    json.null("duration");
+  json.text_or_null("message", x.message).close();
+}
+
 } // namespace
 
 response ping_heartbeat(service& s, const request& x) {
@@ -61,25 +137,44 @@ response ping_heartbeat(service& s, const request& x) {
     return error_response(found.error());
   if (found->monitors.empty() || !is_ping_token_of(found->monitors.front(), x.values[1]))
     return error_response(404, "not_found", "no heartbeat has this ping URL; `overwatch monitors show NAME` prints it");
-  const auto& monitor = found->monitors.front();
-  pushed_metric ping;
-  ping.resource_type = name_of(monitor_kind::heartbeat);
-  ping.resource_id = monitor.definition.target.empty() ? monitor.name : monitor.definition.target;
+  ping_request ping;
+  ping.resource_id = heartbeat_id_of(found->monitors.front());
   if (x.values.size() > 2 && !read_ping_signal(x.values[2], ping))
     return error_response(404, "not_found",
                           "\"" + x.values[2].substr(0, 64) +
-                            "\" is not a signal; append /start, /fail or an exit code from 0 to 255, or nothing");
-  if (ping.metric == ping_fail || ping.value.value_or(0) != 0)
-    ping.unit = end_of_ping_body(x.body);
-  auto pushed = s.ask<resources_state_reply>(push_metrics_request{{ping}});
-  if (!pushed && describe(pushed.error()).field == "/metrics/0/unit") { // a leader of an earlier release
-    ping.unit.clear();
-    pushed = s.ask<resources_state_reply>(push_metrics_request{{ping}});
+                            "\" is not a signal; append /start, /fail, /log or an exit code from 0 to 255, or nothing");
+  read_ping_parameters(x, ping);
+  if (ping.run.size() > max_run_id_bytes) {
+    error_list errors;
+    errors.add(place{place::document::query}.child("rid"), "value_error",
+               "expected a run id of at most " + std::to_string(max_run_id_bytes) + " bytes, such as a UUID");
+    return error_response(errors);
   }
-  if (!pushed)
-    return error_response(pushed.error());
-  response out;
-  out.status = 204;
+  const auto taken = s.ask<resources_state_reply>(ping);
+  auto error = taken ? caf::error{} : taken.error();
+  if (error && is_from_older_leader(error))
+    error = push_ping(s, ping);
+  return error ? error_response(error) : ping_response(x, ping);
+}
+
+std::string heartbeat_json(service& s, const monitor_record& x) {
+  if (x.definition.kind != monitor_kind::heartbeat)
+    return {};
+  const auto reply = s.ask<pings_reply>(pings_request{heartbeat_id_of(x)});
+  if (!reply)
+    return {};
+  std::string out;
+  object_writer json{out};
+  json.time("due_at", reply->due_at).time("deadline", reply->deadline);
+  append_array(json.member("running"), reply->running, [&out](const unfinished_run& run) {
+    object_writer{out}
+      .text_or_null("run", run.run)
+      .time("started_at", run.started_at)
+      .time("deadline", run.deadline)
+      .close();
+  });
+  append_array(json.member("pings"), reply->pings, [&out](const ping_record& ping) { append_ping(out, ping); });
+  json.close();
   return out;
 }
 

@@ -36,6 +36,7 @@ struct monitor_body {
   monitor_definition definition;
   std::string by;
   threshold_sides sides;
+  bool has_implied_lookup = false;
 };
 
 // Named options are changed, null removes one. Values are texts; numbers and truth values become such.
@@ -196,6 +197,14 @@ std::string text_member(const json::object* object, std::string_view name) {
   return text ? std::string{*text} : std::string{};
 }
 
+// A `dns:` check asks DNS, but a stored one without the option `lookup` keeps the system's lookup.
+bool implies_dns_lookup(const monitor_definition& x, const std::optional<monitor_definition>& stored) {
+  auto lacks_lookup = [](const monitor_definition& y) {
+    return y.kind == monitor_kind::service && y.target.rfind("dns:", 0) == 0 && y.options.count("lookup") == 0;
+  };
+  return lacks_lookup(x) && !(stored && lacks_lookup(*stored));
+}
+
 // What a body means: with `kind` a whole definition, else that of the stored monitor with the fields that the body
 // names. `name` is that of the path; without one the body may have it.
 std::optional<response> read_monitor(service& s, const request& x, std::string name, monitor_body& out) {
@@ -226,6 +235,9 @@ std::optional<response> read_monitor(service& s, const request& x, std::string n
   read_object({value, root, errors}, monitor_rules, out);
   if (in_path && !out.name.empty() && out.name != name)
     errors.add(root.child("name"), "value_error", "the name differs from the one in the path; omit this field");
+  out.has_implied_lookup = implies_dns_lookup(out.definition, *stored);
+  if (out.has_implied_lookup)
+    out.definition.options["lookup"] = "dns";
   take_sides_of_kind(s.options, out, errors);
   restore_hidden_options(*stored, out.definition, errors);
   if (!errors.empty())
@@ -247,8 +259,9 @@ void append_repair(std::string& out, const repair_plan& x) {
     .close();
 }
 
-// `uptime` may be null.
-void append_monitor(std::string& out, monitor_record x, const caller& who, uptime_reader* uptime) {
+// `uptime` may be null, and `heartbeat` empty.
+void append_monitor(std::string& out, monitor_record x, const caller& who, uptime_reader* uptime,
+                    const std::string& heartbeat = {}) {
   const auto ping_path = ping_path_for(x, who);
   x.definition.options.erase(ping_token_option);
   const auto node_labels = labels_in_options(x.definition.options);
@@ -272,6 +285,8 @@ void append_monitor(std::string& out, monitor_record x, const caller& who, uptim
     .text("status", name_of(worst_of(x.resources)));
   append_resources(json.member("resources"), x.resources);
   json.text_or_null("ping_path", ping_path);
+  if (!heartbeat.empty())
+    json.raw("heartbeat", heartbeat);
   if (uptime != nullptr)
     json.raw("uptime", uptime->read(x));
   if (node_labels.empty())
@@ -294,11 +309,11 @@ response refused_definition(const caf::error& error) {
 }
 
 response monitor_response(const caf::expected<monitor_record>& monitor, const caller& who,
-                          uptime_reader* uptime = nullptr) {
+                          uptime_reader* uptime = nullptr, const std::string& heartbeat = {}) {
   if (!monitor)
     return error_response(monitor.error());
   response out;
-  append_monitor(out.body, *monitor, who, uptime);
+  append_monitor(out.body, *monitor, who, uptime, heartbeat);
   out.header("ETag", entity_tag_of(*monitor));
   return out;
 }
@@ -338,15 +353,20 @@ response get_monitor(service& s, const request& x) {
   if (reply->monitors.empty())
     return error_response(404, "not_found", "no monitor has the name \"" + x.values.front() + "\"");
   uptime_reader uptime{s};
-  return monitor_response(std::move(reply->monitors.front()), x.who, &uptime);
+  const auto& monitor = reply->monitors.front();
+  return monitor_response(monitor, x.who, &uptime, heartbeat_json(s, monitor));
 }
 
 response put_monitor(service& s, const request& x) {
   monitor_body body;
   if (auto error = read_monitor(s, x, x.values.front(), body))
     return std::move(*error);
-  auto stored = put_definition(
-    s, x, put_monitor_request{x.values.front(), std::move(body.definition), author(x.who, std::move(body.by))});
+  put_monitor_request put{x.values.front(), std::move(body.definition), author(x.who, std::move(body.by))};
+  auto stored = put_definition(s, x, put);
+  if (!stored && body.has_implied_lookup && describe(stored.error()).field == "/options/lookup") {
+    put.definition.options.erase("lookup"); // the cluster has older nodes
+    stored = put_definition(s, x, put);
+  }
   return stored ? monitor_response(stored, x.who) : refused_definition(stored.error());
 }
 
@@ -453,7 +473,8 @@ response push_values(service& s, const request& x) {
 
 std::vector<route> monitor_routes() {
   auto ping = [](std::string_view method, std::string_view pattern) { // the audit log must not hold tokens
-    return route{method, pattern, needs::nothing, "", ping_heartbeat, body_size::usual, last_segment::one, audited::no};
+    return route{method,         pattern,          needs::nothing,    "*",
+                 ping_heartbeat, body_size::usual, last_segment::one, audited::no};
   };
   return {
     {"GET", "/api/overwatch/monitors", needs::viewer, "uptime", list_monitors},

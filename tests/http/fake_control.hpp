@@ -63,6 +63,8 @@ caf::result<monitors_reply> monitors(fake_node& node, const monitors_request& x)
 caf::result<monitor_record> put_monitor(fake_node& node, const put_monitor_request& x);
 caf::result<monitor_record> remove_monitor(fake_node& node, const remove_monitor_request& x);
 caf::result<resources_state_reply> push_metrics(fake_node& node, const push_metrics_request& x);
+caf::result<resources_state_reply> ping(fake_node& node, const ping_request& x);
+caf::result<pings_reply> pings(fake_node& node, const pings_request& x);
 caf::result<watch_orders> report_watch(fake_node& node, const watch_report& x);
 caf::result<resources_state_reply> try_monitor(fake_node& node, const try_monitor_request& x);
 caf::result<series_reply> series(fake_node& node, const series_request& x);

@@ -380,6 +380,8 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
         by(self, fake::put_monitor),
         by(self, fake::remove_monitor),
         by(self, fake::push_metrics),
+        by(self, fake::ping),
+        by(self, fake::pings),
         by(self, fake::report_watch),
         by(self, fake::alerts),
         by(self, fake::get_alert),

@@ -65,6 +65,7 @@ struct fake_node {
   std::vector<overwatch::change_alert_request> alert_changes;
   std::vector<overwatch::try_monitor_request> tried_monitors;
   std::vector<overwatch::pushed_metric> pushed;
+  std::vector<overwatch::ping_request> pings;
   overwatch::failure refusal;        ///< of what is said of monitors and their values, when it is one
   std::vector<std::string> removers; ///< who removed monitors and silences
 

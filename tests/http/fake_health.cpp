@@ -42,6 +42,20 @@ caf::result<resources_state_reply> push_metrics(fake_node& node, const push_metr
   return resources_state_reply{node.seen};
 }
 
+caf::result<resources_state_reply> ping(fake_node& node, const ping_request& x) {
+  if (node.refusal)
+    return make_error(node.refusal);
+  node.pings.push_back(x);
+  return resources_state_reply{node.seen};
+}
+
+caf::result<pings_reply> pings(fake_node& node, const pings_request&) {
+  pings_reply reply;
+  for (const auto& x : node.pings)
+    reply.pings.insert(reply.pings.begin(), ping_record{now(), x.kind, x.run, x.exit_code, std::nullopt, x.output});
+  return reply;
+}
+
 caf::result<watch_orders> report_watch(fake_node&, const watch_report& x) {
   return watch_orders{x.orders, false, false, {}};
 }

@@ -45,8 +45,11 @@ export function monitorChecks({ api, call }) {
       for (const [path, rest] of [["", []], ["/{signal}", ["0"]]]) {
         const ping = `${root}/ping/{name}/{token}${path}`;
         await call(method, ping, { values: ["backup", token, ...rest], expect: 204 });
+        await call(method, ping, { values: ["backup", token, ...rest], query: "rid=1&status=up&msg=OK&ping=5" });
         await call(method, ping, { values: ["backup", "wrong", ...rest], expect: 404 });
       }
+    await call("GET", `${root}/ping/{name}/{token}/{signal}`, { values: ["backup", token, "start"], expect: 204 });
+    await call("GET", one, { values: ["backup"] });
     await call("DELETE", one, { values: ["backup"] });
     const wrong = [
       { ...whole, kind: "weather" },

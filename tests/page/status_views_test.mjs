@@ -93,6 +93,8 @@ test("a heartbeat shows its exact interval and a ping URL that works", async () 
   const url = await page.getByText(/^http.*\/ping\/backup\//).innerText();
   strictEqual((await fetch(`${url}/fail`)).status, 204);
   await badge(/^(unhealthy|critical)$/);
+  await page.getByRole("region", { name: "Recent pings" }).getByText("failure").first().waitFor();
+  await page.getByText("Next due").waitFor();
   await page.getByRole("button", { name: "Pause" }).click();
   await badge("paused");
 });

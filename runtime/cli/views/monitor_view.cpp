@@ -89,6 +89,29 @@ std::string status_text(const boost::json::value& x) {
   return status == "no_data" ? "no data" : status;
 }
 
+void add_heartbeat_times(fact_list& facts, const boost::json::value& heartbeat) {
+  facts.add("next due", short_time(text_of(heartbeat, "due_at")));
+  if (text_of(heartbeat, "deadline") != text_of(heartbeat, "due_at"))
+    facts.add("missed at", short_time(text_of(heartbeat, "deadline")));
+  for (const auto& run : list_of(heartbeat, "running")) {
+    const auto id = text_of(run, "run");
+    facts.add("running since", short_time(text_of(run, "started_at")) + (id.empty() ? "" : " (" + id + ')'));
+  }
+}
+
+void print_pings(const console& console, const boost::json::array& pings) {
+  if (pings.empty())
+    return;
+  table result{{{"TIME"}, {"PING"}, {"EXIT", true, true}, {"DURATION", true, true}, {"RUN", false, true}, {"MESSAGE"}}};
+  for (const auto& ping : pings) {
+    const auto seconds = number_of(ping, "duration");
+    result.add({short_time(text_of(ping, "time")), text_of(ping, "kind"), text_of(ping, "exit_code"),
+                seconds ? format_duration(*seconds) : std::string{}, text_of(ping, "run"), text_of(ping, "message")});
+  }
+  console.out << '\n';
+  result.print(console);
+}
+
 } // namespace
 
 // Nothing where there is nothing to judge by.
@@ -181,6 +204,9 @@ void print_monitor(const console& console, const boost::json::value& monitor, co
     facts.add("expected at", text_of(*options, "cron") + " (" + text_of(monitor, "time_zone") + ')');
   else
     facts.add("check every", format_duration(number_of(monitor, "interval").value_or(0)));
+  const auto* heartbeat = find_field(monitor, "heartbeat");
+  if (heartbeat != nullptr)
+    add_heartbeat_times(facts, *heartbeat);
   if (const auto uptime = uptime_text(monitor); !uptime.empty())
     facts.add("uptime", uptime + " (day, month, year)");
   if (const auto path = text_of(monitor, "ping_path"); !path.empty())
@@ -194,6 +220,8 @@ void print_monitor(const console& console, const boost::json::value& monitor, co
   facts.add("by", text_of(monitor, "by"));
   facts.add("created", short_time(text_of(monitor, "created_at")));
   facts.print(console);
+  if (heartbeat != nullptr)
+    print_pings(console, list_of(*heartbeat, "pings"));
   if (resources.empty())
     return;
   console.out << '\n';

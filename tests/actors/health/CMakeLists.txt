@@ -18,6 +18,7 @@ overwatch_test(health_actors
     schedule_alerts_test.cpp
     edge_health_test.cpp
     edge_samples_test.cpp
+    heartbeat_runs_test.cpp
   LINK overwatch::actors overwatch_test_support overwatch::replication)
 
 overwatch_test(watching
@@ -32,5 +33,6 @@ overwatch_test(watching
     resource_actor_test.cpp
     series_keeper_test.cpp
     slot_scaler_test.cpp
+    unconfirmed_failures_test.cpp
     watcher_test.cpp
   LINK overwatch::actors_health)

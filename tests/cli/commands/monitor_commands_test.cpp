@@ -175,4 +175,13 @@ TEST(MonitorsTest, ProgramsPushValuesAndSignsOfLife) {
             boost::json::parse(R"([{"resource_id":"backup","resource_type":"heartbeat"}])"));
 }
 
+TEST(MonitorCommandsTest, SecondValueForOneOptionIsRefused) {
+  for (const auto* flag : {"--option", "--warning"})
+    EXPECT_EQ(
+      run_command({"monitors", "test", "--kind", "service", flag, "a=1", flag, "a=2", "--url", "http://127.0.0.1:1"})
+        .code,
+      2)
+      << flag;
+}
+
 } // namespace overwatch::cli

@@ -329,3 +329,40 @@ TEST_F(MonitorsTest, ResourcesDirectlyFollowTheStatus) {
   put(R"({"kind":"service"})");
   EXPECT_THAT(call("GET", "/monitors/web").body, testing::ContainsRegex(R"("status":"[a-z_]+","resources":\[)"));
 }
+
+TEST_F(MonitorsTest, NewDnsMonitorAsksDnsAndAStoredOneKeepsTheSystemLookup) {
+  const std::string body = R"({"kind":"service","target":"dns:shop.test"})";
+  put(body);
+  EXPECT_EQ(stored("web").options.at("lookup"), "dns");
+  {
+    const std::lock_guard lock{node->mutex};
+    node->monitors.at("web").definition.options.clear();
+  }
+  put(body);
+  put(R"({"interval":60})");
+  EXPECT_THAT(stored("web").options, testing::IsEmpty());
+}
+
+TEST_F(MonitorsTest, PingUrlsOfOtherServicesAreAccepted) {
+  {
+    const std::lock_guard lock{node->mutex};
+    auto& dump = node->monitors["dump"];
+    dump.name = "dump";
+    dump.definition.kind = monitor_kind::heartbeat;
+    dump.definition.options = {{ping_token_option, "t"}};
+  }
+  EXPECT_EQ(call("GET", "/ping/dump/t/start?rid=a&create=1").body, "OK");
+  EXPECT_EQ(call("POST", "/ping/dump/t/log", "half done").body, "OK");
+  EXPECT_EQ(call("GET", "/ping/dump/t?status=up&msg=OK&ping=").body, R"({"ok":true})");
+  EXPECT_EQ(call("GET", "/ping/dump/t?status=down&msg=disk+full&ping=12.5").status, 200);
+  EXPECT_EQ(call("POST", "/ping/dump/t/?other=%FF", "private").status, 204);
+  EXPECT_THAT(call("GET", "/ping/dump/t?rid=" + std::string(200, 'x')).body, HasSubstr("at most 128 bytes"));
+  EXPECT_THAT(call("GET", "/monitors/dump").body, HasSubstr(R"("message":"disk full")"));
+  const std::lock_guard lock{node->mutex};
+  std::vector<std::string> pings;
+  for (const auto& x : node->pings)
+    pings.push_back(std::string{name_of(x.kind)} + ':' + x.run + ':' + x.output);
+  EXPECT_THAT(pings,
+              testing::ElementsAre("start:a:", "log::half done", "success::OK", "failure::disk full", "success::"));
+  EXPECT_EQ(node->pings.at(3).latency_ms, 12.5);
+}

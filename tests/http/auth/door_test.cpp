@@ -180,11 +180,10 @@ TEST_F(DoorTest, PingUrlNeedsNoKeyAndIsShownOnlyToThoseWhoMayPush) {
   EXPECT_THAT(call("GET", "/access/log", {}, bearer("admin")).body, testing::Not(HasSubstr("s3cret")));
   const std::lock_guard lock{node->mutex};
   std::vector<std::string> signals;
-  for (const auto& x : node->pushed)
-    signals.push_back(x.resource_type + '/' + x.resource_id + ' ' + x.metric);
-  EXPECT_THAT(signals, testing::ElementsAre("heartbeat/backup ", "heartbeat/backup ping:start",
-                                            "heartbeat/backup ping:fail", "heartbeat/backup ping:exit"));
-  EXPECT_EQ(node->pushed.back().value, 3);
+  for (const auto& x : node->pings)
+    signals.push_back(x.resource_id + ' ' + std::string{name_of(x.kind)});
+  EXPECT_THAT(signals, testing::ElementsAre("backup success", "backup start", "backup failure", "backup failure"));
+  EXPECT_EQ(node->pings.back().exit_code, 3);
 }
 
 TEST_F(DoorTest, PagesOfOtherSitesGetNothing) {

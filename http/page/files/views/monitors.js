@@ -66,13 +66,28 @@ export function Monitors({path, query}) {
         {name: periods.find(([value]) => value === period)?.[1] ?? periods[0][1], class: 'bare tight', of: (x) => html`<${HeartbeatBar} monitor=${x} period=${period} />`},
         {name: period === '30d' ? 'Uptime, 30 d' : 'Uptime, 24 h', class: 'number', sort: uptime, of: (x) => html`<span class=${uptimeTone(uptime(x))}>${uptimeText(uptime(x))}</span>`},
         {name: 'Trend', class: 'optional', of: (x) => html`<${Trend} monitor=${x} period=${period} />`},
-        {name: 'Interval', class: 'number', sort: (x) => x.interval, of: (x) => exactDuration(x.interval)}]} /></${Loaded}>`;
+        {name: 'Interval', class: 'number', sort: (x) => x.interval, of: (x) => x.options.cron || exactDuration(x.interval)}]} /></${Loaded}>`;
+}
+
+const expectedText = (x) => (x.options.cron ? `${x.options.cron} (${x.time_zone})` : `every ${exactDuration(x.interval)}`);
+const pingStatus = {success: 'healthy', failure: 'failed', start: 'running', log: 'pending'};
+
+function Pings({heartbeat: x}) {
+  return html`<${Panel} title="Runs"><dl class="facts"><dt>Next due</dt><dd><${Time} value=${x.due_at} /></dd>
+      ${x.deadline !== x.due_at && html`<dt>Counts as missed</dt><dd><${Time} value=${x.deadline} /></dd>`}
+      ${x.running.map((run) => html`<dt>Unfinished run</dt><dd>Started <${Time} value=${run.started_at} /> <span class="mono">${run.run}</span></dd>`)}</dl></${Panel}>
+    <${Panel} title="Recent pings" flush><${Table} label="Recent pings" rows=${x.pings.map((ping, id) => ({...ping, id}))} none="No pings yet." columns=${[
+      {name: 'Received', of: (ping) => html`<${Time} value=${ping.time} />`},
+      {name: 'Ping', class: 'bare', of: (ping) => html`<${Status} value=${pingStatus[ping.kind]} word=${ping.exit_code ? `exit code ${ping.exit_code}` : ping.kind} />`},
+      {name: 'Duration', class: 'number', of: (ping) => (ping.duration === null ? '' : amount(ping.duration, 's'))},
+      {name: 'Run', class: 'optional', of: (ping) => html`<span class="mono">${ping.run}</span>`},
+      {name: 'Message', of: (ping) => ping.message}]} /></${Panel}>`;
 }
 
 function PingUrl({monitor: x}) {
   const url = address(x.ping_path.replace('/api/overwatch/', '')).href;
   return html`<${Panel} title="Ping URL"><div class="copy-line"><pre tabindex="0">${url}</pre><${Copy} text=${url} /></div>
-    <p class="quiet">Request it at least every ${exactDuration(x.interval)}, for example with <code>curl -fsS URL</code> at the end of a script.
+    <p class="quiet">Request it ${x.options.cron ? `after each run at ${expectedText(x)}` : `at least ${expectedText(x)}`}, for example with <code>curl -fsS URL</code> at the end of a script.
       ${' '}Append <code>/start</code> when a run starts, and <code>/fail</code> or its exit code when it ends. It needs no access key, so keep it secret.</p></${Panel}>`;
 }
 
@@ -108,14 +123,15 @@ export function Monitor({name, path, query}) {
       <div class="wide-strip"><${HeartbeatBar} monitor=${x} period=${query.get('period') || ''} slots=${query.get('period') === '30d' ? 60 : 48} ends /></div></${Panel}>
     <div class="stats">${[['day', '24 hours'], ['month', '30 days'], ['year', '1 year']].map(([key, title]) => html`
       <${Stat} label="Uptime" hint=${title} value=${uptimeText(x.uptime?.[key])} tone=${uptimeTone(x.uptime?.[key])} />`)}
-      <${Stat} label="Last check" value=${html`<${Time} value=${checked} />`} hint=${`every ${exactDuration(x.interval)}`} /></div>
+      <${Stat} label="Last check" value=${html`<${Time} value=${checked} />`} hint=${expectedText(x)} /></div>
     ${x.ping_path && html`<${PingUrl} monitor=${x} />`}
+    ${x.heartbeat && html`<${Pings} heartbeat=${x.heartbeat} />`}
     <${Charts} monitor=${x} path=${path} query=${query} />
     ${alerts.data?.alerts.length > 0 && html`<${Panel} title="Recent alerts" flush
       actions=${html`<a href=${link(['health', 'alerts'], {monitor: name, state: 'open,acknowledged,resolved'})}>All alerts</a>`}>
       <${AlertList} alerts=${alerts.data.alerts} reload=${alerts.reload} /></${Panel}>`}
     <div class="split"><${Panel} title="Readings" flush><${Readings} resources=${x.resources} /></${Panel}>
-    <${Panel} title="Settings"><dl class="facts"><dt>Interval</dt><dd>${exactDuration(x.interval)}</dd><dt>Timeout</dt><dd>${exactDuration(x.timeout)}</dd>
+    <${Panel} title="Settings"><dl class="facts">${!x.options.cron && html`<dt>Interval</dt><dd>${exactDuration(x.interval)}</dd>`}<dt>Timeout</dt><dd>${exactDuration(x.timeout)}</dd>
       <dt>Node</dt><dd>${x.node ?? (nodeLabels ? `Every node with ${nodeLabels}` : 'Automatic')}</dd>
       ${Object.entries(x.options).map(([option, value]) => html`<dt>${option}</dt><dd class="mono">${value}</dd>`)}
       ${x.depends_on.length > 0 && html`<dt>Depends on</dt><dd>${x.depends_on.join(', ')}</dd>`}

@@ -26,7 +26,10 @@ void add_limits_to(boost::json::object& thresholds, const std::vector<std::strin
                    const char* field) {
   for (const auto& text : given) {
     const auto [metric, number] = metric_value(text, flag);
-    threshold_of(thresholds, metric)[field] = number;
+    auto& limit = threshold_of(thresholds, metric)[field];
+    if (!limit.is_null() && limit != number)
+      throw usage_failure(std::string{flag} + ": '" + printable(metric) + "' is given twice; pass one value");
+    limit = number;
   }
 }
 
@@ -151,6 +154,9 @@ boost::json::object body_of(const monitor_options& options, std::istream& standa
     const auto pair = parse_pair(text);
     if (!pair)
       throw usage_failure("--option: '" + printable(text) + "' is not KEY=VALUE");
+    if (const auto* first = of_kind.if_contains(pair->first); first != nullptr && *first != pair->second.c_str())
+      throw usage_failure("--option: '" + printable(pair->first) +
+                          "' is given twice, but an option has one value; add a second monitor for the other");
     of_kind[pair->first] = pair->second;
   }
   std::string tags;
