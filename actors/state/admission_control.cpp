@@ -225,9 +225,12 @@ void admission_control::wake_others(const task_spec& spec, applied_entry& out) {
   });
   if (spec.rate.key.empty())
     return;
+  auto reason = wait_reason::make(wait_reason::rate, spec.rate.key);
   if (const auto* bucket = rates_.find(spec.rate.key);
       !bucket || bucket->next_start(spec.rate) <= context_.steady_now())
-    free_reason(wait_reason::make(wait_reason::rate, spec.rate.key), out);
+    free_reason(reason, out);
+  else if (parked_.has(reason)) // a new leader has no other way to learn when the next token arrives
+    out.rate_waits.push_back({reason, bucket->next_start(spec.rate) + context_.clock().offset, spec.rate});
 }
 
 std::vector<std::string> admission_control::parked_reasons() const {

@@ -237,6 +237,19 @@ TEST_F(AdmissionTest, TaskThatStillWaitsForItsRateSaysUntilWhen) {
   EXPECT_EQ(entry.rate_waits[0].next, beginning + 1h);
 }
 
+TEST_F(AdmissionTest, StartThatTakesTheLastTokenReportsTheNextOne) {
+  apply({setting_command{std::string{format_setting}, std::to_string(ordering_format)}});
+  apply({submit(1, rated(1, 1h))});
+  starts(1);
+  apply({submit(2, rated(1, 1h)), submit(3, rated(1, 1h))});
+  restart();
+  time += 2h;
+  apply({promote_command{id_of(2)}});
+  auto entry = start(2);
+  ASSERT_EQ(entry.rate_waits.size(), 1u) << "task 3 would wait forever";
+  EXPECT_EQ(entry.rate_waits[0].next, time + 1h);
+}
+
 // -- fairness ------------------------------------------------------------------
 
 TEST_F(AdmissionTest, FlowsTakeTurnsByPlace) {
