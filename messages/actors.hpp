@@ -79,6 +79,8 @@ using cluster_requests = caf::typed_actor<
   // Keys.
   caf::replies_to<get_key_request>::with<key_record>, caf::replies_to<put_key_request>::with<key_record>,
   caf::replies_to<remove_key_request>::with<key_record>, caf::replies_to<list_keys_request>::with<key_page>,
+  // Concurrency keys, exclusive names and rate keys.
+  caf::replies_to<limits_request>::with<limit_page>, caf::replies_to<change_limit_request>::with<limit_page>,
   // Reads and changes live settings.
   caf::replies_to<settings_request>::with<settings_reply>,
   // Creates the periodic tasks now.

@@ -1,6 +1,7 @@
 #include "messages/retry.hpp"
 
 #include "messages/compensation.hpp"
+#include "messages/flow_control.hpp"
 #include "messages/steps.hpp"
 #include "messages/task_history.hpp"
 
@@ -22,6 +23,7 @@ void remove_task_links(task_spec& spec) {
   fields.take(accepts_step_reports);
   fields.take(skipped_undos);
   fields.take(unreached_steps);
+  fields.take(succeeds);
 }
 
 task_spec spec_for_retry(const task_spec& original, timestamp time) {
@@ -32,6 +34,7 @@ task_spec spec_for_retry(const task_spec& original, timestamp time) {
   spec.scheduled_at.reset();
   spec.deadline.reset();
   spec.workflow = {};
+  spec.further.take(on_conflict); // a retry must not displace newer work
   remove_task_links(spec);
   spec.further.take(compensating_task);
   spec.further.take(past_attempts);

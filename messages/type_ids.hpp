@@ -8,6 +8,7 @@
 #include "messages/edge.hpp"
 #include "messages/event.hpp"
 #include "messages/failure_groups.hpp"
+#include "messages/flow_control.hpp"
 #include "messages/gate.hpp"
 #include "messages/heartbeat.hpp"
 #include "messages/import.hpp"
@@ -195,6 +196,9 @@ OVERWATCH_MESSAGE(overwatch, overwatch::type_health_reply)
 OVERWATCH_MESSAGE(overwatch, overwatch::ping_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::pings_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::pings_reply)
+OVERWATCH_MESSAGE(overwatch, overwatch::limits_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::change_limit_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::limit_page)
 CAF_END_TYPE_ID_BLOCK(overwatch)
 
 namespace caf {

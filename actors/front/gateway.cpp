@@ -3,6 +3,7 @@
 #include "actors/front/edge_runs.hpp"
 #include "actors/front/gateway_requests.hpp"
 #include "actors/front/request_handlers.hpp"
+#include "actors/state/shared_limit.hpp"
 #include "actors/state/submission_rules.hpp"
 
 namespace overwatch {
@@ -18,6 +19,30 @@ caf::result<store_series_reply> store_series(gateway_state& state, store_series_
   auto promise = state.context.self->make_response_promise<store_series_reply>();
   state.context.change(
     std::move(x.changes), [promise](const command_result&) mutable { promise.deliver(store_series_reply{}); }, promise);
+  return promise;
+}
+
+caf::result<limit_page> list_limits(gateway_context& context, const limits_request& x) {
+  if (x.limit < 1 || x.limit > max_listed_limits)
+    return make_error(ec::invalid, std::to_string(x.limit) + " is not between 1 and 1000", "/limit");
+  return context.read<limit_page>(context.links.replica, x);
+}
+
+caf::result<limit_page> change_limit(gateway_state& state, const change_limit_request& x) {
+  if (auto fault = check_limit_change(x))
+    return make_error(fault);
+  auto& context = state.context;
+  auto promise = context.self->make_response_promise<limit_page>();
+  const auto reason = reason_of_limit(x.kind, x.key);
+  auto reply = [promise, reason](const limit_page& page) mutable {
+    const auto unused = record_of_limit(reason);
+    const auto is_listed = !page.limits.empty() && page.limits.front().key == unused.key;
+    promise.deliver(limit_page{{is_listed ? page.limits.front() : unused}});
+  };
+  auto read = [&context, promise, reason, reply](const command_result&) {
+    context.ask(context.links.replica, limits_request{reason, {}, 1}, reply, promise);
+  };
+  context.change(x, read, promise);
   return promise;
 }
 
@@ -133,6 +158,8 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       [&state](put_key_request& x) { return state.keys.put(x); },
       [&state](const remove_key_request& x) { return state.keys.remove(x); },
       [&state](const list_keys_request& x) { return state.keys.list(x); },
+      [&context](const limits_request& x) { return list_limits(context, x); },
+      [&state](const change_limit_request& x) { return change_limit(state, x); },
       [&state](const settings_request& x) { return state.settings.settings(x); },
       [&state](const generate_request& x) { return state.generate(x); },
       [&context](const resources_request& x) { return context.forward<resources_reply>(context.links.scheduler, x); },

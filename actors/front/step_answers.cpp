@@ -112,6 +112,8 @@ std::shared_ptr<task_spec> child_spec(const task_spec& x, const task_spec& paren
   for (const auto& entry : parent.context)
     if (spec->context.size() < task_limits::list_entries)
       spec->context.insert(entry);
+  if (spec->fairness_key.empty())
+    spec->fairness_key = parent.fairness_key;
   spec->origin = {origin_kind::task, to_string(parent.id)};
   spec->further.set(parent_task, parent.id);
   if (spec->created_at == timestamp{})

@@ -79,11 +79,11 @@ using journal_actor = caf::typed_actor<
 
 // -- task_reader ---------------------------------------------------------------
 
-/// The subsystems whose tasks are looked for.
-struct ready_subsystems {
-  std::string one; ///< empty: all but `others`
-  std::set<std::string, std::less<>> others{};
-  bool has(std::string_view subsystem) const { return one.empty() ? others.count(subsystem) == 0 : subsystem == one; }
+/// The constraint classes whose tasks are looked for; see `constraint_class.hpp`.
+struct ready_classes {
+  std::optional<uint64_t> one; ///< none: all but `others`
+  std::set<uint64_t> others{};
+  bool has(uint64_t x) const { return one ? x == *one : others.count(x) == 0; }
 };
 
 /// The next part of a ready queue, after `after` (none: from its start).
@@ -93,7 +93,7 @@ struct ready_request {
   priority importance = priority::normal;
   std::optional<std::pair<uint64_t, task_id>> after; ///< order and id
   uint32_t limit = 0;
-  ready_subsystems subsystems{};
+  ready_classes classes{};
 };
 
 struct ready_page {
@@ -106,7 +106,7 @@ struct ready_page {
   std::string task_type;
   bool resources = false;
   priority importance = priority::normal;
-  ready_subsystems subsystems{};
+  ready_classes classes{};
   std::vector<item> items;
   std::optional<std::pair<uint64_t, task_id>> reached{}; ///< order and id of the last task that was looked at
   bool exhausted = false;
@@ -307,6 +307,8 @@ using replica_actor = caf::typed_actor<
   caf::replies_to<documents_request>::with<document_page>, caf::replies_to<document_request>::with<document>,
   caf::replies_to<get_workflow_request>::with<workflow_record>,
   caf::replies_to<list_workflows_request>::with<workflow_page>,
+  // Flushes first.
+  caf::replies_to<limits_request>::with<limit_page>,
   // The keys that were captured before the newest attempt of a task.
   caf::replies_to<get_snapshot_request>::with<snapshot_record>, caf::replies_to<confirm_request>::with<uint64_t>,
   // What other partitions need to know, and what is needed of them.

@@ -414,6 +414,11 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
       self->state.machine->tasks().add_progress(x);
       return std::move(x);
     },
+    [=](const limits_request& x) -> caf::result<limit_page> {
+      auto promise = self->make_response_promise<limit_page>();
+      after_flush(self, [=](uint64_t) mutable { promise.deliver(self->state.machine->admission().list_limits(x)); });
+      return promise;
+    },
     [=](const documents_request& x) { return read_documents(*self->state.machine, x); },
     [=](const document_request& x) { return read_document(*self->state.machine, x); },
     [=](const get_workflow_request& x) { return read_workflow(*self->state.machine, x.id); },

@@ -2,6 +2,7 @@
 
 #include "actors/log/output_reader.hpp"
 #include "actors/seams/invariant.hpp"
+#include "actors/state/constraint_class.hpp"
 #include "actors/state/keys.hpp"
 #include "actors/state/partition_state.hpp"
 #include "actors/state/task_codec.hpp"
@@ -161,7 +162,7 @@ void load_tasks(const store_reader& db, ready_page& page, const task_reader_opti
     auto spec = std::make_shared<task_spec>();
     auto payload = std::make_shared<std::string>();
     decode_spec(*spec_record, *spec, payload.get());
-    if (!page.subsystems.has(spec->subsystem))
+    if (!page.classes.has(constraint_class_of(*spec)))
       continue;
     decode_state(*state_record, item.state);
     bytes += spec_record->size();
@@ -171,14 +172,14 @@ void load_tasks(const store_reader& db, ready_page& page, const task_reader_opti
   page.items = std::move(found);
 }
 
-// Tasks of other subsystems are passed over by what their keys say. The next page goes on behind them.
+// Tasks of other classes are passed over by what their keys say. The next page goes on behind them.
 ready_page read_ready(const store_reader& db, const ready_request& x, const task_reader_options& options) {
   constexpr size_t max_passed = 100'000; // at once: others wait for this thread
   ready_page page;
   page.task_type = x.task_type;
   page.resources = x.resources;
   page.importance = x.importance;
-  page.subsystems = x.subsystems;
+  page.classes = x.classes;
   auto prefix = x.resources ? keys::resource_ready_prefix(options.partition, x.task_type, x.importance)
                             : keys::ready_prefix(options.partition, x.task_type, x.importance);
   auto first = prefix;
@@ -190,7 +191,7 @@ ready_page read_ready(const store_reader& db, const ready_request& x, const task
   auto cursor = db.scan(key_space::state, first, keys::after_prefix(prefix));
   for (size_t passed = 0; cursor->valid() && page.items.size() < x.limit && passed < max_passed; cursor->next()) {
     page.reached.emplace(keys::order_of(cursor->key()), keys::id_of(cursor->key()));
-    if (cursor->value().empty() || x.subsystems.has(cursor->value()))
+    if (auto known = class_in_ready_value(cursor->value()); !known || x.classes.has(*known))
       page.items.push_back({page.reached->first, page.reached->second, {}, {}});
     else
       ++passed;

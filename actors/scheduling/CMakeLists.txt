@@ -11,6 +11,7 @@ overwatch_library(actors_scheduling LOOPS
     pool_talk.cpp
     proposals.cpp
     ready_queue.cpp
+    ready_range.cpp
     remote_parents.cpp
     retention.cpp
     rollbacks.cpp

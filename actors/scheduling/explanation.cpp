@@ -2,10 +2,12 @@
 
 #include "actors/state/edge_documents.hpp"
 #include "actors/state/gate_setting.hpp"
+#include "actors/state/shared_limit.hpp"
 #include "actors/state/wait_reason.hpp"
 #include "messages/vehicle.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace overwatch {
 
@@ -288,6 +290,12 @@ why_reply explain_wait(const task_record& record, const scheduler_view& by) {
   const auto& [spec, state, payload, result] = record;
   why_reply reply{spec.id, state.status, wait_kind::dependency, {}, {}};
   const auto& reason = state.waits_for;
+  if (const auto key = spec.further.get(succeeds);
+      reason == wait_reason::parents && key && !key->after.is_nil() && spec.depends_on.empty()) {
+    reply.data = {{"unique_key", spec.unique_key}, {"after", to_string(key->after)}};
+    reply.sentence = "Waiting for the end of task " + reply.data["after"] + ", which had the same unique key.";
+    return reply;
+  }
   if (reason == wait_reason::parents) {
     reply.data["unfinished"] = std::to_string(state.parents_left);
     reply.sentence = "Waiting for " + std::to_string(state.parents_left) + " of " +
@@ -326,6 +334,38 @@ why_reply explain_wait(const task_record& record, const scheduler_view& by) {
   }
   if (auto next = by.waiting.next_token(reason))
     reply.data["seconds"] = std::to_string(std::max(0.0, std::chrono::duration<double>(*next - by.now).count()));
+  return reply;
+}
+
+// The limit that the running tasks, or the recent starts, have used up; empty if there is none.
+std::string exhausted_limit(const task_spec& spec, const scheduler_view& by) {
+  const auto limits = shared_limits_of(spec);
+  std::map<std::string, uint32_t> running;
+  for (const auto& id : by.running.ids())
+    for (const auto& x : shared_limits_of(*by.running.find(id)->spec))
+      ++running[x.reason];
+  for (const auto& x : limits)
+    if (x.is_rate() ? by.waiting.next_token(x.reason) > by.now : running[x.reason] >= x.limit)
+      return x.reason;
+  return {};
+}
+
+// A task is also parked when the tasks in front of it would use up its limit. Their obstacle is then the real one.
+why_reply explain_limit(task_record record, const scheduler_view& by) {
+  const auto parked_under = record.state.waits_for;
+  const auto due = std::exchange(record.state.due, std::nullopt);
+  record.state.waits_for =
+    by.waiting.next_token(parked_under) > by.now ? parked_under : exhausted_limit(record.spec, by);
+  if (!record.state.waits_for.empty())
+    return explain_wait(record, by);
+  if (auto reply = explain_queue(record, by); reply.kind != wait_kind::turn)
+    return reply;
+  record.state.waits_for = parked_under;
+  auto reply = explain_wait(record, by);
+  reply.sentence =
+    "The limit " + parked_under + " lets no task start now: it is used up, paused or held. See `overwatch limits`.";
+  if (due > by.now)
+    reply.data["seconds"] = std::to_string(std::chrono::duration<double>(*due - by.now).count());
   return reply;
 }
 
@@ -397,6 +437,8 @@ why_reply explain(const task_record& record, const scheduler_view& by) {
             {{"waits_for", state.waits_for}}};
   if (wait_reason::suspends(state.waits_for))
     return explain_suspension(record, by);
+  if (wait_reason::is_ordered(state.waits_for))
+    return explain_limit(record, by);
   return state.waits_for.empty() ? explain_queue(record, by) : explain_wait(record, by);
 }
 

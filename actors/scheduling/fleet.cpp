@@ -334,6 +334,10 @@ bool fleet::pool::can_take(bool ahead) const {
   return work.busy == 0 || work.busy + prefetch < slots || (ahead && work.need_free_slots == 0);
 }
 
+bool fleet::is_open(const pool& x, bool ahead) const {
+  return x.work.agreed && x.live && x.can_take(ahead) && !is_at_node_limit(x) && !x.host->work.draining;
+}
+
 // Of those that can take the task, the one with the largest part of its slots free, on the node with the largest part
 // of its limit free: so work spreads over nodes by what each has.
 fleet::pool* fleet::best_of(const std::vector<pool*>& candidates, const std::string& task_type, const ready_key& task,
@@ -344,8 +348,7 @@ fleet::pool* fleet::best_of(const std::vector<pool*>& candidates, const std::str
     const auto& host = *one->host;
     auto slots = one->usable_slots();
     auto limit = std::max(limit_of(host), 1U);
-    auto open = one->work.agreed && one->live && one->can_take(ahead) && !is_at_node_limit(*one) && !host.work.draining;
-    if (!open || !may_run_on(task, *one) || !has_room(*one, task))
+    if (!is_open(*one, ahead) || !may_run_on(task, *one) || !has_room(*one, task))
       continue;
     if (const auto& types = one->edge.task_types;
         one->is_edge() && std::find(types.begin(), types.end(), task_type) == types.end())

@@ -123,7 +123,6 @@ public:
 
   /// Adds the session of an edge node, or updates it. The node must have no other one.
   pool& put(const pool_actor& handle, const address& who, const edge_offer& x);
-  bool has_edge_nodes() const { return !edges_.empty(); } ///< that are connected
 
   /// An admin removed this edge node, or its name joined again.
   void set_removed(const std::string& name, bool removed);
@@ -195,6 +194,9 @@ public:
 
   /// Whether the limit of its node keeps the pool from starting another attempt.
   bool is_at_node_limit(const pool& x) const;
+
+  /// Whether the pool can take some task now; see `pool::can_take`.
+  bool is_open(const pool& x, bool ahead) const;
 
   /// Where the task should start now; null: nowhere. With `ahead`, workers that can only prefetch it count too.
   pool* free_pool(const std::string& task_type, const ready_key& task, bool ahead = false) const;

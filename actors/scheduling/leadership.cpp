@@ -15,8 +15,6 @@ leadership::leadership(uint64_t its_number, const role_report& role, replica_act
                                                                     std::move(to.files)},
     undone{entries, files, std::move(to.look_up)}, parents{x.parents} {
   waiting.expect(role);
-  for (const auto& [task_type, pools] : nodes.pools_by_type())
-    waiting.ready().divide(task_type, nodes.named_subsystems(task_type));
   parents.expect();
 }
 

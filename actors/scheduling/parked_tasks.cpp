@@ -52,6 +52,12 @@ void parked_tasks::release(const std::string& reason, uint32_t count) {
   active_.push_back(reason);
 }
 
+void parked_tasks::release_limits() {
+  for (const auto& [reason, tasks] : queues_)
+    if (wait_reason::is_ordered(reason))
+      release(reason, all);
+}
+
 std::vector<std::pair<task_id, std::string>> parked_tasks::take(size_t limit) {
   std::vector<std::pair<task_id, std::string>> result;
   std::vector<std::string> later;

@@ -28,6 +28,9 @@ public:
   /// The reason holds no more: lets `count` tasks go, or all.
   void release(const std::string& reason, uint32_t count);
 
+  /// Lets all tasks go that wait for a name or key.
+  void release_limits();
+
   /// A parked task has another place; says nothing about the reason.
   void move(const std::string& reason, const place& task, uint64_t index);
 

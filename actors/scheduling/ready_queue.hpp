@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/interfaces/actors.hpp"
-#include "actors/scheduling/window.hpp"
+#include "actors/scheduling/ready_range.hpp"
 
 #include <array>
 #include <chrono>
@@ -9,43 +9,10 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 
 namespace overwatch {
-
-/// How an attached worker runs a suspect: a task whose next loss would make it poison.
-enum class isolation : uint8_t {
-  none,
-  draining, ///< nothing else starts beside it
-  alone,    ///< and nothing else ran when it started
-};
-
-/// What an attempt takes of its node.
-struct resource_demand {
-  double cpu = 0; ///< share of the node
-  double io = 0;
-  uint64_t memory_mb = 0;
-  isolation isolated = isolation::none;
-  bool needs_free_slot = false; ///< it is never prefetched; see `may_prefetch`
-};
-
-/// Where a queued task stands within its type and priority, and what a decision about it needs.
-struct ready_key {
-  uint64_t order = 0;
-  task_id id;
-  timestamp queued; ///< since when it waits
-  resource_demand demand;
-  std::shared_ptr<const task_placement> where; ///< null: anywhere
-  std::string subsystem;
-  uint32_t losses = 0; ///< attempts lost in a row
-};
-
-inline bool operator<(const ready_key& x, const ready_key& y) {
-  return x.order != y.order ? x.order < y.order : x.id < y.id;
-}
-inline bool operator==(const ready_key& x, const ready_key& y) { return x.order == y.order && x.id == y.id; }
 
 ready_key ready_key_of(const task_spec& spec, const task_state& state);
 
@@ -59,15 +26,13 @@ using priority_counts = std::array<uint32_t, priority_names.size()>;
 /// one priority per `ageing_step` (0: never), up to `high`, and of two equal ones the older goes first. Within one
 /// priority the order counts, which lets flows take turns (see `flow_table.hpp`).
 ///
-/// Tasks that ask for resources have queues of their own: while the first of them does not fit, one of the next
-/// `lookahead` may, and it holds up none that asks for nothing. So have the subsystems that pools name, since each is
-/// served by other pools; all others share one: they are served by the same pools, those that name none.
+/// Only the first task of each constraint class is examined (see `ready_range`), so tasks that fit no free worker hold
+/// up no others, however many they are.
 class ready_queue {
 public:
   struct options {
     size_t window = 4096; ///< tasks in memory per type and priority
     std::chrono::seconds ageing_step{60};
-    size_t lookahead = 64;
   };
 
   struct candidate {
@@ -77,9 +42,8 @@ public:
     bool resources = false;
   };
 
-  /// True when there is room for this demand now. A key that has nothing but a subsystem asks whether any of its tasks
-  /// could have room; without a name: of those that no pool names.
-  using fits = std::function<bool(const ready_key&)>;
+  /// True when there is room for this task now.
+  using fits = ready_range::fits;
 
   explicit ready_queue(options opts) : options_{opts} {}
 
@@ -89,10 +53,12 @@ public:
   void insert(const task_spec& spec, const task_state& state, uint64_t index);
   void erase(const task_spec& spec, uint64_t order);
 
-  /// The task of this type that should run next, if any is in memory. `has_edge_nodes`: a task with a placement may
-  /// have room where one without has none.
-  std::optional<candidate> best(const std::string& task_type, timestamp now, const fits& has_room,
-                                bool has_edge_nodes = false) const;
+  /// The task of this type that should run next. Nothing while a page may bring one that goes before it. Call it only
+  /// while a worker of the type has a free slot.
+  std::optional<candidate> best(const std::string& task_type, timestamp now, const fits& has_room) const;
+
+  /// The types that have tasks in the queue, or may have.
+  std::vector<std::string> types() const;
 
   /// Takes tasks that are pinned to an absent node out of crowded windows, where they would hide those behind them.
   /// Returns at most `limit`.
@@ -115,42 +81,30 @@ public:
   /// types have none yet.
   void expect(const std::string& task_type);
 
-  /// Pools of this type name these subsystems.
-  void divide(const std::string& task_type, const std::set<std::string>& subsystems);
-
   /// How many tasks of this type would run before this one where it may run, which is what `shares` is asked for;
   /// counts only what is in memory.
   uint64_t ahead_of(const task_spec& spec, const task_state& state, timestamp now, const fits& shares) const;
 
   /// How many tasks of this type could start if slots were free, by the priority to which they have risen: at most
-  /// `limit` of each. As many of those that ask for resources are looked at as when one is chosen.
+  /// `limit` of each.
   priority_counts waiting(const std::string& task_type, timestamp now, uint32_t limit, const fits& has_room) const;
 
   uint64_t size() const;
 
 private:
-  using windows = std::map<priority, window<ready_key>>;
-
-  // The tasks of one subsystem.
-  struct lane {
-    windows plain;
-    windows demanding; // ask for resources
-    bool idle() const;
-  };
-  using lanes = std::map<std::string, lane>; // "": of those that have none of their own
+  using range_key = std::pair<priority, bool>; // and whether its tasks ask for resources
+  using ranges = std::map<range_key, ready_range>;
 
   double rank(priority importance, timestamp queued, timestamp now) const;
-  lane make_lane(bool complete) const;
-  lanes& lanes_of(const std::string& task_type, bool complete = true);
-  const lanes& find_lanes(const std::string& task_type) const;
-  windows& queue_of(const task_spec& spec);
-  windows* queue_of(const std::string& task_type, const ready_subsystems& which, bool resources);
+  const ranges& ranges_of(const std::string& task_type) const;
   ready_key key_of(const task_spec& spec, const task_state& state);
-  std::optional<ready_key> first_that_fits(const window<ready_key>& tasks, const fits& has_room) const;
+
+  template <class Change>
+  void change_range(const std::string& task_type, range_key which, Change change);
 
   options options_;
   clock_record clock_;
-  std::map<std::string, lanes> queues_; // by task type
+  std::map<std::string, ranges> queues_; // by task type; no range is idle
   std::map<std::pair<std::string, std::map<std::string, std::string>>, std::shared_ptr<const task_placement>>
     placements_;               // each once, so that pointers can be compared
   size_t used_placements_ = 0; // when they were last pruned

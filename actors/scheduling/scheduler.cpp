@@ -299,6 +299,8 @@ void scheduler_state::use_setting(const std::string& key, const std::string& val
         resize(*pool);
   } else if (key == format_setting) {
     format_ = format_of(settings_);
+    if (lead_ && format_ >= queue_format)
+      lead_->waiting.hand_over_limits();
   } else if (auto task_type = paused_type(key)) {
     fleet_.set_paused(*task_type, !value.empty());
   } else if (auto gate = gate_of_setting(key)) {
@@ -658,8 +660,6 @@ void scheduler_state::offer(const pool_offer& x, const pool_actor& pool, const s
   auto fresh = fleet_.add(pool, who, x, subsystems, capacity);
   auto& known = *fleet_.find(who);
   if (fresh) {
-    if (lead_ && !subsystems.empty())
-      lead_->waiting.ready().divide(x.task_type, fleet_.named_subsystems(x.task_type));
     self_->monitor(pool);
     if (settings_.count(slots_setting(x.task_type)) > 0)
       resize(known);

@@ -2,8 +2,10 @@
 
 #include "actors/seams/notification.hpp"
 #include "actors/state/partition_state.hpp"
+#include "messages/task_rank.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace overwatch {
@@ -12,6 +14,22 @@ namespace {
 
 /// Of a small pool, too, a few tasks more than it has slots are said to wait: it may get more slots at any time.
 constexpr uint32_t least_said = 16;
+
+// Of several starts that need the same name, the first in the entry gets it.
+void sort_by_arrival(const std::vector<std::pair<size_t, ready_queue::candidate>>& starts, command_batch& entry) {
+  auto sorted = starts;
+  auto arrival = [](const ready_queue::candidate& x) {
+    return std::tuple{x.rank, x.key.order >> order_rank_shift, x.key.queued, x.key.id};
+  };
+  std::sort(sorted.begin(), sorted.end(),
+            [&](const auto& x, const auto& y) { return arrival(x.second) < arrival(y.second); });
+  std::vector<command> commands;
+  commands.reserve(sorted.size());
+  for (const auto& [position, task] : sorted)
+    commands.push_back(std::move(entry.commands[position]));
+  for (size_t i = 0; i < starts.size(); ++i)
+    entry.commands[starts[i].first] = std::move(commands[i]);
+}
 
 } // namespace
 
@@ -22,43 +40,84 @@ bool holds_up(standstill x, const std::string& task_type) {
 void task_starts::add_to(command_batch& entry, size_t limit, timestamp now, standstill still) {
   auto submits = entry.commands.size();
   awaiting_slots_.clear();
+  auto types = ready_.types();
   if (still == standstill::none)
-    reserve(now);
-  while (entry.commands.size() < limit) {
-    const std::string* best_type = nullptr;
-    std::optional<ready_queue::candidate> best;
-    for (const auto& [task_type, pools] : nodes_.pools_by_type()) {
-      if (holds_up(still, task_type) || nodes_.is_paused(task_type))
-        continue;
-      auto fits = [&, &name = task_type, ahead = awaiting_slots_.count(task_type) == 0](const ready_key& task) {
-        if (!running_.is_suspect(task.losses))
-          return nodes_.free_pool(name, task, ahead) != nullptr;
-        auto suspect = task;
-        return place(name, suspect, now) != nullptr || (ahead && nodes_.free_pool(name, task, true) != nullptr);
-      };
-      auto candidate = ready_.best(task_type, now, fits, nodes_.has_edge_nodes());
-      if (!candidate ||
-          (best && std::pair{best->rank, best->key.queued} < std::pair{candidate->rank, candidate->key.queued}))
-        continue;
-      best_type = &task_type;
-      best = candidate;
-    }
-    if (!best)
-      break;
-    auto* pool = place(*best_type, best->key, now);
-    if (!pool && !best->key.demand.needs_free_slot && !running_.is_suspect(best->key.losses))
-      pool = nodes_.free_pool(*best_type, best->key, true);
-    if (!pool) {
-      awaiting_slots_.insert(*best_type);
-      continue;
-    }
-    ready_.pop(*best_type, *best);
-    if (running_.starts(best->key.id))
-      continue; // its submit came twice and started it already; it was read from the store since
-    suspects_.erase(best->key.id);
-    start(best->key, best->importance, *pool, entry);
-  }
+    reserve(types, now);
+  auto is_held = [&](const std::string& x) { return holds_up(still, x) || nodes_.is_paused(x); };
+  types.erase(std::remove_if(types.begin(), types.end(), is_held), types.end());
+  start_queued(types, entry, limit, now);
   start_submitted(entry, submits, now, still);
+}
+
+std::optional<ready_queue::candidate> task_starts::next_of(const std::string& task_type, timestamp now) {
+  const auto ahead = awaiting_slots_.count(task_type) == 0;
+  const auto& pools = nodes_.pools_of(task_type);
+  auto is_open = [&](const fleet::pool* x) { return nodes_.is_open(*x, ahead); };
+  if (std::none_of(pools.begin(), pools.end(), is_open))
+    return std::nullopt;
+  return ready_.best(task_type, now, [&](const ready_key& task) {
+    if (!running_.is_suspect(task.losses))
+      return nodes_.free_pool(task_type, task, ahead) != nullptr;
+    auto suspect = task;
+    return place(task_type, suspect, now) != nullptr || (ahead && nodes_.free_pool(task_type, task, true) != nullptr);
+  });
+}
+
+bool task_starts::goes_before(const ready_queue::candidate& x, const ready_queue::candidate& y) const {
+  auto last_turn = [this](const ready_key& key) {
+    auto i = last_turns_.find(key.tenant);
+    return i != last_turns_.end() ? i->second : 0;
+  };
+  if (x.importance == y.importance && x.key.tenant != y.key.tenant && !(x.key.serial && y.key.serial))
+    if (auto own = last_turn(x.key), other = last_turn(y.key); own != other)
+      return own < other;
+  return std::tie(x.rank, x.key.queued, x.key.id) < std::tie(y.rank, y.key.queued, y.key.id);
+}
+
+void task_starts::count_turn(uint64_t tenant) {
+  constexpr size_t max_tenants = 100'000;
+  if (last_turns_.size() >= max_tenants)
+    last_turns_.clear();
+  last_turns_[tenant] = ++turns_;
+}
+
+// A start only takes capacity, so a type without a candidate stays so, and another type's candidate is checked again
+// only when it is chosen.
+void task_starts::start_queued(const std::vector<std::string>& types, command_batch& entry, size_t limit,
+                               timestamp now) {
+  std::vector<contender> all;
+  for (const auto& task_type : types)
+    if (auto next = next_of(task_type, now))
+      all.push_back({task_type, std::move(*next)});
+  std::vector<std::pair<size_t, ready_queue::candidate>> serial; // with the positions of their commands
+  while (entry.commands.size() < limit && !all.empty()) {
+    auto chosen = std::min_element(all.begin(), all.end(),
+                                   [this](const auto& x, const auto& y) { return goes_before(x.next, y.next); });
+    auto& [task_type, best] = *chosen;
+    auto* pool = place(task_type, best.key, now);
+    if (!pool && !best.key.demand.needs_free_slot && !running_.is_suspect(best.key.losses) &&
+        awaiting_slots_.count(task_type) == 0)
+      pool = nodes_.free_pool(task_type, best.key, true);
+    if (pool) {
+      ready_.pop(task_type, best);
+      if (!running_.starts(best.key.id)) { // else its submit came twice, and it was read from the store since
+        suspects_.erase(best.key.id);
+        if (best.key.serial)
+          serial.emplace_back(entry.commands.size(), best);
+        if (all.size() > 1)
+          count_turn(best.key.tenant);
+        start(best.key, best.importance, *pool, entry);
+      }
+    }
+    auto next = next_of(task_type, now);
+    if (!pool && next && next->key.id == best.key.id) // it could only be prefetched, and must not be
+      next = awaiting_slots_.insert(task_type).second ? next_of(task_type, now) : std::nullopt;
+    if (next)
+      best = std::move(*next);
+    else
+      all.erase(chosen);
+  }
+  sort_by_arrival(serial, entry);
 }
 
 // Also sets the isolation of a suspect.
@@ -116,15 +175,15 @@ priority_counts task_starts::waiting_for(const fleet::pool& x, timestamp now) co
                         [&](const ready_key& task) { return fleet::may_run_on(task, x) && fleet::has_room(x, task); });
 }
 
-void task_starts::reserve(timestamp now) {
+void task_starts::reserve(const std::vector<std::string>& types, timestamp now) {
   if (std::exchange(has_reserved_, false)) {
     for (auto& [name, node] : nodes_.nodes())
       node.work.reserved_for.reset();
     for (const auto& [who, pool] : nodes_.pools())
       pool->machine().work.reserved_for.reset();
   }
-  for (const auto& [task_type, pools] : nodes_.pools_by_type()) {
-    auto find_pool = [&list = pools](const ready_key& task, bool reserved_too) {
+  for (const auto& task_type : types) {
+    auto find_pool = [&list = nodes_.pools_of(task_type)](const ready_key& task, bool reserved_too) {
       auto i = std::find_if(list.begin(), list.end(), [&](const auto* pool) {
         const auto& host = pool->machine();
         return pool->live && !pool->host->work.draining && fleet::may_run_on(task, *pool) &&

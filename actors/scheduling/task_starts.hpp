@@ -7,7 +7,9 @@
 #include <map>
 #include <set>
 #include <string>
+#include <unordered_map>
 #include <utility>
+#include <vector>
 
 namespace overwatch {
 
@@ -22,6 +24,8 @@ bool holds_up(standstill x, const std::string& task_type);
 /// Owns: who waits first for room, and since when. A task that waits for room while smaller ones keep passing it gets a
 /// node to itself after a while: nothing else that asks for resources starts there before it. A suspect (see
 /// `isolation`) waits at the front of its queue for an idle worker, and after the same time accepts a busy one.
+///
+/// Between types, which compete for a node or a limit, tenants of one priority take turns too.
 ///
 /// A task is prefetched only if no worker has a free slot for it. When the next task of a type needs a free slot, no
 /// other task of that type is prefetched, so that a slot becomes free.
@@ -45,7 +49,17 @@ public:
   }
 
 private:
-  void reserve(timestamp now);
+  // The next task of a type.
+  struct contender {
+    std::string task_type;
+    ready_queue::candidate next;
+  };
+
+  std::optional<ready_queue::candidate> next_of(const std::string& task_type, timestamp now);
+  bool goes_before(const ready_queue::candidate& x, const ready_queue::candidate& y) const;
+  void start_queued(const std::vector<std::string>& types, command_batch& entry, size_t limit, timestamp now);
+  void count_turn(uint64_t tenant);
+  void reserve(const std::vector<std::string>& types, timestamp now);
   fleet::pool* place(const std::string& task_type, ready_key& task, timestamp now);
   void start(const ready_key& task, priority importance, fleet::pool& pool, command_batch& entry);
   void start_submitted(command_batch& entry, size_t submits, timestamp now, standstill still);
@@ -57,6 +71,8 @@ private:
   std::map<std::string, std::pair<task_id, timestamp>> waiting_; // by task type
   std::map<task_id, timestamp> suspects_;                        // since when each has waited for an idle worker
   std::set<std::string> awaiting_slots_;                         // task types without prefetch in the current entry
+  std::unordered_map<uint64_t, uint64_t> last_turns_; // by `ready_key::tenant`; of starts while several types waited
+  uint64_t turns_ = 0;
   bool has_reserved_ = false;
 };
 

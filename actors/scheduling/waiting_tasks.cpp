@@ -4,6 +4,7 @@
 #include "actors/state/wait_reason.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace overwatch {
 
@@ -52,7 +53,7 @@ void waiting_tasks::place(const task_change& change, uint64_t index) {
   const auto& state = change.state;
   let_go_.erase(spec.id);
   if (!state.waits_for.empty()) {
-    if (wait_reason::parks(state.waits_for))
+    if (is_woken_here(state.waits_for))
       parked_.insert(state.waits_for, {parked_rank(spec, state), spec.id}, index);
     ready_.erase(spec, state.order);
   } else if (state.status == task_status::queued) {
@@ -70,12 +71,12 @@ void waiting_tasks::move(const task_change& change, uint64_t index) {
   const auto& old = *change.old;
   const auto& state = change.state;
   ready_.erase(old, change.old_order);
-  if (wait_reason::parks(state.waits_for)) {
+  if (is_woken_here(state.waits_for)) {
     auto before = state;
     before.order = change.old_order;
     parked_.erase(state.waits_for, {parked_rank(old, before), spec.id});
     parked_.move(state.waits_for, {parked_rank(spec, state), spec.id}, index);
-  } else if (state.status == task_status::queued) {
+  } else if (state.status == task_status::queued && state.waits_for.empty()) {
     ready_.insert(spec, state, index);
   }
   if (old.scheduled_at)
@@ -92,8 +93,20 @@ void waiting_tasks::move(const task_change& change, uint64_t index) {
 
 // -- what is waited for --------------------------------------------------------
 
+bool waiting_tasks::is_woken_here(const std::string& reason) const {
+  return wait_reason::parks(reason) && (wakes_limits_ || !wait_reason::is_ordered(reason));
+}
+
+void waiting_tasks::hand_over_limits() {
+  if (std::exchange(wakes_limits_, false))
+    parked_.release_limits();
+}
+
 void waiting_tasks::follow(const applied_entry& entry) {
+  constexpr size_t max_explained_rates = 10'000;
   for (const auto& wait : entry.rate_waits) {
+    if (!wakes_limits_ && rates_.size() >= max_explained_rates && rates_.count(wait.reason) == 0)
+      continue;
     if (auto known = rates_.find(wait.reason); known != rates_.end())
       if (auto at = rates_by_time_.find(known->second.next);
           at != rates_by_time_.end() && at->second.erase(wait.reason))

@@ -21,15 +21,21 @@ public:
   window(size_t limit, bool complete) : limit_{limit}, more_{!complete} {}
 
   /// A key that the log entry at `index` added.
-  void insert(const Key& key, uint64_t index) {
+  void insert(const Key& key, uint64_t index) { insert(key, index, ignore, ignore); }
+
+  /// Calls `added` with the key once it is kept, and `dropping` with the last one before that makes room for it.
+  template <class Added, class Dropping>
+  void insert(const Key& key, uint64_t index, Added added, Dropping dropping) {
     if (more_ && (!end_ || *end_ < key)) {
       missed_at_ = index;
       if (loading_ && (!first_missed_ || key < *first_missed_))
         first_missed_ = key;
       return;
     }
-    keys_.insert(key);
+    if (auto [kept, is_new] = keys_.insert(key); is_new)
+      added(*kept);
     if (keys_.size() > limit_) {
+      dropping(*keys_.rbegin());
       keys_.erase(std::prev(keys_.end()));
       end_ = *keys_.rbegin();
       more_ = true;
@@ -38,6 +44,26 @@ public:
   }
 
   void erase(const Key& key) { keys_.erase(key); }
+
+  /// Calls `dropping` with the key that the window has, before it goes.
+  template <class Dropping>
+  void erase(const Key& key, Dropping dropping) {
+    if (auto i = keys_.find(key); i != keys_.end()) {
+      dropping(*i);
+      keys_.erase(i);
+    }
+  }
+
+  /// At least 1. Keys beyond it come with a later page; no page may be on its way then.
+  void set_limit(size_t limit) {
+    limit_ = limit;
+    if (keys_.size() <= limit_)
+      return;
+    keys_.erase(std::next(keys_.begin(), static_cast<std::ptrdiff_t>(limit_)), keys_.end());
+    end_ = *keys_.rbegin();
+    more_ = true;
+  }
+  size_t limit() const { return limit_; }
 
   /// The keys after `page_start()`, as the store had them when `applied` was the newest entry in it. `reached`: how far
   /// it was looked for them, when that is behind the last one.
@@ -102,6 +128,8 @@ public:
   bool incomplete() const { return more_; }
 
 private:
+  static void ignore(const Key&) {}
+
   std::set<Key> keys_;
   std::optional<Key> end_; // while the store may have more: all its keys up to here were shown
   size_t limit_;

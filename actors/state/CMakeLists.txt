@@ -3,6 +3,7 @@ overwatch_library(actors_state LOOPS
     admission_control.cpp
     attempt_verdict.cpp
     command.cpp
+    constraint_class.cpp
     dependency_graph.cpp
     document_name.cpp
     document_table.cpp
@@ -10,6 +11,8 @@ overwatch_library(actors_state LOOPS
     failure_index.cpp
     flow_table.cpp
     keys.cpp
+    limit_queues.cpp
+    limit_usage.cpp
     log_level_setting.cpp
     outline_block.cpp
     outline_table.cpp
@@ -26,6 +29,7 @@ overwatch_library(actors_state LOOPS
     retry.cpp
     scope_set.cpp
     series_table.cpp
+    shared_limit.cpp
     step_commands.cpp
     step_commands_undo.cpp
     step_table.cpp
@@ -37,6 +41,7 @@ overwatch_library(actors_state LOOPS
     task_lifecycle.cpp
     task_lifecycle_held.cpp
     task_memory.cpp
+    task_lifecycle_conflicts.cpp
     task_outline.cpp
     task_resumption.cpp
     task_retries.cpp

@@ -13,25 +13,15 @@ namespace overwatch {
 
 namespace {
 
-template <class Each>
-void for_each_name(const task_spec& spec, Each each) {
-  for (const auto& name : spec.resources.exclusive)
-    each(wait_reason::make(wait_reason::exclusive, name), uint32_t{1});
-  if (!spec.concurrency.key.empty())
-    each(wait_reason::make(wait_reason::concurrency, spec.concurrency.key), spec.concurrency.limit);
-}
-
 bool has_scope(const task_spec& spec) { return !spec.snapshot.keys.empty() || !spec.snapshot.files.empty(); }
 
 } // namespace
 
-bool has_ordered_name(const task_spec& spec) {
-  return !spec.concurrency.key.empty() || !spec.resources.exclusive.empty() || !spec.rate.key.empty();
-}
-
 admission_control::admission_control(partition_context& context, task_table& tasks) : context_{context}, tasks_{tasks} {
-  for (const auto* spec : tasks.running())
-    hold(*spec);
+  for (const auto* spec : tasks.running()) {
+    usage_.hold(*spec);
+    scopes_.hold(scopes_of(spec->snapshot));
+  }
   for (const auto& id : context.ids_with(keys::prefix(context.partition, 'x')))
     if (auto task = tasks.peek(id))
       scopes_.hold(scopes_of(task->spec->snapshot));
@@ -47,21 +37,39 @@ void admission_control::enqueue(task_entry& x) {
     const uint8_t rank = context_.format >= ordering_format ? x.spec->further.get(task_rank).value_or(0) : 0;
     state.order = ranked_order(rank, flows_.next_place(*x.spec));
   }
-  if (state.queued_at)
+  const auto resumes = state.queued_at.has_value();
+  if (!resumes) {
+    state.queued_at = context_.now();
+    if (context_.format >= ordering_format && has_ordered_name(*x.spec)) // so the next one has a higher rank
+      context_.totals.last_time += std::chrono::microseconds{1};
+  }
+  join_limits(x, resumes);
+}
+
+void admission_control::join_limits(task_entry& x, bool resumes) {
+  if (!has_limit_queues() || !has_ordered_name(*x.spec) || queues_.has(*x.spec))
     return;
-  state.queued_at = context_.now();
-  if (context_.format >= ordering_format && has_ordered_name(*x.spec)) // so the next one has a higher rank
-    context_.totals.last_time += std::chrono::microseconds{1};
+  if (wait_reason::is_ordered(x.state.waits_for)) // it was parked before `queue_format`
+    set_waits(x, {});
+  queues_.join(*x.spec, *x.state.queued_at - context_.clock().offset, resumes);
+}
+
+void admission_control::leave_queue(task_entry& x) {
+  set_waits(x, {});
+  if (queues_.has(*x.spec))
+    queues_.leave(*x.spec, false);
+  if (has_limit_queues() && x.state.order != 0)
+    flows_.give_back(*x.spec, place_in_order(x.state.order));
 }
 
 change_kind admission_control::admit(task_entry& x, applied_entry& out) {
-  if (auto reason = blocked_by(x); !reason.empty()) {
+  if (auto reason = has_limit_queues() ? blocked_outside_limits(x) : blocked_by(x); !reason.empty()) {
     park(x, std::move(reason), out);
     return change_kind::parked;
   }
-  set_waits(x, {});
   enqueue(x);
-  return change_kind::queued;
+  set_waits(x, queues_.has(*x.spec) ? queues_.assign(*x.spec) : std::string{});
+  return x.state.waits_for.empty() ? change_kind::queued : change_kind::parked;
 }
 
 void admission_control::admit_and_report(task_entry& x, task_status before, applied_entry& out) {
@@ -75,33 +83,49 @@ void admission_control::set_waits(task_entry& x, std::string reason) {
   auto& waits_for = x.state.waits_for;
   if (waits_for == reason)
     return;
-  parked_.remove(waits_for);
-  if (wait_reason::is_ordered(waits_for)) {
+  const auto has_joined = queues_.has(*x.spec);
+  if (!wait_reason::is_ordered(waits_for)) {
+    parked_.remove(waits_for);
+  } else if (!has_joined) {
+    parked_.remove(waits_for);
     parked_order_.remove(waits_for, parked_rank(*x.spec, x.state), x.spec->id);
     if (!parked_.has(waits_for))
       parked_order_.forget(waits_for);
+    if (has_limit_queues())
+      queues_.wake(waits_for);
   }
   waits_for = std::move(reason);
-  if (wait_reason::parks(waits_for))
-    parked_.add(waits_for);
-  if (wait_reason::is_ordered(waits_for))
+  if (!wait_reason::parks(waits_for) || (has_joined && wait_reason::is_ordered(waits_for)))
+    return;
+  parked_.add(waits_for);
+  if (has_joined)
+    queues_.withdraw(*x.spec);
+  else if (wait_reason::is_ordered(waits_for))
     parked_order_.add(waits_for, parked_rank(*x.spec, x.state), x.spec->id);
 }
 
-void admission_control::change_rank(const task_entry& x, uint64_t old_rank) {
-  if (!wait_reason::is_ordered(x.state.waits_for))
-    return;
-  parked_order_.remove(x.state.waits_for, old_rank, x.spec->id);
-  parked_order_.add(x.state.waits_for, parked_rank(*x.spec, x.state), x.spec->id);
+bool admission_control::is_parked_at_limit(const task_entry& x) const {
+  return has_limit_queues() && wait_reason::is_ordered(x.state.waits_for);
+}
+
+void admission_control::change_rank(task_entry& x, priority old_importance, uint64_t old_rank) {
+  if (!queues_.has(*x.spec)) {
+    if (!wait_reason::is_ordered(x.state.waits_for))
+      return;
+    parked_order_.remove(x.state.waits_for, old_rank, x.spec->id);
+    parked_order_.add(x.state.waits_for, parked_rank(*x.spec, x.state), x.spec->id);
+  } else if (old_importance != x.spec->importance) {
+    queues_.leave(*x.spec, false);
+    queues_.join(*x.spec, *x.state.queued_at - context_.clock().offset, false);
+  }
 }
 
 void admission_control::report_rate_wait(const task_entry& x, const std::string& reason, applied_entry& out) {
   if (!wait_reason::is(reason, wait_reason::rate))
     return;
-  const auto& limit = x.spec->rate;
-  const auto* bucket = rates_.find(limit.key); // none: it is parked behind another task
-  auto next = bucket ? std::max(bucket->next_start(limit), context_.steady_now()) : context_.steady_now();
-  out.rate_waits.push_back({reason, next + context_.clock().offset, limit});
+  const auto& rate = x.spec->rate; // with capacity, it is parked behind another task
+  out.rate_waits.push_back(
+    {reason, usage_.capacity_of({reason, rate.limit, rate.per}).next.value_or(context_.now()), rate});
 }
 
 void admission_control::park(task_entry& x, std::string reason, applied_entry& out) {
@@ -111,7 +135,10 @@ void admission_control::park(task_entry& x, std::string reason, applied_entry& o
   } else {
     enqueue(x);
   }
-  report_rate_wait(x, reason, out);
+  if (has_limit_queues() && wait_reason::is_ordered(reason))
+    reason = queues_.assign(*x.spec, reason);
+  else
+    report_rate_wait(x, reason, out);
   set_waits(x, std::move(reason));
 }
 
@@ -137,7 +164,7 @@ const std::string* admission_control::closed_gate(const task_entry& x) const {
   return nullptr;
 }
 
-std::string admission_control::blocked_by(const task_entry& x) {
+std::string admission_control::blocked_outside_limits(const task_entry& x) {
   const auto& spec = *x.spec;
   if (spec.on_closed_gate == gate_policy::wait)
     if (const auto* gate = closed_gate(x))
@@ -146,16 +173,17 @@ std::string admission_control::blocked_by(const task_entry& x) {
     for (const auto& scope : scopes_of(spec.snapshot))
       if (const auto* other = scopes_.overlap(scope))
         return wait_reason::make(wait_reason::snapshot, *other);
-  std::string result;
-  for_each_name(spec, [&](std::string reason, uint32_t limit) {
-    if (auto i = held_.find(reason); result.empty() && i != held_.end() && i->second >= limit)
-      result = std::move(reason);
-  });
-  if (result.empty() && !spec.rate.key.empty())
-    if (const auto* bucket = rates_.find(spec.rate.key);
-        bucket && bucket->next_start(spec.rate) > context_.steady_now())
-      result = wait_reason::make(wait_reason::rate, spec.rate.key);
-  return result.empty() ? parked_in_front(x) : result;
+  return {};
+}
+
+std::string admission_control::blocked_by(const task_entry& x) {
+  if (auto reason = blocked_outside_limits(x); !reason.empty())
+    return reason;
+  for (auto& limit : shared_limits_of(*x.spec))
+    if (usage_.capacity_of(limit).free == 0)
+      return std::move(limit.reason);
+  auto reason = parked_in_front(x);
+  return reason.empty() && queues_.has(*x.spec) ? queues_.overtaken_by(*x.spec) : reason;
 }
 
 // A name or key that is free, but for which another task has waited longer.
@@ -166,35 +194,20 @@ std::string admission_control::parked_in_front(const task_entry& x) {
   task_state place;
   place.queued_at = x.state.queued_at.value_or(context_.now());
   auto rank = parked_rank(spec, place);
-  std::string result;
-  auto check = [&](std::string reason, uint32_t) {
-    if (result.empty() && parked_.has(reason) && parked_order_.has_before(reason, rank, spec.id))
-      result = std::move(reason);
-  };
-  for_each_name(spec, check);
-  if (!spec.rate.key.empty())
-    check(wait_reason::make(wait_reason::rate, spec.rate.key), 0);
-  return result;
-}
-
-void admission_control::hold(const task_spec& spec) {
-  for_each_name(spec, [&](const std::string& reason, uint32_t) { ++held_[reason]; });
-  if (has_scope(spec))
-    scopes_.hold(scopes_of(spec.snapshot));
+  for (auto& limit : shared_limits_of(spec))
+    if (parked_.has(limit.reason) && parked_order_.has_before(limit.reason, rank, spec.id))
+      return std::move(limit.reason);
+  return {};
 }
 
 void admission_control::start(const task_entry& x) {
   const auto& spec = *x.spec;
-  hold(spec);
+  usage_.start(spec);
+  if (has_scope(spec))
+    scopes_.hold(scopes_of(spec.snapshot));
   flows_.start(spec, place_in_order(x.state.order));
-  if (spec.rate.key.empty())
-    return;
-  const auto* found = rates_.find(spec.rate.key);
-  auto bucket = found ? *found : rate_bucket{};
-  bucket.take(spec.rate, context_.steady_now());
-  if (context_.format >= ordering_format)
-    bucket.add_start(spec.rate, context_.steady_now());
-  rates_.put(spec.rate.key, bucket);
+  if (queues_.has(spec))
+    queues_.leave(spec, true);
 }
 
 void admission_control::free_reason(const std::string& reason, applied_entry& out) {
@@ -203,11 +216,12 @@ void admission_control::free_reason(const std::string& reason, applied_entry& ou
 }
 
 void admission_control::release(const task_spec& spec, applied_entry& out) {
-  for_each_name(spec, [&](const std::string& reason, uint32_t) {
-    if (auto i = held_.find(reason); i != held_.end() && --i->second == 0)
-      held_.erase(i);
-    free_reason(reason, out);
-  });
+  usage_.release(spec);
+  wake_limits(spec);
+  if (!has_limit_queues())
+    for (const auto& limit : shared_limits_of(spec))
+      if (!limit.is_rate())
+        free_reason(limit.reason, out);
   if (has_scope(spec))
     release_scopes(scopes_of(spec.snapshot), out);
 }
@@ -219,18 +233,102 @@ void admission_control::release_scopes(const std::vector<std::string>& scopes, a
 }
 
 void admission_control::wake_others(const task_spec& spec, applied_entry& out) {
-  for_each_name(spec, [&](const std::string& reason, uint32_t limit) {
-    if (auto i = held_.find(reason); i == held_.end() || i->second < limit)
-      free_reason(reason, out);
-  });
-  if (spec.rate.key.empty())
+  if (has_limit_queues())
     return;
-  auto reason = wait_reason::make(wait_reason::rate, spec.rate.key);
-  if (const auto* bucket = rates_.find(spec.rate.key);
-      !bucket || bucket->next_start(spec.rate) <= context_.steady_now())
-    free_reason(reason, out);
-  else if (parked_.has(reason)) // a new leader has no other way to learn when the next token arrives
-    out.rate_waits.push_back({reason, bucket->next_start(spec.rate) + context_.clock().offset, spec.rate});
+  for (const auto& limit : shared_limits_of(spec)) {
+    if (const auto [free, next] = usage_.capacity_of(limit); free > 0)
+      free_reason(limit.reason, out);
+    else if (next && parked_.has(limit.reason)) // a new leader has no other way to learn when the next token arrives
+      out.rate_waits.push_back({limit.reason, *next, spec.rate});
+  }
+}
+
+// -- the queues of limits ------------------------------------------------------
+
+void admission_control::resume_at_limit(task_entry& x, applied_entry& out) {
+  if (!queues_.has(*x.spec)) {
+    admit_and_report(x, x.state.status, out);
+    return;
+  }
+  x.state.due.reset();
+  wake_limits(*x.spec);
+  tasks_.touch_and_report(change_kind::parked, x, x.state.status, out);
+}
+
+void admission_control::recheck(const task_entry& x) {
+  if (has_limit_queues() && has_ordered_name(*x.spec))
+    queues_.recheck(x.spec->id);
+}
+
+void admission_control::wake_limits(const task_spec& spec) {
+  if (has_limit_queues())
+    for (const auto& limit : shared_limits_of(spec))
+      queues_.wake(limit.reason);
+}
+
+void admission_control::change_limit(const change_limit_request& x) {
+  usage_.change(x);
+  queues_.wake(reason_of_limit(x.kind, x.key));
+}
+
+void admission_control::readmit(const task_id& id, applied_entry& out) {
+  auto* task = tasks_.lookup(id);
+  if (!task || task->state.status != task_status::queued)
+    return;
+  const auto before = task->state.waits_for;
+  if (!before.empty() && !wait_reason::is_ordered(before))
+    return;
+  const auto kind = admit(*task, out);
+  tasks_.touch(*task);
+  if (task->state.waits_for != before)
+    report_change(kind, *task, task_status::queued, out);
+}
+
+void admission_control::settle(applied_entry& out) {
+  if (!has_limit_queues())
+    return;
+  auto set_timer = [&](const task_id& id, const shared_limit& limit, timestamp time) {
+    auto* task = tasks_.lookup(id);
+    invariant(task != nullptr && wait_reason::is_ordered(task->state.waits_for), "a limit's first task is parked");
+    if (std::exchange(task->state.due, time) == time)
+      return;
+    tasks_.touch_and_report(change_kind::parked, *task, task_status::queued, out);
+    if (limit.is_rate())
+      out.rate_waits.push_back({limit.reason, time, {{}, limit.limit, limit.per}});
+  };
+  queues_.settle({[&](const task_id& id) { readmit(id, out); }, set_timer});
+}
+
+limit_page admission_control::list_limits(const limits_request& x) const {
+  std::map<std::string, limit_record> found;
+  auto record_of = [&](const std::string& reason) -> limit_record& {
+    return found.try_emplace(reason, record_of_limit(reason)).first->second;
+  };
+  const auto first = x.after < x.prefix ? x.prefix : x.after + '\0';
+  for (auto table : {keys::limit_table::queues, keys::limit_table::overrides}) {
+    const auto prefix = keys::limits(context_.partition, table);
+    const auto last = keys::after_prefix(prefix + x.prefix);
+    auto i = context_.base.scan(key_space::state, std::min(prefix + first, last), last);
+    for (uint32_t count = 0; i->valid() && count <= x.limit; i->next(), ++count)
+      record_of(std::string{i->key().substr(prefix.size())});
+  }
+  for (const auto* spec : tasks_.running())
+    for (const auto& limit : shared_limits_of(*spec)) {
+      if (limit.reason < first || !wait_reason::is(limit.reason, x.prefix))
+        continue;
+      auto& record = record_of(limit.reason);
+      ++record.running;
+      if (limit.limit > record.limit)
+        std::tie(record.limit, record.per) = std::tie(limit.limit, limit.per);
+    }
+  limit_page page;
+  page.more = found.size() > x.limit;
+  for (auto i = found.begin(); i != found.end() && page.limits.size() < x.limit; ++i) {
+    queues_.describe(i->first, i->second);
+    usage_.describe(i->first, i->second);
+    page.limits.push_back(std::move(i->second));
+  }
+  return page;
 }
 
 std::vector<std::string> admission_control::parked_reasons() const {
@@ -265,11 +363,6 @@ void admission_control::set_gate(const std::string& name, const std::string* val
   }
   gates_.erase(name);
   free_reason(wait_reason::make(wait_reason::gate, name), out);
-}
-
-void admission_control::expire_rate(const std::string& key) {
-  if (const auto* bucket = rates_.find(key); bucket && bucket->expires_at() <= context_.steady_now())
-    rates_.erase(key);
 }
 
 void admission_control::flush(write_batch& batch, uint64_t number) {

@@ -1,21 +1,20 @@
 #pragma once
 
 #include "actors/state/flow_table.hpp"
+#include "actors/state/limit_queues.hpp"
 #include "actors/state/parked_counts.hpp"
 #include "actors/state/parked_order.hpp"
-#include "actors/state/rate_bucket.hpp"
 #include "actors/state/scope_set.hpp"
-#include "actors/state/stored_table.hpp"
 #include "actors/state/task_table.hpp"
 #include "messages/gate.hpp"
 
 namespace overwatch {
 
-/// True for a task with a concurrency key, an exclusive name or a rate. Tasks that share one start in order.
-bool has_ordered_name(const task_spec& spec);
-
 /// Decides which tasks may start: gates, concurrency keys, exclusive names, rates and snapshot scopes. It queues a task
 /// or parks it under a reason (`wait_reason.hpp`), and reports in `applied_entry::freed` when a reason has cleared.
+///
+/// Since `queue_format` it wakes the tasks of names and keys itself, through `limit_queues`. Before, the scheduler
+/// does.
 class admission_control {
 public:
   /// Restores what running tasks and rollbacks hold. The owner restores the gates with `set_gate`.
@@ -31,7 +30,28 @@ public:
   void park_queued(task_entry& x, std::string reason, applied_entry& out); ///< also reports the change
   void enqueue(task_entry& x);                                             ///< without checks; it keeps its position
   void set_waits(task_entry& x, std::string reason);                       ///< the only way to change `waits_for`
-  void change_rank(const task_entry& x, uint64_t old_rank);                ///< after a change of priority or times
+
+  /// After a change of priority or times. The caller calls `recheck`, too.
+  void change_rank(task_entry& x, priority old_importance, uint64_t old_rank);
+
+  /// The task stops being queued without a start: it ends, or waits for a later time. This costs its tenant no turn.
+  void leave_queue(task_entry& x);
+
+  /// True if `limit_queues` decides when the parked task continues.
+  bool is_parked_at_limit(const task_entry& x) const;
+
+  /// The timer of such a task is due, or it was parked before `queue_format` and joins its limits' queues now.
+  void resume_at_limit(task_entry& x, applied_entry& out);
+
+  /// These take effect in `settle`: examines the task, or the limit, again.
+  void recheck(const task_entry& x);
+  void change_limit(const change_limit_request& x);
+
+  /// Ends each log entry: queues the parked tasks whose limits have capacity now.
+  void settle(applied_entry& out);
+
+  /// Finds only the keys that have been flushed, but their records are current.
+  limit_page list_limits(const limits_request& x) const;
 
   /// If the reason is a rate, reports when that has its next token.
   void report_rate_wait(const task_entry& x, const std::string& reason, applied_entry& out);
@@ -50,7 +70,7 @@ public:
 
   /// `value` is the gate's document; null if it was removed.
   void set_gate(const std::string& name, const std::string* value, applied_entry& out);
-  void expire_rate(const std::string& key); ///< removes its bucket if that has expired
+  void expire_rate(const std::string& key) { usage_.expire_rate(key); }
 
   std::vector<std::string> parked_reasons() const;
   std::vector<std::string> free_reasons() const; ///< all but closed gates: a new leader checks their tasks again
@@ -63,17 +83,21 @@ public:
 private:
   void park(task_entry& x, std::string reason, applied_entry& out);
   std::string parked_in_front(const task_entry& x);
-  void hold(const task_spec& spec);
+  std::string blocked_outside_limits(const task_entry& x);
+  void wake_limits(const task_spec& spec);
+  void join_limits(task_entry& x, bool resumes);
+  void readmit(const task_id& id, applied_entry& out);
+  bool has_limit_queues() const { return context_.format >= queue_format; }
   void free_reason(const std::string& reason, applied_entry& out);
 
   partition_context& context_;
   task_table& tasks_;
   flow_table flows_{context_};
-  stored_table<rate_bucket> rates_{context_, keys::expiring(context_.partition, keys::expiring_kind::rate)};
+  limit_usage usage_{context_};
   parked_counts parked_{context_.base, context_.partition, tasks_.outlines().begins_anew()};
   parked_order parked_order_{context_.base, context_.partition};
+  limit_queues queues_{context_, usage_, parked_};        // `parked_` and `parked_order_` do not have its tasks
   std::map<std::string, gate_record, std::less<>> gates_; // closed ones, without history
-  std::unordered_map<std::string, uint32_t> held_;        // the number of running tasks, by reason
   scope_set scopes_;
 };
 

@@ -2,6 +2,7 @@
 
 #include "actors/state/format.hpp"
 #include "actors/state/paused_types.hpp"
+#include "actors/state/shared_limit.hpp"
 #include "messages/codec.hpp"
 #include "messages/edge.hpp"
 #include "messages/schedule.hpp"
@@ -292,11 +293,26 @@ bool needs_held_format(const command& x) {
   return decode(*document->value, schedule) && holds(schedule.definition.task);
 }
 
+bool uses_flow_control(const command& x) {
+  auto is_new = [](const submission& task) { return task.spec && needs_queue_format(*task.spec); };
+  if (const auto* submit = std::get_if<submit_command>(&x))
+    return is_new(submit->task);
+  if (const auto* import = std::get_if<import_command>(&x))
+    return is_new(import->task);
+  if (const auto* workflow = std::get_if<workflow_command>(&x))
+    return std::any_of(workflow->tasks.begin(), workflow->tasks.end(), is_new);
+  if (const auto* write = std::get_if<write_steps_request>(&x))
+    return std::any_of(write->steps.begin(), write->steps.end(), [&](const auto& step) { return is_new(step.task); });
+  return std::holds_alternative<change_limit_request>(x);
+}
+
 } // namespace
 
 uint32_t needed_format(const command& x) {
   if (needs_held_format(x))
     return held_format;
+  if (uses_flow_control(x))
+    return queue_format;
   if (std::holds_alternative<park_command>(x) || needs_edge_format(x))
     return edge_format;
   if (needs_retry_format(x))

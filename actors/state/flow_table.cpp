@@ -10,6 +10,7 @@ namespace overwatch {
 namespace {
 
 constexpr size_t min_flows_to_sweep = 1'024; // of one type and priority
+constexpr size_t max_unused_ranges = 4'096;  // of one flow
 
 } // namespace
 
@@ -26,8 +27,14 @@ flow_table::flow_table(const partition_context& context) : context_{context} {
     if (rest.size() == end + 2)
       flow.virtual_time = place;
     else
-      flow.newest[std::string{rest.substr(end + 3)}].place = place;
+      load(flow.newest[std::string{rest.substr(end + 3)}], i->value());
   }
+}
+
+void flow_table::load(flow_place& x, std::string_view value) {
+  x.place = keys::read_u64(value);
+  for (value.remove_prefix(8); !value.empty(); value.remove_prefix(16))
+    x.unused.emplace(keys::read_u64(value), keys::read_u64(value.substr(8)));
 }
 
 flow_table::flow_clock& flow_table::flow_of(const task_spec& spec) {
@@ -43,6 +50,7 @@ flow_table::flow_clock& flow_table::flow_of(const task_spec& spec) {
 uint64_t flow_table::next_place(const task_spec& spec) {
   auto& flow = flow_of(spec);
   auto& newest = flow.newest[spec.fairness_key];
+  newest.unused.erase(newest.unused.begin(), newest.unused.upper_bound(flow.virtual_time));
   newest.place = std::max(flow.virtual_time, newest.place) + 1;
   if (!std::exchange(newest.dirty, true))
     flow.dirty.push_back(spec.fairness_key);
@@ -53,6 +61,25 @@ void flow_table::start(const task_spec& spec, uint64_t place) {
   auto& flow = flow_of(spec);
   flow.virtual_time = std::max(flow.virtual_time, place);
   flow.time_dirty = true;
+}
+
+void flow_table::give_back(const task_spec& spec, uint64_t place) {
+  auto& flow = flow_of(spec);
+  auto i = flow.newest.find(spec.fairness_key);
+  if (i == flow.newest.end() || place <= flow.virtual_time || place > i->second.place)
+    return;
+  auto& [last_assigned, dirty, unused] = i->second;
+  auto first = place;
+  if (auto below = unused.extract(place - 1))
+    first = below.mapped();
+  if (auto above = unused.upper_bound(place); above != unused.end() && above->second == place + 1)
+    above->second = first;
+  else if (place == last_assigned)
+    last_assigned = first - 1;
+  else if (unused.size() < max_unused_ranges)
+    unused.emplace(place, first);
+  if (!std::exchange(dirty, true))
+    flow.dirty.push_back(spec.fairness_key);
 }
 
 bool flow_table::is_idle(std::string_view key, std::string_view value) const {
@@ -85,7 +112,10 @@ void flow_table::flush(write_batch& batch) {
         auto i = flow.newest.find(key);
         i->second.dirty = false;
         if (i->second.place > flow.virtual_time) {
-          batch.put(key_space::state, prefix + '\1' + key, number(i->second.place));
+          auto value = number(i->second.place);
+          for (const auto& [last, first] : i->second.unused)
+            value += number(last) + number(first);
+          batch.put(key_space::state, prefix + '\1' + key, std::move(value));
         } else { // an idle flow equals one that never existed
           batch.erase(key_space::state, prefix + '\1' + key);
           flow.newest.erase(i);

@@ -19,6 +19,9 @@ public:
   uint64_t next_place(const task_spec& spec);
   void start(const task_spec& spec, uint64_t place);
 
+  /// A task leaves the queue without a start. Once none is behind it in its flow, the next task takes its position.
+  void give_back(const task_spec& spec, uint64_t place);
+
   /// True if this stored key belongs to a flow without queued tasks, which a flush may remove at any time.
   bool is_idle(std::string_view key, std::string_view value) const;
 
@@ -28,6 +31,7 @@ private:
   struct flow_place {
     uint64_t place = 0; // the last one assigned
     bool dirty = false;
+    std::map<uint64_t, uint64_t> unused; // ranges of positions below `place` that were given back: last, first
   };
   struct flow_clock {
     uint64_t virtual_time = 0;                          // the greatest position that has started
@@ -38,6 +42,7 @@ private:
   };
   using type_flows = std::array<flow_clock, priority_names.size()>;
 
+  static void load(flow_place& x, std::string_view value);
   flow_clock& flow_of(const task_spec& spec);
 
   const partition_context& context_;

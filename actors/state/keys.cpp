@@ -168,6 +168,10 @@ std::string parked(partition_id partition, const task_id& id, std::string_view r
   return key;
 }
 
+std::string limits(partition_id partition, limit_table table) {
+  return prefix(partition, 'W') + static_cast<char>(table);
+}
+
 std::string children_of(partition_id partition, const task_id& parent) { return with_id(partition, 'd', parent); }
 
 std::string child(partition_id partition, const task_id& parent, const task_id& child) {

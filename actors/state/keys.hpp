@@ -24,12 +24,12 @@
 /// | state | partition `r` id | result | task_table | the same |
 /// | state | partition `i` type NUL status id | - | task_table | task_reader (lists) |
 /// | state | partition `k` id | - (its id does not say when it was created) | task_table | task_reader (lists) |
-/// | state | partition `q` type NUL priority order id | subsystem | task_table | task_reader (ready window) |
+/// | state | partition `q` type NUL priority order id | class | task_table | task_reader (ready window) |
 /// | state | partition `w` time kind id | - | task_table | task_reader (timers) |
 /// | state | partition `f` finished_at id | - | task_table | task_reader (retention) |
 /// | state | partition `u` unique key | id, until | submission_keys | the same |
 /// | state | partition `o` setting | value | partition_state | the same at start |
-/// | state | partition `Q` type NUL priority order id | subsystem | task_table | the same, resources |
+/// | state | partition `Q` type NUL priority order id | class | task_table | the same, resources |
 /// | state | partition `b` reason NUL rank id | - | task_table | task_reader (parked tasks) |
 /// | state | partition `B` reason | number of parked tasks | parked_counts | the same at start |
 /// | state | partition `d` parent child | - | dependency_graph | the same at start |
@@ -39,7 +39,13 @@
 /// | state | partition `x` id | - | task_table | admission_control at start, task_reader |
 /// | state | partition `Y` type | recent outcomes, held tasks | type_health_table | the same at start |
 /// | state | partition `a` cache key | id, time, until, result | submission_keys | the same |
-/// | state | partition `g` rate key | when it is full | admission_control | the same |
+/// | state | partition `g` rate key | when it is full | limit_usage | the same |
+/// | state | partition `W` `o` reason | limit_override | limit_usage | the same |
+/// | state | partition `W` `k` reason, or `l` line | limit_queue | limit_queues | the same |
+/// | state | partition `W` `t` reason group fairness key | limit_tenant | limit_queues | the same |
+/// | state | partition `W` `p` id | limit_place | limit_queues | the same |
+/// | state | partition `W` `i` reason group turn since id | - (parked) | limit_queues | the same |
+/// | state | partition `W` `s` id | the task that waits for its unique key | unique_succession | the same |
 /// | state | partition `n` type NUL priority fairness key | place given last | flow_table | the same at start |
 /// | state | partition `v` workflow id | workflow | workflow_table | the same |
 /// | state | partition `y` workflow id | - (unfinished) | workflow_table | the same at start |
@@ -62,7 +68,7 @@
 ///
 /// (*) A task that reaches the store only once it has ended has its spec and payload behind its state, and no `s` key.
 ///
-/// The subsystem of a `q` or `Q` key is empty when an older program wrote it: then the spec says it.
+/// Before `queue_format`, the value of a `q` or `Q` key is the subsystem or empty; see `constraint_class.hpp`.
 namespace overwatch::keys {
 
 /// What a timer of the `w` range is for.
@@ -70,6 +76,17 @@ enum class timer_kind : uint8_t { eligible, deadline };
 
 /// What is kept until a time: who holds a unique key, the result of a cache key, how full the bucket of a rate is.
 enum class expiring_kind : char { unique_key = 'u', cached_result = 'a', rate = 'g' };
+
+/// The tables of the `W` range.
+enum class limit_table : char {
+  queues = 'k',
+  lines = 'l',
+  tenants = 't',
+  places = 'p',
+  parked = 'i',
+  overrides = 'o',
+  successors = 's',
+};
 
 void append_u16(std::string& key, uint16_t x);
 void append_u64(std::string& key, uint64_t x);
@@ -114,6 +131,7 @@ std::string resource_ready(partition_id partition, const task_id& id, std::strin
 std::string parked_prefix(partition_id partition, std::string_view reason);
 std::string parked(partition_id partition, const task_id& id, std::string_view reason, uint64_t rank);
 std::string parked_count(partition_id partition, std::string_view reason);
+std::string limits(partition_id partition, limit_table table);
 /// who is in this partition; the parent may be in another
 std::string children_of(partition_id partition, const task_id& parent);
 std::string child(partition_id partition, const task_id& parent, const task_id& child);

@@ -32,6 +32,7 @@ void partition_state::settle_ended(applied_entry& out) {
         workflows_.finish_if_done(*workflow, out);
       }
       step_commands_.settle_steps(*task, out);
+      lifecycle_.admit_successor(*task, out);
     }
     settle_children(id, status, out);
   }
@@ -78,6 +79,7 @@ applied_entry partition_state::apply(const command_batch& batch, uint64_t index)
     out.results.push_back(std::visit([&](const auto& alternative) { return run(alternative, out); }, x));
     settle_ended(out);
   }
+  admission_.settle(out);
   tasks_.evict_unchanged();
   auto& forsaken = out.forsaken_parents;
   auto is_wanted_again = [this](const auto& id) { return dependencies_.watches_remote(id); };
@@ -121,6 +123,10 @@ command_result partition_state::run(const promote_command& x, task_entry& task, 
   }
   if (wait_reason::suspends(state.waits_for)) {
     lifecycle_.update_suspension(task, out);
+    return accepted(x.id, state.status);
+  }
+  if (admission_.is_parked_at_limit(task)) {
+    admission_.resume_at_limit(task, out);
     return accepted(x.id, state.status);
   }
   if (parked) {
@@ -177,6 +183,11 @@ command_result partition_state::run(const output_command& x, applied_entry&) {
     outputs_.add(x, attempt, attempt > keys::logged_attempts && steps_.summary(x.id) != nullptr);
     context_.dirty_bytes += x.chunk.lines.size();
   }
+  return {};
+}
+
+command_result partition_state::run(const change_limit_request& x, applied_entry&) {
+  admission_.change_limit(x);
   return {};
 }
 

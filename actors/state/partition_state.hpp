@@ -108,6 +108,7 @@ private:
   command_result run(const promote_command& x, task_entry& task, applied_entry& out);
   command_result run(const remove_command& x, task_entry& task, applied_entry& out);
   command_result run(const setting_command& x, applied_entry& out);
+  command_result run(const change_limit_request& x, applied_entry& out);
   command_result run(const lead_command& x, applied_entry& out);
   command_result run(const put_command& x, applied_entry& out);
   command_result run(const patch_command& x, task_entry& task, applied_entry& out);

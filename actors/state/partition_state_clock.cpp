@@ -50,7 +50,8 @@ command_result partition_state::run(const move_times_command& x, task_entry& tas
   if (is_terminal(state.status) || !move_times(clock().newest, context_.now(), *spec, state, keep_slots))
     return accepted(x.id, state.status);
   auto old = std::exchange(task.spec, std::move(spec));
-  admission_.change_rank(task, old_rank);
+  admission_.change_rank(task, old->importance, old_rank);
+  admission_.recheck(task);
   task.spec_stored = false;
   auto& change = tasks_.touch_and_report(change_kind::patched, task, state.status, out);
   change.old = std::move(old);

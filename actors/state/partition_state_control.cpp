@@ -107,7 +107,8 @@ command_result partition_state::run(const patch_command& x, task_entry& task, ap
   auto old_rank = parked_rank(*old, state);
   tasks_.count(task, -1);
   task.spec = std::move(spec);
-  admission_.change_rank(task, old_rank);
+  admission_.change_rank(task, old->importance, old_rank);
+  admission_.recheck(task);
   tasks_.count(task, 1);
   task.spec_stored = false;
   auto moved = old->importance != task.spec->importance;
@@ -120,7 +121,7 @@ command_result partition_state::run(const patch_command& x, task_entry& task, ap
   if (x.scheduled_at && waits_for_time_only) {
     const auto& time = task.spec->scheduled_at;
     if (time && *time > context_.now()) {
-      admission_.set_waits(task, {});
+      admission_.leave_queue(task);
       tasks_.set_status(task, task_status::pending);
       state.due = time;
       state.order = 0;

@@ -87,6 +87,8 @@ command_result partition_state::run(const compensate_command& x, task_entry& ste
   for (const auto& pair : of->context)
     if (spec->context.size() < task_limits::list_entries)
       spec->context.insert(pair);
+  if (context_.format >= queue_format && spec->fairness_key.empty())
+    spec->fairness_key = of->fairness_key;
   spec->further.set(compensates, x.id);
   auto result = lifecycle_.add_task({std::move(spec), undo->payload}, false, out);
   workflows_.begin_compensation(x.id, result.id);

@@ -108,6 +108,8 @@ submission step_commands::rollback_task_of(const task_spec& x, std::optional<tim
   spec->retry = undo_retry;
   spec->resources = x.resources;
   spec->concurrency = x.concurrency;
+  if (auto more = x.further.get(more_concurrency))
+    spec->further.set(more_concurrency, *more);
   spec->placement = x.placement;
   spec->fairness_key = x.fairness_key;
   std::copy_if(x.depends_on.begin(), x.depends_on.end(), std::back_inserter(spec->depends_on),

@@ -107,18 +107,58 @@ failure check_named(std::string_view field, Enum x, const std::array<std::string
           "number " + std::to_string(static_cast<size_t>(x)) + " is not one of: " + known};
 }
 
+failure check_concurrency(const std::string& field, const concurrency_limit& x) {
+  if (x.limit < 1)
+    return {ec::invalid, field + "/limit", "must be at least 1"};
+  return check_key(field + "/key", x.key);
+}
+
+failure check_rate(const std::string& field, const rate_limit& x) {
+  if (x.limit < 1 || x.limit > limits::max_rate)
+    return {ec::invalid, field + "/limit",
+            std::to_string(x.limit) + " is not between 1 and " + std::to_string(limits::max_rate)};
+  if (x.per.count() < 1 || x.per > limits::max_timeout)
+    return {ec::invalid, field + "/per", "must be between 1 ms and 30 days"};
+  return check_key(field + "/key", x.key);
+}
+
+template <class Limit, class Check>
+failure check_limit_list(const char* field, const Limit& first, const std::vector<Limit>& all, Check check) {
+  if (all.size() > max_limits_of_a_kind)
+    return {ec::invalid, field, "at most " + std::to_string(max_limits_of_a_kind) + " limits are allowed"};
+  for (size_t i = 0; i < all.size(); ++i) {
+    const auto at = all.size() > 1 ? field + ('/' + std::to_string(i)) : field;
+    if (first.key.empty() || all[i].key.empty())
+      return {ec::invalid, at + "/key", "each limit of a list needs a key"};
+    for (size_t earlier = 0; earlier < i; ++earlier)
+      if (all[earlier].key == all[i].key)
+        return {ec::invalid, at + "/key", '"' + all[i].key + "\" is in the list twice: give each limit its own key"};
+    if (auto fault = check(at, all[i]))
+      return fault;
+  }
+  return {};
+}
+
+failure check_conflict_rule(const task_spec& spec) {
+  const auto rule = spec.further.get(on_conflict);
+  if (!rule)
+    return {};
+  if (auto fault = check_named("/on_conflict", rule->policy, conflict_policy_names))
+    return fault;
+  if (rule->policy != conflict_policy::keep && spec.unique_key.empty())
+    return {ec::invalid, "/on_conflict", std::string{name_of(rule->policy)} + " needs a unique_key: set one"};
+  if (rule->max_delay && rule->policy == conflict_policy::keep)
+    return {ec::invalid, "/max_delay", "it limits how long replacements delay a task: set on_conflict to replace"};
+  return rule->max_delay ? check_duration("/max_delay", *rule->max_delay) : failure{};
+}
+
 failure check_control(const task_spec& spec) {
   if (spec.snapshot.files.size() > limits::list_entries)
     return {ec::invalid, "/snapshot/files", "at most " + std::to_string(limits::list_entries) + " are allowed"};
-  if (!spec.concurrency.key.empty() && spec.concurrency.limit < 1)
-    return {ec::invalid, "/concurrency/limit", "must be at least 1"};
-  if (!spec.rate.key.empty()) {
-    if (spec.rate.limit < 1 || spec.rate.limit > limits::max_rate)
-      return {ec::invalid, "/rate/limit",
-              std::to_string(spec.rate.limit) + " is not between 1 and " + std::to_string(limits::max_rate)};
-    if (spec.rate.per.count() < 1 || spec.rate.per > limits::max_timeout)
-      return {ec::invalid, "/rate/per", "must be between 1 ms and 30 days"};
-  }
+  if (auto fault = check_limit_list("/concurrency", spec.concurrency, concurrency_limits_of(spec), check_concurrency))
+    return fault;
+  if (auto fault = check_limit_list("/rate", spec.rate, rate_limits_of(spec), check_rate))
+    return fault;
   if (!spec.cache.key.empty() && (spec.cache.ttl.count() < 1 || spec.cache.ttl > limits::max_timeout))
     return {ec::invalid, "/cache/ttl", "must be between 1 ms and 30 days"};
   for (size_t i = 0; i < spec.resources.exclusive.size(); ++i)
@@ -130,8 +170,7 @@ failure check_control(const task_spec& spec) {
   for (size_t i = 0; i < spec.snapshot.keys.size(); ++i)
     if (auto fault = check_key("/snapshot/keys/" + std::to_string(i), spec.snapshot.keys[i]))
       return fault;
-  for (const auto& fault : {check_key("/fairness_key", spec.fairness_key),
-                            check_key("/concurrency/key", spec.concurrency.key), check_key("/rate/key", spec.rate.key),
+  for (const auto& fault : {check_key("/fairness_key", spec.fairness_key), check_conflict_rule(spec),
                             check_key("/cache/key", spec.cache.key), check_key("/unique_key", spec.unique_key),
                             check_duration("/keep_snapshot", spec.keep_snapshot), check_placement(spec.placement)})
     if (fault)
@@ -248,6 +287,20 @@ failure check_submission(const submission& task, const std::set<std::string>& ty
                 (allowed.empty() ? "none" : allowed) + "); add one in the node's configuration"};
   }
   return {};
+}
+
+failure check_limit_change(const change_limit_request& x) {
+  if (auto fault = check_named("/kind", x.kind, limit_kind_names))
+    return fault;
+  if (x.key.empty())
+    return {ec::invalid, "/key", "the key is empty: name the key that the tasks use"};
+  if (x.hold && (x.hold->count() < 1 || *x.hold > limits::max_timeout))
+    return {ec::invalid, "/hold", "must be between 1 ms and 30 days"};
+  if (x.limit && x.kind == limit_kind::exclusive)
+    return {ec::invalid, "/limit", "an exclusive name always has a limit of 1: it can only be paused or held"};
+  if (x.per.has_value() != (x.limit && x.kind == limit_kind::rate))
+    return {ec::invalid, "/per", "a rate needs both limit and per, and a concurrency key has only a limit"};
+  return x.per ? check_rate({}, {x.key, *x.limit, *x.per}) : check_concurrency({}, {x.key, x.limit.value_or(1)});
 }
 
 } // namespace overwatch

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "messages/access.hpp"
+#include "messages/flow_control.hpp"
 #include "messages/requests.hpp"
 
 #include <set>
@@ -25,5 +26,8 @@ failure check_step_writer(const task_spec& spec, const task_state& state, const 
 
 /// What is wrong with a text that may have `limit` bytes.
 failure check_text(std::string_view field, std::string_view text, size_t limit);
+
+/// Validates a change of a limit in the same way.
+failure check_limit_change(const change_limit_request& x);
 
 } // namespace overwatch

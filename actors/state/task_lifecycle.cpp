@@ -71,10 +71,20 @@ command_result task_lifecycle::add_task(const submission& submitted, bool check_
       return accepted(spec.id, found->state.status, true);
   if (auto fault = dependencies_.check_parents(spec))
     return refused(spec.id, std::move(fault));
-  if (auto holder = keys_.holder_of(spec.unique_key)) {
-    const auto* first = tasks_.lookup(*holder);
-    return accepted(*holder, first ? first->state.status : task_status::completed, true);
+  const auto holder = keys_.holder_of(spec.unique_key);
+  auto* first = holder ? tasks_.lookup(*holder) : nullptr;
+  if (!spec.unique_key.empty() && displaces(spec, first)) {
+    const auto successor = take_key(submitted, first, out);
+    const auto has_predecessor = !successor.spec->further.get(succeeds).value_or(key_succession{}).after.is_nil();
+    return insert_task(successor, (waits ? 1 : 0) + (has_predecessor ? 1 : 0), out);
   }
+  if (holder)
+    return accepted(*holder, first ? first->state.status : task_status::completed, true);
+  return insert_task(submitted, waits ? 1 : 0, out);
+}
+
+command_result task_lifecycle::insert_task(const submission& submitted, uint32_t other_parents, applied_entry& out) {
+  const auto& spec = *submitted.spec;
   keys_.claim(spec);
   auto& task = tasks_.add(submitted);
   tasks_.count(task, 1);
@@ -87,7 +97,7 @@ command_result task_lifecycle::add_task(const submission& submitted, bool check_
     return accepted(spec.id, task.state.status);
   }
   auto broken = dependencies_.join_parents(task, out);
-  task.state.parents_left += waits ? 1 : 0;
+  task.state.parents_left += other_parents;
   if (spec.scheduled_at && *spec.scheduled_at > context_.now())
     task.state.due = spec.scheduled_at;
   if (task.state.parents_left > 0)
@@ -150,6 +160,8 @@ command_result task_lifecycle::run(const start_command& x, task_entry& task, app
     fail(task, violation::gate, "gate " + *gate + " is closed", out);
     return refused(x.id, wrong_status(x.id, state.status, "gate " + *gate + " is closed"));
   }
+  if (context_.format >= queue_format && has_ordered_name(*task.spec))
+    admission_.enqueue(task); // one that was queued before that format joins its limits now
   if (auto reason = admission_.blocked_by(task); !reason.empty()) {
     auto fault = wrong_status(x.id, state.status, "it is waiting for " + reason);
     admission_.park_queued(task, std::move(reason), out);
@@ -351,13 +363,14 @@ void task_lifecycle::end(task_entry& x, task_status status, applied_entry& out) 
   end_hold(x);
   const auto& spec = *x.spec;
   tasks_.set_status(x, status);
-  admission_.set_waits(x, {});
+  admission_.leave_queue(x);
   auto& state = x.state;
   state.finished_at = finished_at;
   state.due.reset();
   context_.totals.count_end(state);
   if (!spec.unique_for) // else the key is held for that duration, whatever the outcome
     keys_.release(spec);
+  return_key(spec);
   dependencies_.forget_parents(spec, out);
   tasks_.touch_and_report(change_kind::ended, x, before, out);
   if (before != task_status::running)

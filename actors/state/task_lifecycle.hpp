@@ -6,6 +6,7 @@
 #include "actors/state/step_table.hpp"
 #include "actors/state/submission_keys.hpp"
 #include "actors/state/type_health_table.hpp"
+#include "actors/state/unique_succession.hpp"
 
 #include <deque>
 #include <utility>
@@ -21,7 +22,7 @@ public:
     : context_{context}, tasks_{tasks}, keys_{keys}, admission_{admission}, dependencies_{dependencies},
       documents_{documents}, steps_{steps} {}
 
-  /// Returns the existing task instead if it has the same unique key or, with `check_id`, the same id. A task
+  /// Returns the existing task instead if it keeps the same unique key or, with `check_id`, has the same id. A task
   /// that `waits` has one more parent, for which the caller calls `settle_parent_of`.
   command_result add_task(const submission& submitted, bool check_id, applied_entry& out, bool waits = false);
   command_result run(const start_command& x, task_entry& task, applied_entry& out);
@@ -54,6 +55,9 @@ public:
   /// A parent of the task has ended: applies the task's `on_dependency_failure`, or admits it after its last parent.
   void settle_parent_of(task_entry& x, const task_id& parent, task_status status, applied_entry& out);
 
+  /// Admits the task that waits for the unique key of one that has ended, once that has no undos left.
+  void admit_successor(const task_entry& ended, applied_entry& out);
+
   /// Something that a suspended task may wait for has changed.
   void update_suspension(task_entry& x, applied_entry& out);
   void set_undo_status(const task_id& id, rollback_status status, std::string message, applied_entry& out);
@@ -68,6 +72,10 @@ public:
   std::optional<std::pair<task_id, task_status>> take_ended();
 
 private:
+  command_result insert_task(const submission& submitted, uint32_t other_parents, applied_entry& out);
+  bool displaces(const task_spec& x, const task_entry* holder) const;
+  submission take_key(const submission& x, task_entry* holder, applied_entry& out);
+  void return_key(const task_spec& x);
   void end(task_entry& x, task_status status, applied_entry& out);
   void cancel_driven(task_entry& x, applied_entry& out);
   void suspend(task_entry& x, suspension wait, applied_entry& out);
@@ -87,6 +95,7 @@ private:
   document_table& documents_;
   step_table& steps_;
   type_health_table health_{context_};
+  unique_succession successions_{context_};
   std::deque<std::pair<task_id, task_status>> ended_;
 };
 

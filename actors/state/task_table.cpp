@@ -1,6 +1,7 @@
 #include "actors/state/task_table.hpp"
 
 #include "actors/seams/invariant.hpp"
+#include "actors/state/constraint_class.hpp"
 #include "actors/state/keys.hpp"
 #include "actors/state/task_codec.hpp"
 #include "actors/state/task_memory.hpp"
@@ -456,7 +457,7 @@ void task_table::write_entry(task_entry& x, write_batch& batch) {
   };
   update([&](const auto& y) { return keys::index(partition, id, spec.task_type, y.status); });
   update([&](const auto&) { return tells_time(id, spec.created_at) ? "" : keys::odd_time(partition, id); });
-  update(ready, spec.subsystem);
+  update(ready, context_.format >= queue_format ? ready_value_of(spec) : spec.subsystem);
   update([&](const auto& y) {
     return wait_reason::parks(y.waits_for) ? keys::parked(partition, id, y.waits_for, y.rank) : "";
   });

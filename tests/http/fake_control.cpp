@@ -302,6 +302,15 @@ caf::result<test_rule_reply> test_rule(fake_node& node, const test_rule_request&
 
 // -- resources -----------------------------------------------------------------
 
+caf::result<limit_page> limits(fake_node&, const limits_request&) {
+  return limit_page{{{limit_kind::rate, "mail", 10, std::chrono::minutes{1}, false, false, {}, 120, 2}}};
+}
+
+caf::result<limit_page> change_limit(fake_node&, const change_limit_request& x) {
+  return limit_page{
+    {{x.kind, x.key, x.limit.value_or(0), x.per.value_or(milliseconds{0}), x.limit.has_value(), x.paused == true}}};
+}
+
 caf::result<resources_reply> resources(fake_node& node, const resources_request&) {
   resources_reply reply;
   reply.nodes.push_back({"test", 1.5, 2048, 0.25, 512, 0, node.ids.next(now(), 0), node.labels});

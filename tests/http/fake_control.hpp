@@ -43,6 +43,8 @@ caf::result<rule_record> put_rule(fake_node& node, const put_rule_request& x);
 caf::result<rule_record> remove_rule(fake_node& node, const remove_rule_request& x);
 caf::result<test_rule_reply> test_rule(fake_node& node, const test_rule_request& x);
 
+caf::result<limit_page> limits(fake_node& node, const limits_request& x);
+caf::result<limit_page> change_limit(fake_node& node, const change_limit_request& x);
 caf::result<resources_reply> resources(fake_node& node, const resources_request& x);
 caf::result<cluster_status> cluster(fake_node& node, const cluster_request& x);
 caf::result<cluster_status> add_node(fake_node& node, const add_node_request& x);

@@ -363,6 +363,8 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
         by(self, fake::remove_rule),
         by(self, fake::test_rule),
         by(self, fake::resources),
+        by(self, fake::limits),
+        by(self, fake::change_limit),
         by(self, fake::cluster),
         by(self, fake::add_node),
         by(self, fake::remove_node),

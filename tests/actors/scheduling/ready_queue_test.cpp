@@ -119,17 +119,18 @@ TEST(ReadyQueueTest, WhatDoesNotFitIsPassedByWhatDoes) {
   EXPECT_EQ(x.best(10, none).key.order, 3u) << "what asks for nothing is held up by nobody";
 }
 
-TEST(ReadyQueueTest, LooksOnlySoFarForWhatFits) {
-  fixture x{ready_queue{{16, 60s, 2}}};
-  x.insert(priority::normal, 1, 1, 0.9);
-  x.insert(priority::normal, 2, 2, 0.9);
-  x.insert(priority::normal, 3, 3, 0.1);
-  auto small = [](const ready_key& key) { return key.demand.cpu < 0.5; };
-  EXPECT_FALSE(x.queue.best("a", time_at(10), small));
+TEST(ReadyQueueTest, ExaminesOneTaskOfAClassThatDoesNotFit) {
+  fixture x{ready_queue{{4'096, 60s}}};
+  for (uint64_t order = 1; order <= 1'000; ++order)
+    x.insert(priority::normal, order, order, 0.9);
+  x.insert(priority::normal, 1'001, 1'001, 0.1);
+  size_t examined = 0;
+  EXPECT_EQ(x.best(10, [&](const ready_key& key) { return ++examined, key.demand.cpu < 0.5; }).key.order, 1'001u);
+  EXPECT_EQ(examined, 2u);
 }
 
 TEST(ReadyQueueTest, TasksOfAFullNodeStopNobodyHoweverManyTheyAre) {
-  fixture x{ready_queue{{4'096, 60s, 2}}};
+  fixture x{ready_queue{{4'096, 60s}}};
   auto add = [&](uint64_t order, const std::string& node, double cpu) {
     auto spec = fixture::spec(priority::normal, order);
     spec.placement.node = node;
@@ -154,50 +155,21 @@ TEST(ReadyQueueTest, OnlyTasksThatTakeOfANodeWaitForItsRoom) {
   EXPECT_FALSE(x.queue.first_with_demand("a", time_at(10), any)) << "it waits for its node, not for room";
 }
 
-// Asks for the tasks that pools of this subsystem, or those that name none (""), could take.
-static ready_queue::fits served_by(const std::string& pool) {
-  return [=](const ready_key& key) { return pool.empty() || key.subsystem == pool; };
-}
-
-TEST(ReadyQueueTest, TasksOfASubsystemThatNobodyServesStopNobodyHoweverManyTheyAre) {
-  fixture x{ready_queue{{16, 60s}}};
-  auto add = [&](uint64_t order, const std::string& subsystem) {
-    auto spec = fixture::spec(priority::normal, order);
-    spec.subsystem = subsystem;
-    x.queue.insert(spec, fixture::state(order), order);
-  };
-  add(1, "film");
-  add(2, "sound");
-  x.queue.divide("a", {"sound"});
-  for (uint64_t order = 3; order <= 1'000; ++order)
-    add(order, "film");
-  add(1'001, "sound");
-  EXPECT_EQ(x.best(2'000, served_by("sound")).key.order, 2u) << "it waited already when a pool named it";
-  x.queue.pop("a", x.best(2'000, served_by("sound")));
-  EXPECT_EQ(x.best(2'000, served_by("sound")).key.order, 1'001u);
-  EXPECT_EQ(x.best(2'000, served_by("")).key.order, 1u) << "of all, the oldest";
-  EXPECT_EQ(x.queue.waiting("a", time_at(2'000), 100, served_by("sound")), (priority_counts{0, 0, 1, 0, 0}));
-  auto last = fixture::spec(priority::normal, 1'001);
-  last.subsystem = "sound";
-  EXPECT_EQ(x.queue.ahead_of(last, fixture::state(1'001), time_at(2'000), served_by("sound")), 0u);
-}
-
-TEST(ReadyQueueTest, PageThatWasAskedForBeforeTheTypeWasDividedIsAskedForAgain) {
-  fixture x{ready_queue{{2, 60s}}};
-  x.queue.expect("a");
-  auto before = x.queue.wanted_pages();
-  x.queue.divide("a", {"sound"});
-  ready_page page;
-  page.task_type = "a";
-  page.importance = priority::normal;
-  page.items = {x.item(1)};
-  page.exhausted = true;
-  x.queue.add_page(page);
-  EXPECT_EQ(x.queue.size(), 0u);
-  auto now = x.queue.wanted_pages();
-  EXPECT_EQ(now.size(), before.size() + 1) << "the new queues ask for all their pages, this one again";
-  for (const auto& request : now)
-    EXPECT_NE(request.subsystems.has("sound"), request.subsystems.has("core"));
+TEST(ReadyQueueTest, FullWindowWhoseTasksDoNotFitReadsPastTheirClass) {
+  fixture x{ready_queue{{4, 60s}}};
+  for (uint64_t order = 1; order <= 100; ++order)
+    x.insert(priority::normal, order, order, 0.9);
+  x.insert(priority::low, 101, 101, 0.1);
+  auto small = [](const ready_key& key) { return key.demand.cpu < 0.5; };
+  EXPECT_FALSE(x.queue.best("a", time_at(10), small)) << "a task of a higher priority may be behind the window";
+  auto wanted = x.queue.wanted_pages();
+  ASSERT_EQ(wanted.size(), 1u);
+  EXPECT_EQ(wanted[0].classes.others.size(), 1u);
+  x.queue.add_page({"a", true, priority::normal, wanted[0].classes, {}, {}, true, 101});
+  EXPECT_EQ(x.best(10, small).key.order, 101u);
+  x.insert(priority::normal, 102, 102, 0.1);
+  EXPECT_EQ(x.best(10, small).key.order, 102u) << "the blocked class no longer fills the shared window";
+  EXPECT_EQ(x.best(10).key.order, 1u);
 }
 
 TEST(ReadyQueueTest, PlacementNamesANodeAndItsLabels) {

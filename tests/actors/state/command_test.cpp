@@ -118,7 +118,8 @@ std::vector<command> one_of_each() {
         command{retry_command{{1, 2}, {3, 4}, {true, retry_mode::bulk, {{"a"}, "b", "c"}}, {5, 6}, {{7, 8}}}},
         command{retry_workflow_command{{1, 2}, {3, 4}, {true, retry_mode::force}}},
         command{compensate_command{{1, 2}}},
-        command{park_command{{1, 2}, "van"}}})
+        command{park_command{{1, 2}, "van"}},
+        command{change_limit_request{limit_kind::rate, "mail", true, 5, 1s, false, 2s}}})
     commands.push_back(std::move(x));
   return commands;
 }

@@ -101,9 +101,11 @@ TEST_F(AdmissionControlTest, ReleasedNameGoesToTheTaskThatWasParkedFirst) {
   admission.start(first);
   EXPECT_EQ(admission.admit(second, out), change_kind::parked);
   admission.release(*first.spec, out);
-  EXPECT_EQ(out.freed, std::vector<std::string>{"exclusive:db"});
-  EXPECT_EQ(admission.blocked_by(add(3, exclusive)), "exclusive:db");
-  EXPECT_EQ(admission.admit(second, out), change_kind::queued);
+  auto& third = add(3, exclusive);
+  EXPECT_EQ(admission.admit(third, out), change_kind::parked);
+  admission.settle(out);
+  EXPECT_EQ(second.state.waits_for, "");
+  EXPECT_EQ(third.state.waits_for, "exclusive:db");
   EXPECT_TRUE(admission.parked_reasons().empty());
 }
 

@@ -1,0 +1,93 @@
+#pragma once
+
+#include "actors/interfaces/log.hpp"
+#include "actors/scheduling/ready_key.hpp"
+#include "actors/scheduling/window.hpp"
+
+#include <functional>
+#include <map>
+#include <unordered_map>
+#include <vector>
+
+namespace overwatch {
+
+/// One key range of the ready queue, viewed as one queue per constraint class. A choice examines only the first task of
+/// each class.
+///
+/// All classes begin in one shared window. When that is full and none of its tasks fits a free worker, its large
+/// classes get windows of their own, and it reads on past them. If there are only small classes, it grows instead.
+///
+/// Invariant: each class is in exactly one window, which shows the class's first tasks without a gap.
+class ready_range {
+public:
+  using fits = std::function<bool(const ready_key&)>;
+
+  /// `limit`: the usual size of a window. `complete`: the store has no task in this range.
+  ready_range(size_t limit, bool complete) : limit_{limit}, shared_{{limit, complete}} {}
+  ready_range(const ready_range&) = delete; // the index points into the window
+  ready_range& operator=(const ready_range&) = delete;
+
+  void insert(const ready_key& key, uint64_t index);
+
+  /// Needs the key's order, id and class.
+  void erase(const ready_key& key);
+
+  struct choice {
+    const ready_key* first = nullptr;  ///< the first task that fits; valid until the range changes
+    std::optional<ready_key> unread{}; ///< tasks after this position may fit too, but a page has yet to bring them
+  };
+
+  /// Call it only while a worker of the type has a free slot: finding nothing makes the range look further.
+  choice choose(const fits& has_room) const;
+
+  /// Calls `each` with the first task of each class in memory, and with the number of the class's tasks there.
+  void for_each_head(const std::function<void(const ready_key&, size_t)>& each) const;
+  void for_each_task(const std::function<void(const ready_key&)>& each) const;
+
+  /// The tasks in a full shared window whose classes `selects`, at most `limit`.
+  std::vector<ready_key> crowding(const fits& selects, size_t limit) const;
+
+  /// Appends the pages that should be read now, as variants of `request`.
+  void want_pages(ready_request request, std::vector<ready_request>& to);
+  void add_page(const ready_page& page, std::vector<ready_key> keys);
+  void page_failed(const ready_classes& which);
+
+  /// True when no task waits, neither in memory nor in the store; the same for one class.
+  bool idle() const { return own_.empty() && shared_.tasks.empty() && !shared_.tasks.incomplete(); }
+  bool idle(uint64_t constraints) const;
+  size_t size() const;
+
+private:
+  struct lane {
+    window<ready_key> tasks;
+    bool caught_up = false; // its last page reached the end of the range, so only new tasks are missing
+    ready_key sample{};     // of an own window: any task of its class
+
+    std::optional<ready_key> unread() const;
+  };
+
+  struct class_head {
+    const ready_key* first = nullptr;
+    size_t count = 0;
+  };
+
+  struct by_position {
+    bool operator()(const ready_key* x, const ready_key* y) const { return *x < *y; }
+  };
+
+  bool is_crowded() const { return shared_.tasks.incomplete() && shared_.tasks.size() > shared_.tasks.limit() / 2; }
+  void index(const ready_key& key);
+  void unindex(const ready_key& key);
+  void reindex();
+  void make_room();
+  void drop_if_idle(std::map<uint64_t, lane>::iterator own);
+
+  size_t limit_;
+  lane shared_;
+  std::unordered_map<uint64_t, class_head> classes_; // of the shared window
+  std::set<const ready_key*, by_position> heads_;    // their first tasks
+  std::map<uint64_t, lane> own_;                     // by class
+  mutable bool is_stuck_ = false;                    // `choose` found nothing in the crowded shared window
+};
+
+} // namespace overwatch

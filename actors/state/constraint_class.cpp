@@ -1,0 +1,59 @@
+#include "actors/state/constraint_class.hpp"
+
+#include "actors/state/keys.hpp"
+
+#include <cstring>
+
+namespace overwatch {
+
+namespace {
+
+constexpr uint64_t stable_hash_prime = 1099511628211ULL;
+
+uint64_t bits_of_share(double x) {
+  uint64_t bits = 0;
+  std::memcpy(&bits, &x, sizeof(bits));
+  return bits;
+}
+
+} // namespace
+
+stable_hash& stable_hash::add(uint64_t x) {
+  for (; x >= 0x80; x >>= 7)
+    value_ = (value_ ^ ((x & 0x7F) | 0x80)) * stable_hash_prime;
+  value_ = (value_ ^ x) * stable_hash_prime;
+  return *this;
+}
+
+stable_hash& stable_hash::add(std::string_view x) {
+  add(uint64_t{x.size()});
+  for (auto c : x)
+    value_ = (value_ ^ static_cast<uint8_t>(c)) * stable_hash_prime;
+  return *this;
+}
+
+uint64_t constraint_class_of(const task_spec& spec) {
+  const auto& size = spec.resources;
+  stable_hash hash;
+  hash.add(spec.subsystem).add(bits_of_share(size.cpu)).add(bits_of_share(size.io)).add(size.memory_mb);
+  hash.add(spec.placement.node).add(spec.placement.labels.size());
+  for (const auto& [name, value] : spec.placement.labels)
+    hash.add(name).add(value);
+  for (const auto& gate : spec.required_gates)
+    hash.add(gate);
+  return hash.value();
+}
+
+std::string ready_value_of(const task_spec& spec) {
+  std::string value(1, '\0'); // no subsystem, which earlier releases wrote, starts with it
+  keys::append_u64(value, constraint_class_of(spec));
+  return value;
+}
+
+std::optional<uint64_t> class_in_ready_value(std::string_view value) {
+  if (value.size() != 1 + sizeof(uint64_t) || value.front() != '\0')
+    return std::nullopt;
+  return keys::read_u64(value.substr(1));
+}
+
+} // namespace overwatch

@@ -1,0 +1,358 @@
+#include "actors/state/limit_queues.hpp"
+
+#include "actors/state/constraint_class.hpp"
+#include "actors/state/wait_reason.hpp"
+#include "messages/task_rank.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace overwatch {
+
+namespace {
+
+using limit_stage = limit_place::stage;
+
+constexpr std::string_view line_reason = "line:"; // a hash of its limits follows; no task shows it
+
+bool is_line(std::string_view reason) { return wait_reason::is(reason, line_reason); }
+
+std::string group_name(const std::string& reason, uint64_t group) {
+  std::string name;
+  keys::append_u16(name, static_cast<uint16_t>(reason.size()));
+  name += reason;
+  keys::append_u64(name, group);
+  return name;
+}
+
+limit_turn turn_in_key(std::string_view key) {
+  constexpr size_t turn_bytes = 32;
+  key.remove_prefix(key.size() - turn_bytes);
+  const std::chrono::microseconds since{static_cast<int64_t>(keys::read_u64(key.substr(8)))};
+  return {keys::read_u64(key), timestamp{since}, keys::id_of(key)};
+}
+
+size_t offered_before(const limit_group& group, const limit_turn& turn) {
+  return static_cast<size_t>(std::lower_bound(group.offered.begin(), group.offered.end(), turn) -
+                             group.offered.begin());
+}
+
+} // namespace
+
+// -- groups --------------------------------------------------------------------
+
+limit_queues::seats limit_queues::seats_of(const task_spec& spec, const limit_place& place) const {
+  seats result{shared_limits_of(spec), {}};
+  invariant(result.limits.size() == place.turns.size(), "a task has one turn for each of its limits");
+  stable_hash common;
+  common.add(spec.task_type).add(static_cast<uint64_t>(place.importance)).add(constraint_class_of(spec));
+  uint64_t line = 0; // a sum, because the order in which a task names its limits has no meaning
+  for (size_t i = 0; i < result.limits.size(); ++i) {
+    const auto& x = result.limits[i];
+    auto group = stable_hash{common}.add(x.limit).add(static_cast<uint64_t>(x.per.count()));
+    result.all.push_back({x.reason, group.value(), {place.turns[i], place.since, spec.id}});
+    line += group.add(x.reason).add(x.reason).value();
+  }
+  if (result.limits.size() > 1) {
+    const auto earliest = *std::min_element(place.turns.begin(), place.turns.end());
+    result.all.push_back(
+      {wait_reason::make(line_reason, std::to_string(line)), common.value(), {earliest, place.since, spec.id}});
+  }
+  return result;
+}
+
+stored_table<limit_queue>& limit_queues::table_of(const std::string& reason) {
+  return is_line(reason) ? lines_ : queues_;
+}
+
+const limit_group* limit_queues::find_group(const std::string& reason, uint64_t group) {
+  const auto* queue = table_of(reason).find(reason);
+  if (!queue)
+    return nullptr;
+  const auto i = queue->groups.find(group);
+  return i != queue->groups.end() ? &i->second : nullptr;
+}
+
+limit_group& limit_queues::edit_group(const seat& x) {
+  auto& groups = table_of(x.reason).edit(x.reason).groups;
+  const auto i = groups.find(x.group);
+  invariant(i != groups.end(), "a task that has joined a limit has a group there");
+  return i->second;
+}
+
+std::string limit_queues::key_of(const seat& x) const {
+  auto key = keys::limits(context_.partition, keys::limit_table::parked) + group_name(x.reason, x.group);
+  keys::append_u64(key, x.turn.turn);
+  keys::append_u64(key, static_cast<uint64_t>(x.turn.since.time_since_epoch().count()));
+  keys::append_id(key, x.turn.id);
+  return key;
+}
+
+// A line is a limit of one parked task.
+limit_usage::capacity limit_queues::capacity_of(const std::string& reason, const limit_group& group) {
+  if (is_line(reason))
+    return {1};
+  return older_.has(reason) ? limit_usage::capacity{} : usage_.capacity_of({reason, group.limit, group.per});
+}
+
+bool limit_queues::admits(const std::string& reason, const limit_group& group, const limit_turn& turn) {
+  return offered_before(group, turn) < std::min(capacity_of(reason, group).free, max_offered);
+}
+
+void limit_queues::offer(const seat& x) {
+  auto& group = edit_group(x);
+  group.offered.insert(group.offered.begin() + static_cast<ptrdiff_t>(offered_before(group, x.turn)), x.turn);
+  // The ready queue goes by tenants' turns, so it must not have a younger task of a serial limit as well.
+  if (!is_line(x.reason) && shared_limit{{}, group.limit, group.per}.is_serial())
+    for (size_t i = capacity_of(x.reason, group).free; i < group.offered.size(); ++i)
+      rechecks_.push_back(group.offered[i].id);
+}
+
+void limit_queues::retract(const seat& x) {
+  auto& group = edit_group(x);
+  const auto position = offered_before(group, x.turn);
+  invariant(position < group.offered.size() && group.offered[position].id == x.turn.id,
+            "an offered task is in the list of its group");
+  group.offered.erase(group.offered.begin() + static_cast<ptrdiff_t>(position));
+  wake(x.reason);
+}
+
+// `settle` moves a task only to a limit that blocks it, and goes on by itself with the group that the task leaves.
+void limit_queues::park(const seat& x) {
+  auto& group = edit_group(x);
+  parked_.insert(key_of(x));
+  if (!group.first || x.turn < *group.first)
+    group.first = x.turn;
+  (settling_ ? timed_ : woken_).insert(x.reason);
+}
+
+void limit_queues::unpark(const seat& x) {
+  auto& group = edit_group(x);
+  invariant(group.first && !(x.turn < *group.first), "no task is parked in front of the first one of its group");
+  const auto key = key_of(x);
+  parked_.erase(key);
+  (settling_ ? timed_ : woken_).insert(x.reason);
+  if (group.first->id != x.turn.id)
+    return;
+  const auto prefix = keys::limits(context_.partition, keys::limit_table::parked) + group_name(x.reason, x.group);
+  const auto next = parked_.first_in(key + '\0', keys::after_prefix(prefix));
+  group.first = next ? std::optional{turn_in_key(*next)} : std::nullopt;
+}
+
+// -- tasks ---------------------------------------------------------------------
+
+bool limit_queues::has(const task_spec& spec) {
+  return context_.format >= queue_format && has_ordered_name(spec) && places_.find(row_name(spec.id)) != nullptr;
+}
+
+void limit_queues::join(const task_spec& spec, timestamp since, bool resumes) {
+  const auto rank = spec.further.get(task_rank).value_or(0);
+  limit_place place{limit_stage::elsewhere, 0, spec.importance, since, {}};
+  place.turns.resize(shared_limits_of(spec).size(), ranked_order(rank, 0));
+  const auto own = seats_of(spec, place);
+  for (size_t i = 0; i < own.all.size(); ++i) {
+    const auto& x = own.all[i];
+    auto& group = table_of(x.reason).edit(x.reason).groups[x.group];
+    const auto limit = i < own.limits.size() ? own.limits[i] : shared_limit{};
+    if (group.tasks++ == 0)
+      std::tie(group.importance, group.limit, group.per) = std::tie(spec.importance, limit.limit, limit.per);
+    if (limit.is_serial() || resumes)
+      continue;
+    auto& tenant = tenants_.edit(group_name(x.reason, x.group) + spec.fairness_key);
+    ++tenant.tasks;
+    tenant.last_turn = std::max(tenant.last_turn, group.virtual_time) + 1;
+    place.turns[i] = ranked_order(rank, tenant.last_turn);
+  }
+  places_.put(row_name(spec.id), std::move(place));
+}
+
+void limit_queues::leave(const task_spec& spec, bool started) {
+  auto place = *places_.find(row_name(spec.id));
+  const auto own = seats_of(spec, place);
+  unlink(own, place);
+  places_.erase(row_name(spec.id));
+  for (const auto& x : own.all) {
+    auto& group = edit_group(x);
+    if (const auto turn = place_in_order(x.turn.turn); turn != 0 && &x != own.line()) {
+      group.virtual_time = started ? std::max(group.virtual_time, turn) : group.virtual_time;
+      const auto name = group_name(x.reason, x.group) + spec.fairness_key;
+      auto& tenant = tenants_.edit(name);
+      tenant.last_turn -= !started && turn == tenant.last_turn ? 1 : 0;
+      if (--tenant.tasks == 0)
+        tenants_.erase(name);
+    }
+    if (--group.tasks > 0)
+      continue;
+    invariant(group.offered.empty() && !group.first, "a group without tasks has none offered or parked");
+    auto& groups = table_of(x.reason).edit(x.reason).groups;
+    groups.erase(x.group);
+    if (groups.empty())
+      table_of(x.reason).erase(x.reason);
+  }
+}
+
+void limit_queues::unlink(const seats& x, limit_place& place) {
+  switch (std::exchange(place.at, limit_stage::elsewhere)) {
+  case limit_stage::elsewhere:
+    break;
+  case limit_stage::offered:
+    for (size_t i = 0; i < x.limits.size(); ++i)
+      retract(x.all[i]);
+    break;
+  case limit_stage::parked:
+    unpark(x.all.at(place.blocker));
+    if (x.line())
+      retract(*x.line());
+    break;
+  case limit_stage::behind:
+    unpark(x.all.back());
+    break;
+  }
+}
+
+void limit_queues::withdraw(const task_spec& spec) {
+  auto& place = places_.edit(row_name(spec.id));
+  unlink(seats_of(spec, place), place);
+}
+
+// Outside `settle`, which takes them in order, a parked task in front may be about to be offered.
+std::optional<size_t> limit_queues::find_blocker(const seats& x, std::string_view refused_by) {
+  std::optional<size_t> crowded;
+  for (size_t i = 0; i < x.limits.size(); ++i) {
+    const auto& [reason, hash, turn] = x.all[i];
+    const auto& group = *find_group(reason, hash);
+    const auto free = std::min(capacity_of(reason, group).free, max_offered);
+    if (free == 0 || reason == refused_by)
+      return i;
+    if (!crowded && (offered_before(group, turn) >= free || (!settling_ && group.first && *group.first < turn)))
+      crowded = i;
+  }
+  return crowded;
+}
+
+std::string limit_queues::assign(const task_spec& spec, std::string_view refused_by) {
+  auto& place = places_.edit(row_name(spec.id));
+  const auto own = seats_of(spec, place);
+  unlink(own, place);
+  const auto blocker = find_blocker(own, refused_by);
+  if (!blocker) {
+    place.at = limit_stage::offered;
+    for (size_t i = 0; i < own.limits.size(); ++i)
+      offer(own.all[i]);
+    return {};
+  }
+  place.blocker = static_cast<uint32_t>(*blocker);
+  const auto* line = own.line();
+  if (line && !admits(line->reason, *find_group(line->reason, line->group), line->turn)) {
+    place.at = limit_stage::behind;
+    park(*line);
+  } else {
+    place.at = limit_stage::parked;
+    park(own.all[*blocker]);
+    if (line)
+      offer(*line);
+  }
+  return own.all[*blocker].reason;
+}
+
+// A group that offers a task has had its chance: that task has no worker, or the scheduler prefers it.
+std::string limit_queues::overtaken_by(const task_spec& spec) {
+  const auto& place = *places_.find(row_name(spec.id));
+  const auto own = seats_of(spec, place);
+  if (place.at == limit_stage::elsewhere)
+    if (const auto blocker = find_blocker(own, {}))
+      return own.all[*blocker].reason;
+  for (size_t i = 0; i < own.limits.size(); ++i) {
+    if (!own.limits[i].is_serial())
+      continue;
+    const auto& x = own.all[i];
+    for (const auto& [hash, group] : queues_.find(x.reason)->groups)
+      if (group.first && group.importance == place.importance && group.first->since < place.since &&
+          !(x.turn < *group.first) && offered_before(group, *group.first) == 0 && admits(x.reason, group, *group.first))
+        return x.reason;
+  }
+  return {};
+}
+
+// -- settling ------------------------------------------------------------------
+
+void limit_queues::add_heads(const std::string& reason, std::set<head>& heads) {
+  const auto* queue = table_of(reason).find(reason);
+  if (!queue)
+    return;
+  std::array<std::vector<std::pair<timestamp, uint64_t>>, priority_names.size()> open;
+  for (const auto& [hash, group] : queue->groups)
+    if (group.first && admits(reason, group, *group.first))
+      open[static_cast<size_t>(group.importance)].emplace_back(group.first->since, hash);
+  for (size_t importance = 0; importance < open.size(); ++importance) {
+    auto& groups = open[importance];
+    const auto end = groups.begin() + static_cast<ptrdiff_t>(std::min(groups.size(), max_woken_groups));
+    std::partial_sort(groups.begin(), end, groups.end());
+    for (auto i = groups.begin(); i != end; ++i)
+      heads.emplace(static_cast<priority>(importance), i->first, reason, i->second);
+  }
+}
+
+// The timer is the `due` of a parked task, so a new leader finds it like any other.
+void limit_queues::set_timer(const std::string& reason, const hooks& to) {
+  if (is_line(reason))
+    return;
+  usage_.expire_hold(reason);
+  const auto* queue = queues_.find(reason);
+  if (!queue)
+    return;
+  const limit_group* earliest = nullptr;
+  timestamp time;
+  for (const auto& [hash, group] : queue->groups) {
+    if (!group.first)
+      continue;
+    const auto [free, later] = capacity_of(reason, group);
+    const auto is_open = offered_before(group, *group.first) < std::min(free, max_offered);
+    if (const auto next = is_open ? context_.now() : later; next && (!earliest || *next < time)) {
+      earliest = &group;
+      time = *next;
+    }
+  }
+  if (earliest)
+    to.set_timer(earliest->first->id, {reason, earliest->limit, earliest->per}, time);
+}
+
+void limit_queues::settle(const hooks& to) {
+  settling_ = true;
+  std::set<head> heads;
+  while (!rechecks_.empty() || !woken_.empty() || !heads.empty()) {
+    for (const auto& id : std::exchange(rechecks_, {}))
+      to.recheck(id);
+    for (const auto& reason : std::exchange(woken_, {})) {
+      add_heads(reason, heads);
+      timed_.insert(reason);
+    }
+    if (heads.empty())
+      continue;
+    auto [importance, since, reason, hash] = std::move(heads.extract(heads.begin()).value());
+    const auto* group = find_group(reason, hash);
+    if (!group || !group->first || !admits(reason, *group, *group->first))
+      continue;
+    const auto id = group->first->id;
+    to.recheck(id);
+    if (group = find_group(reason, hash); group && group->first) {
+      invariant(group->first->id != id, "a task that its limit admits does not stay parked under that limit");
+      heads.emplace(importance, group->first->since, std::move(reason), hash);
+    }
+  }
+  settling_ = false;
+  for (const auto& reason : std::exchange(timed_, {}))
+    set_timer(reason, to);
+}
+
+void limit_queues::describe(const std::string& reason, limit_record& x) const {
+  const auto queue = queues_.peek(reason).value_or(limit_queue{});
+  for (const auto& [hash, group] : queue.groups) {
+    x.waiting += group.tasks;
+    if (group.limit > x.limit)
+      std::tie(x.limit, x.per) = std::tie(group.limit, group.per);
+  }
+}
+
+} // namespace overwatch

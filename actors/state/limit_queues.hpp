@@ -1,0 +1,186 @@
+#pragma once
+
+#include "actors/state/limit_usage.hpp"
+#include "actors/state/parked_counts.hpp"
+#include "actors/state/stored_set.hpp"
+
+#include <functional>
+#include <map>
+#include <set>
+#include <tuple>
+
+namespace overwatch {
+
+/// A task's position among the tasks of one limit: its tenant's turn, then its arrival.
+struct limit_turn {
+  uint64_t turn = 0;
+  timestamp since;
+  task_id id;
+
+  bool operator<(const limit_turn& y) const { return std::tie(turn, since, id) < std::tie(y.turn, y.since, y.id); }
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, limit_turn& x) {
+  return f(x.turn, x.since, x.id);
+}
+
+/// The queued tasks of one limit that are interchangeable: same type, priority, constraint class and numbers.
+struct limit_group {
+  priority importance = priority::normal;
+  uint32_t limit = 1;
+  milliseconds per{0};
+  uint64_t tasks = 0;              ///< never 0
+  uint64_t virtual_time = 0;       ///< the greatest turn that has started
+  std::vector<limit_turn> offered; ///< sorted; these are in the ready queue
+  std::optional<limit_turn> first; ///< of those that are parked here
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, limit_group& x) {
+  return f(x.importance, x.limit, x.per, x.tasks, x.virtual_time, x.offered, x.first);
+}
+
+struct limit_queue {
+  std::map<uint64_t, limit_group> groups; ///< by a hash of what their tasks have in common
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, limit_queue& x) {
+  return f(x.groups);
+}
+
+/// The tasks of one fairness key in a group.
+struct limit_tenant {
+  uint64_t last_turn = 0;
+  uint64_t tasks = 0; ///< never 0
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, limit_tenant& x) {
+  return f(x.last_turn, x.tasks);
+}
+
+/// Where a task is in the queues of its limits.
+struct limit_place {
+  enum class stage : uint8_t {
+    elsewhere, ///< it waits for a gate, a scope or a node
+    offered,   ///< in the ready queue
+    parked,    ///< under its limit number `blocker`
+    behind,    ///< in its line, behind a parked task
+  };
+  stage at = stage::elsewhere;
+  uint32_t blocker = 0;
+  priority importance = priority::normal;
+  timestamp since;
+  std::vector<uint64_t> turns; ///< one for each of `shared_limits_of`
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, limit_place& x) {
+  return f(x.at, x.blocker, x.importance, x.since, x.turns);
+}
+
+/// The queues of exclusive names, concurrency keys and rate keys, since `queue_format`. They are in the store.
+///
+/// Each group of a limit offers only as many of its first tasks to the scheduler as the limit would let start, and
+/// parks the rest. Groups offer independently, so one that has no worker holds up no other.
+///
+/// Tasks with the same several limits form a line. Only its first task is parked under the limit that blocks it, so
+/// when another limit becomes the blocker, one task moves instead of the backlog.
+///
+/// Invariant after `settle`: a parked task either has a limit without capacity, or is behind offered tasks that fit
+/// wherever it fits, or its limit has a timer that is due.
+class limit_queues {
+public:
+  /// The most tasks that one group offers.
+  static constexpr uint32_t max_offered = 256;
+
+  /// The groups of one limit and priority that begin to offer in one log entry. The others follow if capacity remains.
+  static constexpr size_t max_woken_groups = 16;
+
+  /// `older`: the tasks that were parked before `queue_format`. A limit offers nothing until those have joined.
+  limit_queues(partition_context& context, limit_usage& usage, const parked_counts& older)
+    : context_{context}, usage_{usage}, older_{older} {}
+
+  bool has(const task_spec& spec);
+
+  /// Gives a queued task its turns. `resumes`: it has waited before, and goes in front of those that have not.
+  void join(const task_spec& spec, timestamp since, bool resumes);
+  void leave(const task_spec& spec, bool started);
+
+  /// Offers or parks a task that has joined. Returns the reason for which it is parked, or an empty string. It is
+  /// parked if `refused_by` names one of its limits.
+  std::string assign(const task_spec& spec, std::string_view refused_by = {});
+
+  /// The task waits for something else now, and keeps its turns.
+  void withdraw(const task_spec& spec);
+
+  /// The limit under which a start of this task would overtake one that has yet to be offered, or an empty string.
+  std::string overtaken_by(const task_spec& spec);
+
+  /// The next `settle` examines the limit, or the task.
+  void wake(const std::string& reason) { woken_.insert(reason); }
+  void recheck(const task_id& id) { rechecks_.push_back(id); }
+
+  struct hooks {
+    std::function<void(const task_id&)> recheck; ///< must call `assign` or `withdraw` if the task is offered or parked
+    std::function<void(const task_id&, const shared_limit&, timestamp)> set_timer; ///< `wake` the limit at that time
+  };
+
+  /// Offers the tasks that the changes since the last call allow.
+  void settle(const hooks& to);
+
+  /// Sets the record's numbers and its count of waiting tasks.
+  void describe(const std::string& reason, limit_record& x) const;
+
+private:
+  // A task's membership in one group.
+  struct seat {
+    std::string reason;
+    uint64_t group = 0;
+    limit_turn turn;
+  };
+
+  // A seat for each limit, and one in its line if it has several.
+  struct seats {
+    std::vector<shared_limit> limits;
+    std::vector<seat> all;
+    const seat* line() const { return all.size() > limits.size() ? &all.back() : nullptr; }
+  };
+
+  using head = std::tuple<priority, timestamp, std::string, uint64_t>; // of a group: and its reason and hash
+
+  seats seats_of(const task_spec& spec, const limit_place& place) const;
+  stored_table<limit_queue>& table_of(const std::string& reason);
+  limit_group& edit_group(const seat& x);
+  const limit_group* find_group(const std::string& reason, uint64_t group);
+  std::string key_of(const seat& x) const;
+  limit_usage::capacity capacity_of(const std::string& reason, const limit_group& group);
+  bool admits(const std::string& reason, const limit_group& group, const limit_turn& turn);
+  std::optional<size_t> find_blocker(const seats& x, std::string_view refused_by);
+  void offer(const seat& x);
+  void retract(const seat& x);
+  void park(const seat& x);
+  void unpark(const seat& x);
+  void unlink(const seats& x, limit_place& place);
+  void add_heads(const std::string& reason, std::set<head>& heads);
+  void set_timer(const std::string& reason, const hooks& to);
+
+  partition_context& context_;
+  limit_usage& usage_;
+  const parked_counts& older_;
+  stored_table<limit_queue> queues_{context_, keys::limits(context_.partition, keys::limit_table::queues)};
+  stored_table<limit_queue> lines_{context_, keys::limits(context_.partition, keys::limit_table::lines)};
+  stored_table<limit_tenant> tenants_{context_, keys::limits(context_.partition, keys::limit_table::tenants)};
+  stored_table<limit_place> places_{context_, keys::limits(context_.partition, keys::limit_table::places)};
+  stored_set parked_{context_};
+
+  // These are empty between log entries.
+  std::set<std::string> woken_;
+  std::set<std::string> timed_; // limits whose timer may have to change
+  std::vector<task_id> rechecks_;
+  bool settling_ = false;
+};
+
+} // namespace overwatch

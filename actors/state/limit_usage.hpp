@@ -1,0 +1,63 @@
+#pragma once
+
+#include "actors/state/rate_bucket.hpp"
+#include "actors/state/shared_limit.hpp"
+#include "actors/state/stored_table.hpp"
+
+#include <unordered_map>
+
+namespace overwatch {
+
+/// What an operator or a handler has changed about a key.
+struct limit_override {
+  uint32_t limit = 0; ///< 0: each task's own numbers apply
+  milliseconds per{0};
+  bool paused = false;
+  timestamp held_until{}; ///< in `partition_context::steady_now`
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, limit_override& x) {
+  return f(x.limit, x.per, x.paused, x.held_until);
+}
+
+/// How many tasks a limit lets start now: it counts the running attempts and recent starts of each key, and applies
+/// overrides.
+class limit_usage {
+public:
+  struct capacity {
+    uint32_t free = 0;
+    std::optional<timestamp> next{}; ///< if time alone frees some: when, by the cluster's clock
+  };
+
+  explicit limit_usage(partition_context& context) : context_{context} {}
+
+  capacity capacity_of(const shared_limit& x);
+
+  /// An attempt holds its names and concurrency keys from `hold` to `release`. `start` also takes its rates' tokens.
+  void start(const task_spec& spec);
+  void hold(const task_spec& spec);
+  void release(const task_spec& spec);
+
+  void change(const change_limit_request& x);
+  void expire_rate(const std::string& key); ///< removes its bucket if that has expired
+
+  /// Removes a hold that has ended, so that holds of many keys do not accumulate.
+  void expire_hold(const std::string& reason);
+
+  /// Sets the fields of the record that an override decides.
+  void describe(const std::string& reason, limit_record& x) const;
+
+private:
+  rate_limit rate_of(const shared_limit& x);
+  const limit_override* find_override(const std::string& reason);
+  void store(const std::string& reason, const limit_override& x);
+
+  partition_context& context_;
+  std::unordered_map<std::string, uint32_t> held_; // the number of running tasks, by reason; never 0
+  std::string not_overridden_;                     // the last reason that had none: saves reading the store
+  stored_table<rate_bucket> rates_{context_, keys::expiring(context_.partition, keys::expiring_kind::rate)};
+  stored_table<limit_override> overrides_{context_, keys::limits(context_.partition, keys::limit_table::overrides)};
+};
+
+} // namespace overwatch

@@ -1,0 +1,46 @@
+#include "actors/state/shared_limit.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace overwatch {
+
+std::string reason_of_limit(limit_kind kind, std::string_view key) {
+  return std::string{name_of(kind)}.append(":").append(key);
+}
+
+limit_record record_of_limit(std::string_view reason) {
+  const auto colon = reason.find(':');
+  limit_record result;
+  result.kind = parse_name<limit_kind>(limit_kind_names, reason.substr(0, colon)).value_or(result.kind);
+  result.key = reason.substr(colon + 1);
+  return result;
+}
+
+bool has_ordered_name(const task_spec& spec) {
+  return !spec.concurrency.key.empty() || !spec.resources.exclusive.empty() || !spec.rate.key.empty();
+}
+
+std::vector<shared_limit> shared_limits_of(const task_spec& spec) {
+  std::vector<shared_limit> result;
+  if (!has_ordered_name(spec))
+    return result;
+  auto add = [&](shared_limit x) {
+    if (std::none_of(result.begin(), result.end(), [&](const auto& y) { return y.reason == x.reason; }))
+      result.push_back(std::move(x));
+  };
+  for (const auto& name : spec.resources.exclusive)
+    add({reason_of_limit(limit_kind::exclusive, name)});
+  for (const auto& x : concurrency_limits_of(spec))
+    add({reason_of_limit(limit_kind::concurrency, x.key), x.limit});
+  for (const auto& x : rate_limits_of(spec))
+    add({reason_of_limit(limit_kind::rate, x.key), x.limit, x.per});
+  return result;
+}
+
+bool needs_queue_format(const task_spec& spec) {
+  const auto& fields = spec.further;
+  return !fields.empty() && (fields.get(more_concurrency) || fields.get(more_rates) || fields.get(on_conflict));
+}
+
+} // namespace overwatch

@@ -1,0 +1,36 @@
+#pragma once
+
+#include "messages/flow_control.hpp"
+
+#include <string>
+#include <vector>
+
+namespace overwatch {
+
+/// An exclusive name, concurrency key or rate key, with the numbers that one task states for it.
+struct shared_limit {
+  std::string reason; ///< `KIND:KEY`; see `wait_reason`
+  uint32_t limit = 1;
+  milliseconds per{0}; ///< 0 unless it is a rate
+
+  bool is_rate() const { return per.count() > 0; }
+
+  /// Its tasks run one at a time, in the order of their arrival. Under other limits, tenants take turns.
+  bool is_serial() const { return !is_rate() && limit == 1; }
+};
+
+std::string reason_of_limit(limit_kind kind, std::string_view key);
+
+/// A record that has only the kind and the key of `reason`.
+limit_record record_of_limit(std::string_view reason);
+
+/// True for a task with a concurrency key, an exclusive name or a rate.
+bool has_ordered_name(const task_spec& spec);
+
+/// Exclusive names, then concurrency keys, then rates; each once.
+std::vector<shared_limit> shared_limits_of(const task_spec& spec);
+
+/// True if a node of an earlier release would ignore one of the task's limits, or its `on_conflict`.
+bool needs_queue_format(const task_spec& spec);
+
+} // namespace overwatch
