@@ -45,6 +45,11 @@ void prefix_shared_names(const access_limits& limits, task_spec& spec) {
   const auto prefix = name_prefix(limits);
   for (auto* name : {&spec.unique_key, &spec.cache.key, &spec.rate.key})
     add_prefix(prefix, *name);
+  if (auto rates = spec.further.get(more_rates)) {
+    for (auto& rate : *rates)
+      add_prefix(prefix, rate.key);
+    spec.further.set(more_rates, *rates);
+  }
 }
 
 std::optional<response> refuse_stored(service& s, const caller& who, const task_id& id,

@@ -77,7 +77,11 @@ response put_pool(service& s, const request& x) {
     return error_response(settings.error());
   response out;
   object_writer json{out.body};
-  json.text("task_type", type).raw("slots", settings->values["slots." + type]).close();
+  auto is_attached = [&](const pool_status& pool) { return of_type(pool) && !pool.worker.empty(); };
+  json.text("task_type", type)
+    .raw("slots", settings->values["slots." + type])
+    .integer("unaffected_workers", std::count_if(reply->pools.begin(), reply->pools.end(), is_attached))
+    .close();
   return out;
 }
 

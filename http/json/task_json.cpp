@@ -2,6 +2,7 @@
 
 #include "http/json/json_reader.hpp"
 #include "http/json/json_text.hpp"
+#include "messages/flow_control.hpp"
 #include "messages/compensation.hpp"
 #include "messages/retry.hpp"
 #include "messages/steps.hpp"
@@ -52,13 +53,25 @@ void append_error(std::string& out, const task_error& error) {
   json.text("kind", name_of(error.kind)).text("message", error.message).close();
 }
 
-void append_rate(object_writer& json, const rate_limit& rate) {
-  if (rate.key.empty()) {
-    json.null("rate");
-    return;
-  }
-  object_writer limit{json.member("rate")};
-  limit.text("key", rate.key).integer("limit", rate.limit).seconds("per", rate.per).close();
+void append_limit(std::string& out, const concurrency_limit& x) {
+  object_writer json{out};
+  json.text("key", x.key).integer("limit", x.limit).close();
+}
+
+void append_limit(std::string& out, const rate_limit& x) {
+  object_writer json{out};
+  json.text("key", x.key).integer("limit", x.limit).seconds("per", x.per).close();
+}
+
+// Null, one limit, or an array of several.
+template <class Limit>
+void append_limit_list(std::string& out, const std::vector<Limit>& all) {
+  if (all.empty())
+    out += "null";
+  else if (all.size() == 1)
+    append_limit(out, all.front());
+  else
+    append_array(out, all, [&](const Limit& x) { append_limit(out, x); });
 }
 
 void append_cache(object_writer& json, const result_cache& cache) {
@@ -77,12 +90,12 @@ void append_limits(object_writer& json, const task_spec& spec) {
     json.seconds("unique_for", *spec.unique_for);
   else
     json.null("unique_for");
-  if (spec.concurrency.key.empty()) {
-    json.null("concurrency");
-  } else {
-    object_writer limit{json.member("concurrency")};
-    limit.text("key", spec.concurrency.key).integer("limit", spec.concurrency.limit).close();
+  if (const auto rule = spec.further.get(on_conflict)) {
+    json.text("on_conflict", name_of(rule->policy));
+    if (rule->max_delay)
+      json.seconds("max_delay", *rule->max_delay);
   }
+  append_limit_list(json.member("concurrency"), concurrency_limits_of(spec));
   if (spec.snapshot.keys.empty() && spec.snapshot.files.empty()) {
     json.null("snapshot");
   } else {
@@ -90,7 +103,7 @@ void append_limits(object_writer& json, const task_spec& spec) {
     scope.texts("keys", spec.snapshot.keys).texts("files", spec.snapshot.files).close();
   }
   json.seconds("keep_snapshot", spec.keep_snapshot).text_or_null("fairness_key", spec.fairness_key);
-  append_rate(json, spec.rate);
+  append_limit_list(json.member("rate"), rate_limits_of(spec));
   append_cache(json, spec.cache);
   if (spec.placement.empty()) {
     json.null("placement");

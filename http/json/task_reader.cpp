@@ -2,6 +2,7 @@
 
 #include "http/json/vehicle_task.hpp"
 #include "messages/held_tasks.hpp"
+#include "messages/flow_control.hpp"
 
 namespace overwatch::http {
 
@@ -141,6 +142,41 @@ void read_keyed(const input& in, const std::array<field_rule<Limit>, N>& rules, 
     refuse_missing(in.at, in.errors, "key");
 }
 
+// One limit, or a list of them.
+template <class Limit, size_t N>
+void read_limits(const input& in, const std::array<field_rule<Limit>, N>& rules, Limit& first, task_spec& spec,
+                 further_field<std::vector<Limit>> others) {
+  const auto* array = in.value.if_array();
+  if (array == nullptr) {
+    read_keyed(in, rules, first);
+    return;
+  }
+  auto is_object = [](const json::value& x) { return x.is_object(); };
+  if (array->empty() || array->size() > max_limits_of_a_kind || !std::all_of(array->begin(), array->end(), is_object)) {
+    in.refuse("an object, or an array of 1 to " + std::to_string(max_limits_of_a_kind) + " objects");
+    return;
+  }
+  std::vector<Limit> all(array->size());
+  for (size_t i = 0; i < all.size(); ++i)
+    read_keyed({(*array)[i], in.at.child(i), in.errors}, rules, all[i]);
+  first = all.front();
+  if (all.size() > 1)
+    spec.further.set(others, {all.begin() + 1, all.end()});
+}
+
+// The default is not stored, so nodes of earlier releases accept a task that names it.
+void read_conflict_policy(const input& in, draft& x) {
+  auto rule = x.spec.further.get(on_conflict).value_or(conflict_rule{});
+  if (!in.value.is_null() && read_name(in, conflict_policy_names, rule.policy) && rule.policy != conflict_policy::keep)
+    x.spec.further.set(on_conflict, rule);
+}
+
+void read_max_delay(const input& in, draft& x) {
+  auto rule = x.spec.further.get(on_conflict).value_or(conflict_rule{});
+  if (!in.value.is_null() && read_duration(in, milliseconds{0}, limits::max_timeout, rule.max_delay.emplace()))
+    x.spec.further.set(on_conflict, rule);
+}
+
 void read_cache(const input& in, result_cache& out) {
   auto before = in.errors.count();
   read_keyed(in, cache_rules, out);
@@ -194,7 +230,7 @@ void shorten_trace_lists(json::object& context) {
   }
 }
 
-constexpr std::array<field_rule<draft>, 32> task_rules{{
+constexpr std::array<field_rule<draft>, 34> task_rules{{
   {"name",
    [](const input& in, draft& x) {
      x.has_name = true;
@@ -240,7 +276,10 @@ constexpr std::array<field_rule<draft>, 32> task_rules{{
      if (!in.value.is_null() && read_duration(in, shortest, limits::max_timeout, duration))
        x.spec.unique_for = duration;
    }},
-  {"concurrency", [](const input& in, draft& x) { read_keyed(in, concurrency_rules, x.spec.concurrency); }},
+  {"on_conflict", read_conflict_policy},
+  {"max_delay", read_max_delay},
+  {"concurrency",
+   [](const input& in, draft& x) { read_limits(in, concurrency_rules, x.spec.concurrency, x.spec, more_concurrency); }},
   {"snapshot",
    [](const input& in, draft& x) {
      if (!in.value.is_null())
@@ -255,7 +294,7 @@ constexpr std::array<field_rule<draft>, 32> task_rules{{
      if (!in.value.is_null())
        read_label(in, x.spec.fairness_key);
    }},
-  {"rate", [](const input& in, draft& x) { read_keyed(in, rate_rules, x.spec.rate); }},
+  {"rate", [](const input& in, draft& x) { read_limits(in, rate_rules, x.spec.rate, x.spec, more_rates); }},
   {"cache", [](const input& in, draft& x) { read_cache(in, x.spec.cache); }},
   {"placement",
    [](const input& in, draft& x) {

@@ -114,6 +114,7 @@ void add_commands(CLI::App& app, command_context& context) {
   add_workflow_commands(app, context);
   add_gate_commands(app, context);
   add_key_commands(app, context);
+  add_limit_commands(app, context);
   add_access_commands(app, context);
   add_schedule_commands(app, context);
   add_rule_commands(app, context);
@@ -153,7 +154,7 @@ const char* help_topic(const std::string& command) {
     {"Tasks",
      {"create-task", "list-tasks", "show", "logs", "why", "cancel", "retry", "delete", "patch", "approve", "rollback",
       "snapshot", "failures", "signal", "step", "run", "rollouts"}},
-    {"Automation", {"workflow", "gates", "keys", "schedules", "rules", "mcp"}},
+    {"Automation", {"workflow", "gates", "keys", "limits", "schedules", "rules", "mcp"}},
     {"Administration",
      {"access", "cluster", "backup", "maintenance", "restore", "store", "import", "export", "apply", "security"}},
     {"Monitoring", {"monitors", "alerts", "silence", "notify", "vehicles", "health-monitor"}},

@@ -13,11 +13,12 @@ const std::vector<std::string> all_commands{
   "list-tasks", "show",    "logs",           "why",    "cancel",   "retry",      "delete",   "watch",     "events",
   "pools",      "workers", "set-slots",      "test",   "config",   "completion", "version",  "approve",   "rollback",
   "snapshot",   "patch",   "gates",          "keys",   "workflow", "schedules",  "rules",    "resources", "monitors",
-  "alerts",     "silence", "health-monitor", "signal", "step",     "run"};
+  "alerts",     "silence", "health-monitor", "signal", "step",     "run",        "limits"};
 
 const std::vector<std::pair<std::string, std::vector<std::string>>> groups{
   {"gates", {"list", "show", "open", "close", "set", "delete", "history"}},
   {"keys", {"list", "get", "put", "delete"}},
+  {"limits", {"list", "set", "pause", "resume", "reset"}},
   {"workflow", {"list", "submit", "show", "cancel"}},
   {"schedules", {"list", "show", "set", "delete", "pause", "resume", "run", "next", "nodes"}},
   {"rules", {"list", "show", "set", "delete", "enable", "disable", "test"}},

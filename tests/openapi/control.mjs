@@ -155,6 +155,30 @@ export function controlChecks({ api, call, create, ended }) {
     for (const method of ["GET", "DELETE"]) await call(method, one, { values: ["deploy"], expect: 404 });
   }
 
+  async function checkLimits() {
+    const one = root + "/limits/{name}";
+    const hold = root + "/tasks/{id}/hold-limit";
+    await call("PATCH", one, { values: ["rate:mail"], content: { limit: 100, per: "1m", hold: 5 } });
+    await call("PATCH", one, { values: ["concurrency:a/b"], content: { paused: true } });
+    const limits = { concurrency: [{ key: "a/b" }, { key: "all", limit: 20 }], rate: [{ key: "mail" }, { key: "x" }] };
+    const waiting = await create({ name: "w", task_type: "noop", unique_key: "w", on_conflict: "replace", ...limits });
+    await refused("PATCH", one, ["rate:mail"], [{}, { limit: 0 }, { paused: 1 }, { hold: 0 }, { slots: 1 }]);
+    const page = (await call("GET", root + "/limits", { query: "limit=1" })).value;
+    await call("GET", root + "/limits", { query: `prefix=rate:&after=${encodeURIComponent(page.next)}` });
+    await call("GET", root + "/limits", { query: "limit=0", expect: 422 });
+    await call("POST", hold, { values: [waiting.id], content: { for: 1 }, expect: 409, valid: true });
+    await call("POST", hold, { values: [nobody], content: { for: 1 }, expect: 404, valid: true });
+    await refused("POST", hold, [waiting.id], [{}, { for: 0 }]);
+    await call("DELETE", one, { values: ["mail"], expect: 422 });
+    for (const name of ["rate:mail", "concurrency:a/b"]) await call("DELETE", one, { values: [name] });
+    const running = await create({ name: "r", payload: { command: "wait" }, rate: { key: "held" } });
+    const status = async () => (await call("GET", root + "/tasks/{id}", { values: [running.id] })).value.status;
+    while ((await status()) === "queued") await new Promise((done) => setTimeout(done, 20));
+    await call("POST", hold, { values: [running.id], content: { for: "1s" } });
+    await call("POST", root + "/tasks/{id}/cancel", { values: [running.id] });
+    await ended(running.id);
+  }
+
   async function checkKeys() {
     const one = root + "/keys/{key}";
     const path = root + "/keys";
@@ -276,7 +300,7 @@ export function controlChecks({ api, call, create, ended }) {
       await call(method, path, { values: ["fixed"], expect: 404 });
   }
 
-  return [checkTaskControl, checkWorkflows, checkGates, checkKeys, checkSchedules, checkRules];
+  return [checkTaskControl, checkWorkflows, checkGates, checkKeys, checkLimits, checkSchedules, checkRules];
 }
 
 const ifMatch = (version) => ({ "Content-Type": "application/json", "If-Match": `"${version}"` });

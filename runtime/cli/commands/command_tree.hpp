@@ -21,6 +21,7 @@ void add_step_commands(CLI::App& app, command_context& context);
 void add_control_commands(CLI::App& app, command_context& context);
 void add_gate_commands(CLI::App& app, command_context& context);
 void add_key_commands(CLI::App& app, command_context& context);
+void add_limit_commands(CLI::App& app, command_context& context);
 void add_access_commands(CLI::App& app, command_context& context);
 void add_monitor_commands(CLI::App& app, command_context& context);
 void add_alert_commands(CLI::App& app, command_context& context);

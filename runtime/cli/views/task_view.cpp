@@ -72,14 +72,20 @@ std::string progress_of(const boost::json::value& task) {
 
 std::string unless(std::string text, std::string_view usual) { return text == usual ? std::string{} : text; }
 
-std::string limited(const boost::json::value& task, std::string_view field, const char* amount) {
-  const auto* limit = find_field(task, field);
+std::string describe_limit(const boost::json::value* limit, const char* amount) {
   if (limit == nullptr || !limit->is_object())
     return {};
   const auto per = number_of(*limit, "per");
   const auto text = amount == std::string_view{"ttl"} ? format_duration(number_of(*limit, amount).value_or(0))
                                                       : text_of(*limit, amount);
   return text_of(*limit, "key") + ": " + text + (per ? " in " + format_duration(*per) : "");
+}
+
+std::string limited(const boost::json::value& task, std::string_view field, const char* amount) {
+  auto text = describe_limit(find_field(task, field), amount);
+  for (const auto& one : list_of(task, field))
+    text += (text.empty() ? "" : ", ") + describe_limit(&one, amount);
+  return text;
 }
 
 // What was asked of the node, and beside it what the newest attempt took.
@@ -153,6 +159,7 @@ void add_control_facts(fact_list& facts, const boost::json::value& task) {
   facts.add("depends on", joined(task, "depends_on"));
   facts.add("parents left", unless(text_of(task, "parents_left"), "0"));
   facts.add("unique key", text_of(task, "unique_key"));
+  facts.add("on conflict", text_of(task, "on_conflict"));
   facts.add("concurrency", limited(task, "concurrency", "limit"));
   facts.add("rate", limited(task, "rate", "limit"));
   facts.add("fairness key", text_of(task, "fairness_key"));

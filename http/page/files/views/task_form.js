@@ -52,7 +52,8 @@ function read(schema, all, form, name, initial) {
   const kind = kindOf(schema, all);
   if (kind.properties) {
     const found = Object.entries(kind.properties).map(([x, y]) => [x, read(y, all, form, `${name}.${x}`, initial?.[x])]).filter(([, x]) => x !== undefined);
-    return found.length ? Object.fromEntries(found) : undefined;
+    if (found.length) return Object.fromEntries(found);
+    return Array.isArray(initial) ? initial : undefined; // the form has fields for one limit only
   }
   const text = form.get(name)?.trim();
   if (!text) return undefined;
@@ -90,7 +91,7 @@ function taken(old, properties) {
   const found = {};
   for (const name of Object.keys(properties))
     if (!hidden.includes(name) && old[name] !== null && old[name] !== undefined && old[name] !== '') found[name] = old[name];
-  for (const name of ['scheduled_at', 'deadline', 'unique_key', 'unique_for']) delete found[name]; // were for then
+  for (const name of ['scheduled_at', 'deadline', 'unique_key', 'unique_for', 'on_conflict', 'max_delay']) delete found[name]; // were for then
   return found;
 }
 

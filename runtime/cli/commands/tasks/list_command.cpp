@@ -23,6 +23,7 @@ struct list_options {
   std::vector<std::string> statuses, types, priorities, tags, assigned_to, subsystems, context;
   std::string origin, origin_id, workflow, from, to, text, cursor;
   bool held = false;
+  std::string unique_key, fairness_key;
 };
 
 std::string past_time_text(const std::string& text, const char* flag) {
@@ -56,6 +57,8 @@ std::string query_of(const list_options& options) {
   }
   add("origin", options.origin);
   add("origin_id", percent_encode(options.origin_id));
+  add("unique_key", percent_encode(options.unique_key));
+  add("fairness_key", percent_encode(options.fairness_key));
   add("workflow", percent_encode(options.workflow));
   add("created_from", percent_encode(past_time_text(options.from, "--from")));
   add("created_to", percent_encode(past_time_text(options.to, "--to")));
@@ -106,6 +109,8 @@ void add_list_command(CLI::App& app, command_context& context) {
     ->check(CLI::IsMember(texts_of(origin_kind_names)));
   command->add_option("--origin-id", options->origin_id,
                       "Filter by the id of the rule, schedule, alert or task that created it");
+  command->add_option("--unique-key", options->unique_key, "Filter by unique key")->type_name("KEY");
+  command->add_option("--fairness-key", options->fairness_key, "Filter by fairness key")->type_name("KEY");
   command->add_option("--workflow", options->workflow, "Filter by workflow id")->type_name("ID");
   command->add_option("--from", options->from, "Created at or after this time; -1h means one hour ago")
     ->type_name("TIME|-DURATION");

@@ -122,11 +122,14 @@ exit_code show_resources(const command_context& context) {
 exit_code set_slots(const command_context& context, const std::string& type, uint32_t slots) {
   const auto body = json_of(boost::json::object{{"slots", slots}});
   const auto reply = context.client().request("PUT", "/pools/" + percent_encode(type), body);
-  if (context.options.json)
-    context.print_raw(reply.body);
-  else
-    context.console.out << printable(type) << " has " << slots << (slots == 1 ? " slot\n" : " slots\n");
-  return exit_code::good;
+  return answer(context, reply, [&](const boost::json::value& pool) {
+    auto& out = context.console.out;
+    out << printable(type) << " has " << slots << (slots == 1 ? " slot" : " slots");
+    if (const auto attached = count_of(pool, "unaffected_workers"); attached > 0)
+      out << " in each node's own pool, but attached workers (" << attached
+          << ") keep their own slots: restart them with fewer, or give the tasks a concurrency key";
+    out << '\n';
+  });
 }
 
 } // namespace
@@ -152,10 +155,11 @@ void add_pool_commands(CLI::App& app, command_context& context) {
     uint32_t slots = 0;
   };
   auto options = std::make_shared<slot_options>();
-  auto* set = app.add_subcommand("set-slots", "Set how many tasks of a type may run at once; persists across restarts");
+  auto* set =
+    app.add_subcommand("set-slots", "Set the slots of the nodes' own pools for a type; persists across restarts");
   set->add_option("TYPE", options->type, "Task type")->required();
   set->add_option("N", options->slots, "Number of slots")->required()->check(CLI::Range(1U, most_slots));
-  set->footer("Example:\n  overwatch set-slots user_task 4");
+  set->footer("Attached workers keep their own slots.\nExample:\n  overwatch set-slots user_task 4");
   runs(set, context, [&context, options] { return set_slots(context, options->type, options->slots); });
 }
 

@@ -1,6 +1,7 @@
 #include "runtime/cli/commands/tasks/task_options.hpp"
 
 #include "messages/held_tasks.hpp"
+#include "messages/flow_control.hpp"
 #include "messages/task.hpp"
 #include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/client/command.hpp"
@@ -240,6 +241,10 @@ void add_single_task_options(CLI::App* command, task_options& options) {
   command->add_option("--unique-key", options.unique_key,
                       "Deduplication key: while a task holds it, return that task instead of creating one");
   command->add_option("--unique-for", options.unique_for, "How long the unique key is held")->type_name("DURATION");
+  command->add_option("--on-conflict", options.on_conflict, "What to do if another task holds the unique key [keep]")
+    ->check(CLI::IsMember(texts_of(conflict_policy_names)));
+  command->add_option("--max-delay", options.max_delay, "How long replacements can postpone the start in total")
+    ->type_name("DURATION");
 }
 
 json::object task_of(const task_options& options, std::istream& standard_input) {
@@ -258,6 +263,9 @@ json::object task_of(const task_options& options, std::istream& standard_input) 
   add_text("subsystem", options.subsystem);
   add_text("assigned_to", options.assigned_to);
   add_text("unique_key", options.unique_key);
+  add_text("on_conflict", options.on_conflict);
+  if (!options.max_delay.empty())
+    task["max_delay"] = seconds_of(options.max_delay, "--max-delay");
   add_text("fairness_key", options.fairness_key);
   add_text("on_exhausted", options.on_exhausted);
   add_text("on_closed_gate", options.on_closed_gate);

@@ -1,0 +1,166 @@
+#include "http/api/door_limits.hpp"
+#include "http/api/service.hpp"
+#include "http/json/json_text.hpp"
+#include "messages/flow_control.hpp"
+
+#include <algorithm>
+
+/// Concurrency keys, exclusive names and rate keys: their tasks, and what operators and handlers change about them.
+namespace overwatch::http {
+
+namespace {
+
+std::string limit_name(limit_kind kind, const std::string& key) { return std::string{name_of(kind)} + ':' + key; }
+
+void append_limit_record(std::string& out, const limit_record& x) {
+  object_writer json{out};
+  json.text("name", limit_name(x.kind, x.key)).text("kind", name_of(x.kind)).text("key", x.key);
+  if (x.limit > 0)
+    json.integer("limit", x.limit);
+  else
+    json.null("limit");
+  if (x.per.count() > 0)
+    json.seconds("per", x.per);
+  else
+    json.null("per");
+  json.boolean("overridden", x.overridden)
+    .boolean("paused", x.paused)
+    .time("held_until", x.held_until)
+    .integer("waiting", x.waiting)
+    .integer("running", x.running)
+    .close();
+}
+
+response list_limits(service& s, const request& x) {
+  error_list errors;
+  limits_request list;
+  int64_t limit = list.limit;
+  x.parameters.read_integer("limit", 1, max_listed_limits, limit, errors);
+  if (!errors.empty())
+    return error_response(errors);
+  list.limit = static_cast<uint32_t>(limit);
+  list.prefix = x.parameters.text("prefix");
+  list.after = x.parameters.text("after");
+  const auto page = s.ask<limit_page>(std::move(list));
+  if (!page)
+    return error_response(page.error());
+  response out;
+  object_writer json{out.body};
+  auto& limits = json.member("limits");
+  const auto& found = page->limits;
+  append_array(limits, found, [&](const limit_record& one) { append_limit_record(limits, one); });
+  json.text_or_null("next", page->more && !found.empty() ? limit_name(found.back().kind, found.back().key) : "");
+  json.close();
+  return out;
+}
+
+response apply_limit_change(service& s, const std::string& name, change_limit_request change) {
+  const auto colon = name.find(':');
+  const auto kind = parse_name<limit_kind>(limit_kind_names, std::string_view{name}.substr(0, colon));
+  if (!kind || colon == std::string::npos)
+    return error_response(make_error(
+      ec::invalid, '"' + name + "\" names no limit: use concurrency:KEY, exclusive:NAME or rate:KEY", "/name"));
+  change.kind = *kind;
+  change.key = name.substr(colon + 1);
+  const auto page = s.ask<limit_page>(std::move(change));
+  if (!page)
+    return error_response(page.error());
+  response out;
+  append_limit_record(out.body, page->limits.at(0));
+  return out;
+}
+
+void read_limit_period(const input& in, std::optional<milliseconds>& out) {
+  read_duration(in, milliseconds{1}, task_limits::max_timeout, out.emplace());
+}
+
+constexpr std::array<field_rule<change_limit_request>, 4> limit_change_rules{{
+  {"limit", [](const input& in, change_limit_request& x) { read_unsigned(in, 1, UINT32_MAX, x.limit.emplace()); }},
+  {"per", [](const input& in, change_limit_request& x) { read_limit_period(in, x.per); }},
+  {"paused", [](const input& in, change_limit_request& x) { read_boolean(in, x.paused.emplace()); }},
+  {"hold", [](const input& in, change_limit_request& x) { read_limit_period(in, x.hold); }},
+}};
+
+response patch_limit(service& s, const request& x) {
+  change_limit_request change;
+  auto check = [](const change_limit_request& read, error_list& errors) {
+    if (!read.limit && !read.per && !read.paused && !read.hold)
+      errors.add(place{}, "missing", "nothing to change: send limit, paused or hold");
+  };
+  if (auto error = read_body(x, limit_change_rules, change, check))
+    return std::move(*error);
+  return apply_limit_change(s, x.values.front(), std::move(change));
+}
+
+response reset_limit(service& s, const request& x) {
+  change_limit_request change;
+  change.reset = true;
+  return apply_limit_change(s, x.values.front(), std::move(change));
+}
+
+struct limit_hold {
+  std::optional<milliseconds> duration;
+  std::string name;
+};
+
+constexpr std::array<field_rule<limit_hold>, 2> limit_hold_rules{{
+  {"for", [](const input& in, limit_hold& x) { read_limit_period(in, x.duration); }},
+  {"name", [](const input& in, limit_hold& x) { read_text(in, 1, 2 * task_limits::label_bytes, x.name); }},
+}};
+
+// Rates come first, because they are what a service that answers 429 has limited.
+std::vector<std::string> limit_names_of(const task_spec& spec) {
+  std::vector<std::string> names;
+  for (const auto& x : rate_limits_of(spec))
+    names.push_back(limit_name(limit_kind::rate, x.key));
+  for (const auto& x : concurrency_limits_of(spec))
+    names.push_back(limit_name(limit_kind::concurrency, x.key));
+  for (const auto& x : spec.resources.exclusive)
+    names.push_back(limit_name(limit_kind::exclusive, x));
+  return names;
+}
+
+// A worker may hold only a limit of a running task that its access key permits.
+response hold_limit_of_task(service& s, const request& x) {
+  const auto id = id_of(x);
+  if (!id)
+    return no_such_task(x);
+  limit_hold body;
+  auto check = [](const limit_hold& read, error_list& errors) {
+    if (!read.duration)
+      refuse_missing(place{}, errors, "for");
+  };
+  if (auto error = read_body(x, limit_hold_rules, body, check))
+    return std::move(*error);
+  const auto task = s.ask<task_record>(get_request{*id});
+  if (!task)
+    return error_response(task.error());
+  if (auto refused = refuse_spec(x.who, task->spec))
+    return error_response(*refused);
+  if (task->state.status != task_status::running)
+    return error_response(make_error(ec::conflict, "only a running task can hold one of its limits", "/id"));
+  const auto names = limit_names_of(task->spec);
+  const auto name = body.name.empty() ? names.begin() : std::find(names.begin(), names.end(), body.name);
+  if (name == names.end())
+    return error_response(
+      make_error(ec::invalid,
+                 names.empty() ? "the task has no limit to hold: submit it with a rate or concurrency key"
+                               : "the task has no limit \"" + body.name + "\": name one such as " + names.front(),
+                 "/name"));
+  change_limit_request change;
+  change.hold = body.duration;
+  return apply_limit_change(s, *name, std::move(change));
+}
+
+} // namespace
+
+std::vector<route> limit_routes() {
+  return {
+    {"GET", "/api/overwatch/limits", needs::viewer, "prefix after limit", list_limits},
+    {"PATCH", "/api/overwatch/limits/{name}", needs::operator_, "", patch_limit, body_size::usual, last_segment::rest},
+    {"DELETE", "/api/overwatch/limits/{name}", needs::operator_, "", reset_limit, body_size::usual, last_segment::rest},
+    {"POST", "/api/overwatch/tasks/{id}/hold-limit", needs::worker, "", hold_limit_of_task},
+  };
+}
+
+} // namespace overwatch::http
