@@ -92,6 +92,9 @@ overwatch_test(actors
     scheduling/scheduler_room_test.cpp
     scheduling/scheduler_subsystems_test.cpp
     scheduling/scheduler_test.cpp
+    scheduling/scheduling_model.cpp
+    scheduling/scheduling_simulation_test.cpp
+    scheduling/flow_control_test.cpp
     scheduling/slot_demands_test.cpp
     scheduling/start_order_test.cpp
     scheduling/task_starts_test.cpp
@@ -153,3 +156,4 @@ overwatch_test(actors
     state/retry_links_test.cpp
     state/state_tables_test.cpp
   LINK overwatch::actors overwatch_test_support overwatch::replication dep::rapidcheck)
+target_compile_definitions(test_actors PRIVATE PROJECT_DIRECTORY="${PROJECT_SOURCE_DIR}")

@@ -1,0 +1,246 @@
+// Backlogs under limits, what operators change about them, and conflicts over a unique key.
+
+#include "tests/actors/scheduling/control_node.hpp"
+#include "tests/actors/state/played_partition.hpp"
+
+#include <gmock/gmock.h>
+
+namespace overwatch::test {
+
+namespace {
+
+using namespace std::chrono_literals;
+using testing::HasSubstr;
+
+class FlowControlTest : public control_node {
+protected:
+  void SetUp() override {
+    replication.standalone = true; // it has the newest format at once
+    start();
+  }
+
+  static auto of_tenant(const std::string& tenant, const std::string& task_type = "noop") {
+    return [=](task_spec& x, size_t = 0) {
+      x.name = x.fairness_key = tenant;
+      x.task_type = task_type;
+      x.rate = {"mail", 1, 1s};
+    };
+  }
+
+  static auto on_conflict_of(conflict_policy policy) {
+    return [=](task_spec& x) {
+      x.unique_key = "document";
+      x.further.set(on_conflict, {policy});
+    };
+  }
+
+  uint64_t entries() { return ask<stats_reply>(gateway_handle, stats_request{}).applied; }
+  limit_record change(const change_limit_request& x) { return ask<limit_page>(gateway_handle, x).limits.at(0); }
+
+  // The names of the tasks that start on the pools within the next seconds.
+  std::vector<std::string> run_for(int seconds, const std::vector<pool_actor>& pools) {
+    std::vector<std::string> names;
+    for (int step = 0; step < 4 * seconds; ++step) {
+      advance(250ms);
+      for (const auto& pool : pools)
+        for (auto& name : run_all(pool))
+          names.push_back(std::move(name));
+    }
+    return names;
+  }
+};
+
+} // namespace
+
+// -- backlogs ------------------------------------------------------------------
+
+TEST_F(FlowControlTest, BacklogUnderALimitCostsNoLogEntries) {
+  submit_many(2'000, [](task_spec& x, size_t n) {
+    x.rate = {"mail", 1, 1h};
+    x.concurrency = {"tenant" + std::to_string(n % 500), 5};
+  });
+  const auto plain = submit("plain");
+  const auto before = entries();
+  offer("noop", 4);
+  EXPECT_EQ(status_of(plain.id), task_status::running);
+  EXPECT_LE(entries() - before, 3u);
+}
+
+TEST_F(FlowControlTest, TasksOfManySizesThatFitNowhereHoldUpNobody) {
+  scheduling.waiting.ready.window = 16;
+  crash(memory_store::survival::all);
+  start();
+  offer("noop", 1);
+  submit_many(500, [](task_spec& x, size_t n) { x.resources.memory_mb = 10'000 + (n % 2 == 0 ? n : 0); });
+  EXPECT_EQ(status_of(submit("small", [](task_spec& x) { x.resources.memory_mb = 1; }).id), task_status::running);
+}
+
+TEST_F(FlowControlTest, TaskWithoutAWorkerDoesNotKeepItsKeyFromOthers) {
+  const auto pool = offer("noop", 1);
+  submit("first", keyed("db"));
+  const auto stuck = submit_many(2, [](task_spec& x, size_t) {
+    x.task_type = "nobody";
+    x.concurrency = {"db", 1};
+  });
+  submit("last", keyed("db"));
+  EXPECT_EQ(why(stuck[1]), wait_kind::concurrency);
+  EXPECT_EQ(run_all(pool), (std::vector<std::string>{"first", "last"}));
+  EXPECT_EQ(why(stuck[1]), wait_kind::handler_missing) << "the key is free";
+}
+
+TEST_F(FlowControlTest, TenantsTakeTurnsUnderARateAlsoAcrossTypesAndAfterOtherTraffic) {
+  const std::vector pools{offer("noop", 5), offer("other", 5)};
+  submit_many(100, of_tenant("big"));
+  submit_many(200, [](task_spec& x, size_t) { x.name = "plain"; });
+  run_for(2, pools);
+  submit("", of_tenant("small"));
+  submit("", of_tenant("tiny", "other"));
+  EXPECT_THAT(run_for(5, pools), testing::IsSupersetOf({"small", "tiny"}));
+}
+
+TEST_F(FlowControlTest, ExclusiveNameGoesByArrivalAcrossTenantsAndSizes) {
+  std::vector<std::string> names;
+  for (uint32_t n = 0; n < 12; ++n)
+    submit(names.emplace_back(std::to_string(n)), [n](task_spec& x) {
+      x.fairness_key = n < 8 ? "big" : "small";
+      x.resources = {0, 1 + n % 3, 0, {"printer"}};
+    });
+  EXPECT_EQ(run_all(offer("noop", 5)), names);
+}
+
+TEST_F(FlowControlTest, CancelledTasksCostTheirTenantNoTurns) {
+  auto tenant = [](const char* name) { return [=](task_spec& x, size_t) { x.name = x.fairness_key = name; }; };
+  auto mistakes = submit_many(30, tenant("a"));
+  std::rotate(mistakes.begin(), mistakes.begin() + 10, mistakes.end());
+  std::swap(mistakes[3], mistakes[25]);
+  for (size_t i = 0; i < mistakes.size(); ++i) {
+    propose(cancel_command{mistakes[i], {}});
+    if (i == 15) {
+      ask<uint64_t>(links.replica, flush_request{});
+      crash(memory_store::survival::all);
+      start();
+    }
+  }
+  submit_many(20, tenant("b"));
+  submit_many(1, tenant("a"));
+  EXPECT_EQ(run_all(offer("noop", 1)).at(1), "a");
+}
+
+TEST(LimitUpgradeTest, TasksThatWereParkedBeforeTheFormatKeepTheirOrder) {
+  played_partition x;
+  x.apply({setting_command{std::string{format_setting}, std::to_string(queue_format - 1)}});
+  x.apply({submit(1, keyed("db", 2)), submit(2, keyed("db", 2))});
+  x.start(1);
+  x.start(2);
+  x.apply({submit(9, keyed("db", 2)), submit(8, keyed("db", 2))});
+  x.apply({setting_command{std::string{format_setting}, std::to_string(queue_format)}});
+  x.apply({submit(7, [](task_spec& spec) {
+    spec.concurrency = {"db", 2};
+    spec.fairness_key = "new";
+  })});
+  x.finish(1);
+  x.restart();
+  EXPECT_THAT(x.state->admission().free_reasons(), testing::ElementsAre("concurrency:db"));
+  x.apply({promote_command{id_of(9)}});
+  EXPECT_EQ(x.waits_for(7), "concurrency:db");
+  x.apply({promote_command{id_of(8)}});
+  EXPECT_THAT(x.state->admission().free_reasons(), testing::IsEmpty());
+  for (uint64_t n : {9, 8, 7}) {
+    for (uint64_t later = 7; later < n; ++later)
+      EXPECT_EQ(x.waits_for(later), "concurrency:db") << later;
+    ASSERT_TRUE(x.starts(n)) << n;
+    x.finish(n);
+  }
+}
+
+// -- operators -----------------------------------------------------------------
+
+TEST_F(FlowControlTest, OverrideAppliesToWaitingTasksAndSurvivesARestart) {
+  auto pool = offer("noop", 10);
+  submit_many(10, [](task_spec& x, size_t) { x.rate = {"mail", 1, 1h}; });
+  EXPECT_EQ(run_all(pool).size(), 1u);
+  auto record = change({limit_kind::rate, "mail", false, 4, 10s});
+  EXPECT_TRUE(record.overridden);
+  EXPECT_EQ(run_for(1, {pool}).size(), 3u) << "the earlier start still counts";
+  crash(memory_store::survival::all);
+  start();
+  EXPECT_EQ(run_for(11, {offer("noop", 10)}).size(), 4u);
+  record = change({limit_kind::rate, "mail", true});
+  EXPECT_EQ(std::tuple(record.overridden, record.limit, record.waiting), std::tuple(false, 1u, 2u));
+}
+
+TEST_F(FlowControlTest, HeldKeyStartsNothingUntilItsTimeAndAReleaseCostsNoAttempt) {
+  const auto pool = offer("noop", 10);
+  const auto ids = submit_many(3, keyed("api", 1));
+  auto outcome = outcome_of(take_assigned(pool).at(0));
+  EXPECT_TRUE(change({limit_kind::concurrency, "api", false, {}, {}, {}, 5s}).held_until);
+  outcome.requeue = true;
+  finish(outcome);
+  EXPECT_THAT(ask<why_reply>(gateway_handle, why_request{ids[1]}).sentence, HasSubstr("overwatch limits"));
+  EXPECT_THAT(run_for(4, {pool}), testing::IsEmpty());
+  EXPECT_THAT(run_for(2, {pool}), testing::ElementsAre("task 0", "task 1", "task 2"));
+  EXPECT_THAT(ask<limit_page>(gateway_handle, limits_request{}).limits, testing::IsEmpty());
+}
+
+TEST_F(FlowControlTest, ListHasTheKeysInUseInPages) {
+  offer("noop", 10);
+  submit_many(5, keyed("a", 2));
+  submit_many(1, keyed("b", 2));
+  change({limit_kind::exclusive, "c", false, {}, {}, true});
+  auto page = ask<limit_page>(gateway_handle, limits_request{{}, {}, 2});
+  ASSERT_EQ(page.limits.size(), 2u);
+  EXPECT_TRUE(page.more);
+  EXPECT_EQ(std::tuple(page.limits[0].key, page.limits[0].waiting, page.limits[0].running), std::tuple("a", 3u, 2u));
+  EXPECT_EQ(std::tuple(page.limits[1].key, page.limits[1].limit, page.limits[1].running), std::tuple("b", 2u, 1u));
+  page = ask<limit_page>(gateway_handle, limits_request{{}, "concurrency:b", 2});
+  EXPECT_TRUE(page.limits.at(0).paused && !page.more);
+  EXPECT_THAT(ask<limit_page>(gateway_handle, limits_request{"concurrency:", "rate:"}).limits, testing::IsEmpty());
+  failure fault;
+  ask<limit_page>(gateway_handle, change_limit_request{limit_kind::rate, "mail", false, 5}, &fault);
+  EXPECT_EQ(fault.field, "/per");
+}
+
+// -- unique keys ---------------------------------------------------------------
+
+TEST_F(FlowControlTest, ReplaceCancelsAWaitingHolderAndFollowsARunningOne) {
+  const auto pool = offer("noop", 5);
+  const auto running = submit("1", on_conflict_of(conflict_policy::replace));
+  const auto second = submit("2", on_conflict_of(conflict_policy::replace));
+  propose(cancel_command{second.id, "by hand"});
+  const auto third = submit("3", on_conflict_of(conflict_policy::replace));
+  const auto fourth = submit("4", on_conflict_of(conflict_policy::replace));
+  EXPECT_THAT(get(third.id).state.cancel_reason, HasSubstr(to_string(fourth.id)));
+  EXPECT_THAT(ask<why_reply>(gateway_handle, why_request{fourth.id}).sentence, HasSubstr(to_string(running.id)));
+  EXPECT_EQ(submit("5", on_conflict_of(conflict_policy::keep)).id, fourth.id);
+  EXPECT_THAT(run_all(pool), testing::ElementsAre("1", "4"));
+}
+
+TEST_F(FlowControlTest, CancelStopsTheHolderWhichThenAbsorbsNoSubmit) {
+  const auto pool = offer("noop", 5);
+  for (auto policy : {conflict_policy::cancel, conflict_policy::keep}) {
+    const auto old = submit("old", on_conflict_of(policy));
+    if (policy == conflict_policy::keep)
+      propose(cancel_command{old.id, "by hand"});
+    const auto next = submit("new", on_conflict_of(policy));
+    EXPECT_EQ(next.status, task_status::pending);
+    EXPECT_THAT(run_all(pool), testing::ElementsAre("old", "new"));
+    EXPECT_EQ(status_of(old.id), task_status::cancelled);
+  }
+}
+
+TEST_F(FlowControlTest, DebounceRunsTheLastSubmitWithinTheMaximumDelay) {
+  const auto pool = offer("noop", 5);
+  std::vector<std::string> started;
+  for (int second = 0; second < 7; ++second) {
+    submit(std::to_string(second), [&](task_spec& x) {
+      x.unique_key = "search";
+      x.scheduled_at = time() + 2s;
+      x.further.set(on_conflict, {conflict_policy::replace, 4500ms});
+    });
+    for (auto& name : run_for(second < 6 ? 1 : 3, {pool}))
+      started.push_back(std::move(name));
+  }
+  EXPECT_THAT(started, testing::ElementsAre("4", "6"));
+}
+
+} // namespace overwatch::test

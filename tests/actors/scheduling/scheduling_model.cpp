@@ -1,0 +1,98 @@
+#include "tests/actors/scheduling/scheduling_model.hpp"
+
+#include "messages/task_rank.hpp"
+
+#include <algorithm>
+
+namespace overwatch::test {
+
+namespace {
+
+// The keys that running tasks hold, with the task's limit for each.
+std::map<std::string, uint32_t> modelled_keys(const task_spec& x) {
+  std::map<std::string, uint32_t> result;
+  for (const auto& name : x.resources.exclusive)
+    result["exclusive:" + name] = 1;
+  for (const auto& [key, limit] : concurrency_limits_of(x))
+    result["concurrency:" + key] = limit;
+  for (const auto& prefix : x.snapshot.keys)
+    result["snapshot:" + prefix] = 1;
+  return result;
+}
+
+} // namespace
+
+std::string scheduling_model::obstacle(const task& x, milliseconds margin) const {
+  const auto& spec = x.spec;
+  const auto earliest = x.state.status == task_status::retrying ? x.state.due : spec.scheduled_at;
+  if (earliest && *earliest + margin > now)
+    return "its time";
+  auto before = spec.depends_on;
+  if (const auto key = spec.further.get(succeeds); key && !key->after.is_nil())
+    before.push_back(key->after);
+  for (const auto& id : before)
+    if (!is_terminal(tasks.at(id).state.status))
+      return "task " + to_string(id);
+  for (const auto& gate : spec.required_gates)
+    if (closed_gates.count(gate) > 0)
+      return "gate:" + gate;
+  auto change_of = [this](const std::string& name) {
+    const auto i = changed.find(name);
+    return i != changed.end() ? i->second : changed_limit{};
+  };
+  auto is_stopped = [&](const changed_limit& y) { return y.paused || y.held_until + margin > now; };
+  for (const auto& [name, own] : modelled_keys(spec)) {
+    uint32_t running = 0;
+    for (const auto& [id, other] : tasks)
+      running += other.state.status == task_status::running ? modelled_keys(other.spec).count(name) : 0;
+    if (const auto change = change_of(name); is_stopped(change) || running >= (change.limit > 0 ? change.limit : own))
+      return name;
+  }
+  for (const auto& rate : rate_limits_of(spec)) {
+    const auto all = starts.count(rate.key) > 0 ? starts.at(rate.key) : std::vector<timestamp>{};
+    const auto recent =
+      std::count_if(all.begin(), all.end(), [&](auto time) { return time + rate.per + margin > now; });
+    if (is_stopped(change_of("rate:" + rate.key)) || recent >= rate.limit)
+      return "rate:" + rate.key;
+  }
+  return {};
+}
+
+bool scheduling_model::fits(const task& x, const worker& on) const {
+  const auto& where = x.spec.placement;
+  if (x.spec.task_type != on.task_type || (!on.subsystem.empty() && on.subsystem != x.spec.subsystem) ||
+      (!where.node.empty() && where.node != on.node) ||
+      !std::includes(on.labels.begin(), on.labels.end(), where.labels.begin(), where.labels.end()))
+    return false;
+  auto sum = x.spec.resources;
+  if (sum.cpu == 0 && sum.io == 0 && sum.memory_mb == 0)
+    return true;
+  for (const auto& id : on.running) {
+    const auto& held = tasks.at(id).spec.resources;
+    sum = {sum.cpu + held.cpu, sum.memory_mb + held.memory_mb, sum.io + held.io, {}};
+  }
+  return sum.cpu <= 1 && sum.io <= 1 && sum.memory_mb <= on.memory_mb &&
+         on.reserved_for.value_or(x.spec.id) == x.spec.id;
+}
+
+std::string scheduling_model::stalled() const {
+  for (const auto& [id, x] : tasks)
+    if (!is_terminal(x.state.status) && x.state.status != task_status::running)
+      for (const auto& [node, on] : workers)
+        if (on.running.size() < on.slots && fits(x, on) && obstacle(x, milliseconds{100}).empty())
+          return "task " + x.spec.name + " could run on " + node + ", but is " + std::string{name_of(x.state.status)} +
+                 " and waits for '" + x.state.waits_for + "'";
+  return {};
+}
+
+bool scheduling_model::goes_before(const task& x, const task& y) const {
+  if (x.spec.importance != y.spec.importance)
+    return x.spec.importance < y.spec.importance && (!has_ageing || x.spec.importance == priority::critical);
+  const auto own_rank = x.spec.further.get(task_rank).value_or(0);
+  if (const auto other_rank = y.spec.further.get(task_rank).value_or(0); own_rank != other_rank)
+    return own_rank < other_rank;
+  return x.spec.fairness_key == y.spec.fairness_key && !x.moved && !y.moved && x.state.queued_at && y.state.queued_at &&
+         *x.state.queued_at < *y.state.queued_at;
+}
+
+} // namespace overwatch::test

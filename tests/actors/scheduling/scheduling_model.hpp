@@ -1,0 +1,61 @@
+#pragma once
+
+#include "messages/flow_control.hpp"
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace overwatch::test {
+
+/// The scheduling rule as plain functions over all tasks. It shares no code with the scheduler, and knows nothing of
+/// windows, parking or turns.
+struct scheduling_model {
+  struct task {
+    task_spec spec;
+    task_state state;   ///< only its status, backoff and time of queueing count
+    bool moved = false; ///< a patch or a hand-back changed its position
+  };
+
+  struct worker {
+    std::string node;
+    std::string task_type;
+    std::string subsystem; ///< empty: all
+    std::map<std::string, std::string> labels;
+    uint32_t slots = 1;
+    uint32_t prefetch = 0;
+    uint64_t memory_mb = 0;
+    std::optional<task_id> reserved_for;
+    std::set<task_id> running;
+  };
+
+  struct changed_limit {
+    uint32_t limit = 0; ///< of a concurrency key; 0: the tasks' own
+    bool paused = false;
+    timestamp held_until;
+  };
+
+  /// Why the task's conditions do not hold; empty if they do. A rate may be a little late, so times within `margin` of
+  /// an edge count against the task. A negative margin counts them for it.
+  std::string obstacle(const task& x, milliseconds margin) const;
+
+  /// Whether the worker may run the task, and has room for it.
+  bool fits(const task& x, const worker& on) const;
+
+  /// A sentence about a task that should have started; empty if there is none.
+  std::string stalled() const;
+
+  /// Whether the rule puts `x` in front of `y` when both can run on the same worker.
+  bool goes_before(const task& x, const task& y) const;
+
+  timestamp now;
+  bool has_ageing = false;
+  std::map<task_id, task> tasks;
+  std::map<std::string, worker> workers; ///< by node
+  std::set<std::string> closed_gates;
+  std::map<std::string, changed_limit> changed;         ///< by `KIND:KEY`
+  std::map<std::string, std::vector<timestamp>> starts; ///< by rate key
+};
+
+} // namespace overwatch::test

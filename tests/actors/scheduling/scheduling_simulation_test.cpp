@@ -1,0 +1,517 @@
+// The real scheduler, state machine and log against `scheduling_model`, with random tasks, workers and faults.
+// OVERWATCH_SCHEDULING_SEEDS=FIRST-LAST runs other seeds.
+
+#include "messages/task_rank.hpp"
+#include "messages/worker.hpp"
+#include "tests/actors/scheduling/control_node.hpp"
+#include "tests/actors/scheduling/scheduling_model.hpp"
+#include "tests/support/exhaustive.hpp"
+#include "tests/support/file_content.hpp"
+
+#include <filesystem>
+#include <random>
+#include <regex>
+
+namespace overwatch::test {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// What the value of a field is drawn from.
+struct field_dice {
+  std::mt19937_64 engine;
+  timestamp now{};
+  std::vector<task_id> earlier{};
+
+  uint32_t below(size_t n) { return static_cast<uint32_t>(engine() % n); }
+  std::string name(const std::string& prefix, uint32_t n) { return prefix + std::to_string(below(n)); }
+  concurrency_limit concurrency(const std::string& prefix) {
+    const auto limit = 1 + below(3);
+    return {prefix + std::to_string(limit), limit};
+  }
+  rate_limit rate(const std::string& prefix) {
+    const auto limit = 1 + 2 * below(2);
+    return {prefix + std::to_string(limit), limit, 2s};
+  }
+};
+
+struct generated_field {
+  std::vector<std::string> names;
+  void (*set)(task_spec&, field_dice&);
+};
+
+const std::vector<generated_field>& generated_fields() {
+  static const std::vector<generated_field> all{
+    {{"task_type"}, [](task_spec& x, field_dice&) { x.task_type = "other"; }},
+    {{"subsystem"}, [](task_spec& x, field_dice& r) { x.subsystem = r.name("s", 2); }},
+    {{"importance"}, [](task_spec& x, field_dice& r) { x.importance = static_cast<priority>(r.below(5)); }},
+    {{"task_rank"},
+     [](task_spec& x, field_dice& r) { x.further.set(task_rank, static_cast<uint8_t>(1 + r.below(2))); }},
+    {{"fairness_key"}, [](task_spec& x, field_dice& r) { x.fairness_key = r.name("tenant", 3); }},
+    {{"scheduled_at"}, [](task_spec& x, field_dice& r) { x.scheduled_at = r.now + 1ms * r.below(3'000); }},
+    {{"deadline"}, [](task_spec& x, field_dice& r) { x.deadline = r.now + 1s * (4 + r.below(30)); }},
+    {{"retry"},
+     [](task_spec& x, field_dice& r) {
+       x.retry = {3, backoff_kind::fixed, 500ms * r.below(3)};
+     }},
+    {{"required_gates", "on_closed_gate", "cancel_on_gate_close"},
+     [](task_spec& x, field_dice& r) {
+       x.required_gates = {r.name("gate", 2)};
+       x.on_closed_gate = r.below(4) == 0 ? gate_policy::fail : gate_policy::wait;
+       x.cancel_on_gate_close = r.below(4) == 0;
+     }},
+    {{"depends_on", "on_dependency_failure"},
+     [](task_spec& x, field_dice& r) {
+       if (!r.earlier.empty())
+         x.depends_on = {r.earlier[r.below(r.earlier.size())]};
+       x.on_dependency_failure = static_cast<dependency_policy>(r.below(3));
+     }},
+    {{"resources"}, [](task_spec& x, field_dice& r) { x.resources.memory_mb = 100 * (1 + r.below(12)); }},
+    {{"resources"}, [](task_spec& x, field_dice& r) { (r.below(2) == 0 ? x.resources.cpu : x.resources.io) = 0.5; }},
+    {{"resources"},
+     [](task_spec& x, field_dice& r) {
+       for (auto n = 1 + r.below(2); n > 0; --n)
+         x.resources.exclusive.push_back(r.name("name", 4));
+     }},
+    {{"placement"}, [](task_spec& x, field_dice& r) { x.placement.labels["region"] = r.name("r", 3); }},
+    {{"placement"}, [](task_spec& x, field_dice& r) { x.placement.node = r.name("n", 4); }},
+    {{"concurrency", "more_concurrency"},
+     [](task_spec& x, field_dice& r) {
+       x.concurrency = r.concurrency("c");
+       if (r.below(2) == 0)
+         x.further.set(more_concurrency, {r.concurrency("d")});
+     }},
+    {{"rate", "more_rates"},
+     [](task_spec& x, field_dice& r) {
+       x.rate = r.rate("r");
+       if (r.below(3) == 0)
+         x.further.set(more_rates, {r.rate("s")});
+     }},
+    {{"snapshot"}, [](task_spec& x, field_dice& r) { x.snapshot.keys = {r.name("app", 2)}; }},
+    {{"cache"},
+     [](task_spec& x, field_dice& r) {
+       x.cache = {r.name("result", 8), 1s};
+     }},
+    {{"unique_key", "unique_for", "on_conflict", "succeeds"},
+     [](task_spec& x, field_dice& r) {
+       if (r.below(4) == 0)
+         x.unique_for = 2s;
+       x.unique_key = r.name(x.unique_for ? "timed" : "unique", 3);
+       if (const auto policy = static_cast<conflict_policy>(r.below(3)); policy != conflict_policy::keep)
+         x.further.set(on_conflict, {policy, 1s});
+     }},
+  };
+  return all;
+}
+
+// They do not decide when or where a queued task starts, or act only through a generated field.
+constexpr std::string_view irrelevant_fields =
+  " id name description tags assigned_to context timeout origin created_at keep_snapshot workflow further"
+  " relative_times imported_at past_attempts parent_task rollback_of has_step_extensions task_generation resumed_from"
+  " earlier_children retry_of retried_by retry_ancestors kept_since compensating_task compensates compensated_by"
+  " on_each_node on_exhausted held_task accepts_step_reports skipped_undos unreached_steps ";
+
+class SchedulingSimulationTest : public control_node {
+protected:
+  using model_task = scheduling_model::task;
+
+  struct played_worker {
+    pool_actor pool;
+    std::map<task_id, assignment> attempts;
+  };
+
+  // Every fourth seed has tasks that differ only in their tenant, so that the turns can be counted.
+  void run_seed(uint64_t seed) {
+    crash(memory_store::survival::all);
+    db = std::make_unique<memory_store>();
+    dice = {std::mt19937_64{seed}};
+    model = {};
+    played.clear();
+    passed.clear();
+    uniform = seed % 4 == 0;
+    model.has_ageing = dice.below(4) == 0;
+    scheduling.waiting.ready = {2 + dice.below(6), model.has_ageing ? 2s : 0s};
+    scheduling.waiting.timer_window = 4;
+    scheduling.reserve_after = 3s;
+    scheduling.max_lost = 100;
+    odds.clear();
+    for (size_t i = 0; i < generated_fields().size(); ++i)
+      odds.push_back(dice.below(3) == 0 ? 1 + dice.below(3) : 0);
+    common = {};
+    choose_common_limits();
+    replication.standalone = seed % 4 != 1;
+    start();
+    if (!replication.standalone)
+      begin_in_an_earlier_format();
+    for (int step = 0; step < 70 && !HasFailure(); ++step) {
+      SCOPED_TRACE("step " + std::to_string(step));
+      act();
+    }
+    drain();
+  }
+
+  // A node of a cluster gets the newest format only after a moment. What waits by then has to be handed over.
+  void begin_in_an_earlier_format() {
+    propose(setting_command{std::string{format_setting}, std::to_string(queue_format - 1)});
+    is_recovering = has_earlier_format = true;
+    for (int step = 0; step < 4; ++step) {
+      submit_some();
+      change_workers(false);
+      end_attempt();
+    }
+    wait(2s);
+    is_recovering = has_earlier_format = false;
+    replication.standalone = true;
+  }
+
+  void choose_common_limits() {
+    common.task_type = "noop";
+    if (uniform && dice.below(2) == 0)
+      common.concurrency = dice.concurrency("c");
+    if (uniform && dice.below(2) == 0)
+      common.rate = dice.rate("r");
+    if (uniform && dice.below(4) == 0)
+      common.resources.memory_mb = 300;
+  }
+
+  void act() {
+    const auto kind = dice.below(uniform ? 80 : 100);
+    if (kind < 20)
+      submit_some();
+    else if (kind < 55)
+      end_attempt();
+    else if (kind < 65)
+      wait(1ms * dice.below(2'500));
+    else if (kind < 76)
+      change_workers();
+    else if (kind < 80)
+      restart();
+    else if (kind < 90)
+      change_task();
+    else if (kind < 94)
+      switch_gate(dice.name("gate", 2), dice.below(2) == 0);
+    else
+      change_limit();
+    wait(5ms);
+    EXPECT_EQ(model.stalled(), "");
+  }
+
+  // -- what clients, operators and workers do
+
+  void submit_some() {
+    dice.now = time();
+    const auto tenant = dice.name("tenant", 3);
+    auto draw = [&] {
+      auto spec = common;
+      spec.fairness_key = uniform ? tenant : "";
+      for (size_t i = 0; i < odds.size() && !uniform; ++i)
+        if (dice.below(4) < odds[i])
+          generated_fields()[i].set(spec, dice);
+      if (has_earlier_format && needs_queue_format(spec))
+        spec.further = {};
+      return spec;
+    };
+    const auto is_backlog = dice.below(3) == 0;
+    const auto first = draw();
+    const auto ids = submit_many(is_backlog ? 4 + dice.below(10) : 1 + dice.below(3), [&](task_spec& x, size_t n) {
+      x = is_backlog ? first : draw();
+      x.name = std::to_string(dice.earlier.size() + n);
+    });
+    for (const auto& id : ids) {
+      model.tasks.try_emplace(id);
+      dice.earlier.push_back(id);
+    }
+    observe();
+  }
+
+  void end_attempt() {
+    std::vector<std::pair<std::string, task_id>> all;
+    for (const auto& [node, worker] : played)
+      for (const auto& [id, attempt] : worker.attempts)
+        all.emplace_back(node, id);
+    if (all.empty())
+      return;
+    const auto [node, id] = all[dice.below(all.size())];
+    auto outcome =
+      outcome_of(played[node].attempts.at(id), dice.below(5) == 0 ? violation::exception : violation::none);
+    outcome.requeue = !uniform && dice.below(10) == 0;
+    outcome.result = std::make_shared<const std::string>("1");
+    model.tasks.at(id).moved |= outcome.requeue;
+    played[node].attempts.erase(id);
+    model.workers[node].running.erase(id);
+    report(played[node].pool, std::move(outcome));
+    observe();
+  }
+
+  void wait(milliseconds duration) {
+    for (; duration > 0ms; duration -= 250ms) {
+      advance(std::min<milliseconds>(duration, 250ms));
+      observe();
+    }
+  }
+
+  void change_workers(bool may_disconnect = true) {
+    const auto node = dice.name("n", 4);
+    if (played.count(node) == 0) {
+      scheduling_model::worker x;
+      x.node = node;
+      x.task_type = !uniform && dice.below(4) == 0 ? "other" : "noop";
+      x.subsystem = !uniform && dice.below(5) == 0 ? dice.name("s", 2) : "";
+      x.labels["region"] = dice.name("r", 3);
+      x.slots = 1 + dice.below(3);
+      x.prefetch = dice.below(4) == 0 ? 2 : 0;
+      x.memory_mb = 500 * (1 + dice.below(3));
+      connect(model.workers[node] = x);
+    } else if (may_disconnect && dice.below(2) == 0) {
+      disconnect(node);
+    }
+  }
+
+  void connect(const scheduling_model::worker& x) {
+    pool_offer first{x.task_type, x.node, x.slots + x.prefetch, true};
+    first.name = x.prefetch > 0 ? x.node + ':' + prefetch_marker(x.prefetch) : "";
+    for (const auto& [id, attempt] : played[x.node].attempts)
+      first.held.push_back({id, attempt.fence, false, attempt.task.spec->deadline});
+    caf::anon_send(links.scheduler, node_capacity{x.node, 1'000, 4, x.memory_mb, x.labels});
+    played[x.node].pool =
+      play(std::move(first), x.subsystem.empty() ? std::vector<std::string>{} : std::vector{x.subsystem});
+    observe();
+  }
+
+  void disconnect(const std::string& node) {
+    for (const auto& id : model.workers[node].running)
+      model.tasks.at(id).moved = true;
+    caf::anon_send_exit(played[node].pool, caf::exit_reason::remote_link_unreachable);
+    played.erase(node);
+    model.workers.erase(node);
+    settle();
+    observe();
+    wait(6s); // its attempts are lost by then
+  }
+
+  // The next leader has only the store and the log.
+  void restart() {
+    crash(dice.below(2) == 0 ? memory_store::survival::all : memory_store::survival::some, dice.engine());
+    advance(1s * dice.below(8));
+    start();
+    for (auto& [node, worker] : played)
+      worker.pool = nullptr;
+    is_recovering = true;
+    for (const auto& [node, worker] : model.workers)
+      connect(worker);
+    is_recovering = false;
+  }
+
+  void change_task() {
+    if (dice.earlier.empty())
+      return;
+    const auto id = dice.earlier[dice.earlier.size() - 1 - dice.below(std::min<size_t>(dice.earlier.size(), 20))];
+    patch_command patch;
+    patch.id = id;
+    if (dice.below(2) == 0)
+      patch.importance = static_cast<priority>(dice.below(5));
+    else
+      patch.scheduled_at = std::optional<timestamp>{time() + 1s * dice.below(3)};
+    model.tasks.at(id).moved = true;
+    propose(dice.below(2) == 0 ? command{cancel_command{id, "test"}} : command{patch});
+    observe();
+  }
+
+  void switch_gate(const std::string& name, bool open) {
+    set_gate(name, open);
+    if (open)
+      model.closed_gates.erase(name);
+    else
+      model.closed_gates.insert(name);
+    observe();
+  }
+
+  void change_limit() {
+    change_limit_request x;
+    x.kind = static_cast<limit_kind>(dice.below(3));
+    x.key =
+      std::array{dice.concurrency("c").key, dice.name("name", 4), dice.rate("r").key}[static_cast<size_t>(x.kind)];
+    const auto action = dice.below(4);
+    x.reset = action == 0;
+    if (action == 1)
+      x.paused = dice.below(2) == 0;
+    else if (action == 2 && x.kind == limit_kind::concurrency)
+      x.limit = 1 + dice.below(4);
+    else if (action > 0)
+      x.hold = 2s;
+    change_limit(x);
+  }
+
+  void change_limit(const change_limit_request& x) {
+    auto& changed = model.changed[std::string{name_of(x.kind)} + ':' + x.key];
+    changed = x.reset ? scheduling_model::changed_limit{} : changed;
+    changed.limit = x.limit.value_or(changed.limit);
+    changed.paused = x.paused.value_or(changed.paused);
+    changed.held_until = x.hold ? time() + *x.hold : x.paused == false ? timestamp{} : changed.held_until;
+    ask<limit_page>(gateway_handle, x);
+    observe();
+  }
+
+  // With all obstacles gone, the backlog runs out, and the limits' queues leave nothing in the store.
+  void drain() {
+    SCOPED_TRACE("drain");
+    for (const auto& gate : std::set{model.closed_gates})
+      switch_gate(gate, true);
+    for (const auto& [name, change] : std::map{model.changed})
+      change_limit({record_of_limit(name).kind, record_of_limit(name).key, true});
+    for (int step = 0; step < 40 && !HasFailure(); ++step) {
+      end_attempt();
+      wait(step % 4 == 0 ? 700ms : 5ms);
+      EXPECT_EQ(model.stalled(), "");
+    }
+    propose_request all;
+    for (const auto& [id, task] : model.tasks)
+      all.commands.emplace_back(cancel_command{id, "the end"});
+    ask<propose_reply>(links.scheduler, all);
+    for (const auto& [node, worker] : played)
+      for (const auto& [id, attempt] : worker.attempts)
+        report(worker.pool, outcome_of(attempt));
+    ask<uint64_t>(links.replica, flush_request{});
+    const auto prefix = keys::prefix(control_partition, 'W');
+    const auto left = db->scan(key_space::state, prefix, keys::after_prefix(prefix));
+    EXPECT_FALSE(left->valid()) << left->key();
+  }
+
+  // -- checks
+
+  void observe() {
+    const auto before = model;
+    auto* actor = caf::actor_cast<caf::abstract_actor*>(links.replica);
+    const auto& tasks = dynamic_cast<replica_interface::stateful_pointer<replica_state>>(actor)->state.machine->tasks();
+    model.now = time();
+    for (auto& [id, task] : model.tasks)
+      if (const auto stored = is_terminal(task.state.status) ? std::nullopt : tasks.peek(id))
+        task = {*stored->spec, stored->state, task.moved};
+    std::vector<std::pair<std::string, assignment>> started;
+    for (const auto& [node, worker] : played)
+      for (auto& x : worker.pool ? take_assigned(worker.pool) : std::vector<assignment>{})
+        started.emplace_back(node, std::move(x));
+    for (const auto& [node, x] : started)
+      model.tasks.at(x.task.spec->id).state.status = task_status::queued;
+    for (auto& [node, worker] : model.workers)
+      worker.reserved_for.reset();
+    for (const auto& [node, x] : started)
+      check_start(node, x);
+    for (const auto& node : ask<resources_reply>(links.scheduler, resources_request{}).nodes)
+      if (model.workers.count(node.node) > 0)
+        model.workers[node.node].reserved_for = node.reserved_for;
+    for (const auto& [node, x] : started)
+      check_order(before, node, x.task.spec->id, started.size() == 1);
+  }
+
+  void check_start(const std::string& node, const assignment& x) {
+    auto& task = model.tasks.at(x.task.spec->id);
+    auto& worker = model.workers.at(node);
+    EXPECT_EQ(model.obstacle(task, -5ms), "") << "task " << task.spec.name << " has started";
+    EXPECT_TRUE(model.fits(task, worker)) << "task " << task.spec.name << " has started on " << node;
+    EXPECT_LT(worker.running.size(), worker.slots + worker.prefetch);
+    const auto& key = task.spec.unique_key;
+    for (const auto& [id, other] : model.tasks)
+      if (!key.empty() && !task.spec.unique_for && other.spec.unique_key == key) {
+        EXPECT_NE(other.state.status, task_status::running) << task.spec.name << " overlaps " << other.spec.name;
+      }
+    task.state.status = task_status::running;
+    worker.running.insert(task.spec.id);
+    played[node].attempts[task.spec.id] = x;
+    for (const auto& rate : rate_limits_of(task.spec))
+      model.starts[rate.key].push_back(x.started_at);
+    ++starts;
+  }
+
+  // A limit lets its next tasks go one log entry after a start, so their order is exact only for a single start.
+  void check_order(const scheduling_model& before, const std::string& node, const task_id& id, bool is_only_start) {
+    const auto& task = model.tasks.at(id);
+    auto worker = model.workers.at(node);
+    worker.running.erase(id);
+    if (uniform)
+      check_turns(task);
+    for (const auto& [other_id, other] : before.tasks) {
+      const auto& later = model.tasks.at(other_id);
+      if (other.state.status != task_status::queued || later.state.status != task_status::queued ||
+          !model.goes_before(later, task) || (!is_only_start && has_ordered_name(other.spec)))
+        continue;
+      const auto fitted = before.workers.count(node) == 0 || before.fits(other, before.workers.at(node));
+      EXPECT_FALSE(fitted && !is_recovering && model.fits(later, worker) && before.obstacle(other, 100ms).empty() &&
+                   model.obstacle(later, 100ms).empty())
+        << "task " << task.spec.name << " has started before " << other.spec.name;
+    }
+  }
+
+  // Under a limit of 1 the oldest task starts. Otherwise, no tenant starts a third task while another one waits.
+  void check_turns(const model_task& task) {
+    const auto is_serial = !common.concurrency.key.empty() && common.concurrency.limit == 1;
+    const auto& tenant = task.spec.fairness_key;
+    std::set<std::string> waiting;
+    for (const auto& [id, other] : model.tasks) {
+      if (other.state.status != task_status::queued)
+        continue;
+      waiting.insert(other.spec.fairness_key);
+      EXPECT_FALSE(is_serial && other.state.queued_at < task.state.queued_at)
+        << "task " << task.spec.name << " has started before " << other.spec.name;
+    }
+    passed.erase(tenant);
+    waiting.erase(tenant);
+    for (const auto& other : is_serial ? std::set<std::string>{} : waiting)
+      EXPECT_LE(++passed[other][tenant], 2) << tenant << " keeps passing " << other;
+  }
+
+  field_dice dice{std::mt19937_64{0}};
+  scheduling_model model;
+  std::map<std::string, played_worker> played; // by node
+  std::vector<uint32_t> odds;                  // of each generated field, in quarters
+  task_spec common;
+  bool uniform = false;
+  bool is_recovering = false;
+  bool has_earlier_format = false;
+  std::map<std::string, std::map<std::string, int>> passed; // starts of other tenants since a tenant's last one
+  uint64_t starts = 0;
+};
+
+} // namespace
+
+TEST_F(SchedulingSimulationTest, TheSchedulerFollowsTheModel) {
+  uint64_t first = 1;
+  auto last = usual_or_exhaustive<uint64_t>(16, 200);
+  if (const char* range = std::getenv("OVERWATCH_SCHEDULING_SEEDS")) {
+    char* rest = nullptr;
+    first = std::strtoull(range, &rest, 10);
+    last = *rest == '-' ? std::strtoull(rest + 1, nullptr, 10) : first;
+  }
+  for (auto seed = first; seed <= last && !HasFailure(); ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    run_seed(seed);
+  }
+  EXPECT_GE(starts, last - first) << "hardly anything ran";
+}
+
+TEST(SchedulingFieldsTest, EveryTaskFieldIsGeneratedOrListedAsIrrelevant) {
+  const auto messages = std::filesystem::path{PROJECT_DIRECTORY} / "messages";
+  std::vector<std::string> fields;
+  auto collect = [&](const std::string& text, const std::regex& pattern) {
+    for (std::sregex_iterator i{text.begin(), text.end(), pattern}; i != std::sregex_iterator{}; ++i)
+      fields.push_back((*i)[1]);
+  };
+  const auto task = support::file_content(messages / "task.hpp");
+  const auto begin = task.find("struct task_spec {");
+  collect(task.substr(begin, task.find("\n};", begin) - begin), std::regex{R"(\n  [\w:<>, ]+? (\w+)(;| =|\{))"});
+  for (const auto& file : std::filesystem::directory_iterator{messages})
+    if (const auto text = file.path().extension() == ".hpp" ? support::file_content(file.path()) : "";
+        text.find("constexpr further_field<") != std::string::npos)
+      collect(text, std::regex{R"(constexpr further_field<.*> (\w+)\{)"});
+  ASSERT_GT(fields.size(), 50u);
+  std::string known{irrelevant_fields};
+  for (const auto& field : generated_fields())
+    for (const auto& name : field.names)
+      known += name + ' ';
+  for (const auto& name : fields)
+    EXPECT_NE(known.find(' ' + name + ' '), std::string::npos)
+      << name << ": add it to generated_fields and the model, or to irrelevant_fields";
+}
+
+} // namespace overwatch::test
