@@ -7,6 +7,7 @@
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
 #include "runtime/cli/views/window_text.hpp"
+#include "config/text/duration_text.hpp"
 #include "config/text/json.hpp"
 
 #include <boost/json.hpp>
@@ -86,10 +87,15 @@ json::object body_of(const silence_options& options) {
     body["ends_at"] = time_text(options.until, "--until");
   if (!options.lasting.empty()) {
     const milliseconds lasting{static_cast<int64_t>(seconds_of(options.lasting, "--for") * 1000)};
-    const auto from = begin.empty() ? std::optional{now()} : parse_api_time(begin);
-    if (!from)
+    if (const auto start = parse_api_time(begin)) {
+      body["ends_at"] = format_time(*start + lasting);
+    } else if (begin.empty()) {
+      body["ends_at"] = format_time(now() + lasting);
+    } else if (const auto delay = begin.front() == '+' ? parse_duration(begin.substr(1)) : std::nullopt) {
+      body["ends_at"] = '+' + std::to_string((*delay + lasting).count()) + "ms"; // by the node's clock, like the start
+    } else {
       throw usage_failure("--for: cannot be used with this form of --starts; use --until");
-    body["ends_at"] = format_time(*from + lasting);
+    }
   }
   json::array hours;
   for (const auto& window : options.hours)
