@@ -197,6 +197,7 @@ std::shared_ptr<const shown_configuration> make_shown_configuration(const settin
   for (const auto& [name, command] : config.commands)
     x->commands[name] = command.description;
   x->receivers = receiver_kinds(config);
+  x->status_title = config.monitors.status_title;
   x->validator = make_definition_validator({node_name(config), task_types, config.snapshots.roots,
                                             make_node_probes(config, parts), [config] { return make_judge(config); }});
   return x;

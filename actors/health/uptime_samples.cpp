@@ -1,14 +1,13 @@
 #include "actors/health/uptime_samples.hpp"
 
+#include "messages/availability.hpp"
 #include "messages/uptime.hpp"
 
 namespace overwatch {
 
 namespace {
 
-bool counts_as_down(const resource_state& x) {
-  return x.status == health_status::critical || x.status == health_status::unhealthy || !x.problem.empty();
-}
+bool counts_as_down(const resource_state& x) { return is_outage(x) || !x.problem.empty(); }
 
 } // namespace
 

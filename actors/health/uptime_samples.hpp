@@ -8,7 +8,7 @@ namespace overwatch {
 
 inline constexpr auto uptime_sample_interval = std::chrono::seconds{10};
 
-/// One sample for each monitor: 0 % while any of its resources is unhealthy, critical or cannot be checked, otherwise
+/// One sample for each monitor: 0 % while any of its resources has an outage or cannot be checked, otherwise
 /// 100 %. A monitor that is paused, or has no current state, has no sample. The resources of an offline edge node have
 /// no current state.
 std::vector<pushed_metric> uptime_samples(const monitor_book& monitors, const resource_book& resources,

@@ -14,6 +14,8 @@ std::vector<option> heady_client_options() {
      between(1, 100), "ALERT_MEMORY_WARNING", "", false, "memory usage at which this machine is degraded", ""},
     {"monitors.memory-critical", "%", [](settings& s) -> value_ref { return &s.monitors.memory_critical; },
      between(1, 100), "ALERT_MEMORY_CRITICAL", "", false, "memory usage at which this machine is critical", ""},
+    {"monitors.status-title", "", [](settings& s) -> value_ref { return &s.monitors.status_title; }, any_text, "", "",
+     false, "title of the public status page", ""},
     {"heady.metrics-interval", "", [](settings& s) -> value_ref { return &s.heady.metrics_interval; }, between(0, day),
      "HC_MONITORING_ENABLED HC_MONITORING_INTERVAL_MS MONITORING_INTERVAL_MS", "", false,
      "interval between machine samples for Heady clients, until the `system` monitor is edited; 0: disabled", ""},

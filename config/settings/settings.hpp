@@ -254,6 +254,7 @@ struct settings {
     uint32_t cpu_critical = 95;
     uint32_t memory_warning = 85;
     uint32_t memory_critical = 95;
+    std::string status_title = "Service status"; ///< of the public status page
   } monitors;
 
   struct {

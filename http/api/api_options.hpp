@@ -24,6 +24,7 @@ struct shown_configuration {
   std::map<std::string, std::string> receivers;        ///< receivers of notifications -> kind
 
   std::shared_ptr<const http::definition_validator> validator = nullptr; ///< for dry runs; null: there are none
+  std::string status_title = "Service status";                           ///< of the public status page
 };
 
 namespace http {

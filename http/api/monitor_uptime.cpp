@@ -40,13 +40,19 @@ std::string uptime_reader::read(const monitor_record& x) {
   std::string out;
   object_writer json{out};
   const auto to = now();
+  std::optional<timestamp> read_from;
+  std::optional<double> percent;
   for (const auto& period : uptime_periods) {
-    auto series = service_.ask<series_reply>(
-      series_request{uptime_resource_type, x.name, uptime_metric, to - period.length, to, period.step});
-    failed_ = !series;
-    if (failed_)
-      return {};
-    if (auto percent = mean_uptime(series->points))
+    const auto wanted = uptime_request(x, to - period.length, to, period.step);
+    if (wanted && wanted->from != read_from) { // the periods of a new monitor are all the same
+      auto series = service_.ask<series_reply>(*wanted);
+      failed_ = !series;
+      if (failed_)
+        return {};
+      read_from = wanted->from;
+      percent = mean_uptime(series->points);
+    }
+    if (percent)
       json.number(period.name, *percent);
     else
       json.null(period.name);

@@ -2,6 +2,7 @@
 
 #include "config/text/glob.hpp"
 #include "messages/alert.hpp"
+#include "messages/availability.hpp"
 #include "messages/monitor.hpp"
 #include "messages/time.hpp"
 
@@ -24,19 +25,24 @@ std::string_view display_name_of(const monitor_record& x) {
   return found == x.definition.options.end() ? std::string_view{} : found->second;
 }
 
-public_state public_state_of_health(health_status x) {
-  switch (x) {
-  case health_status::healthy:
-    return public_state::operational;
-  case health_status::degraded:
-    return public_state::degraded;
-  case health_status::unhealthy:
-  case health_status::critical:
+public_state public_state_of_resource(const resource_state& x) {
+  if (is_outage(x))
     return public_state::outage;
-  case health_status::no_data:
-    break;
-  }
-  return public_state::unknown;
+  if (x.status == health_status::healthy)
+    return public_state::operational;
+  if (x.status == health_status::no_data)
+    return public_state::unknown;
+  auto state = x.readings.empty() ? public_state::degraded : public_state::operational;
+  for (const auto& one : x.readings)
+    if (one.status != health_status::healthy && !is_advance_warning(one.metric))
+      state = std::max(state, one.status == health_status::no_data ? public_state::unknown : public_state::degraded);
+  return state;
+}
+
+public_state public_state_of_alert(const alert_record& x) {
+  if (x.no_data)
+    return public_state::unknown;
+  return may_be_outage(x) ? public_state::outage : public_state::degraded;
 }
 
 // The leader keeps the last result of a node that has stopped reporting. It evaluates heartbeats itself, and they may
@@ -50,7 +56,7 @@ public_state public_state_of_checks(const monitor_record& monitor, timestamp now
   auto state = monitor.resources.empty() ? public_state::unknown : public_state::operational;
   for (const auto& x : monitor.resources)
     state = std::max(state, is_result_outdated(monitor.definition, x, now) ? public_state::unknown
-                                                                           : public_state_of_health(x.status));
+                                                                           : public_state_of_resource(x));
   return state;
 }
 
@@ -63,7 +69,9 @@ public_service public_service_of(const monitor_record& monitor, const std::vecto
     return out;
   out.state = public_state_of_checks(monitor, now);
   for (const auto* x : alerts) {
-    out.state = std::max(out.state, x->no_data ? public_state::unknown : public_state_of_health(x->severity));
+    if (is_advance_warning(x->metric))
+      continue;
+    out.state = std::max(out.state, public_state_of_alert(*x));
     out.since = std::min(out.since.value_or(x->started_at), x->started_at);
   }
   return out;

@@ -34,7 +34,7 @@ response status_document(std::string_view type, std::string body) {
 }
 
 // The views get null if the status cannot be read. The cause is withheld, because it may name nodes and addresses.
-using status_view = response (*)(const rendered_status*, const request&);
+using status_view = response (*)(const rendered_status*, const request&, std::string_view title);
 
 template <status_view View>
 response serve_status(service& s, const request& x) {
@@ -46,29 +46,30 @@ response serve_status(service& s, const request& x) {
       "rate limit exceeded: more than " + std::to_string(status_requests_per_minute) + " status requests per minute";
     return error_response(problem{429, "rate_limited", message, {}, std::max(quota.seconds_to_next, 1U)});
   }
-  const auto current = state.status.get(s.gateway);
+  const auto configuration = s.options.configuration();
+  const auto current = state.status.get(s.gateway, configuration->status_title);
   if (current && current->status.services.empty())
     return error_response(404, "not_found", "no status page is published; give a monitor the option public-name");
-  return View(current.get(), x);
+  return View(current.get(), x, configuration->status_title);
 }
 
-response status_as_html(const rendered_status* current, const request& /*unused*/) {
+response status_as_html(const rendered_status* current, const request& /*unused*/, std::string_view title) {
   if (current != nullptr)
     return status_document(status_html_type, current->html);
-  auto out = status_document(status_html_type, status_html({}));
+  auto out = status_document(status_html_type, status_html({}, title));
   out.status = 503;
   out.cache = "no-store";
   return out;
 }
 
-response status_as_json(const rendered_status* current, const request& /*unused*/) {
+response status_as_json(const rendered_status* current, const request& /*unused*/, std::string_view /*unused*/) {
   if (current == nullptr)
     return error_response(503, "unavailable", "the status is unknown: it cannot be read at the moment; try again");
   return status_document("application/json", current->json);
 }
 
 // An unknown status is a 200 here, because image proxies do not pass error responses on.
-response status_as_badge(const rendered_status* current, const request& x) {
+response status_as_badge(const rendered_status* current, const request& x, std::string_view /*unused*/) {
   if (current == nullptr)
     return status_document("image/svg+xml", status_badge("status", public_state::unknown));
   const std::string name = x.parameters.text("service");
@@ -76,6 +77,11 @@ response status_as_badge(const rendered_status* current, const request& x) {
   if (!state)
     return error_response(404, "not_found", "the status page has no service with this display name");
   return status_document("image/svg+xml", status_badge(name.empty() ? "status" : name, *state));
+}
+
+// The target is relative, so it keeps the path prefix of a proxy.
+response redirect_to_status(service& /*unused*/, const request& /*unused*/) {
+  return error_response(307, "moved", "the status page is at ../status").header("Location", "../status");
 }
 
 response send_status_style(service& /*unused*/, const request& /*unused*/) {
@@ -88,14 +94,16 @@ response send_status_script(service& /*unused*/, const request& /*unused*/) {
 
 } // namespace
 
+// The badge ignores unknown query parameters, which sites append to bypass image caches.
 std::vector<route> public_status_routes() {
   return {{"GET", "/status/summary.json", needs::nothing, "", serve_status<status_as_json>},
-          {"GET", "/status/badge.svg", needs::nothing, "service", serve_status<status_as_badge>}};
+          {"GET", "/status/badge.svg", needs::nothing, "service *", serve_status<status_as_badge>}};
 }
 
 // The page ignores query parameters, which other sites append to links.
 std::vector<route> status_page_routes() {
   return {{"GET", "/status", needs::nothing, "*", serve_status<status_as_html>},
+          {"GET", "/status/", needs::nothing, "*", redirect_to_status},
           {"GET", "/status/page.css", needs::nothing, "", send_status_style},
           {"GET", "/status/page.js", needs::nothing, "", send_status_script}};
 }

@@ -8,9 +8,12 @@
 #include "messages/time.hpp"
 #include "messages/uptime.hpp"
 
+#include <caf/expected.hpp>
+
 #include <algorithm>
 #include <iterator>
 #include <optional>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -44,15 +47,15 @@ void read_public_histories(bridge& gateway, const std::vector<monitor_record>& p
   const auto start = public_history_start(out.updated_at);
   const auto count = std::min(published.size(), max_public_histories);
   for (size_t i = 0; i < count && std::chrono::steady_clock::now() < deadline; ++i) {
-    const auto series = gateway.ask<series_reply>(series_request{uptime_resource_type, published[i].name, uptime_metric,
-                                                                 start, out.updated_at, std::chrono::hours{24}},
-                                                  status_read_timeout);
+    const auto wanted = uptime_request(published[i], start, out.updated_at, std::chrono::hours{24});
+    const auto series =
+      wanted ? gateway.ask<series_reply>(*wanted, status_read_timeout) : caf::expected<series_reply>{series_reply{}};
     if (series)
       set_public_history(out.services[i], series->points, start);
   }
 }
 
-std::shared_ptr<const rendered_status> read_public_status(bridge& gateway) {
+std::shared_ptr<const rendered_status> read_public_status(bridge& gateway, std::string_view title) {
   auto monitors = gateway.ask<monitors_reply>(monitors_request{}, status_read_timeout);
   if (!monitors)
     return nullptr;
@@ -68,14 +71,14 @@ std::shared_ptr<const rendered_status> read_public_status(bridge& gateway) {
     return nullptr;
   out->status = public_status_of(published, *alerts, silences->silences, now());
   read_public_histories(gateway, published, out->status);
-  out->html = status_html(out->status);
-  out->json = status_json(out->status);
+  out->html = status_html(out->status, title);
+  out->json = status_json(out->status, title);
   return out;
 }
 
 } // namespace
 
-std::shared_ptr<const rendered_status> status_source::get(bridge& gateway) {
+std::shared_ptr<const rendered_status> status_source::get(bridge& gateway, std::string_view title) {
   std::unique_lock lock{mutex_};
   if (clock::now() < expires_at_ + (refreshing_ ? status_refresh_grace : std::chrono::seconds{0}))
     return cached_;
@@ -91,7 +94,7 @@ std::shared_ptr<const rendered_status> status_source::get(bridge& gateway) {
   refreshing_ = true;
   lock.unlock();
   try {
-    store(read_public_status(gateway));
+    store(read_public_status(gateway, title));
   } catch (...) {
     store(nullptr);
     throw;

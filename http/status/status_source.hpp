@@ -7,6 +7,7 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <string_view>
 
 namespace overwatch::http {
 
@@ -27,7 +28,7 @@ public:
 
   /// Null if the status cannot be read. One caller at a time reads it and blocks meanwhile. The others get the previous
   /// result if that is recent, and otherwise wait briefly.
-  std::shared_ptr<const rendered_status> get(bridge& gateway);
+  std::shared_ptr<const rendered_status> get(bridge& gateway, std::string_view title);
 
 private:
   using clock = std::chrono::steady_clock;

@@ -165,7 +165,7 @@ std::string badge_part(size_t left, size_t width, const char* color, const std::
 
 } // namespace
 
-std::string status_html(const public_status& x) {
+std::string status_html(const public_status& x, std::string_view title) {
   std::string incidents;
   std::string maintenance;
   std::string services;
@@ -177,11 +177,12 @@ std::string status_html(const public_status& x) {
   for (const auto& one : x.maintenance)
     maintenance += maintenance_item(one);
   const auto state = public_state_of(x).value_or(public_state::unknown);
-  return R"(<!doctype html><html lang="en"><head><meta charset="utf-8"><title>Service status</title>)"
+  return R"(<!doctype html><html lang="en"><head><meta charset="utf-8"><title>)" + markup_text(title) +
+         "</title>"
          R"(<meta name="viewport" content="width=device-width, initial-scale=1"><link rel="icon" href="data:,">)"
          R"(<link rel="stylesheet" href="status/page.css"><script defer src="status/page.js"></script>)"
-         R"(<noscript><meta http-equiv="refresh" content="30"></noscript></head><body><main><h1>Service status</h1>)" +
-         state_element("strong", state, look_of_state(state).headline) +
+         R"(<noscript><meta http-equiv="refresh" content="30"></noscript></head><body><main><h1>)" +
+         markup_text(title) + "</h1>" + state_element("strong", state, look_of_state(state).headline) +
          (x.services.empty() ? "<p>The current status cannot be read. This page retries automatically.</p>"
                              : "<p>Updated " + time_element(x.updated_at) + "</p>") +
          status_section("incidents", "Current incidents", incidents) +
@@ -189,13 +190,14 @@ std::string status_html(const public_status& x) {
          "</main></body></html>";
 }
 
-std::string status_json(const public_status& x) {
+std::string status_json(const public_status& x, std::string_view title) {
   std::vector<const public_service*> incidents;
   for (const auto& one : x.services)
     if (has_incident(one))
       incidents.push_back(&one);
   std::string out;
   object_writer json{out};
+  json.text("title", title);
   json.text("status", name_of(public_state_of(x).value_or(public_state::unknown))).time("updated_at", x.updated_at);
   append_array(json.member("services"), x.services, [&out](const auto& one) { append_public_service(out, one); });
   append_array(json.member("incidents"), incidents, [&out](const public_service* one) {

@@ -9,8 +9,8 @@
 namespace overwatch::http {
 
 /// A status without services renders as unknown.
-std::string status_html(const public_status& x);
-std::string status_json(const public_status& x);
+std::string status_html(const public_status& x, std::string_view title);
+std::string status_json(const public_status& x, std::string_view title);
 
 /// An SVG image. A long label is shortened.
 std::string status_badge(std::string_view label, public_state state);

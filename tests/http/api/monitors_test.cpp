@@ -317,6 +317,9 @@ TEST_F(MonitorsTest, APushThatIsWrongBringsNothing) {
 
 TEST_F(MonitorsTest, UptimeComesFromTheHistory) {
   put(R"({"kind":"service"})");
+  node->monitors.at("web").created_at += std::chrono::minutes{1};
+  EXPECT_THAT(call("GET", "/monitors/web").body, HasSubstr(R"("uptime":{"day":null,"month":null,"year":null})"));
+  node->monitors.at("web").created_at -= std::chrono::hours{1};
   const auto* uptime = R"("uptime":{"day":2.0,"month":2.0,"year":2.0})"; // the mean of the fake series
   EXPECT_THAT(call("GET", "/monitors/web").body, HasSubstr(uptime));
   EXPECT_THAT(call("GET", "/monitors?uptime=true").body, HasSubstr(uptime));

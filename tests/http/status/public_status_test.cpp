@@ -4,12 +4,14 @@
 #include "messages/alert.hpp"
 #include "messages/monitor.hpp"
 #include "messages/time.hpp"
+#include "messages/uptime.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <chrono>
 #include <optional>
+#include <utility>
 #include <vector>
 
 namespace overwatch::http {
@@ -76,6 +78,39 @@ TEST_F(PublicStatusTest, AnOpenAlertIsAnIncidentAlthoughTheLatestCheckPassed) {
   alert.monitor = "web";
   EXPECT_EQ(state(), public_state::outage);
   EXPECT_EQ(status().services.at(0).since, alert.started_at);
+}
+
+TEST_F(PublicStatusTest, ACriticalValueIsAnOutageOnlyIfItMeasuresAvailability) {
+  auto& resource = monitor.resources.at(0);
+  auto& alert = alerts.emplace_back();
+  alert.monitor = "web";
+  alert.severity = resource.status = health_status::critical;
+  for (const auto& [metric, expected] : {std::pair{"certificate_days", public_state::operational},
+                                         {"latency_ms", public_state::degraded},
+                                         {"up", public_state::outage}}) {
+    alert.metric = metric;
+    resource.readings = {{metric, 0, "", health_status::critical, {}, time, ""}};
+    EXPECT_EQ(state(), expected) << metric;
+  }
+}
+
+TEST_F(PublicStatusTest, UptimeBeginsWithTheFirstWholePointOfTheMonitor) {
+  using namespace std::chrono_literals;
+  const auto request = [this](timestamp created) {
+    monitor.created_at = created;
+    return uptime_request(monitor, time - 720h, time, 24h).value_or(series_request{});
+  };
+  EXPECT_EQ(request(time - 25s).from, time - 20s);
+  EXPECT_EQ(request(time - 25s).step, 10s);
+  EXPECT_EQ(request(time - 24h - 7min).from, time - 24h - 5min);
+  EXPECT_EQ(request(time - 240h - 7min).step, 1h);
+  EXPECT_EQ(request({}).from, time - 720h);
+  EXPECT_EQ(request({}).step, 24h);
+  EXPECT_EQ(request(time - 5s).metric, "") << "there is no whole point yet";
+}
+
+TEST_F(PublicStatusTest, TitleIsText) {
+  EXPECT_THAT(status_html(status(), "A & <B>"), testing::HasSubstr("<h1>A &#38; &#60;B&#62;</h1>"));
 }
 
 TEST_F(PublicStatusTest, OnlyAnActivePublicSilenceOfTheWholeMonitorReplacesAnOutage) {

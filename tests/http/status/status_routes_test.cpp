@@ -57,4 +57,11 @@ TEST_F(StatusRoutesTest, OtherSitesMayEmbedOnlyTheBadge) {
   EXPECT_EQ(visit("/api/overwatch/monitors", image).status, 403);
 }
 
+TEST_F(StatusRoutesTest, ATrailingSlashAndACacheBusterAreAccepted) {
+  const auto moved = visit("/status/");
+  EXPECT_EQ(moved.status, 307);
+  EXPECT_EQ(moved.headers.at("location"), "../status");
+  EXPECT_EQ(visit("/status/badge.svg?v=2&service=Shop").status, 200);
+}
+
 } // namespace overwatch

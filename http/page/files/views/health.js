@@ -92,7 +92,7 @@ function Summary() {
     <h2 class="unseen">Machines</h2><div class="cards fill">${cards.slice(0, shownMachines).map((m) => html`
       <${Machine} key=${m.name} ...${m} self=${m.name === x.here && x.self?.process ? x.self : null} />`)}<${TaskNumbers} ...${x} /></div>
     ${cards.length > shownMachines && html`<p><a href=${link(['nodes'])}>All ${count(cards.length)} nodes</a></p>`}
-    <${Panel} title="Services" flush><${Services} all=${all.filter((r) => !ofMachines.has(r))} /></${Panel}></div>`}</${Loaded}>`;
+    <${Panel} title="Services" flush actions=${x.monitors.some((m) => m.options?.['public-name']) && html`<a href="status">Status page</a>`}><${Services} all=${all.filter((r) => !ofMachines.has(r))} /></${Panel}></div>`}</${Loaded}>`;
 }
 
 function Metrics({path, query}) {
