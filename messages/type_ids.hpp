@@ -4,6 +4,7 @@
 #include "messages/alert.hpp"
 #include "messages/cluster.hpp"
 #include "messages/control.hpp"
+#include "messages/delivery.hpp"
 #include "messages/drive.hpp"
 #include "messages/edge.hpp"
 #include "messages/event.hpp"
@@ -199,6 +200,9 @@ OVERWATCH_MESSAGE(overwatch, overwatch::pings_reply)
 OVERWATCH_MESSAGE(overwatch, overwatch::limits_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::change_limit_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::limit_page)
+OVERWATCH_MESSAGE(overwatch, overwatch::deliveries_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::deliveries_reply)
+OVERWATCH_MESSAGE(overwatch, overwatch::resolve_alert_request)
 CAF_END_TYPE_ID_BLOCK(overwatch)
 
 namespace caf {

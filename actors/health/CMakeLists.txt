@@ -38,6 +38,10 @@ overwatch_library(actors_health
     schedule_alerts.cpp
     resource_suffix.cpp
     heartbeat_runs.cpp
+    delivery/alert_routing.cpp
+    delivery/receiver_health.cpp
+    delivery/receiver_memory.cpp
+    delivery/reconcile.cpp
     edge_book.cpp
     edge_rules.cpp
     health_book_edges.cpp

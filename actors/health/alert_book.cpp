@@ -27,6 +27,14 @@ std::tuple<std::string, std::string, std::string> alert_key(const Resource& x, c
   return {x.resource_type, x.resource_id, is_per_node ? '@' + x.node : metric};
 }
 
+/// True if a manual resolve keeps this bad measurement from raising the alert again. A resolve of missing data
+/// covers no failure that is measured.
+bool is_dismissed(const kept_alert& x, health_status status, timestamp now) {
+  const auto covered = x.memory.covered_status;
+  return x.memory.dismissed && now < x.memory.dismissed_until &&
+         (status == covered || (covered != health_status::no_data && severity_of(status) <= covered));
+}
+
 caf::error no_such_alert(const task_id& id) {
   return make_error(ec::not_found, "there is no alert " + to_string(id), "/id");
 }
@@ -39,10 +47,12 @@ bool alert_book::load(std::string_view value) {
   kept_alert x;
   if (!decode_alert(value, x))
     return false;
-  auto& words = x.memory.words;
-  words.erase(std::remove_if(words.begin(), words.end(),
-                             [&](const auto& word) { return options_.receivers.count(word.receiver) == 0; }),
-              words.end());
+  auto& receivers = x.memory.receivers;
+  receivers.erase(std::remove_if(receivers.begin(), receivers.end(),
+                                 [&](const auto& to) { return options_.receivers.count(to.receiver) == 0; }),
+                  receivers.end());
+  if (x.memory.dismissed)
+    dismissed_.insert(x.record.id);
   if (x.memory.on_edge && x.is_open()) { // its node may be offline for days
     x.seen = x.record.no_data ? health_status::no_data : x.record.severity;
     x.seen_at = x.record.changed_at;
@@ -60,10 +70,8 @@ bool alert_book::load(std::string_view value) {
 // Whether somebody has to look at it again.
 void alert_book::index(const kept_alert& x) {
   const auto& memory = x.memory;
-  auto is_owed = [](const alert_word& word) { return word.severity != health_status::healthy; };
   auto is_repairing = !memory.repairs.empty() && !memory.repairs.back().ended_at;
-  if (x.is_open() || is_repairing || !memory.messages.empty() || !memory.owed.empty() ||
-      std::any_of(memory.words.begin(), memory.words.end(), is_owed))
+  if (x.is_open() || is_repairing || !memory.owed.empty() || x.is_known_to_receivers())
     active_.insert(x.record.id);
   else
     active_.erase(x.record.id);
@@ -141,10 +149,10 @@ std::vector<task_id> alert_book::open_of(const std::string& type, const std::str
 std::vector<task_id> alert_book::alerts_of_task(const task_id& task) const {
   std::vector<task_id> result;
   for (const auto& id : active_) {
-    const auto& memory = alerts_.at(id).memory;
-    auto is_it = [&](const auto& x) { return x.task == task; };
-    if (std::any_of(memory.messages.begin(), memory.messages.end(), is_it) ||
-        std::any_of(memory.repairs.begin(), memory.repairs.end(), is_it))
+    const auto& alert = alerts_.at(id);
+    const auto& all = alert.memory.repairs;
+    if (alert.memory_of_task(task) != nullptr ||
+        std::any_of(all.begin(), all.end(), [&](const auto& x) { return x.task == task; }))
       result.push_back(id);
   }
   return result;
@@ -216,7 +224,7 @@ void alert_book::judge(const sight& x, timestamp now) {
   }
   auto missed = status == health_status::no_data &&
                 (x.reading.metric.empty() || !x.terms.is_expected || x.terms.is_expected(x.reading.metric));
-  if ((is_alarming(status) || missed) && !(alert && alert->memory.dismissed))
+  if ((is_alarming(status) || missed) && !(alert && is_dismissed(*alert, status, now)))
     raise(x, alert, now);
 }
 
@@ -224,14 +232,22 @@ void alert_book::raise(const sight& x, const kept_alert* before, timestamp now) 
   if (x.terms.most_open != SIZE_MAX &&
       count_open(x.resource.resource_type, x.resource.resource_id) >= x.terms.most_open)
     return;
-  auto is_limit_alert = is_alert_limit(x.resource.resource_type, x.resource.resource_id);
+  auto is_exempt =
+    is_alert_limit(x.resource.resource_type, x.resource.resource_id) ||
+    (x.resource.resource_type == receiver_resource_type && options_.receivers.count(x.resource.resource_id) > 0);
   auto limit = options_.most_open + (x.reading.status == health_status::degraded ? 0 : options_.reserved);
-  if (open_ >= limit && !is_limit_alert) {
+  if (open_ >= limit && !is_exempt) {
     refused_.emplace(x.resource.resource_type, x.resource.resource_id);
     open_at_refusal_ = open_;
     return;
   }
-  auto soon = before && before->record.resolved_at && now - *before->record.resolved_at < options_.again_within;
+  // A late resolution of the earlier alert would look like an all-clear, so that alert continues instead. The incidents
+  // that an edge node replays stay apart.
+  auto soon = before && before->record.resolved_at &&
+              (now - *before->record.resolved_at < options_.again_within ||
+               (before->is_known_to_receivers() && !before->memory.on_edge));
+  if (before && before->memory.dismissed)
+    edit(before->record.id).memory.dismissed = false;
   auto id = soon ? before->record.id : ids_(now);
   auto& alert = alerts_[id];
   if (!soon) {
@@ -328,6 +344,13 @@ void alert_book::set_severity(kept_alert& alert, const sight& x, timestamp now) 
   auto step = next > record.severity ? alert_step::escalated : alert_step::eased;
   record.severity = next;
   record.changed_at = now;
+  if (record.state == alert_state::acknowledged && next > alert.memory.covered_status) {
+    record.state = alert_state::open;
+    record.acknowledged_by.clear();
+    alert.memory.unacknowledged_at = now;
+    alert.tell(step, now, x.sentence + "; this ends the acknowledgement");
+    return;
+  }
   if (!record.flapping)
     alert.tell(step, now, x.sentence);
 }
@@ -364,6 +387,22 @@ std::set<std::pair<std::string, std::string>> alert_book::take_refused() {
   if (open_ >= open_at_refusal_)
     return {};
   return std::exchange(refused_, {});
+}
+
+std::set<std::pair<std::string, std::string>> alert_book::take_expired(timestamp now) {
+  std::set<std::pair<std::string, std::string>> result;
+  for (auto i = dismissed_.begin(); i != dismissed_.end();) {
+    const auto* x = find(*i);
+    const auto applies = x != nullptr && x->memory.dismissed;
+    if (applies && now < x->memory.dismissed_until) {
+      ++i;
+      continue;
+    }
+    if (applies)
+      result.emplace(x->record.resource_type, x->record.resource_id);
+    i = dismissed_.erase(i);
+  }
+  return result;
 }
 
 // A new leader has no refusals yet, so the alert ends only once there is room.
@@ -430,7 +469,7 @@ void alert_book::remove_old(timestamp now) {
   for (auto i = alerts_.begin(); i != alerts_.end();) {
     const auto& record = i->second.record;
     auto is_old = record.resolved_at && (now - *record.resolved_at > options_.keep || over > options_.most_kept);
-    if (!is_old || active_.count(i->first) > 0) {
+    if (!is_old || active_.count(i->first) > 0 || dismissed_.count(i->first) > 0) {
       ++i;
       continue;
     }
@@ -452,23 +491,25 @@ void alert_book::move_times(std::chrono::microseconds by) {
     record.changed_at += by;
     if (record.resolved_at)
       *record.resolved_at += by;
-    if (memory.free_since != timestamp{})
-      memory.free_since += by;
+    if (memory.unacknowledged_at != timestamp{})
+      memory.unacknowledged_at += by;
     memory.flaps.counted_until += by;
     alert.seen_at += by;
-    for (auto& word : memory.words)
-      word.time += by;
+    for (auto& to : memory.receivers)
+      to.move_times(by);
     for (auto& repair : memory.repairs) {
       repair.started_at += by;
       if (repair.ended_at)
         *repair.ended_at += by;
     }
   }
+  for (const auto& id : dismissed_)
+    edit(id).memory.dismissed_until += by;
 }
 
 // -- what people want --------------------------------------------------------------
 
-caf::expected<alert_record> alert_book::change(const change_alert_request& x, timestamp now) {
+caf::expected<alert_record> alert_book::change(const change_alert_request& x, timestamp now, milliseconds lasting) {
   const auto* found = find(x.id);
   if (!found)
     return no_such_alert(x.id);
@@ -479,9 +520,14 @@ caf::expected<alert_record> alert_book::change(const change_alert_request& x, ti
     alert.record.state = alert_state::acknowledged;
     alert.record.acknowledged_by = x.by.empty() ? "api" : x.by;
     alert.record.changed_at = now;
+    alert.memory.covered_status = alert.record.severity;
     alert.tell(alert_step::acknowledged, now, x.reason, alert.record.acknowledged_by);
   } else {
-    alert.memory.dismissed = alert.seen != health_status::healthy;
+    alert.memory.dismissed = alert.seen != health_status::healthy && !is_receiver_alert(alert.record);
+    alert.memory.covered_status = alert.record.no_data ? health_status::no_data : alert.record.severity;
+    alert.memory.dismissed_until = now + lasting;
+    if (alert.memory.dismissed)
+      dismissed_.insert(x.id);
     end(alert, now, x.reason, x.by.empty() ? "api" : x.by);
   }
   return alert.record;

@@ -1,6 +1,8 @@
 #pragma once
 
 #include "actors/health/kept_alert.hpp"
+#include "messages/availability.hpp"
+#include "messages/delivery.hpp"
 
 #include <caf/expected.hpp>
 
@@ -19,6 +21,16 @@ inline constexpr std::string_view alert_limit_type = "alerts";
 inline constexpr std::string_view alert_limit_id = "limit";
 inline bool is_alert_limit(const std::string& type, const std::string& id) {
   return type == alert_limit_type && id == alert_limit_id;
+}
+
+/// True for the alert about a failing receiver.
+inline bool is_receiver_alert(const alert_record& x) {
+  return x.resource_type == receiver_resource_type && x.monitor.empty() && x.metric.empty();
+}
+
+/// True if one node reports that another one is down.
+inline bool reports_dead_node(const alert_record& x) {
+  return x.resource_type == "node" && x.node != x.resource_id && may_be_outage(x);
 }
 
 /// A schedule has one alert for each node, beside its own.
@@ -89,9 +101,14 @@ public:
   /// The resources (type and id) whose alerts the limit refused, once there is room again. They must be seen again.
   std::set<std::pair<std::string, std::string>> take_refused();
 
+  /// The resources whose manual resolve has expired since the last call. They must be seen again.
+  std::set<std::pair<std::string, std::string>> take_expired(timestamp now);
+
   // -- what people want
 
-  caf::expected<alert_record> change(const change_alert_request& x, timestamp now);
+  /// `lasting`: how long a manual resolve suppresses measurements that are no worse.
+  caf::expected<alert_record> change(const change_alert_request& x, timestamp now,
+                                     milliseconds lasting = default_resolve_time);
   caf::expected<alert_page> list(const alerts_request& x) const;
 
   // -- for those who decide what follows
@@ -162,7 +179,8 @@ private:
   std::map<task_id, kept_alert> alerts_;
   std::map<key, task_id> newest_;
   std::set<task_id> active_;
-  std::set<task_id> changed_; // also those that were removed
+  std::set<task_id> changed_;   // also those that were removed
+  std::set<task_id> dismissed_; // whose manual resolve may not have expired yet
   size_t open_ = 0;
   std::set<std::pair<std::string, std::string>> refused_; // by the limit
   size_t open_at_refusal_ = 0;

@@ -40,8 +40,14 @@ health_book::health_book(options x)
   : options_{std::move(x)}, monitors_{options_.checks}, plan_{options_.node, monitors_, options_.started},
     edges_{monitors_, silences_, options_.started}, pushed_{options_.node, monitors_},
     alerts_{alert_options(options_.receivers), options_.ids}, holds_{monitors_, silences_},
-    messages_{options_.receivers, monitors_, schedules_}, tasks_{options_.write, options_.ids},
-    repairs_{monitors_, silences_, holds_, options_.ids}, uptime_at_{options_.started} {}
+    messages_{options_.receivers, alert_routing{options_.receivers, alerts_, monitors_, schedules_, plan_, edges_},
+              holds_,
+              [this](const kept_alert& alert, timestamp now) {
+                return alert.memory.on_edge && edges_.is_replaying(alert.record.node, now);
+              },
+              options_.started},
+    tasks_{options_.write, options_.ids}, repairs_{monitors_, silences_, holds_, options_.ids}, uptime_at_{
+                                                                                                  options_.started} {}
 
 // -- loading ---------------------------------------------------------------------
 
@@ -50,9 +56,9 @@ bool health_book::load_alert(std::string_view value, timestamp now) {
   if (!decode_alert(value, x) || !alerts_.load(value))
     return false;
   messages_.load(x);
-  for (const auto& message : x.memory.messages)
-    tasks_.load(message);
-  if (is_alert_limit(x.record.resource_type, x.record.resource_id) || is_schedule_alert(x.record) || x.memory.on_edge)
+  tasks_.load(*alerts_.find(x.record.id));
+  if (is_alert_limit(x.record.resource_type, x.record.resource_id) || is_schedule_alert(x.record) ||
+      is_receiver_alert(x.record) || x.memory.on_edge)
     return true;
   if (x.is_open() && x.record.metric != report_age_metric)
     resources_.expect(state_of(x.record), now);
@@ -67,8 +73,9 @@ std::vector<task_id> health_book::unfinished_tasks() const {
   std::set<task_id> result;
   for (const auto& id : alerts_.active()) {
     const auto& memory = alerts_.find(id)->memory;
-    for (const auto& x : memory.messages)
-      result.insert(x.task);
+    for (const auto& to : memory.receivers)
+      for (const auto& x : to.pending)
+        result.insert(x.task);
     for (const auto& x : memory.repairs)
       if (!x.ended_at)
         result.insert(x.task);
@@ -233,8 +240,7 @@ void health_book::show_nodes() const {
 bool health_book::is_known_to_be_away(const std::string& node) const {
   auto alerts = alerts_.of_resource("node", node);
   return std::any_of(alerts.begin(), alerts.end(), [&](const auto* x) {
-    return x->is_open() && x->record.metric != report_age_metric && x->record.node != node &&
-           x->record.severity > health_status::degraded;
+    return x->is_open() && x->record.metric != report_age_metric && reports_dead_node(x->record);
   });
 }
 
@@ -301,6 +307,11 @@ void health_book::review_resources(timestamp now) {
   for (const auto& [type, id] : alerts_.take_refused())
     if (const auto* known = resources_.find(type, id); known && !known->missed_since && !edges_.find(known->state.node))
       alerts_.see(known->state, terms_of(known->state), now);
+  // A value that was pushed without a monitor may be obsolete, so only the next push raises its alert again.
+  for (const auto& [type, id] : alerts_.take_expired(now))
+    if (const auto* known = resources_.find(type, id); known && !known->missed_since && !edges_.find(known->state.node))
+      if (const auto* monitor = monitors_.find(known->state.monitor); monitor && !monitor->paused)
+        alerts_.see(known->state, terms_of(known->state), now);
 }
 
 void health_book::forget_node(const std::string& node, timestamp now) {
@@ -387,8 +398,11 @@ std::vector<monitor_record> health_book::list_monitors(const std::string& name) 
 // -- alerts ----------------------------------------------------------------------
 
 // Of a node that will not come back, whoever says that its alert is over says so.
-caf::expected<alert_record> health_book::change_alert(const change_alert_request& x, timestamp now) {
-  auto record = alerts_.change(x, now);
+caf::expected<alert_record> health_book::change_alert(const change_alert_request& x, timestamp now,
+                                                      milliseconds lasting) {
+  auto record = alerts_.change(x, now, lasting);
+  if (record && x.action == alert_action::resolve && is_receiver_alert(*record))
+    messages_.forget_failures(record->resource_id, now);
   if (record && x.action == alert_action::resolve && record->metric == report_age_metric)
     plan_.forget(record->resource_id);
   return record;
@@ -396,21 +410,13 @@ caf::expected<alert_record> health_book::change_alert(const change_alert_request
 
 void health_book::task_ended(const task_id& id, bool completed, const std::string& error, timestamp now) {
   tasks_.ended(id);
-  for (const auto& alert : alerts_.alerts_of_task(id)) {
-    auto& x = alerts_.edit(alert);
-    auto& messages = x.memory.messages;
-    auto message = std::find_if(messages.begin(), messages.end(), [&](const auto& y) { return y.task == id; });
-    if (message != messages.end()) {
-      x.tell(completed ? alert_step::told : alert_step::not_told, now,
-             message->receiver + (error.empty() ? "" : ": " + error), {}, id);
-      messages.erase(message);
-    }
-    for (auto& repair : x.memory.repairs)
+  messages_.task_ended(alerts_, id, completed, error, now);
+  for (const auto& alert : alerts_.alerts_of_task(id))
+    for (auto& repair : alerts_.edit(alert).memory.repairs)
       if (repair.task == id && !repair.ended_at) {
         repair.ended_at = now;
         repair.completed = completed;
       }
-  }
 }
 
 // A pass visits every active alert. The pause after it grows with their number, so passes take a bounded share of the
@@ -442,15 +448,13 @@ health_book::entry health_book::take_entry(timestamp now) {
   auto repaired = repairs_.take_due(alerts_, now, [&](const kept_alert& x) {
     return is_stale(x, now) || (x.memory.on_edge && repairs_on_edge(*monitors_.find(x.record.monitor), x.record.node));
   });
-  if (!repaired.tasks.empty())
-    holds_.look(alerts_, now); // nobody is told while it may help
   auto tasks = std::exchange(again_, {});
   tasks.insert(tasks.end(), repaired.tasks.begin(), repaired.tasks.end());
   auto say_so = std::move(repaired.alerts);
-  auto waits = [&](const kept_alert& x) { return x.memory.on_edge && edges_.is_replaying(x.record.node, now); };
-  for (const auto& message : messages_.take_due(alerts_, now, most_notified, waits)) {
+  for (const auto& message : messages_.take_due(alerts_, now, most_notified)) {
     tasks.push_back(tasks_.make(message, alerts_, now));
-    say_so.insert(message.alerts.begin(), message.alerts.end());
+    for (const auto& word : message.words)
+      say_so.insert(word.first);
   }
   show_open_alerts();
   entry result;

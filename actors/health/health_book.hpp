@@ -102,7 +102,18 @@ public:
   void forget_node(const std::string& node, timestamp now);
 
   /// A person says something of an alert.
-  caf::expected<alert_record> change_alert(const change_alert_request& x, timestamp now);
+  caf::expected<alert_record> change_alert(const change_alert_request& x, timestamp now,
+                                           milliseconds lasting = default_resolve_time);
+
+  /// The status of the receivers, and the state of these alerts at each of them.
+  deliveries_reply deliveries(const std::vector<task_id>& alerts, timestamp now) const {
+    return messages_.describe(alerts_, alerts, now);
+  }
+
+  /// An attempt of a task that an alert made has failed, and another one follows.
+  void attempt_failed(const task_id& id, const std::string& error, timestamp now) {
+    messages_.attempt_failed(alerts_, id, error, now);
+  }
 
   /// A task that an alert made has ended. `error`: why it failed.
   void task_ended(const task_id& id, bool completed, const std::string& error, timestamp now);
@@ -122,8 +133,10 @@ public:
   /// True while changes that a push waits for are in no entry.
   bool has_unwritten() const { return alerts_.has_changed() || (stores_pushed_ && pushed_.has_essential_changes()); }
 
-  /// When the next heartbeat or uptime sample is due.
-  timestamp next_deadline() const { return std::min(pushed_.next().value_or(uptime_at_), uptime_at_); }
+  /// When the next heartbeat, uptime sample or notification is due.
+  timestamp next_deadline() const {
+    return std::min({pushed_.next().value_or(uptime_at_), uptime_at_, messages_.next_due()});
+  }
 
   void move_times(std::chrono::microseconds by);
 

@@ -36,6 +36,9 @@ typename Inspector::result_type inspect(Inspector& f, known_nodes& x) {
   return f(x.names);
 }
 
+/// An attempt that was lost with its node shows nothing about a receiver.
+bool is_failure_of_handler(const task_error& x) { return x.kind != violation::none && x.kind != violation::lost; }
+
 /// Each change of an alert is a line of the node's log.
 void log_changes(const alert_news& news) {
   const auto& x = news.alert;
@@ -111,7 +114,7 @@ void health_manager_state::load() {
 void health_manager_state::load_kinds(std::vector<document_kind> kinds) {
   if (kinds.empty()) {
     loaded_ = true;
-    ask_for_tasks();
+    ask_for_tasks(book_->unfinished_tasks());
     begin_round();
     wake_in(at_once);
     return;
@@ -183,18 +186,22 @@ void health_manager_state::take(document_kind kind, const std::string& name, con
 }
 
 /// Those that ended while nobody led.
-void health_manager_state::ask_for_tasks() {
-  for (const auto& id : book_->unfinished_tasks())
+void health_manager_state::ask_for_tasks(const std::vector<task_id>& ids) {
+  for (const auto& id : ids)
     self_->request(replica_, options_.request_timeout, get_request{id})
       .then(
         [this, id](const task_record& task) {
           const auto& state = task.state;
           if (is_terminal(state.status))
             book_->task_ended(id, state.status == task_status::completed, state.error.message, options_.clock());
+          else if (is_failure_of_handler(state.error))
+            book_->attempt_failed(id, state.error.message, options_.clock());
         },
         [this, id](const caf::error& error) {
           if (describe(error).code == ec::not_found)
-            book_->task_ended(id, false, "the repair task was deleted", options_.clock());
+            book_->task_ended(id, false, "the task was deleted", options_.clock());
+          else
+            unanswered_.push_back(id);
         });
 }
 
@@ -271,6 +278,10 @@ void health_manager_state::applied(const applied_entry& entry) {
   for (const auto& x : entry.changes)
     if (x.kind == change_kind::ended && x.spec->origin.kind == origin_kind::alert) {
       book_->task_ended(x.spec->id, x.state.status == task_status::completed, x.state.error.message, entry.time);
+      look_soon();
+    } else if (x.kind == change_kind::retrying && x.spec->origin.kind == origin_kind::alert &&
+               is_failure_of_handler(x.state.error)) {
+      book_->attempt_failed(x.spec->id, x.state.error.message, entry.time);
       look_soon();
     }
 }
@@ -633,10 +644,33 @@ caf::result<alert_record> health_manager_state::alert(const alert_request& x) {
   return found->record;
 }
 
-caf::result<alert_record> health_manager_state::change(const change_alert_request& x) {
+caf::result<deliveries_reply> health_manager_state::deliveries(const deliveries_request& x) {
   if (auto fault = not_loaded())
     return make_error(fault);
-  auto record = book_->change_alert(x, options_.clock());
+  if (x.alerts.size() > max_delivery_alerts)
+    return make_error(ec::invalid,
+                      "has " + std::to_string(x.alerts.size()) + " ids; request at most " +
+                        std::to_string(max_delivery_alerts) + " at once",
+                      "/alerts");
+  return book_->deliveries(x.alerts, options_.clock());
+}
+
+caf::result<alert_record> health_manager_state::resolve(const resolve_alert_request& x) {
+  if (auto fault = not_loaded())
+    return make_error(fault);
+  if (x.lasting < min_resolve_time || x.lasting > max_resolve_time)
+    return make_error(ec::invalid, std::to_string(x.lasting.count()) + " ms is not from 1 s to 366 days", "/for");
+  if (format_ < delivery_format) // an older leader would ignore the time limit
+    return make_error(ec::unavailable,
+                      "a time limit needs a newer Overwatch on all nodes of the cluster: upgrade them, or omit it",
+                      "/for");
+  return change({x.id, alert_action::resolve, x.by, x.reason}, x.lasting);
+}
+
+caf::result<alert_record> health_manager_state::change(const change_alert_request& x, milliseconds lasting) {
+  if (auto fault = not_loaded())
+    return make_error(fault);
+  auto record = book_->change_alert(x, options_.clock(), lasting);
   if (!record)
     return std::move(record.error());
   auto promise = self_->make_response_promise<alert_record>();
@@ -675,6 +709,7 @@ void health_manager_state::look() {
   store_nodes();
   remove_old_silences(now);
   ask_for_late_runs(now);
+  ask_for_tasks(std::exchange(unanswered_, {}));
   begin_round();
   if (round_changes_terms_)
     return; // goes on after the round, so that no repair or notification rests on an outdated alert
@@ -808,6 +843,8 @@ health_manager_interface::behavior_type health_manager(health_manager_state::poi
     [=](const alerts_request& x) { return self->state.alerts(x); },
     [=](const alert_request& x) { return self->state.alert(x); },
     [=](const change_alert_request& x) { return self->state.change(x); },
+    [=](const resolve_alert_request& x) { return self->state.resolve(x); },
+    [=](const deliveries_request& x) { return self->state.deliveries(x); },
     [=](const silences_request&) { return self->state.silences(); },
     [=](const put_silence_request& x) { return self->state.put(x); },
     [=](const remove_silence_request& x) { return self->state.remove(x); },

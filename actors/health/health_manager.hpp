@@ -44,7 +44,9 @@ public:
   caf::result<watch_orders> hear(edge_watch_request& x);
   caf::result<alert_page> alerts(const alerts_request& x);
   caf::result<alert_record> alert(const alert_request& x);
-  caf::result<alert_record> change(const change_alert_request& x);
+  caf::result<alert_record> change(const change_alert_request& x, milliseconds lasting = default_resolve_time);
+  caf::result<alert_record> resolve(const resolve_alert_request& x);
+  caf::result<deliveries_reply> deliveries(const deliveries_request& x);
   caf::result<silences_reply> silences();
   caf::result<silence_record> put(put_silence_request request);
   caf::result<silence_record> remove(const remove_silence_request& request);
@@ -61,7 +63,7 @@ private:
   void load_kinds(std::vector<document_kind> kinds);
   void load_later();
   void take(document_kind kind, const std::string& name, const std::string* value);
-  void ask_for_tasks();
+  void ask_for_tasks(const std::vector<task_id>& ids);
   void learn(const std::map<std::string, std::string>& settings);
   failure check_task(const submission& x) const;
   failure not_loaded() const;
@@ -104,6 +106,7 @@ private:
   uint32_t format_ = first_format;
   std::optional<uint64_t> tokens_revision_; ///< of the monitors, when all heartbeats had a ping token
   std::set<task_id> withdrawing_;           ///< repairs
+  std::vector<task_id> unanswered_;         ///< tasks of an earlier leader whose state has to be requested again
   bool loaded_ = false;
 
   resource_supervisor<pushed_resources::key, pushed_resource> resources_;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/health/delivery/receiver_memory.hpp"
 #include "actors/health/flapping.hpp"
 #include "messages/alert.hpp"
 
@@ -8,29 +9,6 @@
 #include <vector>
 
 namespace overwatch {
-
-/// What a receiver was told of an alert last.
-struct alert_word {
-  std::string receiver;
-  health_status severity = health_status::healthy; ///< `healthy`: that it is over
-  bool flapping = false;
-  bool called = false; ///< that a person is needed
-  timestamp time;
-};
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, alert_word& x) {
-  return f(x.receiver, x.severity, x.flapping, x.called, x.time);
-}
-
-/// A message that is on its way.
-struct alert_notice {
-  task_id task;
-  std::string receiver;
-};
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, alert_notice& x) {
-  return f(x.task, x.receiver);
-}
 
 struct alert_repair {
   task_id task;
@@ -46,26 +24,24 @@ typename Inspector::result_type inspect(Inspector& f, alert_repair& x) {
 
 /// What goes by an alert beside what people see of it. It is stored with it, so that whoever leads next goes on.
 struct alert_memory {
-  std::string group;             ///< of messages: the node, or the resource
-  milliseconds interval{10'000}; ///< between two looks
-  std::vector<alert_word> words; ///< at most one for each receiver
-  std::vector<alert_notice> messages;
-  uint64_t messages_made = 0; ///< a part of their unique keys
+  std::string group;                      ///< of messages: the node, or the resource
+  milliseconds interval{10'000};          ///< between two looks
+  std::vector<receiver_memory> receivers; ///< at most one for each receiver
+  uint64_t messages_made = 0;             ///< a part of their unique keys
   flap_memory flaps;
   std::vector<alert_repair> repairs;   ///< of the last hour, oldest first
   bool gave_up = false;                ///< no repair helped: a person is called
   bool dismissed = false;              ///< a person said that it is over, and it was not healthy since
-  timestamp free_since;                ///< since when nothing holds its messages back; the epoch: nothing ever did
   std::vector<std::string> merged_for; ///< receivers that track groups and got it in `group_of_many`
   bool on_edge = false;                ///< an edge node checks the resource
   std::vector<std::string> owed;       ///< receivers to notify even if it is over, because it was reported late
   task_id id_on_edge;                  ///< the origin of the repairs that the edge node started; nil: none
+
+  /// What a user's acknowledgement or manual resolve covers. Anything worse ends it.
+  health_status covered_status = health_status::healthy;
+  timestamp dismissed_until;   ///< from then on, `dismissed` suppresses no measurement
+  timestamp unacknowledged_at; ///< when a higher severity ended its acknowledgement; the epoch: never
 };
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, alert_memory& x) {
-  return f(x.group, x.interval, x.words, x.messages, x.messages_made, x.flaps, x.repairs, x.gave_up, x.dismissed,
-           x.free_since, x.merged_for, x.on_edge, x.owed, x.id_on_edge);
-}
 
 struct kept_alert {
   alert_record record;
@@ -82,7 +58,17 @@ struct kept_alert {
   void tell(alert_step step, timestamp time, std::string text, std::string by = {}, task_id task = {});
 
   bool is_open() const { return record.state != alert_state::resolved; }
-  const alert_word* word_for(const std::string& receiver) const;
+
+  /// Null: there is none.
+  const receiver_memory* memory_of(const std::string& receiver) const;
+  const receiver_memory* memory_of_task(const task_id& notification) const;
+
+  /// Adds one if there is none.
+  receiver_memory& edit_memory_of(const std::string& receiver);
+
+  /// True while a notification is in progress, or a receiver has yet to be sent the resolution.
+  bool is_known_to_receivers() const;
+
   /// The repair that was begun last, while nobody knows whether it helped; one that takes too long does not count.
   const alert_repair* repair_under_way(timestamp now) const;
 

@@ -1,71 +1,63 @@
 #pragma once
 
 #include "actors/health/alert_book.hpp"
-#include "actors/health/monitor_book.hpp"
-#include "actors/health/schedule_alerts.hpp"
+#include "actors/health/delivery/alert_routing.hpp"
+#include "actors/health/delivery/receiver_health.hpp"
+#include "actors/health/delivery/reconcile.hpp"
+#include "actors/health/message_holds.hpp"
 #include "actors/seams/notification.hpp"
 
 namespace overwatch {
 
-/// Decides which receiver is notified of what, and when. Each alert stores what a receiver was last sent. A
-/// notification about a group (a node, or a resource) is due when that is out of date:
-/// - after `group_wait`, so that what fails or recovers together is sent together; an escalation waits less,
-/// - for a new alert, not within `group_interval` of the group's last notification about an open alert,
-/// - for an alert that stays open, after `repeat`.
-///
-/// When one is due, it also takes the changes of all other groups that wait for the same receiver. Suppressed alerts
-/// are left out, and acknowledged ones cause no notification until they are resolved.
+/// Collects the facts for `reconcile`, and records its plan and the outcomes of notifications in the alerts.
 class message_plan {
 public:
   struct message {
     notification what;
-    std::vector<task_id> alerts;
+    std::vector<std::pair<task_id, alert_word>> words; ///< what it reports about each alert; never empty
   };
 
-  /// `monitors` and `schedules` supply the tags of alerts, and must outlive the plan.
-  message_plan(std::vector<receiver_rule> receivers, const monitor_book& monitors, const schedule_alerts& schedules)
-    : receivers_{std::move(receivers)}, monitors_{monitors}, schedules_{schedules} {}
+  /// The references must outlive the plan. `is_replaying` selects the alerts of edge nodes that deliver a backlog.
+  message_plan(const std::vector<receiver_rule>& receivers, alert_routing routing, const message_holds& holds,
+               std::function<bool(const kept_alert&, timestamp)> is_replaying, timestamp started)
+    : receivers_{receivers}, routing_{routing}, holds_{holds},
+      is_replaying_{std::move(is_replaying)}, health_{receivers, started}, started_{started} {}
 
-  /// What was said before.
+  /// A stored alert.
   void load(const kept_alert& x);
 
-  /// What is to be said now, about so many alerts at most; from here on it counts as said.
-  /// Alerts for which `waits` holds are left out.
-  std::vector<message> take_due(alert_book& alerts, timestamp now, size_t most_alerts = 1'000,
-                                const alert_filter& waits = {});
+  /// The notifications that are due, about at most `most_alerts` alerts. Pass each to `notification_tasks::make`.
+  std::vector<message> take_due(alert_book& alerts, timestamp now, size_t most_alerts);
+
+  /// When the next notification is due, as of the last `take_due`.
+  timestamp next_due() const { return next_; }
+
+  /// An attempt of a task failed, and another follows. Tasks that are not pending notifications are ignored.
+  void attempt_failed(alert_book& alerts, const task_id& task, const std::string& error, timestamp now);
+
+  /// Likewise for the end of a task. `error` is empty if it completed or was cancelled.
+  void task_ended(alert_book& alerts, const task_id& task, bool completed, const std::string& error, timestamp now);
+
+  /// A user has resolved the alert about this receiver.
+  void forget_failures(const std::string& receiver, timestamp now) { health_.reset(receiver, now); }
+
+  deliveries_reply describe(const alert_book& alerts, const std::vector<task_id>& ids, timestamp now) const;
 
   void move_times(std::chrono::microseconds by);
 
 private:
-  enum class cause : uint8_t { person_needed, worse, raised, flapping, missed, resolved, still_open };
-  struct wish {
-    const kept_alert* alert = nullptr;
-    cause why = cause::raised;
-    timestamp due;    ///< then it has a message sent
-    timestamp ripe{}; ///< from then on it goes along with another one
-  };
-  using groups = std::map<std::string, std::vector<wish>>;
-
-  bool is_selected(const receiver_rule& to, const alert_record& x) const;
-  bool is_owed(const receiver_rule& to, const kept_alert& x) const;
-  void forgive_debts(alert_book& alerts) const;
-  std::optional<wish> wish_for(const receiver_rule& to, const kept_alert& x) const;
-  std::optional<timestamp> last_call(const receiver_rule& to, const std::string& group) const;
-  static groups group_wishes(const receiver_rule& to, const std::vector<wish>& wishes, timestamp now);
-  message make_message(const receiver_rule& to, const std::string& group, const std::vector<wish>& wishes,
-                       alert_book& alerts, timestamp now);
+  delivery_facts facts(const alert_book& alerts, timestamp now) const;
+  message make_message(const planned_notification& x, alert_book& alerts, timestamp now);
   void forget_old_calls(timestamp now);
-  static std::string_view text_of(cause x);
 
-  std::vector<receiver_rule> receivers_;
-  const monitor_book& monitors_;
-  const schedule_alerts& schedules_;
-  std::map<std::pair<std::string, std::string>, timestamp> last_; // messages about open alerts, by receiver and group
+  const std::vector<receiver_rule>& receivers_;
+  alert_routing routing_;
+  const message_holds& holds_;
+  std::function<bool(const kept_alert&, timestamp)> is_replaying_;
+  receiver_health health_;
+  last_notifications last_;
+  timestamp started_;
+  timestamp next_ = timestamp::max();
 };
-
-/// A receiver with this many undelivered notifications gets at most one more per `backlog_interval`. Its changes merge
-/// meanwhile, so the end of its outage does not release a flood.
-inline constexpr size_t notification_backlog = 3;
-inline constexpr auto backlog_interval = std::chrono::minutes{10};
 
 } // namespace overwatch

@@ -14,16 +14,19 @@ constexpr milliseconds attempt_limit{720'000}; // a delivery, and the wait that 
 
 } // namespace
 
-void notification_tasks::load(const alert_notice& x) {
-  auto& last = last_[x.receiver];
-  last = std::max(last, x.task);
+void notification_tasks::load(const kept_alert& x) {
+  for (const auto& to : x.memory.receivers)
+    for (const auto& one : to.pending) {
+      auto& last = last_[to.receiver];
+      last = std::max(last, one.task);
+    }
 }
 
 submission notification_tasks::make(const message_plan::message& x, alert_book& alerts, timestamp now) {
   auto spec = std::make_shared<task_spec>();
   const auto& what = x.what;
   auto key = "notification:" + cut(what.receiver, 128);
-  auto& first = alerts.edit(x.alerts.front());
+  auto& first = alerts.edit(x.words.front().first);
   spec->id = ids_(now);
   spec->name = cut("Notify " + what.receiver + ": " + what.reason, task_limits::name_bytes);
   spec->task_type = notification_type;
@@ -39,8 +42,8 @@ submission notification_tasks::make(const message_plan::message& x, alert_book& 
     spec->depends_on = {before->second};
   spec->on_dependency_failure = dependency_policy::run;
   last_[what.receiver] = spec->id;
-  for (const auto& id : x.alerts)
-    alerts.edit(id).memory.messages.push_back({spec->id, what.receiver});
+  for (const auto& [id, word] : x.words)
+    alerts.edit(id).edit_memory_of(what.receiver).pending.push_back({spec->id, word});
   return {spec, std::make_shared<const std::string>(write_(what))};
 }
 

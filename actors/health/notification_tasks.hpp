@@ -12,8 +12,8 @@ public:
   notification_tasks(notification_writer write, std::function<task_id(timestamp)> ids)
     : write_{std::move(write)}, ids_{std::move(ids)} {}
 
-  /// A task of before that has not ended.
-  void load(const alert_notice& x);
+  /// A stored alert, whose tasks may not have ended.
+  void load(const kept_alert& x);
 
   /// Notes the task in the alerts of the message.
   submission make(const message_plan::message& x, alert_book& alerts, timestamp now);
@@ -25,7 +25,5 @@ private:
   std::function<task_id(timestamp)> ids_;
   std::map<std::string, task_id> last_; // by receiver; unfinished ones
 };
-
-inline constexpr auto keep_telling_for = std::chrono::hours{24};
 
 } // namespace overwatch

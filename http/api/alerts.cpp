@@ -2,6 +2,7 @@
 #include "http/json/monitor_json.hpp"
 #include "http/api/service.hpp"
 #include "http/json/task_json.hpp"
+#include "messages/delivery.hpp"
 
 /// Alerts: list, get, acknowledge, resolve.
 namespace overwatch::http {
@@ -20,8 +21,22 @@ void append_entry(std::string& out, const alert_entry& x) {
     .close();
 }
 
-void append_alert(std::string& out, const alert_record& x, bool whole) {
+void append_delivery(std::string& out, const receiver_delivery& x) {
   object_writer json{out};
+  json.text("receiver", x.receiver)
+    .text("state", name_of(x.state))
+    .text_or_null("muted_by", x.muted_by)
+    .text_or_null("error", x.error)
+    .text_or_null("accepted", !x.accepted                             ? std::string_view{}
+                              : *x.accepted == health_status::healthy ? name_of(alert_state::resolved)
+                                                                      : name_of(*x.accepted))
+    .time("accepted_at", x.accepted_at)
+    .time("due_at", x.due_at)
+    .text_or_null("task", text_of(x.task))
+    .close();
+}
+
+void add_alert_members(object_writer& json, const alert_record& x) {
   json.text("id", text_of(x.id))
     .text("state", name_of(x.state))
     .text("severity", name_of(x.severity))
@@ -44,18 +59,26 @@ void append_alert(std::string& out, const alert_record& x, bool whole) {
     .time("started_at", x.started_at)
     .time("changed_at", x.changed_at)
     .time("resolved_at", x.resolved_at);
-  if (whole) {
-    auto& story = json.member("story");
-    append_array(story, x.story, [&](const alert_entry& entry) { append_entry(story, entry); });
-  }
-  json.close();
 }
 
-response alert_response(const caf::expected<alert_record>& alert) {
+// The alert is useful without its deliveries, which a leader of an earlier release cannot report.
+response alert_response(service& s, const caf::expected<alert_record>& alert) {
   if (!alert)
     return error_response(alert.error());
   response out;
-  append_alert(out.body, *alert, true);
+  object_writer json{out.body};
+  add_alert_members(json, *alert);
+  auto& story = json.member("story");
+  append_array(story, alert->story, [&](const alert_entry& entry) { append_entry(story, entry); });
+  const auto reply = s.ask<deliveries_reply>(deliveries_request{{alert->id}});
+  if (reply && !reply->alerts.empty()) {
+    const auto& found = reply->alerts.front();
+    auto& list = json.time("reopens_at", found.reopens_at).member("deliveries");
+    append_array(list, found.receivers, [&](const receiver_delivery& x) { append_delivery(list, x); });
+  } else {
+    json.null("reopens_at").null("deliveries");
+  }
+  json.close();
   return out;
 }
 
@@ -87,33 +110,51 @@ response list_alerts(service& s, const request& x) {
   response out;
   object_writer json{out.body};
   auto& alerts = json.member("alerts");
-  append_array(alerts, page->alerts, [&](const alert_record& alert) { append_alert(alerts, alert, false); });
+  append_array(alerts, page->alerts, [&](const alert_record& alert) {
+    object_writer one{alerts};
+    add_alert_members(one, alert);
+    one.close();
+  });
   json.text_or_null("next", page->next ? text_of(*page->next) : std::string{}).integer("open", page->open).close();
   return out;
 }
 
 response get_alert(service& s, const request& x) {
   auto id = id_of(x);
-  return id ? alert_response(s.ask<alert_record>(alert_request{*id})) : no_such_alert(x);
+  return id ? alert_response(s, s.ask<alert_record>(alert_request{*id})) : no_such_alert(x);
 }
 
-constexpr std::array<field_rule<change_alert_request>, 2> change_rules{{
-  {"by", [](const input& in, change_alert_request& x) { read_text(in, 0, limits::label_bytes, x.by); }},
-  {"reason", [](const input& in, change_alert_request& x) { read_text(in, 0, limits::message_bytes, x.reason); }},
+struct alert_change_body {
+  std::string by;
+  std::string reason;
+  milliseconds lasting{0}; ///< 0: the default
+};
+
+constexpr field_rule<alert_change_body> changed_by_rule{
+  "by", [](const input& in, alert_change_body& x) { read_text(in, 0, limits::label_bytes, x.by); }};
+constexpr field_rule<alert_change_body> change_reason_rule{
+  "reason", [](const input& in, alert_change_body& x) { read_text(in, 0, limits::message_bytes, x.reason); }};
+constexpr std::array<field_rule<alert_change_body>, 2> acknowledge_rules{{changed_by_rule, change_reason_rule}};
+constexpr std::array<field_rule<alert_change_body>, 3> resolve_rules{{
+  changed_by_rule,
+  change_reason_rule,
+  {"for",
+   [](const input& in, alert_change_body& x) { read_duration(in, min_resolve_time, max_resolve_time, x.lasting); }},
 }};
 
 response change_alert(service& s, const request& x, alert_action action) {
   auto id = id_of(x);
   if (!id)
     return no_such_alert(x);
-  change_alert_request change;
+  alert_change_body body;
   if (!x.body.empty())
-    if (auto error = read_body(x, change_rules, change))
+    if (auto error =
+          action == alert_action::resolve ? read_body(x, resolve_rules, body) : read_body(x, acknowledge_rules, body))
       return std::move(*error);
-  change.id = *id;
-  change.by = author(x.who, std::move(change.by));
-  change.action = action;
-  return alert_response(s.ask<alert_record>(std::move(change)));
+  const auto by = author(x.who, std::move(body.by));
+  if (body.lasting > milliseconds{0})
+    return alert_response(s, s.ask<alert_record>(resolve_alert_request{*id, by, body.reason, body.lasting}));
+  return alert_response(s, s.ask<alert_record>(change_alert_request{*id, action, by, body.reason}));
 }
 
 response acknowledge_alert(service& s, const request& x) { return change_alert(s, x, alert_action::acknowledge); }

@@ -117,6 +117,17 @@ caf::result<alert_record> change_alert(fake_node& node, const change_alert_reque
   return alert;
 }
 
+caf::result<alert_record> resolve_alert(fake_node& node, const resolve_alert_request& x) {
+  return change_alert(node, {x.id, alert_action::resolve, x.by, std::to_string(x.lasting.count()) + " ms"});
+}
+
+caf::result<deliveries_reply> deliveries(fake_node&, const deliveries_request& x) {
+  deliveries_reply reply;
+  for (const auto& id : x.alerts)
+    reply.alerts.push_back({id, {{"ops", delivery_state::muted, "silence upgrade", {}, health_status::healthy}}});
+  return reply;
+}
+
 caf::result<try_receiver_reply> try_receiver(fake_node&, const try_receiver_request& x) {
   return try_receiver_reply{x.receiver != "broken", "250 ok"};
 }

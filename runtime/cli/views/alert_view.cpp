@@ -80,6 +80,36 @@ void print_repair_task(const command_context& context, const rest_client& client
     out.out << indent << "  | " << printable(text_of(entry, "message")) << '\n';
 }
 
+std::string delivery_detail(const boost::json::value& delivery) {
+  const auto state = text_of(delivery, "state");
+  const auto due = short_time(text_of(delivery, "due_at"));
+  if (state == "muted")
+    return "by " + text_of(delivery, "muted_by");
+  if (state == "retrying")
+    return (due.empty() ? "" : "next at " + due + "; ") + text_of(delivery, "error");
+  if (state == "sending")
+    return "task " + text_of(delivery, "task");
+  return state == "waiting" && !due.empty() ? "until " + due : std::string{};
+}
+
+void print_deliveries(const console& console, const boost::json::value& alert) {
+  table result{{{"RECEIVER", false, true}, {"DELIVERY", false, true}, {"LAST ACCEPTED", false, true}, {"DETAIL"}}};
+  for (const auto& delivery : list_of(alert, "deliveries")) {
+    const auto state = text_of(delivery, "state");
+    const auto accepted = text_of(delivery, "accepted");
+    result.add({text_of(delivery, "receiver"),
+                {shown_step(state), state == "delivered"  ? colour::green
+                                    : state == "retrying" ? colour::red
+                                                          : colour::plain},
+                accepted.empty() ? "-" : accepted + ", " + short_time(text_of(delivery, "accepted_at")),
+                delivery_detail(delivery)});
+  }
+  if (result.empty())
+    return;
+  console.out << '\n';
+  result.print(console);
+}
+
 void print_facts(const console& console, const boost::json::value& alert) {
   const auto severity = text_of(alert, "severity");
   fact_list facts;
@@ -98,6 +128,8 @@ void print_facts(const console& console, const boost::json::value& alert) {
   facts.add("node", text_of(alert, "node"));
   facts.add("since", short_time(text_of(alert, "started_at")));
   facts.add("resolved", short_time(text_of(alert, "resolved_at")));
+  if (const auto time = short_time(text_of(alert, "reopens_at")); !time.empty())
+    facts.add("raised again", "at " + time + " if it still fails, or as soon as it gets worse");
   facts.add("duration", text_of(alert, "resolved_at").empty() ? "" : lasted(alert, now()));
   facts.print(console);
   std::istringstream output{text_of(alert, "output")};
@@ -131,6 +163,7 @@ void print_alerts(const console& console, const boost::json::array& alerts, time
 void print_story(const command_context& context, const rest_client& client, const boost::json::value& alert) {
   const auto& console = context.console;
   print_facts(console, alert);
+  print_deliveries(console, alert);
   console.out << '\n';
   std::set<std::string> told; // tasks whose log was printed
   for (const auto& entry : list_of(alert, "story")) {
@@ -152,6 +185,12 @@ std::string open_alerts_text(const boost::json::value& page) {
   if (open == 0 || alerts.empty())
     return "none open";
   return format_count(open) + " open; newest: " + text_of(alerts.front(), "message");
+}
+
+std::string receiver_failure_text(const boost::json::value& receiver) {
+  if (text_of(receiver, "status") != "failing")
+    return {};
+  return "failing since " + short_time(text_of(receiver, "failing_since")) + ": " + text_of(receiver, "error");
 }
 
 } // namespace overwatch::cli

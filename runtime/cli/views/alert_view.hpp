@@ -16,4 +16,7 @@ void print_story(const command_context& context, const rest_client& client, cons
 /// `2 open; the newest: web: latency_ms is 1500 ms`
 std::string open_alerts_text(const boost::json::value& page);
 
+/// `failing since TIME: ERROR` for an entry of `GET /receivers`; empty unless the receiver fails.
+std::string receiver_failure_text(const boost::json::value& receiver);
+
 } // namespace overwatch::cli

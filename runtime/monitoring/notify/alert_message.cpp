@@ -70,6 +70,10 @@ json::object object_of(const alert_record& x) {
                       {"acknowledged_by", x.acknowledged_by}};
   if (x.resolved_at)
     result["resolved_at"] = iso_time(*x.resolved_at);
+  if (const auto* end = resolution_of(x)) {
+    result["resolution"] = end->text;
+    result["resolved_by"] = end->by;
+  }
   if (auto run = run_of(x); !run.is_nil())
     result["run"] = to_string(run);
   if (x.metric.empty() && !x.reading.note.empty())
@@ -156,10 +160,19 @@ alert_record alert_of(const json::object& x) {
                               text_at(*step, "text"),
                               {},
                               {}});
+  if (x.contains("resolution"))
+    result.story.push_back(
+      {result.changed_at, alert_step::resolved, text_at(x, "resolution"), text_at(x, "resolved_by"), {}});
   return result;
 }
 
 } // namespace
+
+const alert_entry* resolution_of(const alert_record& x) {
+  auto found = std::find_if(x.story.rbegin(), x.story.rend(),
+                            [](const auto& entry) { return entry.step == alert_step::resolved; });
+  return is_over(x) && found != x.story.rend() ? &*found : nullptr;
+}
 
 void sort_for_people(std::vector<alert_record>& alerts) {
   auto place = [](const alert_record& x) {

@@ -41,4 +41,7 @@ void sort_for_people(std::vector<alert_record>& alerts);
 
 inline bool is_over(const alert_record& x) { return x.state == alert_state::resolved; }
 
+/// The entry of a resolved alert's timeline that gives the reason; null: there is none.
+const alert_entry* resolution_of(const alert_record& x);
+
 } // namespace overwatch

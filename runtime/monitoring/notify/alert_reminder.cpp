@@ -1,9 +1,7 @@
 #include "runtime/monitoring/notify/alert_reminder.hpp"
 
-#include "actors/health/alert_selection.hpp"
 #include "config/log/log.hpp"
 #include "runtime/monitoring/notify/alertmanager_json.hpp"
-#include "runtime/monitoring/notify/receivers.hpp"
 
 #include <algorithm>
 
@@ -13,15 +11,9 @@ namespace {
 
 constexpr milliseconds gather_limit{10'000};
 constexpr milliseconds remind_limit{600'000}; // of all receivers, one after the other
-constexpr uint32_t page_size = 1'000;
+constexpr uint32_t page_size = max_delivery_alerts;
 constexpr uint32_t ended_alerts = 200; // the newest of those that are over: others were told once, which is enough
-constexpr size_t most_alerts = 10'000;
 constexpr const char* kind = "alertmanager";
-
-const alert_entry* find_step(const alert_record& x, alert_step step) {
-  auto found = std::find_if(x.story.begin(), x.story.end(), [&](const auto& entry) { return entry.step == step; });
-  return found == x.story.end() ? nullptr : &*found;
-}
 
 } // namespace
 
@@ -30,19 +22,12 @@ bool has_alertmanager(const settings& config) {
                      [](const auto& one) { return one.second.kind == kind; });
 }
 
-bool needs_reminder(const alert_record& x, const receiver_rule& rule, timestamp now) {
-  if (is_over(x) && x.resolved_at.value_or(x.changed_at) + alertmanager_echo < now)
+bool needs_reminder(const alert_record& x, const receiver_delivery& delivery, timestamp now) {
+  if (!delivery.accepted)
     return false;
-  auto was_sent = [&](const alert_entry& line) {
-    return line.step == alert_step::told && (selects_all(rule) || line.text == rule.name);
-  };
-  if (std::none_of(x.story.begin(), x.story.end(), was_sent))
-    return false; // it is held back or not selected, or its first message is still on its way
-  if (!is_severe_enough(x.severity, rule))
-    return false;
-  auto due = x.started_at + rule.after;
-  const auto* taken = find_step(x, alert_step::acknowledged);
-  return due <= now && (taken == nullptr || due <= taken->time);
+  if (is_over(x))
+    return now <= x.resolved_at.value_or(x.changed_at) + alertmanager_echo;
+  return *delivery.accepted != health_status::healthy && delivery.state != delivery_state::not_routed;
 }
 
 void alert_reminder_state::set_up(pointer self, alert_reminder_options options, gateway_actor front) {
@@ -57,54 +42,58 @@ void alert_reminder_state::look() {
   self_->request(front_, gather_limit, cluster_request{})
     .then(
       [this](const cluster_status& cluster) {
-        if (!cluster.partitions.empty() && cluster.partitions.front().leader == options_.node)
-          gather({}, {});
+        if (cluster.partitions.empty() || cluster.partitions.front().leader != options_.node)
+          return;
+        alerts_request open;
+        open.limit = page_size;
+        gather(open, {});
       },
       [](const caf::error&) {});
 }
 
-void alert_reminder_state::gather(std::vector<alert_record> before, std::optional<task_id> older_than) {
-  alerts_request x;
-  x.states = {alert_state::open, alert_state::acknowledged};
-  x.limit = page_size;
-  x.before = older_than;
+// After an error, the next look is soon enough: Alertmanager waits for four minutes.
+void alert_reminder_state::gather(alerts_request x, due_alerts due) {
   self_->request(front_, gather_limit, x)
-    .then(
-      [this, all = std::move(before)](alert_page& page) mutable {
-        all.insert(all.end(), std::make_move_iterator(page.alerts.begin()), std::make_move_iterator(page.alerts.end()));
-        if (page.next && all.size() < most_alerts)
-          gather(std::move(all), page.next);
-        else
-          add_ended(std::move(all));
-      },
-      [](const caf::error&) {}); // the next look is soon enough: Alertmanager waits for four minutes
+    .then([this, x, due = std::move(due)](alert_page& page) mutable { select(x, std::move(page), std::move(due)); },
+          [](const caf::error&) {});
 }
 
-void alert_reminder_state::add_ended(std::vector<alert_record> open) {
-  alerts_request x;
-  x.states = {alert_state::resolved};
-  x.limit = ended_alerts;
-  self_->request(front_, gather_limit, x)
+// The pages of open alerts come first, and then one of resolved alerts.
+void alert_reminder_state::select(alerts_request x, alert_page page, due_alerts due) {
+  deliveries_request wanted;
+  for (const auto& alert : page.alerts)
+    wanted.alerts.push_back(alert.id);
+  self_->request(front_, gather_limit, wanted)
     .then(
-      [this, all = std::move(open)](alert_page& page) mutable {
-        all.insert(all.end(), std::make_move_iterator(page.alerts.begin()), std::make_move_iterator(page.alerts.end()));
-        remind(all);
+      [this, x, page = std::move(page), due = std::move(due)](const deliveries_reply& reply) mutable {
+        auto alert = page.alerts.begin();
+        for (const auto& one : reply.alerts) {
+          alert = std::find_if(alert, page.alerts.end(), [&](const auto& y) { return y.id == one.alert; });
+          for (const auto& to : one.receivers)
+            if (const auto known = options_.receivers.receivers.find(to.receiver);
+                alert != page.alerts.end() && known != options_.receivers.receivers.end() &&
+                known->second.kind == kind && needs_reminder(*alert, to, options_.clock()))
+              due[to.receiver].push_back(*alert);
+        }
+        if (!x.states.empty()) {
+          remind(due);
+          return;
+        }
+        x.before = page.next;
+        if (!page.next) {
+          x.states = {alert_state::resolved};
+          x.limit = ended_alerts;
+        }
+        gather(x, std::move(due));
       },
       [](const caf::error&) {});
 }
 
-void alert_reminder_state::remind(const std::vector<alert_record>& alerts) {
+void alert_reminder_state::remind(const due_alerts& all) {
   if (under_way_ > 0)
     return; // receivers that do not answer must not make a queue
-  for (const auto& [name, receiver] : options_.receivers.receivers) {
-    std::vector<alert_record> due;
-    if (receiver.kind == kind)
-      std::copy_if(
-        alerts.begin(), alerts.end(), std::back_inserter(due),
-        [this, to = rule_of(name, receiver)](const auto& x) { return needs_reminder(x, to, options_.clock()); });
-    if (due.empty())
-      continue;
-    auto run = [courier = courier_, due, to = name](const stop_signal& stop) {
+  for (const auto& [name, alerts] : all) {
+    auto run = [courier = courier_, due = alerts, to = name](const stop_signal& stop) {
       return courier->remind_alertmanager(to, due, stop.asked);
     };
     ++under_way_;

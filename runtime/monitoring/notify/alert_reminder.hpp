@@ -1,11 +1,13 @@
 #pragma once
 
 #include "actors/interfaces/actors.hpp"
+#include "messages/delivery.hpp"
 #include "runtime/monitoring/notify/errands.hpp"
 
 #include <caf/stateful_actor.hpp>
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -19,8 +21,8 @@ struct alert_reminder_options {
   std::function<timestamp()> clock = now;
 };
 
-/// Whether a receiver was told of an alert and has to hear it again: while it is open, and for five minutes after.
-bool needs_reminder(const alert_record& x, const receiver_rule& rule, timestamp now);
+/// True if the receiver has accepted the alert and must get it again: while it is open, and for five minutes after.
+bool needs_reminder(const alert_record& x, const receiver_delivery& delivery, timestamp now);
 
 /// Says all alerts again every minute to receivers of kind `alertmanager`, which takes what it does not hear of for
 /// over. It keeps nothing: the alerts are read each time, on the node that leads the control partition.
@@ -38,9 +40,11 @@ public:
   const alert_reminder_options& options() const { return options_; }
 
 private:
-  void gather(std::vector<alert_record> before, std::optional<task_id> older_than);
-  void add_ended(std::vector<alert_record> open);
-  void remind(const std::vector<alert_record>& alerts);
+  using due_alerts = std::map<std::string, std::vector<alert_record>>; ///< by receiver
+
+  void gather(alerts_request x, due_alerts due);
+  void select(alerts_request x, alert_page page, due_alerts due);
+  void remind(const due_alerts& all);
 
   pointer self_ = nullptr;
   alert_reminder_options options_;

@@ -1,9 +1,11 @@
 #include "runtime/monitoring/notify/node_watch.hpp"
 
 #include "config/log/log.hpp"
+#include "messages/delivery.hpp"
 #include "runtime/monitoring/notify/secrets.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace overwatch {
 
@@ -72,13 +74,31 @@ void node_watch_state::judge(const node_status& status, const cluster_status& cl
     said_at_ = time;
   if (status.ready && found.empty() && is_due(beat_at_, options_.heartbeat_interval)) {
     beat_at_ = time;
-    beat();
+    beat_unless_receivers_fail();
   }
 }
 
-void node_watch_state::beat() {
+// If no receiver works, only the missing heartbeat can alert somebody. Without a response the last one stands, because
+// a leader of an earlier release never responds.
+void node_watch_state::beat_unless_receivers_fail() {
   if (options_.heartbeat_url.empty() && options_.heartbeat_url_file.empty())
     return;
+  auto decide = [this](bool all_fail) {
+    if (std::exchange(all_receivers_fail_, all_fail) != all_fail && all_fail)
+      log_line(severity::error, "notify", "all receivers are failing; heartbeats to notify.heartbeat-url stop");
+    if (!all_fail)
+      beat();
+  };
+  self_->request(front_, answer_limit, deliveries_request{})
+    .then(
+      [decide](const deliveries_reply& x) {
+        decide(!x.receivers.empty() && std::all_of(x.receivers.begin(), x.receivers.end(),
+                                                   [](const auto& one) { return one.failing_since.has_value(); }));
+      },
+      [this, decide](const caf::error&) { decide(all_receivers_fail_); });
+}
+
+void node_watch_state::beat() {
   auto run = [url = options_.heartbeat_url, file = options_.heartbeat_url_file](const stop_signal& stop) {
     return send_heartbeat(url, file, stop.asked);
   };

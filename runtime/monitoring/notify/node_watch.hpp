@@ -41,6 +41,7 @@ public:
 
 private:
   void judge(const node_status& status, const cluster_status& cluster);
+  void beat_unless_receivers_fail();
   void beat();
 
   pointer self_ = nullptr;
@@ -51,6 +52,7 @@ private:
   errand_desk errands_;
   std::optional<timestamp> said_at_;
   std::optional<timestamp> beat_at_;
+  bool all_receivers_fail_ = false;
   bool is_heard_ = true; ///< the watcher outside answered the last time
 };
 

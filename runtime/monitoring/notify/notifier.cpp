@@ -161,14 +161,8 @@ void notifier_state::took_none(uint64_t number, const delivery& result) {
   auto found = waiting_.find(number);
   if (found == waiting_.end())
     return;
-  auto again = result.again || !result.deferred.empty();
-  log_line(severity::warning, "notify",
-           again ? "failed to deliver an urgent alert; retrying" : "a receiver rejected an urgent alert",
+  log_line(severity::warning, "notify", "failed to deliver an urgent alert; retrying",
            {{"receiver", found->second.message.receiver}, {"reason", result.problem}});
-  if (!again) {
-    waiting_.erase(found);
-    return;
-  }
   if (!result.deferred.empty())
     found->second.message.only_to = result.deferred;
   self_->delayed_send(self_, std::max(found->second.pause, result.retry_after), caf::tick_atom::value, number);

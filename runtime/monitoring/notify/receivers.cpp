@@ -1,6 +1,5 @@
 #include "runtime/monitoring/notify/receivers.hpp"
 
-#include "actors/health/alert_selection.hpp"
 #include "config/text/json.hpp"
 #include "runtime/monitoring/notify/courier.hpp"
 
@@ -85,8 +84,7 @@ receiver_rule rule_of(const std::string& name, const receiver_settings& x) {
   if (x.kind == "alertmanager") { // it groups and repeats by itself
     rule.group_wait = std::chrono::seconds{1};
     rule.group_interval = std::chrono::seconds{10};
-    // `needs_reminder` looks for a delivery in the alert's timeline, which keeps only its newest lines.
-    rule.repeat = std::chrono::hours{selects_all(rule) ? 0 : 1};
+    rule.repeat = {};
   }
   return rule;
 }

@@ -77,6 +77,16 @@ std::string time_line(const alert_record& x) {
   return "From " + local_time(x.started_at) + " to " + local_time(end) + ", " + length_of(end - x.started_at) + "\n";
 }
 
+std::string resolution_line(const alert_record& x) {
+  const auto* end = resolution_of(x);
+  if (end == nullptr)
+    return {};
+  if (end->by.empty())
+    return "Resolution: " + one_line(end->text) + "\n";
+  return "Resolved by " + one_line(end->by, 100) + ", not by a check" +
+         (end->text.empty() ? "" : ": " + one_line(end->text)) + "\n";
+}
+
 std::string repair_lines(const alert_record& x) {
   std::string result;
   for (const auto& entry : x.story) {
@@ -179,7 +189,7 @@ std::string details_of(const alert_record& x, const std::string& web_ui) {
   std::string result;
   if (!x.message.empty())
     result += (is_over(x) ? "Previous problem: " : "") + one_line(x.message) + "\n";
-  result += value_line(x) + time_line(x);
+  result += value_line(x) + time_line(x) + resolution_line(x);
   if (x.flapping)
     result += "This alert is flapping. Notifications resume when it is stable.\n";
   if (!x.acknowledged_by.empty() && !is_over(x))

@@ -16,6 +16,8 @@ overwatch_test(health_actors
     lasting_failures_test.cpp
     message_plan_test.cpp
     schedule_alerts_test.cpp
+    delivery_rule_test.cpp
+    delivery_test.cpp
     edge_health_test.cpp
     edge_samples_test.cpp
     heartbeat_runs_test.cpp

@@ -22,11 +22,13 @@ TEST_F(AlertBookTest, EscalatesAndEasesInPlace) {
   EXPECT_EQ(alerts().at(0).severity, health_status::critical);
   EXPECT_EQ(alerts().at(0).message, "filesystem /var: disk_usage_percent = 96.25 % (threshold 95 %)");
   set_metric("/var", "disk_usage_percent", 85, health_status::degraded);
-  advance(2min);
+  advance(4min);
   EXPECT_EQ(reasons(), (texts{"mail: new", "mail: severity increased"}));
+  advance(1min);
+  EXPECT_EQ(reasons(), texts{"mail: severity decreased"}) << "after the group interval";
   ASSERT_EQ(all_alerts().size(), 1u);
   EXPECT_EQ(steps(alerts().at(0)), (std::vector{alert_step::raised, alert_step::told, alert_step::escalated,
-                                                alert_step::told, alert_step::eased}));
+                                                alert_step::told, alert_step::eased, alert_step::told}));
 }
 
 TEST_F(AlertBookTest, WhatWasNeverCollectedIsNotMissed) {

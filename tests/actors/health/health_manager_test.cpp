@@ -210,6 +210,24 @@ TEST_F(HealthManagerTest, EndOfAMessageIsNoticedAlsoWhenNobodyLed) {
   EXPECT_EQ(alerts().at(0).story.back().step, alert_step::told);
 }
 
+TEST_F(HealthManagerTest, FailedAttemptsOfOneTaskMakeItsReceiverFail) {
+  run();
+  auto pool = offer(std::string{notification_type}, 1);
+  report("web", health_status::unhealthy);
+  for (uint32_t i = 0; i < failing_receiver_attempts; ++i) {
+    pass_with_reports(40s);
+    EXPECT_FALSE(ask<deliveries_reply>(manager, deliveries_request{}).receivers.at(0).failing_since);
+    finish(take_assigned(pool).at(0), violation::exception, "HTTP 503");
+  }
+  pass(1s);
+  crash(memory_store::survival::none);
+  run();
+  const auto reply = ask<deliveries_reply>(manager, deliveries_request{{alerts().back().id}});
+  EXPECT_TRUE(reply.receivers.at(0).failing_since);
+  EXPECT_EQ(reply.alerts.at(0).receivers.at(0).state, delivery_state::retrying);
+  EXPECT_EQ(reply.alerts.at(0).receivers.at(0).error, "HTTP 503");
+}
+
 TEST_F(HealthManagerTest, AcknowledgedIsDurable) {
   run();
   report("web", health_status::unhealthy);

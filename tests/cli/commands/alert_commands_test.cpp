@@ -118,4 +118,22 @@ TEST(AlertsTest, StatusHasThemInOneLine) {
               HasSubstr("  2 open; newest: web: latency_ms is 1500 ms \\x1b[2J\n"));
 }
 
+TEST(AlertsTest, OneShowsItsStateAtEachReceiver) {
+  stub_node node;
+  node.on("GET /alerts/" + id, {200, slow_web + R"(,"story":[],"deliveries":[
+    {"receiver":"ops","state":"muted","muted_by":"silence upgrade"},
+    {"receiver":"chat","state":"retrying","error":"HTTP 404"}]})"});
+  EXPECT_THAT(run_command({"alerts", "show", id, "--url", node.url()}).out,
+              HasSubstr("ops       muted     -              by silence upgrade\n"
+                        "chat      retrying  -              HTTP 404\n"));
+}
+
+TEST(AlertsTest, StatusNamesAFailingReceiver) {
+  stub_node node;
+  node.on("GET /status", {200, R"({"running":true,"health_status":"healthy"})"});
+  node.on("GET /alerts?limit=1", {200, R"({"alerts":[)" + slow_web + R"(}],"next":null,"open":1})"});
+  node.on("GET /receivers", {200, R"({"receivers":[{"name":"chat","status":"failing","error":"HTTP 404"}]})"});
+  EXPECT_THAT(run_command({"status", "--url", node.url()}).out, HasSubstr("chat is failing since"));
+}
+
 } // namespace overwatch::cli

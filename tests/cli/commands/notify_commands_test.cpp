@@ -9,13 +9,15 @@ using testing::HasSubstr;
 
 TEST(NotifyTest, ReceiversAreListed) {
   stub_node node;
-  node.on("GET /receivers", {200, R"({"receivers":[{"name":"ops","kind":"email"},{"name":"pager","kind":"ntfy"}]})"});
+  node.on("GET /receivers", {200, R"({"receivers":[{"name":"ops","kind":"email","status":"ok"},
+    {"name":"pager","kind":"ntfy","status":"failing","failing_since":"2026-11-22T05:06:00Z","error":"HTTP 404"}]})"});
   for (const auto& arguments : {std::vector<std::string>{"notify"}, {"notify", "list"}}) {
     auto line = arguments;
     line.insert(line.end(), {"--url", node.url()});
     const auto run = run_command(line);
     EXPECT_EQ(run.code, 0);
-    EXPECT_EQ(run.out, "RECEIVER  KIND\nops       email\npager     ntfy\n");
+    EXPECT_EQ(run.out, "RECEIVER  KIND   STATUS\nops       email  ok\n"
+                       "pager     ntfy   failing since 2026-11-22 05:06:00 UTC: HTTP 404\n");
   }
 }
 

@@ -59,4 +59,10 @@ TEST(DoctorWorkTest, ATypeWithoutAHandlerMayBeServedByEdgeNodes) {
   EXPECT_THAT(found_by(check_work, x), ElementsAre(StartsWith("good: ")));
 }
 
+TEST(DoctorWorkTest, AFailingReceiverIsAProblem) {
+  const auto x = answering({{"/receivers", R"({"receivers":[{"name":"ops","status":"ok"},
+    {"name":"chat","status":"failing","failing_since":"2026-11-22T05:06:00Z","error":"HTTP 404"}]})"}});
+  EXPECT_THAT(found_by(check_work, x), ElementsAre(AllOf(StartsWith("problem: receiver chat"), HasSubstr("HTTP 404"))));
+}
+
 } // namespace overwatch::cli::doctor

@@ -85,3 +85,18 @@ TEST_F(AlertsTest, ArePutIntoSomebodysHands) {
   EXPECT_EQ(call("POST", "/alerts/01935000-0000-7000-8000-00000000002a/ack").status, 404);
   EXPECT_EQ(error_field(call("POST", "/alerts/" + id + "/ack", R"({"who":"ann"})")), "/who");
 }
+
+TEST_F(AlertsTest, OneHasItsStateAtEachReceiver) {
+  auto delivery = json_of(call("GET", "/alerts/" + add())).at("deliveries").at(0);
+  EXPECT_EQ(delivery.at("state").as_string(), "muted");
+  EXPECT_EQ(delivery.at("muted_by").as_string(), "silence upgrade");
+  EXPECT_EQ(delivery.at("accepted").as_string(), "resolved");
+}
+
+TEST_F(AlertsTest, OnlyAResolveTakesATime) {
+  auto path = "/alerts/" + add();
+  EXPECT_EQ(error_field(call("POST", path + "/ack", R"({"for":"2h"})")), "/for");
+  EXPECT_EQ(error_field(call("POST", path + "/resolve", R"({"for":0})")), "/for");
+  EXPECT_EQ(call("POST", path + "/resolve", R"({"for":"2h"})").status, 200);
+  EXPECT_EQ(node->alert_changes.at(0).reason, "7200000 ms");
+}

@@ -1,11 +1,13 @@
 #include "runtime/monitoring/notify/alert_reminder.hpp"
 #include "runtime/monitoring/notify/node_alarms.hpp"
+#include "runtime/monitoring/notify/node_watch.hpp"
 #include "runtime/monitoring/notify/notifier.hpp"
 #include "tests/monitoring/notify/outside.hpp"
 #include "tests/monitoring/notify/samples.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
+#include <caf/event_based_actor.hpp>
 #include <caf/scoped_actor.hpp>
 #include <caf/send.hpp>
 #include <gmock/gmock.h>
@@ -85,7 +87,7 @@ TEST_F(NotifierTest, TrialShowsWhatTheReceiverAnswered) {
 }
 
 TEST_F(NotifierTest, UrgentAlertIsToldOnceAnHourAndWhenItIsOver) {
-  outside server{{"web", "--answers", "500,200"}};
+  outside server{{"web", "--answers", "404,200"}};
   start(server.url());
   say(full_disk());
   say(full_disk());
@@ -214,28 +216,40 @@ TEST(NodeAlarmsTest, MajorityIsMissedAfterAnElectionWouldHaveBeenOver) {
   EXPECT_THAT(found[0].message, testing::AllOf(HasSubstr("1 of 2 partitions"), HasSubstr("db2")));
 }
 
-TEST(AlertReminderTest, RemindsOfWhatWasToldUntilFiveMinutesAfterItsEnd) {
-  receiver_rule receiver{"ops"};
-  receiver.after = std::chrono::minutes{15};
+TEST(AlertReminderTest, RepeatsWhatTheReceiverAcceptedUntilFiveMinutesAfterItsEnd) {
   auto alert = full_disk();
   auto later = time_of(night + 3'600);
-  EXPECT_FALSE(needs_reminder(alert, receiver, later)) << "nobody was told yet";
-  alert.story = {{time_of(night + 900), alert_step::told, "", {}, {}}};
-  EXPECT_TRUE(needs_reminder(alert, receiver, later));
-  EXPECT_FALSE(needs_reminder(alert, receiver, time_of(night + 60))) << "it is not its turn";
+  receiver_delivery delivery{"ops", delivery_state::retrying};
+  EXPECT_FALSE(needs_reminder(alert, delivery, later));
+  delivery.accepted = health_status::critical;
+  delivery.state = delivery_state::muted;
+  EXPECT_TRUE(needs_reminder(alert, delivery, later));
   auto over = with_end(alert, night + 3'600);
-  EXPECT_TRUE(needs_reminder(over, receiver, time_of(night + 3'800)));
-  EXPECT_FALSE(needs_reminder(over, receiver, time_of(night + 4'000)));
-  alert.story.push_back({time_of(night + 600), alert_step::acknowledged, "", {}, {}});
-  EXPECT_FALSE(needs_reminder(alert, receiver, later)) << "somebody took care of it before its turn";
+  EXPECT_TRUE(needs_reminder(over, delivery, time_of(night + 3'800)));
+  EXPECT_FALSE(needs_reminder(over, delivery, time_of(night + 4'000)));
+  delivery.accepted = health_status::healthy;
+  EXPECT_FALSE(needs_reminder(alert, delivery, later)) << "it was raised again during a mute";
 }
 
-TEST(AlertReminderTest, ReceiverThatSelectsIsRemindedOnlyOfItsOwnAlerts) {
-  receiver_rule receiver{"dba"};
-  receiver.tags = {"db"};
-  auto alert = full_disk();
-  alert.story = {{time_of(night), alert_step::told, "ops", {}, {}}};
-  EXPECT_FALSE(needs_reminder(alert, receiver, time_of(night + 60)));
-  alert.story.push_back({time_of(night), alert_step::told, "dba", {}, {}});
-  EXPECT_TRUE(needs_reminder(alert, receiver, time_of(night + 60)));
+TEST_F(NotifierTest, ExternalHeartbeatStopsWhileAllReceiversFail) {
+  constexpr int recovers_at = 20;
+  outside server{{"web"}};
+  auto requests = std::make_shared<std::atomic<int>>(0);
+  auto front = self_->spawn<caf::linked>([requests](caf::event_based_actor*) -> caf::behavior {
+    node_status ready;
+    ready.ready = true;
+    return {[ready](const status_request&) { return ready; }, [](const cluster_request&) { return cluster_status{}; },
+            [requests](const deliveries_request&) {
+              deliveries_reply reply{{{"mail", timestamp{}}, {"chat", timestamp{}}}, {}};
+              if (++*requests == recovers_at)
+                reply.receivers[1].failing_since.reset();
+              return reply;
+            }};
+  });
+  node_watch_options options;
+  options.heartbeat_url = server.url();
+  options.look_interval = options.heartbeat_interval = milliseconds{5};
+  self_->spawn<caf::linked>(node_watch, options, caf::actor_cast<gateway_actor>(front), notifier_actor{});
+  EXPECT_EQ(server.told(1).size(), 1u);
+  EXPECT_GE(*requests, recovers_at);
 }

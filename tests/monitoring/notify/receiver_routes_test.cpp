@@ -17,13 +17,16 @@ struct message_config : caf::actor_system_config {
   message_config() { add_messages(*this); }
 };
 
-/// Answers trials alone.
+/// Knows one receiver, which fails.
 caf::behavior played_gateway(caf::event_based_actor*) {
   return {[](const try_receiver_request& x) -> caf::result<try_receiver_reply> {
-    if (x.receiver != "my pager")
-      return make_error(ec::not_found, "it is no receiver");
-    return try_receiver_reply{false, "it answered 403"};
-  }};
+            if (x.receiver != "my pager")
+              return make_error(ec::not_found, "it is no receiver");
+            return try_receiver_reply{false, "it answered 403"};
+          },
+          [](const deliveries_request&) {
+            return deliveries_reply{{{"my pager", timestamp{}, "HTTP 403"}}, {}};
+          }};
 }
 
 } // namespace
@@ -45,7 +48,9 @@ TEST(ReceiverRoutesTest, ShowNamesAndKindsAndTryThem) {
   ASSERT_TRUE(server);
   support::http_client client{(*server)->port()};
   EXPECT_EQ(client.get("/api/overwatch/receivers").body,
-            R"({"receivers":[{"name":"my pager","kind":"ntfy"},{"name":"ops","kind":"email"}]})");
+            R"({"receivers":[{"name":"my pager","kind":"ntfy","status":"failing",)"
+            R"("failing_since":"1970-01-01T00:00:00.000000Z","error":"HTTP 403"},)"
+            R"({"name":"ops","kind":"email","status":"unknown","failing_since":null,"error":null}]})");
   auto tried = client.post("/api/overwatch/receivers/my%20pager/test");
   EXPECT_EQ(tried.status, 200);
   EXPECT_EQ(tried.body, R"({"receiver":"my pager","taken":false,"answer":"it answered 403"})");

@@ -287,3 +287,15 @@ TEST(SentencesTest, LinkForDiscordIsNotEscaped) {
   ASSERT_NE(link, "");
   EXPECT_THAT(discord_body(message), HasSubstr(link));
 }
+
+TEST(ResolutionTextTest, NamesWhyThereWasNoGoodMeasurement) {
+  auto details = [](const char* text, const char* by) {
+    auto alert = with_end(full_disk(), night + 60);
+    alert.story.push_back({time_of(night + 60), alert_step::resolved, text, by, {}});
+    alert_message message;
+    EXPECT_EQ(read_notification(write_notification({"ops", "db1", {alert}, "resolved"}), message), "");
+    return details_of(message.alerts.at(0), {});
+  };
+  EXPECT_THAT(details("the monitor was removed", ""), HasSubstr("Resolution: the monitor was removed\n"));
+  EXPECT_THAT(details("it is known", "ann"), HasSubstr("Resolved by ann, not by a check: it is known\n"));
+}

@@ -44,14 +44,15 @@ function Settings({path, query}) {
 
 function Receivers() {
   const may = useMay('operator');
-  const receivers = useData((signal) => get('receivers', {}, signal), []);
+  const receivers = useData((signal) => get('receivers', {}, signal), [], {wants: (x) => x.kind.startsWith('alert_'), every: 30000});
   const [results, set] = useState({});
   const test = (id) => async () => {
     set((old) => ({...old, [id]: null}));
     const x = await post(`receivers/${encodeURIComponent(id)}/test`);
     set((old) => ({...old, [id]: x}));
   };
-  const columns = [{name: 'Receiver', of: (x) => html`<strong>${x.id}</strong>`}, {name: 'Kind', of: (x) => x.kind}];
+  const columns = [{name: 'Receiver', of: (x) => html`<strong>${x.id}</strong>`}, {name: 'Kind', of: (x) => x.kind},
+    {name: 'Status', class: 'bare', of: (x) => html`<${Status} plain value=${{ok: 'healthy', failing: 'failed'}[x.status] ?? 'no_data'} word=${x.status} /> ${x.error}`}];
   if (may) columns.push(
     {name: 'Test result', class: 'wide bare', of: ({id}) => html`<span role="status">${results[id] && html`
       <${Status} value=${results[id].taken ? 'completed' : 'failed'} word=${results[id].taken ? 'delivered' : 'failed'} /> ${results[id].answer.slice(0, 500)}`}</span>`},

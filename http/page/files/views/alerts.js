@@ -26,9 +26,9 @@ function Buttons({alert, reload, primary}) {
     reload();
   }} />`;
   return html`<span class="row">${alert.state === 'open' && html`
-      <${Action} class=${primary ? 'main' : ''} act=${act('ack', 'Alert acknowledged')} title="Stops reminders and escalation">Acknowledge</${Action}>`}
+      <${Action} class=${primary ? 'main' : ''} act=${act('ack', 'Alert acknowledged')} title="Stops reminders and escalation, unless the severity rises">Acknowledge</${Action}>`}
     <${Show} button="Silence…" title="New silence">${silence}</${Show}>
-    <${Action} act=${act('resolve', 'Alert resolved')} ask=${{text: 'Resolve this alert?', detail: 'It is resolved regardless of what its monitor reports.', yes: 'Resolve'}}>Resolve</${Action}></span>`;
+    <${Action} act=${act('resolve', 'Alert resolved')} ask=${{text: 'Resolve this alert?', detail: 'It is raised again if it gets worse, or if it still fails after 24 hours.', yes: 'Resolve'}}>Resolve</${Action}></span>`;
 }
 
 const suppression = (x) => html`Notifications suppressed by ${x.held_by.startsWith('silence ') ? html`<a href=${link(['health', 'silences'])}>a silence</a>` : x.held_by}`;
@@ -69,6 +69,26 @@ const steps = {
   gave_up: ['failed', 'Auto-remediation failed; escalated'], resolved: ['resolved', 'Resolved'],
 };
 
+// For each state of a delivery: the status that it looks like, and its label.
+const deliveryStates = {
+  delivered: ['completed', 'Delivered'], sending: ['running', 'Sending'], waiting: ['queued', 'Waiting'], retrying: ['retrying', 'Retrying'],
+  muted: ['skipped', 'Muted'], not_routed: ['pending', 'Not routed'],
+};
+
+function Mute({by}) {
+  const [kind, id] = by.split(' ');
+  const to = {silence: ['health', 'silences'], alert: ['health', 'alerts', id], repair: ['tasks', id]}[kind];
+  return html`by ${to ? html`<a href=${link(to)}>${by}</a>` : by}`;
+}
+
+const Deliveries = ({deliveries}) => html`<${Panel} title="Receivers" flush><${Table} label="Receivers" rows=${deliveries.map((x) => ({...x, id: x.receiver}))} columns=${[
+  {name: 'Receiver', of: (x) => x.receiver},
+  {name: 'Delivery', class: 'bare', of: (x) => html`<${Status} plain value=${deliveryStates[x.state]?.[0] ?? 'pending'} word=${deliveryStates[x.state]?.[1] ?? x.state} />`},
+  {name: 'Detail', class: 'wide', of: (x) => html`${x.muted_by && html`<${Mute} by=${x.muted_by} />`}${x.error} ${x.task && html`<a href=${link(['tasks', x.task])}>View task</a>`}`},
+  {name: 'Last accepted', of: (x) => x.accepted && html`${x.accepted}, <${Time} value=${x.accepted_at} />`},
+  {name: 'Next notification', of: (x) => x.due_at && html`<${Time} value=${x.due_at} />`},
+]} /></${Panel}>`;
+
 export function Alert({name: id, path, query}) {
   const found = useData((signal) => get(`alerts/${encodeURIComponent(id)}`, {}, signal), [id], live);
   const zone = useZone();
@@ -78,6 +98,7 @@ export function Alert({name: id, path, query}) {
       badge=${x && html`<${Status} value=${x.severity} /><${Status} value=${x.state} />`}>${x && html`<${Buttons} alert=${x} reload=${found.reload} primary />`}</${PageHeader}>
     <${Loaded} of=${found}>${x && html`<div class="stack">${x.held_by && html`<${Notice} tone="quiet"><p>${suppression(x)}</p></${Notice}>`}
     ${x.output && html`<${Panel} title="Output"><pre tabindex="0">${x.output}</pre></${Panel}>`}
+    ${x.deliveries?.length > 0 && html`<${Deliveries} deliveries=${x.deliveries} />`}
     <div class="split"><${Panel} title="Timeline"><ol class="story">${x.story.map((y) => {
       const [status, label] = steps[y.step] ?? ['pending', y.step];
       return html`<li><time datetime=${y.time}>${wallTime(y.time, zone)}</time><span><strong><${Status} plain value=${status} word=${label} /></strong>${
@@ -85,8 +106,9 @@ export function Alert({name: id, path, query}) {
     })}</ol></${Panel}>
     <${Panel} title="Details"><dl class="facts"><dt>Started</dt><dd><${Time} value=${x.started_at} /></dd>
       ${x.resolved_at && html`<dt>Resolved</dt><dd><${Time} value=${x.resolved_at} /></dd>`}
+      ${x.reopens_at && html`<dt>Raised again</dt><dd><${Time} value=${x.reopens_at} /> if it still fails, or as soon as it gets worse</dd>`}
       ${x.monitor && html`<dt>Monitor</dt><dd><a href=${link(['health', 'monitors', x.monitor])}>${x.monitor}</a></dd>`}
-      <dt>Resource</dt><dd><a href=${link(['health', 'metrics'], {of: resource, name: x.metric})}>${x.resource_type} ${x.resource_id}</a></dd>
+      <dt>Resource</dt><dd><a href=${x.resource_type === 'receiver' ? link(['admin', 'receivers']) : link(['health', 'metrics'], {of: resource, name: x.metric})}>${x.resource_type} ${x.resource_id}</a></dd>
       ${x.node && html`<dt>Node</dt><dd>${x.node}</dd>`}</dl></${Panel}></div>
     ${x.metric && html`<div><${Range} path=${path} query=${query} /><${Series} resource=${resource} name=${x.metric}
       reading=${x.reading} ...${rangeOf(query)} path=${path} query=${query} /></div>`}</div>`}</${Loaded}>`;

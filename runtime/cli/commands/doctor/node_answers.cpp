@@ -19,7 +19,7 @@ constexpr milliseconds longest_answer{4'000};
 constexpr milliseconds longest_talk{10'000};
 constexpr const char* health_path = "/health";
 constexpr std::array further_paths{"/status", "/cluster",          "/config",   "/pools", "/stats",
-                                   "/rules",  "/alerts?limit=100", "/monitors", "/edges"};
+                                   "/rules",  "/alerts?limit=100", "/monitors", "/edges", "/receivers"};
 
 double seconds_between(timestamp from, timestamp to) { return std::chrono::duration<double>(to - from).count(); }
 

@@ -47,6 +47,13 @@ void judge_alerts(const json::value& page, report& out) {
           "alerts: " + open_alerts_text(page) + "; `overwatch alerts` lists them");
 }
 
+void judge_receivers(const json::value& receivers, report& out) {
+  for (const auto& receiver : list_of(receivers, "receivers"))
+    if (const auto failure = receiver_failure_text(receiver); !failure.empty())
+      out.add(grade::problem, "receiver " + text_of(receiver, "name") + " is " + failure +
+                                "; after fixing it, run `overwatch notify test " + text_of(receiver, "name") + "`");
+}
+
 // What a monitor measured and found bad is an alert. Here: those that see nothing.
 void judge_monitors(const json::value& monitors, report& out) {
   sentences found{out, "`overwatch monitors` lists them"};
@@ -113,6 +120,7 @@ void check_work(const subject& x, report& out) {
   const auto& monitors = x.answers.at("/monitors");
   const auto& stats = x.answers.at("/stats");
   judge_alerts(x.answers.at("/alerts?limit=100"), out);
+  judge_receivers(x.answers.at("/receivers"), out);
   if (number_of(x.answers.at("/status"), "uptime").value_or(0) > time_of_first_looks_s)
     judge_monitors(monitors, out);
   judge_rules(x.answers.at("/rules"), out);

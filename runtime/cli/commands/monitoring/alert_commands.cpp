@@ -65,9 +65,12 @@ exit_code show_alert(const command_context& context, const std::string& text) {
 
 // One request per alert; goes on after a refusal, and ends with its code.
 exit_code change_alerts(const command_context& context, const std::vector<std::string>& ids, const char* action,
-                        const account& who) {
+                        const account& who, const std::string& lasting) {
+  auto content = body_of(who);
+  if (!lasting.empty())
+    content["for"] = seconds_of(lasting, "--for");
   const auto client = context.client();
-  const auto body = json_of(body_of(who));
+  const auto body = json_of(content);
   auto worst = exit_code::good;
   std::string answers;
   for (const auto& text : ids)
@@ -102,14 +105,19 @@ void add_change_command(CLI::App* alerts, command_context& context, const char* 
   struct change_options {
     std::vector<std::string> ids;
     account who;
+    std::string lasting;
   };
   auto options = std::make_shared<change_options>();
   auto* command = alerts->add_subcommand(name, meaning);
   command->add_option("ID", options->ids, "Alert ids")->required();
   add_account_options(command, options->who, false);
+  if (std::string_view{action} == "resolve")
+    command->add_option("--for", options->lasting, "Raise the alert again after this time if it still fails [24h]")
+      ->type_name("DURATION");
   command->footer(std::string{"Example:\n  overwatch alerts "} + name + " 019ab3d2 --reason \"investigating\"");
-  runs(command, context,
-       [&context, options, action] { return change_alerts(context, options->ids, action, options->who); });
+  runs(command, context, [&context, options, action] {
+    return change_alerts(context, options->ids, action, options->who, options->lasting);
+  });
 }
 
 } // namespace
@@ -129,13 +137,13 @@ void add_alert_commands(CLI::App& app, command_context& context) {
   runs(list, context, [&context, open] { return list_alerts(context, alert_query(*open), none_open); });
 
   auto id = std::make_shared<std::string>();
-  auto* show = alerts->add_subcommand("show", "Show an alert and its timeline");
+  auto* show = alerts->add_subcommand("show", "Show an alert, its state at each receiver and its timeline");
   show->add_option("ID", *id, "Alert id")->required();
   show->footer("Example:\n  overwatch alerts show 019ab3d2");
   runs(show, context, [&context, id] { return show_alert(context, *id); });
 
-  add_change_command(alerts, context, "ack", "Acknowledge alerts and stop further notifications", "ack");
-  add_change_command(alerts, context, "resolve", "Resolve alerts manually, regardless of the monitor's state",
+  add_change_command(alerts, context, "ack", "Acknowledge alerts: no notifications unless their severity rises", "ack");
+  add_change_command(alerts, context, "resolve", "Resolve alerts manually, until they get worse or a time has passed",
                      "resolve");
 
   auto past = std::make_shared<alert_filter>();

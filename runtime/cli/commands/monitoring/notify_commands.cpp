@@ -4,6 +4,7 @@
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
+#include "runtime/cli/views/alert_view.hpp"
 
 #include <memory>
 #include <ostream>
@@ -16,9 +17,14 @@ namespace {
 exit_code list_receivers(const command_context& context) {
   const auto reply = context.client().request("GET", "/receivers");
   return answer(context, reply, [&](const boost::json::value& content) {
-    table result{{{"RECEIVER"}, {"KIND", false, true}}};
-    for (const auto& receiver : list_of(content, "receivers"))
-      result.add({text_of(receiver, "name"), text_of(receiver, "kind")});
+    table result{{{"RECEIVER"}, {"KIND", false, true}, {"STATUS"}}};
+    for (const auto& receiver : list_of(content, "receivers")) {
+      const auto failure = receiver_failure_text(receiver);
+      result.add(
+        {text_of(receiver, "name"),
+         text_of(receiver, "kind"),
+         {failure.empty() ? text_of(receiver, "status") : failure, failure.empty() ? colour::plain : colour::red}});
+    }
     if (result.empty())
       context.console.out
         << "no receivers, so alerts send no notifications: define one in the node's configuration file, such as\n"
@@ -54,7 +60,7 @@ void add_notify_commands(CLI::App& app, command_context& context) {
                  "Examples:\n"
                  "  overwatch notify\n"
                  "  overwatch notify test ops");
-  auto* all = notify->add_subcommand("list", "List the node's receivers and their kinds");
+  auto* all = notify->add_subcommand("list", "List the node's receivers, and whether they fail");
   all->footer("Example:\n  overwatch notify list");
   runs(all, context, list);
 

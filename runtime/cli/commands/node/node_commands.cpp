@@ -51,6 +51,16 @@ void add_node_facts(fact_list& facts, const boost::json::value& node) {
             disk == "ok" ? colour::plain : colour::red);
 }
 
+void add_receiver_facts(fact_list& facts, const command_context& context) {
+  const auto reply = context.client().send("GET", "/receivers");
+  if (!reply.good())
+    return;
+  const auto content = content_of(reply);
+  for (const auto& receiver : list_of(content, "receivers"))
+    if (const auto failure = receiver_failure_text(receiver); !failure.empty())
+      facts.add("receiver", text_of(receiver, "name") + " is " + failure, colour::red);
+}
+
 // One line. An older node knows of none; without a leader nobody knows them, and the status must not wait for that.
 void add_alert_fact(fact_list& facts, const command_context& context) {
   constexpr milliseconds longest_wait{2'000};
@@ -69,6 +79,8 @@ void add_alert_fact(fact_list& facts, const command_context& context) {
   }
   const auto page = content_of(reply);
   facts.add("alerts", open_alerts_text(page), count_of(page, "open") > 0 ? colour::red : colour::green);
+  if (count_of(page, "open") > 0) // a failing receiver has an alert
+    add_receiver_facts(facts, context);
 }
 
 exit_code show_readiness(const command_context& context) {

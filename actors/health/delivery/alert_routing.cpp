@@ -1,0 +1,60 @@
+#include "actors/health/delivery/alert_routing.hpp"
+
+#include "actors/health/alert_book.hpp"
+#include "actors/health/alert_selection.hpp"
+#include "actors/health/monitor_book.hpp"
+#include "actors/health/schedule_alerts.hpp"
+#include "actors/seams/notification.hpp"
+#include "messages/alert.hpp"
+#include "messages/delivery.hpp"
+#include "messages/monitor.hpp"
+
+#include <algorithm>
+#include <vector>
+
+namespace overwatch {
+
+bool alert_routing::is_selected(const receiver_rule& to, const alert_record& x) const {
+  if (is_receiver_alert(x))
+    return to.name != x.resource_id && hears_of_receivers(to);
+  if (selects_all(to))
+    return true;
+  if (is_schedule_alert(x))
+    return selects(to, x, schedules_->tags_of(x.resource_id));
+  if (x.monitor.empty() ? selects(to, x, {}) : selects_monitor(to, x.monitor))
+    return true;
+  return reports_dead_node(x) && selects_monitor_on(to, x.resource_id);
+}
+
+bool alert_routing::selects_monitor(const receiver_rule& to, const std::string& name) const {
+  alert_record any;
+  any.monitor = name;
+  const auto* monitor = to.tags.empty() ? nullptr : monitors_->find(name);
+  return selects(to, any, monitor != nullptr ? tags_of(*monitor) : std::vector<std::string>{});
+}
+
+// A new leader does not know the labels of a dead server, so any monitor with labels counts for it then.
+bool alert_routing::selects_monitor_on(const receiver_rule& to, const std::string& node) const {
+  auto is_missed = [&](const std::string& name) {
+    const auto& monitor = *monitors_->find(name);
+    return !monitor.paused && !is_pushed(monitor) && selects_monitor(to, name);
+  };
+  auto is_missed_there = [&, edge = edges_->find(node)](const std::string& name) {
+    return is_missed(name) && (edge != nullptr ? edges_->is_assigned(*edge, name) : !plan_->is_deselected(node, name));
+  };
+  const auto& pinned = monitors_->on_node(node);
+  const auto& spread = monitors_->on_many_nodes();
+  return std::any_of(pinned.begin(), pinned.end(), is_missed) ||
+         std::any_of(spread.begin(), spread.end(), is_missed_there);
+}
+
+bool alert_routing::hears_of_receivers(const receiver_rule& to) const {
+  auto selects_node = [this](const receiver_rule& x) {
+    return selects_monitor(x, std::string{name_of(monitor_kind::node)});
+  };
+  return selects_node(to) || std::none_of(receivers_->begin(), receivers_->end(), [&](const auto& other) {
+           return selects_node(other) && !alerts_->has_open(std::string{receiver_resource_type}, other.name);
+         });
+}
+
+} // namespace overwatch

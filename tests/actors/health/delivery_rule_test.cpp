@@ -1,0 +1,476 @@
+#include "actors/health/health_book.hpp"
+#include "actors/health/judgement.hpp"
+#include "actors/seams/notification.hpp"
+#include "messages/alert.hpp"
+#include "messages/monitor.hpp"
+#include "messages/task.hpp"
+#include "tests/actors/health/played_health.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <iterator>
+#include <map>
+#include <memory>
+#include <random>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+/// Plays random histories, and checks what the receivers have accepted against what was measured and what users did:
+/// every matching receiver has the current severity of every failure, or is being retried, or a mute covers it.
+/// The checks never read the state of the health book.
+namespace overwatch::test {
+
+namespace {
+
+enum class planted_bug : uint8_t {
+  none,
+  acknowledgement_covers_worse,
+  resolve_covers_worse,
+  resolve_never_expires,
+  silence_never_ends,
+  dependency_mutes_everyone,
+  dead_node_mutes_everyone,
+  repair_mutes_for_ever,
+  flapping_never_ends,
+  rejection_counts_as_accepted,
+  restart_sends_again
+};
+
+constexpr auto rule_step = 10s;
+constexpr auto rule_settling = 25min; // longer than flapping, repairs, `after` and any backoff last
+constexpr auto rule_tail = 6min;      // in which nothing changes any more
+constexpr auto brief_mute = 3min;
+constexpr auto long_mute = 100 * 24h;
+
+/// A resource id and a metric, which is how a receiver tells alerts apart.
+using rule_subject = std::pair<std::string, std::string>;
+
+struct modelled_service {
+  std::string node;
+  std::string depends_on{};
+  std::string tag{};
+  bool is_down = false;
+  health_status latency = health_status::healthy;
+  timestamp silenced_until{};
+};
+
+/// An acknowledgement or a manual resolve.
+struct modelled_cover {
+  health_status severity = health_status::healthy;
+  timestamp until;
+};
+
+struct modelled_receiver {
+  enum class mode : uint8_t { accepts, unreachable, rejects };
+  mode behaviour = mode::accepts;
+  std::deque<submission> queue;
+  std::map<rule_subject, std::pair<health_status, bool>> view; ///< the accepted severity, and whether it flaps
+  std::set<rule_subject> rejected;                             ///< since it last accepted them
+  size_t failures_in_a_row = 0;
+  size_t accepted = 0;
+  size_t attempts = 0;
+
+  health_status severity_of(const rule_subject& x) const {
+    const auto found = view.find(x);
+    return found == view.end() ? health_status::healthy : found->second.first;
+  }
+};
+
+class delivery_history : public played_health {
+public:
+  delivery_history(uint64_t seed, planted_bug bug) : random_{seed}, bug_{bug} {
+    answer_messages = false;
+    nodes["n2"] = 0;
+    receivers = {{"mail"}, {"pager", health_status::critical, 2min}, {"web-team"}, {"db-team"}};
+    receivers[1].tracks_groups = true;
+    receivers[2].tags = {"web"};
+    receivers[3].tags = {"db"};
+    for (auto& x : receivers) {
+      x.repeat = {};
+      inboxes_[x.name];
+    }
+    lead();
+    for (const auto& [name, x] : services_)
+      define(name);
+  }
+
+  /// The first violation; empty: none.
+  std::string play(size_t rounds) {
+    for (size_t round = 0; round < rounds && violation_.empty(); ++round) {
+      const auto events = 1 + pick(10);
+      for (size_t i = 0; i < events; ++i) {
+        act();
+        pass(rule_step * (1 + pick(9)));
+      }
+      pass(rule_settling);
+      check_counts(events);
+      for (const auto& to : receivers)
+        check_receiver(to);
+    }
+    return violation_;
+  }
+
+private:
+  void TestBody() override {}
+
+  size_t pick(size_t count) { return random_() % count; }
+
+  void expect(bool holds, const std::string& what) {
+    if (!holds && violation_.empty())
+      violation_ = what + ", after:" + story_;
+  }
+
+  // -- the world
+
+  void define(const std::string& name) {
+    monitor(name, [&](monitor_definition& x) {
+      const auto& service = services_.at(name);
+      x.node = service.node;
+      x.options["tags"] = service.tag;
+      if (!service.depends_on.empty())
+        x.depends_on = {service.depends_on};
+      if (name == "app") {
+        auto task = std::make_shared<task_spec>();
+        task->task_type = "repair";
+        x.repair.task = {std::move(task), std::make_shared<const std::string>("{}")};
+      }
+    });
+  }
+
+  std::map<rule_subject, health_status> truth() const {
+    std::map<rule_subject, health_status> result;
+    for (const auto& [name, x] : services_) {
+      result[{name, ""}] = x.is_down ? health_status::unhealthy : health_status::healthy;
+      result[{name, "latency_ms"}] = x.latency;
+    }
+    result[{"n2", std::string{report_age_metric}}] = down.empty() ? health_status::healthy : health_status::critical;
+    return result;
+  }
+
+  void measure() {
+    for (const auto& [name, x] : services_) {
+      auto& state = set(name, x.is_down ? health_status::unhealthy : health_status::healthy, x.node);
+      state.status = worse(state.status, x.latency);
+      state.readings = {{"latency_ms", 1, "ms", x.latency, {}, now, {}}};
+    }
+    for (const auto& [subject, severity] : truth()) {
+      if (severity == health_status::healthy)
+        healthy_at_[subject] = now;
+      for (auto* covers : {&acknowledged_, &resolved_})
+        if (const auto found = covers->find(subject); found != covers->end() && severity > found->second.severity)
+          covers->erase(found);
+      if (severity == health_status::healthy)
+        resolved_.erase(subject);
+    }
+    for (const auto* node : {"n1", "n2"})
+      if (down.count(node) == 0)
+        report(node);
+  }
+
+  void pass(std::chrono::seconds duration) {
+    for (; duration > 0s; duration -= rule_step) {
+      now += rule_step;
+      measure();
+      plant_bug();
+      run_tasks();
+      write();
+    }
+  }
+
+  void end_task(const submission& task, bool completed) {
+    ended_[task.spec->id] = completed;
+    book->task_ended(task.spec->id, completed, completed ? "" : "HTTP 404", now);
+  }
+
+  void run_tasks() {
+    for (const auto& task : std::exchange(tasks, {}))
+      if (task.spec->task_type == notification_type)
+        inboxes_.at(written.at(std::stoul(*task.payload)).receiver).queue.push_back(task);
+      else
+        end_task(task, true);
+    for (auto& [name, to] : inboxes_) {
+      if (!to.queue.empty() && to.behaviour == modelled_receiver::mode::unreachable) {
+        ++to.attempts;
+        ++to.failures_in_a_row;
+        book->attempt_failed(to.queue.front().spec->id, "connection refused", now);
+        continue;
+      }
+      for (const auto& task : std::exchange(to.queue, {}))
+        deliver(to, task);
+    }
+  }
+
+  void deliver(modelled_receiver& to, const submission& task) {
+    const auto& message = written.at(std::stoul(*task.payload));
+    const auto accepts = to.behaviour == modelled_receiver::mode::accepts;
+    ++to.attempts;
+    to.failures_in_a_row = accepts ? 0 : to.failures_in_a_row + 1;
+    if (accepts)
+      accept(to, message);
+    else
+      for (const auto& x : message.alerts)
+        to.rejected.emplace(x.resource_id, x.metric);
+    end_task(task, accepts || bug_ == planted_bug::rejection_counts_as_accepted);
+  }
+
+  void accept(modelled_receiver& to, const notification& message) {
+    ++to.accepted;
+    auto is_news = message.reason == "needs attention";
+    for (const auto& x : message.alerts) {
+      const rule_subject subject{x.resource_id, x.metric};
+      const std::pair state{x.resolved_at ? health_status::healthy : x.severity, x.flapping};
+      is_news = to.rejected.erase(subject) > 0 || is_news || to.view[subject] != state;
+      to.view[subject] = state;
+      const auto is_manual = std::any_of(x.story.begin(), x.story.end(), [&](const auto& line) {
+        return line.step == alert_step::resolved && line.time == x.resolved_at && !line.by.empty();
+      });
+      if (x.resolved_at && x.resource_type != receiver_resource_type)
+        expect(is_manual || healthy_at_[subject] >= x.started_at,
+               message.receiver + " got an all-clear for " + x.resource_id + " without a good measurement");
+    }
+    expect(is_news, message.receiver + " got a duplicate (" + message.reason + ")");
+  }
+
+  // -- events
+
+  void act() {
+    auto& [name, service] = *std::next(services_.begin(), static_cast<std::ptrdiff_t>(pick(services_.size())));
+    const auto kind = pick(16);
+    if (kind < 6 && down.count(service.node) == 0)
+      change_measurement(name, service, kind);
+    else if (kind < 10)
+      change_alert(kind < 8 ? alert_action::acknowledge : alert_action::resolve);
+    else if (kind == 10)
+      change_silence(name, service);
+    else if (kind == 11)
+      change_routing(name, service);
+    else if (kind < 14)
+      change_receiver();
+    else if (kind == 14)
+      change_node();
+    else
+      change_leader();
+  }
+
+  void change_measurement(const std::string& name, modelled_service& x, size_t kind) {
+    constexpr std::array latencies{health_status::healthy, health_status::degraded, health_status::critical};
+    if (kind < 2) {
+      x.is_down = !x.is_down;
+    } else if (kind < 5) {
+      x.latency = latencies.at(
+        ((x.latency == health_status::critical ? 2 : static_cast<size_t>(x.latency)) + (kind < 4 ? 1 : 2)) %
+        latencies.size());
+    } else {
+      story_ += " flap";
+      for (size_t i = 8 + pick(2); i > 0; --i) {
+        x.is_down = !x.is_down;
+        pass(rule_step);
+      }
+    }
+    story_ += " " + name + (x.is_down ? "=down," : "=up,") + std::string{name_of(x.latency)};
+  }
+
+  // The user reads the list of alerts, as in the web UI.
+  void change_alert(alert_action action) {
+    auto open = alerts();
+    open.erase(std::remove_if(open.begin(), open.end(), [](const auto& x) { return x.resource_type != "service"; }),
+               open.end());
+    if (open.empty())
+      return;
+    const auto& x = open.at(pick(open.size()));
+    const auto resolves = action == alert_action::resolve;
+    const milliseconds lasting = resolves && pick(2) == 0 ? milliseconds{brief_mute} : milliseconds{long_mute};
+    story_ += (resolves ? " resolve:" : " ack:") + x.resource_id + "/" + x.metric;
+    EXPECT_TRUE(book->change_alert({x.id, action, "ann", {}}, now,
+                                   bug_ == planted_bug::resolve_never_expires ? milliseconds{long_mute} : lasting));
+    (resolves ? resolved_ : acknowledged_)[{x.resource_id, x.metric}] = {x.severity, now + lasting};
+    if (resolves)
+      acknowledged_.erase({x.resource_id, x.metric});
+    if (bug_ == (resolves ? planted_bug::resolve_covers_worse : planted_bug::acknowledgement_covers_worse))
+      book->alerts().edit(x.id).memory.covered_status = health_status::critical;
+    write();
+  }
+
+  void change_silence(const std::string& name, modelled_service& x) {
+    const auto ends = x.silenced_until > now;
+    x.silenced_until = ends ? now : now + (pick(2) == 0 ? milliseconds{brief_mute} : milliseconds{long_mute});
+    story_ += (ends ? " unsilence:" : " silence:") + name;
+    auto& what = silences[name];
+    what.monitor = name;
+    what.ends_at = bug_ == planted_bug::silence_never_ends ? now + long_mute : x.silenced_until;
+    book->silences().set(name, what);
+  }
+
+  void change_routing(const std::string& name, modelled_service& x) {
+    x.tag = std::array{"web", "db", "other"}.at(pick(3));
+    story_ += " tag:" + name + "=" + x.tag;
+    define(name);
+  }
+
+  void change_receiver() {
+    auto& [name, to] = *std::next(inboxes_.begin(), static_cast<std::ptrdiff_t>(pick(inboxes_.size())));
+    const auto mode = to.behaviour == modelled_receiver::mode::accepts ? 1 + pick(2) : 0;
+    to.behaviour = static_cast<modelled_receiver::mode>(mode);
+    story_ += " " + name + std::array{":accepts", ":unreachable", ":rejects"}.at(mode);
+  }
+
+  void change_node() {
+    if (down.erase("n2") == 0)
+      down.insert("n2");
+    story_ += down.empty() ? " n2=up" : " n2=down";
+  }
+
+  // Half of the leaders crash before their last decisions are committed.
+  void change_leader() {
+    lose_entries = pick(2) == 0;
+    story_ += lose_entries ? " crash" : " restart";
+    pass(rule_step);
+    lose_entries = false;
+    lead();
+    for (const auto& id : book->unfinished_tasks())
+      if (const auto found = ended_.find(id); found != ended_.end())
+        book->task_ended(id, found->second, found->second ? "" : "HTTP 404", now);
+    if (bug_ == planted_bug::restart_sends_again)
+      for (const auto& x : alerts())
+        book->alerts().edit(x.id).memory.receivers.clear();
+  }
+
+  /// Changes the stored state as faulty code would.
+  void plant_bug() {
+    if (bug_ == planted_bug::none)
+      return;
+    for (const auto& x : alerts()) {
+      auto& alert = book->alerts().edit(x.id);
+      const auto is_cause = bug_ == planted_bug::dependency_mutes_everyone
+                              ? x.resource_id == "host" && x.metric.empty() && services_.at("host").tag == "other"
+                              : bug_ == planted_bug::dead_node_mutes_everyone && x.resource_id == "n2";
+      if (auto& to = alert.edit_memory_of("db-team"); is_cause && to.expected() == nullptr)
+        to.accepted = alert_word{"db-team", x.severity, x.flapping, false, now};
+      if (auto& all = alert.memory.repairs; bug_ == planted_bug::repair_mutes_for_ever && !all.empty())
+        all = {{all.back().task, now, now, true, false}};
+      if (bug_ == planted_bug::flapping_never_ends && x.flapping)
+        alert.memory.flaps.changes = (1U << flap_looks) - 1;
+    }
+  }
+
+  // -- the rule
+
+  bool matches(const receiver_rule& to, const rule_subject& x, health_status severity) const {
+    const auto has_tag = [&](const auto& service) { return to.tags.empty() || to.tags.front() == service.second.tag; };
+    if (x.first == "n2")
+      return std::any_of(services_.begin(), services_.end(),
+                         [&](const auto& service) { return service.second.node == "n2" && has_tag(service); });
+    return has_tag(*services_.find(x.first)) &&
+           (to.from == health_status::degraded || severity > health_status::degraded);
+  }
+
+  /// True if the receiver has accepted an outage that explains the service's state.
+  bool knows_cause(const modelled_receiver& to, const std::string& name) const {
+    for (const auto* x = &services_.at(name);; x = &services_.at(x->depends_on)) {
+      if (down.count(x->node) > 0 &&
+          to.severity_of({x->node, std::string{report_age_metric}}) != health_status::healthy)
+        return true;
+      if (x->depends_on.empty() || !services_.at(x->depends_on).is_down)
+        return false;
+      if (to.severity_of({x->depends_on, ""}) != health_status::healthy)
+        return true;
+    }
+  }
+
+  bool is_muted(const modelled_receiver& to, const rule_subject& x, health_status severity) const {
+    const auto covers = [&](const auto& all) {
+      const auto found = all.find(x);
+      return severity != health_status::healthy && found != all.end() && now < found->second.until;
+    };
+    return x.first != "n2" && (covers(acknowledged_) || covers(resolved_) ||
+                               services_.at(x.first).silenced_until > now || knows_cause(to, x.first));
+  }
+
+  // A change sends at most a notification and its correction; the state left over from earlier rounds sends one more.
+  void check_counts(size_t events) {
+    for (auto& [name, to] : inboxes_) {
+      expect(to.accepted <= (2 * events) + truth().size(), name + " got " + std::to_string(to.accepted) + " messages");
+      to.accepted = 0;
+      to.attempts = 0;
+    }
+    pass(rule_tail);
+    for (const auto& [name, to] : inboxes_) {
+      expect(to.accepted == 0, name + " got a message although nothing changed");
+      expect(to.behaviour != modelled_receiver::mode::rejects || to.attempts <= 2 * truth().size(),
+             name + " got " + std::to_string(to.attempts) + " retries in a few minutes");
+    }
+  }
+
+  void check_receiver(const receiver_rule& rule) {
+    const auto& to = inboxes_.at(rule.name);
+    const auto is_retried = to.behaviour != modelled_receiver::mode::accepts && to.attempts > 0;
+    for (const auto& [subject, severity] : truth())
+      if (severity == health_status::healthy || matches(rule, subject, severity))
+        expect(to.severity_of(subject) == severity || is_retried || is_muted(to, subject, severity),
+               rule.name + " has " + std::string{name_of(to.severity_of(subject))} + " for " + subject.first + "/" +
+                 subject.second + ", which is " + std::string{name_of(severity)});
+    if (!is_retried || to.failures_in_a_row < failing_receiver_attempts)
+      return;
+    auto works = [](const auto& x) { return x.second.behaviour == modelled_receiver::mode::accepts; };
+    auto knows = [&](const auto& x) { return x.second.severity_of({rule.name, ""}) != health_status::healthy; };
+    expect(std::none_of(inboxes_.begin(), inboxes_.end(), works) ||
+             std::any_of(inboxes_.begin(), inboxes_.end(), knows),
+           "nobody knows that " + rule.name + " fails");
+  }
+
+  std::mt19937_64 random_;
+  planted_bug bug_;
+  std::map<std::string, modelled_service> services_{{"host", {"n1", "", "other"}},
+                                                    {"db", {"n2", "host", "db"}},
+                                                    {"web", {"n1", "db", "web"}},
+                                                    {"app", {"n1", "", "web"}}};
+  std::map<std::string, modelled_receiver> inboxes_;
+  std::map<rule_subject, modelled_cover> acknowledged_;
+  std::map<rule_subject, modelled_cover> resolved_;
+  std::map<rule_subject, timestamp> healthy_at_;
+  std::map<task_id, bool> ended_;
+  std::string story_;
+  std::string violation_;
+};
+
+constexpr size_t rule_rounds = 6;
+constexpr uint64_t rule_seeds = 30;
+
+class DeliveryRuleBugTest : public testing::TestWithParam<std::pair<planted_bug, const char*>> {};
+
+} // namespace
+
+TEST(DeliveryRuleTest, HoldsInRandomHistories) {
+  for (uint64_t seed = 1; seed <= rule_seeds; ++seed)
+    EXPECT_EQ(delivery_history(seed, planted_bug::none).play(rule_rounds), "") << "seed " << seed;
+}
+
+TEST_P(DeliveryRuleBugTest, IsCaught) {
+  std::string violation;
+  for (uint64_t seed = 1; seed <= rule_seeds && violation.empty(); ++seed)
+    violation = delivery_history(seed, GetParam().first).play(rule_rounds);
+  EXPECT_THAT(violation, testing::ContainsRegex(GetParam().second));
+}
+
+INSTANTIATE_TEST_SUITE_P(Planted, DeliveryRuleBugTest,
+                         testing::Values(std::pair{planted_bug::acknowledgement_covers_worse, "which is critical"},
+                                         std::pair{planted_bug::resolve_covers_worse, "which is critical"},
+                                         std::pair{planted_bug::resolve_never_expires, "has healthy"},
+                                         std::pair{planted_bug::silence_never_ends, "which is"},
+                                         std::pair{planted_bug::dependency_mutes_everyone, "db-team (has|got)"},
+                                         std::pair{planted_bug::dead_node_mutes_everyone, "db-team has healthy"},
+                                         std::pair{planted_bug::repair_mutes_for_ever, "for app/"},
+                                         std::pair{planted_bug::flapping_never_ends, "which is healthy"},
+                                         std::pair{planted_bug::rejection_counts_as_accepted, "which is"},
+                                         std::pair{planted_bug::restart_sends_again, "duplicate|which is healthy"}));
+
+} // namespace overwatch::test
