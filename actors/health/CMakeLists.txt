@@ -38,6 +38,7 @@ overwatch_library(actors_health
     schedule_alerts.cpp
     resource_suffix.cpp
     heartbeat_runs.cpp
+    unreadable_documents.cpp
     delivery/alert_routing.cpp
     delivery/receiver_health.cpp
     delivery/receiver_memory.cpp

@@ -96,8 +96,10 @@ void health_manager_state::load() {
   book_.emplace(std::move(x));
   auto take_settings = [this](const auto& settings) {
     learn(settings);
-    load_kinds({document_kind::node, document_kind::schedule, document_kind::alert, document_kind::silence,
-                document_kind::monitor, document_kind::edge});
+    std::vector kinds{document_kind::node,    document_kind::schedule, document_kind::alert,
+                      document_kind::silence, document_kind::monitor,  document_kind::edge};
+    kinds.insert(kinds.end(), unreadable_documents::checked_kinds.begin(), unreadable_documents::checked_kinds.end());
+    load_kinds(std::move(kinds));
   };
   self_->request(scheduler_, options_.request_timeout, scheduler_status_request{})
     .then(
@@ -114,6 +116,7 @@ void health_manager_state::load() {
 void health_manager_state::load_kinds(std::vector<document_kind> kinds) {
   if (kinds.empty()) {
     loaded_ = true;
+    unreadable_.report(book_->alerts(), options_.clock());
     ask_for_tasks(book_->unfinished_tasks());
     begin_round();
     wake_in(at_once);
@@ -147,7 +150,9 @@ void health_manager_state::take(document_kind kind, const std::string& name, con
     readable = book_->schedules().set(name, value);
   } else if (kind == document_kind::node) {
     removed_servers_.erase(name);
-    if (node_document node; value != nullptr && decode(*value, node) && node.removed) {
+    node_document node;
+    readable = value == nullptr || decode(*value, node);
+    if (readable && node.removed) {
       removed_servers_.insert(name);
       book_->forget_node(name, options_.clock());
     }
@@ -164,6 +169,8 @@ void health_manager_state::take(document_kind kind, const std::string& name, con
     if (name.rfind(edge_node_prefix, 0) == 0 && (readable = value == nullptr || decode(*value, x)))
       book_->edge_changed(name.substr(edge_node_prefix.size()),
                           value == nullptr ? std::nullopt : std::optional{std::move(x.record)});
+  } else if (kind != document_kind::monitor) {
+    readable = value == nullptr || unreadable_documents::can_decode(kind, *value);
   } else if (name.rfind(edge_progress_prefix, 0) == 0) {
     readable =
       loaded_ || value == nullptr || book_->load_edge_progress(name.substr(edge_progress_prefix.size()), *value);
@@ -183,6 +190,14 @@ void health_manager_state::take(document_kind kind, const std::string& name, con
   }
   if (!readable)
     log_line(severity::error, "health_manager", "skipped an unreadable stored document", {{"name", name}});
+  set_readable(kind, name, readable);
+}
+
+void health_manager_state::set_readable(document_kind kind, const std::string& name, bool readable) {
+  if (!unreadable_.set(kind, name, readable) || !loaded_)
+    return;
+  unreadable_.report(book_->alerts(), options_.clock());
+  look_soon();
 }
 
 /// Those that ended while nobody led.
@@ -258,6 +273,7 @@ void health_manager_state::applied(const applied_entry& entry) {
     return;
   learn({entry.settings.begin(), entry.settings.end()});
   for (const auto& x : entry.documents) {
+    set_readable(x.kind, x.name, !x.value || unreadable_documents::can_decode(x.kind, *x.value));
     monitor_changes_->applied(x);
     silence_changes_->applied(x);
     if (x.kind == document_kind::schedule) {
@@ -748,10 +764,16 @@ void health_manager_state::look() {
   write();
 }
 
+// Many repairs with large payloads may not fit into one log entry. Splitting them risks a repeated task after a crash,
+// which is better than never storing any alert again.
 void health_manager_state::write() {
   writing_ = true;
-  propose_together(self_, scheduler_, options_.request_timeout, entry_.commands,
-                   [this](const document_changes::results& x) { written(x); });
+  size_t bytes = batch_header_bytes;
+  for (const auto& x : entry_.commands)
+    bytes += encoded_size(x);
+  self_->request(scheduler_, options_.request_timeout, propose_request{entry_.commands, bytes <= max_entry_bytes})
+    .then([this](propose_reply& reply) { written(std::move(reply.results)); },
+          [this](caf::error& error) { written(std::move(error)); });
 }
 
 // What failed is proposed again: should it be in the log twice, that changes nothing.

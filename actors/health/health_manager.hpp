@@ -4,6 +4,7 @@
 #include "actors/automation/document_changes.hpp"
 #include "actors/health/health_book.hpp"
 #include "actors/health/ping_tokens.hpp"
+#include "actors/health/unreadable_documents.hpp"
 #include "actors/interfaces/actors.hpp"
 #include "actors/state/format.hpp"
 #include "actors/state/wrong_clock.hpp"
@@ -63,6 +64,7 @@ private:
   void load_kinds(std::vector<document_kind> kinds);
   void load_later();
   void take(document_kind kind, const std::string& name, const std::string* value);
+  void set_readable(document_kind kind, const std::string& name, bool readable);
   void ask_for_tasks(const std::vector<task_id>& ids);
   void learn(const std::map<std::string, std::string>& settings);
   failure check_task(const submission& x) const;
@@ -103,6 +105,7 @@ private:
   std::optional<document_changes> silence_changes_;
   std::set<std::string> stored_nodes_;
   std::set<std::string> removed_servers_;
+  unreadable_documents unreadable_;
   uint32_t format_ = first_format;
   std::optional<uint64_t> tokens_revision_; ///< of the monitors, when all heartbeats had a ping token
   std::set<task_id> withdrawing_;           ///< repairs

@@ -109,6 +109,29 @@ TEST_F(HealthManagerTest, MonitorsAndSilencesOutliveACrash) {
   EXPECT_TRUE(ask<silences_reply>(manager, silences_request{}).silences.empty());
 }
 
+TEST_F(HealthManagerTest, AnUnreadableDocumentHasAnAlertUntilItIsReplaced) {
+  auto store = [this](document_kind kind, std::optional<std::string> value) {
+    ask<propose_reply>(links.scheduler, propose_request{{put_command{kind, "deploy", std::move(value), {}}}});
+    pass(2s);
+  };
+  auto open_alerts = [this] {
+    std::set<std::string> resources;
+    for (const auto& x : alerts())
+      if (!x.resolved_at)
+        resources.insert(x.resource_id);
+    return resources;
+  };
+  start();
+  pass(1s);
+  store(document_kind::monitor, "\x7F");
+  run_manager();
+  store(document_kind::gate, "\x7F");
+  EXPECT_EQ(open_alerts(), (std::set<std::string>{"gate \"deploy\"", "monitor \"deploy\""}));
+  store(document_kind::gate, encode(gate_record{}));
+  store(document_kind::monitor, std::nullopt);
+  EXPECT_EQ(open_alerts(), std::set<std::string>{});
+}
+
 TEST_F(HealthManagerTest, KnowsAFormatThatTheSchedulerHasNotHeardOf) {
   start();
   pass(1s);
