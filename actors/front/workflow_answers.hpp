@@ -7,7 +7,7 @@ namespace overwatch {
 /// Answers for workflows, which the control partition has: checks them, and makes their tasks.
 class workflow_answers {
 public:
-  workflow_answers(gateway_context& gateway, const task_intake& intake) : gateway_{gateway}, intake_{intake} {}
+  workflow_answers(gateway_context& gateway, task_intake& intake) : gateway_{gateway}, intake_{intake} {}
 
   caf::result<workflow_record> submit(submit_workflow_request& x);
   caf::result<workflow_record> cancel(const cancel_workflow_request& x);
@@ -20,7 +20,7 @@ private:
   void store(submit_workflow_request& x, caf::typed_response_promise<workflow_record> promise);
 
   gateway_context& gateway_;
-  const task_intake& intake_;
+  task_intake& intake_;
 };
 
 } // namespace overwatch

@@ -265,7 +265,7 @@ task_statuses_reply task_table::statuses_of(const std::vector<task_id>& ids) con
   task_statuses_reply reply;
   auto add = [&](const task_id& id, const task_state& state) {
     reply.tasks.push_back({id, state.status, true, {}});
-    if (state.waits_for == "held")
+    if (state.waits_for == wait_reason::held)
       reply.held.push_back(id);
   };
   for (const auto& id : ids) {

@@ -205,7 +205,7 @@ std::optional<workflow_record> workflow_table::find(const task_id& id) const {
   for (const auto& member : record.tasks)
     if (!is_terminal(member.status))
       open.push_back(member.id);
-  for (const auto& task : tasks_.receipts(open))
+  for (const auto& task : tasks_.statuses_of(open).tasks)
     member_of(record, task.id)->status = task.status;
   return std::move(record);
 }

@@ -42,7 +42,7 @@ void task_watch::poll() {
   request.limit = watched_events_per_poll;
   request.wait = position_ ? watch_poll_time : milliseconds{0};
   request.kinds = {event_kind::task_completed, event_kind::task_failed, event_kind::task_cancelled,
-                   event_kind::task_deleted, event_kind::task_violation}; // the last one precedes a hold
+                   event_kind::task_deleted, event_kind::task_changed}; // the last one reports a hold
   gateway_.ask_for<event_batch>(std::move(request),
                                 [weak = weak_from_this(), thread = thread_](caf::expected<event_batch> batch) {
                                   thread->post([weak, batch = std::move(batch)]() mutable {
