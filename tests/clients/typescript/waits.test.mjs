@@ -81,6 +81,21 @@ describe('many tasks', () => {
     });
   }
 
+  test('a task is read only when the node reports that it has finished', async (t) => {
+    const link = await proxy(t, node.url);
+    const app = new App({ url: node.url, timeout: '90s' });
+    const task = app.task('reported', (_, { index }) => index);
+    const client = new Client({ url: link.url, timeout: '90s' });
+    const handles = await Promise.all(range(100).map((index) => task.submit({ index })));
+    const results = handles.map(({ id }) => client.handle(id).result());
+    await handles[99].cancel();
+    await assert.rejects(results.pop(), { name: 'TaskCancelledError' });
+    await start(t, app);
+    assert.deepEqual(await Promise.all(results), range(99));
+    const reads = link.served.filter(({ method, url }) => method === 'GET' && !url.includes('?wait='));
+    assert.ok(reads.length <= 100, `${reads.length} reads`);
+  });
+
   test('10,000 pending results share a few connections', async (t) => {
     const open = new Set();
     const { url } = await serve(t, async (incoming, outgoing) => {
