@@ -142,6 +142,16 @@ class TaskTest(NodeTestCase):
 
         self.assertEqual(overwatch.testing.run_task(self.app, parent.spec()), [trace, own])
 
+    def test_a_debounce_and_several_limits_reach_the_task(self):
+        rates = [{"key": "a", "limit": 1, "per": timedelta(minutes=1)}, {"key": "b", "limit": 2, "per": "1h"}]
+        options = {"unique_key": "debounced", "on_conflict": "replace", "max_delay": timedelta(minutes=1)}
+        first, second = (self.client.submit("idle", scheduled_at="+1h", rate=rates, **options) for _ in range(2))
+        self.assertEqual([x.info()["status"] for x in (first, second)], ["cancelled", "pending"])
+
+    def test_long_trace_lists_lose_whole_members_and_fail_no_submit(self):
+        context = {"baggage": f"a=1,big={'é' * 130},b=2", "tracestate": f"big={'x' * 300}"}
+        self.assertEqual(self.client.submit("idle", context=context).info()["context"], {"baggage": "a=1,b=2"})
+
     def test_a_lost_response_does_not_store_the_task_twice(self):
         proxy = self.enter(Proxy(self.node.url, once("POST", "/tasks/batch", "drop")))
         handle = overwatch.Client(proxy.url, timeout=WAIT).submit("idle", tags=["lost"])
@@ -187,6 +197,35 @@ class TaskTest(NodeTestCase):
             return await asyncio.gather(*waiters, return_exceptions=True)
 
         self.assertEqual({type(x) for x in asyncio.run(run())}, {overwatch.TaskCancelledError})
+
+    def check_many_waiters(self, proxy):
+        async def run():
+            client = overwatch.AsyncClient(proxy.url, timeout=WAIT)
+            done, *handles = await client.submit_many(overwatch.TaskSpec("idle") for _ in range(101))
+            await done.cancel()
+            waiters = [asyncio.create_task(x.result()) for x in handles]
+            await asyncio.to_thread(eventually, lambda: ("POST", "/tasks/wait") in proxy.requests)
+            with self.assertRaises(overwatch.TaskCancelledError):
+                await done.result(timeout=0)
+            with self.assertRaises(overwatch.NotFoundError):
+                await client.handle(done.id[:-12] + "0" * 12).result()
+            with self.assertRaises(TimeoutError):
+                await handles[-1].result(timeout=0.05)
+            reads = [path for method, path in proxy.requests if method == "GET" and path.startswith("/tasks/")]
+            await asyncio.gather(*(x.cancel() for x in handles))
+            outcomes = await asyncio.gather(*waiters, return_exceptions=True)
+            self.assertEqual({type(x) for x in outcomes}, {overwatch.TaskCancelledError})
+            return reads
+
+        return asyncio.run(run())
+
+    def test_waiters_poll_a_node_without_the_shared_route(self):
+        proxy = self.enter(Proxy(self.node.url, lambda _, path, __: 405 if path == "/tasks/wait" else None))
+        self.check_many_waiters(proxy)
+
+    def test_waiters_share_a_few_requests(self):
+        reads = self.check_many_waiters(self.enter(Proxy(self.node.url)))
+        self.assertLess(len({path.partition("?")[0] for path in reads}), 20)
 
 
 class ResourceTest(NodeTestCase):

@@ -195,7 +195,7 @@ class ReplayTest(NodeTestCase):
         self.assertEqual((len(keys), len(set(keys))), (4, 2))
 
     def test_a_thread_with_a_new_step_leaves_the_stored_one_to_its_owner(self):
-        self.enter(mock.patch("overwatch._step_branches._OWNER_SECONDS", WAIT))
+        self.enter(mock.patch("overwatch._lenient.branches._OWNER_SECONDS", WAIT))
 
         @self.app.task
         def widening(ctx):

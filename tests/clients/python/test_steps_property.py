@@ -1,7 +1,8 @@
 """Generated handlers under suspensions, kills, cancels, retries and deploys, checked against a ledger of effects.
 
 The rule: a replay sees what the first run saw, and an effect that may have happened is undone. STEP_SEEDS=FIRST:COUNT
-runs other seeds. A seed fixes the handler and its faults, but not the timing.
+runs other seeds. A seed fixes the handler and its faults, but not the timing. Strict handlers also reorder their loops,
+except within concurrent branches, where a replay may refuse that.
 """
 
 import asyncio
@@ -11,6 +12,7 @@ import random
 import time
 from collections import defaultdict
 from concurrent.futures import Future, ThreadPoolExecutor
+from unittest import mock
 
 from support import WAIT, NodeTestCase, eventually, overwatch
 
@@ -24,11 +26,11 @@ class Declined(Exception):
 class Scenario:
     """A handler as a tree of operations, the faults that it meets, and its ledger."""
 
-    def __init__(self, seed, bug=None):
-        self.seed, self.bug = seed, bug
+    def __init__(self, seed, bug=None, strict=False):
+        self.seed, self.bug, self.strict = seed, bug, strict
         self.random = random.Random(seed)
         self.fate = FATES[seed % len(FATES)]
-        self.shares_names = self.fate != "deploy" and self.random.random() < 0.7
+        self.shares_names = (strict or self.fate != "deploy") and self.random.random() < 0.7
         self.messages = list(range(self.random.randint(2, 3)))
         self.program = self.block("p", 2)
         self.program.insert(self.random.randint(0, len(self.program)), ("signals", "p/signals"))
@@ -122,6 +124,7 @@ class Interpreter:
     def __init__(self, ctx, scenario, number, task):
         self.ctx, self.scenario, self.number, self.task = ctx, scenario, number, task
         self.deployed = scenario.fate == "deploy" and scenario.has_turned
+        self.main_branch = asyncio.current_task()
 
     async def block(self, operations, seen):
         seen = list(seen)
@@ -134,9 +137,15 @@ class Interpreter:
     def name(self, path):
         return "work" if self.scenario.shares_names else path
 
+    def item(self, path):
+        return path if self.scenario.strict else None
+
     async def step(self, operation, seen, **options):
         effect, path = Effect(self.scenario, operation, seen), operation[1]
-        result = await self.ctx.step(self.name(path), effect.run, undo=effect.undo if operation[3] else None, **options)
+        if operation[3]:
+            options["undo"] = effect.undo
+            options["undo_by_key"] = (lambda: effect.undo(None)) if self.scenario.strict else None
+        result = await self.ctx.step(self.name(path), effect.run, item=self.item(path), **options)
         if result != path:
             self.scenario.problems.append(f"{path} got the result of {result}")
         self.scenario.ledger.append(("received", path, None, None))
@@ -154,7 +163,7 @@ class Interpreter:
             return await self.step(operation[3], [*seen, str(error)])
 
     async def sleep(self, operation, seen):
-        await self.ctx.sleep(self.name(operation[1]), 0.02)
+        await self.ctx.sleep(self.name(operation[1]), 0.02, item=self.item(operation[1]))
 
     async def race(self, operation, seen):
         tasks = [asyncio.ensure_future(getattr(self, x[0])(x, seen)) for x in operation[2]]
@@ -170,15 +179,19 @@ class Interpreter:
         return await asyncio.gather(*(self.block(x, seen) for x in operation[2]))
 
     async def loop(self, operation, seen):
-        return [await self.block(x, seen) for x in operation[2]]
+        is_alone = self.scenario.strict and asyncio.current_task() is self.main_branch
+        order = self.scenario.random.sample(range(2), 2) if is_alone else range(2)  # like a set
+        results = {i: await self.block(operation[2][i], seen) for i in order}
+        return [results[0], results[1]]
 
     async def child(self, operation, seen):
-        return await self.ctx.call(self.name(operation[1]), self.task.spec(self.number, operation[2]))
+        spec = self.task.spec(self.number, operation[2])
+        return await self.ctx.call(self.name(operation[1]), spec, item=self.item(operation[1]))
 
     async def map(self, operation, seen):
         order = self.scenario.random.sample(range(2), 2)  # like a query without ORDER BY
         specs = [self.task.spec(self.number, operation[2][i]) for i in order]
-        results = await self.ctx.map(self.name(operation[1]), specs)
+        results = await self.ctx.map(self.name(operation[1]), specs, item=self.item(operation[1]))
         return [results[order.index(i)] for i in range(2)]
 
     async def version(self, operation, seen):
@@ -257,7 +270,10 @@ def restart_children_in_a_retry(write, ctx):
         write["task"]["payload"]["parent"] = ctx.id
 
 
-class PropertyTest(NodeTestCase):
+class GeneratedHandlers(NodeTestCase):
+    maxDiff = None
+    strict = False
+
     def setUp(self):
         super().setUp()
         self.scenarios = []
@@ -267,7 +283,7 @@ class PropertyTest(NodeTestCase):
             ctx._steps.history.store = FaultyStore(ctx, self.scenarios[ctx.payload["number"]])
             yield
 
-        @self.app.task(self._testMethodName[:40], slots=100, max_attempts=50, retry={"base": 0.01})
+        @self.app.task(self._testMethodName[:40], slots=100, max_attempts=50, retry={"base": 0.01}, strict=self.strict)
         async def generated(ctx, number, program, parent=None):
             return await Interpreter(ctx, self.scenarios[number], number, self.task).block(program, [])
 
@@ -303,6 +319,8 @@ class PropertyTest(NodeTestCase):
             handle.result(WAIT)
         except overwatch.TaskFailedError as error:
             scenario.problems.append(str(error))
+        else:
+            scenario.problems += [f"{x} was not reached" for x in handle.info().get("unreached_steps", ())]
         return scenario.violations()
 
     def check_rollbacks(self, scenario, handle):
@@ -317,12 +335,30 @@ class PropertyTest(NodeTestCase):
                 problems += self.check_rollbacks(scenario, self.client.handle(step["child"]))
         return problems
 
-    def test_generated_handlers_keep_the_rule(self):
-        first, count = map(int, os.environ.get("STEP_SEEDS", "0:40").split(":"))
-        scenarios = [Scenario(seed) for seed in range(first, first + count)]
+    def check_seeds(self, default):
+        first, count = map(int, os.environ.get("STEP_SEEDS", default).split(":"))
+        scenarios = [Scenario(seed, strict=self.strict) for seed in range(first, first + count)]
         results = self.run_all(scenarios)
         self.assertEqual({x.seed: found for x, found in zip(scenarios, results, strict=True) if found}, {})
         self.assertGreater(sum(len(x.events("undone")) for x in scenarios), 0)
+
+
+class StrictPropertyTest(GeneratedHandlers):
+    strict = True
+
+    def test_strict_handlers_keep_the_rule(self):
+        self.check_seeds("100:24")
+
+    def test_kept_handlers_keep_the_rule(self):
+        """Two workers, so that a handler may find that other attempts have run."""
+        self.enter(mock.patch("overwatch._steps.FEWEST_RECORDS", 1))
+        self.start_worker(self.app)
+        self.check_seeds("200:16")
+
+
+class PropertyTest(GeneratedHandlers):
+    def test_generated_handlers_keep_the_rule(self):
+        self.check_seeds("0:40")
 
     def test_planted_bugs_are_caught(self):
         def suitable(bug, fate, is_exposed):

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from fractions import Fraction
+from pathlib import Path
 from typing import Annotated, Any, Generic, Literal, NamedTuple, NewType, TypedDict, TypeVar
 from zoneinfo import ZoneInfo
 
@@ -79,6 +80,15 @@ class Row(TypedDict):
     id: uuid.UUID
 
 
+class Sku(str):
+    pass
+
+
+@dataclass
+class Stock:
+    counts: dict[Sku, int]
+
+
 def echo_task(annotation):
     """Returns an app, its task with one argument of this type, and the list of the values that arrive."""
     app, arrived = overwatch.App(), []
@@ -106,6 +116,9 @@ class ConversionCase(TestCase):
 
 
 class ConversionTest(ConversionCase):
+    def test_a_subclass_of_str_that_the_worker_would_refuse_is_refused_at_the_submit(self):
+        self.refuse(Stock, Stock({Sku("a"): 1}), "at counts.a is invalid: expected Sku")
+
     def test_values_travel_as_plain_json_and_arrive_in_their_types(self):
         order = Order(ID, [Line(Decimal("1.10"))])
         order.seen.add(Color.RED)
@@ -120,6 +133,7 @@ class ConversionTest(ConversionCase):
             (time, time(10, 30), "10:30:00"),
             (timedelta, timedelta(minutes=1, microseconds=1), 60.000001),
             (bytes, b"\xff\x00", "/wA="),
+            (Path, Path("a/b.png"), "a/b.png"),
             (Color, Color.GREY, [1, 1, 1]),
             (Literal[Color.RED], Color.RED, "red"),
             (dict[Size, frozenset[int]], {Size.SMALL: frozenset({2, 1})}, {"1": [1, 2]}),

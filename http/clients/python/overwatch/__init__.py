@@ -21,12 +21,14 @@ from ._errors import (
     Suspended,
     TaskCancelledError,
     TaskFailedError,
+    TaskHeldError,
     UnavailableError,
 )
-from ._records import Event, KeyValue, LogEntry, Step, TaskInfo, Workflow
+from ._records import Event, KeyValue, LogEntry, SignalReceipt, Step, TaskInfo, Workflow
 from ._spec import TaskOptions, TaskPriority, TaskSpec, TaskType
-from ._step_errors import ReplayError, StepTimeoutError
-from ._steps import Child, First, step_key
+from ._step_errors import Refused, ReplayError, StepTimeoutError
+from ._step_place import step_key
+from ._steps import Child, First
 from ._values import register_codec
 from ._worker import Worker
 
@@ -56,8 +58,10 @@ __all__ = [
     "NotFoundError",
     "OutcomeUnknownError",
     "OverwatchError",
+    "Refused",
     "ReplayError",
     "RetryAfterError",
+    "SignalReceipt",
     "SignalTimeoutError",
     "Step",
     "StepTimeoutError",
@@ -67,6 +71,7 @@ __all__ = [
     "TaskCancelledError",
     "TaskFailedError",
     "TaskHandle",
+    "TaskHeldError",
     "TaskInfo",
     "TaskOptions",
     "TaskPriority",

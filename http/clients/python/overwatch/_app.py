@@ -22,11 +22,13 @@ from ._annotations import parameter_types, return_type
 from ._async_client import AsyncClient, AsyncTaskHandle
 from ._bridge import run_inline
 from ._client import Client, TaskHandle
+from ._compat import is_like_0_2, resolve_strict
 from ._context import Context
+from ._kept_handlers import DEFAULT_LIMIT
 from ._schedules import Missed, Overlap, definition
 from ._spec import TaskOptions, TaskSpec, check_options
 from ._submitter import task_id
-from ._values import restore, to_json_as
+from ._values import keeps_json, to_json_as
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -81,6 +83,15 @@ class _Types:
     def _arguments(self) -> dict[str, Any]:
         return parameter_types(self._function, self._parameters)
 
+    @functools.cached_property
+    def converts(self) -> bool:
+        return not all(map(keeps_json, self._arguments.values()))
+
+    def converted(self, names: Iterable[str]) -> dict[str, Any]:
+        """Returns the annotations of those arguments that do not stay JSON data."""
+        annotations = self.convert(dict.fromkeys(names), lambda _, annotation, __: annotation) if self.converts else {}
+        return {name: x for name, x in annotations.items() if not keeps_json(x)}
+
     def convert(self, payload: Mapping[str, Any], how: Callable[[Any, Any, str], Any]) -> dict[str, Any]:
         rest = self._arguments.get(self._rest, Any)
         return {name: how(x, self._arguments.get(name, rest), f"argument {name!r}") for name, x in payload.items()}
@@ -94,7 +105,12 @@ class _FunctionHandler(Handler):
         self._takes_payload = len(inspect.signature(function).parameters) > 1
 
     def execute(self, ctx: Context) -> Any:
-        return self._function(ctx, **self._types.convert(ctx.payload if self._takes_payload else {}, restore))
+        payload = ctx.payload if self._takes_payload else {}
+        return self._function(ctx, **self._types.convert(payload, ctx._steps.restore))
+
+    @property
+    def converts_arguments(self) -> bool:
+        return self._types.converts
 
     def rollback(self, ctx: Context, error: BaseException) -> Any:
         return self._rollback(ctx, error) if self._rollback else None
@@ -113,6 +129,7 @@ class Registration:
     on_loop: bool
     handlers: list[Handler]
     interval: float | None = None  # seconds; set for rules
+    strict: bool | None = None  # None: as the app
 
 
 class Task(Generic[P, R]):
@@ -138,6 +155,8 @@ class Task(Generic[P, R]):
 
     def __call__(self, ctx: Context, /, *args: P.args, **kwargs: P.kwargs) -> R:
         """Calls the function directly."""
+        if issubclass(type(ctx), Context):  # not a mock
+            ctx._on_direct_call(self.task_type, self._app._is_strict(self.task_type))
         return self._function(ctx, *args, **kwargs)
 
     def options(self, **options: Unpack[TaskOptions]) -> Task[P, R]:
@@ -160,7 +179,8 @@ class Task(Generic[P, R]):
             is_rest = self._signature.parameters[name].kind == inspect.Parameter.VAR_KEYWORD
             payload.update(value if is_rest else {name: value})
         spec = TaskSpec(self.task_type, **self._options)
-        spec.payload = self._types.convert(payload, to_json_as)
+        spec.payload = self._types.convert(payload, functools.partial(to_json_as, omits_unset=True))
+        spec._annotations = self._types.converted(payload)
         spec._result_type = self._types.result
         spec._declares_type = True
         return spec
@@ -192,11 +212,14 @@ class App:
     """A set of task types, with clients to submit them. The arguments are those of `AsyncClient`.
 
     `name` (1 to 64 characters of a-z, 0-9, `_` and `-`) is needed for schedules, and must be unique in the cluster.
+    `strict` selects strict mode for the steps of new tasks, and gives every signal a message id.
     Creating an app sends no request. Register everything before a worker starts.
     """
 
     client: Client
     async_client: AsyncClient
+    _waiting_handlers = DEFAULT_LIMIT
+    _own_middleware = 0  # how many are the library's
 
     def __init__(
         self,
@@ -206,10 +229,13 @@ class App:
         ca_file: str | os.PathLike[str] | None = None,
         timeout: float = 30.0,
         name: str | None = None,
+        strict: bool | None = None,
     ) -> None:
+        is_like_0_2()  # reports an invalid value at once
         if name is not None and not _APP_NAME.fullmatch(name):
             raise ValueError(f"invalid app name {name!r}: use 1 to 64 characters of a-z, 0-9, '_' and '-'")
         self.name = name
+        self._strict = resolve_strict(strict)
         self._types: dict[str, Registration] = {}
         self._schedules: dict[str, dict[str, Any]] = {}
         self._background: list[Callable[[], Coroutine[Any, Any, None]]] = []  # each worker runs these
@@ -226,8 +252,8 @@ class App:
         timeout: float = 30.0,
     ) -> None:
         """Replaces all connection settings, for example in a test. Existing handles and workers keep the old ones."""
-        self.client = Client(url, key=key, ca_file=ca_file, timeout=timeout)
-        self.async_client = AsyncClient(url, key=key, ca_file=ca_file, timeout=timeout)
+        self.client = Client(url, key=key, ca_file=ca_file, timeout=timeout, strict=self._strict)
+        self.async_client = AsyncClient(url, key=key, ca_file=ca_file, timeout=timeout, strict=self._strict)
         self.client._core._submit_hooks = self.async_client._submit_hooks = self._submit_hooks
 
     @overload
@@ -241,6 +267,7 @@ class App:
         slots: int | None = None,
         process: bool = False,
         rollback: Rollback | None = None,
+        strict: bool | None = None,
         cron: str | None = None,
         interval: float | timedelta | None = None,
         time_zone: str | None = None,
@@ -256,6 +283,7 @@ class App:
         slots: int | None = None,
         process: bool = False,
         rollback: Rollback | None = None,
+        strict: bool | None = None,
         cron: str | None = None,
         interval: float | timedelta | None = None,
         time_zone: str | None = None,
@@ -269,6 +297,7 @@ class App:
         a child process that can be killed. `slots` is the number of concurrent attempts per worker (1 to 10,000).
         `rollback` is called like `Handler.rollback`. `options` are the defaults for submits through the `Task`.
         With `cron` or `interval`, the task also runs on a schedule, without arguments; see `schedule`.
+        `strict` replaces the app's setting for the steps of this type.
         """
         if callable(task_type):
             return self.task()(task_type)
@@ -277,7 +306,7 @@ class App:
             task = Task(self, task_type or function.__name__, function).options(**options)
             on_loop = inspect.iscoroutinefunction(function)
             handler = _FunctionHandler(function, rollback)
-            self._register(task.task_type, Registration(slots, process, on_loop, [handler]))
+            self._register(task.task_type, Registration(slots, process, on_loop, [handler], strict=strict))
             if any(x is not None for x in (cron, interval, time_zone, missed, overlap)):
                 try:
                     spec = cast("Task[..., R]", task).spec()
@@ -318,12 +347,19 @@ class App:
             raise ValueError(f"the schedule {name!r} is already declared; give one of them another name")
         self._schedules[full_name] = definition(self.name, task, cron, interval, time_zone, missed, overlap)
 
-    def add_handler(self, task_type: str, *handlers: Handler, slots: int | None = None, process: bool = False) -> None:
+    def add_handler(
+        self,
+        task_type: str,
+        *handlers: Handler,
+        slots: int | None = None,
+        process: bool = False,
+        strict: bool | None = None,
+    ) -> None:
         """Registers handler objects for a task type. The first whose `can_handle` returns true runs the attempt."""
         if not handlers or not all(isinstance(handler, Handler) for handler in handlers):
             raise TypeError(f"add_handler needs one or more instances of overwatch.Handler, not {handlers!r}")
         on_loop = all(inspect.iscoroutinefunction(handler.execute) for handler in handlers)
-        self._register(task_type, Registration(slots, process, on_loop, list(handlers)))
+        self._register(task_type, Registration(slots, process, on_loop, list(handlers), strict=strict))
 
     def rule(self, *, interval: float | timedelta, name: str | None = None) -> Callable[[Rule], Rule]:
         """Registers a function that returns or yields the tasks to submit.
@@ -365,6 +401,18 @@ class App:
         self._submit_hooks.append(function)
         return function
 
+    def _is_strict(self, task_type: str) -> bool:
+        strict = self._types[task_type].strict if task_type in self._types else None
+        return self._strict if strict is None else strict
+
+    def _may_keep_handler(self, task_type: str) -> bool:
+        """Middleware would wrap several attempts at once, which a program accepts by choosing strict mode."""
+        return len(self._middleware) <= self._own_middleware or self._is_strict(task_type)
+
+    def _process_setup(self) -> tuple[str, str, Any] | None:
+        """Returns a module, its function and a JSON argument that give a child process the state of this one."""
+        return None
+
     def _register(self, task_type: str, registration: Registration) -> None:
         if not _TASK_TYPE.fullmatch(task_type):
             raise ValueError(f"invalid task type {task_type!r}: use 1 to 64 characters of a-z, 0-9, '_', '.' and '-'")
@@ -372,6 +420,8 @@ class App:
             raise ValueError(f"the task type {task_type!r} is already registered; give one of them another name")
         if registration.slots is not None:
             check_slots(registration.slots)
+        if registration.strict is not None:
+            resolve_strict(registration.strict)
         self._types[task_type] = registration
 
 

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
 from urllib.parse import quote, urlencode
 
 from ._bridge import AsyncSignal, Call, Signal, call_async, io_loop
+from ._compat import resolve_strict
 from ._context import current_context
 from ._errors import (
     ApiError,
@@ -25,11 +26,14 @@ from ._errors import (
     OverwatchError,
     TaskCancelledError,
     TaskFailedError,
+    TaskHeldError,
 )
 from ._events import EventReader
-from ._records import Event, KeyValue, LogEntry, RollbackStatus, Step, TaskInfo, Workflow
+from ._records import Event, KeyValue, LogEntry, RollbackStatus, SignalReceipt, Step, TaskInfo, Workflow
 from ._spec import Duration, TaskOptions, TaskSpec, Time, api_fields, task_fields
+from ._step_place import new_message_id
 from ._submitter import Submission, Submitter
+from ._task_waits import FINAL, TaskWaits
 from ._text import encode
 from ._transport import Response, Settings, Transport
 from ._values import from_json, to_json
@@ -41,14 +45,10 @@ R = TypeVar("R")
 _Deliver = Callable[[Event], Awaitable[object]]
 
 _MAX_REQUESTS = 32
-_MAX_WAITS = 64
-_WAIT_SECONDS = 5.0
-_CROWDED_WAIT_SECONDS = 0.25  # while callers queue for a connection, so that they take turns
-_LATE_RESPONSE_SECONDS = 2.0
 _ROLLBACK_POLL_SECONDS = 0.25
 _PAGE_SIZE = 1000
 _NO_ROUTE = "nothing is at "  # how the released nodes report an unknown route
-_FINAL = ("completed", "failed", "cancelled")
+_CONTEXT_VALUE_BYTES = 256
 
 _logger = logging.getLogger("overwatch.client")
 
@@ -61,7 +61,7 @@ class _Connections:
         self.transport = Transport(settings)
         self.submitter = Submitter(self.transport)
         self._requests = asyncio.Semaphore(_MAX_REQUESTS)
-        self._waits = asyncio.Semaphore(_MAX_WAITS)
+        self.waits = TaskWaits(self.transport)
         self._declaring: dict[str, asyncio.Task[Response]] = {}
 
     async def request(self, method: str, path: str, body: bytes, idempotent: bool) -> Response:
@@ -78,27 +78,6 @@ class _Connections:
 
     async def new_id(self) -> str:
         return self.submitter.new_id()
-
-    async def wait_for_end(self, path: str, timeout: float | None) -> TaskInfo | None:
-        """Returns the finished task, or None after `timeout` seconds."""
-        deadline = float("inf") if timeout is None else time.monotonic() + timeout
-
-        async def poll() -> TaskInfo | None:
-            while True:
-                crowded = self._waits.locked()
-                async with self._waits:
-                    wait = _CROWDED_WAIT_SECONDS if crowded else _WAIT_SECONDS
-                    wait = max(min(wait, deadline - time.monotonic()), 0)
-                    task: TaskInfo = (await self.transport.request("GET", f"{path}?wait={wait:.3f}", wait=wait)).body
-                if task["status"] in _FINAL:
-                    return task
-                if time.monotonic() >= deadline:
-                    return None
-
-        try:
-            return await asyncio.wait_for(poll(), None if timeout is None else max(timeout, 0) + _LATE_RESPONSE_SECONDS)
-        except asyncio.TimeoutError:
-            return None
 
 
 class Subscription:
@@ -128,9 +107,9 @@ class AsyncTaskHandle(Generic[R]):
         """Waits for the task's result.
 
         Raises `TaskFailedError` or `TaskCancelledError` if it has none, and `TimeoutError` after `timeout` seconds.
-        The timeout does not cancel the task.
+        The timeout does not cancel the task. For a held task it raises `TaskHeldError`, a `TaskFailedError`.
         """
-        task = await self._client._call(self._client._io.wait_for_end(self._path, timeout))
+        task = await self._client._call(self._client._io.waits.wait(self.id, timeout))
         if task is None:
             raise TimeoutError(f"task {self.id} has not finished after {timeout} s")
         if task["status"] == "completed":
@@ -140,6 +119,9 @@ class AsyncTaskHandle(Generic[R]):
             reason = f": {task['cancel_reason']}" if task["cancel_reason"] else ""
             raise TaskCancelledError(f"{label} was cancelled{reason}", self.id, "cancelled")
         error = task["error"] or {"kind": "exception", "message": ""}
+        if task.get("held"):
+            fix = "retry the task to resume it, or cancel it to undo its steps"
+            raise TaskHeldError(f"{label} is held after it failed: {error['message']} ({fix})", self.id, error["kind"])
         raise TaskFailedError(f"{label} failed: {error['message']}", self.id, error["kind"])
 
     async def info(self) -> TaskInfo:
@@ -154,14 +136,25 @@ class AsyncTaskHandle(Generic[R]):
             return (await self.info())["status"] == "cancelled"
         return True
 
-    async def signal(self, name: str, data: object = None, *, message_id: str | None = None) -> None:
+    async def signal(self, name: str, data: object = None, *, message_id: str | None = None) -> SignalReceipt:
         """Stores a signal with data of up to 1 MiB, and wakes the task if it waits for it.
 
         Signals of one name form a queue. A repeat is ignored: one with the same `message_id` (1 to 256 bytes), or
-        without an id, one with the same data. Raises `ConflictError` if the task ended without the signal.
+        without an id, one with the same data. A strict app or client gives every signal an id.
+        Raises `ConflictError` if the task ended without the signal.
         """
         body = to_json(data, f"signal {name!r}")
-        await self._client._newer("POST", self._path + _path("signals", name), body, query={"message_id": message_id})
+        if message_id is None and self._client._strict:
+            message_id = new_message_id(self.id, name, body)
+        path, query = self._path + _path("signals", name), {"message_id": message_id}
+        receipt = cast(SignalReceipt, await self._client._newer("POST", path, body, query=query))
+        if message_id is None and receipt.get("existing"):
+            _logger.warning(
+                "task %s already had the signal %r with this data, so it was not stored again; "
+                "pass a `message_id`, or set `strict=True` on the app or client",
+                *(self.id, name),
+            )
+        return receipt
 
     async def steps(self) -> AsyncGenerator[Step, None]:
         """Yields the task's durable steps and signals, oldest first."""
@@ -180,8 +173,8 @@ class AsyncTaskHandle(Generic[R]):
         deadline = None if timeout is None else time.monotonic() + timeout
         while True:
             remaining = None if deadline is None else deadline - time.monotonic()
-            task = await self._client._call(self._client._io.wait_for_end(self._path, remaining))
-            if task and task["rollback"] != "running":
+            task = await self._client._call(self._client._io.waits.wait(self.id, remaining))
+            if task and task["status"] in FINAL and task["rollback"] != "running":
                 return task["rollback"]
             if deadline is not None and time.monotonic() >= deadline:
                 raise TimeoutError(f"task {self.id} or its rollback has not finished after {timeout} s")
@@ -190,7 +183,8 @@ class AsyncTaskHandle(Generic[R]):
     async def retry(self, *, fresh: bool = False, force: bool = False) -> AsyncTaskHandle[R]:
         """Runs a finished task again as a new one, which keeps the finished steps unless `fresh` is true.
 
-        If a retry is under way or has succeeded, it returns that one unless `force` is true.
+        If a retry is under way or has succeeded, it returns that one unless `force` is true. A held task is resumed,
+        and keeps its id.
         """
         body = {"fresh": fresh, "force": force}
         task = await self._client._object("POST", f"{self._path}/retry", body, idempotent=False)
@@ -222,6 +216,7 @@ class AsyncClient:
     `url` is one address, a list, or a comma-separated string. `key` is an access key. `ca_file` is a PEM file that
     replaces the system's CAs. They default to `OVERWATCH_URL` (else the local node), `OVERWATCH_KEY` and
     `OVERWATCH_CA_FILE`. A request is retried across the addresses for `timeout` seconds.
+    With `strict` (default: `OVERWATCH_STRICT_STEPS`), every signal gets a message id, so equal ones all arrive.
 
     Methods raise a subclass of `ApiError` when the cluster refuses, and `UnavailableError` when it cannot be reached.
     """
@@ -233,7 +228,9 @@ class AsyncClient:
         key: str | None = None,
         ca_file: str | os.PathLike[str] | None = None,
         timeout: float = 30.0,
+        strict: bool | None = None,
     ) -> None:
+        self._strict = resolve_strict(strict)
         self._settings = Settings.resolve(url, key, ca_file, timeout)
         self._call: Call = call_async
         self._new_signal: Callable[[], Signal] = AsyncSignal
@@ -278,14 +275,22 @@ class AsyncClient:
         """
         return await self._newer("GET", "/failures", query=filters)
 
-    async def retry_failures(self, group_id: str, *, fresh: bool = False, force: bool = False) -> dict[str, Any]:
-        """Retries a group's tasks like `handle.retry`. Returns `matched`, `done`, `skipped`, `failed`, `failures`."""
+    async def retry_failures(
+        self, group_id: str, *, fresh: bool = False, force: bool = False, spread: Duration | None = None
+    ) -> dict[str, Any]:
+        """Retries a group's tasks like `handle.retry`. Returns `matched`, `done`, `skipped`, `failed`, `failures`.
+
+        With `spread` (up to 30 days), the retries start evenly over that time. `superseded` counts the tasks that were
+        left out because a newer one has their unique key.
+        """
         report: dict[str, Any] = {"matched": 0, "done": 0, "skipped": 0, "failed": 0, "failures": []}
-        body: dict[str, Any] = {"fresh": fresh, "force": force}
+        body = api_fields({"fresh": fresh, "force": force, "spread": spread})
         while True:
             page = await self._newer("POST", _path("failures", group_id) + "/retry", body, idempotent=False)
+            if "superseded" in page:
+                report.setdefault("superseded", 0)
             for name in report:
-                report[name] += page[name]
+                report[name] += page.get(name, 0)
             body["cursor"] = page["next"]
             if not page["next"]:
                 return report
@@ -564,6 +569,8 @@ class AsyncClient:
         if parent and "traceparent" in parent.context and "traceparent" not in fields.get("context", {}):
             trace = {name: parent.context[name] for name in ("traceparent", "tracestate") if name in parent.context}
             fields["context"] = {**fields.get("context", {}), **trace}
+        if isinstance(context := fields.get("context"), Mapping):
+            fields["context"] = _with_short_trace_lists(context)
         return fields
 
     async def _submit_one(self, spec: TaskSpec) -> AsyncTaskHandle[Any]:
@@ -631,6 +638,21 @@ async def _deliver_events(reader: EventReader, deliver: _Deliver) -> None:
         _logger.exception("the event subscription has ended")
     finally:
         reader.close()
+
+
+def _with_short_trace_lists(context: Mapping[str, Any]) -> dict[str, Any]:
+    """W3C Trace Context and Baggage allow dropping whole members. Nodes before 0.4.0 would refuse the task instead."""
+    result = dict(context)
+    for name in ("baggage", "tracestate"):
+        if isinstance(value := result.get(name), str) and len(value.encode()) > _CONTEXT_VALUE_BYTES:
+            kept = ""
+            for member in value.split(","):
+                if len((longer := f"{kept},{member}" if kept else member).encode()) <= _CONTEXT_VALUE_BYTES:
+                    kept = longer
+            result[name] = kept
+            if not kept:
+                del result[name]
+    return result
 
 
 def _path(collection: str, name: str) -> str:

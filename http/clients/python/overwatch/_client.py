@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, TypeVar
 
 from ._async_client import AsyncClient, AsyncTaskHandle, Subscription
 from ._bridge import BlockingSignal, call_blocking, run_inline
-from ._records import Event, LogEntry, RollbackStatus, Step, TaskInfo, Workflow
+from ._records import Event, LogEntry, RollbackStatus, SignalReceipt, Step, TaskInfo, Workflow
 from ._spec import TaskOptions, TaskSpec
 
 if TYPE_CHECKING:
@@ -72,7 +72,7 @@ class TaskHandle(Generic[R]):
         """Waits for the task's result.
 
         Raises `TaskFailedError` or `TaskCancelledError` if it has none, and `TimeoutError` after `timeout` seconds.
-        The timeout does not cancel the task.
+        The timeout does not cancel the task. For a held task it raises `TaskHeldError`, a `TaskFailedError`.
         """
         return run_inline(self._core.result(timeout))
 
@@ -84,13 +84,14 @@ class TaskHandle(Generic[R]):
         """Cancels the task. Returns False if it had already completed or failed."""
         return run_inline(self._core.cancel(reason))
 
-    def signal(self, name: str, data: object = None, *, message_id: str | None = None) -> None:
+    def signal(self, name: str, data: object = None, *, message_id: str | None = None) -> SignalReceipt:
         """Stores a signal with data of up to 1 MiB, and wakes the task if it waits for it.
 
         Signals of one name form a queue. A repeat is ignored: one with the same `message_id` (1 to 256 bytes), or
-        without an id, one with the same data. Raises `ConflictError` if the task ended without the signal.
+        without an id, one with the same data. A strict app or client gives every signal an id.
+        Raises `ConflictError` if the task ended without the signal.
         """
-        run_inline(self._core.signal(name, data, message_id=message_id))
+        return run_inline(self._core.signal(name, data, message_id=message_id))
 
     def steps(self) -> Generator[Step, None, None]:
         """Yields the task's durable steps and signals, oldest first."""
@@ -106,7 +107,8 @@ class TaskHandle(Generic[R]):
     def retry(self, *, fresh: bool = False, force: bool = False) -> TaskHandle[R]:
         """Runs a finished task again as a new one, which keeps the finished steps unless `fresh` is true.
 
-        If a retry is under way or has succeeded, it returns that one unless `force` is true.
+        If a retry is under way or has succeeded, it returns that one unless `force` is true. A held task is resumed,
+        and keeps its id.
         """
         return TaskHandle(run_inline(self._core.retry(fresh=fresh, force=force)))
 
@@ -128,8 +130,9 @@ class Client:
         key: str | None = None,
         ca_file: str | os.PathLike[str] | None = None,
         timeout: float = 30.0,
+        strict: bool | None = None,
     ) -> None:
-        self._core = AsyncClient(url, key=key, ca_file=ca_file, timeout=timeout)
+        self._core = AsyncClient(url, key=key, ca_file=ca_file, timeout=timeout, strict=strict)
         self._core._call = call_blocking
         self._core._new_signal = BlockingSignal
 

@@ -33,6 +33,7 @@ def add_worker_options(parser: argparse.ArgumentParser) -> None:
     add("--lease", type=float, metavar="SECONDS", help="time without a heartbeat until attempts run elsewhere")
     add("--label", action="append", type=label, dest="labels", metavar="NAME=VALUE", help="for placement; repeatable")
     add("--memory-mb", type=int, metavar="N", help="this machine's memory; task resources then count against it")
+    add("--waiting-handlers", type=int, metavar="N", help="long handlers kept in memory while they wait (default: 100)")
     add("--log-level", type=str.upper, choices=["DEBUG", "INFO", "WARNING", "ERROR"], help="default: INFO")
     add("--no-schedules", action="store_false", dest="schedules", help="leave the app's schedules to other workers")
     add("--reload", action="store_true", help="for development: restart when a Python file changes, after a 2 s drain")

@@ -15,6 +15,7 @@ from ._records import Level
 from ._spec import Duration, TaskSpec
 from ._step_function import policy_of
 from ._step_history import StepStore
+from ._step_names import Item
 from ._steps import Child, First, Steps
 from ._values import to_json
 
@@ -28,8 +29,9 @@ class Context:
     """One attempt of a task. Workers create it; tests use `overwatch.testing.FakeContext`. Thread-safe.
 
     Every attempt runs the handler from the top, and a finished step returns its stored result. Steps are found by
-    their names, of 1 to 256 bytes; a repeated name is numbered. They may run concurrently, but not inside one another.
-    A replay gets results, caught errors and signals in the order of the first run, or fails with `ReplayError`.
+    their names, of 1 to 256 bytes. In a strict task, `item` (a string, an integer or a UUID) tells the calls of one
+    name apart, and a step or child must not repeat both. Steps may run concurrently, but not inside one another.
+    A replay gets results, caught errors and signals in the order of the first run, or ends with `ReplayError`.
     A call that has to wait suspends the task, which frees its slot, as soon as no other step is running.
     On an event loop, the methods from `step` to `continue_as_new` must be awaited; see `AsyncContext`.
     """
@@ -100,7 +102,9 @@ class Context:
         name: str,
         function: Callable[[], T],
         *,
+        item: Item = None,
         undo: Undo | None = None,
+        undo_by_key: Callable[[], object] | None = None,
         max_attempts: int | None = None,
         retry: Mapping[str, Any] | None = None,
         timeout: Duration | None = None,
@@ -115,23 +119,28 @@ class Context:
         `timeout` fails with `StepTimeoutError`. The last try's error is raised. If the handler catches it and goes on,
         every replay raises it again. If it ends the attempt, the next attempt runs the step again.
 
-        `undo` runs on any worker if the task later fails for good or is cancelled, newest step first. It takes nothing
-        or the result, which is None if the step began and has none. An undo that fails on that is skipped with a
-        warning if the step raised errors that suggest no lost response. On an event loop, a `def` runs in a thread.
+        If the task later fails for good or is cancelled, its steps are undone on any worker, newest first. `undo` takes
+        nothing or the result. `undo_by_key` runs instead if the step has no result or no `undo`; it must do nothing if
+        `step_key()` had no effect. A step that raises `Refused` is not undone. On an event loop, a `def` runs in a
+        thread.
         """
         policy = policy_of(name, max_attempts, retry, timeout)
-        return cast(T, self._steps.step(name, function, undo, policy, return_type(function) if type is None else type))
+        annotation = return_type(function) if type is None else type
+        return cast(T, self._steps.step(name, function, item, undo, undo_by_key, policy, annotation))
 
-    def sleep(self, name: str, duration: Duration) -> Any:
+    def sleep(self, name: str, duration: Duration, *, item: Item = None) -> Any:
         """Waits for up to 10 years, counted from the first call. `duration` is seconds, a `timedelta` or `"1h"`."""
-        return self._steps.sleep(name, duration)
+        return self._steps.sleep(name, duration, item)
 
-    def wait_for_signal(self, name: str, timeout: Duration | None = None, *, type: Any = None) -> Any:
+    def wait_for_signal(
+        self, name: str, timeout: Duration | None = None, *, item: Item = None, type: Any = None
+    ) -> Any:
         """Returns the data of the next signal with this name, as `type`. Raises `SignalTimeoutError` after `timeout`.
 
-        The signal may have come earlier. Waits that are open at the same time get the same signal.
+        The signal may have come earlier. `item` identifies the wait, and does not select among signals. A strict task
+        refuses a second open wait for one name.
         """
-        return self._steps.wait_for_signal(name, timeout, Any if type is None else type)
+        return self._steps.wait_for_signal(name, timeout, Any if type is None else type, item)
 
     def wait_for_first(
         self,
@@ -140,6 +149,7 @@ class Context:
         signals: Iterable[str] | Mapping[str, Any] = (),
         children: Iterable[Child] = (),
         timeout: Duration | None = None,
+        item: Item = None,
     ) -> First:
         """Returns the signal that arrives or the submitted child that ends first, or else the timeout.
 
@@ -148,26 +158,28 @@ class Context:
         """
         if not isinstance(signals, Mapping):
             signals = dict.fromkeys([signals] if isinstance(signals, str) else signals, Any)
-        return cast(First, self._steps.wait_for_first(name, signals, list(children), timeout))
+        return cast(First, self._steps.wait_for_first(name, signals, list(children), timeout, item))
 
-    def call(self, name: str, spec: TaskSpec) -> Any:
+    def call(self, name: str, spec: TaskSpec, *, item: Item = None) -> Any:
         """Submits a child, once, and returns its result. Raises `ChildFailedError` if it has none.
 
         A child inherits `context` and `subsystem`, and is cancelled if this task fails or is cancelled.
         """
-        return self._steps.call(name, spec)
+        return self._steps.call(name, spec, item)
 
-    def map(self, name: str, specs: Iterable[TaskSpec], *, return_exceptions: bool = False) -> list[Any]:
+    def map(
+        self, name: str, specs: Iterable[TaskSpec], *, item: Item = None, return_exceptions: bool = False
+    ) -> list[Any]:
         """Like `call` for many children, named `NAME[0]` and so on.
 
         It waits for all of them. Then it raises for the first that failed, or with `return_exceptions` lists the error.
         A replay pairs results with `specs` by their arguments.
         """
-        return cast(list[Any], self._steps.map(name, specs, return_exceptions))
+        return cast(list[Any], self._steps.map(name, specs, return_exceptions, item))
 
-    def submit(self, name: str, spec: TaskSpec) -> Child:
+    def submit(self, name: str, spec: TaskSpec, *, item: Item = None) -> Child:
         """Like `call`, but it does not wait."""
-        return cast(Child, self._steps.submit(name, spec))
+        return cast(Child, self._steps.submit(name, spec, item))
 
     def wait_for_child(self, child: Child) -> Any:
         """Returns the result of a submitted child, like `call`."""
@@ -189,6 +201,15 @@ class Context:
         # A reference cycle would keep the payload until the next garbage collection.
         return Steps(attempt, store, self.stopping, weakref.WeakMethod(self._stop))
 
+    def _resume(self, attempt: Mapping[str, Any], report: Callable[[str, dict[str, Any]], None]) -> None:
+        """Continues a handler that was kept in memory with the task's next attempt."""
+        self.attempt, self.token, self.timeout = attempt["attempt"], attempt["token"], attempt["limit"]
+        self.priority, self.tags = attempt["priority"], attempt["tags"]
+        self._report = report
+
+    def _on_direct_call(self, task_type: str, strict: bool) -> None:
+        """A `Task` is called as a function. In a worker, it shares the mode of the running task."""
+
     def _stop(self, reason: str) -> None:
         if self.stop_reason is None or reason == "stale":
             self.stop_reason = reason
@@ -208,7 +229,9 @@ if TYPE_CHECKING:
             name: str,
             function: Callable[[], Awaitable[T]],
             *,
+            item: Item = None,
             undo: Undo | None = None,
+            undo_by_key: Callable[[], object] | None = None,
             max_attempts: int | None = None,
             retry: Mapping[str, Any] | None = None,
             timeout: Duration | None = None,
@@ -220,15 +243,19 @@ if TYPE_CHECKING:
             name: str,
             function: Callable[[], T],
             *,
+            item: Item = None,
             undo: Undo | None = None,
+            undo_by_key: Callable[[], object] | None = None,
             max_attempts: int | None = None,
             retry: Mapping[str, Any] | None = None,
             timeout: Duration | None = None,
             type: Any = None,
         ) -> T: ...
         async def step(self, name: str, function: Callable[[], Any], **options: Any) -> Any: ...
-        async def sleep(self, name: str, duration: Duration) -> None: ...
-        async def wait_for_signal(self, name: str, timeout: Duration | None = None, *, type: Any = None) -> Any: ...
+        async def sleep(self, name: str, duration: Duration, *, item: Item = None) -> None: ...
+        async def wait_for_signal(
+            self, name: str, timeout: Duration | None = None, *, item: Item = None, type: Any = None
+        ) -> Any: ...
         async def wait_for_first(  # type: ignore[override]
             self,
             name: str,
@@ -236,13 +263,16 @@ if TYPE_CHECKING:
             signals: Iterable[str] | Mapping[str, Any] = (),
             children: Iterable[Child] = (),
             timeout: Duration | None = None,
+            item: Item = None,
         ) -> First: ...
         async def continue_as_new(self, /, **payload: object) -> NoReturn: ...  # type: ignore[override]
-        async def call(self, name: str, spec: TaskSpec) -> Any: ...
+        async def call(self, name: str, spec: TaskSpec, *, item: Item = None) -> Any: ...
         async def map(  # type: ignore[override]
-            self, name: str, specs: Iterable[TaskSpec], *, return_exceptions: bool = False
+            self, name: str, specs: Iterable[TaskSpec], *, item: Item = None, return_exceptions: bool = False
         ) -> list[Any]: ...
-        async def submit(self, name: str, spec: TaskSpec) -> Child: ...  # type: ignore[override]
+        async def submit(  # type: ignore[override]
+            self, name: str, spec: TaskSpec, *, item: Item = None
+        ) -> Child: ...
         async def wait_for_child(self, child: Child) -> Any: ...
         async def wait_for_children(  # type: ignore[override]
             self, children: Iterable[Child], *, return_exceptions: bool = False

@@ -78,6 +78,10 @@ class TaskCancelledError(TaskFailedError):
     """The task was cancelled."""
 
 
+class TaskHeldError(TaskFailedError):
+    """The task has failed and is held with its steps. `handle.retry()` resumes it, and `handle.cancel()` undoes it."""
+
+
 class ConversionError(OverwatchError, TypeError, ValueError):
     """A value does not fit its annotation or would arrive changed. The message names the field."""
 

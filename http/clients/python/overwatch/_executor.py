@@ -7,6 +7,7 @@ import contextlib
 import contextvars
 import ctypes
 import functools
+import importlib
 import json
 import logging
 import os
@@ -17,7 +18,7 @@ import threading
 import time
 import traceback
 from collections import deque
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator, Mapping
 from typing import Any
 
 from . import _channel
@@ -26,13 +27,15 @@ from ._async_client import AsyncClient
 from ._attempt import failure, key_of
 from ._bridge import call_any, run_inline, wait_at_most
 from ._context import Context, current_context
-from ._errors import NonRetryableError, RetryAfterError, describe
+from ._errors import ConversionError, NonRetryableError, RetryAfterError, describe, encode_result
+from ._kept_handlers import KeptHandlers, Stay
 from ._log_capture import capture_logging as capture_logging
 from ._step_errors import leaves
+from ._step_place import inside
 from ._step_rollback import roll_back
 from ._step_writer import StepWriter
 from ._text import encode, shorten
-from ._values import store
+from ._values import to_json_as
 
 LOG_FORMAT = "%(asctime)s %(levelname)s %(name)s: %(message)s"
 
@@ -52,14 +55,17 @@ async def execute(app: App, ctx: Context) -> bytes:
 
 async def with_handler(app: App, ctx: Context, action: Callable[[Handler, Context], Awaitable[bytes]]) -> bytes:
     """Calls `action` with the task's handler, inside the middleware."""
+    ctx._steps.choose_rules(ctx.task_type, app._is_strict(ctx.task_type))
     token = current_context.set(ctx)
     with contextlib.ExitStack() as stack:
         stack.callback(current_context.reset, token)
-        stack.enter_context(ctx._steps.inside("middleware, can_handle or a rollback hook"))
+        stack.enter_context(inside(ctx._steps.history, "middleware, can_handle or a rollback hook"))
         for middleware in app._middleware:
             stack.enter_context(middleware(ctx))
         for handler in app._types[ctx.task_type].handlers:
             if await call_any(handler.can_handle, ctx):
+                if isinstance(handler, _FunctionHandler) and handler.converts_arguments:
+                    await ctx._steps.choose_values(functools.partial(handler.execute, ctx))
                 return await action(handler, ctx)
         raise LookupError(f"no handler of the task type {ctx.task_type!r} can handle this task")
     return b"null"  # a middleware suppressed the exception
@@ -74,8 +80,13 @@ async def _run_handler(handler: Handler, ctx: Context) -> bytes:
         result = await ctx._steps.run_handler(functools.partial(handler.execute, ctx))
         if ctx.stopping.is_set():  # the result may be partial
             raise asyncio.CancelledError
-        return store(result, handler._result_type, "the result")
+        try:
+            return encode_result(to_json_as(result, handler._result_type, "the result"), "the result")
+        except (ConversionError, NonRetryableError) as error:
+            raise ctx._steps.rules.refusal(str(error)) from None
     except BaseException as error:
+        if await ctx._steps.hold_after(error):
+            raise
         if ctx.stop_reason != "stale" and not ctx._steps.suspended:  # if stale, the next attempt may already be running
             await _call_rollback_hook(handler, ctx, error)
         raise
@@ -110,13 +121,34 @@ class _Run:
         self.lock = threading.Lock()
         self.thread: int | None = None  # set while the handler may be interrupted
         self.interrupted = False
+        self.stay: Stay | None = None  # its attempt is reported as suspended
+
+
+class _Keeper:
+    """The `Keeper` of one handler. It has only the key of its run, so that it forms no reference cycle."""
+
+    def __init__(self, executor: Executor, key: str) -> None:
+        self._executor = executor
+        self._key = key
+
+    def keep(self, records: int, size: int) -> Stay | None:
+        return self._executor._keep(self._key, records, size)
+
+    def resume(self, attempt: Mapping[str, Any]) -> None:
+        self._key = key_of(attempt)
+        self._executor._resume(attempt)
 
 
 class Executor:
     """Serves one channel to the supervisor. Create it on the event loop that runs the async handlers."""
 
     def __init__(
-        self, app: App, client: AsyncClient, channel: socket.socket, on_message: Callable[[list[Any]], None]
+        self,
+        app: App,
+        client: AsyncClient,
+        channel: socket.socket,
+        on_message: Callable[[list[Any]], None],
+        waiting_handlers: int,
     ) -> None:
         self._app = app
         self._steps = StepWriter(client)
@@ -128,6 +160,7 @@ class Executor:
         self._outcomes: deque[bytes] = deque()
         self._writing_outcomes = threading.Lock()
         self._runs: dict[str, _Run] = {}
+        self._kept = KeptHandlers(waiting_handlers)
         self._waiting: queue.SimpleQueue[_Run | None] = queue.SimpleQueue()
         self._idle_threads: deque[None] = deque()  # a counter that needs no lock
 
@@ -161,6 +194,7 @@ class Executor:
                     if line.endswith(b"\n"):
                         self._handle(json.loads(line))
         finally:
+            self._kept.close()
             for run in list(self._runs.values()):
                 self._stop(run, "stale")
                 self._interrupt(run)
@@ -179,7 +213,7 @@ class Executor:
             case _:
                 self._on_message(message)
 
-    def _start(self, attempts: list[dict[str, Any]]) -> None:
+    def _start(self, attempts: list[Mapping[str, Any]]) -> None:
         on_loop: list[_Run] = []
 
         def start_tasks() -> None:
@@ -188,20 +222,50 @@ class Executor:
 
         for attempt in attempts:
             key = key_of(attempt)
+            with self._kept.lock:
+                if kept := self._kept.hand_over(attempt):
+                    self._runs[key] = kept
+                    continue
             run = self._runs[key] = _Run(key, Context(attempt, functools.partial(self._send_report, key), self._steps))
+            if self._app._may_keep_handler(run.ctx.task_type):
+                run.ctx._steps.keeper = _Keeper(self, key)
             try:
                 if self._app._types[run.ctx.task_type].on_loop:
                     on_loop.append(run)
                     continue
-                if self._idle_threads:
+                try:
                     self._idle_threads.pop()
-                else:
+                except IndexError:
                     threading.Thread(target=self._serve_thread, name="overwatch-handler", daemon=True).start()
                 self._waiting.put(run)
             except (RuntimeError, KeyError) as error:  # out of threads, or a child process lacks the task type
                 self._report(run, error)
         if on_loop:
             self._loop.call_soon_threadsafe(start_tasks)
+
+    def _keep(self, key: str, records: int, size: int) -> Stay | None:
+        run = self._runs[key]
+        with self._kept.lock:
+            stay = run.stay = self._kept.offer(run.ctx.id, run, records, size)
+        if stay:
+            del self._runs[key]
+            self._send_outcome("done", key, True, _suspension(time.monotonic() - run.started_at).decode())
+        return stay
+
+    def _resume(self, attempt: Mapping[str, Any]) -> None:
+        with self._kept.lock:
+            run = self._runs[key := key_of(attempt)]
+        run.key, run.stay, run.started_at = key, None, time.monotonic()
+        run.ctx._resume(attempt, functools.partial(self._send_report, key))
+
+    def _end_stay(self, run: _Run, stay: Stay) -> None:
+        """A kept handler has unwound. If it was given an attempt, that attempt replays it."""
+        stay.drop()
+        run.stay = stay.owner = None
+        if stay.attempt:
+            self._start([stay.attempt])
+            if run.ctx.stop_reason and (successor := self._runs.get(key_of(stay.attempt))):
+                self._stop(successor, run.ctx.stop_reason)
 
     def _stop(self, run: _Run, reason: str) -> None:
         def cancel_task() -> None:
@@ -254,10 +318,13 @@ class Executor:
             return error
 
     def _report(self, run: _Run, outcome: bytes | BaseException) -> None:
+        if run.stay:
+            self._end_stay(run, run.stay)
+            return
         ctx = run.ctx
         seconds = time.monotonic() - run.started_at
         if ctx._steps.suspended:  # even if middleware has caught it
-            encoded = b'"status":"suspended","execution_time":%.6f' % seconds
+            encoded = _suspension(seconds)
         elif isinstance(outcome, bytes):
             encoded = b'"result":%s,"execution_time":%.6f' % (outcome, seconds)
         else:
@@ -277,8 +344,19 @@ class Executor:
         self._send_outcome("done", run.key, ctx._steps.suspended or isinstance(outcome, bytes), encoded.decode())
 
 
+def _suspension(seconds: float) -> bytes:
+    return b'"status":"suspended","execution_time":%.6f' % seconds
+
+
 def _set_async_exception(thread: int, exception: type[BaseException] | None) -> None:
     ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread), exception and ctypes.py_object(exception))
+
+
+def _prepare_process(setup: list[Any] | None) -> None:
+    """See `App._process_setup`."""
+    if setup:
+        module, function, argument = setup
+        getattr(importlib.import_module(module), function)(argument)
 
 
 def main(fd: int) -> None:
@@ -286,13 +364,16 @@ def main(fd: int) -> None:
     channel = _channel.adopt(fd)
     lines = channel.makefile("rb")
     [config] = json.loads(lines.readline())
+    _prepare_process(config["setup"])  # importing the app may use what it sets up
     app = import_app(config["target"])
+    _prepare_process(config["setup"])  # or it may be what makes the setup possible
     settings = config["settings"]
     app.configure(settings["urls"], key=settings["key"], ca_file=settings["ca_file"], timeout=settings["timeout"])
     logging.basicConfig(level=config["log_level"], format=LOG_FORMAT)
 
     async def serve() -> None:
-        await asyncio.to_thread(Executor(app, app.async_client, channel, lambda _: None).read, lines)
+        executor = Executor(app, app.async_client, channel, lambda _: None, config["waiting_handlers"])
+        await asyncio.to_thread(executor.read, lines)
         os.killpg(0, signal.SIGKILL)  # the supervisor is gone; this also ends what handlers have started
 
     with capture_logging():

@@ -24,6 +24,7 @@ class MemorySteps:
     def __init__(self, scope: str, run_child: Callable[[TaskSpec], Any]) -> None:
         self.written: list[Record] = []  # what a test sees: no marks, backoffs or waits that did not end
         self.payload: dict[str, Any] = {}  # for the rollback
+        self.is_held = False
         self._scope = scope
         self._run_child = run_child
         self._lock = threading.RLock()
@@ -35,6 +36,15 @@ class MemorySteps:
     @property
     def has_undos(self) -> bool:
         return any("undo" in step for step in self._records.values())
+
+    @property
+    def records(self) -> list[Record]:
+        return list(self._records.values())
+
+    def set_marks(self, marks: Mapping[Key, object]) -> None:
+        self._records = {key: x for key, x in self._records.items() if key[0] != "mark"}
+        for key, result in marks.items():
+            self._record(key).update(result=result)
 
     def add_results(self, results: Mapping[str, Any]) -> None:
         for name, result in results.items():
@@ -70,6 +80,8 @@ class MemorySteps:
         with self._lock:
             try:
                 if writes := json.loads(item).get("steps"):
+                    self.is_held |= any(x["kind"] == "hold" for x in writes)
+                    writes = [x for x in writes if x["kind"] != "hold" and x.get("op") != "unreached"]
                     steps = [self._store(x, next(children) if "task" in x else None) for x in writes]
                 else:
                     queues = self._signals.values()
@@ -106,7 +118,8 @@ class MemorySteps:
 
     def _end(self, step: Record, spec: TaskSpec | None) -> None:
         if step["kind"] == "run":
-            step["in_doubt"] = "undo" in step and (step["status"] == "started" or "error" in step)
+            is_doubtful = "error" in step and step.get("in_doubt", False)
+            step["in_doubt"] = "undo" in step and (step["status"] == "started" or is_doubtful)
         elif step["kind"] == "wait":
             self._receive(step)
         elif spec:

@@ -2,6 +2,9 @@
 
 A row gets its task id when it is written, and is deleted only after the cluster has stored that task. A relay that dies
 in between leaves the row for the next one, whose submit of the same id has no effect.
+
+A relay also submits the older rows that other relays have locked, in front of its own. So no row overtakes another,
+and a relay that hangs delays nothing.
 """
 
 from __future__ import annotations
@@ -9,10 +12,10 @@ from __future__ import annotations
 import asyncio
 import json
 import logging
-import re
+import math
 import threading
 import time
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Container, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta, timezone
@@ -20,12 +23,13 @@ from typing import Any
 
 from ._async_client import AsyncClient
 from ._errors import ApiError, InvalidRequestError, OverwatchError, UnavailableError
-from ._spec import TaskSpec
+from ._spec import TaskSpec, parse_duration
 from ._submitter import Submission
 from ._text import encode, shorten
 
 TABLE = "overwatch_outbox"
 BATCH_ROWS = 100
+MOST_ROWS = 2000  # of one submit, with those that other relays have locked
 
 _PAYLOAD_BYTES = 1 << 20
 _POLL_SECONDS = 0.25
@@ -33,10 +37,7 @@ _OUTAGE_POLL_SECONDS = 1.0
 _MAX_RETRY_SECONDS = 60
 _LOG_REPEAT_SECONDS = 60.0
 _JOIN_SECONDS = 1.0
-
-_UNIT_SECONDS = {"ms": 0.001, "s": 1, "m": 60, "min": 60, "h": 3600, "d": 86400, "w": 604800}
-_DURATION_PART = re.compile(r"(\d+(?:\.\d+)?)(ms|min|s|m|h|d|w)")
-_RELATIVE_TIME = re.compile(rf"\+(?:{_DURATION_PART.pattern})+")
+_RECOUNT_SECONDS = 10.0
 
 _logger = logging.getLogger("overwatch.outbox")
 
@@ -59,6 +60,7 @@ class Outcome:
     stored: list[int] = field(default_factory=list)  # the ids of rows to delete
     refused: dict[int, dict[str, Any]] = field(default_factory=dict)  # new column values, by row id
     outage: UnavailableError | None = None
+    has_refusals: bool = False  # a row is refused, or was earlier
 
     def count(self) -> int:
         """Returns the number of rows that were handled, or raises the outage. Call it after the commit."""
@@ -77,8 +79,8 @@ def new_row(client: AsyncClient, spec: TaskSpec) -> Row:
         raise InvalidRequestError(message, "invalid")
     fields.setdefault("id", client._io.submitter.new_id())
     for name in ("scheduled_at", "deadline"):
-        if isinstance(when := fields.get(name), str) and _RELATIVE_TIME.fullmatch(when):
-            seconds = sum(float(number) * _UNIT_SECONDS[unit] for number, unit in _DURATION_PART.findall(when))
+        is_relative = isinstance(when := fields.get(name), str) and when.startswith("+")
+        if is_relative and (seconds := parse_duration(fields[name][1:])) is not None:
             fields[name] = (datetime.now(timezone.utc) + timedelta(seconds=seconds)).isoformat()
     return Row(fields["id"], encode(fields).decode(), spec._declares_type)
 
@@ -110,10 +112,16 @@ async def submit_rows(client: AsyncClient, rows: Sequence[Row]) -> list[str | Ov
     return [results[index] for index in range(len(rows))]
 
 
-async def relay_rows(client: AsyncClient, rows: Sequence[Row]) -> Outcome:
-    """Submits the rows. A refused one is kept and tried again later, because a key or a task type can be repaired."""
+async def relay_rows(client: AsyncClient, rows: Sequence[Row], locked: Container[int]) -> Outcome:
+    """Submits the rows. A refused one is kept and tried again later, because a key or a task type can be repaired.
+
+    The outcome names only the `locked` rows, which this relay may change.
+    """
     outcome = Outcome()
     for row, result in zip(rows, await submit_rows(client, rows), strict=True):
+        if row.id not in locked:
+            continue
+        outcome.has_refusals |= row.refusals > 0 or isinstance(result, ApiError)
         if isinstance(result, str):
             outcome.stored.append(row.id)
         elif isinstance(result, UnavailableError):
@@ -127,6 +135,26 @@ async def relay_rows(client: AsyncClient, rows: Sequence[Row]) -> Outcome:
                 *(row.task_id, error, TABLE, row.id, delay),
             )
     return outcome
+
+
+class RefusalAlert:
+    """Pushes the number of refused rows as a metric, which raises a warning from 1 on. `names` identify the table."""
+
+    def __init__(self, *names: str | None) -> None:
+        self._resource = ".".join(["outbox", *filter(None, names)])
+        self._recount_at = math.inf  # someone may delete the rows
+
+    def is_due(self, outcome: Outcome) -> bool:
+        return not outcome.outage and (outcome.has_refusals or time.monotonic() >= self._recount_at)
+
+    async def report(self, client: AsyncClient, refused_rows: int) -> None:
+        self._recount_at = time.monotonic() + _RECOUNT_SECONDS
+        try:
+            await client.push_metric(self._resource, "refused_rows", refused_rows, warning=1, bad_when="high")
+        except ApiError as error:
+            _logger.error("cannot report the %d refused rows of %s: %s", refused_rows, TABLE, error)
+        if not refused_rows:
+            self._recount_at = math.inf
 
 
 class _Pace:

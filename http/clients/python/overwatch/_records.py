@@ -32,6 +32,10 @@ class _TaskBody(TypedDict, total=False):
     retry_of: str | None
     retried_by: dict[str, str] | None
     generation: int
+    held: bool
+    on_exhausted: Literal["fail", "hold"]
+    skipped_undos: list[str]
+    unreached_steps: list[str]
 
 
 class TaskInfo(_TaskBody):
@@ -78,6 +82,8 @@ class _StepDetails(TypedDict, total=False):
     in_doubt: bool
     position: int
     message_id: str
+    undo_skipped: bool
+    unreached: bool
 
 
 class Step(_StepDetails):
@@ -91,6 +97,15 @@ class Step(_StepDetails):
     started_at: str
     finished_at: str | None
     result: Any
+
+
+class SignalReceipt(TypedDict):
+    """The response to a signal. `existing` means that the task had it already, so it was not stored again."""
+
+    id: str
+    name: str
+    existing: bool
+    status: Status
 
 
 class LogEntry(TypedDict):

@@ -62,7 +62,7 @@ def definition(
         raise ValueError(f"interval must be a timedelta or a number of seconds, at least 1, not {interval!r}")
     timing: dict[str, object] = {"cron": cron} if seconds is None else {"interval": round(seconds, 3)}
     task = task_fields(spec)
-    for name in ("id", "scheduled_at", "unique_key", "unique_for"):  # the node sets them for each run
+    for name in ("id", "scheduled_at", "unique_key", "unique_for", "on_conflict", "max_delay"):  # the node sets them
         task.pop(name, None)
     task["context"] = {**task.get("context", {}), _OWNER: app}
     return {

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import enum
+import re
 from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta, timezone
 from typing import TYPE_CHECKING, Any, Literal, TypedDict
@@ -16,6 +17,9 @@ if TYPE_CHECKING:
 Duration = float | timedelta | str  # seconds, or a string such as "5m"
 Time = datetime | timedelta | str  # a timedelta counts from now; a naive datetime is local time
 
+_UNIT_SECONDS = {"ms": 0.001, "s": 1, "m": 60, "min": 60, "h": 3600, "d": 86400, "w": 604800}
+_DURATION_PART = re.compile(r"(\d+(?:\.\d+)?)(ms|min|s|m|h|d|w)")
+_DURATION = re.compile(f"(?:{_DURATION_PART.pattern})+")
 _TIME_FIELDS = {"scheduled_at", "deadline", "starts_at", "ends_at", "created_from", "created_to", "from", "to", "time"}
 
 
@@ -72,8 +76,11 @@ class TaskOptions(TypedDict, total=False):
     timeout: Duration
     max_attempts: int
     retry: Mapping[str, Any]
+    on_exhausted: Literal["fail", "hold"]
     unique_key: str
     unique_for: Duration
+    on_conflict: Literal["keep", "replace", "cancel"]
+    max_delay: Duration
     cache: Mapping[str, Any]
     prefix_keys: bool
     required_gates: Sequence[str]
@@ -82,8 +89,8 @@ class TaskOptions(TypedDict, total=False):
     depends_on: Sequence[str]
     on_dependency_failure: Literal["fail", "cancel", "run"]
     resources: Mapping[str, Any]
-    concurrency: Mapping[str, Any]
-    rate: Mapping[str, Any]
+    concurrency: Mapping[str, Any] | Sequence[Mapping[str, Any]]
+    rate: Mapping[str, Any] | Sequence[Mapping[str, Any]]
     fairness_key: str
     placement: Mapping[str, Any]
     snapshot: Mapping[str, Any]
@@ -102,6 +109,7 @@ class TaskSpec:
         self.options: TaskOptions = options
         self._declares_type = False  # the type has a handler in this program, so it is not a typo
         self._result_type: Any = Any
+        self._annotations: Mapping[str, Any] = {}  # of the arguments that the handler converts
 
     def __repr__(self) -> str:
         return f"TaskSpec({self.task_type!r}, {self.payload!r}, **{self.options!r})"
@@ -119,12 +127,21 @@ def task_fields(spec: TaskSpec) -> dict[str, Any]:
     fields.update(name=fields.get("name", spec.task_type), task_type=spec.task_type, payload=spec.payload)
     if "max_attempts" in fields:
         fields["retry"] = {**fields.get("retry", {}), "max_attempts": fields.pop("max_attempts")}
+    if fields.get("on_exhausted") == "fail":  # the default, which nodes before 0.4.0 would refuse
+        del fields["on_exhausted"]
     if fields.pop("prefix_keys", True):
         if fields.get("unique_key"):
             fields["unique_key"] = f"{spec.task_type}:{fields['unique_key']}"
         if isinstance(cache := fields.get("cache"), dict) and cache.get("key"):
             cache["key"] = f"{spec.task_type}:{cache['key']}"
     return fields
+
+
+def parse_duration(text: str) -> float | None:
+    """Returns the seconds of a duration in the API's notation, such as `1h30min`, or None."""
+    if not _DURATION.fullmatch(text):
+        return None
+    return sum(float(number) * _UNIT_SECONDS[unit] for number, unit in _DURATION_PART.findall(text))
 
 
 def api_fields(fields: Mapping[str, object]) -> dict[str, Any]:
@@ -139,4 +156,6 @@ def _api_value(name: str, value: object) -> object:
         return f"{round(value.total_seconds() * 1000):+}ms" if name in _TIME_FIELDS else value.total_seconds()
     if isinstance(value, Mapping):
         return {key: _api_value(key, member) for key, member in value.items()}
+    if isinstance(value, list | tuple):
+        return [_api_value(name, member) for member in value]
     return value

@@ -12,7 +12,7 @@ from ._context import Context
 from ._errors import describe
 from ._executor import with_handler
 from ._memory_steps import MemorySteps
-from ._step_rollback import DryRun
+from ._step_undos import DryRun
 
 _KIND_NAMES = {"run": "step", "mark": "call of"}
 

@@ -4,21 +4,33 @@ from __future__ import annotations
 
 import builtins
 import contextlib
-import json
-import re
-from collections.abc import Iterator, Mapping
-from typing import Any
+import copy
+import enum
+import inspect
+import sys
+from collections.abc import Callable, Iterator, Mapping
+from types import MemberDescriptorType
+from typing import Any, NoReturn, cast
 
 from ._errors import NonRetryableError, OverwatchError, message_of
 from ._text import encode
 
 _DETAIL_BYTES = 3000  # a record's note has room for 4096
 _BASES = 4
-_UNANSWERED = re.compile("connect|time(d)?out|deadline|network|transport|protocol|unavailable|operational", re.I)
+_CLASSES = 12
+_ATTRIBUTES = 64
+_ARGS = vars(BaseException)["args"]  # a replayed error may hide it
 
 
 class ReplayError(NonRetryableError):
-    """A replay cannot see what an earlier attempt saw. It fails the task, even if the handler catches it."""
+    """A replay cannot see what an earlier attempt saw, or strict mode refuses a call that could not be replayed.
+
+    It ends the attempt even if the handler catches it. A strict task with stored steps is held; any other task fails.
+    """
+
+
+class Refused(NonRetryableError):
+    """Raise this in a step that has certainly had no effect, so that there is nothing to undo."""
 
 
 class StepTimeoutError(OverwatchError, TimeoutError):
@@ -45,99 +57,142 @@ def causes(error: BaseException) -> set[int]:
     return found
 
 
-def is_refusal(error: BaseException) -> bool:
-    """Whether nothing in the error, or in those that led to it, suggests a request whose outcome is unknown."""
-    seen: set[int] = set()
-    pending = [error]
-    while pending:
-        if id(current := pending.pop()) in seen:
-            continue
-        seen.add(id(current))
-        if isinstance(current, OSError) or any(_UNANSWERED.search(x.__name__) for x in type(current).__mro__):
-            return False
-        fields = {**vars(type(current)), **getattr(vars(current).get("response"), "__dict__", {}), **vars(current)}
-        statuses = (fields.get(name) for name in ("status", "status_code", "http_status", "code"))
-        if any(isinstance(status, int) and 500 <= status < 600 for status in statuses):
-            return False
-        pending += [*leaves(current), *filter(None, [current.__cause__, current.__context__])]
-    return True
-
-
 def step_error_text(error: BaseException) -> str:
     """Returns the class and the message, like the last line of a traceback."""
-    name, message = _class_name(type(error)), message_of(error)
+    name, message = class_name(type(error)), message_of(error)
     return f"{name}: {message}" if message else name
 
 
-def error_details(error: BaseException) -> dict[str, Any]:
-    """Returns the error's base classes, and those of its arguments and attributes that are small JSON values."""
-    bases = [_class_name(cls) for cls in type(error).__mro__[1:] if issubclass(cls, Exception)]
-    details: dict[str, Any] = {"bases": bases[:_BASES], "attributes": {}, "lost": []}
-    attributes = {"args": list(error.args), **vars(error)}
-    if isinstance(error, OSError):
-        attributes |= {x: getattr(error, x) for x in ("errno", "strerror", "filename") if getattr(error, x) is not None}
+def error_details(error: BaseException, parts_of: Callable[[object], dict[str, Any]] | None = None) -> dict[str, Any]:
+    """Returns the error's classes and the attributes that can be stored exactly, and names the other attributes.
+
+    `parts_of` returns what stays readable of such an attribute. `bases` is for the workers of version 0.3.0.
+    """
+    classes = [cls for cls in type(error).__mro__ if issubclass(cls, Exception) and "_is_replayed" not in vars(cls)]
+    values = _attributes(error)
+    lost = [*values, *getattr(error, "_lost_attributes", ())][:_ATTRIBUTES]
+    details: dict[str, Any] = {
+        "classes": [[cls.__module__, cls.__qualname__] for cls in classes[:_CLASSES]],
+        "bases": [class_name(cls) for cls in classes[1 : 1 + _BASES]],
+        "lost": lost,
+    }
     room = _DETAIL_BYTES - len(encode(details))
-    for name, value in attributes.items():
-        with contextlib.suppress(Exception):  # it is not JSON
-            if len(text := encode({name: value})) <= room and json.loads(text)[name] == value:
-                details["attributes"][name] = value
-                room -= len(text)
-                continue
-        if name.isidentifier() and not name.startswith("_") and (room := room - len(encode(name)) - 1) >= 0:
-            details["lost"].append(name)
+
+    def keep(group: str, name: str, value: object) -> bool:
+        nonlocal room
+        with contextlib.suppress(ValueError, RecursionError):
+            if _is_json(value) and (size := len(encode({name: value}))) <= room:
+                details.setdefault(group, {})[name], room = copy.deepcopy(value), room - size
+                return True
+        return False
+
+    for name in [x for x in lost if x in values]:
+        if isinstance(value := values[name], enum.Enum):
+            is_kept = keep("enums", name, [type(value).__module__, type(value).__qualname__, value.name])
+        else:
+            is_kept = keep("attributes", name, value)
+        # The interpreter reads the members of its own errors when it prints them, so reading these must not raise.
+        owner = getattr(inspect.getattr_static(type(error), name, None), "__objclass__", None)
+        if is_kept or (name != "args" and getattr(owner, "__module__", "") == "builtins"):
+            lost.remove(name)
+    for name in lost:
+        if parts_of and (parts := parts_of(values.get(name))):
+            keep("parts", name, parts)
     return details
 
 
-def replayed_error(step: str, text: str, details: Mapping[str, Any]) -> Exception:
-    """Returns an exception that the `except` clauses of the original catch, with its message and stored attributes.
+def _attributes(error: BaseException) -> dict[str, Any]:
+    values = {"args": list(_ARGS.__get__(error)), **vars(error)}
+    for cls in type(error).__mro__:
+        for name, member in vars(cls).items():
+            if isinstance(member, MemberDescriptorType) and name not in values:
+                with contextlib.suppress(AttributeError):  # the slot is empty
+                    value = member.__get__(error)
+                    if value is not None or cls.__module__ != "builtins":
+                        values[name] = value
+    return {name: x for name, x in values.items() if name.isidentifier() and not name.startswith("__")}
 
-    The class is looked up among those that are loaded; nothing is imported. Without it or one of its bases, this is an
-    `OverwatchError`.
+
+def _is_json(value: Any) -> bool:
+    if type(value) is dict:
+        return all(type(key) is str and _is_json(member) for key, member in value.items())
+    return all(map(_is_json, value)) if type(value) is list else type(value) in (str, int, float, bool, type(None))
+
+
+def stored_error(step: str, text: str, details: Mapping[str, Any], known: type | None = None) -> Exception:
+    """Returns an error of the closest stored class that is loaded, or of `known`; nothing is imported.
+
+    Reading an attribute that was lost raises `ReplayError`. So does this function if the class cannot be instantiated.
     """
-    name, _, message = text.partition(": ")
-    for cls in (cls for x in (name, *details.get("bases", ())) for cls in _classes_named(x)):
-        with contextlib.suppress(TypeError):  # the class cannot be derived from, or created without arguments
-            return _rebuild(cls, step, message, details)
-    return OverwatchError(text)
+    message = text.partition(": ")[2]
+    values, lost = copy.deepcopy(details.get("attributes", {})), list(details.get("lost", ()))
+    for name, (module, qualname, member) in details.get("enums", {}).items():
+        if (kind := _find_class(enum.Enum, module, qualname)) and member in kind.__members__:
+            values[name] = kind[member]
+        else:
+            lost.append(name)
+    found = (_find_class(Exception, module, qualname, known) for module, qualname in details.get("classes", ()))
+    cls: Any = next(filter(None, found), Exception)
 
-
-def _rebuild(cls: type[Exception], step: str, message: str, details: Mapping[str, Any]) -> Exception:
-    def create(cls: type[Exception]) -> Exception:
+    def create(cls: Any) -> Any:
         error = cls.__new__(cls)  # `__init__` may need arguments that were not stored
-        error.args = (message,)
-        for name, value in json.loads(encode(details.get("attributes", {}))).items():
-            with contextlib.suppress(AttributeError):  # a frozen class
-                setattr(error, name, value)
+        _ARGS.__set__(error, tuple(values.get("args", [message])))
+        for name in values.keys() - {"args"}:
+            if isinstance(member := inspect.getattr_static(cls, name, None), MemberDescriptorType):
+                member.__set__(error, values[name])
+            else:
+                vars(error)[name] = values[name]
         return error
 
-    def missing(_: Exception, name: str) -> None:
-        if name in lost:
-            raise ReplayError(
-                f"the error of step {step!r} is replayed without its attribute {name!r}, which is not a small JSON "
-                "value; catch the error inside the step and return what the handler needs"
-            )
-        raise AttributeError(f"{cls.__name__!r} object has no attribute {name!r}")
-
-    lost = set(details.get("lost", ())) - {"args"}
-    if not lost and message_of(error := create(cls)) == message:
-        return error
-    members = {"__module__": cls.__module__, "__str__": lambda _: message, "__getattr__": missing, "_is_replayed": True}
-    return create(type(cls.__name__, (cls,), members))
+    members: dict[str, Any] = {name: _lost_attribute(step, name, details.get("parts", {}).get(name)) for name in lost}
+    try:
+        if not lost and message_of(error := create(cls)) == message:
+            return cast(Exception, error)
+        own = {"__str__": lambda _: message, "_is_replayed": True, "_lost_attributes": lost}
+        names = {"__module__": cls.__module__, "__qualname__": cls.__qualname__}
+        return cast(Exception, create(type(cls)(cls.__name__, (cls,), {**members, **own, **names})))
+    except Exception:  # it cannot be derived from, or created without arguments
+        raise ReplayError(f"step {step!r} raised {text}, which cannot be stored; catch it inside the step") from None
 
 
-def _classes_named(name: str) -> list[type[Exception]]:
-    namesakes = [cls for cls in _subclasses(Exception) if cls.__name__ == name.rpartition(".")[2]]
+def lost_attribute_error(step: str, name: str) -> ReplayError:
+    return ReplayError(
+        f"the error of step {step!r} is replayed without its attribute {name!r}, which is not a small JSON "
+        "value; catch the error inside the step and return what the handler needs"
+    )
+
+
+def _lost_attribute(step: str, name: str, parts: Mapping[str, Any] | None) -> property:
+    def refuse(*_: object) -> NoReturn:
+        raise lost_attribute_error(step, name)
+
+    if not parts:
+        return property(refuse)
+    uses = ("__getattr__", "__bool__", "__eq__", "__str__", "__iter__", "__getitem__", "__len__")
+    partial = type("Partial", (), {**parts, **dict.fromkeys(uses, refuse)})()
+    return property(lambda _: partial)
+
+
+def _find_class(base: type, module: str, qualname: str, known: type | None = None) -> Any:
+    named: Any = sys.modules.get(module)
+    for part in qualname.split("."):
+        named = getattr(named, "__dict__", {}).get(part)
+    for cls in (*getattr(known, "__mro__", ()), named):
+        if isinstance(cls, type) and issubclass(cls, base) and "_is_replayed" not in vars(cls):
+            if (cls.__module__, cls.__qualname__) == (module, qualname):
+                return cls
     # A deploy may have moved the class. A class that the handler defines exists once per call; the last is current.
-    return ([cls for cls in namesakes if _class_name(cls) == name] or namesakes)[::-1]
+    namesakes = [cls for cls in subclasses(base) if cls.__qualname__ == qualname]
+    return ([cls for cls in namesakes if cls.__module__ == module] or namesakes or [None])[-1]
 
 
-def _class_name(cls: type[BaseException]) -> str:
+def class_name(cls: type[BaseException]) -> str:
     is_well_known = cls.__module__ in ("builtins", "__main__", OverwatchError.__module__, __name__)
     return cls.__name__ if is_well_known else f"{cls.__module__}.{cls.__name__}"
 
 
-def _subclasses(base: type[Exception]) -> Iterator[type[Exception]]:
+def subclasses(base: type) -> Iterator[Any]:
     yield base
     for cls in type.__subclasses__(base):
         if not hasattr(cls, "_is_replayed"):
-            yield from _subclasses(cls)
+            yield from subclasses(cls)

@@ -4,46 +4,24 @@ from __future__ import annotations
 
 import asyncio
 import contextvars
-import dis
-import functools
 import inspect
-import itertools
 import random
-import re
 import threading
 import time
 from collections.abc import Awaitable, Callable, Mapping
 from concurrent.futures import Future
 from dataclasses import dataclass
 from datetime import timedelta
-from types import CodeType, FunctionType
 from typing import Any
 
 from ._bridge import call_any, new_future, on_event_loop, thread_scope, wait_at_most
 from ._errors import NonRetryableError, RetryAfterError
-from ._spec import Duration
+from ._spec import Duration, parse_duration
 from ._step_errors import StepTimeoutError, leaves
+from ._step_rules import Rules
 
-_UNITS = {"ms": 0.001, "s": 1, "m": 60, "h": 3600, "d": 86400}
-_DURATION_PART = r"(\d+(?:\.\d+)?)(ms|s|m|h|d)"
 _LONGEST_SECONDS = 3650 * 86400
 _MOST_TRIES = 10_000
-_CACHED_FUNCTIONS = 1024
-# A plain function that names one of these, such as `lambda: asyncio.gather(...)`, works only on the event loop.
-_LOOP_FUNCTIONS = {
-    "call_later",
-    "call_soon",
-    "create_future",
-    "create_task",
-    "current_task",
-    "ensure_future",
-    "gather",
-    "get_event_loop",
-    "get_running_loop",
-    "run_in_executor",
-    "shield",
-    "wrap_future",
-}
 
 
 @dataclass(frozen=True)
@@ -103,15 +81,16 @@ def _seconds(duration: object) -> float:
     """Returns -1 for anything that is not a duration."""
     if isinstance(duration, timedelta):
         return duration.total_seconds()
-    if isinstance(duration, str) and re.fullmatch(f"(?:{_DURATION_PART})+", duration):
-        return sum(float(number) * _UNITS[unit] for number, unit in re.findall(_DURATION_PART, duration))
+    if isinstance(duration, str) and (seconds := parse_duration(duration)) is not None:
+        return seconds
     return duration if isinstance(duration, int | float) else -1
 
 
 class Execution:
     """One call of a function. `threads` has the id of its thread while it runs in one."""
 
-    def __init__(self, stopping: threading.Event, threads: set[int]) -> None:
+    def __init__(self, stopping: threading.Event, threads: set[int], rules: Rules) -> None:
+        self._rules = rules
         self._stopping = stopping
         self._threads = threads
         self._in_thread: Future[Any] | None = None
@@ -126,7 +105,7 @@ class Execution:
             return StepTimeoutError(f"step {step!r} did not finish within its timeout of {timeout:g} s")
 
         started_at = time.monotonic()
-        if _needs_loop(function) if on_event_loop() else timeout is None:
+        if self._rules.runs_on_loop(function, timeout) if on_event_loop() else timeout is None:
             value = function()
         else:
             outcome = self._in_thread = self._start_thread(function)
@@ -154,7 +133,8 @@ class Execution:
             return True  # a stopped attempt still stores the result, as it does in a plain handler
 
     def _start_thread(self, function: Callable[[], object]) -> Future[Any]:
-        outcome, loop = new_future(), asyncio.get_running_loop() if on_event_loop() else None
+        outcome = new_future()
+        loop = asyncio.get_running_loop() if on_event_loop() and not self._rules.is_strict else None
 
         def call() -> None:
             asyncio.set_event_loop(loop)  # for libraries whose plain functions return a future
@@ -173,41 +153,6 @@ class Execution:
         context = contextvars.copy_context()
         threading.Thread(target=context.run, args=(call,), name="overwatch-step", daemon=True).start()
         return outcome
-
-
-def _needs_loop(function: Callable[..., object]) -> bool:
-    while isinstance(function, functools.partial):
-        function = function.func
-    names = getattr(getattr(function, "__code__", None), "co_names", ())
-    is_of_asyncio = type(getattr(function, "__self__", None)).__module__.startswith(("asyncio.", "_asyncio"))
-    if is_of_asyncio or inspect.iscoroutinefunction(_only_callee(function) or function):
-        return True
-    return "run" not in names and not _LOOP_FUNCTIONS.isdisjoint([*names, getattr(function, "__name__", "")])
-
-
-def _only_callee(function: Callable[..., object]) -> object:
-    """Returns `bank.charge` for `lambda: bank.charge(order)`, or None. It runs none of the application's code."""
-    if not isinstance(function, FunctionType) or not (path := _callee_path(function.__code__)):
-        return None
-    cells = dict(zip(function.__code__.co_freevars, function.__closure__ or (), strict=True))
-    try:
-        callee = cells[path[0]].cell_contents if path[0] in cells else function.__globals__.get(path[0])
-    except ValueError:  # the variable has no value yet
-        return None
-    for name in path[1:]:
-        callee = inspect.getattr_static(callee, name, None)
-    return callee if type(callee) is FunctionType else None
-
-
-@functools.lru_cache(_CACHED_FUNCTIONS)
-def _callee_path(code: CodeType) -> tuple[str, ...]:
-    """Returns the parts of the dotted name that a lambda calls, if it makes exactly one call."""
-    instructions = list(dis.get_instructions(code))
-    if code.co_name != "<lambda>" or sum(x.opname.startswith("CALL") for x in instructions) != 1:
-        return ()
-    first, *rest = (x for x in instructions if x.opname not in ("COPY_FREE_VARS", "RESUME", "PUSH_NULL"))
-    attributes = itertools.takewhile(lambda x: x.opname in ("LOAD_ATTR", "LOAD_METHOD"), rest)
-    return (first.argval, *(x.argval for x in attributes)) if first.opname in ("LOAD_GLOBAL", "LOAD_DEREF") else ()
 
 
 def _discard(outcome: Future[Any]) -> None:

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import asyncio
+import itertools
+import json
 import threading
 import weakref
 from collections import Counter
@@ -19,6 +21,7 @@ Key = tuple[str, str]  # the kind and the name of a record
 Record = dict[str, Any]
 Write = dict[str, Any] | bytes
 
+ABANDONED = "abandoned"
 HOLD_SECONDS = 15
 _RENEW_SECONDS = 4
 _WRITE_STEPS = 1000
@@ -26,6 +29,7 @@ _WRITE_BYTES = 400_000  # a write is closed after this, to fit the default limit
 _MARK_ENTRIES = 500
 _AFTER_ALL = 2**31  # as `since`: the call waits for no other delivery
 _ORDER_MARK = "order "
+_RECORD_BYTES = 1000  # in memory, apart from its result
 _FIELDS_OF_PROTOCOL_2 = {"note", "in_doubt", "position", "group"}
 
 
@@ -79,6 +83,9 @@ class History:
         self.stopping = stopping
         self.scope: str = attempt["id"]
         self.has_journal: bool = attempt.get("steps_protocol", 1) >= 2
+        self.can_hold: bool = attempt.get("can_hold", False)  # also for reports of skipped and unreached steps
+        self.newest_time = ""  # at which a known record ended
+        self.may_be_stale = False  # another attempt has run since the records were read
         self.records: dict[Key, Record] = {}
         self.signals: dict[tuple[str, int], Record] = {}  # by name and position
         self.entries: dict[str, Entry] = {}  # of earlier attempts, by the label of the call
@@ -88,6 +95,8 @@ class History:
         self._lock = threading.RLock()
         self._read_up_to = 0
         self._order_marks = 0
+        self._size = 0
+        self._unmeasured: list[Mapping[str, Any]] = [{"result": attempt.get("payload")}]
         self._new_entries: dict[str, Entry] = {}
         self._new_finals: dict[Key, Record] = {}
         self._unsent: list[bytes] = []  # deferred writes that can no longer change
@@ -106,15 +115,58 @@ class History:
         if not (self._attempt.get("resumed") or self._attempt.get("rollback_of")):
             return {}
         payload = await self.read_on()
-        for (kind, name), record in self.records.items():
-            if kind == "mark" and name.startswith(_ORDER_MARK):
-                self._order_marks = max(self._order_marks, int(name.removeprefix(_ORDER_MARK)))
-                for label, *fields in record["result"]:
-                    self.entries[label] = Entry(*fields)
-        self.left_open = {label: entry.since for label, entry in self.entries.items() if not entry.order}
-        self.entries = {label: entry for label, entry in self.entries.items() if entry.order}
-        self._infer_finals()
+        self._add_entries(self._journal_in(self.records.values()))
         return payload
+
+    async def catch_up(self, attempt: Mapping[str, Any]) -> tuple[list[Record], dict[str, Entry]] | None:
+        """Continues with a later attempt. Returns the records and entries that the attempts in between have added.
+
+        Returns None if these have started the task over, or taken back something that the handler has seen.
+        """
+        is_next, scope, known = self.precedes(attempt), self.scope, len(self.records)
+        self._attempt, self.can_hold = attempt, attempt.get("can_hold", False)
+        if is_next:
+            return [], {}
+        self.may_be_stale = True
+        await self.read_on()
+        added = list(itertools.islice(reversed(self.records.values()), len(self.records) - known))[::-1]
+        entries = self._journal_in(added)
+        if self.scope != scope or any(x.since == _AFTER_ALL or x.detail == ABANDONED for x in entries.values()):
+            return None
+        self._add_entries(entries)
+        return added, {label: entry for label, entry in entries.items() if entry.order}
+
+    def precedes(self, attempt: Mapping[str, Any]) -> bool:
+        return bool(attempt["attempt"] == self._attempt["attempt"] + 1)
+
+    async def refresh(self, name: str, keys: Iterable[Key]) -> None:
+        """Reads the records again that had not ended, without awaiting them."""
+        waiting = [key for key in keys if key in self.records and not self.has_ended(key)]
+        if waiting:
+            await self.write(name, [{"kind": kind, "name": x, "op": "update"} for kind, x in waiting])
+
+    def size(self) -> int:
+        """Estimates the bytes of the payload and the records."""
+        with self._lock:
+            records, self._unmeasured = self._unmeasured, []
+        self._size += sum(_RECORD_BYTES + len(json.dumps(x.get("result"))) for x in records)
+        return self._size
+
+    def _journal_in(self, records: Iterable[Record]) -> dict[str, Entry]:
+        entries: dict[str, Entry] = {}
+        for record in records:
+            if record["kind"] == "mark" and record["name"].startswith(_ORDER_MARK):
+                self._order_marks = max(self._order_marks, int(record["name"].removeprefix(_ORDER_MARK)))
+                entries |= {label: Entry(*fields) for label, *fields in record["result"]}
+        return entries
+
+    def _add_entries(self, entries: Mapping[str, Entry]) -> None:
+        for label, entry in entries.items():
+            if entry.order:
+                self.entries[label] = entry
+                self.left_open.pop(label, None)
+            else:
+                self.left_open[label] = entry.since
 
     async def read_on(self) -> dict[str, Any]:
         """Reads the records that are newer than the last read."""
@@ -129,14 +181,6 @@ class History:
 
     def has_ended(self, key: Key) -> bool:
         return key in self.records and self.records[key]["status"] != "waiting"
-
-    def _infer_finals(self) -> None:
-        """Version 0.2.0 did not store that the handler caught a step's error. A step that began later shows it."""
-        records = [x for x in self.records.values() if "started_at" in x]
-        newest = max(((x["started_at"], x["number"]) for x in records if x["status"] != "failed"), default=("", 0))
-        for x in records:
-            if x["kind"] == "run" and x["status"] == "failed" and not note_of(x):
-                x["final"] = x.get("final") or (x["finished_at"], x["number"]) < newest
 
     # Deferred writes
 
@@ -167,7 +211,7 @@ class History:
                 record = self.records[key]
                 write = {"kind": key[0], "name": key[1]}
                 if not self.has_journal:
-                    if key[0] == "run":  # see `_infer_finals`
+                    if key[0] == "run":  # see `infer_finals`
                         self._new_finals[key] = {**write, "error": record["error"]}
                 elif not self._new_finals.pop(key, None) or record.get("final") or key[0] != "run":
                     note = note_of(record) or {"reopened": True}
@@ -291,6 +335,9 @@ class History:
 
     def _remember(self, records: Iterable[Record]) -> None:
         for record in records:
+            self.newest_time = max(self.newest_time, record.get("finished_at") or "")
+            if record != self.records.get(key_of(record)):  # a poll returns the same record again and again
+                self._unmeasured.append(record)
             if record["kind"] == "signal":
                 self.signals[record["name"], record.get("position", 1)] = record
             elif not _is_older(record, self.records.get(key_of(record))):

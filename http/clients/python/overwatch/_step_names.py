@@ -3,54 +3,40 @@
 from __future__ import annotations
 
 import threading
-from collections import Counter, defaultdict, deque
-from collections.abc import Callable, Container, Mapping, Sequence
-from typing import Any
+import uuid
+from collections import defaultdict, deque
+from collections.abc import Container, Mapping, Sequence
 
 from ._errors import NonRetryableError
 from ._spec import TaskSpec
-from ._step_branches import Branches
-from ._step_captures import digest
 from ._step_errors import ReplayError
 from ._step_history import Key, Record, note_of
+from ._text import digest
+
+Item = str | int | uuid.UUID | None
 
 NAME_BYTES = 256
 
 
 class Names:
-    """Thread-safe.
-
-    A repeated name is numbered in call order, which a replay reproduces, unless branches are threads or await something
-    other than steps. For these, the note of a record tells it from its namesakes.
-    """
+    """Thread-safe. A repeated name is numbered in call order."""
 
     def __init__(self, records: Mapping[Key, Record]) -> None:
         self._records = records
         self._lock = threading.Lock()
         self._uses: dict[Key, int] = {}
-        self._fingerprints: Counter[tuple[str, str, str]] = Counter()
-        self._by_identity = {x["identity"]: key[1] for key in records if "identity" in (x := note_of(records[key]))}
-        self._branches: Branches | None = None  # most handlers have none
 
-    def take(self, kind: str, given: str, fingerprint: str = "") -> tuple[str, dict[str, Any]]:
-        """Returns the name of the call's record, and the note by which a replay finds it."""
+    @property
+    def taken(self) -> Container[Key]:
+        return self._uses
+
+    def take(self, kind: str, given: str, stored: str = "", reserved: Container[str] = ()) -> str:
+        """Returns the name of the call's record: `stored` if the caller has found it, or else the next free one."""
         check_name(given)
         with self._lock:
-            if not fingerprint:
-                return self._use(kind, given), {}
-            self._fingerprints[use := (kind, given, fingerprint)] += 1
-            identity = digest([*use, self._fingerprints[use]])
-            return self._use(kind, given, self._by_identity.get(identity, "")), {"identity": identity}
+            return self._use(kind, given, stored, reserved)
 
-    def take_in_branch(self, given: str, function: Callable[..., object], in_thread: bool) -> tuple[str, Record]:
-        """Like `take`, for a step that another thread or asyncio task than the handler's own calls."""
-        check_name(given)
-        with self._lock:
-            self._branches = self._branches or Branches(dict(self._records), self._uses, self._lock)
-            stored, note = self._branches.find(given, function, in_thread)
-            return self._use("run", given, stored, self._branches.of_threads if in_thread else ()), note
-
-    def _use(self, kind: str, given: str, stored: str = "", reserved: Container[str] = ()) -> str:
+    def _use(self, kind: str, given: str, stored: str, reserved: Container[str]) -> str:
         if (kind, stored) in self._uses:
             raise ReplayError(
                 f"concurrent branches call step {given!r} in another order than in an earlier attempt, and "
@@ -94,9 +80,9 @@ class Names:
         return [x or next(free) for x in names]
 
 
-def check_name(name: object) -> None:
+def check_name(name: object, error: type[Exception] = NonRetryableError) -> None:
     if not isinstance(name, str) or not 1 <= len(name.encode()) <= NAME_BYTES:
-        raise NonRetryableError(f"a step's name is {name!r}; give a string of 1 to {NAME_BYTES} bytes")
+        raise error(f"a step's name is {name!r}; give a string of 1 to {NAME_BYTES} bytes")
 
 
 def derived_name(name: str, suffix: str) -> str:

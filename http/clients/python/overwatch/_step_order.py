@@ -13,18 +13,17 @@ import itertools
 import math
 import threading
 import time
-from collections.abc import Iterable, Mapping
+from collections.abc import Awaitable, Callable, Iterable, Mapping
 from typing import Any
 
 from ._bridge import Signal, let_others_run, new_signal, on_event_loop
 from ._errors import Suspended
+from ._kept_handlers import Stay
 from ._step_errors import ReplayError
-from ._step_history import Entry, History, Key, Record
-
-ABANDONED = "abandoned"
+from ._step_history import ABANDONED, Entry, History, Key, Record
 
 _IMMEDIATE = ("run", "submit")  # the kinds of calls that wait for nothing outside the attempt
-_SETTLE_TURNS = 16  # of the event loop, in which nested `gather` and `wait_for` calls reach their next step
+SETTLE_TURNS = 16  # of the event loop, in which nested `gather` and `wait_for` calls reach their next step
 _SETTLE_SECONDS = 0.01  # the same for the threads that a handler has started
 _SUSPEND_SECONDS = 0.05  # for these threads to reach a step before the task suspends
 _GRACE_SECONDS = 2.0  # for a branch that awaits something other than a step, beyond what the first run took
@@ -66,6 +65,7 @@ class Order:
         self.closed = False  # the handler has ended
         self.divergence: Exception | None = None  # every call raises it
         self.suspicion: ReplayError | None = None  # a divergence, unless the handler is about to fail anyway
+        self.stay: Stay | None = None  # the attempt is reported as suspended, and the handler is kept in memory
         self.is_sequential = True  # no thread or asyncio task other than the handler's own has made a call
         self._history = history
         self._linger = linger
@@ -79,10 +79,12 @@ class Order:
         self._waiting: dict[Call, None] = {}
         self._leader: Call | None = None
         self._sequence = itertools.count()
-        self._owed = sorted(entry.order for entry in history.entries.values())  # not yet delivered in this attempt
+        # Not yet delivered in this attempt. A cancellation is owed only once its call is made: the loser of a race is
+        # recorded after the handler's next call, which a reordered loop makes before the race.
+        self._owed = sorted(entry.order for entry in history.entries.values() if entry.detail != ABANDONED)
         self._skipped: dict[int, Call] = {}  # by order, with the call that did not wait for it any longer
         self._delivered = 0  # the highest order
-        self._newest = self._owed[-1] if self._owed else 0
+        self._newest = max((entry.order for entry in history.entries.values()), default=0)
         self._changes = 0
         self._changed_at = time.monotonic()
         self._reacting: object = None  # the branch that has received the last outcome
@@ -94,6 +96,9 @@ class Order:
     def open_calls(self) -> list[Call]:
         with self._lock:
             return list(self._open)
+
+    def is_open(self, call: Call) -> bool:
+        return call in self._open
 
     def raise_if_ended(self) -> None:
         if self.divergence:
@@ -112,6 +117,8 @@ class Order:
 
     def halt(self) -> Suspended:
         self.halted = True
+        if stay := self.stay:
+            stay.drop()
         self.wake_all()
         return Suspended()
 
@@ -124,6 +131,8 @@ class Order:
 
     def open(self, call: Call) -> None:
         with self._lock:
+            if self.stay:  # a branch has come back from something other than a step
+                self.halt()
             if self.suspicion:
                 self.diverge(self.suspicion)
             self.raise_if_ended()
@@ -132,9 +141,11 @@ class Order:
                 raise self.diverge(
                     ReplayError(
                         f"step {call.name!r} ended before step {early.name!r} in an earlier attempt, but this replay "
-                        "called it only afterwards; move what its branch waits for into a step"
+                        "called it only afterwards; move what its branch waits for into a step, and sort its loops"
                     )
                 )
+            if call.entry and call.entry.detail == ABANDONED:
+                bisect.insort(self._owed, call.entry.order)
             call.since, call.opened_at = self._delivered, time.monotonic()
             if self._is_inserted(call):
                 self._inserted[call] = next(self._sequence)
@@ -156,8 +167,11 @@ class Order:
                 self._settle_debt(call.entry.order)
                 call.entry = None
 
-    async def wait_for_turn(self, call: Call, at_once: bool) -> None:
-        """Returns when the call's outcome is there and is the next one. With `at_once`, nothing has to settle."""
+    async def wait_for_turn(self, call: Call, at_once: bool, keep: Callable[[], Awaitable[None]] | None = None) -> None:
+        """Returns when the call's outcome is there and is the next one. With `at_once`, nothing has to settle.
+
+        If every call is blocked, `keep` is awaited in place of halting the handler.
+        """
         with self._lock:
             self._stop_being_busy(call)
             self.raise_if_ended()
@@ -180,7 +194,7 @@ class Order:
                 wake = call.wake = new_signal()
                 self._leader = self._leader or call
                 leads = self._leader is call
-            await (self._lead(call) if leads else wake.wait())
+            await (self._lead(call, keep) if leads else wake.wait())
 
     def resume(self, call: Call) -> None:
         """Lets a step go on after its backoff."""
@@ -207,6 +221,8 @@ class Order:
     def abandon(self, call: Call) -> bool:
         """Records that the handler has cancelled the call. Returns false if that is not the handler's decision."""
         with self._lock:
+            if self.stay:
+                self.halt()
             if self.halted or self.closed or self.divergence or self._history.stopping.is_set():
                 return False
             if call.entry and call.entry.detail != ABANDONED:
@@ -228,28 +244,66 @@ class Order:
             self._expect_cancel.discard(call)
             self._stop_waiting(call)
 
+    # Between two attempts
+
+    def suspend(self, keep: Callable[[], Stay | None]) -> Stay | None:
+        """Calls `keep` if every call is still blocked, and halts the handler if it is not kept."""
+        with self._lock:
+            self.raise_if_ended()
+            if self._busy or self._ready or self._expect_cancel:
+                return None
+            if not (stay := keep()):
+                raise self.halt()
+            self.stay = stay
+            return stay
+
+    def wake_up(self, entries: Mapping[str, Entry], resume: Callable[[], None]) -> None:
+        """Calls `resume` unless the handler has halted. `entries` are those of the attempts in between."""
+        with self._lock:
+            self.raise_if_ended()
+            resume()
+            self.stay = None
+            self._owed = sorted([*self._owed, *(entry.order for entry in entries.values())])
+            self._newest = max([self._newest, *self._owed[-1:]])
+            for call in self._open:
+                call.entry, call.opened_at = entries.get(call.label, call.entry), time.monotonic()
+            self._poll_seconds = _POLL_SECONDS[0]
+            self._poll_at = time.monotonic() + self._poll_seconds
+
+    async def await_again(self) -> None:
+        """Every attempt writes what it waits for."""
+        with self._lock:
+            writes = [call.awaited[key] for call in self._blocked for key in self._unended(call)]
+        try:
+            await self._history.write("", writes)
+        finally:
+            self._unblock()
+
     # Choosing the next call
 
-    async def _lead(self, leader: Call) -> None:
+    async def _lead(self, leader: Call, keep: Callable[[], Awaitable[None]] | None) -> None:
         changes = self._changes
         if on_event_loop():
-            await let_others_run(_SETTLE_TURNS)
+            await let_others_run(SETTLE_TURNS)
         with self._lock:
             self.raise_if_ended()
             if changes != self._changes:
                 return
-            now = time.monotonic()
+            now, is_stuck = time.monotonic(), False
             deadline, chosen = self._reacting_since + self._thread_seconds(_SETTLE_SECONDS), None
             if now >= deadline and not (chosen := self._choose()):
                 deadline = math.inf if self._busy else self._changed_at + self._patience()
-                chosen = self._give_up_waiting() if now >= deadline else None
+                is_stuck = now >= deadline and not (self._ready or self._expect_cancel)
+                chosen = self._give_up_waiting() if now >= deadline and not (is_stuck and keep) else None
             if chosen:
                 chosen.chosen, self._leader = True, chosen
                 self._wake(chosen)
                 return
             polls = any(call.awaited for call in self._blocked)
             wake = leader.wake = new_signal()
-        if polls and now >= self._poll_at:
+        if is_stuck and keep:
+            await keep()
+        elif polls and now >= self._poll_at:
             await self._poll()
         else:
             deadline = min(deadline, self._poll_at if polls else math.inf)
@@ -285,7 +339,7 @@ class Order:
             raise self.diverge(
                 ReplayError(
                     f"an earlier attempt cancelled step {call.name!r} and went on, but this replay waits for it; "
-                    "keep the code that cancels it, behind `ctx.version` if it is obsolete"
+                    "keep the code that cancels it, behind `ctx.version` if it is obsolete, and sort concurrent loops"
                 )
             )
         if not self._ready:
@@ -356,12 +410,15 @@ class Order:
         await self._history.write("", [call.awaited[key] for call, keys in asked.items() for key in keys])
         advanced = [x for x, keys in asked.items() if x.needs_all and all(map(self._history.has_ended, keys))]
         await self._history.write("", [call.awaited[key] for call in advanced for key in self._unended(call)])
+        self._unblock()
+        self._poll_seconds = min(2 * self._poll_seconds, _POLL_SECONDS[1])
+        self._poll_at = time.monotonic() + self._poll_seconds
+
+    def _unblock(self) -> None:
         with self._lock:
             for call in [call for call in self._blocked if self._has_outcome(call)]:
                 self._blocked.remove(call)
                 self._make_ready(call)
-            self._poll_seconds = min(2 * self._poll_seconds, _POLL_SECONDS[1])
-            self._poll_at = time.monotonic() + self._poll_seconds
 
     def _unended(self, call: Call) -> Iterable[Key]:
         return (key for key in call.awaited if not self._history.has_ended(key))

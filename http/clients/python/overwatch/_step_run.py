@@ -7,29 +7,32 @@ import contextlib
 import itertools
 import time
 from collections.abc import Callable
+from concurrent.futures import Future
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ._bridge import new_future, pause
-from ._errors import NonRetryableError, OverwatchError
-from ._step_branches import CLAIM_MARK
-from ._step_captures import digest
-from ._step_errors import error_details, is_refusal, step_error_text
+from ._errors import ConversionError, NonRetryableError, OverwatchError, encode_result
+from ._step_backoffs import Backoffs
+from ._step_errors import Refused, step_error_text
 from ._step_function import Execution, Policy
-from ._step_history import HOLD_SECONDS, Record, note_of
+from ._step_history import HOLD_SECONDS, History, Record, key_of, note_of
 from ._step_names import NAME_BYTES, derived_name
-from ._step_order import Call
-from ._step_rollback import was_refused
+from ._step_order import Call, Order
+from ._step_place import inside
+from ._step_rules import Rules
 from ._text import encode, shorten
-from ._values import store
-
-if TYPE_CHECKING:
-    from ._steps import Steps
+from ._values import to_json_as
 
 
 @dataclass
 class StepRun:
-    steps: Steps
+    history: History
+    order: Order
+    rules: Rules
+    backoffs: Backoffs
+    threads: set[int]  # that run the function of a step
+    undoable_runs: dict[str, Future[None]]  # by step; each ends with the current try
     call: Call
     function: Callable[[], object]
     undo: object
@@ -39,7 +42,7 @@ class StepRun:
 
     async def run(self) -> Exception | None:
         """Returns the error of the last try, or None if the step has a result."""
-        history, name = self.steps.history, self.call.name
+        history, name = self.history, self.call.name
         progress = note_of(history.records.get(("run", name)))
         tries, backoff = progress.get("tries", 0), progress.get("backoff")
         while True:
@@ -62,7 +65,7 @@ class StepRun:
 
     def _backoff(self, tries: int, delay: float) -> Record | None:
         """Returns the sleep for a delay that is too long to hold a slot."""
-        history = self.steps.history
+        history = self.history
         if delay <= history.store.longest_pause or not history.has_journal:
             return None
         names = (derived_name(self.call.name, f" (retry {x})") for x in itertools.count(tries))
@@ -70,40 +73,43 @@ class StepRun:
 
     async def _store_failure(self, error: Exception, write: Record) -> None:
         try:
-            await self.steps.history.write_alone(self.call.name, [write])
+            await self.history.write_alone(self.call.name, [write])
         except (OverwatchError, asyncio.CancelledError) as refusal:
-            if self.steps.history.stopping.is_set():
+            if self.history.stopping.is_set():
                 raise error from None  # the step's own error matters more than a failure to store it
             if isinstance(refusal, OverwatchError):  # a replay would not see what the handler does about it
-                raise self.steps.order.diverge(error) from None
+                raise self.order.diverge(error) from None
             raise
 
     async def _try(self) -> tuple[Exception, Record] | None:
         """Stores the result, or returns the error and the write for it."""
-        history, name = self.steps.history, self.call.name
+        history, name = self.history, self.call.name
         write: Record = {"kind": "run", "name": name}
-        had_no_effect = not (earlier := history.records.get(("run", name), {})).get("in_doubt") or was_refused(earlier)
+        earlier = history.records.get(("run", name), {})
         if self.undo:
             label = getattr(self.undo, "__name__", "")
             write["undo"] = label[: NAME_BYTES // 4] if label.isidentifier() else "undo"
-        if self.undo and history.has_journal:
+        if self._registers_undo:
             await history.write(name, [{**write, "op": "begin", **({"note": self.note} if self.note else {})}])
             if history.records["run", name]["status"] == "completed":  # by an earlier attempt that ended late
                 return None
         else:
-            self._claim_name()
+            if history.has_journal and (claim := self.rules.claim(name, self.note)):
+                history.defer(claim)
             await history.flush()
-        execution, started_at, has_returned = self.steps.execution(), time.monotonic(), False
+        execution = Execution(history.stopping, self.threads, self.rules)
+        started_at, has_returned = time.monotonic(), False
         try:
             history.raise_if_stopped()
-            with self.steps.inside(f"step {name!r}", f"{history.scope}:{name}"):
+            with inside(history, f"step {name!r}", f"{history.scope}:{name}"):
                 value = await execution.run(self.function, self.policy.timeout, name)
             has_returned = True
-            result = store(value, self.annotation, f"the result of step {name!r}")
+            result = self._encode(value)
         except Exception as error:
-            failure = self._failure(write, error, execution, started_at)
-            if self.undo and had_no_effect and not (has_returned or history.stopping.is_set()) and is_refusal(error):
-                failure["note"]["refused"] = True
+            is_own = bool(self.undo) and not (has_returned or history.stopping.is_set())
+            failure = self._failure(write, error, execution, started_at, earlier if is_own else None)
+            if "in_doubt" in failure and isinstance(error, Refused) and not earlier.get("in_doubt"):
+                failure["in_doubt"] = False
             return error, failure
         except BaseException as error:
             if history.has_journal and (self.undo or not history.stopping.is_set()):
@@ -111,29 +117,43 @@ class StepRun:
             raise
         completion: Record = {**write, "execution_time": round(time.monotonic() - started_at, 6)}
         if history.has_journal and (self.note or self.call.contested or note_of(history.records.get(("run", name)))):
-            completion["note"] = self.note or ({"concurrent": True} if self.call.contested else {})
+            completion["note"] = {**self.note, **({"concurrent": True} if self.call.contested else {})}
         try:
             await history.write_alone(name, [b'%s,"result":%s}' % (encode(completion)[:-1], result)])
         except NonRetryableError as error:  # the task has no room for it
             return error, self._failure(write, error, execution, started_at)
         return None
 
-    def _claim_name(self) -> None:
-        """Another branch might get this name in a replay, and with it the idempotency key of the effect."""
-        history, name = self.steps.history, self.call.name
-        if history.has_journal and ("thread" in self.note or (self.note and "#" in name)):
-            history.defer({"kind": "mark", "name": CLAIM_MARK + digest(name), "result": {**self.note, "step": name}})
+    @property
+    def _registers_undo(self) -> bool:
+        """Whether the undo is stored before the effect. Otherwise only a step with a result has one."""
+        return bool(self.undo and self.history.has_journal and not self.rules.is_like_0_2)
 
-    def _failure(self, write: Record, error: BaseException, execution: Execution, started_at: float) -> Record:
-        history = self.steps.history
+    def _encode(self, value: object) -> bytes:
+        what = f"the result of step {self.call.name!r}"
+        try:
+            return encode_result(to_json_as(value, self.annotation, what, omits_unset=True), what)
+        except (ConversionError, NonRetryableError) as error:
+            refusal = self.rules.refusal(str(error))
+            raise (self.order.diverge(refusal) if self.rules.is_strict else refusal) from None
+
+    def _failure(
+        self,
+        write: Record,
+        error: BaseException,
+        execution: Execution,
+        started_at: float,
+        earlier: Record | None = None,
+    ) -> Record:
+        history = self.history
         failure: Record = {
             "kind": "run",
             "name": write["name"],
             "error": shorten(step_error_text(error)),
             "execution_time": round(time.monotonic() - started_at, 6),
-            "note": {**self.note, "error": error_details(error)},
+            "note": {**self.note, **self.rules.failure_note(error, earlier)},
         }
-        if self.undo and history.has_journal:
+        if self._registers_undo:
             failure |= {"undo": write["undo"], "in_doubt": True}
             if straggler := execution.straggler:
                 failure["duration"] = HOLD_SECONDS
@@ -143,23 +163,24 @@ class StepRun:
     def _undo_waits(self) -> contextlib.AbstractContextManager[object]:
         """Lets `Steps.on_stop` hold back the undo until the outcome of a try is stored."""
         stack = contextlib.ExitStack()
-        if self.undo:
-            ended = self.steps.undoable_runs[self.call.name] = new_future()
+        if self._registers_undo:
+            ended = self.undoable_runs[self.call.name] = new_future()
             stack.callback(ended.set_result, None)
-            stack.callback(self.steps.undoable_runs.pop, self.call.name)
+            stack.callback(self.undoable_runs.pop, self.call.name)
         return stack
 
     async def _sleep(self, backoff: Record) -> None:
-        call, key = self.call, ("sleep", backoff["name"])
-        keys, call.keys = call.keys, [key]
-        await self.steps.await_records(call, {key: {"kind": "sleep", **backoff, "note": {"backoff": True}}})
-        await self.steps.order.wait_for_turn(call, at_once=True)
-        self.steps.order.resume(call)
+        call, keys = self.call, self.call.keys
+        while write := self.backoffs.next_sleep(self.history.records["run", call.name], backoff):
+            call.keys, call.awaited = [key_of(write)], {key_of(write): write}
+            await self.history.write(call.name, [write])
+            await self.order.wait_for_turn(call, at_once=True)
+            self.order.resume(call)
         call.keys, call.awaited = keys, {}
 
     async def _pause(self, seconds: float) -> None:
         deadline = time.monotonic() + seconds
         while (remaining := deadline - time.monotonic()) > 0:
-            self.steps.order.raise_if_ended()
+            self.order.raise_if_ended()
             await pause(min(remaining, 1))
-        self.steps.order.raise_if_ended()
+        self.order.raise_if_ended()

@@ -9,32 +9,56 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import copy
+import functools
 import inspect
 import itertools
+import logging
 import threading
 import time
 import weakref
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import Future
-from contextvars import ContextVar
 from dataclasses import dataclass, field
 from datetime import timedelta
 from typing import Any, Literal, NamedTuple
 
 from ._bridge import call_any, on_event_loop, pause, run_inline
-from ._errors import ChildFailedError, NonRetryableError, SignalTimeoutError, Suspended, describe, encode_result
+from ._errors import (
+    ChildFailedError,
+    ConversionError,
+    NonRetryableError,
+    OverwatchError,
+    SignalTimeoutError,
+    Suspended,
+    describe,
+    encode_result,
+)
+from ._kept_handlers import FEWEST_RECORDS, Keeper
+from ._lenient.errors import infer_finals
+from ._lenient.rules import LenientRules
+from ._lenient.values import ValueStyle
 from ._spec import Duration, TaskSpec
-from ._step_captures import digest
-from ._step_errors import ReplayError, causes, replayed_error
+from ._step_arguments import Arguments
+from ._step_backoffs import Backoffs
+from ._step_defaults import Defaults
+from ._step_errors import ReplayError, causes, leaves
 from ._step_function import Execution, Policy
-from ._step_history import History, Key, Record, StepStore, key_of, note_of
-from ._step_names import Names, check_name, child_fingerprint, derived_name
-from ._step_order import ABANDONED, Call, Order, current_branch
-from ._step_rollback import DryRun, undo_binder
+from ._step_history import ABANDONED, History, Key, Record, StepStore, key_of, note_of
+from ._step_names import Item, check_name, derived_name
+from ._step_order import Call, Order, current_branch
+from ._step_place import inside, place_in
+from ._step_rules import Branch, Rules, warn_once
 from ._step_run import StepRun
-from ._values import restore
+from ._step_signals import Signals
+from ._step_strict import STRICT_MARK, StrictRules
+from ._step_undos import DryRun, FoundUndo, check_undo_by_key, is_undo_owed, takes_result, unset_variable
+from ._text import digest
+from ._values import Reading
 
 _DRY_RUN_GRACE_SECONDS = 1.0  # for branches that await something other than a step before they reach their undo
+_LISTED_NAMES = 10
+
+_logger = logging.getLogger("overwatch.worker")
 
 
 @dataclass(frozen=True)
@@ -56,14 +80,6 @@ class First(NamedTuple):
     """The signal's data, the child's result, or None."""
 
 
-class _Place(NamedTuple):
-    """Code that must not have steps of its own."""
-
-    steps: Steps
-    description: str
-    key: str | None
-
-
 class _Outcome(NamedTuple):
     value: Any = None
     error: Exception | None = None  # is raised
@@ -83,20 +99,6 @@ class _Failure:
     abandoned: list[Call] = field(default_factory=list)  # cancelled because of it
 
 
-_place: ContextVar[_Place | None] = ContextVar("overwatch_place", default=None)
-
-
-def step_key() -> str:
-    """Returns the idempotency key of the step whose function or undo is running.
-
-    It is the same in every try and attempt, in a retry that keeps the steps, and in the undo.
-    """
-    place = _place.get()
-    if place is None or place.key is None:
-        raise RuntimeError("step_key() works only inside the function or the undo of a step")
-    return place.key
-
-
 class Steps:
     """Thread-safe. `stop` is called when the node reports that the attempt has ended."""
 
@@ -110,6 +112,15 @@ class Steps:
         self.history = History(attempt, store, stopping, stop)
         self.threads: set[int] = set()  # that run the function of a step
         self.undoable_runs: dict[str, Future[None]] = {}  # by step; each ends with the current try
+        self.keeper: Keeper | None = None
+        self.in_transaction: Callable[[], bool] = bool  # middleware may set it
+        self.is_strict = False
+        self.unreached: list[Key] = []  # the stored steps that the handler has ended without
+        self._task_type: str = attempt["task_type"]
+        self._wants_strict = False
+        self._owed_marks: list[Record] = []  # they are stored only if the handler makes a call
+        self._values = ValueStyle()
+        self._defaults = Defaults(self.history, self._owed_marks)
         self._attempt = attempt
         self._lock = threading.Lock()
         self._start(None)
@@ -119,7 +130,9 @@ class Steps:
         records = self.history.records
         self.order = Order(self.history, _DRY_RUN_GRACE_SECONDS if dry_run else 0)
         self.uncalled = {key: x["number"] for key, x in records.items() if _is_of_a_call(x)}  # in ascending order
-        self._names = Names(records)
+        self.rules = self._new_rules()
+        self._backoffs = Backoffs(self.history)
+        self._arguments: Arguments | None = None
         self._dry_run = dry_run
         self._main_branch: object = None
         self._main_thread = 0
@@ -127,20 +140,25 @@ class Steps:
         self._unawaited: dict[Call, None] = {}
         self._calls = 0
         self._groups = itertools.count(1)
-        self._positions: dict[str, int] = {}  # by signal, of the last one that the handler has received
+        self._signals = Signals(self.order)
         self._versions: dict[str, int] = {}
         self._failures: list[_Failure] = []
         self._last_failure: _Failure | None = None  # unless a call was made or delivered since
         self._continuation: bytes | None = None
 
+    def _new_rules(self) -> Rules:
+        if self.is_strict:
+            return StrictRules(self.history.records, self._task_type)
+        return LenientRules(self.history.records, self._task_type, ignores_items=self._wants_strict)
+
     @property
     def suspended(self) -> bool:
-        return self.order.halted and not self._dry_run and not self.order.divergence
+        return bool(self.order.stay) or (self.order.halted and not self._dry_run and not self.order.divergence)
 
     @property
     def replaying(self) -> bool:
         """Whether the calling code has already run in an earlier attempt."""
-        if (place := _place.get()) and place.steps is self:
+        if place_in(self.history):
             return False
         return bool(self._dry_run or self._repeats) and self._main_branch is not None and not self.order.closed
 
@@ -153,17 +171,53 @@ class Steps:
             self._start(None)
         return payload
 
-    @contextlib.contextmanager
-    def inside(self, description: str | None, key: str | None = None) -> Iterator[None]:
-        """Refuses steps in the block, unless `description` is None."""
-        token = _place.set(_Place(self, description, key) if description else None)
+    def choose_rules(self, task_type: str, strict: bool) -> None:
+        """A task keeps the mode in which it made its first call."""
+        records = self.history.records
+        self._task_type, self._wants_strict = task_type, strict
+        self.is_strict = STRICT_MARK in records or (strict and not records)
+        if self.is_strict and not records:
+            self._owed_marks.append({"kind": "mark", "name": STRICT_MARK[1], "result": 1})
+        self.rules = self._new_rules()
+        if not (self.is_strict or self.rules.is_like_0_2):
+            infer_finals(records.values())
+        self._values = ValueStyle(None if self.is_strict else self.history, self._owed_marks)
+
+    async def choose_values(self, handler: Callable[[], object]) -> None:
+        """For a handler whose arguments are converted; see `ValueStyle`."""
+
+        async def count_unreached() -> int:
+            await self.replay(handler, DryRun(None, True, ends_early=True))
+            count = len(self.uncalled)
+            self._start(None)
+            return count
+
+        if not self.rules.is_like_0_2:
+            await self._values.choose(bool(self.uncalled), count_unreached)
+
+    def restore(self, data: Any, annotation: Any, what: str, wait: str = "") -> Any:
+        """Converts stored data, or the signal that `wait` took. Every attempt would get the same error."""
+        if self._values.is_plain or annotation is Any:
+            return data
+        reading = Reading(lambda: self._values.orders_sets(bool(self.uncalled)), refuses_ambiguity=bool(wait))
         try:
-            yield
-        finally:
-            _place.reset(token)
+            return self._defaults.read(data, annotation, what, reading, f"{what} {wait}")
+        except ConversionError as error:
+            fix = ". The signal stays queued; deploy a handler that accepts it, then retry the task"
+            raise self._refuse(f"{error}{fix if wait and self.is_strict else ''}") from None
 
     def execution(self) -> Execution:
-        return Execution(self.history.stopping, self.threads)
+        return Execution(self.history.stopping, self.threads, self.rules)
+
+    async def hold_after(self, error: BaseException) -> bool:
+        """Asks the node to hold the task if the error is a mistake in strict code, which must not start the undos."""
+        history = self.history
+        if not (self.is_strict and history.can_hold) or self.suspended or history.stopping.is_set():
+            return False
+        if not any(isinstance(x, ReplayError) for x in leaves(error)) or all(x == "mark" for x, _ in history.records):
+            return False
+        await history.write_alone("hold", [{"kind": "hold", "name": "hold"}])
+        return True
 
     def on_stop(self) -> None:
         for name, ended in list(self.undoable_runs.items()):
@@ -181,10 +235,28 @@ class Steps:
         order.divergence = order.divergence or order.suspicion
         await self._end(None)
         for call in self._unawaited:
-            raise NonRetryableError(
-                f"step {call.name!r} was not awaited; on an event loop, write `await` before the call"
-            )
+            raise self._refuse(f"step {call.name!r} was not awaited; on an event loop, write `await` before the call")
+        await self._report_unreached()
         return result
+
+    async def _report_unreached(self) -> None:
+        """A step whose name or item has changed has had its effect twice."""
+        history = self.history
+        if not (self.is_strict or self._wants_strict) or history.stopping.is_set():
+            return
+        self.unreached = [key for key in self.uncalled if _may_have_had_effect(history.records[key])]
+        if self.unreached:
+            _logger.warning("%s", self.describe_unreached())
+            if history.can_hold:
+                await history.write("", [{"kind": x, "name": name, "op": "unreached"} for x, name in self.unreached])
+
+    def describe_unreached(self) -> str:
+        names = ", ".join(repr(name) for _, name in self.unreached[:_LISTED_NAMES])
+        more = f" and {len(self.unreached) - _LISTED_NAMES} more" if len(self.unreached) > _LISTED_NAMES else ""
+        return (
+            f"the handler ended without reaching the stored steps {names}{more}. If a name or an item has changed, "
+            "its effect was repeated; make such changes behind `ctx.version`"
+        )
 
     async def _call_handler(self, handler: Callable[[], object]) -> Any:
         async def resolve(awaitable: Awaitable[Any]) -> Any:
@@ -192,7 +264,7 @@ class Steps:
             return await awaitable
 
         self._main_branch, self._main_thread = current_branch(), threading.get_ident()
-        with self.inside(None):
+        with inside(self.history, None):
             value = handler()
             return await call_any(resolve, value) if inspect.isawaitable(value) else value
 
@@ -202,10 +274,14 @@ class Steps:
         order.wake_all()
         await history.until_idle()
         failures, self._failures, self._last_failure = self._failures, [], None
+        if order.stay:  # the attempt has ended already
+            raise order.halt() from None
         if order.divergence:
             raise order.divergence
         if order.halted:  # whatever the handler has made of it
             try:
+                if self._continuation:
+                    await self._report_unreached()
                 await (history.write("continue", [self._continuation]) if self._continuation else history.flush())
             except Exception as refusal:
                 raise order.diverge(refusal) from None
@@ -215,12 +291,18 @@ class Steps:
             await history.flush()
 
     def _reopen(self, failures: Iterable[_Failure], error: BaseException) -> None:
-        """A failure is final only if the handler went on from it, and it is not what has ended the attempt."""
+        """A failure is final only if the handler went on from it, and it is not what has ended the attempt.
+
+        In a strict task, going on is enough.
+        """
         culprits = causes(error)
         for failure in failures:
             call, outcome = failure.call, failure.outcome
             went_on = failure.calls_before < self._calls or failure.was_final
-            if not went_on or not culprits.isdisjoint(map(id, [outcome.error, *outcome.listed])):
+            is_culprit = not (self.is_strict or culprits.isdisjoint(map(id, [outcome.error, *outcome.listed])))
+            if went_on and is_culprit and call.kind == "run" and outcome.failed:
+                self.rules.tolerate(f"step {call.name!r} runs again, although the handler went on from its error")
+            if not went_on or is_culprit:
                 self.history.reopen(call.label, outcome.failed, call.contested)
                 for other in failure.abandoned:
                     self.history.reopen(other.label, (), True)
@@ -249,26 +331,31 @@ class Steps:
         self,
         name: str,
         function: Callable[[], object],
+        item: Item,
         undo: Callable[..., object] | None,
+        undo_by_key: Callable[[], object] | None,
         policy: Policy,
         annotation: Any,
     ) -> Any:
         if not callable(function):
             raise TypeError(f"step {name!r} needs a function, such as `lambda: charge(order)`, not {function!r}")
-        bind_undo = undo and undo_binder(name, undo)
-        if self._main_branch in (None, current_branch()):
-            name, note = self._name("run", name)
-        else:
-            self._check_place(name)
-            with self._checked():
-                name, note = self._names.take_in_branch(name, function, threading.get_ident() != self._main_thread)
+        gets_result = bool(undo and takes_result(name, undo))
+        if undo_by_key:
+            check_undo_by_key(name, undo_by_key)
+        self._check_place(name)
+        if self.is_strict and (variable := unset_variable(undo) or unset_variable(undo_by_key)):
+            fix = "assign it before the step, or let `undo` take the step's result as its argument"
+            raise self._refuse(f"the undo of step {name!r} reads {variable!r}, which has no value yet; {fix}")
+        with self._checked():
+            name, note = self.rules.name_step(name, item, function, self._branch())
         call, records, key = self._new_call("run", name, [("run", name)]), self.history.records, ("run", name)
         error: Exception | None = None
 
         def result() -> Any:
             step = records[key]
             data = copy.deepcopy(step["result"]) if self._dry_run else step["result"]  # the handler may change its own
-            return restore(data, annotation, f"the result of step {name!r}") if step["status"] == "completed" else None
+            is_completed = step["status"] == "completed"
+            return self.restore(data, annotation, f"the result of step {name!r}") if is_completed else None
 
         async def prepare() -> None:
             nonlocal error
@@ -277,43 +364,59 @@ class Steps:
                 call.is_stuck = bool(step and (step["status"] == "started" or note_of(step).get("tries")))
             elif not step or not (step["status"] == "completed" or step.get("final")):
                 self.order.forget_entry(call)
-                error = await StepRun(self, call, function, undo, policy, annotation, note).run()
+                shared = self.history, self.order, self.rules, self._backoffs, self.threads, self.undoable_runs
+                error = await StepRun(*shared, call, function, undo or undo_by_key, policy, annotation, note).run()
 
         def outcome() -> _Outcome:
             if (step := records[key])["status"] == "completed":
                 return _Outcome(result())
-            return _Outcome(None, error or replayed_error(name, step["error"], note_of(step).get("error", {})), [key])
+            try:
+                return _Outcome(None, self.rules.error_of(step, error), [key])
+            except ReplayError as refusal:  # the error may end the attempt, but the handler cannot go on from it
+                self.order.suspicion = refusal
+                return _Outcome(None, error or refusal, [key])
 
-        if bind_undo and self._dry_run and self._dry_run.wanted and name in self._dry_run.wanted:
-            self._dry_run.undos[name] = bind_undo(result)
+        def found_undo() -> FoundUndo | None:
+            if undo and (records[key]["status"] == "completed" or not (self.is_strict or undo_by_key)):
+                return FoundUndo(undo, (result(),) if gets_result else (), self.is_strict)
+            return FoundUndo(undo_by_key, (), self.is_strict) if undo_by_key else None
+
+        if (undo or undo_by_key) and self._dry_run and self._dry_run.wanted and name in self._dry_run.wanted:
+            self._dry_run.undos[name] = found_undo()
             self._dry_run.wanted.remove(name)
             if not self._dry_run.wanted:
                 self.order.halt()  # the code after the last undo does not run
         return self._perform(call, prepare, outcome)
 
-    def sleep(self, name: str, duration: Duration) -> Any:
-        write = self._timer("sleep", self._name("sleep", name)[0], duration)
-        return self._wait(self._new_call("sleep", write["name"], []), [write], _Outcome)
+    def sleep(self, name: str, duration: Duration, item: Item) -> Any:
+        name, note = self._name("sleep", name, item)
+        return self._wait(self._new_call("sleep", name, []), [self._timer("sleep", name, duration, note)], _Outcome)
 
-    def wait_for_signal(self, signal: str, timeout: Duration | None, annotation: Any) -> Any:
-        write = self._signal_wait(self._name("wait", signal)[0], signal, timeout)
+    def wait_for_signal(self, signal: str, timeout: Duration | None, annotation: Any, item: Item) -> Any:
+        write = self._signal_wait(*self._name("wait", signal, item), signal, timeout)
+        if self.rules.is_like_0_2:  # every wait got the first signal
+            write["position"] = 1
         call = self._new_call("wait", write["name"], [])
         return self._wait(call, [write], lambda: self._received(call.keys[0], signal, annotation))
 
     def wait_for_first(
-        self, name: str, signals: Mapping[str, Any], children: Sequence[Child], timeout: Duration | None
+        self, name: str, signals: Mapping[str, Any], children: Sequence[Child], timeout: Duration | None, item: Item
     ) -> Any:
         """`signals` has the type of each signal's data."""
         if not (signals or children or timeout is not None):
             raise ValueError(f"wait_for_first {name!r} has nothing to wait for; give it signals, children or a timeout")
-        name = self._name("sleep", name, feature="wait_for_first")[0]
+        given, (name, note) = name, self._name("sleep", name, item, feature="wait_for_first")
         writes = [self._child_wait(child.name, next(self._groups)) for child in children]
         for signal in signals:
             check_name(signal)
-            wait = self._signal_wait(self._name("wait", derived_name(name, f":{signal}"))[0], signal, None)
-            writes.append({**wait, "note": {"first": True}})
+            if isinstance(self.rules, StrictRules):
+                with self._checked():
+                    self.rules.check_items("wait", f"{given}:{signal}", bool(note))
+            wait = self.rules.names.take("wait", derived_name(name, f":{signal}"))
+            base = {"base": f"{given}:{signal}"} if note else {}
+            writes.append(self._signal_wait(wait, {"first": True, **base}, signal, None))
         if timeout is not None:
-            writes.append(self._timer("sleep", name, timeout))
+            writes.append(self._timer("sleep", name, timeout, note))
         call, records, order = self._new_call("first", name, []), self.history.records, self.order
         call.needs_all = False
 
@@ -335,8 +438,8 @@ class Steps:
 
         return self._wait(call, writes, outcome)
 
-    def submit(self, name: str, spec: TaskSpec) -> Any:
-        write = self._new_child(name, spec)
+    def submit(self, name: str, spec: TaskSpec, item: Item) -> Any:
+        write, spec = self._new_child(name, spec, item)
         call = self._new_call("submit", write["name"], [key := ("child", write["name"])])
 
         async def prepare() -> None:
@@ -350,19 +453,24 @@ class Steps:
 
         return self._perform(call, prepare, outcome)
 
-    def call(self, name: str, spec: TaskSpec) -> Any:
-        write = self._new_child(name, spec)
+    def call(self, name: str, spec: TaskSpec, item: Item) -> Any:
+        write, spec = self._new_child(name, spec, item)
         child = Child("", write["name"], spec._result_type)
         write |= self._child_wait(child.name, next(self._groups))
         return self._wait(self._new_call("child", child.name, []), [write], lambda: self._result(child), specs=[spec])
 
-    def map(self, name: str, specs: Iterable[TaskSpec], return_exceptions: bool) -> Any:
-        name, specs, group = self._name("child", name)[0], list(specs), next(self._groups)
-        fingerprints = [child_fingerprint(f"{name}[{i}]", spec) for i, spec in enumerate(specs)]
+    def map(self, name: str, given: Iterable[TaskSpec], return_exceptions: bool, item: Item) -> Any:
+        (name, note), group = self._name("child", name, item), next(self._groups)
+        settled = [self._settle(f"{name}[{i}]", spec) for i, spec in enumerate(given)]
+        specs, fingerprints = [spec for spec, _ in settled], [fingerprint for _, fingerprint in settled]
         entry = self.history.entries.get(f"map:{name}")
         with self._checked():
-            names = self._names.pair(name, fingerprints, bool(entry and entry.detail != ABANDONED))
-        writes = [{**self._child_wait(x, group), "note": {"args": y}} for x, y in zip(names, fingerprints, strict=True)]
+            if self.rules.is_like_0_2:
+                names = [f"{name}[{i}]" for i in range(len(specs))]
+            else:
+                names = self.rules.names.pair(name, fingerprints, bool(entry and entry.detail != ABANDONED))
+        notes = ({**note, "args": fingerprint} for fingerprint in fingerprints)
+        writes = [{**self._child_wait(x, group), "note": y} for x, y in zip(names, notes, strict=True)]
         children = [Child("", x, spec._result_type) for x, spec in zip(names, specs, strict=True)]
         call = self._new_call("map", name, [])
         return self._wait(call, writes, lambda: self._results(children, return_exceptions), specs=specs)
@@ -404,6 +512,9 @@ class Steps:
 
         def outcome() -> _Outcome:
             self._abandon_waits(key for other in self.order.open_calls for key in other.keys)
+            if any(map(is_undo_owed, list(self.history.records.values()))) and not self._dry_run:
+                problem = "`continue_as_new` drops the undos of earlier steps; pass on what a later undo has to revert"
+                warn_once(self._task_type, "dropped undos", problem)
             self._continuation = b'{"kind":"continue","name":"continue","result":%s}' % encoded
             raise self.order.halt()
 
@@ -412,26 +523,50 @@ class Steps:
     # Calls
 
     def _check_place(self, name: str, feature: str = "") -> None:
-        if (place := _place.get()) and place.steps is self:
-            raise NonRetryableError(f"step {name!r} is called inside {place.description}; call it from the handler")
+        if place := place_in(self.history):
+            raise self._refuse(f"step {name!r} is called inside {place.description}; call it from the handler")
         if "resumed" not in self._attempt:
             raise NonRetryableError(f"step {name!r} needs durable steps, and the cluster is too old; upgrade Overwatch")
         if feature and not self.history.has_journal:
             raise NonRetryableError(f"ctx.{feature} needs Overwatch 0.3.0 on every node; upgrade the cluster")
+        if self.is_strict and not self.history.has_journal:
+            raise NonRetryableError("strict mode needs Overwatch 0.3.0 on every node; upgrade the cluster")
+        if self._dry_run:
+            return
+        if feature != "version" and self.in_transaction():
+            with self._checked():
+                self.rules.tolerate(
+                    f"step {name!r} is called inside a database transaction, which a suspension or a failure rolls "
+                    "back while the step stays stored; open the transaction inside the step"
+                )
+        with self._lock:
+            while self._owed_marks:
+                self.history.defer(self._owed_marks.pop(0))
+
+    def _refuse(self, message: str) -> Exception:
+        error = self.rules.refusal(message)
+        return self.order.diverge(error) if self.is_strict else error
+
+    def _branch(self) -> Branch:
+        if self._main_branch in (None, current_branch()):
+            return "main"
+        return "task" if threading.get_ident() == self._main_thread else "thread"
 
     @contextlib.contextmanager
     def _checked(self) -> Iterator[None]:
         try:
             yield
         except ReplayError as error:
+            if self.is_strict:
+                self.order.raise_if_ended()  # a handler that catches `Suspended` and repeats the call made no mistake
             self.order.diverge(error)
             raise
 
-    def _name(self, kind: str, given: str, fingerprint: str = "", feature: str = "") -> tuple[str, dict[str, Any]]:
-        """The name is numbered when the call is made, not when it is awaited."""
+    def _name(self, kind: str, given: str, item: Item, feature: str = "") -> tuple[str, Record]:
+        """The name is taken when the call is made, not when it is awaited."""
         self._check_place(given, feature)
         with self._checked():
-            return self._names.take(kind, given, fingerprint)
+            return self.rules.name(kind, given, item)
 
     def _new_call(self, kind: str, name: str, keys: list[Key]) -> Call:
         call = Call(kind, name)
@@ -446,7 +581,10 @@ class Steps:
         with self._lock:
             call.number = max((self.uncalled.pop(key, 0) for key in keys), default=0)
         if self._dry_run and call.number:
-            self._dry_run.added = self._dry_run.guessed[:]
+            self._dry_run.added += self._dry_run.guessed[len(self._dry_run.added) :]
+            is_last = self.order.is_sequential and call.number > next(reversed(self.uncalled.values()), 0)
+            if self._dry_run.ends_early and (not self.uncalled or (is_last and self._branch() == "main")):
+                self.order.halt()
 
     def _perform(self, call: Call, prepare: Callable[[], Awaitable[None]], outcome: Callable[[], _Outcome]) -> Any:
         coroutine = self._complete(call, prepare, outcome)
@@ -467,7 +605,9 @@ class Steps:
                 call.comes_last = is_added and dry_run.may_guess and bool(dry_run.wanted or self.uncalled)
             elif not (call.entry and call.entry.detail == ABANDONED):
                 await prepare()
-            await order.wait_for_turn(call, is_main and not (on_event_loop() and self._had_company(call)))
+            at_once = is_main and not (on_event_loop() and self._had_company(call))
+            is_worth_keeping = self.keeper and not dry_run and len(self.history.records) >= FEWEST_RECORDS
+            await order.wait_for_turn(call, at_once, self._wait_in_memory if is_worth_keeping else None)
             if dry_run and never_ran:
                 return dry_run.guess(call.name)
             if not (call.needs_all or call.entry or dry_run):
@@ -484,9 +624,39 @@ class Steps:
         finally:
             order.close(call)
 
+    async def _wait_in_memory(self) -> None:
+        """Suspends the task without unwinding the handler, and returns in its next attempt."""
+        history, order, keeper = self.history, self.order, self.keeper
+        if not (keeper and history.has_journal) or self.in_transaction():
+            raise order.halt()
+        await history.write("", [])
+        await history.until_idle()
+        if not (stay := order.suspend(functools.partial(keeper.keep, len(history.records), history.size()))):
+            return
+        try:
+            attempt = await stay.next_attempt()
+            # Only a handler at the end of a single path is sure to have seen what the attempts in between have seen.
+            if attempt and (history.precedes(attempt) or (order.is_sequential and not self.uncalled)):
+                if news := await history.catch_up(attempt):
+                    self._learn(news[0])
+                    order.wake_up(news[1], functools.partial(keeper.resume, attempt))
+        except OverwatchError:  # the replay meets it again, and reports it
+            pass
+        finally:
+            if order.stay:
+                order.halt()
+        order.raise_if_ended()
+        await order.await_again()
+
+    def _learn(self, records: Sequence[Record]) -> None:
+        self.uncalled |= {key_of(x): x["number"] for x in records if _is_of_a_call(x)}
+        self.rules.learn(records)
+        if self._arguments:
+            self._arguments.learn(records)
+
     def _had_company(self, call: Call) -> bool:
         """Whether other branches may have to make their calls before this one returns."""
-        is_concurrent = call.kind == "run" and note_of(self.history.records.get(call.keys[0]))
+        is_concurrent = call.kind == "run" and note_of(self.history.records.get(call.keys[0])).keys() - {"base"}
         return bool(call.entry or call.contested or is_concurrent)
 
     def _deliver(self, call: Call, outcome: _Outcome) -> Any:
@@ -496,7 +666,8 @@ class Steps:
         self._last_failure = None
         if outcome.failed and not self._dry_run:
             was_final = all(self.history.records[key].get("final") for key in outcome.failed)
-            self.history.make_final(() if was_final else outcome.failed)
+            runs_again = self.rules.is_like_0_2 and call.kind == "run"
+            self.history.make_final(() if was_final or runs_again else outcome.failed)
             self._last_failure = _Failure(call, outcome, self._calls, was_final)
             self._failures.append(self._last_failure)
         if outcome.error:
@@ -520,15 +691,20 @@ class Steps:
         self._claim(call, [key_of(write) for write in writes])
 
         async def prepare() -> None:
+            for write in writes if self.is_strict else ():
+                if "signal" in write:
+                    await self._signals.listen_alone(call, write["signal"])
+            if call.entry and self.history.may_be_stale:
+                await self.history.refresh(call.name, call.keys)
             ended = map(self.history.has_ended, call.keys)
             if not (all(ended) if call.needs_all else any(ended)):
                 self.order.forget_entry(call)
             if not (self._dry_run or call.entry):
-                await self.await_records(call, dict(zip(call.keys, writes, strict=True)), specs)
+                await self._await_records(call, dict(zip(call.keys, writes, strict=True)), specs)
 
         return self._perform(call, prepare, outcome)
 
-    async def await_records(self, call: Call, writes: Mapping[Key, Record], specs: Sequence[TaskSpec] = ()) -> None:
+    async def _await_records(self, call: Call, writes: Mapping[Key, Record], specs: Sequence[TaskSpec]) -> None:
         """Every attempt writes what it waits for, because that is what wakes the task."""
         history = self.history
         call.awaited = {key: write for key, write in writes.items() if not history.has_ended(key)}
@@ -550,43 +726,58 @@ class Steps:
     def _abandon_waits(self, keys: Iterable[Key]) -> None:
         for key in keys if self.history.has_journal and not self._dry_run else ():
             if key[0] in ("sleep", "wait") and key in self.history.records and not self._is_abandoned(key):
-                self.history.defer({"kind": key[0], "name": key[1], "op": "abandon"})
+                if self._backoffs.release(key):
+                    self.history.defer({"kind": key[0], "name": key[1], "op": "abandon"})
 
     @staticmethod
-    def _timer(kind: str, name: str, duration: Duration | None) -> Record:
+    def _timer(kind: str, name: str, duration: Duration | None, note: Record) -> Record:
+        write: Record = {"kind": kind, "name": name, **({"note": note} if note else {})}
         if isinstance(duration, timedelta):
             duration = duration.total_seconds()
         if duration is None and kind == "wait":
-            return {"kind": kind, "name": name}
+            return write
         if not isinstance(duration, int | float | str):
             raise TypeError(f"step {name!r} has the duration {duration!r}; give seconds, a timedelta or a string")
         seconds = duration if isinstance(duration, str) else max(round(duration, 3), 0)
-        return {"kind": kind, "name": name, "duration": seconds}
+        return {**write, "duration": seconds}
 
-    def _signal_wait(self, name: str, signal: str, timeout: Duration | None) -> Record:
-        """Waits that are open together have the same position. One that ends without data uses none up."""
-        return {**self._timer("wait", name, timeout), "signal": signal, "position": self._positions.get(signal, 0) + 1}
+    def _signal_wait(self, name: str, note: Record, signal: str, timeout: Duration | None) -> Record:
+        key, records = ("wait", name), self.history.records
+        is_new = self.is_strict and (key not in records or self._is_abandoned(key))
+        uncalled = [records[x] for x in list(self.uncalled) if x[0] == "wait" and x != key] if is_new else []
+        position = self._signals.next_position(signal, uncalled)
+        return {**self._timer("wait", name, timeout, note), "signal": signal, "position": position}
 
     def _received(self, key: Key, signal: str, annotation: Any) -> _Outcome:
         if (step := self.history.records[key])["status"] != "completed":
             return _Outcome(None, SignalTimeoutError(f"the signal {signal!r} did not arrive in time", signal), [key])
-        self._positions[signal] = max(self._positions.get(signal, 0), step.get("position", 1))
+        self._signals.receive(signal, step.get("position", 1), is_exclusive=self.is_strict)
         try:
-            return _Outcome(restore(step["result"], annotation, f"signal {signal!r}"))
-        except NonRetryableError as error:  # the handler may catch it and wait for the next signal
-            return _Outcome(None, error)
+            return _Outcome(self.restore(step["result"], annotation, f"signal {signal!r}", wait=key[1]))
+        except NonRetryableError as error:
+            if self.is_strict:
+                raise
+            return _Outcome(None, error)  # the handler may catch it and wait for the next signal
 
-    def _new_child(self, given: str, spec: TaskSpec) -> Record:
-        fingerprint = child_fingerprint(given, spec)
-        name, note = self._name("child", given, fingerprint)
-        if note_of(self.history.records.get(("child", name))).get("args", fingerprint) != fingerprint:
+    def _settle(self, name: str, spec: TaskSpec) -> tuple[TaskSpec, str]:
+        with self._lock:
+            self._arguments = self._arguments or Arguments(self.history, stores=not self._dry_run)
+        return self._arguments.settle(name, spec)
+
+    def _new_child(self, given: str, spec: TaskSpec, item: Item) -> tuple[Record, TaskSpec]:
+        self._check_place(given)
+        spec, fingerprint = self._settle(given, spec)
+        with self._checked():
+            name, note = self.rules.name("child", given, item, fingerprint)
+        stored = note_of(self.history.records.get(("child", name))).get("args", fingerprint)
+        if stored != fingerprint and not self.rules.is_like_0_2:
             raise self.order.diverge(
                 ReplayError(
                     f"child {name!r} has another task type or other arguments than in an earlier attempt; "
                     "compute values that change, such as times and random ids, in a step"
                 )
             )
-        return {"kind": "child", "name": name, "wait": False, "note": {**note, "args": fingerprint}}
+        return {"kind": "child", "name": name, "wait": False, "note": {**note, "args": fingerprint}}, spec
 
     def _with_task(self, write: Record, spec: TaskSpec) -> Record:
         return {**write, "task": {"subsystem": self._attempt["subsystem"], **self.history.store.task_fields(spec)}}
@@ -600,7 +791,7 @@ class Steps:
         names, group = [child.name for child in children], next(self._groups)
         if self._dry_run:  # a child that was never submitted is a placeholder
             names = [x if isinstance(x, str) else what for x in names]
-        label = self._names.take("children", names[0] if len(names) == 1 else digest(sorted(names)))[0]
+        label = self.rules.names.take("children", names[0] if len(names) == 1 else digest(sorted(names)))
         return self._wait(self._new_call("children", label, []), [self._child_wait(x, group) for x in names], outcome)
 
     def _result(self, child: Child) -> _Outcome:
@@ -613,7 +804,7 @@ class Steps:
         for child in children:
             step = self.history.records[key := ("child", child.name)]
             if step["status"] == "completed":
-                results.append(restore(step["result"], child._result_type, f"the result of child {child.name!r}"))
+                results.append(self.restore(step["result"], child._result_type, f"the result of child {child.name!r}"))
                 continue
             cancelled, reason = step["status"] == "cancelled", step.get("error", "")
             message = f"child {step['name']!r} ({step['child']}) {'was cancelled' if cancelled else 'failed'}"
@@ -627,3 +818,8 @@ def _is_of_a_call(record: Record) -> bool:
     if record["kind"] == "mark":
         return bool(record["name"].startswith("version "))
     return record["kind"] != "continue" and not (record["kind"] == "sleep" and note_of(record).get("backoff"))
+
+
+def _may_have_had_effect(record: Record) -> bool:
+    has_run = record["status"] in ("completed", "started") or record.get("in_doubt")
+    return bool(record["kind"] == "child" or (record["kind"] == "run" and has_run))

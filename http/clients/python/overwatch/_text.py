@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import json
 from collections.abc import Iterator
 from typing import Any
@@ -10,6 +11,7 @@ MESSAGE_BYTES = 4096  # of an error message, a log line, or a log line's data
 _DATA_DEPTH = 16
 
 _encoder = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"))
+_digest_encoder = json.JSONEncoder(sort_keys=True, default=str)
 
 
 def encode(value: object) -> bytes:
@@ -19,6 +21,10 @@ def encode(value: object) -> bytes:
     except UnicodeEncodeError as error:
         excerpt = error.object[max(error.start - 20, 0) : error.end + 20]
         raise ValueError(f"a string is not valid Unicode near {excerpt!r}; encode it, for example as base64") from None
+
+
+def digest(value: object) -> str:
+    return hashlib.sha256(_digest_encoder.encode(value).encode()).hexdigest()[:16]
 
 
 def split(text: str) -> Iterator[str]:

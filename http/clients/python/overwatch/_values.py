@@ -19,19 +19,25 @@ import types
 import uuid
 from collections import abc
 from collections.abc import Callable, Iterable, Mapping
+from contextvars import ContextVar
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
+from pathlib import Path, PosixPath, PurePath, PurePosixPath
 from typing import Any, Literal, NamedTuple, TypeVar, Union, get_args, get_origin
 
 from ._annotations import field_types, underlying
-from ._errors import ConversionError, NonRetryableError, describe, encode_result
+from ._compat import is_like_0_2
+from ._errors import ConversionError, describe
+from ._ordered_sets import ordered_set
 from ._text import encode
+from ._unset_fields import generates_values, has_generated_fields, is_model, with_needed_fields_set
 
 T = TypeVar("T")
 
 _PRIMITIVES = (str, int, float, bool, type(None))
 _SETS = (set, frozenset, abc.Set, abc.MutableSet)
 _LISTS = (list, abc.Sequence, abc.MutableSequence, abc.Collection, abc.Iterable)
+_STABLE_HASHES = (int, float, bool, uuid.UUID)  # a set of these has the same order in every process
 _UNIONS = (Union, types.UnionType)
 
 
@@ -41,12 +47,29 @@ class _Codec(NamedTuple):
     expected: str | None = None  # describes the JSON form of a built-in codec
 
 
+class Reading(NamedTuple):
+    """How a handler reads stored data."""
+
+    orders_sets: Callable[[], bool] = bool
+    refuses_ambiguity: bool = False  # for data whose sender did not know the annotation
+    on_generated: Callable[[], object] | None = None  # a default factory has filled in a missing field
+
+
+_PLAIN_READING = Reading()
+_reading: ContextVar[Reading] = ContextVar("overwatch_reading", default=_PLAIN_READING)
+_omits_unset: ContextVar[bool] = ContextVar("overwatch_omits_unset", default=False)
+
+
 class _Mismatch(Exception):
     """Collects the path to the field while it propagates, so that a valid value does not pay for paths."""
 
     def __init__(self, problem: str, path: Iterable[object] = ()) -> None:
         self.problem = problem
         self.path = list(path)
+
+
+class _Ambiguity(_Mismatch):
+    """Another member of an outer union must not take the data instead."""
 
 
 def register_codec(cls: type[T], encode: Callable[[T], object], decode: Callable[[Any], T]) -> None:
@@ -68,41 +91,43 @@ def to_json(value: object, what: str) -> Any:
     return _plain_copy(value) or _report(what, _dump, value)
 
 
-def to_json_as(value: object, annotation: Any, what: str) -> Any:
-    """Returns JSON data from which `from_json` restores the value. Raises `ConversionError` if there is none."""
-    if _keeps_json(annotation) and (data := _plain_copy(value)):
+def to_json_as(value: object, annotation: Any, what: str, omits_unset: bool = False) -> Any:
+    """Returns JSON data from which `from_json` restores the value. Raises `ConversionError` if there is none.
+
+    With `omits_unset`, a model's fields that were not set stay so. Other languages need them, so results have them.
+    """
+    if keeps_json(annotation) and (data := _plain_copy(value)):
         return data
-    return _report(what, _dump_checked, value, annotation)
+    if is_like_0_2():
+        return _report(what, _dump, value)
+    if omits_unset and not keeps_json(annotation) and ("pydantic.main" in sys.modules):
+        with contextlib.suppress(ConversionError):  # then the receiver needs them to choose a member of a union
+            return _report(what, _dump_checked, value, annotation, True)
+    return _report(what, _dump_checked, value, annotation, False)
 
 
-def from_json(data: Any, annotation: Any, what: str) -> Any:
+def from_json(data: Any, annotation: Any, what: str, reading: Reading = _PLAIN_READING) -> Any:
     """Returns the value that JSON data stands for. Raises `ConversionError`."""
-    return data if _keeps_json(annotation) else _report(what, _load, data, annotation, False)
-
-
-def store(value: object, annotation: Any, what: str) -> bytes:
-    """Like `to_json_as` in a handler: returns JSON text of up to 1 MiB, or raises `NonRetryableError`."""
+    if keeps_json(annotation) or is_like_0_2():
+        return data
+    token = _reading.set(reading)
     try:
-        return encode_result(to_json_as(value, annotation, what), what)
-    except ConversionError as error:
-        raise NonRetryableError(str(error)) from None
+        return _report(what, _load, data, annotation, False)
+    finally:
+        _reading.reset(token)
 
 
-def restore(data: Any, annotation: Any, what: str) -> Any:
-    """Like `from_json` in a handler: raises `NonRetryableError`, because every attempt would get the same data."""
-    try:
-        return from_json(data, annotation, what)
-    except ConversionError as error:
-        raise NonRetryableError(str(error)) from None
+def has_custom_codecs() -> bool:
+    return not all(codec.expected for codec in _codecs.values())
 
 
-def _keeps_json(annotation: Any) -> bool:
+def keeps_json(annotation: Any) -> bool:
     """Returns True for the common annotations that convert nothing, so that a large value is not walked."""
     if annotation is Any or annotation in _PRIMITIVES or annotation is dict or annotation is list:
         return True
     cls, arguments = get_origin(annotation), get_args(annotation)
     is_object = cls in (dict, abc.Mapping) and arguments[:1] == (str,)
-    return (is_object or cls in _LISTS or cls in _UNIONS) and all(map(_keeps_json, arguments))
+    return (is_object or cls in _LISTS or cls in _UNIONS) and all(map(keeps_json, arguments))
 
 
 def _plain_copy(value: object) -> Any:
@@ -132,12 +157,6 @@ def _at(step: object, convert: Callable[..., T], *arguments: Any) -> T:
         raise
 
 
-def _is_model(cls: type) -> bool:
-    """Recognizes pydantic without importing it."""
-    modules = (sys.modules.get(name) for name in ("pydantic.main", "pydantic.v1.main"))
-    return any(issubclass(cls, getattr(module, "BaseModel", ())) for module in modules)
-
-
 def _codec_of(cls: type) -> _Codec | None:
     return next((_codecs[base] for base in cls.__mro__ if base in _codecs), None)
 
@@ -145,8 +164,12 @@ def _codec_of(cls: type) -> _Codec | None:
 # From values to JSON
 
 
-def _dump_checked(value: object, annotation: Any) -> Any:
-    data = _dump(value)
+def _dump_checked(value: object, annotation: Any, omits_unset: bool) -> Any:
+    token = _omits_unset.set(omits_unset)
+    try:
+        data = _dump(value)
+    finally:
+        _omits_unset.reset(token)
     _compare(value, _load(data, annotation, False))
     return data
 
@@ -162,7 +185,7 @@ def _dump(value: Any) -> Any:
             return _dump(data)
         if isinstance(value, enum.Enum):
             return _dump(value.value)
-        if _is_model(cls):
+        if is_model(cls):
             return _dump_model(value)
         if dataclasses.is_dataclass(cls):
             return _dump(_fields(value))
@@ -174,7 +197,7 @@ def _dump(value: Any) -> Any:
         except ValueError as error:
             raise _Mismatch(f"is not JSON: {error}") from None
     if isinstance(value, _PRIMITIVES):
-        return value
+        return value if cls in _PRIMITIVES else json.loads(encode(value))  # the receiver gets no subclass
     if isinstance(value, list | tuple):
         return [_at(index, _dump, item) for index, item in enumerate(value)]
     if isinstance(value, Mapping):
@@ -201,12 +224,18 @@ def _dump_model(model: Any) -> Any:
         return str(value) if isinstance(value, Decimal) else model.__json_encoder__(value)  # it would round to a float
 
     problems = []
-    for options in ({"by_alias": True}, {"by_alias": False}, {"by_alias": True, "exclude_unset": True}):
+    forms = [(model, True, False), (model, False, False), (model, True, True)]
+    if _omits_unset.get():
+        with contextlib.suppress(TypeError, ValueError):  # a field cannot be copied or compared
+            sparse = with_needed_fields_set(model)
+            forms[:0] = [(sparse, True, True), (sparse, False, True)]
+    for source, by_alias, exclude_unset in forms:
+        options = {"by_alias": by_alias, "exclude_unset": exclude_unset}
         try:
             if hasattr(model, "model_dump"):
-                data = _dump(model.model_dump(mode="json", round_trip=True, **options))
+                data = _dump(source.model_dump(mode="json", round_trip=True, **options))
             else:
-                data = _dump(json.loads(model.json(encoder=encode_for_pydantic_1, **options)))
+                data = _dump(json.loads(source.json(encoder=encode_for_pydantic_1, **options)))
             _compare(model, _load(data, type(model), True))
             return data
         except _Mismatch as mismatch:
@@ -289,6 +318,8 @@ def _collect(cls: Any, values: list[Any]) -> Any:
     if cls not in _SETS:
         return cls(*values) if hasattr(cls, "_fields") else tuple(values)
     try:
+        if not all(type(x) in _STABLE_HASHES for x in values) and _reading.get().orders_sets():
+            return ordered_set(values, is_frozen=cls is frozenset)
         return frozenset(values) if cls is frozenset else set(values)
     except TypeError as error:
         raise _Mismatch(f"cannot be a set: {error}; annotate the type of its items") from None
@@ -313,16 +344,24 @@ def _load_union(data: Any, annotation: Any, strict: bool) -> Any:
         return None
     if len(members) == 1:
         return _load(data, members[0], strict)
-    values, problems = [], []
+    values, exact, problems = [], [], []
     for member in sorted(members, key=_is_typed):
         try:
             values.append(_load(data, member, True))
             if _dump(values[-1]) == data:
-                return values[-1]
+                exact.append(values[-1])
+                if not (_reading.get().refuses_ambiguity and _is_typed(member)):
+                    break
+        except _Ambiguity:
+            raise
         except _Mismatch as mismatch:
             problems.append(mismatch)
-    if values:
-        return values[0]
+    if fitting := exact or values:
+        classes = {type(x).__name__: None for x in fitting if _is_converted(type(x)) and type(x) not in _codecs}
+        if _reading.get().refuses_ambiguity and len(classes) > 1:
+            fix = "give each class a `Literal` field of its own, or use a signal name for each"
+            raise _Ambiguity(f"is ambiguous: it fits {' and '.join(classes)}; {fix}")
+        return fitting[0]
     if not (strict or _is_typed(annotation)):
         return data
     deepest = max(problems, key=lambda x: len(x.path))
@@ -336,8 +375,13 @@ def _construct(data: Any, annotation: Any, cls: Any) -> Any:
             return codec.decode(data)
         if issubclass(cls, enum.Enum):
             return _load_enum(data, cls)
-        if _is_model(cls):
-            return cls.model_validate_json(encode(data)) if hasattr(cls, "model_dump") else cls.parse_obj(data)
+        if is_model(cls):
+            model = cls.model_validate_json(encode(data)) if hasattr(cls, "model_dump") else cls.parse_obj(data)
+            if (on_generated := _reading.get().on_generated) and has_generated_fields(model):
+                on_generated()
+            return model
+        if _is_pydantic_time(cls):
+            return sys.modules["pydantic"].TypeAdapter(cls).validate_json(encode(data))
         return _load_dataclass(data, annotation, cls)
     except (_Mismatch, RecursionError):
         raise
@@ -369,6 +413,8 @@ def _load_dataclass(data: Any, annotation: Any, cls: Any) -> Any:
     for name, field in fields.items():
         if name not in data and field.init and field.default is field.default_factory is dataclasses.MISSING:
             raise _Mismatch("is missing", [name])
+        if name not in data and generates_values(field.default_factory) and (report := _reading.get().on_generated):
+            report()
     values = {name: _at(name, _load, x, annotations.get(name, Any), True) for name, x in data.items()}
     instance = cls(**{name: x for name, x in values.items() if fields[name].init})
     for name, value in values.items():
@@ -378,7 +424,14 @@ def _load_dataclass(data: Any, annotation: Any, cls: Any) -> Any:
 
 
 def _is_converted(cls: type) -> bool:
-    return cls in _codecs or issubclass(cls, enum.Enum) or dataclasses.is_dataclass(cls) or _is_model(cls)
+    has_members = issubclass(cls, enum.Enum) or dataclasses.is_dataclass(cls) or is_model(cls)
+    return cls in _codecs or has_members or _is_pydantic_time(cls)
+
+
+def _is_pydantic_time(cls: type) -> bool:
+    """Recognizes the annotations of pydantic 2, such as `AwareDatetime`, that stand for a constrained date or time."""
+    is_time = cls.__module__ == "pydantic.types" and cls.__name__.endswith(("Date", "Datetime"))
+    return is_time and hasattr(cls, "__get_pydantic_core_schema__")
 
 
 def _is_typed(annotation: Any, outer: tuple[Any, ...] = ()) -> bool:
@@ -423,7 +476,7 @@ def _compare(sent: Any, received: Any) -> None:
         same_type = True
         if sent == received or not (isinstance(received, _PRIMITIVES) or isinstance(sent, enum.Enum)):
             return
-    elif dataclasses.is_dataclass(cls) or _is_model(cls):
+    elif dataclasses.is_dataclass(cls) or is_model(cls):
         if same_type := _generic_origin(type(received)) is _generic_origin(cls):
             fields = _fields(received)
             for name, value in _fields(sent).items():
@@ -445,7 +498,7 @@ def _compare(sent: Any, received: Any) -> None:
                 _at(index, _compare, *pair)
             return
         same_type = True
-    elif isinstance(sent, Mapping) and _is_model(type(received)):
+    elif isinstance(sent, Mapping) and is_model(type(received)):
         _refuse_bytes(sent)
         return
     elif isinstance(sent, list | tuple | Mapping) or sent == received:
@@ -513,4 +566,5 @@ _codecs: dict[type, _Codec] = {
     time: _iso_codec(time, "10:00:00"),
     timedelta: _Codec(timedelta.total_seconds, _decode_seconds, "a timedelta or seconds"),
     bytes: _Codec(lambda x: base64.b64encode(x).decode(), lambda x: base64.b64decode(x, validate=True), "base64 bytes"),
+    **{cls: _Codec(str, cls, "a path") for cls in (Path, PosixPath, PurePath, PurePosixPath)},
 }

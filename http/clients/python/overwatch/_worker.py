@@ -39,6 +39,8 @@ class Worker:
     `workers.lease`), the cluster runs the worker's attempts elsewhere. `labels` replace those of the node for the
     `placement` of tasks. With `memory_mb`, the `resources` of tasks count against this worker and not its node.
     With `schedules=False`, it leaves the schedules of the app and its rules to other workers.
+    Up to `waiting_handlers` (0 to 10,000; default 100, with Django 10) handlers with many steps stay in memory while
+    their tasks wait, which saves their replay.
     """
 
     def __init__(
@@ -55,10 +57,13 @@ class Worker:
         labels: Mapping[str, str] | None = None,
         memory_mb: int | None = None,
         schedules: bool = True,
+        waiting_handlers: int | None = None,
     ) -> None:
         check_slots(slots)
         if type(prefetch) is not int or not 0 <= prefetch <= 1000:
             raise ValueError(f"prefetch must be an integer from 0 to 1000, not {prefetch!r}")
+        if waiting_handlers is not None and (type(waiting_handlers) is not int or not 0 <= waiting_handlers <= 10_000):
+            raise ValueError(f"waiting_handlers must be an integer from 0 to 10000, not {waiting_handlers!r}")
         if not drain_timeout >= 0:
             raise ValueError(f"drain_timeout must be 0 or more seconds, not {drain_timeout!r}")
         if lease is not None and not 1 <= lease <= 3600:
@@ -91,6 +96,7 @@ class Worker:
             "identity": api_fields(identity),
             "process_types": isolated,
             "drain_timeout": drain_timeout,
+            "waiting_handlers": self._app._waiting_handlers if waiting_handlers is None else waiting_handlers,
         }
         self.id: str | None = None
         """The id of the worker's newest registration, as `overwatch workers` lists it."""
@@ -161,8 +167,9 @@ class Worker:
 
     async def _serve(self) -> None:
         loop = asyncio.get_running_loop()
+        self._config["setup"] = self._app._process_setup() if self._config["process_types"] else None
         process, channel = _channel.spawn("_supervisor")
-        executor = Executor(self._app, self._client, channel, self._on_message)
+        executor = Executor(self._app, self._client, channel, self._on_message, self._config["waiting_handlers"])
         exited: Future[int] = Future()
         exited.set_running_or_notify_cancel()
 

@@ -11,7 +11,18 @@ import sqlalchemy as sa
 
 from ._app import App
 from ._bridge import run_inline
-from ._outbox import BATCH_ROWS, TABLE, Outcome, Row, new_row, relay_in_thread, relay_on_loop, relay_rows
+from ._outbox import (
+    BATCH_ROWS,
+    MOST_ROWS,
+    TABLE,
+    Outcome,
+    RefusalAlert,
+    Row,
+    new_row,
+    relay_in_thread,
+    relay_on_loop,
+    relay_rows,
+)
 from ._spec import TaskSpec
 
 __all__ = ["Outbox"]
@@ -78,17 +89,27 @@ class Outbox:
 
     async def _relay(self) -> None:
         blocking_client, async_client = self._app.client._core, self._app.async_client
+        alert = RefusalAlert(self._app.name)
+        refused = sa.select(sa.func.count()).select_from(self.table).where(self.table.c.refusals > 0)
 
         def relay_batch() -> int:
             with self._engine.begin() as connection:
-                outcome = run_inline(relay_rows(blocking_client, self._lock_rows(connection)))
+                outcome = run_inline(relay_rows(blocking_client, *self._lock_rows(connection)))
                 self._record(connection, outcome)
+            if alert.is_due(outcome):
+                with self._engine.connect() as connection:
+                    count = connection.scalar(refused)
+                run_inline(alert.report(blocking_client, count))
             return outcome.count()
 
         async def relay_batch_async() -> int:
             async with self._engine.begin() as connection:
-                outcome = await relay_rows(async_client, await connection.run_sync(self._lock_rows))
+                outcome = await relay_rows(async_client, *await connection.run_sync(self._lock_rows))
                 await connection.run_sync(self._record, outcome)
+            if alert.is_due(outcome):
+                async with self._engine.connect() as connection:
+                    count = await connection.scalar(refused)
+                await alert.report(async_client, count)
             return outcome.count()
 
         if hasattr(self._engine, "sync_engine"):
@@ -96,11 +117,16 @@ class Outbox:
         else:
             await relay_in_thread(relay_batch)
 
-    def _lock_rows(self, connection: Any) -> list[Row]:
+    def _lock_rows(self, connection: Any) -> tuple[list[Row], set[int]]:
+        """Returns the rows to submit, and the ids of those that it has locked."""
         columns = self.table.c
+        is_due = columns.retry_at <= time.time()
+        free = sa.select(columns.id).where(is_due).order_by(columns.id).limit(BATCH_ROWS)
+        if not (locked := set(connection.execute(free.with_for_update(skip_locked=True)).scalars())):
+            return [], locked
         due = sa.select(columns.task_id, columns.task, columns.declares_type, columns.id, columns.refusals)
-        due = due.where(columns.retry_at <= time.time()).order_by(columns.id).limit(BATCH_ROWS)
-        return [Row(*values) for values in connection.execute(due.with_for_update(skip_locked=True))]
+        due = due.where(is_due, columns.id <= max(locked)).order_by(columns.id).limit(MOST_ROWS)
+        return [Row(*values) for values in connection.execute(due)], locked
 
     def _record(self, connection: Any, outcome: Outcome) -> None:
         if outcome.stored:

@@ -20,12 +20,17 @@ from typing import Any, cast
 from ._app import App
 from ._bridge import on_event_loop, run_inline
 from ._client import Client, TaskHandle
+from ._compat import resolve_strict
 from ._context import Context
 from ._errors import InvalidRequestError, NonRetryableError, OverwatchError, UnavailableError
 from ._executor import capture_logging, execute
+from ._lenient.values import VALUES_MARK
 from ._memory_steps import MemorySteps
 from ._spec import TaskSpec
 from ._step_check import check_replay
+from ._step_errors import ReplayError, leaves
+from ._step_rules import LOGGER
+from ._step_strict import STRICT_MARK
 from ._text import encode
 from ._values import from_json, to_json
 
@@ -39,7 +44,8 @@ _GENERATIONS = 1000
 class FakeContext(Context):
     """A context that records what a handler reports. Pass it to a `Task` directly, or to `run_task`.
 
-    Its steps never wait. `steps` has the results of steps that count as finished, whose functions do not run.
+    Its steps never wait. `steps` has the results of steps that count as finished, whose functions do not run; a step
+    with an item is named `NAME(ITEM)`. It has the mode of the first task that gets it, or else `strict`.
     `signals` has the data of received signals, which every wait for them gets. `queued_signals` lists pairs of a name
     and data in the order of their arrival; each is received once. A wait for any other signal times out at once.
     A child runs when it is submitted: a function of `children`, by task type, gets its payload as keywords. With
@@ -57,6 +63,7 @@ class FakeContext(Context):
         signals: Mapping[str, Any] | None = None,
         queued_signals: Sequence[tuple[str, Any]] = (),
         children: Mapping[str, Callable[..., Any]] | None = None,
+        strict: bool | None = None,
     ) -> None:
         self.logs: list[dict[str, Any]] = []
         """`level`, `message` and optional `data` of each log line."""
@@ -76,6 +83,7 @@ class FakeContext(Context):
             "limit": 1800.0,
             "resumed": True,
             "steps_protocol": 2,
+            "can_hold": True,
         }
         self._fields = fields
         self._app: App | None = None
@@ -86,7 +94,9 @@ class FakeContext(Context):
         self.steps = self._store.written
         """`kind`, `name`, `status` and `result` of each step, sleep, wait, child and undo that has ended."""
         super().__init__(fields, self._record, self._store)
-        run_inline(self._steps.load())
+        self._given_steps = len(self._store.records)
+        self._has_task = False
+        self._choose_mode(self.task_type, resolve_strict(strict))
 
     @property
     def replaying(self) -> bool:
@@ -96,6 +106,20 @@ class FakeContext(Context):
     def stop(self, reason: str = "cancelled") -> None:
         """Sets `stopping` and `stop_reason`, as a worker does."""
         self._stop(reason)
+
+    def _on_direct_call(self, task_type: str, strict: bool) -> None:
+        if not self._has_task and len(self._store.records) == self._given_steps:
+            self._choose_mode(task_type, strict)
+        self._has_task = True
+
+    def _choose_mode(self, task_type: str, strict: bool) -> None:
+        """The given steps count as those of a task that began in this mode."""
+        if self._given_steps:
+            self._store.set_marks({STRICT_MARK: 1} if strict else {VALUES_MARK: "ordered"})
+            self._given_steps = len(self._store.records)
+        self._steps = self._new_steps(self._fields, self._store)
+        run_inline(self._steps.load())
+        self._steps.choose_rules(task_type, strict)
 
     def _run_child(self, spec: TaskSpec) -> Any:
         if spec.task_type in self._children:
@@ -107,7 +131,8 @@ class FakeContext(Context):
 
     def _record(self, kind: str, fields: dict[str, Any]) -> None:
         if kind == "log":
-            self.logs.append(fields)
+            if fields.get("data") != {"logger": LOGGER}:  # only the first test to cause such a warning would see it
+                self.logs.append(fields)
         else:
             self.progress_updates.append((fields["progress"], fields["message"]))
 
@@ -117,7 +142,10 @@ def run_task(app: App, spec: TaskSpec, ctx: FakeContext | None = None) -> Any:
 
     As in a worker, payload and result pass through JSON, and middleware, `can_handle` and rollback run. After a
     failure, the undos of finished steps run. An async handler gets a new event loop. `continue_as_new` starts it
-    again, up to 1,000 times.
+    again, up to 1,000 times. A task that would be held is not undone.
+
+    A strict handler that completes is replayed once. `ReplayError` is raised if the replay takes another path, or if a
+    stored step was not reached.
     """
     if on_event_loop():
         return _off_the_loop(run_task, app, spec, ctx)
@@ -131,14 +159,28 @@ def run_task(app: App, spec: TaskSpec, ctx: FakeContext | None = None) -> Any:
     ctx.tags = list(spec.options.get("tags", ctx.tags))
     ctx.context.update(spec.options.get("context", {}))
     ctx._app = app
+    ctx._on_direct_call(spec.task_type, app._is_strict(spec.task_type))
     with capture_logging():
         try:
-            return from_json(json.loads(_run_generations(app, ctx)), spec._result_type, "the result")
-        except BaseException:
-            if ctx._store.has_undos:
-                fields = {name: getattr(ctx, name, value) for name, value in ctx._fields.items()}
-                run_inline(execute(app, Context({**fields, "rollback_of": ctx.id}, ctx._record, ctx._store)))
+            result = from_json(json.loads(_run_generations(app, ctx)), spec._result_type, "the result")
+        except BaseException as error:
+            is_retryable = not any(isinstance(x, NonRetryableError) for x in leaves(error))
+            is_exhausted = is_retryable and not ctx.stop_reason and spec.options.get("on_exhausted") == "hold"
+            if ctx._store.has_undos and not (ctx._store.is_held or is_exhausted or ctx._steps.unreached):
+                fields = {**_fields_of(ctx), "rollback_of": ctx.id}
+                run_inline(execute(app, Context(fields, ctx._record, ctx._store)))
             raise
+    if ctx._steps.is_strict and ctx._store.records:
+        run_inline(ctx._steps.history.write("", []))  # the order of the last deliveries
+        steps = [x for x in ctx._store.records if x["kind"] not in ("undo", "rollback")]
+        export = {"task": {**_fields_of(ctx), "payload": ctx._store.payload}, "steps": steps}
+        if differences := check_replay(app, export):
+            raise ReplayError(f"a replay takes another path: {'; '.join(differences)}; read what changes in a step")
+    return result
+
+
+def _fields_of(ctx: FakeContext) -> dict[str, Any]:
+    return {name: getattr(ctx, name, value) for name, value in ctx._fields.items()}
 
 
 def _run_generations(app: App, ctx: FakeContext) -> bytes:
@@ -146,10 +188,15 @@ def _run_generations(app: App, ctx: FakeContext) -> bytes:
         ctx._store.payload = json.loads(encode(ctx.payload))
         ctx._steps = ctx._new_steps(ctx._fields, ctx._store)
         try:
-            return run_inline(execute(app, ctx))
+            result: bytes | None = run_inline(execute(app, ctx))
         except BaseException:
             if not ctx._steps.suspended:
                 raise
+            result = None
+        if ctx._steps.unreached:
+            raise ReplayError(ctx._steps.describe_unreached())
+        if result is not None:
+            return result
         ctx.payload = ctx._store.continue_as_new()
     raise NonRetryableError(f"the task has continued as new {_GENERATIONS} times; give it input that ends its loop")
 

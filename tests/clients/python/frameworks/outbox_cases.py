@@ -1,5 +1,6 @@
 """What every outbox has to do. A subclass supplies the application, whose task `record` inserts a row into `note`."""
 
+import contextlib
 import json
 import signal
 import textwrap
@@ -96,9 +97,23 @@ class OutboxCases:
         self.assertRegex(errors[0], "priority.*urgent")
         self.assertIn("not a task in JSON", errors[1])
         self.assertIn(f"refused task {bad}", worker.output())
+        eventually(lambda: "refused_rows" in str(list(self.client.list_alerts())))
         self.database.query(f"DELETE FROM overwatch_outbox WHERE task_id = '{garbled}'")
         self.database.query("UPDATE overwatch_outbox SET task = replace(task, 'urgent', 'high')")
         self.finish([bad, good])
+        eventually(lambda: "refused_rows" not in str(list(self.client.list_alerts())))
+
+    def test_no_row_overtakes_one_that_another_relay_has_locked(self):
+        ids = self.transaction("print(submit(record.spec('old')), submit(record.spec('new')))", url=self.dead_url())
+        self.client.declare_task_type("record")
+        proxy = self.enter(Proxy(self.node.url))
+        with contextlib.closing(self.database.connect()) as relay:
+            relay.cursor().execute("SELECT id FROM overwatch_outbox WHERE task_id = %s FOR UPDATE", ids[:1])
+            self.worker(OVERWATCH_URL=proxy.url)
+            eventually(lambda: self.outbox() == ids[:1])
+        self.finish(ids)
+        batch = proxy.bodies[proxy.requests.index(("POST", "/tasks/batch"))]
+        self.assertEqual([task["id"] for task in json.loads(batch)], ids)
 
     def test_a_row_keeps_its_dependencies_hooks_and_times(self):
         before = time.time()

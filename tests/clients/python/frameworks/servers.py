@@ -69,9 +69,12 @@ class Postgres:
         self.holder.close()
         shutil.rmtree(self.data)
 
+    def connect(self):
+        return psycopg2.connect(f"postgresql://test@127.0.0.1:{self.port}/postgres")
+
     def query(self, statement):
         """Returns the first column of the result, if there is one."""
-        with contextlib.closing(psycopg2.connect(f"postgresql://test@127.0.0.1:{self.port}/postgres")) as connection:
+        with contextlib.closing(self.connect()) as connection:
             connection.autocommit = True
             cursor = connection.cursor()
             cursor.execute(statement)

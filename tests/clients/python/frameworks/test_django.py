@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from outbox_cases import OutboxCases
 from servers import DatabaseTestCase, listens, post
-from support import WAIT, eventually
+from support import WAIT, Proxy, eventually
 
 SETUP = """
 import django
@@ -60,6 +60,40 @@ class DjangoTest(OutboxCases, DatabaseTestCase):
                 self.assertEqual(late.split()[0], "True")
                 self.assertFalse(self.exists(late.split()[1]))
                 self.assertEqual(self.outbox(), [])
+
+    def test_a_commit_submits_what_is_in_the_table_with_the_older_rows_first(self):
+        [old] = self.transaction("print(submit(record.spec('old')))", url=self.dead_url())
+        self.client.declare_task_type("record")
+        proxy = self.enter(Proxy(self.node.url))
+        body = "point = transaction.savepoint(); submit(record.spec('undone')); transaction.savepoint_rollback(point)\n"
+        [new] = self.transaction(body + "print(submit(record.spec('new')))", url=proxy.url)
+        batches = [x for request, x in zip(proxy.requests, proxy.bodies, strict=True) if request[1] == "/tasks/batch"]
+        self.assertEqual([task["id"] for batch in batches for task in json.loads(batch)], [old, new])
+        self.assertEqual([self.client.handle(x).cancel() for x in (old, new)] + self.outbox(), [True, True])
+
+    def test_a_strict_project_refuses_a_step_in_a_transaction_but_not_in_that_of_a_test(self):
+        script = """
+            from overwatch.testing import run_task
+            outside = app.task("outside")(lambda ctx: ctx.step("write", transaction.atomic(lambda: "written")))
+            inside = app.task("inside")(transaction.atomic(lambda ctx: ctx.step("write", str)))
+            with transaction.atomic():
+                print(run_task(app, outside.spec()))
+                try:
+                    run_task(app, inside.spec())
+                except overwatch.ReplayError as error:
+                    print(error)
+        """
+        self.assertRegex(self.script(script, TEST_SETTING='{"STRICT": true}'), "^written\n.*inside a database trans")
+        self.assertEqual(self.script(script), "written\n")
+
+    def test_a_child_process_uses_the_test_database(self):
+        script = """
+            from django.db import connection
+            connection.creation.create_test_db(verbosity=0, autoclobber=True, serialize=False)
+            with overwatch.Worker("overwatch.django.worker:app", task_types=["database_in_process"]):
+                print(database_in_process.submit().result())
+        """
+        self.assertEqual(self.script(script), "test_postgres\n")
 
     def test_a_manual_transaction_uses_the_outbox(self):
         script = """
@@ -141,6 +175,7 @@ class DjangoTest(OutboxCases, DatabaseTestCase):
         for setting, message in (
             ({"url": "x"}, "unknown key 'url'; use URL"),
             ({"NAME": "My Shop"}, "OVERWATCH['NAME'] must be"),
+            ({"STRICT": "yes"}, "OVERWATCH: strict must be True or False"),
             ({"URL": "ftp://x"}, "OVERWATCH: invalid url"),
             ({"OUTBOX_DATABASES": ["missing"]}, "must list keys of DATABASES"),
         ):

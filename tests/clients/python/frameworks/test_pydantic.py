@@ -1,11 +1,12 @@
 """Pydantic models as arguments. Pydantic 2 includes version 1, so both are tested where it is installed."""
 
 import uuid
+from datetime import date
 from decimal import Decimal
-from typing import Any
+from typing import Any, Literal
 
 import pydantic
-from test_values import ID, ConversionCase
+from test_values import ID, NOON, ConversionCase, echo_task, run_task
 
 PYDANTIC_VERSIONS = [pydantic]
 if pydantic.VERSION >= "2":
@@ -32,3 +33,23 @@ class PydanticTest(ConversionCase):
                 self.check(file, file(content=b"abc"), {"content": "abc"})
                 self.refuse(file, {"content": b"abc"}, "at content has bytes")
                 self.refuse(Any, cart(**wire), "Cart would arrive as dict")
+
+    def test_unset_fields_stay_unset_unless_the_worker_might_give_them_another_value(self):
+        for library in PYDANTIC_VERSIONS:
+            with self.subTest(library.VERSION):
+                fields = {"name": (str | None, None), "email": (str | None, None), "kind": (Literal["user"], "user")}
+                fields["tags"] = list[str], library.Field(default_factory=list)
+                fields["day"] = date, library.Field(default_factory=lambda: NOON.date())
+                patch = library.create_model("Patch", **fields)
+                batch = library.create_model("Batch", patches=(list[patch], ...))
+                sent = batch(patches=[patch(email=None), patch()])
+                sent.patches[1].tags.append("added later")
+                app, task, arrived = echo_task(batch)
+                run_task(app, task.spec(sent))
+                self.assertEqual(vars(arrived[0].patches[1]), vars(sent.patches[1]))
+                attribute = "model_fields_set" if library.VERSION >= "2" else "__fields_set__"
+                were_set = [getattr(x, attribute) for x in (*arrived[0].patches, sent.patches[0])]
+                self.assertEqual(were_set, [{"email", "kind", "day"}, {"tags", "kind", "day"}, {"email"}])
+        if hasattr(pydantic, "AwareDatetime"):
+            self.check(pydantic.AwareDatetime, NOON, NOON.isoformat())
+            self.refuse(pydantic.AwareDatetime, NOON.replace(tzinfo=None), "timezone")

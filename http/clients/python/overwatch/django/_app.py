@@ -19,16 +19,17 @@ from .._app import _APP_NAME, App
 from .._async_client import AsyncClient
 from .._bridge import call_blocking, run_inline
 from .._client import Client
+from .._compat import resolve_strict
 from .._errors import BatchError, NotFoundError, OverwatchError, UnavailableError
-from .._outbox import Row, new_row, relay_in_thread, submit_rows
+from .._outbox import BATCH_ROWS, RefusalAlert, Row, new_row, relay_in_thread, submit_rows
 from .._spec import TaskSpec
-from . import _outbox
+from . import _databases, _outbox
 from ._connections import fresh_connections
 
 T = TypeVar("T")
 
 _CONNECTION_SETTINGS = ("URL", "KEY", "CA_FILE", "TIMEOUT")
-_SETTINGS = (*_CONNECTION_SETTINGS, "NAME", "OUTBOX_DATABASES")
+_SETTINGS = (*_CONNECTION_SETTINGS, "NAME", "STRICT", "OUTBOX_DATABASES")
 _COMMIT_SECONDS = 1.0  # how long a commit waits for the cluster before it leaves its tasks to the workers
 _OUTAGE_SECONDS = 10.0  # how long the following commits do not try
 _REMEMBERED_IDS = 1000
@@ -37,6 +38,9 @@ _logger = logging.getLogger("overwatch.outbox")
 
 
 class DjangoApp(App):
+    _waiting_handlers = 10  # each may have a database connection open
+    _own_middleware = 1
+
     def __init__(self) -> None:
         self._outbox_databases: Sequence[str] | None = None  # None until Django has started
         super().__init__()
@@ -68,6 +72,7 @@ class DjangoApp(App):
             allowed = "1 to 64 characters of a-z, 0-9, '_' and '-'"
             raise ImproperlyConfigured(f"OVERWATCH['NAME'] must be {allowed}, not {self.name!r}")
         try:
+            self._strict = resolve_strict(values.get("STRICT"))
             self.configure(**{name.lower(): values[name] for name in _CONNECTION_SETTINGS if name in values})
         except (TypeError, ValueError) as error:
             raise ImproperlyConfigured(f"OVERWATCH: {error}") from None
@@ -79,8 +84,12 @@ class DjangoApp(App):
             raise ImproperlyConfigured("add 'overwatch.django' to INSTALLED_APPS, and use it after django.setup()")
         return self._outbox_databases
 
+    def _process_setup(self) -> tuple[str, str, Any]:
+        return _databases.__name__, _databases.use.__name__, _databases.locations()
+
     async def _relay(self) -> None:
-        batches = [functools.partial(_outbox.relay_batch, x, self.client._core) for x in self._check_installed()]
+        alerts = {alias: RefusalAlert(self.name, alias) for alias in self._check_installed()}
+        batches = [functools.partial(_outbox.relay_batch, x, self.client._core, alert) for x, alert in alerts.items()]
         await asyncio.gather(*(relay_in_thread(batch, connections.close_all) for batch in batches))
 
 
@@ -116,26 +125,36 @@ class _TransactionalClient(AsyncClient):
         if alias := next((x for x in outboxes if x in aliases), None):
             _outbox.insert(alias, rows)
             if connections[alias].in_atomic_block:  # Django has no hook for a manual commit
-                transaction.on_commit(functools.partial(self._relay_at_once, alias, rows), alias)
+                transaction.on_commit(functools.partial(self._relay_at_once, alias, [row.id for row in rows]), alias)
         else:
             transaction.on_commit(functools.partial(self._submit_committed, rows), aliases[0])
         self._held_back.extend(row.task_id for row in rows)
         return [row.task_id for row in rows]
 
-    def _relay_at_once(self, alias: str, rows: Sequence[Row]) -> None:
-        """Makes the tasks visible when the commit returns. Whatever fails here is left to the workers."""
-        if time.monotonic() < self._outage_until:
-            return
+    def _relay_at_once(self, alias: str, ids: Sequence[int]) -> None:
+        """Makes the tasks visible when the commit returns. Whatever fails here is left to the workers.
+
+        It reads the table, which has only what was committed, and submits the rows of earlier commits first.
+        """
+        after, deadline = 0, time.monotonic() + _COMMIT_SECONDS
+        try:
+            while after < ids[-1] and self._outage_until <= time.monotonic():
+                is_late = after < ids[0] and time.monotonic() > deadline  # the backlog of an outage is in front
+                if is_late or not (rows := _outbox.due_rows(alias, after, ids[-1], BATCH_ROWS)):
+                    return
+                self._relay_committed(alias, rows)
+                after = rows[-1].id
+        except Error as error:
+            _logger.warning("tasks stay in the outbox for a worker: %s", error)
+
+    def _relay_committed(self, alias: str, rows: Sequence[Row]) -> None:
         results = run_inline(submit_rows(self._impatient, rows))
         errors = [result for result in results if isinstance(result, OverwatchError)]
         if any(isinstance(error, UnavailableError) for error in errors):
             self._outage_until = time.monotonic() + _OUTAGE_SECONDS
         if errors:
             _logger.warning("%d of %d tasks stay in the outbox for a worker: %s", len(errors), len(rows), errors[0])
-        try:
-            _outbox.delete(alias, [row.id for row, x in zip(rows, results, strict=True) if isinstance(x, str)])
-        except Error as error:
-            _logger.warning("submitted tasks stay in the outbox for a worker to delete: %s", error)
+        _outbox.delete(alias, [row.id for row, x in zip(rows, results, strict=True) if isinstance(x, str)])
 
     def _submit_committed(self, rows: Sequence[Row]) -> None:
         results = run_inline(submit_rows(self, rows))

@@ -18,8 +18,10 @@ _sync_to_async: Any = SyncToAsync
 _new_thread_context: Any = ThreadSensitiveContext
 
 
-def fresh_connections(_: Context) -> Iterator[None]:
+def fresh_connections(ctx: Context) -> Iterator[None]:
     """The outermost middleware."""
+    outer = _transaction_depth()  # that of a test
+    ctx._steps.in_transaction = lambda: _transaction_depth() > outer
     if any(connection.in_atomic_block for connection in connections.all()):
         yield  # `run_task` in a test's transaction
         return
@@ -37,6 +39,11 @@ def fresh_connections(_: Context) -> Iterator[None]:
         if thread := _sync_to_async.context_to_thread_executor.pop(context, None):
             thread.submit(_close_connections)
             thread.shutdown(wait=False)
+
+
+def _transaction_depth() -> int:
+    is_open = [x for x in connections.all() if x.in_atomic_block or (x.connection is not None and not x.autocommit)]
+    return sum(1 + len(x.savepoint_ids) for x in is_open)
 
 
 @contextmanager

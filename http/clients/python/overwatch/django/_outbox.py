@@ -13,7 +13,7 @@ from django.db import connections, transaction
 
 from .._async_client import AsyncClient
 from .._bridge import run_inline
-from .._outbox import BATCH_ROWS, Row, relay_rows
+from .._outbox import BATCH_ROWS, MOST_ROWS, RefusalAlert, Row, relay_rows
 
 
 def _entries(alias: str) -> Any:
@@ -41,16 +41,24 @@ def delete(alias: str, ids: Sequence[int]) -> None:
             _entries(alias).filter(id__in=free).delete()
 
 
-def relay_batch(alias: str, client: AsyncClient) -> int:
+def due_rows(alias: str, after: int, up_to: int, count: int = MOST_ROWS) -> list[Row]:
+    """Returns the oldest committed rows in a range of ids, whether or not a relay has locked them."""
+    due = _entries(alias).filter(retry_at__lte=time.time(), id__gt=after, id__lte=up_to).order_by("id")
+    return [Row(*x) for x in due.values_list("task_id", "task", "declares_type", "id", "refusals")[:count]]
+
+
+def relay_batch(alias: str, client: AsyncClient, alert: RefusalAlert) -> int:
     """Submits the oldest rows that are due with a blocking client, and returns their number."""
     with _unlocked_entries(alias) as entries:
         due = entries.filter(retry_at__lte=time.time()).order_by("id")
-        rows = [Row(*x) for x in due.values_list("task_id", "task", "declares_type", "id", "refusals")[:BATCH_ROWS]]
-        outcome = run_inline(relay_rows(client, rows))
+        locked = set(due.values_list("id", flat=True)[:BATCH_ROWS])
+        outcome = run_inline(relay_rows(client, due_rows(alias, 0, max(locked)) if locked else [], locked))
         if outcome.stored:
             _entries(alias).filter(id__in=outcome.stored).delete()
         for row_id, values in outcome.refused.items():
             _entries(alias).filter(id=row_id).update(**values)
+    if alert.is_due(outcome):
+        run_inline(alert.report(client, _entries(alias).filter(refusals__gt=0).count()))
     return outcome.count()
 
 

@@ -45,3 +45,8 @@ async def in_step(ctx):
 def in_leaked_transaction(ctx):
     transaction.atomic().__enter__()
     return backend()
+
+
+@app.task(process=True)
+def database_in_process(ctx):
+    return connection.settings_dict["NAME"]

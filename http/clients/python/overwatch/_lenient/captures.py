@@ -9,9 +9,7 @@ import contextlib
 import dis
 import enum
 import functools
-import hashlib
 import itertools
-import json
 import uuid
 from collections.abc import Callable
 from datetime import date
@@ -20,13 +18,13 @@ from pathlib import PurePath
 from types import CodeType, ModuleType
 from typing import Any, NamedTuple
 
+from .._text import digest
+
 _CACHED_FUNCTIONS = 1024
 _LEVELS = 2  # of containers and objects
 _MEMBERS = 32  # of each of them
 _SCALARS = (str, int, float, bytes, uuid.UUID, Decimal, date, PurePath, enum.Enum)
 _CHARACTERS = 256  # of a string or bytes inside a container
-
-_encoder = json.JSONEncoder(sort_keys=True, default=str)
 
 
 class Fingerprint(NamedTuple):
@@ -57,10 +55,6 @@ class Captures:
         if (key := (id(value), levels)) not in self._summaries:
             self._summaries[key] = value, digest([self._summary(x, levels - 1) for x in _members(value)])
         return self._summaries[key][1]
-
-
-def digest(value: object) -> str:
-    return hashlib.sha256(_encoder.encode(value).encode()).hexdigest()[:16]
 
 
 def _captured(function: Callable[..., object]) -> list[Any]:

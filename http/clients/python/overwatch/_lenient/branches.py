@@ -15,10 +15,11 @@ from collections.abc import Callable, Container, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from ._bridge import on_event_loop
-from ._step_captures import Captures, digest
-from ._step_errors import ReplayError
-from ._step_history import Key, Record, note_of
+from .._bridge import on_event_loop
+from .._step_errors import ReplayError
+from .._step_history import Key, Record, note_of
+from .._text import digest
+from .captures import Captures
 
 CLAIM_MARK = "claim "  # stores the note of a step before its effect, so that the branch keeps its idempotency key
 _OWNER_SECONDS = 2.0  # for other threads to call the stored steps that a thread does not recognize as its own

@@ -1,0 +1,118 @@
+"""Lenient mode: repeated names are numbered, and what the handler does not state is inferred."""
+
+from __future__ import annotations
+
+import inspect
+import re
+import threading
+from collections import Counter
+from collections.abc import Callable, Iterable, Mapping
+
+from .._compat import is_like_0_2
+from .._errors import NonRetryableError, describe
+from .._step_errors import ReplayError, error_details, stored_error
+from .._step_history import Key, Record, note_of
+from .._step_names import Item, check_name
+from .._step_rules import Branch, Rules, warn_once
+from .._text import digest
+from .branches import CLAIM_MARK, Branches
+from .errors import is_refusal, readable_parts, replayed_error
+from .loop_functions import calls_coroutine, names_loop_function
+
+_NAMES_NONE = re.compile(r"\bNone(Type)?\b")
+
+
+class LenientRules(Rules):
+    """With `ignores_items`, a task that began before its handler became strict finds its numbered steps."""
+
+    def __init__(self, records: Mapping[Key, Record], task_type: str, ignores_items: bool = False) -> None:
+        super().__init__(records, task_type)
+        self.is_like_0_2 = is_like_0_2()
+        self._ignores_items = ignores_items
+        self._lock = threading.Lock()
+        self._fingerprints: Counter[tuple[str, str, str]] = Counter()
+        self._by_identity: dict[str, str] = {}
+        self._branches: Branches | None = None  # most handlers have none
+        self.learn(records.values())
+
+    def learn(self, records: Iterable[Record]) -> None:
+        self._by_identity |= {note_of(x)["identity"]: x["name"] for x in records if "identity" in note_of(x)}
+
+    def name(self, kind: str, given: str, item: Item, fingerprint: str = "") -> tuple[str, Record]:
+        """The arguments of a child tell it from its namesakes. Other calls are numbered in their order."""
+        self._check(given, item)
+        if fingerprint and not self.is_like_0_2:
+            with self._lock:
+                self._fingerprints[use := (kind, given, fingerprint)] += 1
+                identity = digest([*use, self._fingerprints[use]])
+                return self.names.take(kind, given, self._by_identity.get(identity, "")), {"identity": identity}
+        name = self.names.take(kind, given)
+        if name != given and kind in ("run", "child"):
+            self._warn_of_repeat(given)
+        return name, {}
+
+    def name_step(self, given: str, item: Item, function: Callable[..., object], branch: Branch) -> tuple[str, Record]:
+        if branch == "main" or self.is_like_0_2:
+            return self.name("run", given, item)
+        self._check(given, item)
+        with self._lock:
+            self._branches = self._branches or Branches(dict(self._records), self.names.taken, self._lock)
+            stored, note = self._branches.find(given, function, branch == "thread")
+            name = self.names.take("run", given, stored, self._branches.of_threads if branch == "thread" else ())
+        if name != given:
+            self._warn_of_repeat(given)
+        return name, note
+
+    def claim(self, name: str, note: Record) -> Record | None:
+        """Another branch might get this name in a replay, and with it the idempotency key of the effect."""
+        if "thread" in note or (note and "#" in name):
+            return {"kind": "mark", "name": CLAIM_MARK + digest(name), "result": {**note, "step": name}}
+        return None
+
+    def runs_on_loop(self, function: Callable[..., object], timeout: float | None) -> bool:
+        if (self.is_like_0_2 and timeout is None) or inspect.iscoroutinefunction(function) or calls_coroutine(function):
+            return True
+        if needs_loop := names_loop_function(function):
+            self.tolerate("a `def` step stays on the event loop because its code seems to need it; use `async def`")
+        return needs_loop
+
+    def failure_note(self, error: BaseException, earlier: Record | None) -> Record:
+        note: Record = {"error": error_details(error, readable_parts)}
+        if earlier is not None and (not earlier.get("in_doubt") or _was_refused(earlier)) and is_refusal(error):
+            note["refused"] = True
+        return note
+
+    def error_of(self, step: Record, original: Exception | None) -> Exception:
+        if original:
+            return original
+        details = note_of(step).get("error", {})
+        if "classes" in details:
+            try:
+                return stored_error(step["name"], step["error"], details)
+            except ReplayError:
+                self.tolerate(f"the error of step {step['name']!r} is replayed as one of its base classes")
+        return replayed_error(step["name"], step["error"], details)
+
+    def skips_undo(self, step: Record, error: Exception) -> bool:
+        """In version 0.2.0, an undo always got a result, and a step that raised an error had none to undo."""
+        return _was_refused(step) and bool(_NAMES_NONE.search(describe(error)))
+
+    def refusal(self, message: str) -> NonRetryableError:
+        return NonRetryableError(message)
+
+    def tolerate(self, problem: str) -> None:
+        if not self._ignores_items:  # its handler is strict already
+            warn_once(self.task_type, "guess", f"{problem}. Set `strict=True` on the task or app to rule out guesses")
+
+    def _check(self, given: str, item: Item) -> None:
+        check_name(given)
+        if item is not None and not self._ignores_items:
+            raise NonRetryableError(f"step {given!r} has an item; set `strict=True` on its task or app")
+
+    def _warn_of_repeat(self, given: str) -> None:
+        self.tolerate(f"step {given!r} is repeated, so a replay infers which call is which; give each call an `item=`")
+
+
+def _was_refused(step: Record) -> bool:
+    """Whether the function ended every try with an error of its own that does not suggest a lost response."""
+    return step["status"] == "failed" and bool(note_of(step).get("refused"))

@@ -1,0 +1,92 @@
+"""Gives a child the payload that an earlier attempt stored, where the same arguments can be encoded in several ways.
+
+A codec that encrypts never repeats its output. And version 0.3.0 encoded the fields of a model that were not set.
+"""
+
+from __future__ import annotations
+
+import copy
+import threading
+from collections import defaultdict
+from collections.abc import Iterable
+from typing import Any
+
+from ._errors import ConversionError
+from ._spec import TaskSpec
+from ._step_history import History, Record, note_of
+from ._step_names import child_fingerprint
+from ._text import digest
+from ._values import from_json, has_custom_codecs, to_json
+
+_MARK = "arguments "
+
+
+class Arguments:
+    """Thread-safe. With `stores`, it keeps the arguments whose encoding varies in a mark."""
+
+    def __init__(self, history: History, stores: bool) -> None:
+        self._history = history
+        self._stores = stores and history.has_journal
+        self._lock = threading.Lock()
+        self._fingerprints: set[str] = set()
+        self._unclaimed: defaultdict[str, dict[str, Record]] = defaultdict(dict)  # by the rest of the payload
+        self.learn(list(history.records.values()))
+
+    def learn(self, records: Iterable[Record]) -> None:
+        for record in records:
+            if record["kind"] == "child" and "args" in note_of(record):
+                self._fingerprints.add(note_of(record)["args"])
+            elif record["kind"] == "mark" and record["name"].startswith(_MARK):
+                self._unclaimed[record["result"]["rest"]][record["name"]] = record["result"]["values"]
+
+    def settle(self, name: str, spec: TaskSpec) -> tuple[TaskSpec, str]:
+        """Returns the spec to submit, and its fingerprint."""
+        fingerprint = child_fingerprint(name, spec)
+        if not spec._annotations or fingerprint in self._fingerprints:
+            return spec, fingerprint
+        if not (self._fingerprints or has_custom_codecs()):
+            return spec, fingerprint
+        try:
+            values = _decode(spec, spec.payload)
+            encoded = _encode(values)
+            again = _encode(values) if has_custom_codecs() else encoded
+        except ConversionError:  # the payload was changed after `spec()`; the child reports that
+            return spec, fingerprint
+        if varying := {x: spec.payload[x] for x in values if encoded[x] != again[x]}:
+            return self._settle_varying(name, spec, varying, {x: values[x] for x in varying})
+        older = _with_arguments(name, spec, encoded)
+        return older if older[1] in self._fingerprints else (spec, fingerprint)
+
+    def _settle_varying(self, name: str, spec: TaskSpec, varying: Record, values: Record) -> tuple[TaskSpec, str]:
+        rest = digest([spec.task_type, {**spec.payload, **dict.fromkeys(varying)}, sorted(varying)])
+        with self._lock:
+            for mark, stored in self._unclaimed[rest].items():
+                if _stands_for(spec, stored, values):
+                    del self._unclaimed[rest][mark]
+                    return _with_arguments(name, spec, stored)
+        fingerprint = child_fingerprint(name, spec)
+        if self._stores:
+            result = {"rest": rest, "values": varying}
+            self._history.defer({"kind": "mark", "name": _MARK + fingerprint, "result": result})
+        return spec, fingerprint
+
+
+def _decode(spec: TaskSpec, payload: Record) -> dict[str, Any]:
+    return {name: from_json(payload[name], x, name) for name, x in spec._annotations.items() if name in payload}
+
+
+def _encode(values: dict[str, Any]) -> Record:
+    return {name: to_json(value, name) for name, value in values.items()}
+
+
+def _stands_for(spec: TaskSpec, stored: Record, values: dict[str, Any]) -> bool:
+    try:
+        return _decode(spec, stored) == values
+    except (ConversionError, ValueError):  # the codec has another key now, or the values cannot be compared
+        return False
+
+
+def _with_arguments(name: str, spec: TaskSpec, arguments: Record) -> tuple[TaskSpec, str]:
+    changed = copy.copy(spec)
+    changed.payload = {**spec.payload, **arguments}
+    return changed, child_fingerprint(name, changed)

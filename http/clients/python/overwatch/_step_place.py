@@ -1,0 +1,58 @@
+"""Where the running code is: in a handler, or in a step, an undo or a hook, which must not have steps of its own."""
+
+from __future__ import annotations
+
+import contextlib
+import uuid
+from collections import Counter
+from collections.abc import Iterator
+from contextvars import ContextVar
+from typing import NamedTuple
+
+from ._text import digest
+
+
+class Place(NamedTuple):
+    owner: object  # the history of the attempt
+    description: str
+    key: str | None
+    signals: Counter[str]  # that it has sent, by digest
+
+
+_place: ContextVar[Place | None] = ContextVar("overwatch_place", default=None)
+
+
+@contextlib.contextmanager
+def inside(owner: object, description: str | None, key: str | None = None) -> Iterator[None]:
+    """Refuses steps in the block, unless `description` is None."""
+    token = _place.set(Place(owner, description, key, Counter()) if description else None)
+    try:
+        yield
+    finally:
+        _place.reset(token)
+
+
+def place_in(owner: object) -> Place | None:
+    place = _place.get()
+    return place if place and place.owner is owner else None
+
+
+def step_key() -> str:
+    """Returns the idempotency key of the step whose function or undo is running.
+
+    It is the same in every try and attempt, in a retry that keeps the steps, and in the undo.
+    """
+    place = _place.get()
+    if place is None or place.key is None:
+        raise RuntimeError("step_key() works only inside the function or the undo of a step")
+    return place.key
+
+
+def new_message_id(task_id: str, signal: str, data: object) -> str:
+    """A step may run twice, so the signals that it sends get their ids from its idempotency key."""
+    place = _place.get()
+    if place is None or place.key is None:
+        return uuid.uuid4().hex
+    send = digest([place.key, place.description, task_id, signal, data])
+    place.signals[send] += 1
+    return f"{send}-{place.signals[send]}"
