@@ -15,7 +15,7 @@ import overwatch
 
 PRICES = {"tea": 450, "mug": 1200}  # cents
 
-app = overwatch.App()
+app = overwatch.App(strict=True)
 logger = logging.getLogger("shop")
 
 
@@ -58,7 +58,7 @@ def refund() -> None:
 def deliver(ctx: overwatch.Context, items: list[str]) -> str:
     """Durable steps: it waits without a slot, survives restarts, and refunds if it fails or is cancelled."""
     cents = ctx.call("price", price.spec(items))
-    ctx.step("charge", lambda: charge_card(cents), undo=refund)
+    ctx.step("charge", lambda: charge_card(cents), undo_by_key=refund)
     ctx.sleep("cooling-off", 0.1)
     parcel = ctx.wait_for_signal("shipped", timeout="1d")
     if not parcel["tracking"]:
