@@ -2,9 +2,11 @@
 
 #include "actors/log/output_reader.hpp"
 #include "actors/state/output_search.hpp"
+#include "actors/state/type_health_table.hpp"
 #include "messages/held_tasks.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace overwatch {
@@ -19,6 +21,16 @@ bool has_failure_text(const std::string& text, const std::string& part) {
   return contains_text(line, part);
 }
 
+std::set<std::string> types_with_held_tasks(const store_reader& db, partition_id partition) {
+  partition_context context{db, partition};
+  const auto all = type_health_table{context}.all();
+  std::set<std::string> types;
+  for (const auto& x : all.types)
+    if (x.held > 0)
+      types.insert(x.task_type);
+  return types;
+}
+
 } // namespace
 
 failure_search::failure_search(const store_reader& db, partition_id partition, failures_request request)
@@ -27,11 +39,13 @@ failure_search::failure_search(const store_reader& db, partition_id partition, f
     counter_.emplace(db, partition, request_);
     return;
   }
+  const auto with_held_tasks = types_with_held_tasks(db, partition);
   const auto& wanted = request_.filter.task_types;
   for (auto& task_type : indexed_types(db, partition))
     if ((wanted.empty() || std::find(wanted.begin(), wanted.end(), task_type) != wanted.end()) &&
         (request_.group.empty() || may_be_in_group(task_type, request_.group))) {
-      scans_.push_back({task_type, std::nullopt, true});
+      if (with_held_tasks.count(task_type) > 0)
+        scans_.push_back({task_type, std::nullopt, true});
       if (!selects_held(request_.filter))
         scans_.push_back({std::move(task_type), std::nullopt});
     }

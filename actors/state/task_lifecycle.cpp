@@ -54,6 +54,15 @@ std::optional<uint64_t> incarnation_for_rollout(const start_command& x, const pa
   return stored != nullptr && decode(*stored->value, node) ? std::optional{incarnation_of(node)} : std::nullopt;
 }
 
+// A task that a dependency or a gate stopped has not failed itself. A rollback task has the type of its failed task, so
+// its success would hide every second failure.
+bool shows_health_of_type(const task_entry& x, task_status outcome) {
+  if (outcome == task_status::completed)
+    return !x.spec->further.get(rollback_of);
+  const auto cause = x.state.error.kind;
+  return outcome == task_status::failed && cause != violation::dependency && cause != violation::gate;
+}
+
 // The KV prefixes of a snapshot, without those that another one includes.
 std::vector<std::string> prefixes_of(const task_spec& spec) {
   std::vector<std::string> result;
@@ -356,9 +365,7 @@ void task_lifecycle::end(task_entry& x, task_status status, applied_entry& out) 
   auto finished_at = end_of_attempt(x.state, context_.format, context_.now());
   if (finished_at < context_.now() - std::chrono::seconds{1}) // retention counts from the arrival
     tasks_.edit_spec(x).further.set(kept_since, context_.now());
-  const auto cause = x.state.error.kind; // a task that a dependency or a gate stopped has not failed itself
-  if (status == task_status::completed ||
-      (status == task_status::failed && cause != violation::dependency && cause != violation::gate))
+  if (shows_health_of_type(x, status))
     health_.add_outcome(x.spec->task_type, status == task_status::failed);
   end_hold(x);
   const auto& spec = *x.spec;

@@ -41,7 +41,8 @@ struct bulk_request {
   milliseconds spread{0};
   bool fresh = false;
   bool force = false;
-  std::string group; // of failures; empty: any task
+  std::string group;      // of failures; empty: any task
+  bool adds_held = false; // to the failed tasks of the group
 };
 
 using bulk_rule = field_rule<bulk_request>;
@@ -363,7 +364,7 @@ caf::error retry_matching(service& s, const request& x, const bulk_request& what
   retry_plan plan{what.dry_run ? max_counted : max_acted_on, what.resume_at};
   if (auto error = add_to_plan(s, what, list, plan))
     return error;
-  if (!what.group.empty() && !selects_held(list.filter)) {
+  if (what.adds_held) {
     list.filter.statuses = {task_status::pending};
     select_held(list.filter);
     if (auto error = add_to_plan(s, what, list, plan))
@@ -460,6 +461,7 @@ response retry_group(service& s, const request& x) {
         may_be_in_group(count.task_type, what.group))
       types.push_back(count.task_type);
   auto& filter = what.filter ? *what.filter : what.filter.emplace();
+  what.adds_held = filter.statuses.empty() && !selects_held(filter);
   if (types.empty() || !narrow(filter.task_types, types) ||
       !narrow(filter.statuses, {selects_held(filter) ? task_status::pending : task_status::failed}))
     return bulk_answer(what, {});

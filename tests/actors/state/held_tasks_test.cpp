@@ -157,6 +157,13 @@ TEST_F(HeldTasksTest, SuccessesDisplaceTheRecentFailuresOfAType) {
   EXPECT_TRUE(state->type_health().types.empty());
 }
 
+TEST_F(HeldTasksTest, ARollbackIsNoSuccessOfItsType) {
+  end_rollback(begin_rollback());
+  for (uint64_t n = 10; n < 9 + recent_outcomes; ++n)
+    apply({submit(n), violate_command{id_of(n), violation::timeout, "late"}});
+  EXPECT_EQ(health().recent_failures, recent_outcomes);
+}
+
 TEST_F(HeldTasksTest, ASkippedUndoIsShownOnTheTask) {
   const auto rollback = begin_rollback();
   write({report(step_operation::skip, step_kind::undo, "reserve"), {step_kind::undo, "charge"}}, rollback);
