@@ -58,7 +58,7 @@ void retry_plan::add(const task_spec& spec, bool selected) {
   }
   if (!selected || (cursor_ && position <= cursor_->after))
     return;
-  oldest_.emplace(position, std::move(task));
+  oldest_.emplace_hint(oldest_.lower_bound(position), position, std::move(task)); // in front of its own retries
   if (oldest_.size() > most_) {
     oldest_.erase(std::prev(oldest_.end()));
     ++left_for_later_;

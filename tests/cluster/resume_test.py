@@ -228,9 +228,6 @@ class ResumeTest(unittest.TestCase):
         self.work(message="no truck")
         self.assertEqual([self.work(), self.work()], [["refund", "charge"], ["undo reserve", "reserve"]])
 
-    def submit_batch(self, tasks):
-        self.call("POST", "/tasks/batch", {"tasks": tasks})
-
     def test_a_held_task_is_listed_and_resumed_with_its_group(self):
         held = self.submit("held", on_exhausted="hold")
         self.work(message="KeyError: 'vat'")
@@ -266,6 +263,17 @@ class ResumeTest(unittest.TestCase):
         self.work(message="down")
         self.assertIn("resumed", self.cli("retry", held))
 
+    def test_an_attempt_that_times_out_holds_its_task(self):
+        held = self.submit("slow", on_exhausted="hold", timeout=0.2)
+        [attempt] = self.call("POST", f"/workers/{self.worker}/claim", {"limit": 1, "wait": WAIT_SECONDS})["attempts"]
+        self.assertTrue(attempt["can_hold"])
+        running = {"id": held, "token": attempt["token"]}
+        while not self.call("POST", f"/workers/{self.worker}/heartbeat", {"attempts": [running]})["stop"]:
+            time.sleep(0.1)
+        self.call("POST", f"/workers/{self.worker}/finish", {"attempts": [{**running, "status": "failed"}]})
+        task = self.call("GET", f"/tasks/{held}?wait={WAIT_SECONDS}")
+        self.assertEqual([task["held"], task["error"]["kind"]], [True, "timeout"])
+
     def test_a_held_task_raises_a_warning(self):
         self.call("PUT", "/monitors/task_queue", {"kind": "task_queue", "interval": 1})
 
@@ -288,7 +296,8 @@ class ResumeTest(unittest.TestCase):
 
     def test_a_bulk_retry_keeps_the_order_of_a_batch(self):
         names = [str(i) for i in range(30)]
-        self.submit_batch([self.task(x, concurrency={"key": self.type, "limit": 1}) for x in names])
+        batch = [self.task(x, concurrency={"key": self.type, "limit": 1}) for x in names]
+        self.assertEqual(self.call("POST", "/tasks/batch", batch)["accepted"], len(names))
         self.assertEqual([self.work(message="down")[0] for _ in names], names)
         self.retry_failed()
         self.assertEqual([self.work()[0] for _ in names], names)
