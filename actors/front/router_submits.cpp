@@ -12,6 +12,34 @@ partition_id first_of(const std::vector<partition_id>& places) {
 
 bool has_parents(const submission& x) { return x.spec && !x.spec->depends_on.empty(); }
 
+bool asks_for_hold(const submission& x) { return x.spec && holds_when_exhausted(*x.spec); }
+
+std::vector<std::string> nodes_without_holds(const std::map<std::string, peer_report>& peers) {
+  std::vector<std::string> names;
+  for (const auto& [name, peer] : peers)
+    if (peer.protocol < held_protocol)
+      names.push_back(name);
+  return names;
+}
+
+// One request can carry the tasks of many clients, so the other tasks are submitted without those that are refused.
+caf::result<submit_reply> submit_without_holds(router_state::pointer self, submit_request& x, const failure& refusal,
+                                               milliseconds limit) {
+  std::map<partition_id, request_part<submit_request>> others;
+  submit_reply all;
+  all.receipts.resize(x.tasks.size());
+  for (size_t i = 0; i < x.tasks.size(); ++i)
+    if (asks_for_hold(x.tasks[i]))
+      all.receipts[i].error = refusal;
+    else
+      others[control_partition].add(std::move(x.tasks[i]), i);
+  auto promise = self->make_response_promise<submit_reply>();
+  gather_receipts(others, std::move(all), promise, [&](partition_id, const auto& part, auto done, auto fail) {
+    on_reply(self->request(caf::actor_cast<gateway_actor>(self), limit, *part), std::move(done), std::move(fail));
+  });
+  return promise;
+}
+
 bool are_one(const std::vector<partition_id>& places) {
   return std::all_of(places.begin(), places.end(), [&](auto place) { return place == places.front(); });
 }
@@ -58,6 +86,10 @@ void router_state::submit_to(partition_id partition, std::shared_ptr<submit_requ
 }
 
 caf::result<submit_reply> router_state::submit(submit_request& x) {
+  if (format_ < held_format && std::any_of(x.tasks.begin(), x.tasks.end(), asks_for_hold))
+    if (const auto older = nodes_without_holds(peers_); !older.empty())
+      return submit_without_holds(self_, x, {ec::unavailable, "/on_exhausted", upgrade_first(older)},
+                                  2 * options_.request_timeout);
   std::vector<partition_id> places;
   places.reserve(x.tasks.size());
   auto spread = partitions_ > 1 ? next_spread() : control_partition;

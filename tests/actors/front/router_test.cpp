@@ -388,6 +388,27 @@ TEST_F(RouterTest, OlderLeaderGetsTheReleasedRetryAndNoCompensatingTask) {
   EXPECT_EQ(describe((**stored).error()).code, ec::unavailable);
 }
 
+TEST_F(RouterTest, OnlyTheTasksThatAskForAHoldAreRefusedWhileANodeIsOlder) {
+  peer_report older;
+  older.node = "older";
+  older.up = true;
+  older.protocol = held_protocol - 1;
+  older.handles.gateways = {caf::actor_cast<caf::strong_actor_ptr>(keep(system_.spawn([]() -> caf::behavior {
+    return {[](const submit_request& x) { return submit_reply{std::vector<submit_receipt>(x.tasks.size())}; }};
+  })))};
+  caf::anon_send(router_, std::move(older));
+  leader("older");
+  auto request = one_task();
+  auto spec = std::make_shared<task_spec>(*request.tasks.front().spec);
+  spec->further.set(on_exhausted, exhaustion_policy::hold);
+  request.tasks.insert(request.tasks.begin(), {spec, request.tasks.front().payload});
+  auto reply = send<submit_reply>(request);
+  ASSERT_TRUE(*reply && **reply);
+  const auto& receipts = (**reply)->receipts;
+  EXPECT_EQ(receipts.at(0).error.message, upgrade_first({"older"}));
+  EXPECT_FALSE(receipts.at(1).error);
+}
+
 /// Gateways that return fixed metric history. Each part has one point; its count identifies it in a sum.
 class RouterSeriesTest : public RouterTest {
 protected:
