@@ -144,4 +144,17 @@ test("status counts follow the filter", async () => {
   for (const name of ["completed 0", "failed 1"]) await counts.getByRole("button", { name }).waitFor();
 });
 
+test("a held task is listed under failures, and is resumed from its page", async () => {
+  const worker = await Worker.attach(site, { refund: 1 }, "refunds");
+  const { id } = await site.create({ name: "Refund 9", task_type: "refund", on_exhausted: "hold" });
+  await worker.run("refund", 1, () => ({ status: "failed", message: "KeyError: vat" }));
+  await look(page, site, "#/failures?task_type=refund");
+  await page.getByText("1 held").waitFor();
+  await look(page, site, `#/tasks/${id}`);
+  await page.locator(".page-header .status", { hasText: "held" }).waitFor();
+  await page.getByRole("button", { name: "Resume" }).click();
+  await worker.run("refund", 1, (attempt) => strictEqual(attempt.id, id));
+  await page.locator(".page-header .status", { hasText: "completed" }).waitFor();
+});
+
 test("nothing went wrong on the way", () => strictEqual(ann.problems.join("\n"), ""));
