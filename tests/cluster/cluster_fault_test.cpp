@@ -18,9 +18,6 @@ using ::testing::IsEmpty;
 /// What a majority may be without a leader, on a machine that does other things as well.
 constexpr auto fail_over_limit = 15s;
 
-/// What is promised for noticing a node that hangs.
-constexpr auto notice_limit = 3s;
-
 class ClusterFaultTest : public ::testing::Test {
 protected:
   void start(const fault_cluster_options& options = {}) {
@@ -48,21 +45,19 @@ protected:
   std::unique_ptr<fault_cluster> all_;
 };
 
-TEST_F(ClusterFaultTest, FrozenLeaderIsNoticedWithinThreeSecondsAndReplaced) {
+// MembershipTest.SilentPeerIsDownWithinThreeSeconds checks the detection time, on a virtual clock.
+TEST_F(ClusterFaultTest, FrozenLeaderIsNoticedAndReplaced) {
   start();
   auto old = all_->leader();
   auto others = all_->names_but(old);
   process(old).freeze();
-  auto begin = std::chrono::steady_clock::now();
   auto noticed = eventually(
     [&] {
       auto now = all_->nodes().leader(others[0]);
       return !now.empty() && now != old && all_->nodes().state(old, others[0]) == "down";
     },
     fail_over_limit);
-  auto took = std::chrono::steady_clock::now() - begin;
   EXPECT_TRUE(noticed);
-  EXPECT_LE(took, notice_limit + 500ms) << "besides the question itself";
   expect_acknowledged();
   process(old).thaw();
   EXPECT_TRUE(eventually([&] { return all_->nodes().leader(old) == all_->nodes().leader(others[0]); }));

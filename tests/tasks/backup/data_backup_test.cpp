@@ -169,16 +169,17 @@ TEST_F(DataBackupTest, ABusyRepositoryIsTriedAgainLater) {
   EXPECT_EQ(run(on_destination("list")).kind, violation::none) << "looking is always possible";
 }
 
-TEST_F(DataBackupTest, CancelWorksWithinASecond) {
+TEST_F(DataBackupTest, CancelStopsInTheMiddleOfAFile) {
   write_file(tree("/large"), random_text(400'000'000, 1));
   attempt task{json::serialize(json::object{{"sources", json::array{tree()}}, {"destination", destination()}})};
   auto ended = std::async(std::launch::async, [&] { return run_data_backup(*task.context, config); });
   while (!exists(destination() + "/packs") || packs().empty())
     ASSERT_NE(ended.wait_for(milliseconds{1}), std::future_status::ready) << "it was too quick to be stopped";
-  auto start = std::chrono::steady_clock::now();
   task.stop->request(cancellation::cause::cancelled);
+  const auto packs_at_cancel = packs().size();
   EXPECT_EQ(ended.get().kind, violation::exception);
-  EXPECT_LT(std::chrono::steady_clock::now() - start, std::chrono::seconds{1});
+  // The whole file fills 12 packs. Three may follow: the one being synced, the open one, and one of queued chunks.
+  EXPECT_LE(packs().size(), packs_at_cancel + 3);
   EXPECT_TRUE(open(false).backups().empty());
 }
 

@@ -120,20 +120,27 @@ TEST_F(MaintenanceTest, APayloadThatIsWrongIsNotTriedAgain) {
   EXPECT_FALSE(x.retryable);
 }
 
-TEST_F(MaintenanceTest, AStopEndsItWithinASecond) {
+TEST_F(MaintenanceTest, AStopEndsItInTheMiddleOfAScan) {
   for (int i = 0; i < 20'000; ++i)
     tree_.write("root/" + std::to_string(i % 100) + "/" + std::to_string(i), "", 48h);
   attempt task{R"({"actions": ["cleanup"], "dry_run": true, "cleanup": {"a": {"path": ")" + tree_.at("root") +
                R"(", "keep_newest": 100}}})"};
-  std::chrono::steady_clock::time_point asked;
+  uint64_t scanned = 0;
+  const auto newest_count = [&] {
+    const auto message = task.report->take().message;
+    if (const auto end = message.find(" files scanned"); end != std::string::npos)
+      scanned = std::stoull(message.substr(message.rfind(' ', end - 1) + 1));
+    return scanned;
+  };
   outcome result;
   std::thread runner{[&] { result = run_maintenance(*task.context, config_, {}); }};
-  while (task.report->take().message.find("files scanned") == std::string::npos) // progress moves
+  while (newest_count() == 0)
     std::this_thread::yield();
-  asked = std::chrono::steady_clock::now();
   task.stop->request(cancellation::cause::cancelled);
+  const auto scanned_at_stop = newest_count();
   runner.join();
-  EXPECT_LT(std::chrono::steady_clock::now() - asked, 1s);
+  // Progress is reported every 2,000 files, and the file in hand may complete one more report.
+  EXPECT_LE(newest_count(), scanned_at_stop + 2'000);
   EXPECT_THAT(result.message, HasSubstr("stopped during cleanup"));
 }
 
