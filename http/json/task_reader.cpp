@@ -68,10 +68,16 @@ constexpr std::array<field_rule<retry_policy>, 5> retry_rules{{
   {"jitter", [](const input& in, retry_policy& x) { read_number(in, 0, 1, x.jitter); }},
 }};
 
+void read_cpu_share(const input& in, resource_request& x) { read_number(in, 0, 1, x.cpu); }
+
+void read_memory_mb(const input& in, resource_request& x) { read_unsigned(in, 0, UINT32_MAX, x.memory_mb); }
+
+void read_io_share(const input& in, resource_request& x) { read_number(in, 0, 1, x.io); }
+
 constexpr std::array<field_rule<resource_request>, 4> resource_rules{{
-  {"cpu", [](const input& in, resource_request& x) { read_number(in, 0, 1, x.cpu); }},
-  {"memory_mb", [](const input& in, resource_request& x) { read_unsigned(in, 0, UINT32_MAX, x.memory_mb); }},
-  {"io", [](const input& in, resource_request& x) { read_number(in, 0, 1, x.io); }},
+  {"cpu", read_cpu_share},
+  {"memory_mb", read_memory_mb},
+  {"io", read_io_share},
   {"exclusive", [](const input& in, resource_request& x) { read_labels(in, x.exclusive); }},
 }};
 
@@ -230,7 +236,7 @@ void shorten_trace_lists(json::object& context) {
   }
 }
 
-constexpr std::array<field_rule<draft>, 34> task_rules{{
+constexpr std::array<field_rule<draft>, 37> task_rules{{
   {"name",
    [](const input& in, draft& x) {
      x.has_name = true;
@@ -265,6 +271,9 @@ constexpr std::array<field_rule<draft>, 34> task_rules{{
   {"on_dependency_failure",
    [](const input& in, draft& x) { read_name(in, dependency_policy_names, x.spec.on_dependency_failure); }},
   {"resources", [](const input& in, draft& x) { read_object(in, resource_rules, x.spec.resources); }},
+  {"cpu_requirement", [](const input& in, draft& x) { read_cpu_share(in, x.spec.resources); }},
+  {"memory_requirement", [](const input& in, draft& x) { read_memory_mb(in, x.spec.resources); }},
+  {"io_requirement", [](const input& in, draft& x) { read_io_share(in, x.spec.resources); }},
   {"unique_key",
    [](const input& in, draft& x) {
      if (!in.value.is_null())
@@ -303,6 +312,19 @@ constexpr std::array<field_rule<draft>, 34> task_rules{{
    }},
 }};
 
+// Otherwise the order of the fields would decide which of the two values applies.
+void refuse_repeated_resources(const input& in) {
+  const auto& fields = in.value.get_object();
+  const auto* resources = fields.if_contains("resources");
+  if (resources == nullptr || !resources->is_object())
+    return;
+  for (const auto& [alias, member] :
+       {std::pair{"cpu_requirement", "cpu"}, {"memory_requirement", "memory_mb"}, {"io_requirement", "io"}})
+    if (fields.contains(alias) && resources->get_object().contains(member))
+      in.errors.add(in.at.child(alias), "value_error",
+                    std::string{alias} + " is an alias of resources." + member + "; send only one of them");
+}
+
 // What the draft became; nothing when something is wrong with it.
 std::optional<submission> finish(const input& in, draft& x, timestamp now) {
   x.now = now;
@@ -312,6 +334,7 @@ std::optional<submission> finish(const input& in, draft& x, timestamp now) {
     return std::nullopt;
   if (!x.has_name)
     refuse_missing(in.at, in.errors, "name");
+  refuse_repeated_resources(in);
   if (in.errors.count() != before)
     return std::nullopt;
   if (!x.has_payload)

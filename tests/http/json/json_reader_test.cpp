@@ -217,6 +217,31 @@ TEST(TaskReaderTest, ReadsEveryField) {
   EXPECT_EQ(spec.origin.id, "o");
 }
 
+TEST(TaskReaderTest, RequirementsAreAliasesOfResources) {
+  auto x = parse(R"({"name":"n","cpu_requirement":0.5,"memory_requirement":512,"resources":{"exclusive":["a"]},
+    "io_requirement":0.3})");
+  ASSERT_TRUE(x.task) << x.errors.summary();
+  const auto& resources = x.task->spec->resources;
+  EXPECT_DOUBLE_EQ(resources.cpu, 0.5);
+  EXPECT_EQ(resources.memory_mb, 512U);
+  EXPECT_DOUBLE_EQ(resources.io, 0.3);
+  EXPECT_THAT(resources.exclusive, ElementsAre("a"));
+}
+
+TEST(TaskReaderTest, RequirementOutOfRangeOrGivenTwiceIsRefused) {
+  for (const auto& [fields, error] :
+       {std::pair{R"("cpu_requirement":50)", "cpu_requirement"},
+        {R"("memory_requirement":-1)", "memory_requirement"},
+        {R"("io_requirement":"high")", "io_requirement"},
+        {R"("cpu_requirement":0.5,"resources":{"cpu":0.2})", "alias of resources.cpu"},
+        {R"("resources":{"memory_mb":1},"memory_requirement":2)", "alias of resources.memory_mb"},
+        {R"("resources":{"io":0},"io_requirement":1)", "alias of resources.io"}}) {
+    auto x = parse(std::string{R"({"name":"n",)"} + fields + "}");
+    EXPECT_FALSE(x.task) << fields;
+    EXPECT_THAT(x.errors.summary(), testing::HasSubstr(error));
+  }
+}
+
 TEST(TaskReaderTest, WrittenTaskIsJsonWithEveryField) {
   auto x = parse(R"({"name":"q\"\u0001é","payload":{"k":1},"retry":{"base":"1500ms"}})");
   ASSERT_TRUE(x.task);

@@ -89,6 +89,9 @@ class TaskOptions(TypedDict, total=False):
     depends_on: Sequence[str]
     on_dependency_failure: Literal["fail", "cancel", "run"]
     resources: Mapping[str, Any]
+    cpu_requirement: float
+    memory_requirement: int
+    io_requirement: float
     concurrency: Mapping[str, Any] | Sequence[Mapping[str, Any]]
     rate: Mapping[str, Any] | Sequence[Mapping[str, Any]]
     fairness_key: str

@@ -22,6 +22,7 @@ _RETRY_SECONDS = 0.2
 
 # Tasks with one of these fields are stored in partition 0, or are best kept with those that are.
 _PARTITION_ZERO_FIELDS = {"unique_key", "concurrency", "resources", "snapshot", "rate", "cache", "depends_on"}
+_PARTITION_ZERO_FIELDS |= {"cpu_requirement", "memory_requirement", "io_requirement"}  # aliases within `resources`
 
 
 class Submission:

@@ -9,7 +9,7 @@ import {readLines as lines, readTime} from './inputs.js';
 import './values.js';
 
 const first = ['name', 'task_type', 'payload', 'priority', 'scheduled_at', 'tags']; // have their own places, above the others
-const hidden = ['id', 'metadata', 'origin'];
+const hidden = ['id', 'metadata', 'origin', 'cpu_requirement', 'memory_requirement', 'io_requirement'];
 const groups = [
   ['Metadata', ['description', 'assigned_to', 'subsystem', 'context']],
   ['Timing and retries', ['deadline', 'timeout', 'retry']],
