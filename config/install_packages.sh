@@ -30,7 +30,7 @@ readonly build_packages=("${build_tools[@]}" "${libraries[@]}" librocksdb-dev tz
 readonly raft_package=libraft-dev
 readonly raft_version=0.22
 readonly trial_packages=(clang lld python3) # the quickstart runs a Python worker
-readonly package_packages=(debhelper patchelf)
+readonly package_packages=(debhelper patchelf python3)
 # The Python library's integrations are tested with these, under Debian's own interpreter.
 readonly framework_packages=(python3-django python3-sqlalchemy python3-fastapi python3-pydantic python3-pytest
   python3-gunicorn python3-gevent python3-uvicorn python3-psycopg2 python3-asyncpg)

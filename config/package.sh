@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
 # Builds the Debian packages `overwatch` (the service and command line), its debug symbols and `liboverwatch-dev` (for C++
-# clients and workers), and a relocatable tarball of the same program. Prints their paths.
+# clients and workers), a relocatable tarball of the same program, and that tarball as a wheel and an npm package. Prints their paths.
 #
-#   config/package.sh [--arch ARCH] [--only deb|tarball] [--build DIR] [--output DIR] [--version VERSION]
+#   config/package.sh [--arch ARCH] [--only KIND] [--build DIR] [--output DIR] [--version VERSION]
 #
 #   --arch ARCH         arm64 cross-compiles (default: this machine's architecture)
-#   --only KIND         build only the Debian packages (deb) or only the tarball
+#   --only KIND         build only one kind: deb, tarball, wheel or npm
 #   --build DIR         package an existing build (default: make a release build in .build/package or .build/package-ARCH)
 #   --output DIR        output directory (default: .build/packages)
 #   --version VERSION   package version (default: the project version plus the time of the last commit or change)
 #   --help              show this help
 #
-# The results need the Debian release, or for the tarball the glibc version, of the machine that builds them.
+# The Debian packages need the Debian release of the machine that builds them. The others need its glibc version.
 # Installs missing Debian packages (as root, or with sudo) without prompting.
 set -euo pipefail
 
@@ -114,10 +114,22 @@ CHANGES
   done
 }
 
-make_tarball() {
-  local file=$output/overwatch-$version-linux-$arch.tar.gz
+# The tarball, and the packages that wrap its contents.
+make_relocatable() {
+  local kind file=$output/overwatch-$version-linux-$arch.tar.gz
+  if [[ $only == wheel || $only == npm ]]; then
+    stage=$(mktemp -d "$output/.stage.XXXXXX")
+    file=$stage/${file##*/}
+  fi
   "$root/config/packaging/make_tarball.sh" "$build" "$arch" "$sysroot" "$file"
-  printf '%s\n' "$file"
+  ! wants tarball || printf '%s\n' "$file"
+  for kind in wheel npm; do
+    ! wants "$kind" || "$root/config/packaging/wrap_tarball.py" "$kind" "$file" "$output"
+  done
+}
+
+wants() {
+  [[ -z $only || $only == "$1" ]]
 }
 
 reject() {
@@ -149,7 +161,7 @@ while (($# > 0)); do
   shift
 done
 [[ -z $version || $version =~ ^[0-9][A-Za-z0-9.+~]*$ ]] || reject "--version takes a version such as 1.2.0, not $version"
-[[ $only =~ ^(deb|tarball|)$ ]] || reject "--only takes deb or tarball, not $only"
+[[ $only =~ ^(deb|tarball|wheel|npm|)$ ]] || reject "--only takes deb, tarball, wheel or npm, not $only"
 command -v dpkg >/dev/null || fail "packages are built on Debian. On other systems, build with CMake: see docs/install.md"
 native=$(dpkg --print-architecture)
 arch=${arch:-$native}
@@ -176,5 +188,5 @@ sysroot=$(sed -n 's/^CMAKE_SYSROOT:[A-Z]*=//p' "$build/CMakeCache.txt")
 [[ $arch != "$native" || -z $sysroot ]] || fail "$build is cross-compiled; add --arch"
 mkdir -p -- "$output"
 output=$(cd -- "$output" && pwd)
-[[ $only == tarball ]] || make_packages
-[[ $only == deb ]] || make_tarball
+! wants deb || make_packages
+[[ $only == deb ]] || make_relocatable

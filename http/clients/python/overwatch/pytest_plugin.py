@@ -17,7 +17,7 @@ __all__ = ["overwatch_node", "overwatch_worker"]
 
 @pytest.fixture
 def overwatch_node() -> Iterator[LocalNode]:
-    """An empty node for one test. The program is `OVERWATCH_BINARY`, else `overwatch` on the PATH."""
+    """An empty node for one test. It finds the program as `LocalNode` does."""
     with LocalNode() as node:
         yield node
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextvars
+import importlib
 import json
 import os
 import re
@@ -235,10 +236,17 @@ def _off_the_loop(function: Callable[..., object], *arguments: object) -> object
         return thread.submit(lambda: context.run(function, *arguments)).result()
 
 
+def _installed_binary() -> str:
+    with suppress(ImportError, AttributeError):  # the wheel is optional, and a mere folder of that name has no BINARY
+        return str(importlib.import_module("overwatch_node").BINARY)
+    return "overwatch"
+
+
 class LocalNode:
     """Runs a node on a free loopback port, for the duration of a `with` block or between `start()` and `stop()`.
 
-    `arguments` are added to `overwatch start`. `binary` defaults to `OVERWATCH_BINARY`, else `overwatch` on the PATH.
+    `arguments` are added to `overwatch start`. `binary` defaults to `OVERWATCH_BINARY`, else the program in the wheel
+    `overwatch-node`, else `overwatch` on the PATH.
     Without `data_dir`, the data is deleted when the node stops. Built-in periodic tasks are disabled.
     """
 
@@ -252,7 +260,7 @@ class LocalNode:
         data_dir: str | os.PathLike[str] | None = None,
     ) -> None:
         self._arguments = arguments
-        self._binary = os.fspath(binary or os.environ.get("OVERWATCH_BINARY") or "overwatch")
+        self._binary = os.fspath(binary or os.environ.get("OVERWATCH_BINARY") or _installed_binary())
         self._data_dir = data_dir
         self._running: tuple[subprocess.Popen[bytes], Path] | None = None
 

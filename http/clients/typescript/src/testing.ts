@@ -120,10 +120,18 @@ async function checkReplay(app: App, assignment: Assignment, store: MemorySteps)
 export interface LocalNodeOptions {
   /** Added to `overwatch start`. */
   args?: readonly string[];
-  /** Default: `OVERWATCH_BINARY`, else `overwatch` on the PATH. */
+  /** Default: `OVERWATCH_BINARY`, else the program in the package `@overwatch/node`, else `overwatch` on the PATH. */
   binary?: string;
   /** Default: a temporary directory that is deleted when the node stops. */
   dataDir?: string;
+}
+
+function installedBinary(): string {
+  try {
+    return require.resolve('@overwatch/node/bin/overwatch', { paths: [process.cwd(), __dirname] });
+  } catch {
+    return 'overwatch'; // the package is optional
+  }
 }
 
 /** The nodes to kill if the process exits without stopping them. */
@@ -144,7 +152,7 @@ export class LocalNode {
 
   /** Resolves when the node is ready. Rejects with the node's output if it does not start. */
   static async start({ args = [], binary, dataDir }: LocalNodeOptions = {}): Promise<LocalNode> {
-    const program = binary ?? (process.env.OVERWATCH_BINARY || 'overwatch');
+    const program = binary ?? (process.env.OVERWATCH_BINARY || installedBinary());
     const scratch = mkdtempSync(join(tmpdir(), 'overwatch-'));
     const log = join(scratch, 'output');
     const given = args.map((argument) => argument.split('=')[0]);
