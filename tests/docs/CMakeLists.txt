@@ -7,6 +7,9 @@ add_test(NAME docs.pages COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DI
 add_test(NAME docs.readme COMMAND ${run_page} ${PROJECT_SOURCE_DIR}/README.md --with-node)
 set_tests_properties(docs.readme PROPERTIES LABELS process TIMEOUT 300)
 
+add_test(NAME docs.original-systems COMMAND ${run_page} ${PROJECT_SOURCE_DIR}/docs/original-systems.md --with-node)
+set_tests_properties(docs.original-systems PROPERTIES LABELS process TIMEOUT 300)
+
 file(GLOB guides CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/docs/guide-*.md)
 list(FILTER guides EXCLUDE REGEX guide-typescript) # it needs npm, so tests/clients/typescript runs it
 foreach(guide ${guides})
