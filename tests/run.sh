@@ -12,9 +12,11 @@
 #   tests/run.sh --tsan          only the tests of actors and threads under ThreadSanitizer
 #   tests/run.sh --tidy          only clang-tidy over all sources
 #   tests/run.sh --all           all of the above, with more seeds and files in the largest tests
-#   tests/run.sh --release       builds the Debian package; runs the whole-node tests and kill -9 rounds on its binary
+#   tests/run.sh --release       builds the packages; runs the whole-node tests and kill -9 rounds on their binary, and
+#                                hundreds of new simulation seeds
 #   tests/run.sh --release FILE  the same with an existing overwatch package (.deb) or binary
-#   tests/run.sh --release --previous BINARY   also upgrades a cluster of the previous release, node by node
+#   tests/run.sh --release --previous BINARY   also upgrades a cluster of the previous release, node by node, and runs that
+#                                release's library tests and examples against the new libraries and node
 #   tests/run.sh ... -- A        passes A to CTest, for example: tests/run.sh --dev actors -- -R SchedulerTest
 #
 # Options can be combined. The tests without sanitizers run first, and their summary is repeated at the end.
@@ -38,7 +40,7 @@ readonly threaded=(messages actors http handlers system health user_task)
 readonly real_scheduler='PoolTest|JournalTest\.Checkpoint'
 # Folders that --release leaves out: their tests do not run the node's binary, or (package) make their own package.
 readonly not_for_release=(actors edge rules simulation series snapshots runtime init_system notify cli health_monitor tidy
-  package)
+  package release)
 # Tests at once. Many wait; still more would make those with real processes wait for each other on a small machine.
 readonly parallel_tests=3
 
@@ -135,12 +137,14 @@ run_whole() {
 # Replaces the node's binary in the `once` build with the packaged one while the tests run. Test programs and scripts
 # all take it from there, so none of them needs to know.
 run_release() (
-  local node=$root/.build/once/runtime/overwatch work=$root/.build/release-test folders
+  local node=$root/.build/once/runtime/overwatch work=$root/.build/release-test folders packages tarball=
   mapfile -t folders < <(whole_folders | grep -vxF -f <(printf '%s\n' "${not_for_release[@]}"))
   mkdir -p "$work"
   if [[ -z $release_file ]]; then
-    say "building the package"
-    release_file=$("$root/config/package.sh" | grep '/overwatch_[^/]*\.deb$')
+    say "building the packages"
+    packages=$("$root/config/package.sh")
+    release_file=$(grep '/overwatch_[^/]*\.deb$' <<<"$packages")
+    tarball=$(grep '\.tar\.gz$' <<<"$packages")
   fi
   if [[ $release_file == *.deb ]]; then
     dpkg-deb --fsys-tarfile "$release_file" | tar --extract --to-stdout ./usr/bin/overwatch >"$work/packaged"
@@ -149,7 +153,7 @@ run_release() (
   fi
   chmod 755 "$work/packaged"
   touch --date=@1 "$work/packaged" # if this script is killed, the next build replaces it
-  build once "${folders[@]}"
+  build once "${folders[@]}" simulation
   mv -- "$node" "$work/built"
   trap 'mv -- "$work/built" "$node"' EXIT
   mv -- "$work/packaged" "$node"
@@ -158,7 +162,14 @@ run_release() (
   if [[ -n $previous_file ]]; then
     say "upgrading a cluster of $("$previous_file" --version)"
     python3 -B "$root/tests/cluster/upgrade_test.py" "$previous_file" "$node"
+    say "library tests and examples of $("$previous_file" --version)"
+    python3 -B "$root/tests/release/previous_programs.py" "$previous_file" "$node" "$root/.build/once"
   fi
+  say "the wheel and the npm package"
+  "$root/tests/clients/typescript/run.sh" pack "$work/typescript"
+  python3 -B "$root/tests/package/wrapped_test.py" "${tarball:-$node}" "$work/typescript"
+  say "new simulation seeds"
+  "$root/tests/release/new_seeds.sh" "$root/.build/once/tests/simulation/simulation"
   at_once=4 run_tests once -R "$(tests_of "${folders[@]}")"
 )
 

@@ -32,6 +32,17 @@ overwatch_library(node_simulation LOOPS
 add_executable(simulation main.cpp)
 target_link_libraries(simulation PRIVATE overwatch::node_simulation)
 
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS fixed_seeds.txt)
+file(STRINGS fixed_seeds.txt fixed_seeds REGEX "^[^#]" ENCODING UTF-8)
+foreach(line IN LISTS fixed_seeds)
+  if(NOT line MATCHES "^([a-z]+) ([0-9]+)( |$)")
+    message(FATAL_ERROR "fixed_seeds.txt: expected the name of a simulation and a seed, not '${line}'")
+  endif()
+  set(name simulation.fixed.${CMAKE_MATCH_1}.${CMAKE_MATCH_2})
+  add_test(NAME ${name} COMMAND simulation --of ${CMAKE_MATCH_1} --seeds 1 --from ${CMAKE_MATCH_2})
+  set_tests_properties(${name} PROPERTIES TIMEOUT 300)
+endforeach()
+
 overwatch_test(simulation
   SOURCES log_simulation_test.cpp node_simulation_test.cpp
   LINK overwatch::node_simulation)
