@@ -161,11 +161,11 @@ TEST(ServiceProbeTest, FragmentPlaysNoPartInARedirect) {
     return request.rfind("GET /shop?lang=en ", 0) == 0 ? http_text("200 OK", "")
                                                        : http_text("302 Found", "", "Location: ?lang=en\r\n");
   }};
-  EXPECT_EQ(look_at("http://127.0.0.1:" + std::to_string(server.port()) + "/shop#second").problem, "");
+  EXPECT_EQ(look_at("http://127.0.0.1:" + server.port() + "/shop#second").problem, "");
 }
 
 TEST(ServiceProbeTest, InternationalHostNameIsEncoded) {
   answering_server server{pages};
   // libcurl resolves every name below localhost itself.
-  EXPECT_EQ(look_at("http://bücher.localhost:" + std::to_string(server.port()) + "/ok").problem, "");
+  EXPECT_EQ(look_at("http://bücher.localhost:" + server.port() + "/ok").problem, "");
 }
