@@ -473,7 +473,7 @@ response push_values(service& s, const request& x) {
 
 std::vector<route> monitor_routes() {
   auto ping = [](std::string_view method, std::string_view pattern) { // the audit log must not hold tokens
-    return route{method,         pattern,          needs::nothing,    "*",
+    return route{method,         pattern,          needs::nothing,    "rid status msg ping *",
                  ping_heartbeat, body_size::usual, last_segment::one, audited::no};
   };
   return {

@@ -46,6 +46,7 @@ export function monitorChecks({ api, call }) {
         const ping = `${root}/ping/{name}/{token}${path}`;
         await call(method, ping, { values: ["backup", token, ...rest], expect: 204 });
         await call(method, ping, { values: ["backup", token, ...rest], query: "rid=1&status=up&msg=OK&ping=5" });
+        await call(method, ping, { values: ["backup", token, ...rest], query: `rid=${"x".repeat(129)}`, expect: 422 });
         await call(method, ping, { values: ["backup", "wrong", ...rest], expect: 404 });
       }
     await call("GET", `${root}/ping/{name}/{token}/{signal}`, { values: ["backup", token, "start"], expect: 204 });
