@@ -66,7 +66,7 @@ export function Monitors({path, query}) {
         {name: periods.find(([value]) => value === period)?.[1] ?? periods[0][1], class: 'bare tight', of: (x) => html`<${HeartbeatBar} monitor=${x} period=${period} />`},
         {name: period === '30d' ? 'Uptime, 30 d' : 'Uptime, 24 h', class: 'number', sort: uptime, of: (x) => html`<span class=${uptimeTone(uptime(x))}>${uptimeText(uptime(x))}</span>`},
         {name: 'Trend', class: 'optional', of: (x) => html`<${Trend} monitor=${x} period=${period} />`},
-        {name: 'Interval', class: 'number', sort: (x) => x.interval, of: (x) => x.options.cron || exactDuration(x.interval)}]} /></${Loaded}>`;
+        {name: 'Interval', class: 'number', sort: (x) => x.interval, of: (x) => x.options?.cron || exactDuration(x.interval)}]} /></${Loaded}>`;
 }
 
 const expectedText = (x) => (x.options.cron ? `${x.options.cron} (${x.time_zone})` : `every ${exactDuration(x.interval)}`);
