@@ -8,11 +8,13 @@ OVERWATCH_EXHAUSTIVE=1 uses 24 clients and fills lists up to the largest body.
 import copy
 import http.client
 import json
+import operator
 import os
 import random
 import sys
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from functools import reduce
 from pathlib import Path
 
 os.environ["OVERWATCH_BINARY"] = sys.argv.pop(1)
@@ -57,7 +59,7 @@ def alternatives(document, schema):
     """Yields the schema and all that it refers to or combines."""
     yield schema
     if "$ref" in schema:
-        yield from alternatives(document, document["components"]["schemas"][schema["$ref"].rpartition("/")[2]])
+        yield from alternatives(document, reduce(operator.getitem, schema["$ref"].split("/")[1:], document))
     for keyword in ("allOf", "oneOf", "anyOf"):
         for part in schema.get(keyword, []):
             yield from alternatives(document, part)

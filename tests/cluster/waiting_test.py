@@ -67,7 +67,7 @@ class WaitingTest(TestCase):
     def test_a_long_wait_for_one_task_ends_with_it_or_with_its_limit(self):
         first, second, _ = self.submit(3)
         long = self.begin(f"/tasks/{first}?wait=60")
-        self.assertEqual(self.call("GET", f"/tasks/{second}?wait=2.5")["status"], "queued")
+        self.assertEqual(self.response(self.begin(f"/tasks/{second}?wait=2.5"))[1]["status"], "queued")
         self.call("POST", f"/tasks/{first}/cancel")
         self.assertEqual(self.response(long)[1]["status"], "cancelled")
 
