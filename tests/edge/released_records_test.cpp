@@ -1,10 +1,10 @@
+#include "actors/cluster/identity.hpp"
 #include "actors/edge/identity.hpp"
 #include "actors/edge/protocol.hpp"
 #include "actors/health/edge_book.hpp"
 #include "actors/health/kept_alert.hpp"
 #include "actors/health/monitor_book.hpp"
 #include "actors/health/pushed_resource.hpp"
-#include "actors/interfaces/cluster.hpp"
 #include "actors/rollouts/rollout.hpp"
 #include "actors/seams/log_codec.hpp"
 #include "actors/state/edge_documents.hpp"
@@ -45,10 +45,12 @@ void check_spec_record(const std::string& bytes) {
 }
 
 void check_state_record(const std::string& bytes) {
-  task_state state;
-  if (const auto spec = decode_state(bytes, state); !spec.empty())
-    check_spec_record(std::string{spec});
-  EXPECT_TRUE(state.queued_at || state.due || state.finished_at || state.parents_left > 0);
+  decoder record{bytes};
+  std::string state;
+  ASSERT_TRUE(record(state));
+  check_record<task_state>(state);
+  if (!record.rest().empty())
+    check_spec_record(std::string{record.rest()});
 }
 
 void check_log_entry(const std::string& bytes) {
@@ -89,7 +91,7 @@ const std::map<std::string, record_check>& record_checks() {
     {"monitor", check_record<monitor_document>},
     {"node", check_record<node_document>},
     {"node_history", check_record<node_history>},
-    {"node_identity", check_record<node_identity>},
+    {"node_identity", [](const std::string& bytes) { EXPECT_TRUE(decode_identity(bytes)); }},
     {"output_chunk", check_record<output_chunk>},
     {"output_index", check_record<output_index>},
     {"pushed", check_record<pushed_resource>},

@@ -27,6 +27,7 @@ class AdmissionTest : public ::testing::Test, public played_partition {};
 TEST_F(AdmissionTest, AnUnreadableGateIsClosed) {
   apply({put_command{document_kind::gate, "g", "\x7F", {}}});
   apply({submit(1, [](task_spec& x) { x.required_gates = {"g"}; })});
+  start(1);
   EXPECT_EQ(task(1).error.kind, violation::gate);
   const auto copy = state->mirrored().values.at(0).value;
   gate_record mirrored;
