@@ -40,6 +40,7 @@ public:
     stop_at_failure_limit();
     survive_faults();
     restart_servers();
+    catch_up_under_a_shop();
     return std::to_string(executions_) + " executions, history " + std::to_string(world_.net.digest());
   }
 
@@ -119,6 +120,41 @@ private:
       throw broken_rule{"a server counts as restarted although it was not"};
   }
 
+  // A server misses the deletion of a schedule, and catches up through a Raft snapshot. Then a shop connects to it.
+  void catch_up_under_a_shop() {
+    auto task = task_for("sweep", 10min);
+    auto spec = std::make_shared<task_spec>(*task.spec);
+    spec->placement.node = "shop1";
+    put_schedule_request sweep{"sweep", {}};
+    sweep.definition.interval = 1s;
+    sweep.definition.task = {std::move(spec), task.payload};
+    request<schedule_record>(sweep);
+    await("a shop does not run its schedule", [this] { return scheduled_runs_ > 0; });
+    auto& behind = servers_.any();
+    behind.crash();
+    await("a schedule is not deleted", [this] {
+      ask_node<schedule_record>(world_, servers_.any(), remove_schedule_request{"sweep"}, [](auto*, ec) {});
+      return request<schedules_reply>(schedules_request{}).schedules.empty();
+    });
+    for (int i = 0; i < 8; ++i) // outgrows the Raft log
+      request<key_record>(put_key_request{"filler", '"' + std::string(10'000, 'x') + '"', {}});
+    await_shops();
+    elapse(2s);
+    const auto before = std::pair{scheduled_runs_, world_.snapshots_installed};
+    behind.start();
+    await("a server installs no snapshot", [&] { return world_.snapshots_installed > before.second; });
+    await("a shop does not reach the server", [&] {
+      if (request<edges_reply>(edges_request{"shop1"}).nodes.at(0).server == behind.name())
+        return true;
+      links_.sever("shop1", edge_network::cut::reset);
+      elapse(2500ms);
+      return false;
+    });
+    elapse(2s);
+    if (scheduled_runs_ > before.first)
+      throw broken_rule{"a deleted schedule ran after a server had installed a snapshot"};
+  }
+
   void disturb() {
     auto& dice = world_.random;
     if (dice.one_in(30))
@@ -154,7 +190,8 @@ private:
 
   void began(const task_spec& spec) {
     const auto& node = spec.placement.node;
-    if (node.empty())
+    scheduled_runs_ += spec.origin.kind == origin_kind::schedule ? 1 : 0;
+    if (node.empty() || spec.origin.kind == origin_kind::schedule)
       return;
     ++executions_;
     executing_[spec.id] = node;
@@ -237,6 +274,7 @@ private:
   bool stopped_ = false;
   bool restarts_servers_ = false;
   uint64_t executions_ = 0;
+  uint64_t scheduled_runs_ = 0;
   edge_network links_{world_}; // outlives the hosts, whose ports refer to it
   three_nodes servers_{world_};
   std::deque<simulated_edge> shops_;

@@ -250,6 +250,7 @@ void simulated_node::set_options(node_setup& x) {
 }
 
 void simulated_node::check(const applied_entry& x) {
+  world_.snapshots_installed += x.is_snapshot && x.partition == control_partition ? 1 : 0;
   if (!host_->is_alive() || x.is_snapshot) // the checkers saw the entries that it stands for on other nodes
     return;
   world_.checker.applied(name_, x);

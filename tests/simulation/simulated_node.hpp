@@ -36,7 +36,8 @@ struct node_world {
   bool with_sessions = false; ///< nodes accept attached workers
   size_t ready_window = 0;    ///< of the schedulers; 0: as configured
   host_id newest_host = 0;
-  uint64_t steps = 0; ///< of lives that are over
+  uint64_t steps = 0;               ///< of lives that are over
+  uint64_t snapshots_installed = 0; ///< in the control partition
 
   std::function<edge_host_options(host&)> make_edge_host; ///< empty: nodes accept no edge nodes
 };
