@@ -8,6 +8,7 @@
 #include "actors/state/node_history_document.hpp"
 #include "actors/state/format.hpp"
 #include "actors/state/node_document.hpp"
+#include "actors/state/rollout_alert.hpp"
 #include "actors/state/submission_rules.hpp"
 #include "config/log/log.hpp"
 #include "messages/codec.hpp"
@@ -689,6 +690,11 @@ caf::result<alert_record> health_manager_state::change(const change_alert_reques
   auto record = book_->change_alert(x, options_.clock(), lasting);
   if (!record)
     return std::move(record.error());
+  // Nothing else would replace a failed rollout's value. It would raise the alert again, or hide the next failure.
+  if (auto zero = rollout_metric(record->resource_id, 0);
+      x.action == alert_action::resolve && record->resource_type == zero.resource_type && record->metric == zero.metric)
+    self_->request(health_manager_actor{self_}, options_.request_timeout, push_metrics_request{{std::move(zero)}})
+      .then([](const resources_state_reply&) {}, [](const caf::error&) {}); // the resolve is valid without it
   auto promise = self_->make_response_promise<alert_record>();
   waiting_.emplace(x.id, answer{std::move(*record), promise});
   look();

@@ -4,6 +4,7 @@
 #include "actors/automation/node_records.hpp"
 #include "actors/rollouts/rollout_book.hpp"
 #include "actors/state/edge_documents.hpp"
+#include "actors/state/rollout_alert.hpp"
 #include "config/log/log.hpp"
 #include "messages/codec.hpp"
 #include "messages/reply_handler.hpp"
@@ -340,10 +341,7 @@ private:
     const auto failed = std::count_if(x.parts.begin(), x.parts.end(), [](const rollout_part& part) {
       return part.shown.status != rollout_node_status::completed;
     });
-    metric_limits limits;
-    limits.critical = 1;
-    const pushed_metric metric{
-      "rollout", x.document_name(), "incomplete_nodes", static_cast<double>(failed), {}, limits, {}};
+    const auto metric = rollout_metric(x.document_name(), static_cast<size_t>(failed));
     const auto pushed = [this, &x](const resources_state_reply&) {
       x.header.result_due = false;
       ask(scheduler_, propose_request{{x.store()}, true}, [this](const propose_reply&) { advance(); });

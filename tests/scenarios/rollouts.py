@@ -58,6 +58,9 @@ class RolloutTest(unittest.TestCase):
     def statuses(self) -> list[str]:
         return [node["status"] for node in self.newest()["nodes"]]
 
+    def alerts(self) -> list[dict[str, Any]]:
+        return self.server.get("alerts?resource_type=rollout")["alerts"]
+
     def runs(self) -> list[int]:
         return [shop.read("runs").count("x") for shop in self.shops]
 
@@ -78,9 +81,15 @@ class RolloutTest(unittest.TestCase):
         rollout = self.newest()["id"]
         table = self.server.cli("rollouts", "follow", rollout[:13], status=1)
         self.assertRegex(table, r"a +completed +0 .* done\nb +failed +3 .* done\nc +skipped\n")
+        [alert] = eventually(self.alerts)
+        self.assertEqual(alert["resource_id"], rollout)
+        self.server.cli("alerts", "resolve", alert["id"])
+        self.server.cli("rollouts", "resume", rollout, status=1)
+        eventually(self.alerts)  # the resolve does not hide the next failure
         (b.home / "bad").unlink()
         self.assertIn("3 nodes: 3 completed", self.server.cli("rollouts", "resume", rollout))
-        self.assertEqual(self.runs(), [1, 2, 1])
+        self.assertEqual(self.runs(), [1, 3, 1])
+        eventually(lambda: not self.alerts())
         self.assertRegex(self.server.cli("rollouts"), "deploy +completed")
 
     def ctrl_c_cancels(self) -> None:

@@ -174,6 +174,7 @@ TEST_F(ServerRolloutTest, OnlyAProcessThatStartedAfterTheCommandIsARestart) {
 }
 
 TEST_F(ServerRolloutTest, AServerWithUnknownLabelsIsReportedAndRunsNothingWithoutThem) {
+  definition.wait_offline = true;
   definition.labels = fleet["a"].labels = {{"role", "db"}};
   disconnect("b");
   fleet["b"].labels_unknown = true;
