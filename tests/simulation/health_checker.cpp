@@ -27,7 +27,7 @@ void health_checker::delivered(const std::string& payload) {
   auto number = std::stoul(payload);
   const auto& message = written_.at(number);
   for (const auto& alert : message.alerts) {
-    if (alert.resource_type == "node" || alert.resource_type == "receiver")
+    if (alert.resource_type == "node" || alert.resource_type == "receiver" || alert.resource_type == "rollout")
       continue;
     const auto& id = alert.resource_id;
     auto& newest = newest_[{message.receiver, id}];

@@ -116,8 +116,9 @@ private:
       begun_ = succeeded_;
       request<rollout_record>(control_rollout_request{id_, rollout_action::resume, {}});
     }
-    if (restarted.size() != three_nodes::size)
-      throw broken_rule{"a server counts as restarted although it was not"};
+    for (const auto& x : current().nodes)
+      if (restarted.count(x.node) == 0)
+        throw broken_rule{x.node + " was not restarted, yet it completed: " + x.last_line};
   }
 
   // A server misses the deletion of a schedule, and catches up through a Raft snapshot. Then a shop connects to it.
@@ -236,11 +237,14 @@ private:
     const auto reply = std::make_shared<std::optional<Reply>>();
     const auto pending = std::make_shared<bool>(false);
     await("a healthy cluster does not answer a request", [&] {
-      if (!*reply && !std::exchange(*pending, true))
-        ask_node<Reply>(world_, servers_.any(), what, [reply, pending](Reply* x, ec) {
-          *reply = x != nullptr ? std::optional{*x} : std::nullopt;
-          *pending = false;
-        });
+      if (*reply || *pending)
+        return reply->has_value();
+      auto& server = servers_.any();
+      *pending = server.is_up();
+      ask_node<Reply>(world_, server, what, [reply, pending](Reply* x, ec) {
+        *reply = x != nullptr ? std::optional{*x} : std::nullopt;
+        *pending = false;
+      });
       return reply->has_value();
     });
     return **reply;
