@@ -23,6 +23,7 @@ uint64_t fate_of(const task_id& id, const fencing_token& fence) {
 
 struct played_worker_state {
   std::shared_ptr<const attempt_context> running;
+  timestamp started_at;
   uint64_t turn = 0;
   static inline const char* name = "played_worker";
 };
@@ -41,21 +42,24 @@ uint64_t output_lines_of(const task_id& id, const fencing_token& fence) {
 }
 
 worker_actor play_worker(caf::actor_system& system, uint64_t number, pool_actor owner, const host& where,
-                         task_checker& checker, bool slow_retries) {
-  auto play = [&checker, number, owner, &where, slow_retries](worker_pointer self) -> caf::behavior {
+                         task_checker& checker, std::function<timestamp()> clock, bool slow_retries) {
+  auto play = [&checker, number, owner, &where, clock = std::move(clock),
+               slow_retries](worker_pointer self) -> caf::behavior {
     auto finish = [&checker, self, number, owner, &where](outcome how) {
       auto running = std::exchange(self->state.running, nullptr);
       const auto& id = running->task().id;
       for (uint64_t i = 1; i < output_lines_of(id, running->fence()); ++i)
         running->log(log_level::info, std::string(1'000, 'x'));
       checker.ended(where.id(), id, running->fence(), how.kind);
-      attempts_done done{number, {{id, std::move(how), {}, std::chrono::microseconds{0}, running->fence()}}};
+      attempts_done done{
+        number, {{id, std::move(how), self->state.started_at, std::chrono::microseconds{0}, running->fence()}}};
       self->send(owner, std::move(done));
     };
     return {
       [=, &checker, &where](const work& x) {
         if (!where.is_alive())
           return;
+        self->state.started_at = clock();
         if (x.attempts.size() != 1 || self->state.running) {
           checker.fail("a worker got more than one attempt");
           return;

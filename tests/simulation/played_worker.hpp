@@ -10,7 +10,7 @@ namespace overwatch::simulation {
 /// told to. What it does follows from the task and the attempt. With `slow_retries`, every attempt but the first
 /// may take long, so that it still runs when the outcome of a lost attempt arrives.
 worker_actor play_worker(caf::actor_system& system, uint64_t number, pool_actor owner, const host& where,
-                         task_checker& checker, bool slow_retries);
+                         task_checker& checker, std::function<timestamp()> clock, bool slow_retries);
 
 /// How many lines an attempt logs.
 uint64_t output_lines_of(const task_id& id, const fencing_token& fence);

@@ -42,8 +42,9 @@ pool_options make_played_pool(node_world& world, host& where, const std::string&
   x.node = where.node();
   x.slots = slots;
   x.clock = std::move(clock);
-  x.make_worker = [&world, &where](caf::actor_system& system, uint64_t number, pool_actor owner) {
-    return play_worker(system, number, std::move(owner), where, world.checker, world.fault == mutation::accept_stale);
+  x.make_worker = [&world, &where, time = x.clock](caf::actor_system& system, uint64_t number, pool_actor owner) {
+    return play_worker(system, number, std::move(owner), where, world.checker, time,
+                       world.fault == mutation::accept_stale);
   };
   return x;
 }
