@@ -1,5 +1,7 @@
 #include "actors/cluster/membership.hpp"
 
+#include "config/log/log.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -40,7 +42,11 @@ void membership_state::change_roster(const node_roster& x) {
   auto before = removed_;
   auto known_before = roster();
   members_[x.partition] = x.members;
-  snapshot_failures_[x.partition] = x.snapshot_failures;
+  auto known_failures = std::exchange(snapshot_failures_[x.partition], x.snapshot_failures);
+  for (const auto& [node, reason] : x.snapshot_failures)
+    if (known_failures[node] != reason)
+      log_line(severity::warning, "membership", "a node cannot receive a Raft snapshot; it retries with pauses",
+               {{"node", node}, {"partition", x.partition}, {"reason", reason}});
   if (x.partition == control_partition)
     told_to_go_ = {x.removed.begin(), x.removed.end()};
   removed_ = told_to_go_;

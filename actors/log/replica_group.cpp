@@ -3,7 +3,6 @@
 #include "actors/log/group_plan.hpp"
 #include "actors/state/drain_setting.hpp"
 #include "actors/state/node_document.hpp"
-#include "config/log/log.hpp"
 #include "messages/codec.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -473,8 +472,6 @@ void take_report(replica_pointer self, const receive_report& x) {
     restart_machine(self);
     break;
   case receive_phase::failed:
-    log_line(severity::warning, "replica", "cannot receive a Raft snapshot; retrying after a pause",
-             {{"partition", self->state.options.partition}, {"reason", x.reason}});
     group.failures.fail(self->state.options.self, x.reason, group.arriving->offer.applied, steady_now(self));
     group.arriving.reset();
     report_snapshot_failure(self);
