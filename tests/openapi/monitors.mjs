@@ -117,7 +117,7 @@ export function monitorChecks({ api, call }) {
       await call("POST", one + action, { values: [id], content: { by: "ann", reason: "seen" } });
     }
     for (const action of ["/ack", "/resolve"]) await call("POST", one + action, { values: [id], expect: 409 });
-    await call("POST", one + "/resolve", { values: [id], content: { for: "2h" }, expect: 409 });
+    await call("POST", one + "/resolve", { values: [id], content: { for: "2h" }, expect: 409, valid: true });
     await call("GET", one, { values: [id] });
     await call("GET", root + "/health/summary");
     for (const unknown of [nobody, "x"])

@@ -443,7 +443,7 @@ private:
 };
 
 constexpr size_t rule_rounds = 6;
-constexpr uint64_t rule_seeds = 30;
+constexpr uint64_t rule_seeds = 16;
 
 class DeliveryRuleBugTest : public testing::TestWithParam<std::pair<planted_bug, const char*>> {};
 

@@ -235,7 +235,7 @@ TEST_F(NotifierTest, ExternalHeartbeatStopsWhileAllReceiversFail) {
   constexpr int recovers_at = 20;
   outside server{{"web"}};
   auto requests = std::make_shared<std::atomic<int>>(0);
-  auto front = self_->spawn<caf::linked>([requests](caf::event_based_actor*) -> caf::behavior {
+  auto front = self_->spawn([requests](caf::event_based_actor*) -> caf::behavior {
     node_status ready;
     ready.ready = true;
     return {[ready](const status_request&) { return ready; }, [](const cluster_request&) { return cluster_status{}; },
@@ -249,7 +249,9 @@ TEST_F(NotifierTest, ExternalHeartbeatStopsWhileAllReceiversFail) {
   node_watch_options options;
   options.heartbeat_url = server.url();
   options.look_interval = options.heartbeat_interval = milliseconds{5};
-  self_->spawn<caf::linked>(node_watch, options, caf::actor_cast<gateway_actor>(front), notifier_actor{});
+  auto watch = self_->spawn(node_watch, options, caf::actor_cast<gateway_actor>(front), notifier_actor{});
   EXPECT_EQ(server.told(1).size(), 1u);
   EXPECT_GE(*requests, recovers_at);
+  caf::anon_send_exit(watch, caf::exit_reason::kill);
+  caf::anon_send_exit(front, caf::exit_reason::kill);
 }
