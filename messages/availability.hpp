@@ -31,7 +31,9 @@ inline bool measures_availability(std::string_view metric) {
 }
 
 /// True for a metric that announces a future failure, and that users of the service do not notice until then.
-inline bool is_advance_warning(std::string_view metric) { return metric == "certificate_days"; }
+inline bool is_advance_warning(std::string_view metric) {
+  return metric == "certificate_days" || metric == "cluster_certificate_days";
+}
 
 inline bool is_outage(const metric_reading& x) {
   return x.status == health_status::unhealthy ||

@@ -32,8 +32,7 @@ submission repair_task(const submission& plan, const kept_alert& alert, const mo
 /// A warning means that the resource still works, and so does a certificate that expires soon.
 bool is_repairable_failure(const kept_alert& x) {
   return (x.seen == health_status::unhealthy || x.seen == health_status::critical) &&
-         x.record.metric != "certificate_days" && x.record.metric != "cluster_certificate_days" &&
-         x.record.metric != report_age_metric;
+         !is_advance_warning(x.record.metric) && x.record.metric != report_age_metric;
 }
 
 } // namespace

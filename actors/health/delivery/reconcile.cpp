@@ -75,7 +75,6 @@ public:
     : facts_{&facts}, to_{&to}, mutes_{&mutes} {}
 
   // An alert that is still being evaluated covers nothing, so in a cycle of dependencies one alert is sent.
-  // NOLINTNEXTLINE(misc-no-recursion): `longest_outage_chain` bounds the depth
   const delivery_verdict& of(const kept_alert& x, size_t depth = 0) {
     const auto [found, is_new] = verdicts_.try_emplace(&x);
     auto& stored = found->second;
@@ -188,7 +187,6 @@ private:
     return out;
   }
 
-  // NOLINTNEXTLINE(misc-no-recursion): `longest_outage_chain` bounds the depth
   void apply_mutes(delivery_verdict& out, size_t depth) {
     const auto& mutes = cached_mutes(*mutes_, *facts_, *out.alert);
     for (const auto* outage : mutes.outages)
@@ -207,7 +205,6 @@ private:
   }
 
   /// `alert ID` of an alert through which the receiver learns of the outage; empty: there is none.
-  // NOLINTNEXTLINE(misc-no-recursion): `longest_outage_chain` bounds the depth
   std::string covering_alert(const dependency_outage& outage, size_t depth) {
     const auto [found, is_new] = outages_.try_emplace(&outage);
     auto& result = found->second;
