@@ -2,6 +2,7 @@
 
 #include "actors/events/task_log.hpp"
 #include "actors/scheduling/explanation.hpp"
+#include "actors/state/constraint_class.hpp"
 #include "actors/state/drain_setting.hpp"
 #include "actors/state/edge_documents.hpp"
 #include "actors/state/gate_setting.hpp"
@@ -51,6 +52,26 @@ bool is_in_log(const attempt_outcome& x, const task_state& state) {
   if (state.fence != x.fence || state.status == task_status::running)
     return false;
   return x.kind == violation::none ? state.status == task_status::completed : state.error.kind == x.kind;
+}
+
+/// A closed gate has parked a queued task, so it blocks the rest of that task's class too. Each such task sends a few
+/// more after it, which need no slot: a backlog leaves the queue in whole log entries.
+void park_class_at_gate(const task_change& change, ready_queue& ready, proposals& entries, timestamp now) {
+  constexpr int followers = 16;
+  if (change.kind != change_kind::parked || change.before != task_status::queued ||
+      !wait_reason::is(change.state.waits_for, wait_reason::gate))
+    return;
+  const auto& task_type = change.spec->task_type;
+  const ready_queue::fits is_alike = [own = constraint_class_of(*change.spec)](const ready_key& x) {
+    return x.constraints == own;
+  };
+  for (int i = 0; i < followers; ++i) {
+    const auto next = ready.best(task_type, now, is_alike);
+    if (!next)
+      return;
+    ready.pop(task_type, *next);
+    entries.add(promote_command{next->key.id});
+  }
 }
 
 } // namespace
@@ -383,6 +404,9 @@ void scheduler_state::applied(const applied_entry& entry) {
   log_changes(entry);
   for (const auto& change : entry.changes)
     react(change, entry.index);
+  if (format_ >= queue_format)
+    for (const auto& change : entry.changes)
+      park_class_at_gate(change, lead_->waiting.ready(), lead_->entries, entry.time);
   lead_->talk.send_entry();
   auto had_format = format_;
   for (const auto& [key, value] : entry.settings)

@@ -110,6 +110,12 @@ command_result partition_state::run(const park_command& x, task_entry& task, app
 command_result partition_state::run(const promote_command& x, task_entry& task, applied_entry& out) {
   auto& state = task.state;
   auto before = state.status;
+  if (context_.format >= queue_format && before == task_status::queued && state.waits_for.empty() &&
+      !task.spec->required_gates.empty()) {
+    admission_.admit(task, out); // the scheduler has taken it out of its window, so it needs a change in any case
+    tasks_.touch_and_report(change_kind::parked, task, before, out);
+    return accepted(x.id, state.status);
+  }
   auto parked = wait_reason::parks(state.waits_for);
   auto waits =
     before == task_status::pending || before == task_status::retrying || (before == task_status::queued && parked);

@@ -2,6 +2,7 @@ overwatch_test(cli
   SOURCES commands/access_commands_test.cpp commands/alert_commands_test.cpp commands/backup_commands_test.cpp commands/cluster_commands_test.cpp command_run.cpp
           commands/completion_test.cpp commands/config_commands_test.cpp commands/control_commands_test.cpp commands/create_task_test.cpp
     commands/gate_commands_test.cpp commands/health_monitor_command_test.cpp commands/import_command_test.cpp commands/key_commands_test.cpp
+    commands/limit_commands_test.cpp
     commands/maintenance_commands_test.cpp commands/mcp_command_test.cpp
           commands/man_pages_test.cpp manual_test.cpp commands/monitor_commands_test.cpp commands/node_commands_test.cpp commands/notify_commands_test.cpp
           commands/reload_command_test.cpp client/rest_client_test.cpp commands/restore_command_test.cpp commands/rule_commands_test.cpp commands/schedule_commands_test.cpp

@@ -66,6 +66,17 @@ TEST_F(FlowControlTest, BacklogUnderALimitCostsNoLogEntries) {
   EXPECT_LE(entries() - before, 3u);
 }
 
+TEST_F(FlowControlTest, BacklogWhoseGateHasClosedIsParkedInBulk) {
+  const auto ids = submit_many(1'000, waits_for_gate("deploy"));
+  const auto plain = submit("plain");
+  set_gate("deploy", false);
+  const auto before = entries();
+  offer("noop", 1);
+  EXPECT_EQ(status_of(plain.id), task_status::running);
+  EXPECT_EQ(get(ids.back()).state.waits_for, "gate:deploy");
+  EXPECT_LE(entries() - before, 10u);
+}
+
 TEST_F(FlowControlTest, TasksOfManySizesThatFitNowhereHoldUpNobody) {
   scheduling.waiting.ready.window = 16;
   crash(memory_store::survival::all);
@@ -124,6 +135,22 @@ TEST_F(FlowControlTest, CancelledTasksCostTheirTenantNoTurns) {
   submit_many(20, tenant("b"));
   submit_many(1, tenant("a"));
   EXPECT_EQ(run_all(offer("noop", 1)).at(1), "a");
+}
+
+TEST_F(FlowControlTest, ChildInheritsTheFairnessKeyUnlessItHasItsOwn) {
+  const auto pool = offer("noop", 1);
+  const auto parent = submit("parent", [](task_spec& x) { x.fairness_key = "tenant"; });
+  write_steps_request request{parent.id, take_assigned(pool).at(0).fence};
+  for (const std::string own : {"", "own"}) {
+    auto& step = request.steps.emplace_back(step_write{step_kind::child, "child " + own});
+    step.task = task(1, [&](task_spec& x) {
+      x.id = {};
+      x.fairness_key = own;
+    });
+  }
+  const auto steps = ask<step_page>(gateway_handle, request).steps;
+  EXPECT_EQ(get(steps.at(0).child).spec.fairness_key, "tenant");
+  EXPECT_EQ(get(steps.at(1).child).spec.fairness_key, "own");
 }
 
 TEST(LimitUpgradeTest, TasksThatWereParkedBeforeTheFormatKeepTheirOrder) {
