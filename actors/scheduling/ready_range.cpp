@@ -12,6 +12,9 @@ namespace {
 // A class with fewer tasks in the shared window stays there, because each own window reads the whole range.
 constexpr size_t least_own_window = 64;
 
+// Beyond this multiple of its usual size, the shared window gives up tasks. Those lose their order for a moment later.
+constexpr size_t tolerated_growth = 16;
+
 } // namespace
 
 // -- the index of the shared window --------------------------------------------
@@ -129,7 +132,8 @@ void ready_range::for_each_task(const std::function<void(const ready_key&)>& eac
 
 std::vector<ready_key> ready_range::crowding(const fits& selects, size_t limit) const {
   std::vector<ready_key> result;
-  if (!is_crowded() || std::none_of(heads_.begin(), heads_.end(), [&](const auto* x) { return selects(*x); }))
+  if (shared_.tasks.size() <= tolerated_growth * limit_ ||
+      std::none_of(heads_.begin(), heads_.end(), [&](const auto* x) { return selects(*x); }))
     return result;
   for (const auto& key : shared_.tasks.keys())
     if (result.size() < limit && selects(key))

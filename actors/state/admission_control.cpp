@@ -236,6 +236,9 @@ void admission_control::wake_others(const task_spec& spec, applied_entry& out) {
   if (has_limit_queues())
     return;
   for (const auto& limit : shared_limits_of(spec)) {
+    if (!out.rate_waits.empty() && out.rate_waits.back().reason == limit.reason &&
+        usage_.capacity_of(limit).next == out.rate_waits.back().next)
+      continue; // parking the task has just reported it
     if (const auto [free, next] = usage_.capacity_of(limit); free > 0)
       free_reason(limit.reason, out);
     else if (next && parked_.has(limit.reason)) // a new leader has no other way to learn when the next token arrives

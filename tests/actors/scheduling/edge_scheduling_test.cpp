@@ -136,22 +136,21 @@ TEST_F(EdgeSchedulingTest, ANodeCannotClaimTheAttemptsOfOthers) {
   EXPECT_EQ(running.find_on_edge(of_server.id, 1, "here"), nullptr);
 }
 
-TEST_F(EdgeSchedulingTest, TasksOfAnAbsentNodeLeaveTheWindowOnlyWhenItOverflows) {
-  ready_queue queue{{4, 60s}};
-  auto insert = [&](uint64_t n, const std::string& node) {
-    auto task = spec(n);
-    task->placement.node = node;
-    task_state state;
-    state.order = n;
-    queue.insert(*task, state, n);
+TEST_F(EdgeSchedulingTest, TasksOfAbsentNodesLeaveTheWindowOnlyWhenItHasGrownLarge) {
+  auto stranded_of = [&](uint64_t count) {
+    ready_queue queue{{4, 60s}};
+    queue.expect("noop");
+    ready_page page{"noop", true, priority::normal, {}, {}};
+    for (uint64_t n = 1; n <= count; ++n) {
+      auto task = spec(n);
+      task->placement.node = n == 2 ? "here" : "van" + std::to_string(n);
+      page.items.push_back({n, task->id, {task, nullptr}, {}});
+    }
+    queue.add_page(page);
+    return queue.take_stranded([](const std::string& node) { return node != "here"; }, 100).size();
   };
-  auto is_absent = [](const std::string& node) { return node == "van"; };
-  for (uint64_t n = 1; n <= 4; ++n)
-    insert(n, n == 2 ? "here" : "van");
-  EXPECT_THAT(queue.take_stranded(is_absent, 10), testing::IsEmpty());
-  insert(5, "here");
-  EXPECT_EQ(queue.take_stranded(is_absent, 10).size(), 3U);
-  EXPECT_EQ(queue.wanted_pages().size(), 1U);
+  EXPECT_EQ(stranded_of(64), 0U);
+  EXPECT_EQ(stranded_of(70), 69U);
 }
 
 TEST_F(EdgeSchedulingTest, AParkedTaskStartsOnlyAfterItsPromotion) {

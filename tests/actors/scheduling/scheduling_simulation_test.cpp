@@ -1,6 +1,7 @@
 // The real scheduler, state machine and log against `scheduling_model`, with random tasks, workers and faults.
 // OVERWATCH_SCHEDULING_SEEDS=FIRST-LAST runs other seeds.
 
+#include "actors/state/constraint_class.hpp"
 #include "messages/task_rank.hpp"
 #include "messages/worker.hpp"
 #include "tests/actors/scheduling/control_node.hpp"
@@ -9,6 +10,7 @@
 #include "tests/support/file_content.hpp"
 
 #include <filesystem>
+#include <iostream>
 #include <random>
 #include <regex>
 
@@ -129,6 +131,7 @@ protected:
     model = {};
     played.clear();
     passed.clear();
+    history.clear();
     uniform = seed % 4 == 0;
     model.has_ageing = dice.below(4) == 0;
     scheduling.waiting.ready = {2 + dice.below(6), model.has_ageing ? 2s : 0s};
@@ -149,6 +152,8 @@ protected:
       act();
     }
     drain();
+    if (HasFailure())
+      std::cout << history;
   }
 
   // A node of a cluster gets the newest format only after a moment. What waits by then has to be handed over.
@@ -177,6 +182,7 @@ protected:
 
   void act() {
     const auto kind = dice.below(uniform ? 80 : 100);
+    note("action " + std::to_string(kind));
     if (kind < 20)
       submit_some();
     else if (kind < 55)
@@ -247,6 +253,8 @@ protected:
   void wait(milliseconds duration) {
     for (; duration > 0ms; duration -= 250ms) {
       advance(std::min<milliseconds>(duration, 250ms));
+      for (int round = 0; round < 20; ++round) // timers that are due together take several pages
+        advance(0ms);
       observe();
     }
   }
@@ -355,6 +363,8 @@ protected:
 
   // With all obstacles gone, the backlog runs out, and the limits' queues leave nothing in the store.
   void drain() {
+    if (HasFailure())
+      return;
     SCOPED_TRACE("drain");
     for (const auto& gate : std::set{model.closed_gates})
       switch_gate(gate, true);
@@ -380,6 +390,28 @@ protected:
 
   // -- checks
 
+  void update(model_task& task, model_task next) {
+    if (const auto text = summary_of(next); text != summary_of(task))
+      note(text);
+    task = std::move(next);
+  }
+
+  static std::string summary_of(const model_task& x) {
+    const auto& [spec, state, moved] = x;
+    auto text = "task " + spec.name + ' ' + std::string{name_of(state.status)} + " '" + state.waits_for + "' " +
+                spec.task_type + ' ' + std::string{name_of(spec.importance)} + ' ' + spec.fairness_key + " order " +
+                std::to_string(state.order) + " due " + milliseconds_of(state.due.value_or(timestamp{})) + " class " +
+                std::to_string(constraint_class_of(spec) % 1'000) + ' ' + state.node;
+    for (const auto& limit : shared_limits_of(spec))
+      text += ' ' + limit.reason;
+    for (const auto* names : {&spec.required_gates, &spec.snapshot.keys})
+      text += names->empty() ? "" : ' ' + names->front();
+    return text;
+  }
+
+  static std::string milliseconds_of(timestamp x) { return std::to_string(x.time_since_epoch() / 1ms % 1'000'000); }
+  void note(const std::string& text) { history += milliseconds_of(time()) + ' ' + text + '\n'; }
+
   void observe() {
     const auto before = model;
     auto* actor = caf::actor_cast<caf::abstract_actor*>(links.replica);
@@ -387,7 +419,7 @@ protected:
     model.now = time();
     for (auto& [id, task] : model.tasks)
       if (const auto stored = is_terminal(task.state.status) ? std::nullopt : tasks.peek(id))
-        task = {*stored->spec, stored->state, task.moved};
+        update(task, {*stored->spec, stored->state, task.moved});
     std::vector<std::pair<std::string, assignment>> started;
     for (const auto& [node, worker] : played)
       for (auto& x : worker.pool ? take_assigned(worker.pool) : std::vector<assignment>{})
@@ -401,8 +433,14 @@ protected:
     for (const auto& node : ask<resources_reply>(links.scheduler, resources_request{}).nodes)
       if (model.workers.count(node.node) > 0)
         model.workers[node.node].reserved_for = node.reserved_for;
+    std::set<std::string> served; // the order of simultaneous starts is not known
     for (const auto& [node, x] : started)
+      served.insert(x.task.spec->fairness_key);
+    for (const auto& [node, x] : started) {
       check_order(before, node, x.task.spec->id, started.size() == 1);
+      if (uniform)
+        check_turns(model.tasks.at(x.task.spec->id), served);
+    }
   }
 
   void check_start(const std::string& node, const assignment& x) {
@@ -429,12 +467,10 @@ protected:
     const auto& task = model.tasks.at(id);
     auto worker = model.workers.at(node);
     worker.running.erase(id);
-    if (uniform)
-      check_turns(task);
     for (const auto& [other_id, other] : before.tasks) {
       const auto& later = model.tasks.at(other_id);
       if (other.state.status != task_status::queued || later.state.status != task_status::queued ||
-          !model.goes_before(later, task) || (!is_only_start && has_ordered_name(other.spec)))
+          !model.goes_before(later, task) || (has_ordered_name(other.spec) && (!is_only_start || shares_limit(later))))
         continue;
       const auto fitted = before.workers.count(node) == 0 || before.fits(other, before.workers.at(node));
       EXPECT_FALSE(fitted && !is_recovering && model.fits(later, worker) && before.obstacle(other, 100ms).empty() &&
@@ -443,20 +479,31 @@ protected:
     }
   }
 
+  // Then it may be that other tenant's turn under the limit.
+  bool shares_limit(const model_task& x) const {
+    for (const auto& [id, other] : model.tasks)
+      if (other.state.status == task_status::queued && other.spec.fairness_key != x.spec.fairness_key)
+        for (const auto& limit : shared_limits_of(other.spec))
+          for (const auto& own : shared_limits_of(x.spec))
+            if (limit.reason == own.reason)
+              return true;
+    return false;
+  }
+
   // Under a limit of 1 the oldest task starts. Otherwise, no tenant starts a third task while another one waits.
-  void check_turns(const model_task& task) {
+  void check_turns(const model_task& task, const std::set<std::string>& served) {
     const auto is_serial = !common.concurrency.key.empty() && common.concurrency.limit == 1;
     const auto& tenant = task.spec.fairness_key;
     std::set<std::string> waiting;
     for (const auto& [id, other] : model.tasks) {
       if (other.state.status != task_status::queued)
         continue;
-      waiting.insert(other.spec.fairness_key);
+      if (served.count(other.spec.fairness_key) == 0)
+        waiting.insert(other.spec.fairness_key);
       EXPECT_FALSE(is_serial && other.state.queued_at < task.state.queued_at)
         << "task " << task.spec.name << " has started before " << other.spec.name;
     }
     passed.erase(tenant);
-    waiting.erase(tenant);
     for (const auto& other : is_serial ? std::set<std::string>{} : waiting)
       EXPECT_LE(++passed[other][tenant], 2) << tenant << " keeps passing " << other;
   }
@@ -471,6 +518,7 @@ protected:
   bool has_earlier_format = false;
   std::map<std::string, std::map<std::string, int>> passed; // starts of other tenants since a tenant's last one
   uint64_t starts = 0;
+  std::string history; // printed after a failure
 };
 
 } // namespace
@@ -487,7 +535,7 @@ TEST_F(SchedulingSimulationTest, TheSchedulerFollowsTheModel) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     run_seed(seed);
   }
-  EXPECT_GE(starts, last - first) << "hardly anything ran";
+  EXPECT_TRUE(HasFailure() || starts >= last - first) << "hardly anything ran";
 }
 
 TEST(SchedulingFieldsTest, EveryTaskFieldIsGeneratedOrListedAsIrrelevant) {
