@@ -30,6 +30,7 @@ const views = {
   rule: "#/plans/rules/load",
   gates: "#/plans/gates",
   gate: "#/plans/gates/release",
+  limits: "#/plans/limits",
   health: "#/health",
   monitors: "#/health/monitors",
   vehicles: "#/vehicles",

@@ -76,6 +76,15 @@ class TaskTest(NodeTestCase):
         cached = self.client.submit("idle", cache={"key": "7", "ttl": timedelta(hours=1)})
         self.assertEqual(cached.info()["cache"], {"key": "idle:7", "ttl": 3600})
 
+    def test_flow_control_options_reach_the_node(self):
+        rates = [{"key": "a", "limit": 5, "per": timedelta(minutes=1)}, {"key": "b"}]
+        options = {"unique_key": "flow", "on_conflict": "replace", "max_delay": timedelta(minutes=1), "rate": rates}
+        first, second = (self.client.submit("idle", **options) for _ in range(2))
+        self.assertEqual(first.info()["status"], "cancelled")
+        self.assertEqual([rate["per"] for rate in second.info()["rate"]], [60, 1])
+        with self.assertRaisesRegex(overwatch.ConflictError, "only a running task"):
+            second.hold_limit(timedelta(seconds=5))
+
     def test_concurrent_submits_share_requests_but_not_errors(self):
         release = threading.Event()
         proxy = self.enter(Proxy(self.node.url, lambda *_: release.wait(WAIT) and None))

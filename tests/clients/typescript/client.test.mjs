@@ -120,6 +120,15 @@ describe('client', { concurrency: 4 }, () => {
     assert.equal(await submit('idle', false), await submit('other', false));
   });
 
+  test('flow control options reach the node', async () => {
+    const rate = [{ key: 'a', limit: 5, per: '1m' }, { key: 'b' }];
+    const submit = () => client.submit('idle', {}, { uniqueKey: 'flow', onConflict: 'replace', maxDelay: '1m', rate });
+    const [first, second] = [await submit(), await submit()];
+    assert.equal((await first.info()).status, 'cancelled');
+    assert.deepEqual(ids(await collect(client.listTasks({ uniqueKey: 'idle:flow', status: 'queued' }))), [second.id]);
+    await assert.rejects(second.holdLimit('5s'), /only a running task/);
+  });
+
   test('an app submits before any worker exists, with its defaults and hooks', async () => {
     const app = new App({ url: node.url });
     app.beforeSubmit((spec) => Object.assign(spec.context, { trace: 't' }));

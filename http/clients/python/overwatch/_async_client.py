@@ -156,6 +156,13 @@ class AsyncTaskHandle(Generic[R]):
             )
         return receipt
 
+    async def hold_limit(self, duration: Duration, name: str | None = None) -> None:
+        """Starts no task that shares a limit with this running task for `duration`, which is 1 ms to 30 days.
+
+        `name` is like `rate:mail`; the default is the task's first rate, or else its first other limit.
+        """
+        await self._client._newer("POST", f"{self._path}/hold-limit", api_fields({"for": duration, "name": name}))
+
     async def steps(self) -> AsyncGenerator[Step, None]:
         """Yields the task's durable steps and signals, oldest first."""
         after = 0

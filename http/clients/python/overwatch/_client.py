@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, TypeVar
 from ._async_client import AsyncClient, AsyncTaskHandle, Subscription
 from ._bridge import BlockingSignal, call_blocking, run_inline
 from ._records import Event, LogEntry, RollbackStatus, SignalReceipt, Step, TaskInfo, Workflow
-from ._spec import TaskOptions, TaskSpec
+from ._spec import Duration, TaskOptions, TaskSpec
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -92,6 +92,13 @@ class TaskHandle(Generic[R]):
         Raises `ConflictError` if the task ended without the signal.
         """
         return run_inline(self._core.signal(name, data, message_id=message_id))
+
+    def hold_limit(self, duration: Duration, name: str | None = None) -> None:
+        """Starts no task that shares a limit with this running task for `duration`, which is 1 ms to 30 days.
+
+        `name` is like `rate:mail`; the default is the task's first rate, or else its first other limit.
+        """
+        run_inline(self._core.hold_limit(duration, name))
 
     def steps(self) -> Generator[Step, None, None]:
         """Yields the task's durable steps and signals, oldest first."""

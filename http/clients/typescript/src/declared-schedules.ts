@@ -45,7 +45,8 @@ export function scheduleBody(app: string, spec: TaskSpec, timing: Timing): Field
   }
   const seconds = interval === undefined ? undefined : milliseconds('interval', interval) / 1000;
   if (seconds !== undefined && seconds < 1) throw new RangeError(`interval is '${interval}'; the minimum is '1s'`);
-  const perSubmit = { id: undefined, scheduledAt: undefined, uniqueKey: undefined, uniqueFor: undefined };
+  const unique = { uniqueKey: undefined, uniqueFor: undefined, onConflict: undefined, maxDelay: undefined };
+  const perSubmit = { id: undefined, scheduledAt: undefined, ...unique };
   const task = taskFields({ ...spec, ...perSubmit, context: { ...spec.context, [OWNER]: app } });
   const description = `Declared in the code of the app ${app}.`;
   return decode(encode({ description, cron, interval: seconds, time_zone: timeZone, missed, overlap, task })) as Fields;

@@ -10,7 +10,9 @@ export type Fields = Record<string, unknown>;
 const VERBATIM = new Set(
   'payload metadata result data note context labels options by_type by_status metrics_by_status violations'.split(' '),
 );
-const DURATIONS = new Set('timeout base max unique_for ttl per keep_snapshot interval for step scan_time spread'.split(' '));
+const DURATIONS = new Set(
+  'timeout base max unique_for max_delay ttl per keep_snapshot interval for step scan_time spread'.split(' '),
+);
 const UNIT_MS: Record<string, number> = { ms: 1, s: 1000, m: 60_000, min: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
 const DURATION_PART = /(\d*\.?\d+)(ms|s|min|m|h|d|w)/g;
 const CONTEXT_VALUE_BYTES = 256;

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection } from './connection';
 import { ConflictError, TaskCancelledError, TaskFailedError, TaskHeldError } from './errors';
-import { type Fields, fromApi, milliseconds, pathOf } from './fields';
+import { type Fields, fromApi, milliseconds, pathOf, toApi } from './fields';
 import { newMessageId } from './message-ids';
 import { readValue, type Schema } from './schemas';
 import { forwardAbort } from './sync';
@@ -65,6 +65,14 @@ export class TaskHandle<Result = unknown> {
   async waitForRollback(options: WaitOptions = {}): Promise<Exclude<RollbackStatus, 'running'>> {
     const task = await this.#waitUntil(`task ${this.id} or its rollback`, options, (x) => !x.held && x.rollback !== 'running');
     return task.rollback as Exclude<RollbackStatus, 'running'>;
+  }
+
+  /**
+   * Starts no task that shares a limit with this running task for `duration`, which is 1 ms to 30 days. `name` is like
+   * `rate:mail`; the default is the task's first rate, or else its first other limit.
+   */
+  async holdLimit(duration: Duration, name?: string): Promise<void> {
+    await this.#connection.sendNew('POST', `${this.#path}/hold-limit`, { body: toApi({ for: duration, name }) });
   }
 
   /**

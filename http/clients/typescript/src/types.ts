@@ -58,6 +58,10 @@ export interface TaskOptions {
   /** While a task holds this key, a submit with it returns that task. */
   uniqueKey?: string;
   uniqueFor?: Duration;
+  /** What happens if another task holds `uniqueKey`. `replace` with `scheduledAt` is a debounce. */
+  onConflict?: 'keep' | 'replace' | 'cancel';
+  /** How long replacements can postpone the start in total. */
+  maxDelay?: Duration;
   /** A submit completes at once if the key has a result younger than `ttl`. */
   cache?: { key: string; ttl: Duration };
   /** Unless this is false, `uniqueKey` and `cache.key` get the prefix `TASK_TYPE:`. */
@@ -70,9 +74,9 @@ export interface TaskOptions {
   onDependencyFailure?: 'fail' | 'cancel' | 'run';
   resources?: { cpu?: number; memoryMb?: number; io?: number; exclusive?: readonly string[] };
   /** At most `limit` tasks with this key run at once in the cluster. */
-  concurrency?: { key: string; limit?: number };
+  concurrency?: OneOrMore<{ key: string; limit?: number }>;
   /** At most `limit` tasks with this key start in any `per`. */
-  rate?: { key: string; limit?: number; per?: Duration };
+  rate?: OneOrMore<{ key: string; limit?: number; per?: Duration }>;
   fairnessKey?: string;
   placement?: { node?: string; labels?: Record<string, string> };
   snapshot?: { keys?: readonly string[]; files?: readonly string[] };
@@ -170,6 +174,9 @@ export interface TaskFilter {
   context?: Record<string, string>;
   workflow?: string;
   held?: boolean;
+  /** As stored, so with its `TASK_TYPE:` prefix. */
+  uniqueKey?: string;
+  fairnessKey?: string;
   createdFrom?: Time;
   createdTo?: Time;
   /** A part of the name. */
@@ -231,7 +238,7 @@ export interface RetryReport {
   failures: { id: string; error: { code: string; message: string } }[];
 }
 
-export interface FailureFilter extends Omit<TaskFilter, 'status'> {
+export interface FailureFilter extends Omit<TaskFilter, 'status' | 'uniqueKey' | 'fairnessKey'> {
   /** Text in the error, the name or the output of a task. */
   q?: string;
   /** Groups, 1 to 1,000. Default: 100. */
