@@ -264,9 +264,12 @@ std::string limit_queues::overtaken_by(const task_spec& spec) {
     if (const auto blocker = find_blocker(own, {}))
       return own.all[*blocker].reason;
   for (size_t i = 0; i < own.limits.size(); ++i) {
+    const auto& x = own.all[i];
+    const auto& first = find_group(x.reason, x.group)->first;
+    if (place.at == limit_stage::offered && first && *first < x.turn) // a tenant has arrived since it was offered
+      return x.reason;
     if (!own.limits[i].is_serial())
       continue;
-    const auto& x = own.all[i];
     for (const auto& [hash, group] : queues_.find(x.reason)->groups)
       if (group.first && group.importance == place.importance && group.first->since < place.since &&
           !(x.turn < *group.first) && offered_before(group, *group.first) == 0 && admits(x.reason, group, *group.first))

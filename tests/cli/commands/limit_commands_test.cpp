@@ -29,9 +29,9 @@ TEST(LimitCommandsTest, EachChangeSendsOnlyItsFields) {
     EXPECT_EQ(run_command(more).code, 0) << command;
     return node.last(command == "reset" ? "DELETE " : "PATCH ").body;
   };
-  EXPECT_EQ(sent("set", {"100", "--per", "1m"}), R"({"limit":100,"per":60})");
+  EXPECT_EQ(sent("set", {"100", "--per", "1m"}), R"({"limit":100,"per":60.0})");
   EXPECT_EQ(sent("pause"), R"({"paused":true})");
-  EXPECT_EQ(sent("pause", {"--for", "10s"}), R"({"hold":10})");
+  EXPECT_EQ(sent("pause", {"--for", "10s"}), R"({"hold":10.0})");
   EXPECT_EQ(sent("resume"), R"({"paused":false})");
   EXPECT_EQ(sent("reset"), "");
 }
