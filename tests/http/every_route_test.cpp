@@ -32,6 +32,8 @@ std::string body_of(const http::route& x) {
     {"POST /api/overwatch/import", R"([{"id":"a","problem_id":"p","status":"failed"}])"},
     {"PATCH /api/overwatch/tasks/{id}", R"({"priority":"low"})"},
     {"POST /api/overwatch/tasks/{id}/approve", R"({"by":"ann","reason":"seen"})"},
+    {"POST /api/overwatch/tasks/{id}/hold-limit", R"({"for":5})"},
+    {"PATCH /api/overwatch/limits/{name}", R"({"paused":true})"},
     {"POST /api/overwatch/workflows", R"({"name":"n","tasks":[{"name":"a"}]})"},
     {"POST /api/overwatch/rollouts", R"({"all":true,"task":{"name":"n"}})"},
     {"PUT /api/overwatch/schedules/{name}", R"({"interval":5,"task":{"name":"n"}})"},
@@ -72,6 +74,8 @@ std::string body_of(const http::route& x) {
 }
 
 std::string path_of(const http::route& x) {
+  if (x.pattern == "/api/overwatch/limits/{name}")
+    return "/api/overwatch/limits/rate:x";
   std::string path{x.pattern};
   for (auto open = path.find('{'); open != std::string::npos; open = path.find('{')) {
     auto size = path.find('}') - open + 1;
