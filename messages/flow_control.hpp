@@ -56,7 +56,7 @@ typename Inspector::result_type inspect(Inspector& f, key_succession& x) {
   return f(x.after, x.first_created);
 }
 
-inline constexpr further_field<key_succession> succeeds{93};
+inline constexpr further_field<key_succession> succession_of_key{93};
 
 /// All concurrency limits of a task.
 inline std::vector<concurrency_limit> concurrency_limits_of(const task_spec& x) {

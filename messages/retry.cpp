@@ -23,7 +23,7 @@ void remove_task_links(task_spec& spec) {
   fields.take(accepts_step_reports);
   fields.take(skipped_undos);
   fields.take(unreached_steps);
-  fields.take(succeeds);
+  fields.take(succession_of_key);
 }
 
 task_spec spec_for_retry(const task_spec& original, timestamp time) {

@@ -290,7 +290,7 @@ why_reply explain_wait(const task_record& record, const scheduler_view& by) {
   const auto& [spec, state, payload, result] = record;
   why_reply reply{spec.id, state.status, wait_kind::dependency, {}, {}};
   const auto& reason = state.waits_for;
-  if (const auto key = spec.further.get(succeeds);
+  if (const auto key = spec.further.get(succession_of_key);
       reason == wait_reason::parents && key && !key->after.is_nil() && spec.depends_on.empty()) {
     reply.data = {{"unique_key", spec.unique_key}, {"after", to_string(key->after)}};
     reply.sentence = "Waiting for the end of task " + reply.data["after"] + ", which had the same unique key.";

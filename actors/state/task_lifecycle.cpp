@@ -84,7 +84,8 @@ command_result task_lifecycle::add_task(const submission& submitted, bool check_
   auto* first = holder ? tasks_.lookup(*holder) : nullptr;
   if (!spec.unique_key.empty() && displaces(spec, first)) {
     const auto successor = take_key(submitted, first, out);
-    const auto has_predecessor = !successor.spec->further.get(succeeds).value_or(key_succession{}).after.is_nil();
+    const auto has_predecessor =
+      !successor.spec->further.get(succession_of_key).value_or(key_succession{}).after.is_nil();
     return insert_task(successor, (waits ? 1 : 0) + (has_predecessor ? 1 : 0), out);
   }
   if (holder)

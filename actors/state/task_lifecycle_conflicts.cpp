@@ -22,7 +22,7 @@ submission task_lifecycle::take_key(const submission& x, task_entry* holder, app
   if (holder != nullptr && !is_terminal(holder->state.status)) {
     own.after = holder->spec->id;
     if (holder->state.fence.attempt == 0) {
-      const auto earlier = holder->spec->further.get(succeeds);
+      const auto earlier = holder->spec->further.get(succession_of_key);
       own.first_created = std::min(own.first_created, earlier ? earlier->first_created : holder->spec->created_at);
       own.after = successions_.take_predecessor(*holder->spec).value_or(task_id{});
       cancel(*holder, why, out);
@@ -35,7 +35,7 @@ submission task_lifecycle::take_key(const submission& x, task_entry* holder, app
     spec->scheduled_at = std::min<timestamp>(*spec->scheduled_at, own.first_created + *rule.max_delay);
   if (!own.after.is_nil())
     successions_.link(own.after, spec->id);
-  spec->further.set(succeeds, own);
+  spec->further.set(succession_of_key, own);
   return {std::move(spec), x.payload};
 }
 

@@ -23,7 +23,7 @@ public:
 
   /// Removes the link to this task, and returns its predecessor.
   std::optional<task_id> take_predecessor(const task_spec& x) {
-    const auto own = x.further.get(succeeds);
+    const auto own = x.further.get(succession_of_key);
     if (!own || successors_.peek(row_name(own->after)) != x.id)
       return std::nullopt;
     successors_.erase(row_name(own->after));

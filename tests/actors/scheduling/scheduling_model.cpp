@@ -28,7 +28,7 @@ std::string scheduling_model::obstacle(const task& x, milliseconds margin) const
   if (earliest && *earliest + margin > now)
     return "its time";
   auto before = spec.depends_on;
-  if (const auto key = spec.further.get(succeeds); key && !key->after.is_nil())
+  if (const auto key = spec.further.get(succession_of_key); key && !key->after.is_nil())
     before.push_back(key->after);
   for (const auto& id : before)
     if (!is_terminal(tasks.at(id).state.status))

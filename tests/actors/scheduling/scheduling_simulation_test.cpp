@@ -95,7 +95,7 @@ const std::vector<generated_field>& generated_fields() {
      [](task_spec& x, field_dice& r) {
        x.cache = {r.name("result", 8), 1s};
      }},
-    {{"unique_key", "unique_for", "on_conflict", "succeeds"},
+    {{"unique_key", "unique_for", "on_conflict", "succession_of_key"},
      [](task_spec& x, field_dice& r) {
        if (r.below(4) == 0)
          x.unique_for = 2s;
