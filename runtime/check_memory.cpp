@@ -1,6 +1,6 @@
 #include "runtime/check_memory.hpp"
 
-#include "actors/health/unconfirmed_failures.hpp"
+#include "actors/health/checks/unconfirmed_failures.hpp"
 #include "config/fs/durable_files.hpp"
 #include "config/log/log.hpp"
 #include "runtime/monitoring/monitors/known_mounts.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/offline_store.hpp"
 
 #include "actors/cluster/refounding.hpp"
-#include "actors/health/expected_nodes.hpp"
+#include "actors/health/checks/expected_nodes.hpp"
 #include "actors/log/group_plan.hpp"
 #include "actors/log/stored_log.hpp"
 #include "actors/state/keys.hpp"

@@ -6,7 +6,7 @@
 #include "actors/edge/link.hpp"
 #include "actors/edge/local_monitors.hpp"
 #include "actors/edge/local_schedules.hpp"
-#include "actors/health/series_keeper.hpp"
+#include "actors/health/checks/series_keeper.hpp"
 #include "actors/interfaces/actors.hpp"
 
 #include <caf/event_based_actor.hpp>

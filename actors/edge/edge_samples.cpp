@@ -1,7 +1,7 @@
 #include "actors/edge/edge_samples.hpp"
 
-#include "actors/health/alert_text.hpp"
-#include "actors/health/edge_rules.hpp"
+#include "actors/health/alerts/alert_text.hpp"
+#include "actors/health/checks/edge_rules.hpp"
 #include "actors/state/edge_time.hpp"
 #include "messages/codec.hpp"
 

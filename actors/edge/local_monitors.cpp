@@ -1,8 +1,8 @@
 #include "actors/edge/local_monitors.hpp"
 
 #include "actors/edge/edge_samples.hpp"
-#include "actors/health/edge_rules.hpp"
-#include "actors/health/node_view.hpp"
+#include "actors/health/checks/edge_rules.hpp"
+#include "actors/health/checks/node_view.hpp"
 #include "messages/codec.hpp"
 
 #include <algorithm>

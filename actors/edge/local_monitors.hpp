@@ -1,8 +1,8 @@
 #pragma once
 
 #include "actors/edge/effects.hpp"
-#include "actors/health/repairs.hpp"
-#include "actors/health/resource_book.hpp"
+#include "actors/health/alerts/repairs.hpp"
+#include "actors/health/checks/resource_book.hpp"
 #include "actors/seams/series_store.hpp"
 
 namespace overwatch {

@@ -3,7 +3,7 @@
 #include "actors/edge/entry_checks.hpp"
 #include "actors/edge/link.hpp"
 #include "actors/edge/protocol.hpp"
-#include "actors/health/series_keeper.hpp"
+#include "actors/health/checks/series_keeper.hpp"
 #include "actors/interfaces/actors.hpp"
 
 #include <caf/event_based_actor.hpp>

@@ -1,51 +1,51 @@
 overwatch_library(actors_health
   SOURCES
-    alert_book.cpp
-    alert_text.cpp
-    field_checks.cpp
-    flapping.cpp
+    alerts/alert_book.cpp
+    alerts/alert_text.cpp
+    checks/field_checks.cpp
+    alerts/flapping.cpp
     health_book.cpp
     health_manager.cpp
-    judged_resource.cpp
-    judgement.cpp
-    kept_alert.cpp
-    look_plan.cpp
-    looker.cpp
-    message_holds.cpp
-    message_plan.cpp
-    metric_board.cpp
-    monitor.cpp
-    monitor_book.cpp
-    node_view.cpp
-    notification_tasks.cpp
-    pushed_resource.cpp
-    pushed_resources.cpp
-    repairs.cpp
-    resource_book.cpp
-    series_keeper.cpp
-    silence_book.cpp
-    slot_scaler.cpp
-    unknown_names.cpp
-    watch_plan.cpp
-    watcher.cpp
-    expected_nodes.cpp
-    confirmation.cpp
-    heartbeat_times.cpp
-    unconfirmed_failures.cpp
-    ping_tokens.cpp
-    uptime_samples.cpp
-    alert_selection.cpp
-    schedule_alerts.cpp
-    resource_suffix.cpp
-    heartbeat_runs.cpp
-    unreadable_documents.cpp
+    checks/judged_resource.cpp
+    checks/judgement.cpp
+    alerts/kept_alert.cpp
+    checks/look_plan.cpp
+    checks/looker.cpp
+    delivery/message_holds.cpp
+    delivery/message_plan.cpp
+    checks/metric_board.cpp
+    checks/monitor.cpp
+    checks/monitor_book.cpp
+    checks/node_view.cpp
+    delivery/notification_tasks.cpp
+    checks/pushed_resource.cpp
+    checks/pushed_resources.cpp
+    alerts/repairs.cpp
+    checks/resource_book.cpp
+    checks/series_keeper.cpp
+    delivery/silence_book.cpp
+    checks/slot_scaler.cpp
+    checks/unknown_names.cpp
+    checks/watch_plan.cpp
+    checks/watcher.cpp
+    checks/expected_nodes.cpp
+    checks/confirmation.cpp
+    checks/heartbeat_times.cpp
+    checks/unconfirmed_failures.cpp
+    checks/ping_tokens.cpp
+    alerts/uptime_samples.cpp
+    delivery/alert_selection.cpp
+    alerts/schedule_alerts.cpp
+    checks/resource_suffix.cpp
+    checks/heartbeat_runs.cpp
+    alerts/unreadable_documents.cpp
     delivery/alert_routing.cpp
     delivery/receiver_health.cpp
     delivery/receiver_memory.cpp
     delivery/reconcile.cpp
-    edge_book.cpp
-    edge_rules.cpp
+    checks/edge_book.cpp
+    checks/edge_rules.cpp
     health_book_edges.cpp
-    node_labels.cpp
+    checks/node_labels.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::actors_events
        overwatch::actors_automation overwatch::messages overwatch::config)

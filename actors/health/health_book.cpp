@@ -1,10 +1,10 @@
 #include "actors/health/health_book.hpp"
 
-#include "actors/health/unreadable_documents.hpp"
-#include "actors/health/alert_text.hpp"
-#include "actors/health/edge_rules.hpp"
-#include "actors/health/unknown_names.hpp"
-#include "actors/health/uptime_samples.hpp"
+#include "actors/health/alerts/unreadable_documents.hpp"
+#include "actors/health/alerts/alert_text.hpp"
+#include "actors/health/checks/edge_rules.hpp"
+#include "actors/health/checks/unknown_names.hpp"
+#include "actors/health/alerts/uptime_samples.hpp"
 
 #include <algorithm>
 

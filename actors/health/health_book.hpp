@@ -1,15 +1,15 @@
 #pragma once
 
-#include "actors/health/edge_book.hpp"
-#include "actors/health/message_holds.hpp"
-#include "actors/health/message_plan.hpp"
-#include "actors/health/metric_board.hpp"
-#include "actors/health/notification_tasks.hpp"
-#include "actors/health/pushed_resources.hpp"
-#include "actors/health/pushed_update.hpp"
-#include "actors/health/repairs.hpp"
-#include "actors/health/resource_book.hpp"
-#include "actors/health/watch_plan.hpp"
+#include "actors/health/checks/edge_book.hpp"
+#include "actors/health/delivery/message_holds.hpp"
+#include "actors/health/delivery/message_plan.hpp"
+#include "actors/health/checks/metric_board.hpp"
+#include "actors/health/delivery/notification_tasks.hpp"
+#include "actors/health/checks/pushed_resources.hpp"
+#include "actors/health/checks/pushed_update.hpp"
+#include "actors/health/alerts/repairs.hpp"
+#include "actors/health/checks/resource_book.hpp"
+#include "actors/health/checks/watch_plan.hpp"
 #include "actors/state/command.hpp"
 
 #include <utility>

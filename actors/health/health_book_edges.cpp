@@ -1,7 +1,7 @@
-#include "actors/health/alert_text.hpp"
-#include "actors/health/edge_rules.hpp"
+#include "actors/health/alerts/alert_text.hpp"
+#include "actors/health/checks/edge_rules.hpp"
 #include "actors/health/health_book.hpp"
-#include "actors/health/node_view.hpp"
+#include "actors/health/checks/node_view.hpp"
 #include "actors/state/edge_clone.hpp"
 #include "messages/codec.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "actors/automation/document_log.hpp"
 #include "actors/events/alert_events.hpp"
-#include "actors/health/expected_nodes.hpp"
+#include "actors/health/checks/expected_nodes.hpp"
 #include "actors/state/declared_types.hpp"
 #include "actors/state/edge_documents.hpp"
 #include "actors/state/node_history_document.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "actors/health/metric_board.hpp"
-#include "actors/health/ping_tokens.hpp"
+#include "actors/health/checks/metric_board.hpp"
+#include "actors/health/checks/ping_tokens.hpp"
 #include "actors/interfaces/actors.hpp"
 #include "actors/seams/notification.hpp"
 

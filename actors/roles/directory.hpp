@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/front/gateway_context.hpp"
-#include "actors/health/series_keeper.hpp"
+#include "actors/health/checks/series_keeper.hpp"
 
 namespace overwatch {
 

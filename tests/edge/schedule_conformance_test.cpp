@@ -1,6 +1,6 @@
 #include "actors/automation/schedule_keeper.hpp"
 #include "actors/edge/local_schedules.hpp"
-#include "actors/health/schedule_alerts.hpp"
+#include "actors/health/alerts/schedule_alerts.hpp"
 #include "actors/state/edge_documents.hpp"
 #include "tests/actors/automation/played_log.hpp"
 #include "tests/actors/automation/played_schedules.hpp"

@@ -1,9 +1,9 @@
 #include "actors/health/delivery/alert_routing.hpp"
 
-#include "actors/health/alert_book.hpp"
-#include "actors/health/alert_selection.hpp"
-#include "actors/health/monitor_book.hpp"
-#include "actors/health/schedule_alerts.hpp"
+#include "actors/health/alerts/alert_book.hpp"
+#include "actors/health/delivery/alert_selection.hpp"
+#include "actors/health/checks/monitor_book.hpp"
+#include "actors/health/alerts/schedule_alerts.hpp"
 #include "actors/seams/notification.hpp"
 #include "messages/alert.hpp"
 #include "messages/delivery.hpp"

@@ -1,10 +1,10 @@
 #pragma once
 
-#include "actors/health/alert_book.hpp"
-#include "actors/health/edge_book.hpp"
-#include "actors/health/monitor_book.hpp"
-#include "actors/health/schedule_alerts.hpp"
-#include "actors/health/watch_plan.hpp"
+#include "actors/health/alerts/alert_book.hpp"
+#include "actors/health/checks/edge_book.hpp"
+#include "actors/health/checks/monitor_book.hpp"
+#include "actors/health/alerts/schedule_alerts.hpp"
+#include "actors/health/checks/watch_plan.hpp"
 #include "actors/seams/notification.hpp"
 #include "messages/alert.hpp"
 

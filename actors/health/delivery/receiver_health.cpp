@@ -1,8 +1,8 @@
 #include "actors/health/delivery/receiver_health.hpp"
 
-#include "actors/health/alert_book.hpp"
-#include "actors/health/alert_text.hpp"
-#include "actors/health/kept_alert.hpp"
+#include "actors/health/alerts/alert_book.hpp"
+#include "actors/health/alerts/alert_text.hpp"
+#include "actors/health/alerts/kept_alert.hpp"
 #include "actors/seams/notification.hpp"
 #include "messages/delivery.hpp"
 #include "messages/monitor.hpp"

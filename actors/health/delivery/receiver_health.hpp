@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/health/alert_book.hpp"
+#include "actors/health/alerts/alert_book.hpp"
 #include "actors/seams/notification.hpp"
 #include "messages/delivery.hpp"
 #include "messages/time.hpp"

@@ -1,7 +1,7 @@
 #include "actors/health/delivery/reconcile.hpp"
 
 #include "actors/health/delivery/receiver_memory.hpp"
-#include "actors/health/kept_alert.hpp"
+#include "actors/health/alerts/kept_alert.hpp"
 #include "actors/seams/notification.hpp"
 #include "messages/alert.hpp"
 #include "messages/delivery.hpp"

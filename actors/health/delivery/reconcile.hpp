@@ -1,7 +1,7 @@
 #pragma once
 
-#include "actors/health/alert_book.hpp"
-#include "actors/health/kept_alert.hpp"
+#include "actors/health/alerts/alert_book.hpp"
+#include "actors/health/alerts/kept_alert.hpp"
 #include "actors/seams/notification.hpp"
 #include "messages/delivery.hpp"
 #include "messages/task_id.hpp"

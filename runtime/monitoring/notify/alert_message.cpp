@@ -1,6 +1,6 @@
 #include "runtime/monitoring/notify/alert_message.hpp"
 
-#include "actors/health/schedule_alerts.hpp"
+#include "actors/health/alerts/schedule_alerts.hpp"
 #include "config/text/json.hpp"
 #include "runtime/handlers/json_text.hpp"
 #include "runtime/monitoring/notify/sentences.hpp"

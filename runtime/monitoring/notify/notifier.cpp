@@ -1,6 +1,6 @@
 #include "runtime/monitoring/notify/notifier.hpp"
 
-#include "actors/health/alert_selection.hpp"
+#include "actors/health/delivery/alert_selection.hpp"
 #include "config/log/log.hpp"
 #include "runtime/monitoring/notify/receivers.hpp"
 

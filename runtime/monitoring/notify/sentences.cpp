@@ -1,6 +1,6 @@
 #include "runtime/monitoring/notify/sentences.hpp"
 
-#include "actors/health/schedule_alerts.hpp"
+#include "actors/health/alerts/schedule_alerts.hpp"
 #include "config/text/encoding.hpp"
 #include "config/text/number.hpp"
 #include "runtime/handlers/output_lines.hpp"

@@ -1,5 +1,5 @@
 #include "actors/health/health_book.hpp"
-#include "actors/health/judgement.hpp"
+#include "actors/health/checks/judgement.hpp"
 #include "actors/seams/notification.hpp"
 #include "messages/alert.hpp"
 #include "messages/monitor.hpp"

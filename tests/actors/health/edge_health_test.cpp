@@ -2,8 +2,8 @@
 
 #include "actors/edge/edge_samples.hpp"
 #include "actors/edge/local_monitors.hpp"
-#include "actors/health/edge_rules.hpp"
-#include "actors/health/uptime_samples.hpp"
+#include "actors/health/checks/edge_rules.hpp"
+#include "actors/health/alerts/uptime_samples.hpp"
 
 namespace overwatch::test {
 

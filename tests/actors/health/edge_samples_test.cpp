@@ -1,7 +1,7 @@
 #include "actors/edge/edge_samples.hpp"
 
 #include "actors/edge/local_monitors.hpp"
-#include "actors/health/edge_rules.hpp"
+#include "actors/health/checks/edge_rules.hpp"
 
 #include <gtest/gtest.h>
 

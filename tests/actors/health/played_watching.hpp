@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/health/watcher.hpp"
+#include "actors/health/checks/watcher.hpp"
 #include "tests/support/virtual_actors.hpp"
 
 #include <caf/event_based_actor.hpp>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/health/pushed_resources.hpp"
+#include "actors/health/checks/pushed_resources.hpp"
 
 namespace overwatch {
 

@@ -1,0 +1,54 @@
+#include "actors/health/alerts/unreadable_documents.hpp"
+
+#include "actors/health/alerts/alert_text.hpp"
+#include "messages/access.hpp"
+#include "messages/codec.hpp"
+#include "messages/gate.hpp"
+#include "messages/rule.hpp"
+
+namespace overwatch {
+
+namespace {
+
+template <class Record>
+bool decodes_as(std::string_view value) {
+  Record record;
+  return decode(value, record);
+}
+
+} // namespace
+
+bool unreadable_documents::can_decode(document_kind kind, std::string_view value) {
+  return (kind != document_kind::gate || decodes_as<gate_record>(value)) &&
+         (kind != document_kind::rule || decodes_as<rule_record>(value)) &&
+         (kind != document_kind::access || decodes_as<access_key>(value));
+}
+
+bool unreadable_documents::set(document_kind kind, const std::string& name, bool readable) {
+  if (readable)
+    return !names_.empty() && names_.erase(describe(kind, name)) > 0;
+  return names_.insert(describe(kind, name)).second;
+}
+
+void unreadable_documents::report(alert_book& alerts, timestamp now) const {
+  const std::string type{document_resource_type};
+  std::set<std::string> repaired;
+  for (const auto& id : alerts.active())
+    if (const auto& x = *alerts.find(id); is_document_alert(x.record) && names_.count(x.record.resource_id) == 0)
+      repaired.insert(x.record.resource_id);
+  for (const auto& name : repaired)
+    alerts.forget(type, name, "the document was replaced or removed", now);
+  for (const auto& name : names_) {
+    resource_state x;
+    x.resource_type = type;
+    x.resource_id = name;
+    x.status = health_status::unhealthy;
+    x.checked_at = now;
+    x.problem = "its stored form is unreadable: define it again, or restore a backup";
+    resource_terms terms;
+    terms.group = title_of(type, name);
+    alerts.see(x, terms, now);
+  }
+}
+
+} // namespace overwatch

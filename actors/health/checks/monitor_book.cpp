@@ -1,0 +1,288 @@
+#include "actors/health/checks/monitor_book.hpp"
+
+#include "actors/health/checks/confirmation.hpp"
+#include "actors/health/checks/field_checks.hpp"
+#include "actors/health/checks/heartbeat_times.hpp"
+#include "actors/automation/time_zone.hpp"
+#include "actors/health/checks/resource_suffix.hpp"
+#include "actors/health/checks/text_digest.hpp"
+#include "config/text/address.hpp"
+#include "config/text/monitor_options.hpp"
+#include "messages/codec.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace overwatch {
+
+namespace {
+
+constexpr auto longest_interval = std::chrono::hours{24};
+constexpr auto longest_silence = std::chrono::hours{24 * 32}; // of what has to report: once a month
+constexpr size_t most_limits = 100;
+constexpr size_t most_options = 64;
+constexpr uint32_t most_repairs_per_hour = 60;
+
+const std::map<std::string, monitor_kind> shipped{{"system", monitor_kind::system},
+                                                  {"disk", monitor_kind::disk},
+                                                  {"node", monitor_kind::node},
+                                                  {"task_queue", monitor_kind::task_queue}};
+
+failure wrong_field(std::string field, std::string why) { return {ec::invalid, std::move(field), std::move(why)}; }
+
+failure check_times(const monitor_definition& x) {
+  auto reports = x.kind == monitor_kind::heartbeat;
+  if (x.interval < milliseconds{1'000} || x.interval > (reports ? longest_silence : longest_interval))
+    return wrong_field("/interval", reports ? "must be from 1 s to 32 days" : "must be from 1 s to 1 day");
+  if (x.timeout < milliseconds{1} || x.timeout > longest_interval)
+    return wrong_field("/timeout", "must be from 1 ms to 1 day");
+  return {};
+}
+
+failure check_rules(const monitor_definition& x) {
+  if (x.limits.size() > most_limits)
+    return wrong_field("/limits", "has more than " + std::to_string(most_limits) + " entries");
+  for (size_t i = 0; i < x.limits.size(); ++i) {
+    auto field = "/limits/" + std::to_string(i);
+    const auto& rule = x.limits[i];
+    if (rule.metric.empty() || rule.metric.size() > max_health_name_bytes)
+      return wrong_field(field + "/metric", "must have 1 to " + std::to_string(max_health_name_bytes) + " bytes");
+    if (auto fault = check_limits(field, rule.limits))
+      return fault;
+    if (auto fault = check_hours(field + "/hours", rule.hours))
+      return fault;
+  }
+  auto zone = time_zone::find(x.time_zone);
+  return zone ? failure{} : wrong_field("/time_zone", describe(zone.error()).message);
+}
+
+failure check_options(const monitor_definition& x) {
+  if (static_cast<size_t>(x.kind) >= monitor_kind_names.size())
+    return wrong_field("/kind", "is not a known monitor kind");
+  if (x.description.size() > task_limits::description_bytes)
+    return wrong_field("/description", "has more than " + std::to_string(task_limits::description_bytes) + " bytes");
+  if (x.target.size() > max_target_bytes)
+    return wrong_field("/target", "has more than " + std::to_string(max_target_bytes) + " bytes");
+  if (x.node.size() > max_health_name_bytes)
+    return wrong_field("/node", "has more than " + std::to_string(max_health_name_bytes) + " bytes");
+  if (x.options.size() > most_options)
+    return wrong_field("/options", "has more than " + std::to_string(most_options) + " entries");
+  for (const auto& [name, value] : x.options)
+    if (name.size() > max_health_name_bytes || value.size() > max_target_bytes)
+      return wrong_field("/options/" + name.substr(0, max_health_name_bytes), "is too long");
+  if (auto fault = check_failures_option(x))
+    return fault;
+  if (auto fault = check_node_labels(x))
+    return fault;
+  return check_times(x);
+}
+
+bool is_of_all_vehicles(const monitor_definition& x) { return x.kind == monitor_kind::vehicle && x.target.empty(); }
+
+} // namespace
+
+bool is_on_every_node(monitor_kind x) {
+  return x == monitor_kind::system || x == monitor_kind::disk || x == monitor_kind::node ||
+         x == monitor_kind::vehicle; // those without its adapter find nothing
+}
+
+bool is_on_many_nodes(const monitor_definition& x) {
+  return x.node.empty() && (is_on_every_node(x.kind) || has_node_labels(x));
+}
+
+std::string node_mark(const monitor_definition& x, const std::string& node, bool edge) {
+  auto is_marked = x.kind == monitor_kind::vehicle
+                     ? edge || has_node_labels(x)
+                     : !is_on_every_node(x.kind) && (!x.node.empty() || has_node_labels(x));
+  return is_marked ? node + ':' : std::string{};
+}
+
+std::string default_id(const monitor_record& x, const std::string& node, bool edge) {
+  auto needs_node = (edge || has_node_labels(x.definition)) && node_mark(x.definition, node, edge).empty();
+  return needs_node ? node + ':' + default_id(x) : default_id(x);
+}
+
+std::string default_id(const monitor_record& x) {
+  const auto& target = x.definition.target;
+  if (target.empty())
+    return x.name;
+  return is_pushed(x.definition) ? target : without_secrets(target) + resource_suffix(x.definition.options);
+}
+
+resource_state unseen_resource(const monitor_record& x, const std::string& node) {
+  resource_state result;
+  result.monitor = x.name;
+  result.resource_type = name_of(x.definition.kind);
+  result.resource_id = default_id(x);
+  result.node = node;
+  return result;
+}
+
+bool is_pushed(const monitor_definition& x) {
+  return x.kind == monitor_kind::heartbeat || (x.kind == monitor_kind::custom && x.options.count("command") == 0);
+}
+
+bool is_part_of_node(const std::string& resource_type) {
+  static const std::set<std::string> types{"system", "disk",      "filesystem", "process",
+                                           "agent",  "workspace", "node",       "vehicle"};
+  return types.count(resource_type) > 0;
+}
+
+monitor_book::monitor_book(checks x) : checks_{std::move(x)} {
+  for (const auto& [name, kind] : shipped)
+    set(name, std::nullopt);
+}
+
+// -- what people want --------------------------------------------------------------
+
+caf::expected<monitor_document> monitor_book::check(const put_monitor_request& x, timestamp now) const {
+  const auto& definition = x.definition;
+  for (const auto& fault : {check_document_name(x.name, max_health_name_bytes), check_options(definition),
+                            check_rules(definition), check_heartbeat_times(definition)})
+    if (fault)
+      return make_error(fault);
+  const auto& parents = definition.depends_on;
+  if (parents.size() > task_limits::list_entries)
+    return make_error(ec::invalid, "has more than " + std::to_string(task_limits::list_entries) + " entries",
+                      "/depends_on");
+  for (size_t i = 0; i < parents.size(); ++i) {
+    auto field = "/depends_on/" + std::to_string(i);
+    if (parents[i] == x.name || leads_to(parents[i], x.name))
+      return make_error(ec::invalid,
+                        "monitor \"" + parents[i] + "\" depends on this monitor, which would create a dependency cycle",
+                        field);
+    if (!find(parents[i]))
+      return make_error(ec::invalid, "there is no monitor \"" + parents[i] + '"', field);
+  }
+  const auto& repair = definition.repair;
+  if (repair.task.spec) {
+    if (repair.most_per_hour < 1 || repair.most_per_hour > most_repairs_per_hour)
+      return make_error(ec::invalid, "must be from 1 to " + std::to_string(most_repairs_per_hour),
+                        "/repair/most_per_hour");
+    if (repair.check_after < milliseconds{0} || repair.check_after > longest_interval)
+      return make_error(ec::invalid, "must be from 0 to 1 day", "/repair/check_after");
+    if (auto fault = checks_.task ? checks_.task(repair.task) : failure{})
+      return make_error(fault.code, fault.message, "/repair/task" + fault.field);
+  }
+  if (auto other = same_thing(x); !other.empty())
+    return make_error(ec::invalid,
+                      "monitor \"" + other +
+                        "\" already checks this target, and a resource can have only one monitor: edit that monitor",
+                      "/target");
+  if (auto fault = checks_.definition ? checks_.definition(definition) : failure{})
+    return make_error(fault);
+  auto known = monitors_.find(x.name);
+  if (known == monitors_.end() && monitors_.size() >= max_monitors)
+    return make_error(
+      ec::invalid, "the limit of " + std::to_string(max_monitors) + " monitors is reached; remove one first", "/name");
+  auto created =
+    known != monitors_.end() && known->second.what.created_at != timestamp{} ? known->second.what.created_at : now;
+  auto stored = with_resource_suffix(*this, x.name, definition);
+  return monitor_document{std::make_shared<const monitor_definition>(std::move(stored)), x.by, created};
+}
+
+// Another monitor of the same resources.
+std::string monitor_book::same_thing(const put_monitor_request& x) const {
+  const auto& definition = x.definition;
+  if (is_pushed(definition)) {
+    auto has_its_target = [&](const auto& entry) {
+      const auto& other = *entry.second.what.definition;
+      return is_pushed(other) && other.kind == definition.kind &&
+             (other.target.empty() ? entry.first : other.target) ==
+               (definition.target.empty() ? x.name : definition.target);
+    };
+    // An earlier release may have stored both, and each of them must stay editable.
+    if (auto own = monitors_.find(x.name); own != monitors_.end() && has_its_target(*own))
+      return {};
+    auto other = std::find_if(monitors_.begin(), monitors_.end(), has_its_target);
+    return other == monitors_.end() ? std::string{} : other->first;
+  }
+  if (definition.target.empty() && !is_of_all_vehicles(definition) &&
+      shipped.count(std::string{name_of(definition.kind)}) == 0)
+    return {};
+  const auto labels = node_labels_of(definition);
+  for (const auto& [name, entry] : monitors_) {
+    const auto& other = *entry.what.definition;
+    if (name != x.name && other.kind == definition.kind && other.node == definition.node && entry.labels == labels &&
+        (other.target == definition.target || is_of_all_vehicles(other) || is_of_all_vehicles(definition)))
+      return name;
+  }
+  return {};
+}
+
+bool monitor_book::leads_to(const std::string& from, const std::string& to) const {
+  std::set<std::string> seen{from};
+  std::vector<std::string> open{from};
+  while (!open.empty()) {
+    auto name = std::move(open.back());
+    open.pop_back();
+    if (name == to)
+      return true;
+    if (const auto* x = find(name))
+      for (const auto& parent : x->depends_on)
+        if (seen.insert(parent).second)
+          open.push_back(parent);
+  }
+  return false;
+}
+
+caf::expected<std::optional<monitor_document>> monitor_book::check_removal(const remove_monitor_request& x,
+                                                                           timestamp now) const {
+  if (!find(x.name))
+    return make_error(ec::not_found, "there is no monitor \"" + x.name.substr(0, max_health_name_bytes) + '"', "/name");
+  if (shipped.count(x.name) == 0)
+    return std::optional<monitor_document>{};
+  return std::optional{monitor_document{nullptr, x.by, now}};
+}
+
+// -- what is stored ----------------------------------------------------------------
+
+void monitor_book::set(const std::string& name, const std::optional<monitor_document>& x) {
+  ++revision_;
+  if (const auto* before = find(name))
+    if (auto i = on_node_.find(before->node); i != on_node_.end() && i->second.erase(name) > 0 && i->second.empty())
+      on_node_.erase(i);
+  on_many_nodes_.erase(name);
+  auto ships = shipped.find(name);
+  if (x && x->definition) {
+    monitors_[name] = {*x, revision_};
+  } else if (!x && ships != shipped.end()) {
+    auto definition = std::make_shared<monitor_definition>();
+    definition->kind = ships->second;
+    monitors_[name] = {{std::move(definition), {}, {}}, revision_};
+  } else {
+    monitors_.erase(name);
+    return;
+  }
+  auto& added = monitors_.at(name);
+  const auto& definition = *added.what.definition;
+  added.digest = digest_of_texts(name, encode(definition));
+  added.labels = node_labels_of(definition);
+  if (!definition.node.empty())
+    on_node_[definition.node].insert(name);
+  else if (is_on_many_nodes(definition))
+    on_many_nodes_.insert(name);
+}
+
+const std::set<std::string>& monitor_book::on_node(const std::string& node) const {
+  static const std::set<std::string> none;
+  auto i = on_node_.find(node);
+  return i == on_node_.end() ? none : i->second;
+}
+
+bool monitor_book::any_has_labels() const {
+  return std::any_of(on_many_nodes_.begin(), on_many_nodes_.end(),
+                     [this](const auto& name) { return !monitors_.at(name).labels.empty(); });
+}
+
+const monitor_definition* monitor_book::find(const std::string& name) const {
+  auto i = monitors_.find(name);
+  return i == monitors_.end() ? nullptr : i->second.what.definition.get();
+}
+
+monitor_record monitor_book::record_of(const std::string& name) const {
+  const auto& x = monitors_.at(name).what;
+  return {name, *x.definition, x.by, x.created_at, {}};
+}
+
+} // namespace overwatch

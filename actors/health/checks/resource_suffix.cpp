@@ -1,0 +1,91 @@
+#include "actors/health/checks/resource_suffix.hpp"
+
+#include "config/text/glob.hpp"
+#include "config/text/address.hpp"
+#include "config/text/monitor_options.hpp"
+
+#include <algorithm>
+#include <sstream>
+
+namespace overwatch {
+
+namespace {
+
+// The id of the monitor's resource, or a pattern for the ids, as its probe derives it from the target.
+std::string resource_id_pattern(const monitor_definition& x) {
+  if (x.target.empty()) {
+    auto command = x.options.find("command");
+    return command == x.options.end() ? "*" : command->second;
+  }
+  if (x.kind == monitor_kind::agent && x.target.front() != '/')
+    return "/tmp/agent_" + x.target;
+  if (x.kind == monitor_kind::workspace && x.target.front() != '/')
+    return "/tmp/agent-workspaces/" + x.target;
+  return without_secrets(x.target);
+}
+
+bool covers_resource_path(const monitor_definition& x, const std::string& path) {
+  auto except = x.options.find("except");
+  std::istringstream patterns{except == x.options.end() ? std::string{} : except->second};
+  for (std::string pattern; std::getline(patterns >> std::ws, pattern, ',');)
+    if (glob_pattern{pattern}.matches_name(path))
+      return false;
+  const glob_pattern target{resource_id_pattern(x)};
+  return x.kind == monitor_kind::disk ? target.matches_name(path) : target.matches_path(path);
+}
+
+// A monitor that any one node checks has ids without a node's name, which only others of its sort share.
+bool may_share_a_node(const monitor_definition& x, const monitor_definition& y) {
+  if (!is_on_many_nodes(x) && !is_on_many_nodes(y))
+    return x.node == y.node;
+  auto is_placed = [](const monitor_definition& one) { return !one.node.empty() || is_on_many_nodes(one); };
+  const auto labels = node_labels_of(x);
+  for (const auto& [key, value] : node_labels_of(y))
+    if (auto other = labels.find(key); other != labels.end() && other->second != value)
+      return false;
+  return is_placed(x) && is_placed(y);
+}
+
+bool shares_resource_ids(const monitor_definition& x, const monitor_definition& y) {
+  if (x.kind != y.kind || is_pushed(x) || is_pushed(y))
+    return false;
+  if (!may_share_a_node(x, y))
+    return false;
+  switch (x.kind) {
+  case monitor_kind::service:
+  case monitor_kind::custom:
+    return resource_id_pattern(x) == resource_id_pattern(y);
+  case monitor_kind::system:
+  case monitor_kind::disk:
+  case monitor_kind::filesystem:
+  case monitor_kind::agent:
+  case monitor_kind::workspace:
+  case monitor_kind::database:
+    return resource_id_pattern(x) == resource_id_pattern(y) || covers_resource_path(x, resource_id_pattern(y)) ||
+           covers_resource_path(y, resource_id_pattern(x));
+  default:
+    return (has_node_labels(x) || has_node_labels(y)) && x.target == y.target;
+  }
+}
+
+} // namespace
+
+monitor_definition with_resource_suffix(const monitor_book& book, const std::string& name,
+                                        monitor_definition definition) {
+  auto has_suffix = [](const monitor_definition& x) { return x.options.count(resource_suffix_option) > 0; };
+  auto collides = [&](const auto& entry) {
+    const auto& other = *entry.second.what.definition;
+    return entry.first != name && !has_suffix(other) && shares_resource_ids(definition, other);
+  };
+  const auto* before = book.find(name);
+  auto same_target = before != nullptr && before->kind == definition.kind && before->node == definition.node &&
+                     resource_id_pattern(*before) == resource_id_pattern(definition) &&
+                     (has_suffix(*before) || node_labels_of(*before) == node_labels_of(definition));
+  if (same_target ? has_suffix(*before) : std::any_of(book.all().begin(), book.all().end(), collides))
+    definition.options[resource_suffix_option] = name;
+  else
+    definition.options.erase(resource_suffix_option);
+  return definition;
+}
+
+} // namespace overwatch

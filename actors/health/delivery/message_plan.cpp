@@ -1,0 +1,159 @@
+#include "actors/health/delivery/message_plan.hpp"
+
+#include "actors/health/alerts/alert_text.hpp"
+
+#include <algorithm>
+
+namespace overwatch {
+
+namespace {
+
+void record_mutes(const delivery_plan& plan, alert_book& alerts, timestamp now) {
+  for (const auto& [id, receiver] : plan.toggled) {
+    auto& memory = alerts.edit(id).edit_memory_of(receiver);
+    memory.is_muted = !memory.is_muted;
+    if (!memory.is_muted)
+      memory.free_since = now;
+  }
+  for (const auto& [id, mute] : plan.held_by) {
+    auto& alert = alerts.edit(id);
+    if (alert.record.held_by.empty())
+      alert.tell(alert_step::silenced, now, mute);
+    alert.record.held_by = mute;
+  }
+}
+
+void drop_debts(const delivery_plan& plan, alert_book& alerts, timestamp now) {
+  for (const auto& id : plan.forgiven)
+    alerts.edit(id).memory.owed.clear();
+  for (const auto& [id, receiver] : plan.abandoned) {
+    auto& alert = alerts.edit(id);
+    auto& all = alert.memory.receivers;
+    all.erase(std::find_if(all.begin(), all.end(), [name = receiver](const auto& x) { return x.receiver == name; }));
+    alert.tell(alert_step::not_told, now,
+               receiver + ": no further retries after " + std::to_string(keep_telling_for.count()) + " hours");
+  }
+}
+
+} // namespace
+
+void message_plan::load(const kept_alert& x) {
+  for (const auto& to : x.memory.receivers)
+    if (const auto* word = to.expected(); word != nullptr && word->severity != health_status::healthy) {
+      auto& last = last_[{to.receiver, x.memory.group}];
+      last = std::max(last, word->time);
+    }
+}
+
+delivery_facts message_plan::facts(const alert_book& alerts, timestamp now) const {
+  auto mutes_of = [this, &alerts, now](const kept_alert& x) {
+    auto mutes = holds_.mutes_of(alerts, x, now);
+    mutes.is_replaying = is_replaying_(x, now);
+    return mutes;
+  };
+  auto is_selected = [this](const receiver_rule& to, const alert_record& x) { return routing_.is_selected(to, x); };
+  return {&receivers_, &alerts, &last_, mutes_of, is_selected, started_, now};
+}
+
+std::vector<message_plan::message> message_plan::take_due(alert_book& alerts, timestamp now, size_t most_alerts) {
+  forget_old_calls(now);
+  health_.look(alerts, now);
+  const auto plan = reconcile(facts(alerts, now), most_alerts);
+  next_ = plan.next;
+  record_mutes(plan, alerts, now);
+  drop_debts(plan, alerts, now);
+  std::vector<message> result;
+  for (const auto& x : plan.notifications)
+    result.push_back(make_message(x, alerts, now));
+  return result;
+}
+
+// Those that delay nothing any more: groups come and go with resources.
+void message_plan::forget_old_calls(timestamp now) {
+  for (const auto& to : receivers_)
+    for (auto i = last_.lower_bound({to.name, {}}); i != last_.end() && i->first.first == to.name;)
+      i = now - i->second > to.group_interval ? last_.erase(i) : std::next(i);
+}
+
+message_plan::message message_plan::make_message(const planned_notification& x, alert_book& alerts, timestamp now) {
+  const auto& to = *x.to;
+  message next;
+  next.what.receiver = to.name;
+  next.what.group = x.group;
+  next.what.reason = x.reason;
+  for (const auto& id : x.alerts) {
+    auto& alert = alerts.edit(id);
+    const auto& record = alert.record;
+    next.what.alerts.push_back(record);
+    next.words.emplace_back(id, alert_word{to.name, alert.is_open() ? record.severity : health_status::healthy,
+                                           record.flapping, alert.memory.gave_up, now});
+    auto& owed = alert.memory.owed;
+    owed.erase(std::remove(owed.begin(), owed.end(), to.name), owed.end());
+    auto& merged = alert.memory.merged_for;
+    merged.erase(std::remove(merged.begin(), merged.end(), to.name), merged.end());
+    if (to.tracks_groups && x.group == group_of_many)
+      merged.push_back(to.name);
+    if (const auto* word = alert.edit_memory_of(to.name).expected();
+        word != nullptr && word->severity != health_status::healthy && word->severity != record.severity)
+      next.what.earlier_severity[id] = word->severity;
+    if (alert.is_open()) // a resolution delays nothing that is new
+      last_[{to.name, alert.memory.group}] = now;
+  }
+  return next;
+}
+
+void message_plan::attempt_failed(alert_book& alerts, const task_id& task, const std::string& error, timestamp now) {
+  for (const auto& id : alerts.alerts_of_task(task))
+    if (const auto* to = alerts.find(id)->memory_of_task(task)) {
+      health_.failed(alerts, to->receiver, error, now);
+      return;
+    }
+}
+
+void message_plan::task_ended(alert_book& alerts, const task_id& task, bool completed, const std::string& error,
+                              timestamp now) {
+  const auto why = error.empty() ? "the notification was cancelled" : cut(error, max_story_text);
+  std::string receiver;
+  for (const auto& id : alerts.alerts_of_task(task)) {
+    const auto* to = alerts.find(id)->memory_of_task(task);
+    if (to == nullptr)
+      continue;
+    receiver = to->receiver;
+    auto& alert = alerts.edit(id);
+    if (completed)
+      alert.tell(alert_step::told, now, receiver, {}, task);
+    else if (to->error != why) // retries must not push everything else out of the timeline
+      alert.tell(alert_step::not_told, now, receiver + ": " + why, {}, task);
+    alert.edit_memory_of(receiver).finish(task, completed, why, now);
+  }
+  if (receiver.empty())
+    return;
+  if (completed)
+    health_.accepted(alerts, receiver, now);
+  else
+    health_.failed(alerts, receiver, error, now);
+}
+
+// The failed attempts of a task that goes on are not stored in its alerts, because it may have a thousand.
+deliveries_reply message_plan::describe(const alert_book& alerts, const std::vector<task_id>& ids,
+                                        timestamp now) const {
+  deliveries_reply reply{health_.list(alerts), describe_deliveries(facts(alerts, now), ids)};
+  for (auto& alert : reply.alerts)
+    for (auto& x : alert.receivers)
+      if (auto error = x.task.is_nil() ? std::string{} : health_.error_of(x.receiver);
+          !error.empty() && x.state != delivery_state::muted) {
+        x.state = delivery_state::retrying;
+        x.error = std::move(error);
+      }
+  return reply;
+}
+
+void message_plan::move_times(std::chrono::microseconds by) {
+  for (auto& [key, time] : last_)
+    time += by;
+  health_.move_times(by);
+  started_ += by;
+  next_ = timestamp::max();
+}
+
+} // namespace overwatch
