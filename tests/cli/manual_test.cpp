@@ -201,8 +201,11 @@ TEST_F(ManualTest, TheExamplesOfTheHelpAreUnderstood) {
 TEST_F(ManualTest, TheConfigurationsOfTheManualAreGood) {
   std::stringstream lines{manual()};
   size_t count = 0;
+  bool is_fenced = false; // a fenced block is a program, in which `try {` is no section
   for (std::string line; std::getline(lines, line);) {
-    if (!std::regex_match(line, std::regex{"    [a-z]+ \\{.*"}))
+    if (line.rfind("```", 0) == 0)
+      is_fenced = !is_fenced;
+    if (is_fenced || !std::regex_match(line, std::regex{"    [a-z]+ \\{.*"}))
       continue;
     std::string text = line + '\n';
     while (std::getline(lines, line) && !line.empty())
@@ -214,7 +217,7 @@ TEST_F(ManualTest, TheConfigurationsOfTheManualAreGood) {
         ADD_FAILURE() << problem.to_string() << '\n' << text;
     ++count;
   }
-  EXPECT_EQ(count, 17u);
+  EXPECT_EQ(count, 18u);
 }
 
 } // namespace overwatch::cli
