@@ -1,5 +1,6 @@
 #pragma once
 
+#include "messages/envelope.hpp"
 #include "messages/inspect_std.hpp"
 #include "messages/time.hpp"
 
@@ -43,7 +44,7 @@ struct ping_request {
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, ping_request& x) {
-  return f(x.resource_id, x.kind, x.run, x.exit_code, x.output, x.latency_ms);
+  return in_envelope(f, {}, x.resource_id, x.kind, x.run, x.exit_code, x.output, x.latency_ms);
 }
 
 /// A ping that was received. It is stored, so these fields cannot change.
@@ -79,7 +80,7 @@ struct pings_request {
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, pings_request& x) {
-  return f(x.resource_id);
+  return in_envelope(f, {}, x.resource_id);
 }
 
 struct pings_reply {
@@ -90,7 +91,7 @@ struct pings_reply {
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, pings_reply& x) {
-  return f(x.due_at, x.deadline, x.running, x.pings);
+  return in_envelope(f, {}, x.due_at, x.deadline, x.running, x.pings);
 }
 
 } // namespace overwatch
