@@ -28,7 +28,8 @@ function kindOf(schema, all) {
   }
   const type = [x.type].flat().find((y) => y !== 'null');
   const mixed = JSON.stringify(schema).includes('DurationInput');
-  return {...x, description: description || x.description, preset: preset ?? x.default, type: mixed ? 'duration' : type};
+  const properties = x.additionalProperties?.type ? undefined : x.properties; // a map is one field, even if it describes some keys
+  return {...x, properties, description: description || x.description, preset: preset ?? x.default, type: mixed ? 'duration' : type};
 }
 
 const times = ['scheduled_at', 'deadline'];
