@@ -324,7 +324,8 @@ class ResumeTest(unittest.TestCase):
 
     def test_long_baggage_keeps_the_members_that_fit(self):
         context = {"baggage": f"a=1,b={'x' * 300},c=3", "tracestate": "d=" + "x" * 300}
-        self.assertEqual(self.call("POST", "/tasks", self.task("t", context=context))["context"], {"baggage": "a=1,c=3"})
+        task = self.call("POST", "/tasks", self.task("t", context=context))
+        self.assertEqual(task["context"], {"baggage": "a=1,c=3"})
         self.call("POST", "/tasks", self.task("t", context={"other": "x" * 300}), status=422)
 
 

@@ -36,7 +36,8 @@ class WaitingTest(TestCase):
         connection = self.enter(socket.create_connection((host, int(port)), WAIT))
         text = "" if body is None else json.dumps(body)
         head = f"Host: {host}\r\nContent-Type: application/json\r\nContent-Length: {len(text)}\r\nConnection: close"
-        connection.sendall(f"{'POST' if text else 'GET'} /api/overwatch{path} HTTP/1.1\r\n{head}\r\n\r\n{text}".encode())
+        method = "POST" if text else "GET"
+        connection.sendall(f"{method} /api/overwatch{path} HTTP/1.1\r\n{head}\r\n\r\n{text}".encode())
         return connection
 
     def response(self, connection):
