@@ -500,6 +500,25 @@ class UndoTest(NodeTestCase):
         handle.cancel()
         self.assertEqual((handle.wait_for_rollback(WAIT), events), ("done", [5]))
 
+    def test_a_rollback_does_not_store_the_order_of_its_own_replay(self):
+        undone = []
+
+        async def handler(ctx):
+            if ctx.rolling_back:  # like a deploy, or a reordered loop: no attempt has recorded these calls
+                await asyncio.gather(ctx.sleep("a", 1), ctx.sleep("b", 1))
+            await ctx.step("book", lambda: "seat", undo=undone.append)
+            await ctx.step("charge", lambda: 5, undo=undone.append)
+            await ctx.wait_for_signal("shipped")
+
+        tasks = [self.app.task(f"branched-{x:d}", strict=x)(handler) for x in (False, True)]
+        self.start_worker(self.app)
+        for task in tasks:
+            handle = task.submit()
+            suspended(handle, "signal:shipped")
+            handle.cancel()
+            self.assertEqual(handle.wait_for_rollback(WAIT), "done")
+        self.assertEqual(undone, [5, "seat"] * 2)
+
     def test_a_rollback_hook_shows_in_the_task(self):
         @self.app.task(rollback=lambda ctx, error: 1 / ctx.payload["n"])
         def hooked(ctx, n):

@@ -58,9 +58,12 @@ class Call:
 
 
 class Order:
-    """Thread-safe. With `linger`, it waits that many seconds for further calls before it suspends the handler."""
+    """Thread-safe. With `linger`, it waits that many seconds for further calls before it suspends the handler.
 
-    def __init__(self, history: History, linger: float = 0) -> None:
+    With `is_dry`, it follows the journal and adds nothing to it.
+    """
+
+    def __init__(self, history: History, linger: float = 0, is_dry: bool = False) -> None:
         self.halted = False  # every call raises `Suspended`
         self.closed = False  # the handler has ended
         self.divergence: Exception | None = None  # every call raises it
@@ -69,6 +72,7 @@ class Order:
         self.is_sequential = True  # no thread or asyncio task other than the handler's own has made a call
         self._history = history
         self._linger = linger
+        self._is_dry = is_dry
         self._lock = threading.RLock()
         self._open: dict[Call, None] = {}
         self._busy: set[Call] = set()
@@ -216,7 +220,7 @@ class Order:
                 self._delivered = self._newest = self._newest + 1
                 since = self._newest - 1 if self._owes(call.since, math.inf) else call.since
                 entry = Entry(since, self._newest, round((time.monotonic() - call.opened_at) * 1000), detail)
-                self._history.journal(call.label, entry, required or call.contested)
+                self._journal(call, entry, required or call.contested)
 
     def abandon(self, call: Call) -> bool:
         """Records that the handler has cancelled the call. Returns false if that is not the handler's decision."""
@@ -367,8 +371,12 @@ class Order:
 
     def _contest(self, call: Call) -> None:
         if not (call.contested or call.entry or call in self._inserted or call.label in self._history.left_open):
-            self._history.journal(call.label, Entry(call.since, 0, 0, ""), required=False)
+            self._journal(call, Entry(call.since, 0, 0, ""), required=False)
         call.contested = True
+
+    def _journal(self, call: Call, entry: Entry, required: bool) -> None:
+        if not self._is_dry:  # the history outlives a dry run, and its next write would carry the entry
+            self._history.journal(call.label, entry, required)
 
     def _owes(self, after: float, before: float) -> bool:
         index = bisect.bisect(self._owed, after)

@@ -128,7 +128,7 @@ class Steps:
     def _start(self, dry_run: DryRun | None) -> None:
         """Prepares a run of the handler from its top."""
         records = self.history.records
-        self.order = Order(self.history, _DRY_RUN_GRACE_SECONDS if dry_run else 0)
+        self.order = Order(self.history, _DRY_RUN_GRACE_SECONDS if dry_run else 0, is_dry=bool(dry_run))
         self.uncalled = {key: x["number"] for key, x in records.items() if _is_of_a_call(x)}  # in ascending order
         self.rules = self._new_rules()
         self._backoffs = Backoffs(self.history)
