@@ -115,6 +115,30 @@ class StrictTest(NodeTestCase):
         self.start_worker(self.app)
         self.assertEqual(races.submit().result(WAIT), 2)
 
+    def test_a_rollback_finds_the_undos_behind_an_unfinished_item_that_the_loop_now_reaches_first(self):
+        undone = []
+
+        @self.app.task(max_attempts=2, retry={"base": "1h", "max": "1h"})
+        async def trips(ctx, ending):
+            endings = {
+                "wait": lambda: ctx.wait_for_signal("never"),
+                "error": lambda: ctx.step("pay", lambda: fail(OSError())),
+                "backoff": lambda: ctx.step("pay", lambda: fail(OSError()), max_attempts=2, retry={"base": 60}),
+            }
+            for item in "ba" if ctx.rolling_back else "ab":
+                await ctx.step("book", functools.partial(str, item), item=item, undo=undone.append)
+                if item == "b":
+                    await endings[ending]()
+
+        self.start_worker(self.app)
+        for ending in ("wait", "error", "backoff"):
+            with self.subTest(ending):
+                undone.clear()
+                handle = trips.submit(ending)
+                eventually(lambda x=handle: any(x.steps()) and x.info()["status"] != "running")
+                handle.cancel()
+                self.assertEqual((handle.wait_for_rollback(WAIT), undone), ("done", ["b", "a"]))
+
     def test_threads_need_only_their_items(self):
         @self.app.task
         def threaded(ctx):

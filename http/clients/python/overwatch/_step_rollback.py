@@ -65,13 +65,18 @@ async def roll_back(steps: Steps, handler: Callable[[], object]) -> dict[str, An
 async def _find_undos(
     steps: Steps, handler: Callable[[], object], missing: set[str]
 ) -> tuple[dict[str, Callable[[], object] | None], str]:
-    """Also returns how the last replay ended."""
+    """Also returns how the last replay of the stored outcomes ended.
+
+    A strict loop may now begin with an item that had not finished, so further replays go past such calls.
+    """
     undos: dict[str, Callable[[], object] | None] = {}
     ending = ""
-    for truth in (True, False):
-        if missing:
-            ending = await steps.replay(handler, run := DryRun(missing, truth))
-            undos |= {name: found.bind() if found else None for name, found in run.undos.items()}
-            if not run.guessed:
-                break
+    for skips_unfinished in (False, True) if steps.is_strict else (False,):
+        for truth in (True, False):
+            if missing:
+                how = await steps.replay(handler, run := DryRun(missing, truth, skips_unfinished=skips_unfinished))
+                ending = ending if skips_unfinished else how
+                undos |= {name: found.bind() if found else None for name, found in run.undos.items()}
+                if not run.guessed:
+                    break
     return undos, ending

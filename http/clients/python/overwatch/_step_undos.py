@@ -49,11 +49,14 @@ class Unknown:
 class DryRun:
     """What a replay that runs no step looks for, and what it has found."""
 
-    def __init__(self, wanted: set[str] | None, truth: bool, ends_early: bool = False) -> None:
+    def __init__(
+        self, wanted: set[str] | None, truth: bool, ends_early: bool = False, skips_unfinished: bool = False
+    ) -> None:
         self.wanted = wanted  # the steps whose undos are missing; None: it looks for every stored step
         self.ends_early = ends_early  # the code after the last stored step does not run
+        self.skips_unfinished = skips_unfinished  # a call without a result or a final error also gets a placeholder
         self.undos: dict[str, FoundUndo | None] = {}  # None: the step is in doubt and lacks `undo_by_key`
-        self.guessed: list[str] = []  # the calls that had no record
+        self.guessed: list[str] = []  # the calls that got a placeholder
         self.added: list[str] = []  # those of them that came before a call with a record
         self.error: BaseException | None = None  # that ended the handler
         self._truth = truth

@@ -597,18 +597,21 @@ class Steps:
         order, dry_run = self.order, self._dry_run
         is_main = self._main_branch in (None, current_branch())
         order.is_sequential = order.is_sequential and is_main
-        never_ran = dry_run and call.keys and not any(key in self.history.records for key in call.keys)
+        is_unknown = dry_run and call.keys and not any(key in self.history.records for key in call.keys)
         order.open(call)
         try:
-            if dry_run and never_ran:
+            if dry_run and is_unknown:
                 is_added = call.label not in self.history.left_open
                 call.comes_last = is_added and dry_run.may_guess and bool(dry_run.wanted or self.uncalled)
             elif not (call.entry and call.entry.detail == ABANDONED):
                 await prepare()
+            if dry_run and dry_run.skips_unfinished and self._is_unfinished(call):
+                is_unknown, call.comes_last = True, dry_run.may_guess
+                call.is_stuck = not call.comes_last
             at_once = is_main and not (on_event_loop() and self._had_company(call))
             is_worth_keeping = self.keeper and not dry_run and len(self.history.records) >= FEWEST_RECORDS
             await order.wait_for_turn(call, at_once, self._wait_in_memory if is_worth_keeping else None)
-            if dry_run and never_ran:
+            if dry_run and is_unknown:
                 return dry_run.guess(call.name)
             if not (call.needs_all or call.entry or dry_run):
                 await self._read_rival_signals(call)
@@ -623,6 +626,12 @@ class Steps:
             raise
         finally:
             order.close(call)
+
+    def _is_unfinished(self, call: Call) -> bool:
+        """Whether no attempt has gone on from the call."""
+        records = [self.history.records.get(key, {}) for key in call.keys]
+        is_settled = [x.get("status") == "completed" or x.get("final") for x in records]
+        return not (call.entry or (all(is_settled) if call.needs_all else any(is_settled)))
 
     async def _wait_in_memory(self) -> None:
         """Suspends the task without unwinding the handler, and returns in its next attempt."""
