@@ -16,6 +16,8 @@ from unittest import mock
 
 from support import WAIT, NodeTestCase, eventually, overwatch
 
+from overwatch._step_undos import Unknown  # isort: skip
+
 FATES = ("finish", "cancel", "retry", "deploy")
 
 
@@ -98,7 +100,7 @@ class Effect:
     __slots__ = ("operation", "scenario", "seen")
 
     def __init__(self, scenario, operation, seen):
-        self.scenario, self.operation, self.seen = scenario, operation, json.dumps(seen)
+        self.scenario, self.operation, self.seen = scenario, operation, json.dumps(seen, default=repr)
 
     async def run(self):
         _, path, seconds, undo, failures = self.operation
@@ -146,6 +148,8 @@ class Interpreter:
             options["undo"] = effect.undo
             options["undo_by_key"] = (lambda: effect.undo(None)) if self.scenario.strict else None
         result = await self.ctx.step(self.name(path), effect.run, item=self.item(path), **options)
+        if self.ctx.rolling_back and isinstance(result, Unknown):  # reading it would end the search for undos
+            return result
         if result != path:
             self.scenario.problems.append(f"{path} got the result of {result}")
         self.scenario.ledger.append(("received", path, None, None))
