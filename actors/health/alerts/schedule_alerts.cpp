@@ -1,6 +1,7 @@
 #include "actors/health/alerts/schedule_alerts.hpp"
 
 #include "actors/health/alerts/alert_text.hpp"
+#include "actors/health/alerts/problem_report.hpp"
 #include "config/text/run_note.hpp"
 #include "messages/codec.hpp"
 #include "messages/edge.hpp"
@@ -86,16 +87,7 @@ void report_schedule(const std::string& name, const std::string& node, const std
   if (const auto* x = alert_of_schedule(alerts, name, node);
       !node.empty() && problem.empty() && (x == nullptr || !(x->is_open() || x->memory.dismissed)))
     return; // the usual run must not cost more while other nodes have alerts
-  resource_state state;
-  state.resource_type = schedule_resource_type;
-  state.resource_id = name;
-  state.node = node;
-  state.status = problem.empty() ? health_status::healthy : health_status::unhealthy;
-  state.checked_at = now;
-  state.problem = problem;
-  resource_terms terms;
-  terms.group = title_of(state.resource_type, name);
-  alerts.see(state, terms, now);
+  report_problem(alerts, schedule_resource_type, name, node, problem, now);
 }
 
 /// False: too many alerts are open.

@@ -1,6 +1,6 @@
 #include "actors/health/alerts/unreadable_documents.hpp"
 
-#include "actors/health/alerts/alert_text.hpp"
+#include "actors/health/alerts/problem_report.hpp"
 #include "messages/access.hpp"
 #include "messages/codec.hpp"
 #include "messages/gate.hpp"
@@ -38,17 +38,8 @@ void unreadable_documents::report(alert_book& alerts, timestamp now) const {
       repaired.insert(x.record.resource_id);
   for (const auto& name : repaired)
     alerts.forget(type, name, "the document was replaced or removed", now);
-  for (const auto& name : names_) {
-    resource_state x;
-    x.resource_type = type;
-    x.resource_id = name;
-    x.status = health_status::unhealthy;
-    x.checked_at = now;
-    x.problem = "its stored form is unreadable: define it again, or restore a backup";
-    resource_terms terms;
-    terms.group = title_of(type, name);
-    alerts.see(x, terms, now);
-  }
+  for (const auto& name : names_)
+    report_problem(alerts, type, name, {}, "its stored form is unreadable: define it again, or restore a backup", now);
 }
 
 } // namespace overwatch

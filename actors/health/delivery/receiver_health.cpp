@@ -3,6 +3,7 @@
 #include "actors/health/alerts/alert_book.hpp"
 #include "actors/health/alerts/alert_text.hpp"
 #include "actors/health/alerts/kept_alert.hpp"
+#include "actors/health/alerts/problem_report.hpp"
 #include "actors/seams/notification.hpp"
 #include "messages/delivery.hpp"
 #include "messages/monitor.hpp"
@@ -32,15 +33,7 @@ const kept_alert* failure_alert_of(const alert_book& alerts, const std::string& 
 void report_receiver(alert_book& alerts, const std::string& receiver, const std::string& problem, timestamp now) {
   if (problem.empty() == (failure_alert_of(alerts, receiver) == nullptr))
     return;
-  resource_state x;
-  x.resource_type = receiver_resource_type;
-  x.resource_id = receiver;
-  x.status = problem.empty() ? health_status::healthy : health_status::unhealthy;
-  x.checked_at = now;
-  x.problem = problem;
-  resource_terms terms;
-  terms.group = title_of(x.resource_type, receiver);
-  alerts.see(x, terms, now);
+  report_problem(alerts, receiver_resource_type, receiver, {}, problem, now);
 }
 
 } // namespace

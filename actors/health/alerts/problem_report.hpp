@@ -1,0 +1,27 @@
+#pragma once
+
+#include "actors/health/alerts/alert_book.hpp"
+#include "actors/health/alerts/alert_text.hpp"
+
+#include <string>
+#include <string_view>
+
+namespace overwatch {
+
+/// Reports the state of something that no monitor checks, such as a schedule, a receiver or a stored document.
+/// An empty `problem` means that it is healthy, and an empty `node` that it belongs to no node.
+inline void report_problem(alert_book& alerts, std::string_view type, const std::string& id, const std::string& node,
+                           const std::string& problem, timestamp now) {
+  resource_state state;
+  state.resource_type = type;
+  state.resource_id = id;
+  state.node = node;
+  state.status = problem.empty() ? health_status::healthy : health_status::unhealthy;
+  state.checked_at = now;
+  state.problem = problem;
+  resource_terms terms;
+  terms.group = title_of(state.resource_type, id);
+  alerts.see(state, terms, now);
+}
+
+} // namespace overwatch
