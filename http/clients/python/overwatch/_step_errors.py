@@ -7,6 +7,7 @@ import contextlib
 import copy
 import enum
 import inspect
+import json
 import sys
 from collections.abc import Callable, Iterator, Mapping
 from types import MemberDescriptorType
@@ -66,7 +67,8 @@ def step_error_text(error: BaseException) -> str:
 def error_details(error: BaseException, parts_of: Callable[[object], dict[str, Any]] | None = None) -> dict[str, Any]:
     """Returns the error's classes and the attributes that can be stored exactly, and names the other attributes.
 
-    `parts_of` returns what stays readable of such an attribute. `bases` is for the workers of version 0.3.0.
+    Lenient tasks pass `parts_of`, which returns what stays readable of such an attribute. They also keep an attribute
+    that only equals its JSON form, such as an `OrderedDict`. `bases` is for the workers of version 0.3.0.
     """
     classes = [cls for cls in type(error).__mro__ if issubclass(cls, Exception) and "_is_replayed" not in vars(cls)]
     values = _attributes(error)
@@ -80,10 +82,11 @@ def error_details(error: BaseException, parts_of: Callable[[object], dict[str, A
 
     def keep(group: str, name: str, value: object) -> bool:
         nonlocal room
-        with contextlib.suppress(ValueError, RecursionError):
-            if _is_json(value) and (size := len(encode({name: value}))) <= room:
-                details.setdefault(group, {})[name], room = copy.deepcopy(value), room - size
-                return True
+        with contextlib.suppress(Exception):  # it is not JSON
+            if (parts_of or _is_json(value)) and len(text := encode({name: value})) <= room:
+                if (stored := json.loads(text)[name]) == value:
+                    details.setdefault(group, {})[name], room = stored, room - len(text)
+                    return True
         return False
 
     for name in [x for x in lost if x in values]:

@@ -83,6 +83,9 @@ def register_codec(cls: type[T], encode: Callable[[T], object], decode: Callable
         raise TypeError(f"a codec needs a class that JSON does not have, not {cls!r}")
     if not (callable(encode) and callable(decode)):
         raise TypeError(f"encode and decode of the codec for {cls.__name__} must be functions")
+    if issubclass(cls, PurePath):  # a value's class is PosixPath, whose built-in codec would take precedence
+        for built_in in [x for x, codec in _codecs.items() if codec.expected and issubclass(x, cls)]:
+            del _codecs[built_in]
     _codecs[cls] = _Codec(encode, decode)
 
 
