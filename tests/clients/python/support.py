@@ -39,6 +39,11 @@ def eventually(condition):
     return value
 
 
+def fail(error):
+    """Raises the error in a lambda."""
+    raise error
+
+
 def _state_and_parent(pid):
     try:
         return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[:2]

@@ -79,8 +79,8 @@ class TaskTest(NodeTestCase):
     def test_flow_control_options_reach_the_node(self):
         rates = [{"key": "a", "limit": 5, "per": timedelta(minutes=1)}, {"key": "b"}]
         options = {"unique_key": "flow", "on_conflict": "replace", "max_delay": timedelta(minutes=1), "rate": rates}
-        first, second = (self.client.submit("idle", **options) for _ in range(2))
-        self.assertEqual(first.info()["status"], "cancelled")
+        first, second = (self.client.submit("idle", scheduled_at="+1h", **options) for _ in range(2))
+        self.assertEqual([x.info()["status"] for x in (first, second)], ["cancelled", "pending"])
         self.assertEqual([rate["per"] for rate in second.info()["rate"]], [60, 1])
         with self.assertRaisesRegex(overwatch.ConflictError, "only a running task"):
             second.hold_limit(timedelta(seconds=5))
@@ -150,12 +150,6 @@ class TaskTest(NodeTestCase):
             return [self.client.submit("idle", context=x).info()["context"] for x in (None, own)]
 
         self.assertEqual(overwatch.testing.run_task(self.app, parent.spec()), [trace, own])
-
-    def test_a_debounce_and_several_limits_reach_the_task(self):
-        rates = [{"key": "a", "limit": 1, "per": timedelta(minutes=1)}, {"key": "b", "limit": 2, "per": "1h"}]
-        options = {"unique_key": "debounced", "on_conflict": "replace", "max_delay": timedelta(minutes=1)}
-        first, second = (self.client.submit("idle", scheduled_at="+1h", rate=rates, **options) for _ in range(2))
-        self.assertEqual([x.info()["status"] for x in (first, second)], ["cancelled", "pending"])
 
     def test_long_trace_lists_lose_whole_members_and_fail_no_submit(self):
         context = {"baggage": f"a=1,big={'é' * 130},b=2", "tracestate": f"big={'x' * 300}"}

@@ -6,15 +6,11 @@ import threading
 import uuid
 from unittest import mock
 
-from support import WAIT, NodeTestCase, eventually
+from support import WAIT, NodeTestCase, eventually, fail
 
 
 class Plan(str, enum.Enum):
     PRO = "pro"
-
-
-def fail(error):
-    raise error
 
 
 class CompatTest(NodeTestCase):

@@ -12,17 +12,13 @@ from collections import deque
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
-from support import WAIT, NodeTestCase, Proxy, TestCase, eventually, messages, overwatch
+from support import WAIT, NodeTestCase, Proxy, TestCase, eventually, fail, messages, overwatch
 
 from overwatch.testing import FakeContext, export_task, replay_task, run_task  # isort: skip
 
 
 def suspended(handle, reason):
     return eventually(lambda: handle.info()["waits_for"] == reason)
-
-
-def fail(error):
-    raise error
 
 
 class CardError(Exception):

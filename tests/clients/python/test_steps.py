@@ -7,7 +7,7 @@ import os
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from support import WAIT, LocalNode, NodeTestCase, Proxy, TestCase, eventually, kill_node, overwatch
+from support import WAIT, LocalNode, NodeTestCase, Proxy, TestCase, eventually, fail, kill_node, overwatch
 
 from overwatch.testing import FakeContext, run_task  # isort: skip
 
@@ -18,10 +18,6 @@ def suspended(handle, reason):
 
 def statuses(handle):
     return {step["name"]: step["status"] for step in handle.steps() if step["kind"] != "signal"}
-
-
-def fail(error):
-    raise error
 
 
 class StepTest(NodeTestCase):

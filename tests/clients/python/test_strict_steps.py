@@ -11,7 +11,7 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
-from support import WAIT, NodeTestCase, Proxy, TestCase, eventually, messages, overwatch
+from support import WAIT, NodeTestCase, Proxy, TestCase, eventually, fail, messages, overwatch
 
 from overwatch.testing import FakeContext, replay_task, run_task  # isort: skip
 
@@ -56,10 +56,6 @@ class Order:
 
 
 overwatch.register_codec(Secret, lambda x: os.urandom(8).hex() + x.text[::-1], lambda x: Secret(x[16:][::-1]))
-
-
-def fail(error):
-    raise error
 
 
 def read(function):
