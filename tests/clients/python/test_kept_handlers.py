@@ -122,6 +122,43 @@ class KeptHandlersTest(NodeTestCase):
         handle.signal("go", 1)
         self.assertEqual((handle.result(WAIT), self.runs), (1, [1, 2]))
 
+    def test_a_lenient_handler_is_kept_only_for_children_unless_the_worker_opts_in(self):
+        self.app = overwatch.App(self.node.url, timeout=WAIT)
+        child = self.app.task("kept.child")(lambda ctx: ctx.sleep("slow", 0.1))
+
+        @self.task
+        def parent(ctx):
+            try:
+                ctx.call("child", child.spec())
+                ctx.wait_for_signal("go")
+            finally:
+                self.runs.append("unwound")
+
+        for waiting_handlers, unwinds in ((None, 2), (5, 1)):
+            self.runs.clear()
+            with overwatch.Worker(self.app, lease=WAIT, waiting_handlers=waiting_handlers):
+                handle = parent.submit()
+                eventually(lambda x=handle: "go" in str(x.info()["waits_for"]))
+                handle.signal("go")
+                handle.result(WAIT)
+            self.assertEqual(len(self.runs), unwinds)
+
+    def test_middleware_wraps_a_whole_loop_of_a_strict_task_or_after_an_opt_in(self):
+        for strict, waiting_handlers in ((True, None), (False, 5)):
+            app = overwatch.App(self.node.url, timeout=WAIT, strict=strict)
+            child = app.task("wrapped.child")(lambda ctx: None)
+            loop = app.task("wrapped")(lambda ctx, x=child: [ctx.call(f"child-{i}", x.spec()) for i in range(5)])
+
+            @app.middleware
+            def count(ctx):
+                self.runs.append(ctx.task_type)
+                yield
+
+            self.runs.clear()
+            with overwatch.Worker(app, lease=WAIT, waiting_handlers=waiting_handlers):
+                loop.submit().result(WAIT)
+            self.assertEqual(self.runs.count("wrapped"), 1)
+
     def test_a_handler_that_holds_what_its_child_needs_unwinds_in_time(self):
         self.enter(mock.patch("overwatch._kept_handlers._SECONDS_PER_RECORD", 0.01))
         lock = threading.Lock()

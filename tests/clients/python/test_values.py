@@ -10,7 +10,6 @@ from dataclasses import dataclass, field
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from fractions import Fraction
-from pathlib import Path
 from typing import Annotated, Any, Generic, Literal, NamedTuple, NewType, TypedDict, TypeVar
 from zoneinfo import ZoneInfo
 
@@ -89,9 +88,9 @@ class Stock:
     counts: dict[Sku, int]
 
 
-def echo_task(annotation):
+def echo_task(annotation, strict=None):
     """Returns an app, its task with one argument of this type, and the list of the values that arrive."""
-    app, arrived = overwatch.App(), []
+    app, arrived = overwatch.App(strict=strict), []
 
     def echo(ctx, value):
         arrived.append(value)
@@ -101,8 +100,10 @@ def echo_task(annotation):
 
 
 class ConversionCase(TestCase):
+    strict = None
+
     def check(self, annotation, sent, wire, expected=...):
-        app, task, arrived = echo_task(annotation)
+        app, task, arrived = echo_task(annotation, self.strict)
         spec = task.spec(sent)
         self.assertEqual(json.loads(json.dumps(spec.payload)), {"value": wire})
         run_task(app, spec)
@@ -112,7 +113,7 @@ class ConversionCase(TestCase):
 
     def refuse(self, annotation, sent, message):
         with self.assertRaisesRegex(overwatch.ConversionError, f"argument 'value'.*{message}"):
-            echo_task(annotation)[1].spec(sent)
+            echo_task(annotation, self.strict)[1].spec(sent)
 
 
 class ConversionTest(ConversionCase):
@@ -133,7 +134,6 @@ class ConversionTest(ConversionCase):
             (time, time(10, 30), "10:30:00"),
             (timedelta, timedelta(minutes=1, microseconds=1), 60.000001),
             (bytes, b"\xff\x00", "/wA="),
-            (Path, Path("a/b.png"), "a/b.png"),
             (Color, Color.GREY, [1, 1, 1]),
             (Literal[Color.RED], Color.RED, "red"),
             (dict[Size, frozenset[int]], {Size.SMALL: frozenset({2, 1})}, {"1": [1, 2]}),

@@ -24,11 +24,11 @@ from ._bridge import run_inline
 from ._client import Client, TaskHandle
 from ._compat import is_like_0_2, resolve_strict
 from ._context import Context
-from ._kept_handlers import DEFAULT_LIMIT
+from ._kept_handlers import DEFAULT_LIMIT, KeptWaits
 from ._schedules import Missed, Overlap, definition
 from ._spec import TaskOptions, TaskSpec, check_options
 from ._submitter import task_id
-from ._values import keeps_json, to_json_as
+from ._values import in_mode, keeps_json, plain_text, to_json_as
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -87,9 +87,9 @@ class _Types:
     def converts(self) -> bool:
         return not all(map(keeps_json, self._arguments.values()))
 
-    def converted(self, names: Iterable[str]) -> dict[str, Any]:
+    def converted(self, names: Iterable[str], is_strict: bool) -> dict[str, Any]:
         """Returns the annotations of those arguments that do not stay JSON data."""
-        annotations = self.convert(dict.fromkeys(names), lambda _, annotation, __: annotation) if self.converts else {}
+        annotations = self.convert(dict.fromkeys(names), lambda _, annotation, __: in_mode(annotation, is_strict))
         return {name: x for name, x in annotations.items() if not keeps_json(x)}
 
     def convert(self, payload: Mapping[str, Any], how: Callable[[Any, Any, str], Any]) -> dict[str, Any]:
@@ -179,9 +179,12 @@ class Task(Generic[P, R]):
             is_rest = self._signature.parameters[name].kind == inspect.Parameter.VAR_KEYWORD
             payload.update(value if is_rest else {name: value})
         spec = TaskSpec(self.task_type, **self._options)
-        spec.payload = self._types.convert(payload, functools.partial(to_json_as, omits_unset=True))
-        spec._annotations = self._types.converted(payload)
-        spec._result_type = self._types.result
+        is_strict = self._app._is_strict(self.task_type)
+        spec._annotations = self._types.converted(payload, is_strict) if self._types.converts else {}
+        spec._payload = (None if spec._annotations else plain_text(payload)) or self._types.convert(
+            payload, lambda x, annotation, what: to_json_as(x, in_mode(annotation, is_strict), what, omits_unset=True)
+        )
+        spec._result_type = in_mode(self._types.result, is_strict)
         spec._declares_type = True
         return spec
 
@@ -405,9 +408,11 @@ class App:
         strict = self._types[task_type].strict if task_type in self._types else None
         return self._strict if strict is None else strict
 
-    def _may_keep_handler(self, task_type: str) -> bool:
-        """Middleware would wrap several attempts at once, which a program accepts by choosing strict mode."""
-        return len(self._middleware) <= self._own_middleware or self._is_strict(task_type)
+    def _kept_waits(self, task_type: str) -> KeptWaits | None:
+        """A kept handler delays its `finally` blocks and middleware, which a program accepts with strict mode."""
+        if self._is_strict(task_type):
+            return "all"
+        return "children" if len(self._middleware) <= self._own_middleware else None
 
     def _process_setup(self) -> tuple[str, str, Any] | None:
         """Returns a module, its function and a JSON argument that give a child process the state of this one."""

@@ -160,8 +160,11 @@ class AsyncTaskHandle(Generic[R]):
         """Starts no task that shares a limit with this running task for `duration`, which is 1 ms to 30 days.
 
         `name` is like `rate:mail`; the default is the task's first rate, or else its first other limit.
+        If the task's own handler calls it and then raises `RetryAfterError`, the attempt does not count as failed.
         """
         await self._client._newer("POST", f"{self._path}/hold-limit", api_fields({"for": duration, "name": name}))
+        if (ctx := current_context.get()) and ctx.id == self.id:
+            ctx._has_held_limit = True
 
     async def steps(self) -> AsyncGenerator[Step, None]:
         """Yields the task's durable steps and signals, oldest first."""
@@ -566,8 +569,8 @@ class AsyncClient:
         with suppress(NotFoundError):
             await self._send("DELETE", path, query={"version": version}, idempotent=version is None)
 
-    def _fields(self, spec: TaskSpec) -> dict[str, Any]:
-        fields = task_fields(spec)
+    def _fields(self, spec: TaskSpec, parses_payload: bool = True) -> dict[str, Any]:
+        fields = task_fields(spec, parses_payload)
         if parent := current_context.get():
             fields["origin"] = {"kind": "task", "id": parent.id}
         for hook in self._submit_hooks:
@@ -587,7 +590,7 @@ class AsyncClient:
         return AsyncTaskHandle(self, result, spec._result_type)
 
     async def _submit(self, specs: Sequence[TaskSpec]) -> list[str | OverwatchError]:
-        tasks = [Submission(self._fields(spec)) for spec in specs]
+        tasks = [Submission(self._fields(spec, parses_payload=bool(self._submit_hooks))) for spec in specs]
         results = await self._store(tasks) if tasks else []
         unknown = [i for i, result in enumerate(results) if _is_unknown_type(result) and specs[i]._declares_type]
         if unknown:

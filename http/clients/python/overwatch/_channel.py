@@ -1,29 +1,50 @@
-"""Starts the worker's processes and frames the messages between them: one JSON array per line on a socket pair.
+"""Starts the worker's processes and frames the messages between them on a socket pair.
+
+A message to the supervisor is one JSON array per line. A message to an executor has a length and is in the format of
+`marshal`, so that a payload is not serialized and parsed as JSON again; all processes run the same interpreter.
 
 To an executor:   ["run", attempts], ["stop", key, reason], ["interrupt", key]
 From an executor: ["log", key, line], ["progress", key, fields], ["done", key, not failed, outcome's JSON members]
 To the main process only:   ["attached", worker id], ["notice", level, message], ["fatal", problem]
 From the main process only: ["drain"]
-The first line to a new process is its configuration, so the access key is never a command-line argument.
+The first message to a new process is its configuration, so the access key is never a command-line argument.
 """
 
 from __future__ import annotations
 
 import json
+import marshal
 import os
 import socket
 import subprocess
 import sys
+from collections.abc import Iterator
+from typing import Any, BinaryIO
 
 from ._stop_signals import on_stop_signals
 
 _BOOTSTRAP = "import sys; sys.path[:] = sys.argv[2:]; from overwatch.{} import main; main(int(sys.argv[1]))"
+
+_LENGTH_BYTES = 8
 
 _encoder = json.JSONEncoder(separators=(",", ":"))
 
 
 def frame(*message: object) -> bytes:
     return _encoder.encode(message).encode() + b"\n"
+
+
+def executor_frame(*message: Any) -> bytes:
+    data = marshal.dumps(list(message))
+    return len(data).to_bytes(_LENGTH_BYTES, "big") + data
+
+
+def executor_messages(stream: BinaryIO) -> Iterator[list[Any]]:
+    """Yields the messages of `executor_frame` until the supervisor exits."""
+    while len(head := stream.read(_LENGTH_BYTES)) == _LENGTH_BYTES:
+        size = int.from_bytes(head, "big")
+        if len(data := stream.read(size)) == size:
+            yield marshal.loads(data)
 
 
 def spawn(module: str) -> tuple[subprocess.Popen[bytes], socket.socket]:

@@ -97,6 +97,7 @@ class TaskHandle(Generic[R]):
         """Starts no task that shares a limit with this running task for `duration`, which is 1 ms to 30 days.
 
         `name` is like `rate:mail`; the default is the task's first rate, or else its first other limit.
+        If the task's own handler calls it and then raises `RetryAfterError`, the attempt does not count as failed.
         """
         run_inline(self._core.hold_limit(duration, name))
 

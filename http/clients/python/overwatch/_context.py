@@ -64,6 +64,7 @@ class Context:
         self.rolling_back = bool(attempt.get("rollback_of"))
         """Whether the handler is only replayed to find its undos. `id` and `payload` are those of the failed task."""
         self._report = report
+        self._has_held_limit = False  # in this attempt
         self._steps = self._new_steps(attempt, store)
 
     @property
@@ -205,7 +206,7 @@ class Context:
         """Continues a handler that was kept in memory with the task's next attempt."""
         self.attempt, self.token, self.timeout = attempt["attempt"], attempt["token"], attempt["limit"]
         self.priority, self.tags = attempt["priority"], attempt["tags"]
-        self._report = report
+        self._report, self._has_held_limit = report, False
 
     def _on_direct_call(self, task_type: str, strict: bool) -> None:
         """A `Task` is called as a function. In a worker, it shares the mode of the running task."""

@@ -91,7 +91,10 @@ class NonRetryableError(OverwatchError):
 
 
 class RetryAfterError(OverwatchError):
-    """Raise this in a handler to fail the attempt and choose the `delay` before the next: seconds, up to 30 days."""
+    """Raise this in a handler to fail the attempt and choose the `delay` before the next: seconds, up to 30 days.
+
+    After `hold_limit` on the handler's own task, the attempt does not count as failed, and the hold replaces `delay`.
+    """
 
     def __init__(self, message: str, delay: float | timedelta = 0) -> None:
         super().__init__(message)
@@ -142,6 +145,10 @@ def encode_result(result: object, what: str) -> bytes:
         encoded = encode(result)
     except (TypeError, ValueError, RecursionError) as error:
         raise NonRetryableError(f"{what} is not JSON: {error}") from None
+    return check_result_size(encoded, what)
+
+
+def check_result_size(encoded: bytes, what: str) -> bytes:
     if len(encoded) > _RESULT_BYTES:
         raise NonRetryableError(
             f"{what} has {len(encoded)} bytes and the limit is {_RESULT_BYTES}; store it and return its location"

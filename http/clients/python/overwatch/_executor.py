@@ -8,7 +8,6 @@ import contextvars
 import ctypes
 import functools
 import importlib
-import json
 import logging
 import os
 import queue
@@ -24,18 +23,18 @@ from typing import Any
 from . import _channel
 from ._app import App, Handler, _FunctionHandler, import_app
 from ._async_client import AsyncClient
-from ._attempt import failure, key_of
+from ._attempt import failure, key_of, members
 from ._bridge import call_any, run_inline, wait_at_most
 from ._context import Context, current_context
-from ._errors import ConversionError, NonRetryableError, RetryAfterError, describe, encode_result
-from ._kept_handlers import KeptHandlers, Stay
+from ._errors import ConversionError, NonRetryableError, RetryAfterError, describe
+from ._kept_handlers import KeptHandlers, KeptWaits, Stay
 from ._log_capture import capture_logging as capture_logging
 from ._step_errors import leaves
 from ._step_place import inside
 from ._step_rollback import roll_back
 from ._step_writer import StepWriter
 from ._text import encode, shorten
-from ._values import to_json_as
+from ._values import to_result
 
 LOG_FORMAT = "%(asctime)s %(levelname)s %(name)s: %(message)s"
 
@@ -81,7 +80,7 @@ async def _run_handler(handler: Handler, ctx: Context) -> bytes:
         if ctx.stopping.is_set():  # the result may be partial
             raise asyncio.CancelledError
         try:
-            return encode_result(to_json_as(result, handler._result_type, "the result"), "the result")
+            return to_result(result, ctx._steps.in_mode(handler._result_type), "the result")
         except (ConversionError, NonRetryableError) as error:
             raise ctx._steps.rules.refusal(str(error)) from None
     except BaseException as error:
@@ -127,7 +126,8 @@ class _Run:
 class _Keeper:
     """The `Keeper` of one handler. It has only the key of its run, so that it forms no reference cycle."""
 
-    def __init__(self, executor: Executor, key: str) -> None:
+    def __init__(self, executor: Executor, key: str, waits: KeptWaits) -> None:
+        self.waits = waits
         self._executor = executor
         self._key = key
 
@@ -148,7 +148,7 @@ class Executor:
         client: AsyncClient,
         channel: socket.socket,
         on_message: Callable[[list[Any]], None],
-        waiting_handlers: int,
+        waiting_handlers: int | None,
     ) -> None:
         self._app = app
         self._steps = StepWriter(client)
@@ -160,7 +160,8 @@ class Executor:
         self._outcomes: deque[bytes] = deque()
         self._writing_outcomes = threading.Lock()
         self._runs: dict[str, _Run] = {}
-        self._kept = KeptHandlers(waiting_handlers)
+        self._kept = KeptHandlers(app._waiting_handlers if waiting_handlers is None else waiting_handlers)
+        self._keeps_all = waiting_handlers is not None
         self._waiting: queue.SimpleQueue[_Run | None] = queue.SimpleQueue()
         self._idle_threads: deque[None] = deque()  # a counter that needs no lock
 
@@ -186,13 +187,13 @@ class Executor:
     def _send_report(self, key: str, kind: str, fields: dict[str, Any]) -> None:
         self.send(kind, key, fields)
 
-    def read(self, lines: Iterator[bytes]) -> None:
+    def read(self, messages: Iterator[list[Any]]) -> None:
         """Handles messages until the supervisor exits. Needs its own thread, so that a blocked loop delays nothing."""
         try:
             with contextlib.suppress(OSError):
-                for line in lines:
-                    if line.endswith(b"\n"):
-                        self._handle(json.loads(line))
+                for message in messages:
+                    self._handle(message)
+                    del message  # an idle worker must not keep a payload alive
         finally:
             self._kept.close()
             for run in list(self._runs.values()):
@@ -227,8 +228,9 @@ class Executor:
                     self._runs[key] = kept
                     continue
             run = self._runs[key] = _Run(key, Context(attempt, functools.partial(self._send_report, key), self._steps))
-            if self._app._may_keep_handler(run.ctx.task_type):
-                run.ctx._steps.keeper = _Keeper(self, key)
+            waits: KeptWaits | None = "all" if self._keeps_all else self._app._kept_waits(run.ctx.task_type)
+            if waits:
+                run.ctx._steps.keeper = _Keeper(self, key, waits)
             try:
                 if self._app._types[run.ctx.task_type].on_loop:
                     on_loop.append(run)
@@ -327,6 +329,9 @@ class Executor:
             encoded = _suspension(seconds)
         elif isinstance(outcome, bytes):
             encoded = b'"result":%s,"execution_time":%.6f' % (outcome, seconds)
+        elif _waits_for_limit(ctx, outcome):
+            message = shorten("; ".join(map(describe, leaves(outcome))))
+            encoded = members({"status": "released", "message": message, "execution_time": round(seconds, 6)})
         else:
             errors = list(leaves(outcome))
             message = shorten("; ".join(map(describe, errors)))
@@ -342,6 +347,11 @@ class Executor:
             encoded = failure(message, retryable=retryable, execution_time=round(seconds, 6), **delay)
         del self._runs[run.key]
         self._send_outcome("done", run.key, ctx._steps.suspended or isinstance(outcome, bytes), encoded.decode())
+
+
+def _waits_for_limit(ctx: Context, error: BaseException) -> bool:
+    """Whether the attempt is released. Without a hold on its limit, the task would start again at once."""
+    return ctx._has_held_limit and not ctx.stop_reason and all(isinstance(x, RetryAfterError) for x in leaves(error))
 
 
 def _suspension(seconds: float) -> bytes:
@@ -362,8 +372,8 @@ def _prepare_process(setup: list[Any] | None) -> None:
 def main(fd: int) -> None:
     """The entry point of a child process."""
     channel = _channel.adopt(fd)
-    lines = channel.makefile("rb")
-    [config] = json.loads(lines.readline())
+    messages = _channel.executor_messages(channel.makefile("rb"))
+    [config] = next(messages)
     _prepare_process(config["setup"])  # importing the app may use what it sets up
     app = import_app(config["target"])
     _prepare_process(config["setup"])  # or it may be what makes the setup possible
@@ -373,7 +383,7 @@ def main(fd: int) -> None:
 
     async def serve() -> None:
         executor = Executor(app, app.async_client, channel, lambda _: None, config["waiting_handlers"])
-        await asyncio.to_thread(executor.read, lines)
+        await asyncio.to_thread(executor.read, messages)
         os.killpg(0, signal.SIGKILL)  # the supervisor is gone; this also ends what handlers have started
 
     with capture_logging():

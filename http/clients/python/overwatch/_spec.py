@@ -4,12 +4,13 @@
 from __future__ import annotations
 
 import enum
+import json
 import re
 from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta, timezone
-from typing import TYPE_CHECKING, Any, Literal, TypedDict
+from typing import TYPE_CHECKING, Any, Literal, TypedDict, cast
 
-from ._values import to_json
+from ._values import plain_text, to_json
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -108,11 +109,24 @@ class TaskSpec:
     ) -> None:
         check_options(options)
         self.task_type = task_type
-        self.payload: dict[str, Any] = to_json(dict(payload), "the payload") if payload else {}
+        self._payload: dict[str, Any] | bytes = {}  # JSON text until `payload` is read
+        if payload:
+            self._payload = plain_text(members := dict(payload)) or to_json(members, "the payload")
         self.options: TaskOptions = options
         self._declares_type = False  # the type has a handler in this program, so it is not a typo
         self._result_type: Any = Any
         self._annotations: Mapping[str, Any] = {}  # of the arguments that the handler converts
+
+    @property
+    def payload(self) -> dict[str, Any]:
+        """A copy of the given payload as JSON data. It may be changed before the submit."""
+        if isinstance(text := self._payload, bytes):
+            self._payload = json.loads(text)
+        return cast(dict[str, Any], self._payload)
+
+    @payload.setter
+    def payload(self, payload: dict[str, Any]) -> None:
+        self._payload = payload
 
     def __repr__(self) -> str:
         return f"TaskSpec({self.task_type!r}, {self.payload!r}, **{self.options!r})"
@@ -124,10 +138,11 @@ def check_options(options: Mapping[str, object]) -> None:
             raise TypeError(f"unknown task option {name!r}; the options are {', '.join(TaskOptions.__annotations__)}")
 
 
-def task_fields(spec: TaskSpec) -> dict[str, Any]:
-    """Returns the body of `POST /tasks` as a new dictionary."""
+def task_fields(spec: TaskSpec, parses_payload: bool = True) -> dict[str, Any]:
+    """Returns the body of `POST /tasks` as a new dictionary. Without `parses_payload`, it is only for `Submission`."""
+    payload = spec.payload if parses_payload else spec._payload
     fields = api_fields(spec.options)
-    fields.update(name=fields.get("name", spec.task_type), task_type=spec.task_type, payload=spec.payload)
+    fields.update(name=fields.get("name", spec.task_type), task_type=spec.task_type, payload=payload)
     if "max_attempts" in fields:
         fields["retry"] = {**fields.get("retry", {}), "max_attempts": fields.pop("max_attempts")}
     if fields.get("on_exhausted") == "fail":  # the default, which nodes before 0.4.0 would refuse

@@ -336,12 +336,16 @@ class History:
     def _remember(self, records: Iterable[Record]) -> None:
         for record in records:
             self.newest_time = max(self.newest_time, record.get("finished_at") or "")
-            if record != self.records.get(key_of(record)):  # a poll returns the same record again and again
-                self._unmeasured.append(record)
             if record["kind"] == "signal":
-                self.signals[record["name"], record.get("position", 1)] = record
-            elif not _is_older(record, self.records.get(key_of(record))):
-                self.records[key_of(record)] = record
+                is_news = (place := (record["name"], record.get("position", 1))) not in self.signals
+                self.signals[place] = record
+            elif _is_older(record, known := self.records.get(key := key_of(record))):
+                continue
+            else:
+                is_news = not known or known["status"] != record["status"]  # a poll repeats a record again and again
+                self.records[key] = record
+            if is_news:
+                self._unmeasured.append(record)
 
     async def _reply(self, reply: Future[dict[str, Any]], name: str = "") -> dict[str, Any]:
         try:

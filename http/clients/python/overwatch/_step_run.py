@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ._bridge import new_future, pause
-from ._errors import ConversionError, NonRetryableError, OverwatchError, encode_result
+from ._errors import ConversionError, NonRetryableError, OverwatchError
 from ._step_backoffs import Backoffs
 from ._step_errors import Refused, step_error_text
 from ._step_function import Execution, Policy
@@ -22,7 +22,7 @@ from ._step_order import Call, Order
 from ._step_place import inside
 from ._step_rules import Rules
 from ._text import encode, shorten
-from ._values import to_json_as
+from ._values import to_result
 
 
 @dataclass
@@ -132,7 +132,7 @@ class StepRun:
     def _encode(self, value: object) -> bytes:
         what = f"the result of step {self.call.name!r}"
         try:
-            return encode_result(to_json_as(value, self.annotation, what, omits_unset=True), what)
+            return to_result(value, self.annotation, what, omits_unset=True)
         except (ConversionError, NonRetryableError) as error:
             refusal = self.rules.refusal(str(error))
             raise (self.order.diverge(refusal) if self.rules.is_strict else refusal) from None

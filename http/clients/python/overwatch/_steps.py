@@ -53,7 +53,7 @@ from ._step_signals import Signals
 from ._step_strict import STRICT_MARK, StrictRules
 from ._step_undos import DryRun, FoundUndo, check_undo_by_key, is_undo_owed, takes_result, unset_variable
 from ._text import digest
-from ._values import Reading
+from ._values import Reading, in_mode
 
 _DRY_RUN_GRACE_SECONDS = 1.0  # for branches that await something other than a step before they reach their undo
 _LISTED_NAMES = 10
@@ -115,6 +115,7 @@ class Steps:
         self.keeper: Keeper | None = None
         self.in_transaction: Callable[[], bool] = bool  # middleware may set it
         self.is_strict = False
+        self.rules: Rules  # `choose_rules` sets it
         self.unreached: list[Key] = []  # the stored steps that the handler has ended without
         self._task_type: str = attempt["task_type"]
         self._wants_strict = False
@@ -126,11 +127,10 @@ class Steps:
         self._start(None)
 
     def _start(self, dry_run: DryRun | None) -> None:
-        """Prepares a run of the handler from its top."""
+        """Prepares a run of the handler from its top, apart from its rules."""
         records = self.history.records
         self.order = Order(self.history, _DRY_RUN_GRACE_SECONDS if dry_run else 0, is_dry=bool(dry_run))
         self.uncalled = {key: x["number"] for key, x in records.items() if _is_of_a_call(x)}  # in ascending order
-        self.rules = self._new_rules()
         self._backoffs = Backoffs(self.history)
         self._arguments: Arguments | None = None
         self._dry_run = dry_run
@@ -145,6 +145,10 @@ class Steps:
         self._failures: list[_Failure] = []
         self._last_failure: _Failure | None = None  # unless a call was made or delivered since
         self._continuation: bytes | None = None
+
+    def _restart(self, dry_run: DryRun | None) -> None:
+        self._start(dry_run)
+        self.rules = self._new_rules()
 
     def _new_rules(self) -> Rules:
         if self.is_strict:
@@ -189,22 +193,40 @@ class Steps:
         async def count_unreached() -> int:
             await self.replay(handler, DryRun(None, True, ends_early=True))
             count = len(self.uncalled)
-            self._start(None)
+            self._restart(None)
             return count
 
         if not self.rules.is_like_0_2:
             await self._values.choose(bool(self.uncalled), count_unreached)
 
-    def restore(self, data: Any, annotation: Any, what: str, wait: str = "") -> Any:
+    def in_mode(self, annotation: Any) -> Any:
+        return in_mode(annotation, self.is_strict or self._wants_strict)
+
+    def restore(self, data: Any, annotation: Any, what: str, wait: str = "", was_delivered: bool = False) -> Any:
         """Converts stored data, or the signal that `wait` took. Every attempt would get the same error."""
         if self._values.is_plain or annotation is Any:
             return data
-        reading = Reading(lambda: self._values.orders_sets(bool(self.uncalled)), refuses_ambiguity=bool(wait))
+        refuses = functools.partial(self._refuses_ambiguity, wait, was_delivered) if wait else None
+        reading = Reading(lambda: self._values.orders_sets(bool(self.uncalled)), refuses)
         try:
-            return self._defaults.read(data, annotation, what, reading, f"{what} {wait}")
+            return self._defaults.read(data, self.in_mode(annotation), what, reading, f"{what} {wait}")
         except ConversionError as error:
             fix = ". The signal stays queued; deploy a handler that accepts it, then retry the task"
             raise self._refuse(f"{error}{fix if wait and self.is_strict else ''}") from None
+
+    def _refuses_ambiguity(self, wait: str, was_delivered: bool, is_exact: bool) -> bool:
+        """A lenient task takes the first class, unless the sender may have passed an instance of another one.
+
+        A mark stores its refusal. Without one, an attempt that went on from the wait took the first class.
+        """
+        key = "mark", derived_name("ambiguous ", wait)
+        if self.is_strict or key in self.history.records:
+            return True
+        if not is_exact or was_delivered or self.uncalled:
+            return False
+        if self.history.has_journal and not self._dry_run:
+            self.history.defer({"kind": "mark", "name": key[1], "result": 1})
+        return True
 
     def execution(self) -> Execution:
         return Execution(self.history.stopping, self.threads, self.rules)
@@ -309,7 +331,7 @@ class Steps:
 
     async def replay(self, handler: Callable[[], object], dry_run: DryRun) -> str:
         """Runs the handler without running a step, until it has reached what `dry_run` wants. Returns how it ended."""
-        self._start(dry_run)
+        self._restart(dry_run)
         try:
             await self._call_handler(handler)
             ending = "returned without it"
@@ -339,6 +361,7 @@ class Steps:
     ) -> Any:
         if not callable(function):
             raise TypeError(f"step {name!r} needs a function, such as `lambda: charge(order)`, not {function!r}")
+        annotation = self.in_mode(annotation)
         gets_result = bool(undo and takes_result(name, undo))
         if undo_by_key:
             check_undo_by_key(name, undo_by_key)
@@ -397,7 +420,7 @@ class Steps:
         if self.rules.is_like_0_2:  # every wait got the first signal
             write["position"] = 1
         call = self._new_call("wait", write["name"], [])
-        return self._wait(call, [write], lambda: self._received(call.keys[0], signal, annotation))
+        return self._wait(call, [write], lambda: self._received(call, call.keys[0], signal, annotation))
 
     def wait_for_first(
         self, name: str, signals: Mapping[str, Any], children: Sequence[Child], timeout: Duration | None, item: Item
@@ -431,7 +454,7 @@ class Steps:
                 return _Outcome(First("timeout", name, None), failed=[key], winner=winner)
             if key[0] == "wait":
                 signal = records[key]["signal"]
-                received = self._received(key, signal, signals[signal])
+                received = self._received(call, key, signal, signals[signal])
                 return received._replace(value=First("signal", signal, received.value), winner=winner)
             result = self._result(next(child for child in children if child.name == key[1]))
             return result._replace(value=First("child", key[1], result.value), winner=winner)
@@ -609,7 +632,8 @@ class Steps:
                 is_unknown, call.comes_last = True, dry_run.may_guess
                 call.is_stuck = not call.comes_last
             at_once = is_main and not (on_event_loop() and self._had_company(call))
-            is_worth_keeping = self.keeper and not dry_run and len(self.history.records) >= FEWEST_RECORDS
+            may_stay = self.keeper and (self.keeper.waits == "all" or call.kind in ("child", "children", "map"))
+            is_worth_keeping = may_stay and not dry_run and len(self.history.records) >= FEWEST_RECORDS
             await order.wait_for_turn(call, at_once, self._wait_in_memory if is_worth_keeping else None)
             if dry_run and is_unknown:
                 return dry_run.guess(call.name)
@@ -757,12 +781,12 @@ class Steps:
         position = self._signals.next_position(signal, uncalled)
         return {**self._timer("wait", name, timeout, note), "signal": signal, "position": position}
 
-    def _received(self, key: Key, signal: str, annotation: Any) -> _Outcome:
+    def _received(self, call: Call, key: Key, signal: str, annotation: Any) -> _Outcome:
         if (step := self.history.records[key])["status"] != "completed":
             return _Outcome(None, SignalTimeoutError(f"the signal {signal!r} did not arrive in time", signal), [key])
         self._signals.receive(signal, step.get("position", 1), is_exclusive=self.is_strict)
         try:
-            return _Outcome(self.restore(step["result"], annotation, f"signal {signal!r}", wait=key[1]))
+            return _Outcome(self.restore(step["result"], annotation, f"signal {signal!r}", key[1], bool(call.entry)))
         except NonRetryableError as error:
             if self.is_strict:
                 raise

@@ -30,7 +30,11 @@ class Submission:
 
     def __init__(self, fields: Mapping[str, Any]) -> None:
         self.id: str | None = fields.get("id")
-        self.body = encode(fields)
+        if isinstance(payload := fields.get("payload"), bytes):  # it is JSON text already
+            others = encode({name: x for name, x in fields.items() if name != "payload"})
+            self.body = b'%s,"payload":%s}' % (others[:-1], payload)
+        else:
+            self.body = encode(fields)
         self.any_partition = _PARTITION_ZERO_FIELDS.isdisjoint(fields)
         self.maybe_stored = False
 
@@ -150,7 +154,8 @@ class Submitter:
                 partition = random.randrange(self._partitions or 1) if task.any_partition else 0
                 task.id = self.new_id(partition, noise[6 * index : 6 * index + 6])
                 task.body = b'{"id":"%s",%s' % (task.id.encode(), task.body[1:])
-        response = await self._transport.request("POST", "/tasks/batch", b"[%s]" % b",".join(x.body for x in tasks))
+        lines = b"\n".join(x.body for x in tasks)  # the node splits these faster than an array
+        response = await self._transport.request("POST", "/tasks/batch", lines, content_type="application/x-ndjson")
         replies = zip(tasks, response.body["tasks"], strict=True)
         return [error_from_problem(reply["error"]) if reply.get("error") else reply["id"] for _, reply in replies]
 

@@ -46,7 +46,7 @@ class _Executor:
 
     def send(self, *message: object) -> None:
         if not self.writer.is_closing():
-            self.writer.write(_channel.frame(*message))
+            self.writer.write(_channel.executor_frame(*message))
 
     def kill(self) -> None:
         if self.process:

@@ -119,13 +119,14 @@ class Transport:
         retry: bool = True,
         timeout: float | None = None,
         wait: float = 0,
+        content_type: str = "application/json",
     ) -> Response:
         """Returns the decoded JSON response. Tries the addresses in turn for `timeout` seconds.
 
         A request that is not `idempotent` is repeated only if it certainly had no effect. `wait` is how long the node
         may hold the request on purpose. Without `retry`, only one address is tried, once.
         """
-        _, response = await self._send(method, path, body, idempotent, retry, timeout, wait, stream=False)
+        _, response = await self._send(method, path, body, idempotent, retry, timeout, wait, False, content_type)
         return response
 
     async def stream(self, path: str) -> Connection:
@@ -146,6 +147,7 @@ class Transport:
         timeout: float | None,
         wait: float,
         stream: bool,
+        content_type: str = "",
     ) -> tuple[Connection, Response]:
         timeout = timeout or self.settings.timeout
         deadline = time.monotonic() + timeout + wait
@@ -161,7 +163,7 @@ class Transport:
             try:
                 connection = reused or await self._connect(address, min(share, remaining, _CONNECT_SECONDS))
                 connection.close_after(min(share + wait, remaining) if idempotent else remaining)
-                return connection, await self._exchange(connection, address, method, path, body, stream)
+                return connection, await self._exchange(connection, address, method, path, body, stream, content_type)
             except UnavailableError as error:
                 failure = error
                 if connection and connection.status == 429 and connection.headers.get("retry-after", "").isdecimal():
@@ -199,13 +201,20 @@ class Transport:
         return await Connection.open(address.host, address.port, self._tls if address.secure else None, timeout)
 
     async def _exchange(
-        self, connection: Connection, address: _Address, method: str, path: str, body: bytes, stream: bool
+        self,
+        connection: Connection,
+        address: _Address,
+        method: str,
+        path: str,
+        body: bytes,
+        stream: bool,
+        content_type: str,
     ) -> Response:
         head = f"{method} {address.prefix}{path} HTTP/1.1\r\nHost: {address.host_header}\r\n"
         if self.settings.key:
             head += f"Authorization: Bearer {self.settings.key}\r\n"
         if method != "GET":
-            head += f"Content-Type: application/json\r\nContent-Length: {len(body)}\r\n"
+            head += f"Content-Type: {content_type}\r\nContent-Length: {len(body)}\r\n"
         try:
             await connection.send(head.encode() + b"\r\n" + body)
             if stream and connection.headers.get("content-type", "").startswith("text/event-stream"):

@@ -17,11 +17,14 @@ def is_model(cls: type) -> bool:
     return any(issubclass(cls, getattr(module, "BaseModel", ())) for module in modules)
 
 
-def with_needed_fields_set(model: Any) -> Any:
-    """Returns a copy in which a field is unset only if the receiver will certainly give it the same value."""
+def with_needed_fields_set(model: Any, omits_only_none: bool) -> Any:
+    """Returns a copy in which a field is unset only if a receiver with the same class will give it the same value.
+
+    With `omits_only_none`, every other default is sent, for a receiver that has another default or none.
+    """
     duplicate = copy.deepcopy(model)
     for were_set, name, value, field in _unset_fields(duplicate):
-        if not _is_default(value, field):
+        if (omits_only_none and value is not None) or not _is_default(value, field):
             were_set.add(name)
     return duplicate
 

@@ -13,6 +13,7 @@ import enum
 import functools
 import json
 import math
+import re
 import reprlib
 import sys
 import types
@@ -27,7 +28,7 @@ from typing import Any, Literal, NamedTuple, TypeVar, Union, get_args, get_origi
 
 from ._annotations import field_types, underlying
 from ._compat import is_like_0_2
-from ._errors import ConversionError, describe
+from ._errors import ConversionError, check_result_size, describe, encode_result
 from ._ordered_sets import ordered_set
 from ._text import encode
 from ._unset_fields import generates_values, has_generated_fields, is_model, with_needed_fields_set
@@ -39,6 +40,7 @@ _SETS = (set, frozenset, abc.Set, abc.MutableSet)
 _LISTS = (list, abc.Sequence, abc.MutableSequence, abc.Collection, abc.Iterable)
 _STABLE_HASHES = (int, float, bool, uuid.UUID)  # a set of these has the same order in every process
 _UNIONS = (Union, types.UnionType)
+_CONVERTED_KEY = re.compile(rb'"(?:[-\d][-+.\de]*|true|false|null)":')  # a key that may not have been a string
 
 
 class _Codec(NamedTuple):
@@ -47,17 +49,23 @@ class _Codec(NamedTuple):
     expected: str | None = None  # describes the JSON form of a built-in codec
 
 
+class _OfStrictTask(NamedTuple):
+    annotation: Any
+
+
 class Reading(NamedTuple):
     """How a handler reads stored data."""
 
     orders_sets: Callable[[], bool] = bool
-    refuses_ambiguity: bool = False  # for data whose sender did not know the annotation
+    # For data whose sender did not know the annotation. It is told whether the data is the exact form of each class.
+    refuses_ambiguity: Callable[[bool], bool] | None = None
     on_generated: Callable[[], object] | None = None  # a default factory has filled in a missing field
 
 
 _PLAIN_READING = Reading()
 _reading: ContextVar[Reading] = ContextVar("overwatch_reading", default=_PLAIN_READING)
 _omits_unset: ContextVar[bool] = ContextVar("overwatch_omits_unset", default=False)
+_is_strict: ContextVar[bool] = ContextVar("overwatch_strict_values", default=False)
 
 
 class _Mismatch(Exception):
@@ -89,6 +97,34 @@ def register_codec(cls: type[T], encode: Callable[[T], object], decode: Callable
     _codecs[cls] = _Codec(encode, decode)
 
 
+def in_mode(annotation: Any, is_strict: bool) -> Any:
+    """Returns the annotation for `to_json_as` and `from_json`, with the mode of the code that declares it.
+
+    Strict code gets paths and pydantic's times in place of their strings, and a model with all its unset fields unset.
+    """
+    needs_mode = is_strict and not (isinstance(annotation, _OfStrictTask) or keeps_json(annotation))
+    return _OfStrictTask(annotation) if needs_mode else annotation
+
+
+def plain_text(value: object) -> bytes | None:
+    """Serializes a list or dictionary of plain JSON data in one pass. Returns None if the value needs `to_json`.
+
+    The `json` module refuses every lossy value except two keys that become the same string, such as 1 and "1".
+    """
+    if type(value) in (list, dict) and not any(issubclass(x, (*_PRIMITIVES, list, tuple, dict)) for x in _codecs):
+        with contextlib.suppress(TypeError, ValueError, RecursionError):
+            if not _CONVERTED_KEY.search(text := encode(value)) or json.loads(text) == value:
+                return text
+    return None
+
+
+def to_result(value: object, annotation: Any, what: str, omits_unset: bool = False) -> bytes:
+    """Like `to_json_as`, but it returns JSON text. Raises `NonRetryableError` if that has more than 1 MiB."""
+    if keeps_json(annotation) and (text := plain_text(value)):
+        return check_result_size(text, what)
+    return encode_result(to_json_as(value, annotation, what, omits_unset), what)
+
+
 def to_json(value: object, what: str) -> Any:
     """Returns JSON data for a receiver whose annotation is not known here. Raises `ConversionError`."""
     return _plain_copy(value) or _report(what, _dump, value)
@@ -99,6 +135,8 @@ def to_json_as(value: object, annotation: Any, what: str, omits_unset: bool = Fa
 
     With `omits_unset`, a model's fields that were not set stay so. Other languages need them, so results have them.
     """
+    if isinstance(annotation, _OfStrictTask):
+        return _strictly(to_json_as, value, annotation.annotation, what, omits_unset)
     if keeps_json(annotation) and (data := _plain_copy(value)):
         return data
     if is_like_0_2():
@@ -111,6 +149,8 @@ def to_json_as(value: object, annotation: Any, what: str, omits_unset: bool = Fa
 
 def from_json(data: Any, annotation: Any, what: str, reading: Reading = _PLAIN_READING) -> Any:
     """Returns the value that JSON data stands for. Raises `ConversionError`."""
+    if isinstance(annotation, _OfStrictTask):
+        return _strictly(from_json, data, annotation.annotation, what, reading)
     if keeps_json(annotation) or is_like_0_2():
         return data
     token = _reading.set(reading)
@@ -135,11 +175,17 @@ def keeps_json(annotation: Any) -> bool:
 
 def _plain_copy(value: object) -> Any:
     """Copies a list or dictionary of plain JSON data at the speed of the `json` module. Otherwise returns None."""
-    if type(value) in (list, dict) and not any(issubclass(x, (*_PRIMITIVES, list, dict)) for x in _codecs):
-        with contextlib.suppress(TypeError, ValueError, RecursionError):
-            if (data := json.loads(encode(value))) == value:
-                return data
+    with contextlib.suppress(RecursionError):
+        return json.loads(text) if (text := plain_text(value)) else None
     return None
+
+
+def _strictly(convert: Callable[..., T], *arguments: Any) -> T:
+    token = _is_strict.set(True)
+    try:
+        return convert(*arguments)
+    finally:
+        _is_strict.reset(token)
 
 
 def _report(what: str, convert: Callable[..., Any], *arguments: Any) -> Any:
@@ -230,7 +276,7 @@ def _dump_model(model: Any) -> Any:
     forms = [(model, True, False), (model, False, False), (model, True, True)]
     if _omits_unset.get():
         with contextlib.suppress(TypeError, ValueError):  # a field cannot be copied or compared
-            sparse = with_needed_fields_set(model)
+            sparse = with_needed_fields_set(model, omits_only_none=not _is_strict.get())
             forms[:0] = [(sparse, True, True), (sparse, False, True)]
     for source, by_alias, exclude_unset in forms:
         options = {"by_alias": by_alias, "exclude_unset": exclude_unset}
@@ -361,7 +407,7 @@ def _load_union(data: Any, annotation: Any, strict: bool) -> Any:
             problems.append(mismatch)
     if fitting := exact or values:
         classes = {type(x).__name__: None for x in fitting if _is_converted(type(x)) and type(x) not in _codecs}
-        if _reading.get().refuses_ambiguity and len(classes) > 1:
+        if len(classes) > 1 and (refuses := _reading.get().refuses_ambiguity) and refuses(bool(exact)):
             fix = "give each class a `Literal` field of its own, or use a signal name for each"
             raise _Ambiguity(f"is ambiguous: it fits {' and '.join(classes)}; {fix}")
         return fitting[0]
@@ -385,7 +431,7 @@ def _construct(data: Any, annotation: Any, cls: Any) -> Any:
             return model
         if _is_pydantic_time(cls):
             return sys.modules["pydantic"].TypeAdapter(cls).validate_json(encode(data))
-        return _load_dataclass(data, annotation, cls)
+        return _strictly(_load_dataclass, data, annotation, cls)  # its fields never get a string for a path
     except (_Mismatch, RecursionError):
         raise
     except Exception as error:
@@ -427,8 +473,13 @@ def _load_dataclass(data: Any, annotation: Any, cls: Any) -> Any:
 
 
 def _is_converted(cls: type) -> bool:
-    has_members = issubclass(cls, enum.Enum) or dataclasses.is_dataclass(cls) or is_model(cls)
-    return cls in _codecs or has_members or _is_pydantic_time(cls)
+    if _is_built_in_path(cls) or _is_pydantic_time(cls):
+        return _is_strict.get()
+    return cls in _codecs or issubclass(cls, enum.Enum) or dataclasses.is_dataclass(cls) or is_model(cls)
+
+
+def _is_built_in_path(cls: type) -> bool:
+    return issubclass(cls, PurePath) and cls in _codecs and bool(_codecs[cls].expected)
 
 
 def _is_pydantic_time(cls: type) -> bool:
@@ -510,9 +561,10 @@ def _compare(sent: Any, received: Any) -> None:
         same_type = type(received) is cls or isinstance(received, set | frozenset)
     if same_type:
         raise _Mismatch(f"would change from {reprlib.repr(sent)} to {reprlib.repr(received)}; send it in another type")
+    mode = " and set `strict=True`" if _is_built_in_path(cls) and not _is_strict.get() else ""
     raise _Mismatch(
         f"is not JSON: the {cls.__name__} would arrive as {type(received).__name__}; "
-        f"annotate it as {cls.__name__} (for a step, pass `type=`), or convert it"
+        f"annotate it as {cls.__name__} (for a step, pass `type=`){mode}, or convert it"
     )
 
 

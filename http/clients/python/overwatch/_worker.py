@@ -40,7 +40,8 @@ class Worker:
     `placement` of tasks. With `memory_mb`, the `resources` of tasks count against this worker and not its node.
     With `schedules=False`, it leaves the schedules of the app and its rules to other workers.
     Up to `waiting_handlers` (0 to 10,000; default 100, with Django 10) handlers with many steps stay in memory while
-    their tasks wait, which saves their replay.
+    their tasks wait, which saves their replay. Unless it is given, a handler that is not strict stays only while it
+    waits for children, and only in an app without middleware.
     """
 
     def __init__(
@@ -96,7 +97,7 @@ class Worker:
             "identity": api_fields(identity),
             "process_types": isolated,
             "drain_timeout": drain_timeout,
-            "waiting_handlers": self._app._waiting_handlers if waiting_handlers is None else waiting_handlers,
+            "waiting_handlers": waiting_handlers,
         }
         self.id: str | None = None
         """The id of the worker's newest registration, as `overwatch workers` lists it."""
@@ -174,9 +175,9 @@ class Worker:
         exited.set_running_or_notify_cancel()
 
         def read() -> None:
-            with channel.makefile("rb") as lines:
+            with channel.makefile("rb") as stream:
                 try:
-                    executor.read(lines)
+                    executor.read(_channel.executor_messages(stream))
                 finally:
                     with suppress(OSError):
                         channel.shutdown(socket.SHUT_RDWR)

@@ -113,7 +113,7 @@ class OutboxCases:
             eventually(lambda: self.outbox() == ids[:1])
         self.finish(ids)
         batch = proxy.bodies[proxy.requests.index(("POST", "/tasks/batch"))]
-        self.assertEqual([task["id"] for task in json.loads(batch)], ids)
+        self.assertEqual([json.loads(line)["id"] for line in batch.splitlines()], ids)
 
     def test_a_row_keeps_its_dependencies_hooks_and_times(self):
         before = time.time()

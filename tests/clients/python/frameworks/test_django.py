@@ -68,7 +68,7 @@ class DjangoTest(OutboxCases, DatabaseTestCase):
         body = "point = transaction.savepoint(); submit(record.spec('undone')); transaction.savepoint_rollback(point)\n"
         [new] = self.transaction(body + "print(submit(record.spec('new')))", url=proxy.url)
         batches = [x for request, x in zip(proxy.requests, proxy.bodies, strict=True) if request[1] == "/tasks/batch"]
-        self.assertEqual([task["id"] for batch in batches for task in json.loads(batch)], [old, new])
+        self.assertEqual([json.loads(line)["id"] for batch in batches for line in batch.splitlines()], [old, new])
         self.assertEqual([self.client.handle(x).cancel() for x in (old, new)] + self.outbox(), [True, True])
 
     def test_a_strict_project_refuses_a_step_in_a_transaction_but_not_in_that_of_a_test(self):

@@ -34,6 +34,13 @@ class PydanticTest(ConversionCase):
                 self.refuse(file, {"content": b"abc"}, "at content has bytes")
                 self.refuse(Any, cart(**wire), "Cart would arrive as dict")
 
+    def test_a_lenient_task_is_sent_every_default_except_an_unset_none(self):
+        for library in PYDANTIC_VERSIONS:
+            with self.subTest(library.VERSION):
+                fields = {"name": (str | None, None), "email": (str | None, None), "limit": (int, 10)}
+                patch = library.create_model("Patch", **fields, tags=(list[str], library.Field(default_factory=list)))
+                self.check(patch, patch(email=None), {"email": None, "limit": 10, "tags": []})
+
     def test_unset_fields_stay_unset_unless_the_worker_might_give_them_another_value(self):
         for library in PYDANTIC_VERSIONS:
             with self.subTest(library.VERSION):
@@ -44,12 +51,14 @@ class PydanticTest(ConversionCase):
                 batch = library.create_model("Batch", patches=(list[patch], ...))
                 sent = batch(patches=[patch(email=None), patch()])
                 sent.patches[1].tags.append("added later")
-                app, task, arrived = echo_task(batch)
+                app, task, arrived = echo_task(batch, strict=True)
                 run_task(app, task.spec(sent))
                 self.assertEqual(vars(arrived[0].patches[1]), vars(sent.patches[1]))
                 attribute = "model_fields_set" if library.VERSION >= "2" else "__fields_set__"
                 were_set = [getattr(x, attribute) for x in (*arrived[0].patches, sent.patches[0])]
                 self.assertEqual(were_set, [{"email", "kind", "day"}, {"tags", "kind", "day"}, {"email"}])
         if hasattr(pydantic, "AwareDatetime"):
+            self.check(pydantic.AwareDatetime, NOON.isoformat(), NOON.isoformat())
+            self.strict = True
             self.check(pydantic.AwareDatetime, NOON, NOON.isoformat())
             self.refuse(pydantic.AwareDatetime, NOON.replace(tzinfo=None), "timezone")

@@ -87,8 +87,10 @@ class LenientRules(Rules):
             return original
         details = note_of(step).get("error", {})
         if "classes" in details:
+            # Logging code reads these, so `args` has the message and a private attribute is absent.
+            lost = [x for x in details.get("lost", ()) if x != "args" and not x.startswith("_")]
             try:
-                return stored_error(step["name"], step["error"], details)
+                return stored_error(step["name"], step["error"], {**details, "lost": lost})
             except ReplayError:
                 self.tolerate(f"the error of step {step['name']!r} is replayed as one of its base classes")
         return replayed_error(step["name"], step["error"], details)
