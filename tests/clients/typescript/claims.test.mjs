@@ -206,7 +206,7 @@ describe('submits', () => {
       overlapped ||= inFlight++ > 0;
       await new Promise((release) => held.push(release));
       inFlight--;
-      outgoing.end(JSON.stringify({ tasks: JSON.parse(body).map(({ id }) => ({ id })) }));
+      outgoing.end(JSON.stringify({ tasks: body.trim().split('\n').map((line) => ({ id: JSON.parse(line).id })) }));
     });
     const client = new Client({ url, ...options });
     const submits = [client.submit('any', {}, earlier)];

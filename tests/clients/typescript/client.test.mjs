@@ -81,7 +81,7 @@ describe('client', { concurrency: 4 }, () => {
     const sent = [];
     const gateway = await serve(t, async (request, response) => {
       if (request.method === 'GET') return response.end('{"partitions":[{}]}');
-      sent.push(JSON.parse(Buffer.concat(await collect(request)))[0].id);
+      sent.push(JSON.parse(Buffer.concat(await collect(request))).id);
       response.writeHead(504).end('<html>Gateway Timeout</html>');
     });
     const own = new Client({ url: gateway.url, timeout: '2s' });

@@ -49,16 +49,36 @@ describe('many tasks', () => {
     assert.deepEqual(ran, range(150));
   });
 
-  test('a payload reaches its handler unchanged, whatever it resembles', async (t) => {
-    const app = new App({ url: node.url, timeout: '90s' });
-    const echo = app.task('echo', (ctx, payload) => [payload, ctx.context, ctx.parents.map(({ result }) => result[0])]);
-    await start(t, app);
-    const payload = { payload: { payload: [{}] }, text: '\\"}],"payload":{\\', ends: '\\\\', big: 2n ** 63n, long: '😀{['.repeat(2000) };
-    const context = { payload: '{"' };
-    const first = await echo.submit(payload, { context });
-    const second = await echo.submit({}, { dependsOn: [first.id] });
-    assert.deepEqual([await first.result(), await second.result()], [[payload, context, []], [{}, {}, [payload]]]);
-  });
+  /** Adds or removes the length that a node states in front of each claimed payload. */
+  const withLengths = (t, payloads, isStated) =>
+    serve(t, async (incoming, outgoing) => {
+      const { method, url } = incoming;
+      const body = method === 'GET' ? undefined : Buffer.concat(await collect(incoming).catch(() => []));
+      const response = await fetch(node.url + url, { method, body }).catch(() => new Response(null, { status: 503 }));
+      let text = (await response.text()).replace(/("context":\{(?:"payload":"\{\\"")?\},)"payload_bytes":\d+,/g, '$1');
+      for (const json of isStated && url.endsWith('/sync') ? payloads : []) {
+        const member = `"payload":${json},"limit"`;
+        text = text.replace(member, () => `"payload_bytes":${Buffer.byteLength(json)},${member}`);
+      }
+      outgoing.writeHead(response.status).end(text);
+    });
+
+  for (const isStated of [false, true]) {
+    test(`a payload ${isStated ? 'with' : 'without'} a stated length reaches its handler unchanged, whatever it resembles`, async (t) => {
+      const payload = { payload_bytes: 2, payload: { payload: [{}] }, text: '\\"}],"payload":{\\', ends: '\\\\', big: 2n ** 63n };
+      for (const length of range(60)) payload[length] = `${'é'.repeat(length >> 1)}${'x'.repeat(length & 1)}\\"}\\`;
+      payload.long = '😀{['.repeat(20_000);
+      const json = JSON.stringify({ ...payload, big: 'BIG' }).replace('"BIG"', payload.big);
+      const app = new App({ url: (await withLengths(t, [json, '{}'], isStated)).url, timeout: '90s' });
+      const echo = app.task(`echo-${isStated}`, (ctx, given) => [given, ctx.context, ctx.parents.map(({ result }) => result[0])]);
+      const context = { payload: '{"' };
+      const [first, empty] = await Promise.all([echo.submit(payload, { context }), echo.submit({})]);
+      const last = await echo.submit({}, { dependsOn: [first.id] });
+      await start(t, app);
+      const results = await Promise.all([first, empty, last].map((handle) => handle.result()));
+      assert.deepEqual(results, [[payload, context, []], [{}, {}, []], [{}, {}, [payload]]]);
+    });
+  }
 
   for (const isOlder of [false, true]) {
     test(`each caller gets its own outcome from ${isOlder ? 'an older' : 'this'} node`, async (t) => {

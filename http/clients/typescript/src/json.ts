@@ -8,11 +8,18 @@ const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 
 const fits64Bits = (value: bigint) => value >= -(2n ** 63n) && value < 2n ** 64n;
 
+/** It is not recursive, so that V8 inlines it and only containers cost a call. */
 function hasUnsafeNumber(value: unknown): boolean {
   if (typeof value === 'number') return value > Number.MAX_SAFE_INTEGER || value < Number.MIN_SAFE_INTEGER;
-  if (typeof value !== 'object' || value === null) return false;
-  if (Array.isArray(value)) return value.some(hasUnsafeNumber);
-  for (const key in value) if (hasUnsafeNumber((value as Record<string, unknown>)[key])) return true;
+  return typeof value === 'object' && value !== null && containsUnsafeNumber(value);
+}
+
+function containsUnsafeNumber(container: object): boolean {
+  if (Array.isArray(container)) {
+    for (let index = 0; index < container.length; index++) if (hasUnsafeNumber(container[index])) return true;
+    return false;
+  }
+  for (const key in container) if (hasUnsafeNumber((container as Record<string, unknown>)[key])) return true;
   return false;
 }
 

@@ -231,8 +231,8 @@ export class Session {
   }
 
   /** One try. After a failure the transport uses the next address. */
-  async #sync(members: string, waitMs?: number, signal?: AbortSignal): Promise<SyncReply> {
-    const body = `{"worker":${encode(this.#id)}${members}}`;
+  async #sync(members: readonly string[], waitMs?: number, signal?: AbortSignal): Promise<SyncReply> {
+    const body = [`{"worker":${encode(this.#id)}`, ...members, '}'];
     const request = { body, retry: false, timeoutMs: this.#leaseMs / 3, waitMs, signal, decode: decodeKeepingPayloads };
     const reply = (await this.#transport.request<SyncReply>('POST', '/workers/sync', request)).body;
     this.#lastWarning = '';
@@ -356,16 +356,16 @@ export class Session {
 
   async #finishAndClaim(finished: Attempt[], claim = new Map<string, number>()): Promise<void> {
     const waitMs = Math.round(Math.min(CLAIM_WAIT_MS, this.#leaseMs / 3));
-    let reports = '';
-    for (const attempt of finished) reports += `${reports && ','}${attempt.report(attempt.outcome).json}`;
+    const members: string[] = [];
+    for (const attempt of finished) members.push(members.length ? ',' : ',"finish":[', attempt.report(attempt.outcome).json);
+    if (finished.length) members.push(']');
     let counts = '';
     for (const [taskType, count] of claim) counts += `${counts && ','}"${taskType}":${count}`;
-    const outcomes = reports && `,"finish":[${reports}]`;
-    const claims = counts && `,"claim":{${counts}},"wait":${waitMs / 1000}`;
+    if (counts) members.push(`,"claim":{${counts}},"wait":${waitMs / 1000}`);
     const sentAt = performance.now();
     let reply: SyncReply;
     try {
-      reply = await (claims ? this.#sync(outcomes + claims, waitMs, this.#abortClaims.signal) : this.#sync(outcomes));
+      reply = await (counts ? this.#sync(members, waitMs, this.#abortClaims.signal) : this.#sync(members));
     } catch (error) {
       // A proxy, or a node with a low http.max-body-mb, refuses a whole request for its size.
       const [only] = finished;
@@ -535,7 +535,7 @@ export class Session {
         return { attempt, json, count, progress };
       });
     const sentAt = performance.now();
-    const reply = await this.#sync(`,"heartbeat":[${reports.map(({ json }) => json)}]`).catch((error) => {
+    const reply = await this.#sync([`,"heartbeat":[${reports.map(({ json }) => json)}]`]).catch((error) => {
       this.#warn(`a heartbeat failed: ${messageOf(error)}`);
     });
     const rejected = new Set(reply?.rejected.map(({ field }) => Number(field.split('/')[2])));

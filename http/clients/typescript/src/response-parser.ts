@@ -9,7 +9,7 @@ const FRAMING = /\r\n(content-length|transfer-encoding|connection):[ \t]*([^\r]*
 export interface ResponseListener {
   /** `head` is the status line and the headers. */
   onHead(status: number, head: string): void;
-  /** `piece` is valid only during the call. `last` is set if no more can follow. */
+  /** `piece` is valid only until the next read of any socket. `last` is set if this read completes the response. */
   onBody(piece: Buffer, last: boolean): void;
 }
 

@@ -69,7 +69,7 @@ class RunContext implements Context {
     this.subsystem = assignment.subsystem;
     this.priority = assignment.priority;
     this.tags = assignment.tags;
-    this.payload = typeof payload === 'string' ? (decode(payload) as Context['payload']) : payload;
+    this.payload = typeof payload === 'string' ? {} : payload; // see `Run.execute`
     this.context = assignment.context;
     this.parents = assignment.parents;
     this.timeoutMs = assignment.timeoutMs;
@@ -154,6 +154,8 @@ export class Run implements StepHost {
   /** The handler that an earlier attempt has started, and when. */
   #started: { execute: () => unknown; at: number } | undefined;
   #rollback: Rollback | undefined;
+  /** It is parsed last, so that the payloads of a large claim do not all survive a garbage collection. */
+  #unparsedPayload: string | undefined;
 
   /** `poll` delivers a stop that waits for the event loop. */
   constructor(
@@ -164,6 +166,7 @@ export class Run implements StepHost {
   ) {
     this.steps = new Steps(this, assignment, store);
     this.ctx = new RunContext(this, assignment, report);
+    if (typeof assignment.payload === 'string') this.#unparsedPayload = assignment.payload;
   }
 
   get signal(): AbortSignal {
@@ -223,6 +226,8 @@ export class Run implements StepHost {
     return this.within('middleware, canHandle or a rollback hook', async () => {
       try {
         this.throwIfStopped();
+        if (this.#unparsedPayload) this.ctx.payload = decode(this.#unparsedPayload) as Context['payload'];
+        this.#unparsedPayload = undefined;
         if (this.ctx.rollingBack) this.ctx.payload = await this.steps.records.load();
         const result = await this.#call(app, 0);
         if (this.steps.suspended) throw new SuspendedError(); // middleware has caught it

@@ -2,15 +2,15 @@
 
 import * as net from 'node:net';
 import * as tls from 'node:tls';
+import { type Body, chunksOf } from './body';
 import { type ResponseListener, ResponseParser } from './response-parser';
 
 const IDLE_MS = 2000; // a node closes idle connections after 5 s or more
 const TCP_KEEP_ALIVE_MS = 60_000;
+const JOINED_BYTES = 16_384; // up to here, copying a body costs less than writing it as a second chunk
 
 // For all sockets of this thread: each read is parsed before the next.
 const READ_BUFFER = Buffer.allocUnsafe(65_536);
-
-export type Body = string | readonly Buffer[];
 
 /** Gets `onEnd` or `onError` once, and nothing after that. Neither is called during `SocketPool.send`. */
 export interface RequestListener extends ResponseListener {
@@ -33,7 +33,7 @@ export class HttpSocket {
   connected = false;
   idleSince = 0;
   #request: { listener: RequestListener; parser: ResponseParser } | undefined;
-  #firstRequest: string | Buffer = '';
+  #firstRequest: Body = '';
 
   constructor(
     { url, ca, connectMs }: Destination,
@@ -50,7 +50,8 @@ export class HttpSocket {
       .on(secure ? 'secureConnect' : 'connect', () => {
         clearTimeout(timer);
         this.connected = true;
-        this.socket.setNoDelay().setKeepAlive(true, TCP_KEEP_ALIVE_MS).write(this.#firstRequest);
+        this.socket.setNoDelay().setKeepAlive(true, TCP_KEEP_ALIVE_MS);
+        this.#write(this.#firstRequest);
         this.#firstRequest = '';
       })
       .on('error', (error) => this.abort(error))
@@ -65,9 +66,10 @@ export class HttpSocket {
       });
   }
 
-  send(request: string | Buffer, listener: RequestListener): void {
+  send(request: Body, listener: RequestListener): void {
     this.#request = { listener, parser: new ResponseParser(listener) };
-    if (this.connected) this.socket.ref().write(request);
+    this.socket.ref();
+    if (this.connected) this.#write(request);
     else this.#firstRequest = request;
   }
 
@@ -77,6 +79,17 @@ export class HttpSocket {
     this.#request = undefined;
     this.socket.destroy();
     listener?.onError(error);
+  }
+
+  /** Node.js encodes the corked strings into one buffer, which it frees without the garbage collector. */
+  #write(request: Body): void {
+    if (typeof request === 'string') {
+      this.socket.write(request);
+      return;
+    }
+    this.socket.cork();
+    for (const chunk of request) this.socket.write(chunk);
+    this.socket.uncork();
   }
 
   #receive(bytes: Buffer): boolean {
@@ -111,15 +124,16 @@ export class SocketPool {
 
   constructor(destination: Destination) {
     this.#destination = destination;
-    this.#afterPath = ` HTTP/1.1\r\nhost: ${destination.url.host}\r\n${destination.headers}content-length: `;
+    this.#afterPath = ` HTTP/1.1\r\nhost: ${destination.url.host}\r\n${destination.headers}`;
   }
 
   /** `path` is percent-encoded. The result belongs to this request until the listener's last call. */
-  send(method: string, path: string, body: Body, listener: RequestListener): HttpSocket {
+  send(method: string, path: string, body: Body, contentType: string, listener: RequestListener): HttpSocket {
     const socket = this.#takeIdle() ?? new HttpSocket(this.#destination, this.#idle);
-    const bytes = typeof body === 'string' ? Buffer.byteLength(body) : body.reduce((sum, { length }) => sum + length, 0);
-    const head = `${method} ${path}${this.#afterPath}${bytes}\r\n\r\n`;
-    socket.send(typeof body === 'string' ? head + body : Buffer.concat([Buffer.from(head), ...body]), listener);
+    const chunks = typeof body === 'string' ? [body] : chunksOf(body);
+    const bytes = chunks.reduce((sum, chunk) => sum + Buffer.byteLength(chunk), 0);
+    const head = `${method} ${path}${this.#afterPath}content-type: ${contentType}\r\ncontent-length: ${bytes}\r\n\r\n`;
+    socket.send(chunks.length === 1 && bytes <= JOINED_BYTES ? head + chunks[0] : [head, ...chunks], listener);
     return socket;
   }
 

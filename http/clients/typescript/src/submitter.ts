@@ -1,18 +1,17 @@
 // Combines concurrent submits into batch requests. Client-chosen ids make every batch safe to repeat.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Body } from './body';
 import { ApiError, errorFromProblem, OutcomeUnknownError, type Problem, UnavailableError } from './errors';
 import type { Fields } from './fields';
 import { newId } from './ids';
 import { encode } from './json';
-import type { Body } from './sockets';
 import type { Transport } from './transport';
 
 const BATCH_TASKS = 1000;
 const BATCH_BYTES = 1_000_000; // below the default body limit of nginx
 const OVERLAPPING_BATCHES = 2; // the node syncs one to disk while the other is on its way
 const EAGER_BYTES = 128 << 10; // such a batch leaves at once, so that the node stores it while callers encode the next
-const LARGE_TASK_CHARACTERS = 2048; // from here on, encoding a task as UTF-8 once is cheaper than measuring it twice
 const QUEUE_BYTES = 256 << 20;
 const ID_BYTES = 48;
 const RETRY_MS = 200;
@@ -25,7 +24,7 @@ interface Pending {
   id: string | undefined;
   taskType: string;
   /** JSON without the opening brace, which `head` has together with an assigned id. */
-  body: string | Buffer;
+  body: string;
   head: string;
   bytes: number;
   anyPartition: boolean;
@@ -65,8 +64,8 @@ export class Submitter {
   submit(fields: Fields): Promise<string> {
     return new Promise((resolve, reject) => {
       const json = encode(fields);
-      const body = json.length < LARGE_TASK_CHARACTERS ? json.slice(1) : Buffer.from(json).subarray(1);
-      const bytes = Buffer.byteLength(body) + ID_BYTES;
+      const bytes = Buffer.byteLength(json) + ID_BYTES;
+      const body = json.slice(1);
       if (this.#queue.length && this.#queuedBytes + bytes > QUEUE_BYTES) {
         throw new UnavailableError('256 MiB of submits are waiting to be sent; await some of them first', 'overloaded');
       }
@@ -126,9 +125,9 @@ export class Submitter {
     try {
       if (!this.#partitions) await this.#countPartitions();
       this.#assignIds(batch);
-      const body = batchBody(batch);
+      const request = { body: batchBody(batch), contentType: 'application/x-ndjson' };
       type Receipts = { tasks: { id: string; error?: Problem }[] };
-      const { tasks } = (await this.#transport.request<Receipts>('POST', '/tasks/batch', { body })).body;
+      const { tasks } = (await this.#transport.request<Receipts>('POST', '/tasks/batch', request)).body;
       for (const [index, task] of batch.entries()) {
         const receipt = tasks[index];
         if (!receipt) throw new OutcomeUnknownError('the response lists too few tasks');
@@ -189,19 +188,11 @@ export class Submitter {
   }
 }
 
+/** One task per line: a node splits that without reading the JSON. */
 function batchBody(batch: readonly Pending[]): Body {
-  const pieces: Buffer[] = [];
-  let text = '[';
-  for (const [index, { head, body }] of batch.entries()) {
-    text += index ? `,${head}` : head;
-    if (typeof body === 'string') {
-      text += body;
-    } else {
-      pieces.push(Buffer.from(text), body);
-      text = '';
-    }
-  }
-  return pieces.length ? [...pieces, Buffer.from(`${text}]`)] : `${text}]`;
+  const pieces: string[] = [];
+  for (const { head, body } of batch) pieces.push(head, body, '\n');
+  return pieces;
 }
 
 function fail(task: Pending, error: unknown): void {

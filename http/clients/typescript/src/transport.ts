@@ -3,17 +3,19 @@
 import { readFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { type Body, ReceivedBody } from './body';
 import { errorFromProblem, messageOf, OutcomeUnknownError, type Problem, UnavailableError } from './errors';
 import { milliseconds } from './fields';
 import { decode } from './json';
 import { headerOf } from './response-parser';
-import { type Body, SocketPool } from './sockets';
+import { SocketPool } from './sockets';
 import type { ClientOptions } from './types';
 
 const API = '/api/overwatch';
 const LOCAL_URL = 'http://127.0.0.1:8765';
 const CONNECT_MS = 5000;
 const MAX_PAUSE_MS = 1000;
+const NO_BYTES = Buffer.alloc(0);
 const CERTIFICATE_ERROR = /CERT|ISSUER|SIGNATURE/; // in an error's code
 
 // For error responses without the API's error object, such as those of a proxy.
@@ -62,10 +64,11 @@ function normalizeUrl(text: string): string {
 }
 
 export interface RequestOptions {
-  /** JSON text, or its bytes in pieces. */
   body?: Body;
-  /** Replaces `decode` for a successful response. */
-  decode?: (text: string) => unknown;
+  /** Default: `application/json`. */
+  contentType?: string;
+  /** Replaces `decode` for a successful response. It must keep no reference to the bytes. */
+  decode?: (bytes: Buffer) => unknown;
   /** If false, the request is repeated only if it certainly had no effect. */
   idempotent?: boolean;
   /** If false, one address is tried, once. */
@@ -105,7 +108,7 @@ export class Transport {
 
   constructor({ urls, key, ca, timeoutMs }: Settings) {
     this.timeoutMs = timeoutMs;
-    const headers = `content-type: application/json\r\n${key ? `authorization: Bearer ${key}\r\n` : ''}`;
+    const headers = key ? `authorization: Bearer ${key}\r\n` : '';
     const connectMs = Math.ceil(Math.min(CONNECT_MS, timeoutMs));
     this.#addresses = urls.map((url) => {
       const root = new URL(url + API);
@@ -155,14 +158,14 @@ export class Transport {
 
   /** One try. It rejects only if the node refuses the request. */
   #exchange<T>(address: Address, method: string, path: string, options: RequestOptions, limitMs: number) {
-    const { body = '', signal, stream } = options;
+    const { body = '', contentType = 'application/json', signal, stream } = options;
     return new Promise<Reply<T> | Failure>((resolve, reject) => {
       let ended = false;
       let status = 0;
       let head = '';
-      let text = '';
+      let whole: Buffer = NO_BYTES; // a body that one read has brought
+      let received: ReceivedBody | undefined;
       let events: Readable | undefined;
-      const pieces: Buffer[] = [];
       const header = (name: string) => headerOf(head, name);
       const abort = () => ended || connection.abort(new Error('aborted'));
       const end = () => {
@@ -170,7 +173,7 @@ export class Transport {
         clearTimeout(timer);
         signal?.removeEventListener('abort', abort);
       };
-      const connection = address.pool.send(method, address.prefix + path, body, {
+      const connection = address.pool.send(method, address.prefix + path, body, contentType, {
         onHead(statusCode, lines) {
           status = statusCode;
           head = lines;
@@ -182,8 +185,8 @@ export class Transport {
         },
         onBody(piece, last) {
           if (events) events.push(Buffer.from(piece)) || connection.socket.pause();
-          else if (last && !pieces.length) text = piece.toString();
-          else pieces.push(Buffer.from(piece));
+          else if (last && !received) whole = piece;
+          else (received ??= new ReceivedBody(Number(header('content-length')) || 0)).append(piece);
         },
         onError(cause) {
           end();
@@ -199,13 +202,13 @@ export class Transport {
             events.push(null);
             return;
           }
-          if (pieces.length) text = Buffer.concat(pieces).toString();
-          const decoded = status === 204 ? null : tryDecode(text, status < 300 ? options.decode : undefined);
+          const bytes = received?.bytes ?? whole;
+          const decoded = status === 204 ? null : tryDecode(bytes, status < 300 ? options.decode : undefined);
           if (status < 300 && (decoded === undefined || stream)) {
-            return resolve({ error: new OutcomeUnknownError(`not a response of Overwatch: ${text.slice(0, 80)}`) });
+            return resolve({ error: new OutcomeUnknownError(`not a response of Overwatch: ${bytes.toString('utf8', 0, 80)}`) });
           }
           if (status < 300) return resolve({ body: decoded as T, header });
-          const error = errorFromProblem(problemOf(status, text, decoded));
+          const error = errorFromProblem(problemOf(status, bytes.toString(), decoded));
           const retryAfterMs = status === 429 ? Number(header('retry-after')) * 1000 || 0 : 0;
           if (error instanceof UnavailableError) resolve({ error, retryAfterMs });
           else reject(error);
@@ -218,9 +221,9 @@ export class Transport {
   }
 }
 
-function tryDecode(text: string, parse = decode): unknown {
+function tryDecode(bytes: Buffer, parse: RequestOptions['decode']): unknown {
   try {
-    return parse(text);
+    return parse ? parse(bytes) : decode(bytes.toString());
   } catch {
     return undefined;
   }

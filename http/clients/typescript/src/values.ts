@@ -103,7 +103,11 @@ function isPlainData(value: unknown, depth: number): boolean {
   if (typeof value === 'string') return true;
   if (typeof value === 'number') return Number.isFinite(value);
   if (typeof value !== 'object') return typeof value !== 'function' && typeof value !== 'symbol';
-  if (value === null) return true;
+  return value === null || isPlainContainer(value, depth);
+}
+
+/** Apart from `isPlainData`, so that V8 inlines that and only containers cost a call. */
+function isPlainContainer(value: object, depth: number): boolean {
   if (depth >= MAX_DEPTH || (value as { toJSON?: unknown }).toJSON !== undefined) return false;
   if (codecs.size) for (const codec of codecs.values()) if (codec.is(value)) return false;
   if (Array.isArray(value)) {
@@ -115,11 +119,12 @@ function isPlainData(value: unknown, depth: number): boolean {
   return true;
 }
 
-function hasCodecValue(json: unknown): boolean {
-  if (typeof json !== 'object' || json === null) return false;
+const hasCodecValue = (json: unknown): boolean => typeof json === 'object' && json !== null && containsCodecValue(json);
+
+function containsCodecValue(json: object): boolean {
   if (Array.isArray(json)) return json.some(hasCodecValue);
-  if (!isPlain(json)) return false;
-  for (const key in json) if (key === TAG || hasCodecValue(json[key])) return true;
+  if (json.constructor !== Object && !isPlain(json)) return false; // the first test takes less time
+  for (const key in json) if (key === TAG || hasCodecValue((json as Record<string, unknown>)[key])) return true;
   return false;
 }
 
