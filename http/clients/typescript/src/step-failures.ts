@@ -63,23 +63,24 @@ class Capture {
       const json = encode(toJson(value, 'error'));
       const bytes = Buffer.byteLength(json) + keyBytes;
       if (bytes > this.bytes * share || /\\ud[89a-f]/.test(json)) return undefined;
-      if (this.exact && !isDeepStrictEqual(fromJson(decode(json), 'error'), value)) return undefined;
+      const copy = decode(json);
+      if (this.exact && !isDeepStrictEqual(fromJson(copy, 'error'), value)) return undefined;
       this.bytes -= bytes;
-      return decode(json);
+      return copy;
     } catch {
       return undefined;
     }
   }
 
-  /** Keeps the properties that fit, and names the others. */
-  members(source: object, keys: readonly string[]): { kept: Record<string, unknown>; lost: string[] } {
+  /** Keeps the properties that fit, and returns the values of the others by name. */
+  members(source: object, keys: readonly string[]): { kept: Record<string, unknown>; lost: Map<string, unknown> } {
     const kept: [string, unknown][] = [];
-    const lost: string[] = [];
+    const lost = new Map<string, unknown>();
     for (const key of keys) {
       const value = readProperty(source, key);
       if (value === undefined) continue;
       const json = this.take(() => value, 1 / 2, Buffer.byteLength(key) + 4);
-      if (json === undefined) lost.push(key);
+      if (json === undefined) lost.set(key, value);
       else kept.push([key, json]);
     }
     return { kept: Object.fromEntries(kept), lost };
@@ -92,7 +93,8 @@ class Capture {
     for (let type = Object.getPrototypeOf(source); type && Object.getPrototypeOf(type); type = Object.getPrototypeOf(type)) {
       for (const key of Object.getOwnPropertyNames(type)) if (key !== 'constructor') keys.add(key);
     }
-    const { kept, lost } = this.members(source, [...keys]);
+    const { kept, lost: others } = this.members(source, [...keys]);
+    const lost = [...others.keys()];
     const fits = Buffer.byteLength(encode(lost)) <= LIST_BYTES && this.take(() => lost, 1 / 2) !== undefined;
     this.bytes -= LIST_BYTES / 4;
     return { kept, lost: fits ? lost : true };
@@ -121,8 +123,7 @@ export function errorDetails(error: unknown, exact: boolean, bytes = MEMBER_BYTE
   const foreign = types.filter((type) => !KNOWN_CLASSES.includes(type)).length;
   const { kept, lost } = capture.members(error, Object.getOwnPropertyNames(error).filter((key) => !IN_TEXT.includes(key)));
   const details: ErrorDetails = { classes, foreign, name: String(error.name), members: kept, lost: [] };
-  for (const key of lost) {
-    const value = readProperty(error, key);
+  for (const [key, value] of lost) {
     const isRecord = typeof value === 'object' && value !== null && !(Symbol.iterator in value) && !(value instanceof Date);
     const part = isRecord ? capture.part(value) : undefined;
     if (!part) details.lost?.push(key);

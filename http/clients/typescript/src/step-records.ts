@@ -128,12 +128,13 @@ export class StepRecords {
   loaded: boolean;
   /** Whether the handler asks for strict steps. */
   wantsStrict = false;
-  /** An estimate of the memory that the records take. */
-  bytes = 0;
   /** Returns the writes that must precede the next one. */
   takePreamble: () => string[] = () => [];
   readonly #stored = new Map<string, StoredStep>();
   readonly #queue: Part[] = [];
+  /** The results that `#resultBytes` lacks. Only a handler that is kept alive needs their size. */
+  readonly #unmeasured: unknown[] = [];
+  #resultBytes = 0;
   #loading: Promise<Record<string, unknown>> | undefined;
   #readUpTo = 0;
   #highestNumber = 0;
@@ -156,6 +157,16 @@ export class StepRecords {
 
   get size(): number {
     return this.#stored.size;
+  }
+
+  /** An estimate of the memory that the records take. It is infinite if the handler has made a result circular. */
+  get bytes(): number {
+    try {
+      for (const result of this.#unmeasured.splice(0)) this.#resultBytes += encode(result).length;
+    } catch {
+      this.#resultBytes = Number.POSITIVE_INFINITY;
+    }
+    return this.size * RECORD_BYTES + this.#resultBytes;
   }
 
   /** A task keeps the mode of its first write. Until its records are loaded, it counts as lenient. */
@@ -294,8 +305,7 @@ export class StepRecords {
     const known = this.#stored.get(label);
     if (added && known && known.status !== 'waiting') return;
     if (!known) added?.push(step);
-    if (!known) this.bytes += RECORD_BYTES;
-    if (step.result && !known?.result) this.bytes += encode(step.result).length;
+    if (step.result && !known?.result) this.#unmeasured.push(step.result);
     this.#highestNumber = Math.max(this.#highestNumber, step.number);
     this.#stored.set(label, step);
   }

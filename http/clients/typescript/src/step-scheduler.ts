@@ -87,7 +87,7 @@ type Blocked = { condition: Condition; resume(): void; fail(error: unknown): voi
 type Failure = { entry: Entry; error: unknown; failed: readonly StoredStep[]; calls: number };
 
 /** The calls that a later attempt can take over, because their records hold their whole state. */
-const CONTINUABLE = ['child', 'result', 'sleep', 'wait'];
+const CONTINUABLE = ['child', 'first', 'result', 'sleep', 'wait'];
 
 export const forever = <T>(): Promise<T> => new Promise(() => {});
 

@@ -18,6 +18,7 @@ export class WaitingRuns {
     const { id } = run.ctx;
     const { bytes } = run.steps.records;
     this.#remove(id);
+    if (bytes > MAX_BYTES) return;
     this.#runs.set(id, { run, bytes, expiry: setTimeout(() => this.#remove(id), MAX_IDLE_MS).unref() });
     this.#bytes += bytes;
     for (const oldest of this.#runs.keys()) {
