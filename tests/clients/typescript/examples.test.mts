@@ -111,6 +111,15 @@ test('a rollback follows a failure or a stop, and its own failure is final', asy
   assert.deepEqual(undone, ['failed', 'stuck', 'stopped']);
 });
 
+test('code that was written for the types of version 0.3.0 compiles', () => {
+  const notify = (id: string): Promise<void> => app.client.handle(id).signal('go');
+  const isRepeat = async (id: string): Promise<boolean> => (await app.client.handle(id).signal('go')).existing;
+  assert.notEqual(notify, isRepeat);
+  const key: string | undefined = report.spec({}, { concurrency: { key: 'db' } }).concurrency?.key;
+  const ofList = report.spec({}, { rate: [{ key: 'mail' }, { key: 'all', per: '1s' }] }).rate?.key;
+  assert.deepEqual([key, ofList], ['db', undefined]);
+});
+
 describe('with a node', { timeout: 200_000 }, () => {
   let node: LocalNode;
   let worker: Worker;

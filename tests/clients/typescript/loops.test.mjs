@@ -33,7 +33,7 @@ describe('handlers that are kept alive', { concurrency: true }, () => {
       const page = app.task(`page-${strict}-${workers}`, (_, { index }) => index);
       const effects = [];
       let lateReplays = 0;
-      const pages = app.task(`pages-${strict}-${workers}`, async (ctx) => {
+      const pages = app.task(`pages-${strict}-${workers}`, strict ? {} : { keepAlive: true }, async (ctx) => {
         if (effects.length > PAGES / 3) lateReplays++;
         let sum = 0;
         for (let index = 0; index < PAGES; index++) {
@@ -55,6 +55,32 @@ describe('handlers that are kept alive', { concurrency: true }, () => {
     });
   }
 
+  test('a loop over waitForFirst is not replayed', async (t) => {
+    const app = createApp();
+    const echo = app.task('echo', (_, { round }) => sleep(50, round));
+    let starts = 0;
+    const task = app.task('rounds', { keepAlive: true }, async (ctx) => {
+      starts++;
+      const winners = [];
+      for (let round = 0; round < 9; round++) {
+        const children = round % 3 === 1 ? [await ctx.submit('echo', echo.spec({ round }), { item: round })] : [];
+        const { kind, value } = await ctx.waitForFirst('next', { signals: ['go'], children, timeout: round % 3 ? '1h' : '150ms', item: round });
+        winners.push(value ?? kind);
+        await ctx.step('note', () => rounds.push(round), { item: round });
+      }
+      return winners;
+    });
+    const rounds = [];
+    await start(t, app);
+    const handle = await task.submit();
+    for (const round of [2, 5, 8]) {
+      await until(() => rounds.length === round);
+      await suspended(handle, 'signal:go');
+      await handle.signal('go', round);
+    }
+    assert.deepEqual([await handle.result(), starts], [['timeout', 1, 2, 'timeout', 4, 5, 'timeout', 7, 8], 1]);
+  });
+
   test('middleware sees every attempt, and rules out a kept handler unless the task asks for it', async (t) => {
     const app = createApp();
     const attempts = [];
@@ -71,6 +97,19 @@ describe('handlers that are kept alive', { concurrency: true }, () => {
     assert.deepEqual([await (await replayed.submit()).result(), starts], [2, 2]);
     assert.deepEqual([await (await kept.submit()).result(), starts], [2, 3]);
     assert.deepEqual(attempts, [1, 2, 1, 2]);
+  });
+
+  test('a lenient handler is replayed at every wake-up, as in version 0.3.0', async (t) => {
+    const app = createApp({ strict: false });
+    let starts = 0;
+    const task = app.task('lenient', async (ctx) => {
+      starts++;
+      for (let count = 0; count < 40; count++) await ctx.step('fill', () => {});
+      await ctx.sleep('pause', '300ms');
+    });
+    await start(t, app);
+    await (await task.submit()).result();
+    assert.equal(starts, 2);
   });
 
   test('a handler that makes a call between two attempts is replayed', async (t) => {

@@ -416,6 +416,36 @@ describe('worker', { concurrency: 6 }, () => {
     assert.equal(await (await limited.submit()).result({ timeout: '90s' }), 2);
   });
 
+  for (const where of ['handler', 'lenient-step', 'strict-step']) {
+    test(`a ${where} that holds its limit and throws RetryAfterError spends no attempt`, async (t) => {
+      const app = createApp({ strict: where === 'strict-step' });
+      const calls = [];
+      const send = async (ctx) => {
+        if (calls.push(Date.now()) > 2) return 'sent';
+        await app.client.handle(ctx.id).holdLimit('300ms');
+        throw new RetryAfterError('HTTP 429', '300ms');
+      };
+      const options = { ...ONCE, rate: { key: where, limit: 100, per: '1s' } };
+      const mail = app.task(`mail-${where}`, options, (ctx) => (where === 'handler' ? send(ctx) : ctx.step('send', () => send(ctx))));
+      await start(t, app);
+      const handle = await mail.submit();
+      assert.equal(await handle.result({ timeout: '90s' }), 'sent');
+      assert.ok(calls[1] - calls[0] >= 290 && calls[2] - calls[1] >= 290, `called at ${calls}`);
+      assert.match(await logText(handle), /HTTP 429/);
+    });
+  }
+
+  test('a hold excuses only RetryAfterError, and only in its own attempt', async (t) => {
+    const app = createApp();
+    const task = app.task('unexcused', { ...ONCE, concurrency: { key: 'unexcused', limit: 5 } }, async (ctx, { broken }) => {
+      if (ctx.attempt === 1) await app.client.handle(ctx.id).holdLimit('10ms');
+      throw broken ? new Error(`broken in ${ctx.attempt}`) : new RetryAfterError(`busy in ${ctx.attempt}`, '10ms');
+    });
+    await start(t, app);
+    await assert.rejects((await task.submit({ broken: true })).result({ timeout: '90s' }), /broken in 1/);
+    await assert.rejects((await task.submit({})).result({ timeout: '90s' }), /busy in 2/);
+  });
+
   test('a worker has its own labels and memory', async (t) => {
     const app = createApp();
     const labels = { gpu_size: 'large' };

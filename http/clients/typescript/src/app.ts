@@ -48,7 +48,8 @@ export interface TaskDefinition extends Omit<TaskOptions, 'id'>, Partial<Pick<Ti
   strict?: boolean;
   /**
    * Whether a worker keeps a suspended handler in memory, and continues it instead of replaying it. It then keeps what
-   * middleware has set up for its first attempt. Default: once the task has 32 records, if the app has no middleware.
+   * middleware has set up for its first attempt. Default: once a strict task has 32 records, if the app has no
+   * middleware.
    */
   keepAlive?: boolean;
 }

@@ -29,6 +29,7 @@ export type Outcome = (
   | { result: string }
   | { message: string; retryable: boolean; retryAfterMs?: number }
   | { suspended: true }
+  | { released: true }
 ) & { seconds?: number };
 
 export type Command = { kind: 'run'; assignments: Assignment[] } | { kind: 'stop'; key: string; reason: StopReason };
@@ -171,6 +172,8 @@ export class Attempt {
       this.outcome = resultMembers(outcome.result, outcome.seconds);
     } else if ('suspended' in outcome) {
       this.outcome = `,"status":"suspended"${time}`;
+    } else if ('released' in outcome) {
+      this.outcome = `,"status":"released"${time}`;
     } else if (this.handBack && !this.refused) {
       this.outcome = ',"status":"released"';
     } else {

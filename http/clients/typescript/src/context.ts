@@ -15,7 +15,10 @@ export class AttemptStoppedError extends OverwatchError {
   }
 }
 
-/** Throw this in a handler to fail the attempt and choose the delay before the next, up to 24 days. */
+/**
+ * Throw this in a handler to fail the attempt and choose the delay before the next, up to 24 days. After
+ * `TaskHandle.holdLimit` for its own task, the attempt does not count, and the next one waits for the hold instead.
+ */
 export class RetryAfterError extends OverwatchError {
   readonly delayMs: number;
 

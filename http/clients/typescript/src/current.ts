@@ -13,6 +13,7 @@ export interface Scope {
   readonly run: {
     readonly ctx: Context;
     readonly ended: boolean;
+    holdsLimit: boolean;
     readonly steps: InputKeeper & { readonly records: { readonly strict: boolean } };
   };
   /** Names the surroundings if they are not the handler itself, such as a step. */

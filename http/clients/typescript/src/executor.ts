@@ -76,6 +76,9 @@ export class Executor {
         if (run.canContinue) this.#waiting.keep(run);
       } else if (cause instanceof AttemptStoppedError && run.stopped) {
         outcome = { message: `stopped: ${cause.reason}`, retryable: true };
+      } else if (error instanceof RetryAfterError && run.holdsLimit && !run.stopped) {
+        run.ctx.log(`released until the hold of its limit ends: ${describe(error)}`, { level: 'warning' });
+        outcome = { released: true };
       } else {
         run.ctx.log(inspect(error, { depth: 4 }), { level: 'error' });
         const retryAfterMs = error instanceof RetryAfterError ? error.delayMs : undefined;

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection } from './connection';
+import { scopes } from './current';
 import { ConflictError, TaskCancelledError, TaskFailedError, TaskHeldError } from './errors';
 import { type Fields, fromApi, milliseconds, pathOf, toApi } from './fields';
 import { newMessageId } from './message-ids';
@@ -19,6 +20,9 @@ interface WaitOptions {
   timeout?: Duration;
   signal?: AbortSignal;
 }
+
+/** It is also `void`, so that callers which expect `Promise<void>` compile. */
+type SignalReceipt = { existing: boolean } & void;
 
 /** Refers to a submitted task. */
 export class TaskHandle<Result = unknown> {
@@ -69,10 +73,13 @@ export class TaskHandle<Result = unknown> {
 
   /**
    * Starts no task that shares a limit with this running task for `duration`, which is 1 ms to 30 days. `name` is like
-   * `rate:mail`; the default is the task's first rate, or else its first other limit.
+   * `rate:mail`; the default is the task's first rate, or else its first other limit. If the task's own handler calls
+   * this and then throws `RetryAfterError`, the attempt does not count against `maxAttempts`.
    */
   async holdLimit(duration: Duration, name?: string): Promise<void> {
     await this.#connection.sendNew('POST', `${this.#path}/hold-limit`, { body: toApi({ for: duration, name }) });
+    const run = scopes.getStore()?.run;
+    if (run?.ctx.id === this.id) run.holdsLimit = true;
   }
 
   /**
@@ -81,7 +88,7 @@ export class TaskHandle<Result = unknown> {
    * id, which is stable inside a step; without an id, equal data counts as a repeat. Throws `ConflictError` if the task
    * has ended without the signal.
    */
-  async signal(name: string, data: unknown = null, { messageId }: { messageId?: string } = {}): Promise<{ existing: boolean }> {
+  async signal(name: string, data: unknown = null, { messageId }: { messageId?: string } = {}): Promise<SignalReceipt> {
     const body = toJson(data, 'data');
     const id = messageId ?? (this.#connection.givesMessageIds ? newMessageId(this.id, name, body) : undefined);
     const path = this.#path + pathOf('signals', name);
@@ -91,7 +98,7 @@ export class TaskHandle<Result = unknown> {
       const fix = 'to send equal data twice, give each signal a messageId or set strict: true on the app';
       console.warn(`overwatch: task ${this.id} already has the signal '${name}' with this data, so it is ignored; ${fix}`);
     }
-    return { existing };
+    return { existing } as SignalReceipt;
   }
 
   /** Yields the task's durable steps and signals, oldest first. */

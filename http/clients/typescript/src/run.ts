@@ -147,6 +147,8 @@ export class Run implements StepHost {
   readonly ctx: RunContext;
   readonly steps: Steps;
   ended = false;
+  /** Whether this attempt has held one of its task's limits. */
+  holdsLimit = false;
   /** Replaces the run of the handler, for a replay in a test. */
   #rehearse: ((handler: () => unknown) => Promise<unknown>) | undefined;
   #controller: AbortController | undefined; // created on demand: it costs more than the rest of a short attempt
@@ -211,6 +213,7 @@ export class Run implements StepHost {
   /** Takes over a later attempt of the suspended task. Resolves with false if that needs a replay in a new run. */
   async continueAs(assignment: Assignment): Promise<boolean> {
     this.ctx.moveTo(assignment);
+    this.holdsLimit = false;
     const canContinue = await this.steps.catchUp(assignment).catch(() => false); // the replay reports the error
     this.ended = !canContinue;
     return canContinue;
@@ -270,7 +273,7 @@ export class Run implements StepHost {
     const { strict, keepAlive } = registration;
     this.steps.records.wantsStrict = strict;
     // Middleware may give each attempt resources of its own, which a handler from an earlier attempt would not see.
-    if (keepAlive ?? !app.middleware.length) this.steps.continuesFrom = keepAlive ? 0 : KEEP_ALIVE_RECORDS;
+    if (keepAlive ?? (strict && !app.middleware.length)) this.steps.continuesFrom = keepAlive ? 0 : KEEP_ALIVE_RECORDS;
     if (this.#started && this.steps.canContinue) return this.#runHandler(this.#started.execute);
     for (const handler of registration.handlers) {
       if (handler.canHandle && !(await handler.canHandle(ctx, ctx.payload))) continue;

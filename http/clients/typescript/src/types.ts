@@ -74,9 +74,9 @@ export interface TaskOptions {
   onDependencyFailure?: 'fail' | 'cancel' | 'run';
   resources?: { cpu?: number; memoryMb?: number; io?: number; exclusive?: readonly string[] };
   /** At most `limit` tasks with this key run at once in the cluster. */
-  concurrency?: OneOrMore<{ key: string; limit?: number }>;
+  concurrency?: Limits<{ key: string; limit?: number }>;
   /** At most `limit` tasks with this key start in any `per`. */
-  rate?: OneOrMore<{ key: string; limit?: number; per?: Duration }>;
+  rate?: Limits<{ key: string; limit?: number; per?: Duration }>;
   fairnessKey?: string;
   placement?: { node?: string; labels?: Record<string, string> };
   snapshot?: { keys?: readonly string[]; files?: readonly string[] };
@@ -162,6 +162,9 @@ export interface TaskInfo<Result = unknown> extends TaskSummary {
 }
 
 type OneOrMore<T> = T | readonly T[];
+
+/** The members of one limit can be read without first ruling out a list. */
+type Limits<T> = T | (readonly T[] & Partial<T>);
 
 /** A task must meet every condition, and any one value of a list. */
 export interface TaskFilter {
