@@ -1,6 +1,7 @@
 #include "config/text/bounded_json.hpp"
 
 #include "config/text/json_parser.hpp"
+#include "config/text/json_scan.hpp"
 
 #include <algorithm>
 #include <array>
@@ -21,6 +22,8 @@ constexpr size_t searchable_members = 64;
 
 constexpr size_t mebibyte = 1024 * 1024;
 constexpr size_t always_affordable_bytes = 16 * 1024; // no text of this size can exhaust a budget
+
+constexpr size_t min_opaque_bytes = 512; // a tree costs less than finding a smaller value
 
 // Estimates, in bytes, with the allocator's overhead.
 constexpr size_t element_cost = sizeof(json::value);
@@ -49,6 +52,14 @@ public:
       data_budget_{text_bytes + mebibyte}, next_is_data_{where == user_data::whole} {}
 
   json::value release() { return tree_.release(); }
+
+  /// Fills the container that was opened last with the valid text of its entries, unless it is not at `depth`.
+  bool fill(size_t depth, std::string_view entries) {
+    if (text_depth_ > 0 || open_.size() != depth)
+      return false;
+    text().append(1, json_parser::verbatim_mark).append(entries);
+    return true;
+  }
 
   bool on_document_begin(json::error_code&) { return true; }
   bool on_document_end(json::error_code&) { return true; }
@@ -235,7 +246,58 @@ private:
   size_t text_depth_ = 0; // open containers within that entry
 };
 
+// Gives the parser all but the entries of the opaque values. Returns false if anything is wrong or unusual.
+bool parse_around(std::string_view text, const json::storage_ptr& memory, json::value& out,
+                  const opaque_members& opaque) {
+  json::parse_options options;
+  options.max_depth = usual_json_depth;
+  unsigned char buffer[json_parser::buffer_bytes];
+  json::basic_parser<bounded_builder> parser{options,        memory,      buffer,
+                                             sizeof(buffer), text.size(), user_data::in_members};
+  size_t parsed = 0;
+  auto parse_up_to = [&](size_t end) {
+    json::error_code error;
+    parsed += parser.write_some(end < text.size(), text.data() + parsed, end - parsed, error);
+    return !error && parsed == end;
+  };
+  std::string_view last_string;
+  size_t depth = 0;
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == '"') {
+      const auto start = std::exchange(i, end_of_json_string(text, i));
+      if (i == std::string_view::npos)
+        return false;
+      last_string = text.substr(start + 1, i - start - 1);
+    } else if (text[i] == '}' || text[i] == ']') {
+      --depth;
+    } else if ((text[i] == '{' || text[i] == '[') && depth++ == opaque.depth && last_string == opaque.name && i > 0 &&
+               text[i - 1] == ':') {
+      const auto value = scan_json(text.substr(i), usual_json_depth - opaque.depth);
+      if (!value)
+        return false;
+      if (value->is_minimal && value->bytes >= min_opaque_bytes) {
+        if (!parse_up_to(i + 1) || !parser.handler().fill(depth, text.substr(i + 1, value->bytes - 2)))
+          return false;
+        parsed += value->bytes - 2;
+      }
+      i += value->bytes - 1;
+      --depth;
+    }
+  }
+  if (!parse_up_to(text.size()))
+    return false;
+  out = parser.handler().release();
+  return true;
+}
+
 } // namespace
+
+std::optional<syntax_error> parse_bounded_json(std::string_view text, const json::storage_ptr& memory, json::value& out,
+                                               const opaque_members& opaque) {
+  if (text.size() > 2 * min_opaque_bytes && parse_around(text, memory, out, opaque))
+    return std::nullopt;
+  return parse_bounded_json(text, memory, out);
+}
 
 std::optional<syntax_error> parse_bounded_json(std::string_view text, const json::storage_ptr& memory, json::value& out,
                                                user_data where, size_t max_depth) {

@@ -23,4 +23,15 @@ std::optional<syntax_error> parse_bounded_json(std::string_view text, const boos
                                                boost::json::value& out, user_data where = user_data::in_members,
                                                size_t max_depth = usual_json_depth);
 
+/// The members of one name and depth. The members of the document's own object have the depth 1.
+struct opaque_members {
+  std::string_view name;
+  size_t depth = 1;
+};
+
+/// The same for user data that is only passed on. Where such a member is a large object or array in minimal form, it is
+/// validated and stays text as a whole: the tree has its kind, but none of its entries.
+std::optional<syntax_error> parse_bounded_json(std::string_view text, const boost::json::storage_ptr& memory,
+                                               boost::json::value& out, const opaque_members& opaque);
+
 } // namespace overwatch

@@ -1,5 +1,6 @@
 #include "http/api/batch.hpp"
 
+#include "config/text/json_scan.hpp"
 #include "config/text/strings.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/json/json_text.hpp"
@@ -24,17 +25,6 @@ std::vector<std::string_view> split_lines(std::string_view body, size_t limit) {
     body.remove_prefix(end == std::string_view::npos ? body.size() : end + 1);
   }
   return out;
-}
-
-// Position of the quote that ends the string which starts at `start`; npos: it does not end.
-size_t end_of_string(std::string_view text, size_t start) {
-  for (auto i = start + 1; i < text.size(); ++i) {
-    if (text[i] == '\\')
-      ++i;
-    else if (text[i] == '"')
-      return i;
-  }
-  return std::string_view::npos;
 }
 
 // What became of one entry: exactly one of the two.
@@ -186,7 +176,7 @@ std::optional<std::vector<std::string_view>> split_batch(std::string_view body, 
   for (size_t i = 0; i < text.size(); ++i) {
     switch (text[i]) {
     case '"':
-      i = end_of_string(text, i);
+      i = end_of_json_string(text, i);
       if (i == std::string_view::npos) {
         problem = "not JSON: the array ends inside a string";
         return std::nullopt;

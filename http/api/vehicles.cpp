@@ -326,7 +326,7 @@ submission task_of(const std::string& vehicle, const known_vehicle& known, std::
   json::value payload{{"vehicle", vehicle}, {"action", json::string_view{action.data(), action.size()}}};
   if (known.named_by_node)
     spec->placement.node = vehicle;
-  place_vehicle_task(payload, *spec);
+  place_vehicle_task(json_of(payload), *spec);
   if (known.named_by_node)
     payload.get_object().erase("vehicle");
   return {std::move(spec), std::make_shared<std::string>(json_of(payload))};

@@ -262,7 +262,7 @@ void read_outcomes(const input& in, attempt_list<worker_outcome>& out) {
 }
 
 std::optional<syntax_error> parse_worker_report(std::string_view text, json::value& out) {
-  auto error = parse_bounded_json(text, {}, out);
+  auto error = parse_bounded_json(text, {}, out, opaque_members{"result", 3});
   if (!error)
     return std::nullopt;
   json::value twin;

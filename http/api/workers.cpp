@@ -145,6 +145,7 @@ void append_parent(std::string& out, const parent_result& x) {
 
 void append_claimed(std::string& out, const claimed_attempt& x) {
   const auto& spec = *x.task.spec;
+  const auto payload = checked_json(*x.task.payload);
   object_writer json{out};
   json.text("id", to_string(spec.id))
     .text("token", token_of(x.fence))
@@ -156,7 +157,8 @@ void append_claimed(std::string& out, const claimed_attempt& x) {
     .text("priority", name_of(spec.importance))
     .texts("tags", spec.tags)
     .map("context", spec.context)
-    .raw("payload", checked_json(*x.task.payload))
+    .integer("payload_bytes", payload.empty() ? std::string_view{"null"}.size() : payload.size())
+    .raw("payload", payload)
     .seconds("limit", x.limit)
     .boolean("exclusive", must_not_run_twice(spec));
   auto& parents = json.member("parents");
@@ -180,13 +182,22 @@ void append_stops(object_writer& json, const std::vector<attempt_stop>& stops) {
   });
 }
 
+void append_attempts(object_writer& json, const std::vector<claimed_attempt>& attempts) {
+  constexpr size_t usual_attempt_bytes = 512; // without the payload
+  auto& list = json.member("attempts");
+  auto bytes = list.size() + usual_attempt_bytes;
+  for (const auto& attempt : attempts)
+    bytes += usual_attempt_bytes + attempt.task.payload->size();
+  list.reserve(bytes);
+  append_array(list, attempts, [&](const claimed_attempt& attempt) { append_claimed(list, attempt); });
+}
+
 response claim_response(const caf::expected<claim_reply>& reply) {
   if (!reply)
     return error_response(reply.error());
   response out;
   object_writer json{out.body};
-  auto& list = json.member("attempts");
-  append_array(list, reply->attempts, [&](const claimed_attempt& attempt) { append_claimed(list, attempt); });
+  append_attempts(json, reply->attempts);
   append_stops(json, reply->stops);
   json.close();
   return out;
@@ -441,8 +452,7 @@ response sync_response(const caf::expected<sync_reply>& reply, const std::vector
   object_writer json{out.body};
   json.seconds("lease", reply->lease);
   append_receipts(json.member("finished"), outcomes, reply->receipts);
-  auto& list = json.member("attempts");
-  append_array(list, reply->attempts, [&](const claimed_attempt& attempt) { append_claimed(list, attempt); });
+  append_attempts(json, reply->attempts);
   append_stops(json, reply->stops);
   append_rejected(json, rejected);
   json.close();

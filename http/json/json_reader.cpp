@@ -1,5 +1,6 @@
 #include "http/json/json_reader.hpp"
 
+#include "config/text/json_scan.hpp"
 #include "config/text/strings.hpp"
 #include "http/json/json_text.hpp"
 #include "http/json/time_text.hpp"
@@ -132,8 +133,8 @@ void input::refuse(std::string_view expected, std::vector<std::string> allowed) 
 }
 
 bool is_json(std::string_view text) {
-  json::value value;
-  return without_mark(text).size() == text.size() && !parse_bounded_json(text, {}, value, user_data::whole);
+  const auto value = scan_json(text, usual_json_depth);
+  return value && value->bytes == text.size();
 }
 
 bool read_text(const input& in, size_t min_bytes, size_t max_bytes, std::string& out) {

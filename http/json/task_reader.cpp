@@ -339,10 +339,7 @@ std::optional<submission> finish(const input& in, draft& x, timestamp now) {
     return std::nullopt;
   if (!x.has_payload)
     x.payload = "{}";
-  const auto& fields = in.value.get_object();
-  for (auto name : {"payload", "metadata"})
-    if (const auto* payload = fields.if_contains(name))
-      place_vehicle_task(*payload, x.spec);
+  place_vehicle_task(x.payload, x.spec);
   if (x.relative != 0 && !x.is_template)
     x.spec.further.set(relative_times, x.relative);
   return submission{std::make_shared<task_spec>(std::move(x.spec)),
@@ -441,7 +438,7 @@ std::optional<submission> parse_task(std::string_view text, timestamp now, std::
   unsigned char buffer[parse_memory_bytes];
   json::monotonic_resource memory{buffer, sizeof(buffer)};
   json::value value(&memory);
-  syntax = parse_bounded_json(text, &memory, value);
+  syntax = parse_bounded_json(text, &memory, value, opaque_members{"payload", 1});
   if (syntax)
     return std::nullopt;
   return read_task({value, place{}, errors}, now);

@@ -1,6 +1,6 @@
 #include "http/json/vehicle_task.hpp"
 
-#include "config/text/json.hpp"
+#include "config/text/bounded_json.hpp"
 #include "config/text/json_member.hpp"
 #include "config/text/vehicle_adapter.hpp"
 #include "messages/vehicle.hpp"
@@ -17,10 +17,12 @@ void hold(const std::string& what, task_spec& spec) {
 
 } // namespace
 
-void place_vehicle_task(const boost::json::value& payload, task_spec& spec) {
-  const auto* object = payload.if_object();
-  if (spec.task_type != vehicle_task_type || object == nullptr)
+void place_vehicle_task(std::string_view payload, task_spec& spec) {
+  boost::json::value parsed;
+  if (spec.task_type != vehicle_task_type || parse_bounded_json(payload, {}, parsed, user_data::whole) ||
+      !parsed.is_object())
     return;
+  const auto* object = &parsed.get_object();
   if (auto vehicle = text_in(*object, "vehicle"); !vehicle.empty()) {
     auto label = label_of_vehicle(vehicle);
     if (spec.placement.empty() && label.size() <= task_limits::label_bytes)

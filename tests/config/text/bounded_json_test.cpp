@@ -1,8 +1,11 @@
 #include "config/text/bounded_json.hpp"
+#include "config/text/json_scan.hpp"
 
 #include <boost/json.hpp>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+
+#include <random>
 
 using namespace overwatch;
 
@@ -95,4 +98,61 @@ TEST(BoundedJsonTest, SyntaxAndDepthAreCheckedInsideDenseUserData) {
   boost::json::value value;
   for (const auto& rest : {std::string{"01"}, std::string{"\"\xFF\""}, std::string(40, '[') + std::string(40, ']')})
     EXPECT_TRUE(parse_bounded_json(start + rest + "]}", {}, value)) << rest;
+}
+
+TEST(BoundedJsonTest, AMinimalOpaqueValueNeedsNoTree) {
+  const auto data = '[' + entries_like(R"({"id":#,"text":"a\n\"\u0001é","n":[-0,1.10,true,null,{},[]]})", 32'000) + ']';
+  const auto text = R"({"finish":[{"result":)" + data + R"(,"log":[{"result":[1]}]},{"result":{"a":)" + data + "}}]}";
+  counting_memory memory;
+  boost::json::value value(&memory);
+  ASSERT_FALSE(parse_bounded_json(text, &memory, value, opaque_members{"result", 3}));
+  EXPECT_LT(memory.allocated, text.size() + 2000);
+  EXPECT_TRUE(json_of(value) == text);
+  EXPECT_TRUE(value.at("finish").at(0).at("result").is_array());
+  EXPECT_EQ(value.at("finish").at(0).at("log").at(0).at("result").at(0), 1);
+}
+
+TEST(BoundedJsonTest, OpaqueValuesChangeNoResultAndNoError) {
+  const std::vector<std::string> pieces{" ",
+                                        "\n",
+                                        "\"",
+                                        "\\",
+                                        "{",
+                                        "}",
+                                        "[",
+                                        "]",
+                                        ",",
+                                        ":",
+                                        "0",
+                                        "-",
+                                        "e",
+                                        "\\u00e9",
+                                        "\\ud800",
+                                        "\\/",
+                                        "\xFF",
+                                        "\xC3",
+                                        "\t",
+                                        R"("payload":)",
+                                        std::string(31, '[')};
+  const auto payload = R"({"list":[)" + entries_like(R"(["\\",#.50,"x\ty\"",{"k":false}])", 1200) + "]}";
+  std::mt19937 random{1};
+  int accepted = 0;
+  for (int round = 0; round < 4000; ++round) {
+    auto text = R"({"name":"payload","tags":["a"],"payload":)" + payload + R"(,"context":{"payload":{}}})";
+    for (auto edits = random() % 3; edits > 0; --edits)
+      text.replace(random() % (round % 2 == 0 ? text.size() : 60), random() % 2, pieces[random() % pieces.size()]);
+    boost::json::value plain;
+    boost::json::value opaque;
+    const auto expected = parse_json(text, {}, plain);
+    const auto error = parse_bounded_json(text, {}, opaque, opaque_members{"payload", 1});
+    ASSERT_EQ(error.value_or(syntax_error{}).message, expected.value_or(syntax_error{}).message) << text;
+    ASSERT_EQ(json_of(opaque), json_of(plain)) << text;
+    const auto scanned = scan_json(text, usual_json_depth);
+    ASSERT_EQ(scanned && scanned->bytes == text.size(), !expected) << text;
+    if (!expected) {
+      ASSERT_EQ(scanned->is_minimal, json_of(plain) == text) << text;
+      ++accepted;
+    }
+  }
+  EXPECT_GT(accepted, 1500);
 }
