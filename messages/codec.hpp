@@ -32,7 +32,13 @@ public:
   static constexpr bool writes_state = false;
 
   /// Appends to `out`, which must outlive the encoder. All is there when a call returns.
-  explicit encoder(std::string& out) : out_{out} {}
+  explicit encoder(std::string& out) : out_{&out} {}
+
+  /// Only counts the bytes.
+  encoder() = default;
+
+  /// The number of bytes so far.
+  size_t size() const { return size_; }
 
   template <class... Ts>
   bool operator()(const Ts&... xs) {
@@ -49,15 +55,30 @@ public:
       hand_over();
   }
 
+  /// Writes what `(*this)(encode(x))` would. It measures `x` first, which costs less than a copy of its bytes.
+  template <class T>
+  void put_with_length(const T& x) {
+    encoder counter;
+    counter(x);
+    put_size(counter.size());
+    if (out_ == nullptr)
+      size_ += counter.size();
+    else
+      (*this)(x);
+  }
+
 private:
   static constexpr size_t max_number_bytes = 10;
 
   static constexpr uint64_t zigzag(int64_t x) { return static_cast<uint64_t>(x) << 1 ^ static_cast<uint64_t>(x >> 63); }
 
   // What is short is gathered here: a string that grows byte by byte costs several times as much.
-  void hand_over() {
-    out_.append(gathered_, used_);
-    used_ = 0;
+  void hand_over() { append(gathered_, std::exchange(used_, 0)); }
+
+  void append(const char* bytes, size_t count) {
+    size_ += count;
+    if (out_ != nullptr)
+      out_->append(bytes, count);
   }
 
   void make_room() {
@@ -76,7 +97,7 @@ private:
     if (count > sizeof(gathered_) - used_) {
       hand_over();
       if (count > sizeof(gathered_)) {
-        out_.append(bytes, count);
+        append(bytes, count);
         return;
       }
     }
@@ -130,11 +151,8 @@ private:
   template <class T>
   void put(const std::shared_ptr<const T>& x) {
     put(x != nullptr);
-    if (!x)
-      return;
-    std::string bytes;
-    encoder{bytes}(*x);
-    put(bytes);
+    if (x)
+      put_with_length(*x);
   }
 
   template <class T>
@@ -164,7 +182,8 @@ private:
     inspect(*this, const_cast<T&>(x)); // an inspector that reads leaves it alone
   }
 
-  std::string& out_;
+  std::string* out_ = nullptr;
+  size_t size_ = 0;
   int depth_ = 0;
   size_t used_ = 0;
   char gathered_[256]; // of which `used_` bytes are set
@@ -205,6 +224,16 @@ public:
         return x;
     }
     return fail();
+  }
+
+  /// Reads a string without copying it.
+  std::string_view get_bytes() {
+    auto size = get_size();
+    if (size > rest_.size())
+      size = fail();
+    const auto bytes = rest_.substr(0, size);
+    rest_.remove_prefix(size);
+    return bytes;
   }
 
   /// Reads what the bytes are: a struct is the outermost one then.
@@ -262,13 +291,8 @@ private:
   }
 
   void get(std::string& x) {
-    auto size = get_size();
-    if (size > rest_.size()) {
-      fail();
-      return;
-    }
-    x = rest_.substr(0, size);
-    rest_.remove_prefix(size);
+    if (const auto bytes = get_bytes(); ok_)
+      x = bytes;
   }
 
   template <class Rep, class Period>
@@ -302,10 +326,8 @@ private:
     x.reset();
     if (!present || !ok_)
       return;
-    std::string bytes;
-    get(bytes);
     auto value = std::make_shared<T>();
-    decoder inner{bytes};
+    decoder inner{get_bytes()};
     inner.get(*value);
     ok_ = ok_ && inner.ok_;
     x = std::move(value);

@@ -10,6 +10,7 @@
 #include "messages/rule.hpp"
 
 #include <algorithm>
+#include <numeric>
 
 namespace overwatch {
 
@@ -85,7 +86,10 @@ bool inspect(Inspector& f, move_times_command& x) {
 }
 
 // Shared values are stored by value. A spec has its length before it, so that it may grow.
-void put_submission(encoder& f, const submission& x) { f(encode(*x.spec), *x.payload); }
+void put_submission(encoder& f, const submission& x) {
+  f.put_with_length(*x.spec);
+  f(*x.payload);
+}
 
 bool get_submission(decoder& f, submission& x) {
   std::string bytes;
@@ -265,45 +269,46 @@ bool needs_edge_format(const command& x) {
   return document->value && decode(*document->value, schedule) && spec && spec->further.get(on_each_node);
 }
 
-// Writes the tag and the length of the command to `f`, and leaves the bytes that follow them in `body`.
-void encode_command(encoder& f, const command& x, std::string& body) {
-  f.put_size(x.index());
-  body.clear();
-  encoder inner{body};
+void encode_body(encoder& f, const command& x) {
   std::visit(
-    [&](const auto& alternative) { inspect(inner, const_cast<std::decay_t<decltype(alternative)>&>(alternative)); }, x);
-  f.put_size(body.size());
+    [&](const auto& alternative) { inspect(f, const_cast<std::decay_t<decltype(alternative)>&>(alternative)); }, x);
 }
 
-bool needs_held_format(const command& x) {
-  const auto holds = [](const submission& task) { return task.spec && holds_when_exhausted(*task.spec); };
+size_t body_size(const command& x) {
+  encoder counter;
+  encode_body(counter, x);
+  return counter.size();
+}
+
+// Whether the command carries a task whose spec meets the condition, also as the template of a schedule.
+template <class Condition>
+bool carries_task(const command& x, Condition meets) {
+  const auto is_such = [&](const submission& task) { return task.spec && meets(*task.spec); };
   if (const auto* submit = std::get_if<submit_command>(&x))
-    return holds(submit->task);
+    return is_such(submit->task);
+  if (const auto* import = std::get_if<import_command>(&x))
+    return is_such(import->task);
   if (const auto* workflow = std::get_if<workflow_command>(&x))
-    return std::any_of(workflow->tasks.begin(), workflow->tasks.end(), holds);
+    return std::any_of(workflow->tasks.begin(), workflow->tasks.end(), is_such);
   if (const auto* write = std::get_if<write_steps_request>(&x))
-    return std::any_of(write->steps.begin(), write->steps.end(),
-                       [&](const step_write& step) { return is_step_report(step) || holds(step.task); });
-  if (const auto* retry = std::get_if<retry_command>(&x))
-    return retry->delay.count() > 0;
+    return std::any_of(write->steps.begin(), write->steps.end(), [&](const auto& step) { return is_such(step.task); });
   const auto* document = std::get_if<put_command>(&x);
   if (document == nullptr || document->kind != document_kind::schedule || !document->value)
     return false;
   schedule_record schedule;
-  return decode(*document->value, schedule) && holds(schedule.definition.task);
+  return decode(*document->value, schedule) && is_such(schedule.definition.task);
+}
+
+bool needs_held_format(const command& x) {
+  if (const auto* retry = std::get_if<retry_command>(&x))
+    return retry->delay.count() > 0;
+  const auto* write = std::get_if<write_steps_request>(&x);
+  return (write != nullptr && std::any_of(write->steps.begin(), write->steps.end(), is_step_report)) ||
+         carries_task(x, holds_when_exhausted);
 }
 
 bool uses_flow_control(const command& x) {
-  auto is_new = [](const submission& task) { return task.spec && needs_queue_format(*task.spec); };
-  if (const auto* submit = std::get_if<submit_command>(&x))
-    return is_new(submit->task);
-  if (const auto* import = std::get_if<import_command>(&x))
-    return is_new(import->task);
-  if (const auto* workflow = std::get_if<workflow_command>(&x))
-    return std::any_of(workflow->tasks.begin(), workflow->tasks.end(), is_new);
-  if (const auto* write = std::get_if<write_steps_request>(&x))
-    return std::any_of(write->steps.begin(), write->steps.end(), [&](const auto& step) { return is_new(step.task); });
-  return std::holds_alternative<change_limit_request>(x);
+  return std::holds_alternative<change_limit_request>(x) || carries_task(x, needs_queue_format);
 }
 
 } // namespace
@@ -339,24 +344,28 @@ uint32_t needed_format(const command& x) {
 }
 
 size_t encoded_size(const command& x) {
-  std::string head;
-  std::string body;
-  encoder f{head};
-  encode_command(f, x, body);
-  return head.size() + body.size();
+  const auto body = body_size(x);
+  encoder head;
+  head.put_size(x.index());
+  head.put_size(body);
+  return head.size() + body;
 }
 
+// The bodies are measured first, so each payload is copied once.
 std::string encode_batch(const command_batch& batch) {
+  constexpr size_t max_head_bytes = 11; // a tag and a length
+  std::vector<size_t> bodies(batch.commands.size());
+  std::transform(batch.commands.begin(), batch.commands.end(), bodies.begin(), body_size);
   std::string out;
-  out.reserve(64 + batch.commands.size() * 256);
+  out.reserve(std::accumulate(bodies.begin(), bodies.end(), batch_header_bytes + bodies.size() * max_head_bytes));
   encoder f{out};
   f.put_size(batch_format);
   f(batch.time);
   f.put_size(batch.commands.size());
-  std::string bytes;
-  for (const auto& x : batch.commands) {
-    encode_command(f, x, bytes);
-    out += bytes;
+  for (size_t i = 0; i < bodies.size(); ++i) {
+    f.put_size(batch.commands[i].index());
+    f.put_size(bodies[i]);
+    encode_body(f, batch.commands[i]);
   }
   return out;
 }
@@ -379,9 +388,8 @@ bool decode_batch(std::string_view bytes, command_batch& batch) {
         return false;
       continue;
     }
-    std::string bytes;
-    if (f.rest().empty() || !f(bytes) ||
-        !read_alternative(tag, x, [&](auto& alternative) { return decode(bytes, alternative); }))
+    const auto body = f.get_bytes();
+    if (!f.ok() || !read_alternative(tag, x, [&](auto& alternative) { return decode(body, alternative); }))
       return false;
   }
   return f.rest().empty();

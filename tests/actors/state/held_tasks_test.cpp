@@ -1,4 +1,7 @@
 #include "actors/state/task_filter.hpp"
+#include "messages/codec.hpp"
+#include "messages/flow_control.hpp"
+#include "messages/schedule.hpp"
 #include "tests/actors/state/steps_fixture.hpp"
 
 #include <gmock/gmock.h>
@@ -142,6 +145,12 @@ TEST_F(HeldTasksTest, NewCommandsNeedTheFormatAndSurviveTheLog) {
   ASSERT_TRUE(decode_batch(encode_batch({time, {delayed, last}}), read));
   EXPECT_EQ(std::get<retry_command>(read.commands.at(0)).delay, 1min);
   EXPECT_TRUE(std::get<finish_command>(read.commands.at(1)).exhausted);
+}
+
+TEST_F(HeldTasksTest, TheTaskOfAScheduleDecidesItsFormat) {
+  schedule_record schedule;
+  schedule.definition.task = submit(1, [](task_spec& x) { x.further.set(more_rates, {{"all", 1, 1s}}); }).task;
+  EXPECT_EQ(needed_format(put_command{document_kind::schedule, "sweep", encode(schedule), {}}), queue_format);
 }
 
 TEST_F(HeldTasksTest, SuccessesDisplaceTheRecentFailuresOfAType) {
