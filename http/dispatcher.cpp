@@ -14,9 +14,12 @@ namespace {
 constexpr size_t usual_body_bytes = 8 * 1024 * 1024; // a payload of 1 MiB, however it is escaped, and the rest
 constexpr size_t bodies_in_memory = 4;               // times `max_body_bytes`: all bodies together
 
+// The connection thread parses this much in about the time that two visits to a worker thread take.
+constexpr long long max_fast_body_bytes = 256 * 1024;
+
 bool has_small_plain_body(const request_head& head) {
-  return head.info().content_length <= static_cast<long long>(small_body_bytes) &&
-         head.header("Transfer-Encoding").empty() && head.header("Content-Encoding").empty();
+  return head.info().content_length <= max_fast_body_bytes && head.header("Transfer-Encoding").empty() &&
+         head.header("Content-Encoding").empty();
 }
 
 request request_of(const request_head& head, std::vector<std::string> values, std::string body, caller who) {

@@ -11,6 +11,8 @@ namespace {
 
 constexpr size_t max_chunk_line_bytes = 4096; // a size with its extensions, or a trailer field
 
+constexpr size_t max_reserved_bytes = 1 << 20; // of an authorized body, before they have arrived
+
 response budget_exhausted() {
   return error_response(503, "unavailable", "too many large request bodies are in progress; try again");
 }
@@ -55,6 +57,8 @@ void body_reader::read_data(std::string_view& rest) {
     fail(budget_exhausted());
     return;
   }
+  if (has_limit() && !keeps_only_end_ && body_.text.size() + count > body_.text.capacity())
+    body_.text.reserve(body_.text.size() + std::max(count, std::min(missing_, max_reserved_bytes)));
   body_.text.append(rest.substr(0, count));
   if (keeps_only_end_ && body_.text.size() > 2 * small_body_bytes) {
     dropped_ += body_.text.size() - small_body_bytes;

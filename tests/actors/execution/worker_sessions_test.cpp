@@ -515,6 +515,16 @@ TEST_F(WorkerSessionsTest, SyncCommitsOutcomesAndTheNextStartsInOneEntry) {
   EXPECT_EQ(reply.attempts.size(), 3u);
 }
 
+TEST_F(WorkerSessionsTest, AWaitingClaimSharesTheEntryOfTheNextSubmit) {
+  auto pending = self_->request(gateway_handle, caf::infinite, sync_request{attach(3), {}, {}, {{"resize", 3}}, 5s});
+  settle();
+  const auto before = ask<uint64_t>(links.replica, flush_request{});
+  submit_resize();
+  settle();
+  EXPECT_EQ(receive_reply<sync_reply>(pending, nullptr).attempts.size(), 1U);
+  EXPECT_EQ(ask<uint64_t>(links.replica, flush_request{}), before + 1);
+}
+
 TEST_F(WorkerSessionsTest, WithdrawnClaimGetsNothing) {
   auto worker = attach();
   auto pending = self_->request(gateway_handle, caf::infinite, claim_request{worker, {}, 1, 10s});
