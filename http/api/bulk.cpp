@@ -350,8 +350,8 @@ caf::error add_to_plan(service& s, const bulk_request& what, list_request list, 
       plan.add(task.spec, what.group.empty() || is_in_group(task, what.group));
     if (plan.is_overfull())
       return make_error(ec::invalid,
-                        "matches too many tasks to retry them in order: narrow it with created_from and created_to, "
-                        "and retry the oldest range first",
+                        "matches too many unique keys to find the newest task of each: narrow it with task_type, or "
+                        "with created_from and created_to",
                         "/filter");
     list.before = page->next;
   } while (list.before);
@@ -361,7 +361,16 @@ caf::error add_to_plan(service& s, const bulk_request& what, list_request list, 
 // A failure group has failed and held tasks, which no single filter selects.
 caf::error retry_matching(service& s, const request& x, const bulk_request& what, list_request list,
                           bulk_outcome& out) {
-  retry_plan plan{what.dry_run ? max_counted : max_acted_on, what.resume_at};
+  auto cursor = what.resume_at;
+  if (what.before) { // if its task is gone, the retry starts over and skips what has been retried
+    if (auto last = s.ask<task_record>(get_request{inverted(*what.before)})) {
+      cursor = retry_cursor{bulk_task{last->spec}.position, timestamp::max()};
+      list.before.reset();
+    } else if (describe(last.error()).code != ec::not_found) {
+      return last.error();
+    }
+  }
+  retry_plan plan{what.dry_run ? max_counted : max_acted_on, cursor};
   if (auto error = add_to_plan(s, what, list, plan))
     return error;
   if (what.adds_held) {

@@ -10,13 +10,16 @@ namespace overwatch::http {
 
 namespace {
 
-constexpr uint64_t max_ordered_tasks = 1'000'000;
+constexpr size_t usual_requests = 20;
+constexpr size_t max_growth = 5;
 constexpr size_t max_unique_key_bytes = size_t{64} << 20U;
 constexpr size_t unique_key_overhead = 96; // bytes of an entry in the map
 
 } // namespace
 
 std::string to_string(const retry_cursor& x) {
+  if (x.interval.count() == 0)
+    return to_string(inverted(x.last));
   auto text = to_string(x.after.second);
   for (const auto number : {x.after.first.time_since_epoch(), x.created_to.time_since_epoch(), x.delay, x.interval})
     text += '_' + std::to_string(number.count());
@@ -59,15 +62,18 @@ void retry_plan::add(const task_spec& spec, bool selected) {
   if (!selected || (cursor_ && position <= cursor_->after))
     return;
   oldest_.emplace_hint(oldest_.lower_bound(position), position, std::move(task)); // in front of its own retries
-  if (oldest_.size() > most_) {
-    oldest_.erase(std::prev(oldest_.end()));
-    ++left_for_later_;
-  }
+  keep_oldest(max_growth * usual_);
 }
 
-bool retry_plan::is_overfull() const { return seen_ > max_ordered_tasks || key_bytes_ > max_unique_key_bytes; }
+void retry_plan::keep_oldest(size_t count) {
+  for (; oldest_.size() > count; ++left_for_later_)
+    oldest_.erase(std::prev(oldest_.end()));
+}
+
+bool retry_plan::is_overfull() const { return key_bytes_ > max_unique_key_bytes; }
 
 retry_plan::batch retry_plan::take(bool force, milliseconds spread) {
+  keep_oldest(std::max<size_t>(usual_, seen_ / usual_requests));
   batch result;
   result.matched = oldest_.size();
   auto& tasks = result.tasks;
@@ -91,6 +97,7 @@ retry_plan::batch retry_plan::take(bool force, milliseconds spread) {
   }
   if (left_for_later_ > 0) {
     next.after = oldest_.rbegin()->first;
+    next.last = oldest_.rbegin()->second.id;
     result.next = next;
   }
   return result;

@@ -17,9 +17,16 @@ struct retry_cursor {
   timestamp created_to;                  ///< later tasks were not there at the first request
   std::chrono::microseconds delay{0};    ///< of the next retry
   std::chrono::microseconds interval{0}; ///< between two retries
+  task_id last{};                        ///< the task at `after`; not in the long form of the text
 };
 
+/// The API promises that a cursor is a UUID, so without `spread` it names the last handled task. The bits are inverted:
+/// a node that retries from the newest task to the oldest then starts over, instead of skipping the newer tasks.
+inline task_id inverted(const task_id& x) { return {~x.high, ~x.low}; }
+
 std::string to_string(const retry_cursor& x);
+
+/// Reads the long form, which a retry with `spread` has.
 std::optional<retry_cursor> parse_retry_cursor(std::string_view text);
 
 /// Chooses the tasks that one request of a bulk retry handles: the oldest ones after its cursor, in their original
@@ -34,13 +41,14 @@ public:
     std::optional<retry_cursor> next;
   };
 
-  /// `most`: the tasks that one request handles.
-  retry_plan(size_t most, const std::optional<retry_cursor>& cursor) : most_{most}, cursor_{cursor} {}
+  /// `usual`: the tasks that one request handles. Each request reads all matching tasks, so it handles a twentieth of
+  /// them if that is more, up to five times `usual`.
+  retry_plan(size_t usual, const std::optional<retry_cursor>& cursor) : usual_{usual}, cursor_{cursor} {}
 
   /// A task that is not `selected` can still supersede those that are.
   void add(const task_spec& spec, bool selected = true);
 
-  /// Whether it has seen more tasks or unique keys than one request can put in order.
+  /// Whether it has seen more unique keys than one request can keep in memory.
   bool is_overfull() const;
 
   /// Call it once. `force` keeps the tasks that were already retried. The retries of all requests together start evenly
@@ -48,7 +56,9 @@ public:
   batch take(bool force, milliseconds spread);
 
 private:
-  size_t most_;
+  void keep_oldest(size_t count);
+
+  size_t usual_;
   std::optional<retry_cursor> cursor_;
   std::multimap<original_position, bulk_task> oldest_;
   std::unordered_map<std::string, original_position> newest_; // by unique key

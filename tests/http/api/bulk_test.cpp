@@ -48,6 +48,23 @@ TEST_F(BulkTest, AllThatMatchAreCancelledPageByPage) {
   EXPECT_EQ(node->patches.back().importance, priority::low);
 }
 
+TEST_F(BulkTest, TheCursorOfARetryIsAUuid) {
+  for (int i = 0; i < 10'003; ++i) {
+    std::lock_guard lock{node->mutex};
+    task_record task;
+    task.spec.id = node->ids.next(now(), 0);
+    task.state.status = task_status::failed;
+    node->tasks[task.spec.id] = task;
+  }
+  auto reply = change(R"({"action":"retry","filter":{"created_to":"2100-01-01T00:00:00Z"}})");
+  EXPECT_EQ(count(reply, "matched"), 10'000);
+  const std::string cursor{reply.at("next").as_string()};
+  EXPECT_TRUE(parse_task_id(cursor)) << cursor;
+  reply = change(R"({"action":"retry","filter":{},"cursor":")" + cursor + "\"}");
+  EXPECT_EQ(count(reply, "matched"), 3);
+  EXPECT_TRUE(reply.at("next").is_null());
+}
+
 TEST_F(BulkTest, ADryRunOnlyCounts) {
   create();
   create();

@@ -33,7 +33,8 @@ protected:
         delays.push_back(task.delay);
       }
       superseded += batch.superseded;
-      cursor = batch.next ? parse_retry_cursor(to_string(*batch.next)) : std::nullopt;
+      cursor = batch.next && spread.count() > 0 ? parse_retry_cursor(to_string(*batch.next)) : batch.next;
+      ++requests;
     } while (cursor);
     return order;
   }
@@ -43,6 +44,7 @@ protected:
   std::vector<task_spec> specs;
   std::vector<std::chrono::microseconds> delays;
   uint64_t superseded = 0;
+  int requests = 0;
 };
 
 TEST_F(RetryPlanTest, OrderAndSpreadHoldAcrossRequests) {
@@ -50,6 +52,13 @@ TEST_F(RetryPlanTest, OrderAndSpreadHoldAcrossRequests) {
     add_task();
   EXPECT_THAT(retry_all(2, 50s), ElementsAre(0, 1, 2, 3, 4));
   EXPECT_THAT(delays, ElementsAre(0s, 10s, 20s, 30s, 40s));
+}
+
+TEST_F(RetryPlanTest, FiveTimesTheTasksTakeNoMoreRequests) {
+  for (int i = 0; i < 200; ++i)
+    add_task();
+  EXPECT_EQ(retry_all(2).size(), 200U);
+  EXPECT_EQ(requests, 20);
 }
 
 TEST_F(RetryPlanTest, TheNewestOfAUniqueKeyWinsAcrossRequests) {
