@@ -90,6 +90,7 @@ void ready_queue::change_range(const std::string& task_type, range_key which, Ch
   auto range = all->second.find(which);
   if (range == all->second.end())
     return;
+  active_.insert(task_type);
   change(range->second);
   if (range->second.idle())
     all->second.erase(range);
@@ -98,17 +99,10 @@ void ready_queue::change_range(const std::string& task_type, range_key which, Ch
 }
 
 void ready_queue::expect(const std::string& task_type) {
+  active_.insert(task_type);
   for (size_t x = 0; x < priority_names.size(); ++x)
     for (auto resources : {false, true})
       queues_[task_type].try_emplace({static_cast<priority>(x), resources}, options_.window, false);
-}
-
-std::vector<std::string> ready_queue::types() const {
-  std::vector<std::string> result;
-  result.reserve(queues_.size());
-  for (const auto& [task_type, all] : queues_)
-    result.push_back(task_type);
-  return result;
 }
 
 // -- tasks -----------------------------------------------------------------------
@@ -124,6 +118,7 @@ double ready_queue::rank(priority importance, timestamp queued, timestamp now) c
 
 void ready_queue::insert(const task_spec& spec, const task_state& state, uint64_t index) {
   auto range = queues_[spec.task_type].try_emplace({spec.importance, asks_for_resources(spec)}, options_.window, true);
+  active_.insert(spec.task_type);
   range.first->second.insert(key_of(spec, state), index);
 }
 
@@ -142,15 +137,16 @@ void ready_queue::pop(const std::string& task_type, const candidate& x) {
 // Of one priority, the task whose turn it is. Of two priorities that have risen to the same rank, the one that waits
 // longer.
 std::optional<ready_queue::candidate> ready_queue::best(const std::string& task_type, timestamp now,
-                                                        const fits& has_room) const {
+                                                        const fits& has_room, uint64_t round) const {
   const auto& all = ranges_of(task_type);
+  active_.insert(task_type);
   std::optional<candidate> result;
   for (auto range = all.begin(); range != all.end();) {
     const auto importance = range->first.first;
     ready_range::choice next;
     auto resources = false;
     for (; range != all.end() && range->first.first == importance; ++range) {
-      auto found = range->second.choose(has_room);
+      auto found = range->second.choose(has_room, round);
       if (found.first && (!next.first || *found.first < *next.first))
         std::tie(next.first, resources) = std::pair{found.first, range->first.second};
       if (found.unread && (!next.unread || *found.unread < *next.unread))
@@ -197,11 +193,12 @@ std::vector<ready_key> ready_queue::take_stranded(const std::function<bool(const
                                                   size_t limit) {
   auto is_stranded = [&](const ready_key& x) { return x.where && !x.where->node.empty() && is_absent(x.where->node); };
   std::vector<ready_key> result;
-  for (auto& [task_type, all] : queues_)
-    for (auto& [which, range] : all)
-      if (which.second)
-        for (auto& key : range.crowding(is_stranded, limit - result.size()))
-          range.erase(result.emplace_back(std::move(key)));
+  for (const auto& task_type : active_)
+    if (const auto all = queues_.find(task_type); all != queues_.end())
+      for (auto& [which, range] : all->second)
+        if (which.second)
+          for (auto& key : range.crowding(is_stranded, limit - result.size()))
+            range.erase(result.emplace_back(std::move(key)));
   return result;
 }
 
@@ -216,9 +213,15 @@ bool ready_queue::idle(const task_spec& spec) const {
 
 std::vector<ready_request> ready_queue::wanted_pages() {
   std::vector<ready_request> result;
-  for (auto& [task_type, all] : queues_)
-    for (auto& [which, range] : all)
-      range.want_pages({task_type, which.second, which.first, {}, 0}, result);
+  for (auto task_type = active_.begin(); task_type != active_.end();) {
+    auto is_oversized = false;
+    if (const auto all = queues_.find(*task_type); all != queues_.end())
+      for (auto& [which, range] : all->second) {
+        range.want_pages({*task_type, which.second, which.first, {}, 0}, result);
+        is_oversized = is_oversized || range.is_oversized();
+      }
+    task_type = is_oversized ? std::next(task_type) : active_.erase(task_type);
+  }
   return result;
 }
 
@@ -264,6 +267,7 @@ uint64_t ready_queue::ahead_of(const task_spec& spec, const task_state& state, t
 priority_counts ready_queue::waiting(const std::string& task_type, timestamp now, uint32_t limit,
                                      const fits& has_room) const {
   priority_counts counts{};
+  active_.insert(task_type);
   for (const auto& [which, range] : ranges_of(task_type)) {
     range.choose(has_room); // if it finds nothing, the range looks further
     range.for_each_head([&, importance = which.first](const ready_key& key, size_t tasks) {

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -54,11 +55,25 @@ public:
   void erase(const task_spec& spec, uint64_t order);
 
   /// The task of this type that should run next. Nothing while a page may bring one that goes before it. Call it only
-  /// while a worker of the type has a free slot.
-  std::optional<candidate> best(const std::string& task_type, timestamp now, const fits& has_room) const;
+  /// while a worker of the type has a free slot. For `round`, see `ready_range::choose`.
+  std::optional<candidate> best(const std::string& task_type, timestamp now, const fits& has_room,
+                                uint64_t round = 0) const;
 
-  /// The types that have tasks in the queue, or may have.
-  std::vector<std::string> types() const;
+  /// The keys of `by_type` that have tasks in the queue, or may have. The smaller of the two sets decides the cost.
+  template <class Map>
+  std::vector<std::string> types_among(const Map& by_type) const {
+    std::vector<std::string> result;
+    auto intersect = [&](const auto& few, const auto& many) {
+      for (const auto& x : few)
+        if (many.count(x.first) > 0)
+          result.push_back(x.first);
+    };
+    if (by_type.size() < queues_.size())
+      intersect(by_type, queues_);
+    else
+      intersect(queues_, by_type);
+    return result;
+  }
 
   /// Takes tasks that are pinned to an absent node out of crowded windows, where they would hide those behind them.
   /// Returns at most `limit`.
@@ -105,6 +120,7 @@ private:
   options options_;
   clock_record clock_;
   std::map<std::string, ranges> queues_; // by task type; no range is idle
+  mutable std::set<std::string> active_; // types that were used since `wanted_pages`, or have an oversized window
   std::map<std::pair<std::string, std::map<std::string, std::string>>, std::shared_ptr<const task_placement>>
     placements_;               // each once, so that pointers can be compared
   size_t used_placements_ = 0; // when they were last pruned

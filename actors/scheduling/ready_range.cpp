@@ -95,11 +95,18 @@ std::optional<ready_key> ready_range::lane::unread() const {
   return tasks.page_start().value_or(ready_key{});
 }
 
-ready_range::choice ready_range::choose(const fits& has_room) const {
+ready_range::choice ready_range::choose(const fits& has_room, uint64_t round) const {
   choice result;
-  const auto fitting = std::find_if(heads_.begin(), heads_.end(), [&](const auto* x) { return has_room(*x); });
+  auto from = heads_.begin();
+  if (const auto& known = progress_.first_fitting; round != 0 && round == progress_.round) {
+    const auto position = known ? ready_key{known->first, known->second} : ready_key{};
+    from = known ? heads_.lower_bound(&position) : heads_.end();
+  }
+  const auto fitting = std::find_if(from, heads_.end(), [&](const auto* x) { return has_room(*x); });
+  progress_ = {round};
   if (fitting != heads_.end()) {
     result.first = *fitting;
+    progress_.first_fitting.emplace(result.first->order, result.first->id);
   } else {
     result.unread = shared_.unread();
     is_stuck_ |= is_crowded();
@@ -130,10 +137,11 @@ void ready_range::for_each_task(const std::function<void(const ready_key&)>& eac
     std::for_each(own.tasks.keys().begin(), own.tasks.keys().end(), each);
 }
 
+bool ready_range::is_oversized() const { return shared_.tasks.size() > tolerated_growth * limit_; }
+
 std::vector<ready_key> ready_range::crowding(const fits& selects, size_t limit) const {
   std::vector<ready_key> result;
-  if (shared_.tasks.size() <= tolerated_growth * limit_ ||
-      std::none_of(heads_.begin(), heads_.end(), [&](const auto* x) { return selects(*x); }))
+  if (!is_oversized() || std::none_of(heads_.begin(), heads_.end(), [&](const auto* x) { return selects(*x); }))
     return result;
   for (const auto& key : shared_.tasks.keys())
     if (result.size() < limit && selects(key))

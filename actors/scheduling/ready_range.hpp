@@ -38,13 +38,18 @@ public:
   };
 
   /// Call it only while a worker of the type has a free slot: finding nothing makes the range look further.
-  choice choose(const fits& has_room) const;
+  /// Calls with the same `round` other than 0 skip the classes that did not fit before. Within a round, no task may be
+  /// inserted and `has_room` may only become stricter.
+  choice choose(const fits& has_room, uint64_t round = 0) const;
 
   /// Calls `each` with the first task of each class in memory, and with the number of the class's tasks there.
   void for_each_head(const std::function<void(const ready_key&, size_t)>& each) const;
   void for_each_task(const std::function<void(const ready_key&)>& each) const;
 
-  /// The tasks in a full shared window whose classes `selects`, at most `limit`.
+  /// Whether the shared window has grown so much that it gives up tasks.
+  bool is_oversized() const;
+
+  /// The tasks in an oversized shared window whose classes `selects`, at most `limit`.
   std::vector<ready_key> crowding(const fits& selects, size_t limit) const;
 
   /// Appends the pages that should be read now, as variants of `request`.
@@ -88,6 +93,12 @@ private:
   std::set<const ready_key*, by_position> heads_;    // their first tasks
   std::map<uint64_t, lane> own_;                     // by class
   mutable bool is_stuck_ = false;                    // `choose` found nothing in the crowded shared window
+
+  struct round_progress {
+    uint64_t round = 0;
+    std::optional<std::pair<uint64_t, task_id>> first_fitting{}; // its order and id; none: no class fits
+  };
+  mutable round_progress progress_;
 };
 
 } // namespace overwatch

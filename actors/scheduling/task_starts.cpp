@@ -40,7 +40,8 @@ bool holds_up(standstill x, const std::string& task_type) {
 void task_starts::add_to(command_batch& entry, size_t limit, timestamp now, standstill still) {
   auto submits = entry.commands.size();
   awaiting_slots_.clear();
-  auto types = ready_.types();
+  ++round_;
+  auto types = ready_.types_among(nodes_.pools_by_type());
   if (still == standstill::none)
     reserve(types, now);
   auto is_held = [&](const std::string& x) { return holds_up(still, x) || nodes_.is_paused(x); };
@@ -55,12 +56,13 @@ std::optional<ready_queue::candidate> task_starts::next_of(const std::string& ta
   auto is_open = [&](const fleet::pool* x) { return nodes_.is_open(*x, ahead); };
   if (std::none_of(pools.begin(), pools.end(), is_open))
     return std::nullopt;
-  return ready_.best(task_type, now, [&](const ready_key& task) {
+  const ready_queue::fits has_room = [&](const ready_key& task) {
     if (!running_.is_suspect(task.losses))
       return nodes_.free_pool(task_type, task, ahead) != nullptr;
     auto suspect = task;
     return place(task_type, suspect, now) != nullptr || (ahead && nodes_.free_pool(task_type, task, true) != nullptr);
-  });
+  };
+  return ready_.best(task_type, now, has_room, round_);
 }
 
 bool task_starts::goes_before(const ready_queue::candidate& x, const ready_queue::candidate& y) const {

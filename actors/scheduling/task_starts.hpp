@@ -73,6 +73,7 @@ private:
   std::set<std::string> awaiting_slots_;                         // task types without prefetch in the current entry
   std::unordered_map<uint64_t, uint64_t> last_turns_; // by `ready_key::tenant`; of starts while several types waited
   uint64_t turns_ = 0;
+  uint64_t round_ = 0; // counts the calls of `add_to`; within one, capacity only shrinks
   bool has_reserved_ = false;
 };
 

@@ -57,6 +57,26 @@ TEST(ReadyQueueTest, OldestOfOnePriorityComesFirst) {
   EXPECT_EQ(x.best(30).key.order, 10u);
 }
 
+TEST(ReadyQueueTest, ARoundExaminesEachBlockedClassOnce) {
+  fixture x{ready_queue{{4096, 60s}}};
+  for (uint64_t order = 1; order <= 110; ++order)
+    x.insert(priority::normal, order, order, order <= 100 ? 0.5 + static_cast<double>(order) / 1000 : 0.1);
+  int examined = 0;
+  auto free_cpu = 0.2;
+  const ready_queue::fits is_small = [&](const ready_key& key) {
+    ++examined;
+    return key.demand.cpu < free_cpu;
+  };
+  for (uint64_t order = 101; order <= 110; ++order) {
+    const auto next = x.queue.best("a", time_at(200), is_small, 1).value();
+    EXPECT_EQ(next.key.order, order);
+    x.queue.pop("a", next);
+  }
+  EXPECT_EQ(examined, 110);
+  free_cpu = 1;
+  EXPECT_EQ(x.queue.best("a", time_at(200), is_small, 2).value().key.order, 1U);
+}
+
 TEST(ReadyQueueTest, CriticalIsStrict) {
   fixture x{ready_queue{{16, 1s}}};
   x.insert(priority::high, 0, 1);

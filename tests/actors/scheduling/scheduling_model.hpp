@@ -9,8 +9,8 @@
 
 namespace overwatch::test {
 
-/// The scheduling rule as plain functions over all tasks. It shares no code with the scheduler, and knows nothing of
-/// windows, parking or turns.
+/// The scheduling rule as plain functions over all tasks. It shares only the accessors of task fields with the
+/// scheduler, and knows nothing of windows, parking or turns.
 struct scheduling_model {
   struct task {
     task_spec spec;

@@ -6,7 +6,6 @@ import os
 import sys
 import tempfile
 import time
-import urllib.error
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
@@ -15,29 +14,13 @@ sys.dont_write_bytecode = True
 sys.path.append(str(Path(__file__).resolve().parents[2] / "scenarios"))
 
 from fleet import Node, Server, isolate  # noqa: E402 - needs the path above
+from usage import cpu_s, is_ready, memory_mb  # noqa: E402
 from waiting import eventually  # noqa: E402
 
 PATTERN_SIZE = 1_000
 INTERVAL_S = 5
 ROUNDS = 4  # of checks: a multiple of the 10 s between two full reports
 Work = Callable[[], None]
-
-
-def cpu_s(server: Server) -> float:
-    fields = Path(f"/proc/{server.process.pid}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
-
-
-def memory_mb(server: Server) -> float:
-    status = Path(f"/proc/{server.process.pid}/status").read_text()
-    return int(status.partition("VmRSS:")[2].split()[0]) * 1024 / 1e6
-
-
-def is_ready(server: Server) -> bool:
-    try:
-        return bool(server.get("monitors"))
-    except urllib.error.URLError:
-        return False
 
 
 def checked(kind: str, servers: list[Server], home: Path, count: int) -> Work:
