@@ -24,7 +24,7 @@ struct node_record {
   std::optional<timestamp> started_at; ///< of that process, by its own clock
 };
 
-/// What rollouts and schedules know of nodes: their replicated records, combined with who is connected. Not
+/// What rollouts, schedules and monitors know of nodes: their replicated records, combined with who is connected. Not
 /// thread-safe.
 class node_records {
 public:

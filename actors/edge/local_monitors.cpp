@@ -215,8 +215,9 @@ void local_monitors::task_ended(const task_record& task, timestamp now, edge_eff
 }
 
 bool local_monitors::wants_repair(const task_id& task, timestamp now) {
-  const auto unwanted = repairs_.take_due(alerts_, now, [](const kept_alert&) { return true; }).unwanted;
-  return !alerts_.alerts_of_task(task).empty() && std::find(unwanted.begin(), unwanted.end(), task) == unwanted.end();
+  const auto alerts = alerts_.alerts_of_task(task);
+  return !alerts.empty() && std::all_of(alerts.begin(), alerts.end(),
+                                        [&](const task_id& id) { return repairs_.may_start(*alerts_.find(id), now); });
 }
 
 void local_monitors::tick(timestamp now, edge_effects& out) {

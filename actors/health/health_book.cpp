@@ -420,6 +420,14 @@ void health_book::task_ended(const task_id& id, bool completed, const std::strin
       }
 }
 
+// The server that checks its resource is away, or has returned and not checked it yet. A restart often is the repair.
+bool health_book::is_unobserved(const kept_alert& x) const {
+  if (x.memory.on_edge || !x.seen)
+    return false;
+  const auto* known = resources_.find(x.record.resource_type, x.record.resource_id);
+  return known != nullptr && !known->pushed && (known->missed_since || plan_.is_away(known->state.node));
+}
+
 // A pass visits every active alert. The pause after it grows with their number, so passes take a bounded share of the
 // time, and an alert that is raised between two of them costs only its own document.
 bool health_book::begin_pass(timestamp now) {
@@ -446,9 +454,11 @@ health_book::entry health_book::take_entry(timestamp now) {
   look_at_edges(now);
   alerts_.look(now, [&](const kept_alert& x) { return is_stale(x, now); });
   holds_.look(alerts_, now);
-  auto repaired = repairs_.take_due(alerts_, now, [&](const kept_alert& x) {
+  const auto is_left_alone = [&](const kept_alert& x) {
     return is_stale(x, now) || (x.memory.on_edge && repairs_on_edge(*monitors_.find(x.record.monitor), x.record.node));
-  });
+  };
+  auto repaired =
+    repairs_.take_due(alerts_, now, is_left_alone, [this](const kept_alert& x) { return is_unobserved(x); });
   auto tasks = std::exchange(again_, {});
   tasks.insert(tasks.end(), repaired.tasks.begin(), repaired.tasks.end());
   auto say_so = std::move(repaired.alerts);

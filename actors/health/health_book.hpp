@@ -156,6 +156,7 @@ private:
   bool has_blind_sibling(const resource_state& x) const;
   bool is_gone(const resource_state& x, timestamp now) const;
   void review_resources(timestamp now);
+  bool is_unobserved(const kept_alert& x) const;
   bool begin_pass(timestamp now);
   void add_documents(entry& x, std::set<task_id> first);
   void forget(const resource_book::key& x, const std::string& why, timestamp now);

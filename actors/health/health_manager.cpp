@@ -3,6 +3,8 @@
 #include "actors/automation/document_log.hpp"
 #include "actors/events/alert_events.hpp"
 #include "actors/health/checks/expected_nodes.hpp"
+#include "actors/state/server_document.hpp"
+#include "actors/state/setting_suffix.hpp"
 #include "actors/state/declared_types.hpp"
 #include "actors/state/edge_documents.hpp"
 #include "actors/state/node_history_document.hpp"
@@ -166,6 +168,7 @@ void health_manager_state::take(document_kind kind, const std::string& name, con
   } else if (const auto runs = kind == document_kind::edge ? read_node_history_name(name) : std::nullopt) {
     readable = book_->schedules().set_node(runs->schedule, runs->node, value);
   } else if (kind == document_kind::edge) {
+    take_server_record(name, value);
     edge_node_document x;
     if (name.rfind(edge_node_prefix, 0) == 0 && (readable = value == nullptr || decode(*value, x)))
       book_->edge_changed(name.substr(edge_node_prefix.size()),
@@ -192,6 +195,18 @@ void health_manager_state::take(document_kind kind, const std::string& name, con
   if (!readable)
     log_line(severity::error, "health_manager", "skipped an unreadable stored document", {{"name", name}});
   set_readable(kind, name, readable);
+}
+
+// A server stores its record at each start, so one that stops before its first report is missed too. While loading,
+// the stored list decides who is expected, because a user may have resolved the alert of a server that is gone.
+void health_manager_state::take_server_record(const std::string& name, const std::string* value) {
+  const auto server = setting_suffix(name, server_document_prefix);
+  if (!server)
+    return;
+  servers_.set(name, value);
+  labels_at_ = {};
+  if (loaded_ && value != nullptr && removed_servers_.count(*server) == 0)
+    book_->plan().expect(*server, options_.clock());
 }
 
 void health_manager_state::set_readable(document_kind kind, const std::string& name, bool readable) {
@@ -274,7 +289,8 @@ void health_manager_state::applied(const applied_entry& entry) {
     return;
   learn({entry.settings.begin(), entry.settings.end()});
   for (const auto& x : entry.documents) {
-    set_readable(x.kind, x.name, !x.value || unreadable_documents::can_decode(x.kind, *x.value));
+    if (x.kind != document_kind::schedule && x.kind != document_kind::edge && x.kind != document_kind::node)
+      set_readable(x.kind, x.name, !x.value || unreadable_documents::can_decode(x.kind, *x.value)); // else `take` does
     monitor_changes_->applied(x);
     silence_changes_->applied(x);
     if (x.kind == document_kind::schedule) {
@@ -600,9 +616,10 @@ void health_manager_state::ask_for_labels() {
   self_->request(scheduler_, options_.request_timeout, resources_request{})
     .then(
       [this](const resources_reply& x) {
-        for (const auto& node : x.nodes)
-          if (node.present)
-            book_->plan().set_labels(node.node, node.labels);
+        const auto expected = book_->plan().nodes();
+        for (const auto& [name, node] : servers_.all({expected.begin(), expected.end()}, x.nodes))
+          if (node.labels)
+            book_->plan().set_labels(name, *node.labels);
       },
       [](const caf::error&) {}); // the next report asks again
 }

@@ -2,6 +2,7 @@
 
 #include "actors/health/health_manager_options.hpp"
 #include "actors/automation/document_changes.hpp"
+#include "actors/automation/node_records.hpp"
 #include "actors/health/health_book.hpp"
 #include "actors/health/checks/ping_tokens.hpp"
 #include "actors/health/alerts/unreadable_documents.hpp"
@@ -64,6 +65,7 @@ private:
   void load_kinds(std::vector<document_kind> kinds);
   void load_later();
   void take(document_kind kind, const std::string& name, const std::string* value);
+  void take_server_record(const std::string& name, const std::string* value);
   void set_readable(document_kind kind, const std::string& name, bool readable);
   void ask_for_tasks(const std::vector<task_id>& ids);
   void learn(const std::map<std::string, std::string>& settings);
@@ -103,6 +105,7 @@ private:
   std::optional<health_book> book_;
   std::optional<document_changes> monitor_changes_;
   std::optional<document_changes> silence_changes_;
+  node_records servers_;
   std::set<std::string> stored_nodes_;
   std::set<std::string> removed_servers_;
   unreadable_documents unreadable_;

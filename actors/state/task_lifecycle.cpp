@@ -1,11 +1,13 @@
 #include "actors/state/task_lifecycle.hpp"
 
+#include "actors/state/alert_document.hpp"
 #include "actors/state/command_replies.hpp"
 #include "actors/state/edge_documents.hpp"
 #include "actors/state/edge_incarnation.hpp"
 #include "actors/state/rollout_hold.hpp"
 #include "actors/state/unwanted_run.hpp"
 #include "actors/state/wait_reason.hpp"
+#include "messages/alert.hpp"
 #include "messages/codec.hpp"
 #include "messages/key_value.hpp"
 #include "messages/task_history.hpp"
@@ -35,13 +37,25 @@ timestamp end_of_attempt(const task_state& x, uint32_t format, timestamp arrival
   return *x.started_at + std::min(*x.execution, arrival - *x.started_at);
 }
 
-// Only the control partition has the schedules, and their runs.
+// The health manager knows more than the stored alert, such as silences, and cancels a queued repair for those reasons.
+bool is_alert_unresolved(const document_table& documents, const std::string& id) {
+  const auto* stored = documents.find(document_kind::alert, id);
+  alert_document document;
+  alert_record alert;
+  return stored == nullptr || !decode(*stored->value, document) || !decode(document.record, alert) ||
+         alert.state != alert_state::resolved; // a repair may precede the first document of its alert
+}
+
+// Only the control partition has schedules and alerts, and their tasks.
 std::string_view why_not_to_start(const task_spec& x, const partition_context& context,
                                   const document_table& documents) {
   if (context.format < fleet_format || context.partition != control_partition)
     return {};
   return why_unwanted(
-    x, {[&](const std::string& name) { return documents.find(document_kind::schedule, name) != nullptr; }});
+    x, {[&](const std::string& name) { return documents.find(document_kind::schedule, name) != nullptr; },
+        [&](const task_id& id) {
+          return x.unique_key != unique_key_of_repair(id) || is_alert_unresolved(documents, x.origin.id);
+        }});
 }
 
 // A login is committed before its session gets an attempt, so the document describes the process that gets this one.

@@ -2,6 +2,7 @@
 
 #include "actors/health/alerts/alert_text.hpp"
 #include "actors/health/checks/edge_rules.hpp"
+#include "actors/state/unwanted_run.hpp"
 
 #include <algorithm>
 
@@ -19,7 +20,7 @@ submission repair_task(const submission& plan, const kept_alert& alert, const mo
   spec->id = id;
   spec->created_at = now;
   spec->origin = {origin_kind::alert, to_string(record.id)};
-  spec->unique_key = "repair:" + to_string(id); // that of the plan would be taken after the first one
+  spec->unique_key = unique_key_of_repair(id); // that of the plan would be taken after the first one
   spec->context["alert"] = to_string(record.id);
   spec->context["resource"] = cut(title_of(record.resource_type, record.resource_id), task_limits::label_bytes);
   if (spec->placement.empty())
@@ -37,19 +38,20 @@ bool is_repairable_failure(const kept_alert& x) {
 
 } // namespace
 
-repairs::actions repairs::take_due(alert_book& alerts, timestamp now, const alert_filter& is_left_alone) const {
+repairs::actions repairs::take_due(alert_book& alerts, timestamp now, const alert_filter& is_left_alone,
+                                   const alert_filter& is_unobserved) const {
   actions result;
   for (const auto& id : std::set<task_id>{alerts.active()}) {
     const auto* x = alerts.find(id);
-    if (const auto& all = x->memory.repairs;
-        !all.empty() && !all.back().ended_at && (x->node_changed || !is_wanted(*x, now)))
+    const auto is_known = !is_unobserved || !is_unobserved(*x);
+    if (const auto& all = x->memory.repairs; !all.empty() && !all.back().ended_at && !(is_known && may_start(*x, now)))
       result.unwanted.push_back(all.back().task);
     const auto* monitor = monitors_.find(x->record.monitor);
     if (!x->is_open() || !monitor || !monitor->repair.task.spec || (is_left_alone && is_left_alone(*x)))
       continue;
     if (!x->memory.repairs.empty() && !x->memory.repairs.back().judged)
       judge(alerts, id, monitor->repair, now, result);
-    if (may_begin(alerts, *x, now))
+    if (is_known && may_begin(alerts, *x, now))
       begin(alerts, id, *monitor, now, result);
   }
   return result;

@@ -23,8 +23,13 @@ public:
     : monitors_{monitors}, silences_{silences}, holds_{holds}, ids_{std::move(ids)} {}
 
   /// What is due; from here on it counts as begun.
-  /// No repair is begun or evaluated for alerts for which `is_left_alone` holds.
-  actions take_due(alert_book& alerts, timestamp now, const alert_filter& is_left_alone = {}) const;
+  /// No repair is begun or evaluated for alerts for which `is_left_alone` holds. Where `is_unobserved` holds, nobody
+  /// knows whether the failure lasts, so none is begun and a queued one is unwanted.
+  actions take_due(alert_book& alerts, timestamp now, const alert_filter& is_left_alone = {},
+                   const alert_filter& is_unobserved = {}) const;
+
+  /// Whether a repair of this alert that has not started yet may start.
+  bool may_start(const kept_alert& x, timestamp now) const { return !x.node_changed && is_wanted(x, now); }
 
   /// Records what an edge node did at `time`. Ignored unless it is about an open alert that this node may repair.
   void take_from_edge(alert_book& alerts, const std::string& node, const edge_repair_step& x, timestamp time) const;

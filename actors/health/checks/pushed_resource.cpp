@@ -1,6 +1,7 @@
 #include "actors/health/checks/pushed_resource.hpp"
 
 #include "config/settings/values.hpp"
+#include "config/text/number.hpp"
 #include "messages/heartbeat.hpp"
 
 #include <algorithm>
@@ -22,10 +23,10 @@ constexpr const char* downtime_marker = "ping:downtime";
 look_time on_wall_clock(timestamp now) { return {now, std::chrono::steady_clock::time_point{now.time_since_epoch()}}; }
 
 /// Why the run failed, in the form that `take_run_output` reads; empty: it succeeded.
-std::string problem_of_ping(const ping_request& x) {
+std::string problem_of_ping(const ping_request& x, std::optional<double> exit_code) {
   if (x.kind != ping_kind::failure)
     return {};
-  return (x.exit_code ? "the run exited with code " + std::to_string(*x.exit_code) : "the run reported a failure") +
+  return (exit_code ? "the run exited with code " + short_number(*exit_code) : "the run reported a failure") +
          (x.output.empty() ? std::string{} : '\n' + x.output);
 }
 
@@ -99,7 +100,7 @@ pushed_resource::outcome pushed_resource::apply(order& x) {
     judged_.answer(overdue.empty() ? missed_report_text(terms_->record.definition) : overdue, on_wall_clock(x.now));
   }
   if (x.ping)
-    take_ping(*x.ping, x.now, result);
+    take_ping(*x.ping, x.ping->exit_code, x.now, result);
   for (auto& pushed : x.metrics)
     take(std::move(pushed), x.now, result);
   started_ = runs_.oldest_start();
@@ -184,7 +185,7 @@ void pushed_resource::follow(const order& x, outcome& out) {
 
 void pushed_resource::take(pushed_metric pushed, timestamp now, outcome& out) {
   if (terms_->is_heartbeat()) {
-    take_ping(ping_of_push(pushed), now, out);
+    take_ping(ping_of_push(pushed), pushed.metric == ping_exit ? pushed.value : std::nullopt, now, out);
     if (pushed.metric == ping_start || pushed.metric == ping_exit)
       return;
   } else {
@@ -197,7 +198,8 @@ void pushed_resource::take(pushed_metric pushed, timestamp now, outcome& out) {
     take_value(std::move(pushed), now, out);
 }
 
-void pushed_resource::take_ping(const ping_request& ping, timestamp now, outcome& out) {
+void pushed_resource::take_ping(const ping_request& ping, std::optional<double> exit_code, timestamp now,
+                                outcome& out) {
   const auto& definition = terms_->record.definition;
   const auto had_runs = runs_.oldest_start().has_value();
   const auto duration_s = runs_.take(ping, max_runtime_of(definition), now);
@@ -210,7 +212,7 @@ void pushed_resource::take_ping(const ping_request& ping, timestamp now, outcome
   has_reported_ = true;
   missed_ = false;
   loaded_at_.reset();
-  auto problem = problem_of_ping(ping);
+  auto problem = problem_of_ping(ping, exit_code);
   out.run_failed = !problem.empty();
   if (problem.empty()) // the success of one run does not end another
     problem = overdue_run_text(now);

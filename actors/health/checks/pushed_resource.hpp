@@ -113,7 +113,8 @@ private:
   std::optional<timestamp> run_deadline() const;
   bool may_have_lost_report(timestamp loaded_at) const;
   void take(pushed_metric pushed, timestamp now, outcome& out);
-  void take_ping(const ping_request& ping, timestamp now, outcome& out);
+  /// A pushed `exit_code` may be outside the range of that of the ping.
+  void take_ping(const ping_request& ping, std::optional<double> exit_code, timestamp now, outcome& out);
   void take_measured(const char* name, const char* unit, std::optional<double> value, timestamp now, outcome& out);
   void take_value(pushed_metric pushed, timestamp now, outcome& out);
 

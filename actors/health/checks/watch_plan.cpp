@@ -110,13 +110,14 @@ std::string watch_plan::any_node_for(const std::string& monitor) const {
 
 std::chrono::microseconds watch_plan::silence_of(const std::string& node, timestamp now) const {
   auto i = nodes_.find(node);
-  return i == nodes_.end() ? std::chrono::microseconds{0} : now - i->second.heard.value_or(started_);
+  return i == nodes_.end() ? std::chrono::microseconds{0}
+                           : now - i->second.heard.value_or(i->second.expected_since.value_or(started_));
 }
 
 std::vector<std::string> watch_plan::look(timestamp now) {
   std::vector<std::string> result;
   for (auto& [name, x] : nodes_) {
-    if (!x.away && now - x.heard.value_or(started_) >= away_after) {
+    if (!x.away && silence_of(name, now) >= away_after) {
       x.away = true;
       ++revision_;
     }
@@ -151,7 +152,7 @@ std::set<std::string> watch_plan::nodes() const {
 void watch_plan::move_times(std::chrono::microseconds by) {
   started_ += by;
   for (auto& [name, x] : nodes_)
-    for (auto* time : {&x.heard, &x.complete_at})
+    for (auto* time : {&x.heard, &x.expected_since, &x.complete_at})
       if (*time)
         **time += by;
 }

@@ -18,6 +18,9 @@ public:
 
   /// A node that reported to whoever led before; it may be away.
   void expect(const std::string& node) { nodes_.try_emplace(node); }
+
+  /// A node that has started at `now`. It is away unless it reports in time.
+  void expect(const std::string& node, timestamp now) { nodes_[node].expected_since = now; }
   void forget(const std::string& node);
 
   /// Sets the labels of a known node. Until then it gets no monitor that selects nodes by label.
@@ -56,7 +59,8 @@ public:
 private:
   struct node {
     std::optional<timestamp> heard;
-    std::optional<timestamp> complete_at; ///< its last report of all resources
+    std::optional<timestamp> expected_since; ///< none: since this manager started
+    std::optional<timestamp> complete_at;    ///< its last report of all resources
     std::optional<label_map> labels;
     bool away = false;
     uint64_t version = 0;                                 ///< of its orders

@@ -68,6 +68,11 @@ protected:
   }
 };
 
+TEST_F(AlertTrustTest, AnyPushedExitCodeIsShown) {
+  heartbeat("job");
+  EXPECT_EQ(push("job", std::string{ping_exit}, -1, {}, "heartbeat").problem, "the run exited with code -1");
+}
+
 // -- pushed values -------------------------------------------------------------
 
 TEST_F(AlertTrustTest, PushedAlertOutlivesRestartsOtherMetricsAndDaysOfSilence) {
@@ -336,6 +341,15 @@ TEST_F(AlertTrustTest, AlertBetweenTwoPassesIsStoredAtOnceAndSentLater) {
   EXPECT_EQ(reasons(), texts{"mail: new"});
 }
 
+TEST_F(AlertTrustTest, AServerThatStopsBeforeItsFirstReportIsMissed) {
+  advance(5min);
+  book->plan().expect("n2", now);
+  advance(20s);
+  EXPECT_TRUE(alerts().empty());
+  advance(20s);
+  EXPECT_EQ(alerts().at(0).resource_id, "n2");
+}
+
 // -- repairs -------------------------------------------------------------------
 
 TEST_F(AlertTrustTest, RepairRunsOnTheNodeThatSawTheFailure) {
@@ -395,6 +409,30 @@ TEST_F(AlertTrustTest, QueuedRepairIsUnwantedInASilenceAndAfterRecovery) {
   set("web", health_status::healthy);
   advance(1s);
   EXPECT_EQ(book->take_entry(now).unwanted, queued);
+}
+
+TEST_F(AlertTrustTest, RepairOfAServerThatWasAwayWaitsForANewCheck) {
+  nodes["n2"] = 0;
+  with_repair("web");
+  monitor("web", [this](monitor_definition& x) {
+    x = *monitors.at("web").definition;
+    x.node = "n2";
+  });
+  set("web", health_status::unhealthy, "n2");
+  advance(5s);
+  const std::vector queued{repair_tasks().at(0).spec->id};
+  down.insert("n2");
+  advance(45s);
+  EXPECT_EQ(book->take_entry(now).unwanted, queued);
+  repairs::withdrawn(book->alerts(), queued[0], now);
+  resources.clear(); // it has restarted
+  nodes["n2"] = 0;
+  down.clear();
+  advance(15s);
+  EXPECT_EQ(repair_tasks().size(), 1U);
+  set("web", health_status::unhealthy, "n2");
+  advance(2s);
+  EXPECT_EQ(repair_tasks().size(), 2U);
 }
 
 // -- uptime --------------------------------------------------------------------
