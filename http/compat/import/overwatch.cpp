@@ -9,7 +9,7 @@ namespace overwatch::http {
 namespace {
 
 // What `read_task` knows. Another workflow's graph, and who made the task, are not for clients to say.
-constexpr std::array<std::string_view, 30> asked_fields{"payload",       "metadata",
+constexpr std::array<std::string_view, 32> asked_fields{"payload",       "metadata",
                                                         "name",          "description",
                                                         "task_type",     "priority",
                                                         "subsystem",     "tags",
@@ -23,7 +23,8 @@ constexpr std::array<std::string_view, 30> asked_fields{"payload",       "metada
                                                         "concurrency",   "snapshot",
                                                         "keep_snapshot", "fairness_key",
                                                         "rate",          "cache",
-                                                        "placement",     "on_exhausted"};
+                                                        "placement",     "on_exhausted",
+                                                        "on_conflict",   "max_delay"};
 
 void cut_member(json::object& x, std::string_view name, size_t max_bytes) {
   auto* value = x.if_contains({name.data(), name.size()});

@@ -169,6 +169,7 @@ TEST_F(ImportTest, TaskOfTheFirstOverwatchComesWithAllItHad) {
 TEST_F(ImportTest, TaskOfThisOverwatchIsTheSameAfterwards) {
   auto id = create(R"({"name": "n", "description": "d", "payload": {"a": 1}, "priority": "low", "tags": ["t"],
     "timeout": 5, "retry": {"max_attempts": 3}, "resources": {"cpu": 0.5}, "concurrency": {"key": "k", "limit": 2},
+    "unique_key": "u", "on_conflict": "replace", "max_delay": 60,
     "context": {"user_id": "u"}, "placement": {"node": "n1"}, "rate": {"key": "r", "limit": 1, "per": 1}})");
   {
     std::lock_guard lock{node->mutex};
