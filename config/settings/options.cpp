@@ -54,7 +54,7 @@ std::vector<option> node_and_network() {
      between(1, 100'000), "", "", false, "maximum concurrent event streams and long polls; further ones get 503",
      "one file descriptor each"},
     {"http.max-body-mb", "MiB", [](settings& s) -> value_ref { return &s.http.max_body_mb; }, between(1, 1024), "", "",
-     false, "maximum request body size; larger requests get 413",
+     false, "maximum body size of a batch or an import; other bodies also have a limit of 8 MiB; larger ones get 413",
      "up to ten times as much memory per request in flight"},
     {"http.request-timeout", "", [](settings& s) -> value_ref { return &s.http.request_timeout; }, between(1, hour), "",
      "", false, "time limit for a client to send a request, and for the node to respond", ""},

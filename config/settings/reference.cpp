@@ -58,7 +58,7 @@ std::string options_reference() {
       section = section_of(one.name);
       result += "\n| " + code(section) + " | default | values | meaning | command line |\n|---|---|---|---|---|\n";
     }
-    auto flag = code(flag_name(one));
+    auto flag = one.rules.secret ? "none; use " + code(environment_name(one)) : code(flag_name(one));
     for (const auto& variable : seed_variables(one))
       if (variable != environment_name(one))
         flag += ", also " + code(variable);
