@@ -26,10 +26,7 @@ void add_limits_to(boost::json::object& thresholds, const std::vector<std::strin
                    const char* field) {
   for (const auto& text : given) {
     const auto [metric, number] = metric_value(text, flag);
-    auto& limit = threshold_of(thresholds, metric)[field];
-    if (!limit.is_null() && limit != number)
-      throw usage_failure(std::string{flag} + ": '" + printable(metric) + "' is given twice; pass one value");
-    limit = number;
+    threshold_of(thresholds, metric)[field] = number;
   }
 }
 
