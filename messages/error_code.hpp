@@ -43,6 +43,9 @@ typename Inspector::result_type inspect(Inspector& f, failure& x) {
   return f(x.code, x.field, x.message);
 }
 
+/// Ends the message of `ec::unavailable` when the leader's release does not know the request.
+inline constexpr const char* leader_too_old = " leads the partition and is too old for this request: upgrade it";
+
 /// Carries a failure through CAF's error channel.
 caf::error make_error(ec code, std::string message, std::string field = {});
 caf::error make_error(const failure& x);

@@ -117,8 +117,7 @@ void router_state::go(const operation_ptr& x) {
     return;
   }
   if (auto peer = peers_.find(node); peer != peers_.end() && peer->second.protocol < x->protocol) {
-    fail(x, make_error(ec::unavailable,
-                       "node " + node + " leads the partition and is too old for this request: upgrade it"));
+    fail(x, make_error(ec::unavailable, "node " + node + leader_too_old));
     return;
   }
   x->node = node;

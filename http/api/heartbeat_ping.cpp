@@ -94,7 +94,7 @@ caf::error push_ping(service& s, const ping_request& x) {
 // The router's refusal, which has no code of its own.
 bool is_from_older_leader(const caf::error& error) {
   const auto x = describe(error);
-  return x.code == ec::unavailable && x.message.find("too old for this request") != std::string::npos;
+  return x.code == ec::unavailable && x.message.find(leader_too_old) != std::string::npos;
 }
 
 // The clients of each service expect its response, and those of earlier releases expect 204.

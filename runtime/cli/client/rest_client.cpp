@@ -77,7 +77,7 @@ CURLcode perform_into(CURL* handle, sink& into) {
   curl_easy_setopt(handle, CURLOPT_HEADERFUNCTION, take_header);
   curl_easy_setopt(handle, CURLOPT_HEADERDATA, &into);
   set_progress_callback(handle, watch_progress, &into);
-  return curl_easy_perform(handle);
+  return perform_transfer(handle);
 }
 
 command_failure transport_failure(const std::string& url, CURLcode code, bool connected) {

@@ -278,7 +278,7 @@ private:
     set_progress_callback(handle, watch_web, &x);
     if (!body.empty())
       set_request_body(handle, body);
-    x.transfer.code = curl_easy_perform(handle);
+    x.transfer.code = perform_transfer(handle);
     curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &x.transfer.status);
     if (x.answer || x.stopped || has_stream(x))
       return {};
