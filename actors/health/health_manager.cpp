@@ -174,7 +174,7 @@ void health_manager_state::take(document_kind kind, const std::string& name, con
       book_->edge_changed(name.substr(edge_node_prefix.size()),
                           value == nullptr ? std::nullopt : std::optional{std::move(x.record)});
   } else if (kind != document_kind::monitor) {
-    readable = value == nullptr || unreadable_documents::can_decode(kind, *value);
+    readable = value == nullptr || unreadable_documents::can_decode(kind, name, *value);
   } else if (name.rfind(edge_progress_prefix, 0) == 0) {
     readable =
       loaded_ || value == nullptr || book_->load_edge_progress(name.substr(edge_progress_prefix.size()), *value);
@@ -289,8 +289,9 @@ void health_manager_state::applied(const applied_entry& entry) {
     return;
   learn({entry.settings.begin(), entry.settings.end()});
   for (const auto& x : entry.documents) {
+    // For the other kinds, `take` decides it below.
     if (x.kind != document_kind::schedule && x.kind != document_kind::edge && x.kind != document_kind::node)
-      set_readable(x.kind, x.name, !x.value || unreadable_documents::can_decode(x.kind, *x.value)); // else `take` does
+      set_readable(x.kind, x.name, !x.value || unreadable_documents::can_decode(x.kind, x.name, *x.value));
     monitor_changes_->applied(x);
     silence_changes_->applied(x);
     if (x.kind == document_kind::schedule) {

@@ -23,9 +23,15 @@ void rollout_book::load(const std::string& name, const std::string& value) {
   }
   auto* owner = find(parse_task_id(name.substr(0, slash)).value_or(task_id{}));
   rollout_part part;
-  if (owner == nullptr || !decode(value, part)) {
+  if (owner == nullptr) {
     garbage_.push_back(name);
     return;
+  }
+  if (!decode(value, part)) { // without a document, the node would get the command again
+    part = {};
+    part.shown.node = name.substr(slash + 1);
+    part.shown.status = rollout_node_status::failed;
+    part.shown.last_line = "its stored record is unreadable, so the command may have run";
   }
   const auto& nodes = owner->header.nodes;
   const auto position = std::lower_bound(nodes.begin(), nodes.end(), part.shown.node) - nodes.begin();

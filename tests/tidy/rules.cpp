@@ -235,7 +235,7 @@ const std::vector<direction>& directions() {
      {"messages", "config", "actors/seams", "actors/state", "actors/interfaces", "actors/events", "actors/automation"}},
     {"actors/health",
      {"messages", "config", "actors/seams", "actors/state", "actors/interfaces", "actors/events", "actors/automation",
-      "actors/health"}},
+      "actors/rollouts", "actors/health"}},
     {"actors/rollouts",
      {"messages", "config", "actors/state", "actors/interfaces", "actors/automation", "actors/rollouts"}},
     {"actors/access", {"messages", "actors/seams", "actors/state", "actors/interfaces", "actors/access"}},

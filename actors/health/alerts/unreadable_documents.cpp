@@ -1,6 +1,8 @@
 #include "actors/health/alerts/unreadable_documents.hpp"
 
 #include "actors/health/alerts/problem_report.hpp"
+#include "actors/rollouts/rollout.hpp"
+#include "actors/state/rollout_hold.hpp"
 #include "messages/access.hpp"
 #include "messages/codec.hpp"
 #include "messages/gate.hpp"
@@ -18,7 +20,10 @@ bool decodes_as(std::string_view value) {
 
 } // namespace
 
-bool unreadable_documents::can_decode(document_kind kind, std::string_view value) {
+bool unreadable_documents::can_decode(document_kind kind, std::string_view name, std::string_view value) {
+  if (kind == document_kind::rollout && name.rfind(rollout_hold_prefix, 0) != 0)
+    return name.find('/') == std::string_view::npos ? decodes_as<rollout_header>(value)
+                                                    : decodes_as<rollout_part>(value);
   return (kind != document_kind::gate || decodes_as<gate_record>(value)) &&
          (kind != document_kind::rule || decodes_as<rule_record>(value)) &&
          (kind != document_kind::access || decodes_as<access_key>(value));

@@ -22,11 +22,11 @@ inline bool is_document_alert(const alert_record& x) {
 class unreadable_documents {
 public:
   /// The kinds that the health manager reads only to check them.
-  static constexpr std::array<document_kind, 3> checked_kinds{document_kind::gate, document_kind::rule,
-                                                              document_kind::access};
+  static constexpr std::array<document_kind, 4> checked_kinds{document_kind::gate, document_kind::rule,
+                                                              document_kind::access, document_kind::rollout};
 
   /// False only for an unreadable document of one of `checked_kinds`.
-  static bool can_decode(document_kind kind, std::string_view value);
+  static bool can_decode(document_kind kind, std::string_view name, std::string_view value);
 
   /// Records the newest state of a document; a removed one is readable. True if that changes anything.
   bool set(document_kind kind, const std::string& name, bool readable);

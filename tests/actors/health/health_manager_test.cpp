@@ -127,6 +127,9 @@ TEST_F(HealthManagerTest, AnUnreadableDocumentHasAnAlertUntilItIsReplaced) {
   run_manager();
   store(document_kind::gate, "\x7F");
   EXPECT_EQ(open_alerts(), (std::set<std::string>{"gate \"deploy\"", "monitor \"deploy\""}));
+  store(document_kind::rollout, "\x7F");
+  EXPECT_EQ(open_alerts().count("rollout \"deploy\""), 1U);
+  store(document_kind::rollout, std::nullopt);
   store(document_kind::gate, encode(gate_record{}));
   store(document_kind::monitor, std::nullopt);
   EXPECT_EQ(open_alerts(), std::set<std::string>{});

@@ -104,6 +104,14 @@ protected:
   uint64_t last_id = 0;
 };
 
+TEST_F(RolloutBookTest, ANodeWithAnUnreadableRecordFailsInsteadOfRunningAgain) {
+  create();
+  ASSERT_TRUE(begin("a"));
+  apply({put_command{document_kind::rollout, to_string(id) + "/a", "\x7F", {}}});
+  EXPECT_EQ(statuses(), "running: failed queued queued");
+  EXPECT_EQ(tasks.at("a").size(), 1U);
+}
+
 /// The parameter is true for edge nodes, and false for servers.
 class RolloutKindsTest : public RolloutBookTest, public ::testing::WithParamInterface<bool> {
 protected:
