@@ -8,11 +8,6 @@
 
 namespace overwatch {
 
-template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, attempt_book::record& x) {
-  return f(x.what, x.what.partition, x.own, x.stage, x.state, x.history);
-}
-
 namespace {
 
 constexpr std::string_view record_prefix = "task/";

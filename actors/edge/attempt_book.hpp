@@ -99,4 +99,9 @@ private:
 /// An attempt that goes back to the queue, and does not count.
 attempt_outcome returned_attempt(const assignment& x);
 
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, attempt_book::record& x) {
+  return f(x.what, x.what.partition, x.own, x.stage, x.state, x.history);
+}
+
 } // namespace overwatch

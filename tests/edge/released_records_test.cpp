@@ -1,5 +1,7 @@
 #include "actors/cluster/identity.hpp"
+#include "actors/edge/attempt_book.hpp"
 #include "actors/edge/identity.hpp"
+#include "actors/edge/outbox.hpp"
 #include "actors/edge/protocol.hpp"
 #include "actors/health/checks/edge_book.hpp"
 #include "actors/health/alerts/kept_alert.hpp"
@@ -11,6 +13,8 @@
 #include "actors/state/node_document.hpp"
 #include "actors/state/partition_state.hpp"
 #include "actors/state/task_codec.hpp"
+#include "runtime/monitoring/series/point_codec.hpp"
+#include "runtime/snapshots/manifest.hpp"
 
 #include <gmock/gmock.h>
 
@@ -62,6 +66,19 @@ void check_log_entry(const std::string& bytes) {
                                                 : decode_members(entry.bytes, members));
 }
 
+void check_series_block(const std::string& bytes) {
+  std::vector<point> points;
+  ASSERT_TRUE(decode_points(bytes, points));
+  EXPECT_EQ(encode_points(points, bytes.size()), bytes);
+}
+
+void check_snapshot_manifest(const std::string& bytes) {
+  const auto read = snapshots::decode_manifest(bytes, "released");
+  EXPECT_EQ(read.path_of(1), "/srv/app/app.conf");
+  EXPECT_EQ(read.entries.at(1).size, 120U);
+  EXPECT_EQ(read.hook_state, "state");
+}
+
 template <class Record, bool (*Decode)(std::string_view, Record&)>
 void check_decodes(const std::string& bytes) {
   Record record;
@@ -74,13 +91,17 @@ const std::map<std::string, record_check>& record_checks() {
     {"alert", check_decodes<kept_alert, decode_alert>},
     {"cached_result", check_record<cached_result>},
     {"child_count", check_record<child_count>},
+    {"edge_attempt", check_record<attempt_book::record>},
     {"edge_certificate", check_record<edge_certificate>},
     {"edge_charter", check_record<edge_charter>},
     {"edge_identity", check_record<edge_identity>},
     {"edge_node", check_record<edge_node_document>},
     {"edge_orders", check_record<watch_orders>},
+    {"edge_outbox_entry", check_record<outbox_entry>},
     {"edge_progress", check_record<edge_progress>},
     {"edge_resources", check_record<watch_report>},
+    {"edge_result", check_record<edge_result>},
+    {"edge_run", check_record<edge_run_request>},
     {"edge_standing", check_record<edge_standing>},
     {"edge_token", check_record<edge_token_document>},
     {"gate", check_record<gate_record>},
@@ -102,8 +123,10 @@ const std::map<std::string, record_check>& record_checks() {
     {"rule", check_record<rule_record>},
     {"saved_keys", check_record<saved_keys>},
     {"schedule", check_record<schedule_record>},
+    {"series_block", check_series_block},
     {"series_head", check_record<series_head>},
     {"silence", check_record<silence>},
+    {"snapshot_manifest", check_snapshot_manifest},
     {"spec", check_spec_record},
     {"state", check_state_record},
     {"step", check_record<stored_step>},
