@@ -102,15 +102,17 @@ TEST_F(SeriesNodesTest, CoarsePointsSurviveTheLossOfTheirNode) {
   const std::string other = lost == "a" ? "b" : "a";
   push(other, 20);
 
-  // The API does not show what is replicated while the node is up, so the test kills it after each new log entry.
-  auto applied = [&] { return nodes_->group(other)["applied_index"]; };
+  // The API does not show what is replicated while the node is up, so the test kills it after new log entries. It
+  // waits for one more in each round, because a restart writes entries of its own.
+  auto applied = [&] { return nodes_->group(other)["applied_index"].to_number<uint64_t>(); };
+  uint64_t entries = 0;
   ASSERT_TRUE(support::eventually(
     [&] {
       if (!nodes_->process(lost).running())
         nodes_->start({lost});
       EXPECT_TRUE(support::eventually([&] { return nodes_->is_whole() && count_in(series(other, "5m")) == 20; }));
-      auto before = applied();
-      support::eventually([&] { return applied() != before; }, std::chrono::seconds{15});
+      const auto awaited = applied() + ++entries;
+      support::eventually([&] { return applied() >= awaited; }, std::chrono::seconds{15});
       EXPECT_EQ(count_in(series(other, "5m")), 20) << "replicas are not counted twice";
       nodes_->process(lost).kill();
       EXPECT_TRUE(support::eventually([&] { return nodes_->state(lost, other) == "down"; }));
