@@ -48,7 +48,7 @@ TEST(OptionsTest, TheReferenceNamesEveryOption) {
   for (auto& one : options()) {
     auto key = one.name.substr(one.name.find('.') + 1);
     EXPECT_NE(reference.find("| `" + std::string{key} + "` |"), std::string::npos) << one.name;
-    EXPECT_NE(reference.find(flag_name(one)), std::string::npos) << one.name;
+    EXPECT_NE(reference.find(one.rules.secret ? environment_name(one) : flag_name(one)), std::string::npos) << one.name;
   }
   for (auto& one : command_options())
     EXPECT_NE(reference.find("| `" + std::string{one.name} + "` |"), std::string::npos) << one.name;

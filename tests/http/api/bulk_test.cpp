@@ -49,17 +49,22 @@ TEST_F(BulkTest, AllThatMatchAreCancelledPageByPage) {
 }
 
 TEST_F(BulkTest, TheCursorOfARetryIsAUuid) {
+  task_id newest;
   for (int i = 0; i < 10'003; ++i) {
     std::lock_guard lock{node->mutex};
     task_record task;
-    task.spec.id = node->ids.next(now(), 0);
+    task.spec.id = newest = node->ids.next(now(), 0);
     task.state.status = task_status::failed;
     node->tasks[task.spec.id] = task;
   }
-  auto reply = change(R"({"action":"retry","filter":{"created_to":"2100-01-01T00:00:00Z"}})");
+  auto reply = change(R"({"action":"retry","filter":{}})");
   EXPECT_EQ(count(reply, "matched"), 10'000);
   const std::string cursor{reply.at("next").as_string()};
   EXPECT_TRUE(parse_task_id(cursor)) << cursor;
+  {
+    std::lock_guard lock{node->mutex}; // the fake gateway would list the retries, whatever their status
+    node->tasks.erase(node->tasks.upper_bound(newest), node->tasks.end());
+  }
   reply = change(R"({"action":"retry","filter":{},"cursor":")" + cursor + "\"}");
   EXPECT_EQ(count(reply, "matched"), 3);
   EXPECT_TRUE(reply.at("next").is_null());
