@@ -22,6 +22,7 @@ interface WaitOptions {
 }
 
 /** It is also `void`, so that callers which expect `Promise<void>` compile. */
+// biome-ignore lint/suspicious/noConfusingVoidType: `undefined` would make the type `never`
 type SignalReceipt = { existing: boolean } & void;
 
 /** Refers to a submitted task. */

@@ -186,7 +186,10 @@ export class Transport {
         onBody(piece, last) {
           if (events) events.push(Buffer.from(piece)) || connection.socket.pause();
           else if (last && !received) whole = piece;
-          else (received ??= new ReceivedBody(Number(header('content-length')) || 0)).append(piece);
+          else {
+            received ??= new ReceivedBody(Number(header('content-length')) || 0);
+            received.append(piece);
+          }
         },
         onError(cause) {
           end();
