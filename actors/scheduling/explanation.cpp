@@ -362,8 +362,7 @@ why_reply explain_limit(task_record record, const scheduler_view& by) {
     return reply;
   record.state.waits_for = parked_under;
   auto reply = explain_wait(record, by);
-  reply.sentence =
-    "The limit " + parked_under + " lets no task start now: it is used up, paused or held. See `overwatch limits`.";
+  reply.sentence = "The limit " + parked_under + " lets no task start now: it is used up. See `overwatch limits`.";
   if (due > by.now)
     reply.data["seconds"] = std::to_string(std::chrono::duration<double>(*due - by.now).count());
   return reply;
@@ -419,6 +418,20 @@ why_reply explain_run(const task_record& record, const scheduler_view& by) {
 }
 
 } // namespace
+
+std::optional<why_reply> explain_stopped_limit(const task_record& task, const limit_record& limit, timestamp now) {
+  const auto name = reason_of_limit(limit.kind, limit.key);
+  if (name != task.state.waits_for || !(limit.paused || limit.held_until > now))
+    return std::nullopt;
+  constexpr std::array kinds{wait_kind::concurrency, wait_kind::exclusive, wait_kind::rate}; // by `limit_kind`
+  why_reply reply{
+    task.spec.id, task.state.status, kinds.at(static_cast<size_t>(limit.kind)), {}, {{"name", limit.key}}};
+  reply.sentence = "The limit " + name + (limit.paused ? " is paused" : " is held") +
+                   ": resume it with `overwatch limits resume " + name + "`.";
+  if (!limit.paused)
+    reply.data["seconds"] = std::to_string(std::chrono::duration<double>(*limit.held_until - now).count());
+  return reply;
+}
 
 why_reply explain(const task_record& record, const scheduler_view& by) {
   const auto& state = record.state;

@@ -4,6 +4,7 @@
 #include "actors/scheduling/remote_parents.hpp"
 #include "actors/scheduling/task_starts.hpp"
 #include "actors/scheduling/waiting_tasks.hpp"
+#include "messages/flow_control.hpp"
 
 namespace overwatch {
 
@@ -21,6 +22,9 @@ struct scheduler_view {
 
 /// Why a task does not run, or what it does. Reads what the scheduler decides by, and decides nothing itself.
 why_reply explain(const task_record& record, const scheduler_view& by);
+
+/// For a task that is parked under `limit`, if that is paused or held. A free worker would then change nothing.
+std::optional<why_reply> explain_stopped_limit(const task_record& task, const limit_record& limit, timestamp now);
 
 /// The log says of an attempt that waits in its pool that it runs; `waiting`: how many wait there.
 why_reply explain_wait_in_pool(const task_record& task, uint32_t waiting);

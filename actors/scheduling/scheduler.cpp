@@ -1008,13 +1008,31 @@ caf::result<why_reply> scheduler_state::why(const why_request& x) {
   self_->request(lead_->replica, task_timeout, get_request{x.id})
     .then(
       [this, promise, not_ready](const task_record& task) mutable {
-        if (lead_)
-          explain_to(task, std::move(promise));
-        else
+        if (!lead_)
           promise.deliver(not_ready());
+        else if (wait_reason::is_ordered(task.state.waits_for))
+          explain_parked(task, std::move(promise));
+        else
+          explain_to(task, std::move(promise));
       },
       [promise](caf::error& error) mutable { promise.deliver(std::move(error)); });
   return promise;
+}
+
+// Only the state machine knows whether a limit is paused or held.
+void scheduler_state::explain_parked(const task_record& task, caf::typed_response_promise<why_reply> promise) {
+  self_->request(lead_->replica, task_timeout, limits_request{task.state.waits_for, {}, 1})
+    .then(
+      [this, task, promise](const limit_page& page) mutable {
+        if (auto reply =
+              page.limits.empty() ? std::nullopt : explain_stopped_limit(task, page.limits.front(), options_.clock()))
+          promise.deliver(std::move(*reply));
+        else if (lead_)
+          explain_to(task, std::move(promise));
+        else
+          promise.deliver(make_error(ec::not_leader, "this node no longer leads the partition; try again"));
+      },
+      [promise](caf::error& error) mutable { promise.deliver(std::move(error)); });
 }
 
 // The log says of an attempt that waits in its pool that it runs; that its handler was not called yet only the pool

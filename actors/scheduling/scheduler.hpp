@@ -110,6 +110,7 @@ private:
   void report_demand();
   bool must_watch() const;
   void arm_watch();
+  void explain_parked(const task_record& task, caf::typed_response_promise<why_reply> promise);
   void explain_to(const task_record& task, caf::typed_response_promise<why_reply> promise);
 
   // Edge nodes.

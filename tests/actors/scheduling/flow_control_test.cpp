@@ -209,6 +209,15 @@ TEST_F(FlowControlTest, HeldKeyStartsNothingUntilItsTimeAndAReleaseCostsNoAttemp
   EXPECT_THAT(ask<limit_page>(gateway_handle, limits_request{}).limits, testing::IsEmpty());
 }
 
+TEST_F(FlowControlTest, WhyNamesAPausedKeyWhileAllSlotsAreBusy) {
+  offer("noop", 1);
+  submit_many(1, keyed("other", 2));
+  change({limit_kind::concurrency, "api", false, {}, {}, true});
+  const auto why = ask<why_reply>(gateway_handle, why_request{submit_many(1, keyed("api", 2)).at(0)});
+  EXPECT_EQ(why.kind, wait_kind::concurrency);
+  EXPECT_THAT(why.sentence, HasSubstr("concurrency:api is paused"));
+}
+
 TEST_F(FlowControlTest, ListHasTheKeysInUseInPages) {
   offer("noop", 10);
   submit_many(5, keyed("a", 2));

@@ -200,6 +200,7 @@ protected:
     else
       change_limit();
     wait(5ms);
+    is_recovering = false;
     EXPECT_EQ(model.stalled(), "");
   }
 
@@ -298,7 +299,8 @@ protected:
     wait(6s); // its attempts are lost by then
   }
 
-  // The next leader has only the store and the log.
+  // The next leader has only the store and the log. It recovers until the timers of the downtime have fired, in the
+  // order of their times and not that of the queue.
   void restart() {
     crash(dice.below(2) == 0 ? memory_store::survival::all : memory_store::survival::some, dice.engine());
     advance(1s * dice.below(8));
@@ -308,7 +310,6 @@ protected:
     is_recovering = true;
     for (const auto& [node, worker] : model.workers)
       connect(worker);
-    is_recovering = false;
   }
 
   void change_task() {
