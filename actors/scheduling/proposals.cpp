@@ -15,6 +15,15 @@ constexpr size_t max_atomic_bytes = max_entry_bytes - batch_header_bytes;
 // Starts and background commands are small and bounded in number, so they fit into the other half of an entry.
 constexpr size_t max_shared_bytes = max_entry_bytes / 2;
 
+// With more, submits outrun the starts and outcomes of the same entries. Tasks then reach the store before they end,
+// and are written twice.
+constexpr size_t max_submits_per_entry = 640;
+
+// The part of an entry's `max_bytes` that a command of `bytes` takes.
+size_t share_of_entry(const command& x, size_t bytes, size_t max_bytes) {
+  return std::holds_alternative<submit_command>(x) ? std::max(bytes, max_bytes / max_submits_per_entry) : bytes;
+}
+
 caf::error too_large_for_the_log(size_t bytes) {
   return make_error(ec::too_large, "the request must be stored at once and takes " + std::to_string(bytes) +
                                      " bytes; at most " + std::to_string(max_atomic_bytes) +
@@ -88,7 +97,8 @@ void proposals::add(propose_request&& x, answer done) {
     if (x.background && !all)
       background_.push_back({std::move(x.commands[i]), owner, i});
     else
-      put(all ? *all : open_entry(1, sizes[i]), std::move(x.commands[i]), owner, i);
+      put(all ? *all : open_entry(1, share_of_entry(x.commands[i], sizes[i], options_.max_bytes)),
+          std::move(x.commands[i]), owner, i);
   wake_();
 }
 

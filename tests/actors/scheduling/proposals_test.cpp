@@ -113,6 +113,15 @@ TEST_F(ProposalsTest, ClientWhoseCommandsAreSpreadHearsOnceAllAreApplied) {
   EXPECT_EQ(answers["ann"], (std::vector<uint64_t>{2, 3, 4}));
 }
 
+TEST_F(ProposalsTest, SmallSubmitsLeaveRoomForStarts) {
+  proposals usual{{}, [] {}};
+  propose_request request;
+  const submission task{std::make_shared<const task_spec>(), std::make_shared<const std::string>("{}")};
+  request.commands.assign(2'000, submit_command{task, true});
+  usual.add(std::move(request), [](const auto&) {});
+  EXPECT_EQ(usual.next(1, [](command_batch&) {}).value().batch.commands.size(), 640U);
+}
+
 TEST_F(ProposalsTest, WhatBelongsTogetherIsInOneEntry) {
   subject.add(cancel(1));
   ask("ann", {cancel(2), cancel(3), cancel(4)}, true);
