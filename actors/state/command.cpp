@@ -92,10 +92,10 @@ void put_submission(encoder& f, const submission& x) {
 }
 
 bool get_submission(decoder& f, submission& x) {
-  std::string bytes;
+  const auto bytes = f.get_bytes();
   auto spec = std::make_shared<task_spec>();
   auto payload = std::make_shared<std::string>();
-  auto done = f(bytes, *payload) && decode(bytes, *spec);
+  auto done = f(*payload) && decode(bytes, *spec);
   x = {std::move(spec), std::move(payload)};
   return done;
 }

@@ -20,9 +20,9 @@ void append(std::string& out, const T& x) {
 template <class T>
 std::string_view take(std::string_view record, T& x, std::string_view what) {
   decoder f{record};
-  auto size = f.get_size();
-  invariant(f.ok() && size <= f.rest().size() && decode(f.rest().substr(0, size), x), what);
-  return f.rest().substr(size);
+  const auto bytes = f.get_bytes();
+  invariant(f.ok() && decode(bytes, x), what);
+  return f.rest();
 }
 
 } // namespace
