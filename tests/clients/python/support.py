@@ -5,6 +5,7 @@ import http.client
 import http.server
 import json
 import os
+import select
 import signal
 import socket
 import subprocess
@@ -125,7 +126,8 @@ class Proxy(http.server.ThreadingHTTPServer):
     """Forwards requests to a node and records them. `fault(method, path, body)` selects what happens to each:
 
     None forwards it, and "drop" forwards it and loses the response. A number responds with that status instead, and a
-    dictionary with that body.
+    dictionary with that body. Like a real proxy, it closes its connection to the node when the client closes its own.
+    Otherwise a killed worker's claim would stay open, and take a task of the next test.
     """
 
     request_queue_size = 128
@@ -165,12 +167,21 @@ class _ProxyHandler(http.server.BaseHTTPRequestHandler):
             return
         with contextlib.closing(http.client.HTTPConnection(self.server.target, timeout=WAIT)) as node:
             node.request(self.command, self.path, body or None, dict(self.headers))
+            if self.client_closes_before_response(node.sock):
+                self.close_connection = True
+                return
             response = node.getresponse()
             content = response.read()
         if fault == "drop":
             self.close_connection = True
             return
         self.respond(response.status, response.headers["Content-Type"], content)
+
+    def client_closes_before_response(self, node):
+        sockets = select.poll()
+        sockets.register(self.connection, select.POLLRDHUP)
+        sockets.register(node, select.POLLIN)
+        return self.connection.fileno() in dict(sockets.poll(WAIT * 1000))
 
     def respond(self, status, content_type, content):
         self.send_response(status)
