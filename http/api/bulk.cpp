@@ -21,6 +21,7 @@ constexpr uint32_t page_tasks = 1'000;          // looked at together
 constexpr size_t acted_on_at_once = 200;        // requests under way
 constexpr size_t max_acted_on = 10'000;         // in one request
 constexpr size_t max_counted = 100'000;         // likewise
+constexpr size_t max_retried = 50'000;          // in one request, when very many tasks match
 constexpr size_t max_named = 1'000;             // ids
 constexpr size_t shown_failures = 100;          // the others are counted
 constexpr std::chrono::seconds longest_work{5}; // then the client asks for the rest
@@ -277,7 +278,7 @@ void act_on_named(service& s, const request& x, const bulk_request& what, bulk_o
   auto verdicts = ask_each<task_record>(
     s, what.ids, [](const task_id& id) { return get_request{id}; }, judge);
   std::vector<bulk_task> allowed;
-  retry_plan plan{max_named, std::nullopt};
+  retry_plan plan{max_named, max_named, std::nullopt};
   const auto retries = what.action == bulk_action::retry;
   for (size_t i = 0; i < what.ids.size(); ++i)
     if (auto* refusal = std::get_if<problem>(&verdicts[i]))
@@ -370,7 +371,8 @@ caf::error retry_matching(service& s, const request& x, const bulk_request& what
       return last.error();
     }
   }
-  retry_plan plan{what.dry_run ? max_counted : max_acted_on, cursor};
+  auto plan =
+    what.dry_run ? retry_plan{max_counted, max_counted, cursor} : retry_plan{max_acted_on, max_retried, cursor};
   if (auto error = add_to_plan(s, what, list, plan))
     return error;
   if (what.adds_held) {

@@ -11,7 +11,6 @@ namespace overwatch::http {
 namespace {
 
 constexpr size_t usual_requests = 20;
-constexpr size_t max_growth = 5;
 constexpr size_t max_unique_key_bytes = size_t{64} << 20U;
 constexpr size_t unique_key_overhead = 96; // bytes of an entry in the map
 
@@ -62,7 +61,7 @@ void retry_plan::add(const task_spec& spec, bool selected) {
   if (!selected || (cursor_ && position <= cursor_->after))
     return;
   oldest_.emplace_hint(oldest_.lower_bound(position), position, std::move(task)); // in front of its own retries
-  keep_oldest(max_growth * usual_);
+  keep_oldest(most_);
 }
 
 void retry_plan::keep_oldest(size_t count) {

@@ -42,8 +42,9 @@ public:
   };
 
   /// `usual`: the tasks that one request handles. Each request reads all matching tasks, so it handles a twentieth of
-  /// them if that is more, up to five times `usual`.
-  retry_plan(size_t usual, const std::optional<retry_cursor>& cursor) : usual_{usual}, cursor_{cursor} {}
+  /// them if that is more. It never holds more than `most`.
+  retry_plan(size_t usual, size_t most, const std::optional<retry_cursor>& cursor)
+    : usual_{usual}, most_{most}, cursor_{cursor} {}
 
   /// A task that is not `selected` can still supersede those that are.
   void add(const task_spec& spec, bool selected = true);
@@ -59,6 +60,7 @@ private:
   void keep_oldest(size_t count);
 
   size_t usual_;
+  size_t most_;
   std::optional<retry_cursor> cursor_;
   std::multimap<original_position, bulk_task> oldest_;
   std::unordered_map<std::string, original_position> newest_; // by unique key

@@ -19,11 +19,11 @@ protected:
   }
 
   /// Runs all requests, and returns the positions in `specs` of the retried tasks.
-  std::vector<size_t> retry_all(size_t most, milliseconds spread = {}) {
+  std::vector<size_t> retry_all(size_t usual, milliseconds spread = {}) {
     std::vector<size_t> order;
     std::optional<retry_cursor> cursor;
     do {
-      retry_plan plan{most, cursor};
+      retry_plan plan{usual, 10, cursor};
       for (auto i = specs.rbegin(); i != specs.rend(); ++i)
         plan.add(*i);
       const auto batch = plan.take(false, spread);
@@ -59,6 +59,13 @@ TEST_F(RetryPlanTest, FiveTimesTheTasksTakeNoMoreRequests) {
     add_task();
   EXPECT_EQ(retry_all(2).size(), 200U);
   EXPECT_EQ(requests, 20);
+}
+
+TEST_F(RetryPlanTest, ARequestNeverHoldsMoreThanItsLimit) {
+  for (int i = 0; i < 400; ++i)
+    add_task();
+  EXPECT_EQ(retry_all(10).size(), 400U);
+  EXPECT_EQ(requests, 40);
 }
 
 TEST_F(RetryPlanTest, TheNewestOfAUniqueKeyWinsAcrossRequests) {
