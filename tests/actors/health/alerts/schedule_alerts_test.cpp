@@ -171,6 +171,18 @@ TEST_F(ScheduleAlertsTest, FailedRunRaisesAnAlertWithItsOutputAndTheNextSuccessR
   EXPECT_THAT(sent(), ElementsAre("mail: new", "mail: resolved"));
 }
 
+TEST_F(ScheduleAlertsTest, AScheduleThatCannotBeReadKeepsItsAlertUnderANewLeader) {
+  fail(next_run());
+  const auto id = alerts().at(0).id;
+  stop_manager();
+  ask<propose_reply>(links.scheduler, propose_request{{put_command{document_kind::schedule, "dump", "\x7F", {}}}});
+  start_manager();
+  pass(5s);
+  const auto open = alerts();
+  EXPECT_TRUE(std::any_of(open.begin(), open.end(), [&](const auto& x) { return x.id == id && !x.resolved_at; }));
+  EXPECT_THAT(sent(), testing::Not(testing::Contains("mail: resolved")));
+}
+
 TEST_F(ScheduleAlertsTest, RestartsNeitherRepeatNorResolve) {
   fail(next_run());
   ask_generator<schedule_record>(control_schedule_request{"dump", schedule_action::pause});
