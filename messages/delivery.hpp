@@ -92,6 +92,18 @@ typename Inspector::result_type inspect(Inspector& f, deliveries_reply& x) {
   return in_envelope(f, {}, x.receivers, x.alerts);
 }
 
+/// Reports the outcome of repeating the alerts that a receiver has already accepted. It counts like an attempt of a
+/// notification. The reply has the status of all receivers.
+struct report_repetition_request {
+  static constexpr uint32_t since_protocol = delivery_protocol;
+  std::string receiver;
+  std::string error; ///< empty: the receiver accepted them
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, report_repetition_request& x) {
+  return in_envelope(f, {}, x.receiver, x.error);
+}
+
 inline constexpr milliseconds default_resolve_time{24 * 3'600'000LL};
 inline constexpr milliseconds min_resolve_time{1'000};
 inline constexpr milliseconds max_resolve_time{366 * 24 * 3'600'000LL};

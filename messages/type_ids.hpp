@@ -203,6 +203,7 @@ OVERWATCH_MESSAGE(overwatch, overwatch::limit_page)
 OVERWATCH_MESSAGE(overwatch, overwatch::deliveries_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::deliveries_reply)
 OVERWATCH_MESSAGE(overwatch, overwatch::resolve_alert_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::report_repetition_request)
 CAF_END_TYPE_ID_BLOCK(overwatch)
 
 namespace caf {

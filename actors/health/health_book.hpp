@@ -115,6 +115,11 @@ public:
     messages_.attempt_failed(alerts_, id, error, now);
   }
 
+  /// The open alerts were repeated to a receiver. `error` is empty if it accepted them.
+  void repeated(const std::string& receiver, const std::string& error, timestamp now) {
+    messages_.repeated(alerts_, receiver, error, now);
+  }
+
   /// A task that an alert made has ended. `error`: why it failed.
   void task_ended(const task_id& id, bool completed, const std::string& error, timestamp now);
 

@@ -690,6 +690,14 @@ caf::result<deliveries_reply> health_manager_state::deliveries(const deliveries_
   return book_->deliveries(x.alerts, options_.clock());
 }
 
+caf::result<deliveries_reply> health_manager_state::repeated(const report_repetition_request& x) {
+  if (auto fault = not_loaded())
+    return make_error(fault);
+  book_->repeated(x.receiver, x.error, options_.clock());
+  look_soon();
+  return deliveries({});
+}
+
 caf::result<alert_record> health_manager_state::resolve(const resolve_alert_request& x) {
   if (auto fault = not_loaded())
     return make_error(fault);
@@ -891,6 +899,7 @@ health_manager_interface::behavior_type health_manager(health_manager_state::poi
     [=](const change_alert_request& x) { return self->state.change(x); },
     [=](const resolve_alert_request& x) { return self->state.resolve(x); },
     [=](const deliveries_request& x) { return self->state.deliveries(x); },
+    [=](const report_repetition_request& x) { return self->state.repeated(x); },
     [=](const silences_request&) { return self->state.silences(); },
     [=](const put_silence_request& x) { return self->state.put(x); },
     [=](const remove_silence_request& x) { return self->state.remove(x); },

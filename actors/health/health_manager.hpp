@@ -49,6 +49,7 @@ public:
   caf::result<alert_record> change(const change_alert_request& x, milliseconds lasting = default_resolve_time);
   caf::result<alert_record> resolve(const resolve_alert_request& x);
   caf::result<deliveries_reply> deliveries(const deliveries_request& x);
+  caf::result<deliveries_reply> repeated(const report_repetition_request& x);
   caf::result<silences_reply> silences();
   caf::result<silence_record> put(put_silence_request request);
   caf::result<silence_record> remove(const remove_silence_request& request);

@@ -128,6 +128,10 @@ caf::result<deliveries_reply> deliveries(fake_node&, const deliveries_request& x
   return reply;
 }
 
+caf::result<deliveries_reply> report_repetition(fake_node& node, const report_repetition_request&) {
+  return deliveries(node, {});
+}
+
 caf::result<try_receiver_reply> try_receiver(fake_node&, const try_receiver_request& x) {
   return try_receiver_reply{x.receiver != "broken", "250 ok"};
 }

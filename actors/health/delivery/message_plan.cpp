@@ -35,6 +35,14 @@ void drop_debts(const delivery_plan& plan, alert_book& alerts, timestamp now) {
   }
 }
 
+bool has_undelivered(const alert_book& alerts, const std::string& receiver) {
+  for (const auto& id : alerts.active())
+    for (const auto& to : alerts.find(id)->memory.receivers)
+      if (to.receiver == receiver && (!to.pending.empty() || to.needs_retry()))
+        return true;
+  return false;
+}
+
 } // namespace
 
 void message_plan::load(const kept_alert& x) {
@@ -132,6 +140,13 @@ void message_plan::task_ended(alert_book& alerts, const task_id& task, bool comp
     health_.accepted(alerts, receiver, now);
   else
     health_.failed(alerts, receiver, error, now);
+}
+
+void message_plan::repeated(alert_book& alerts, const std::string& receiver, const std::string& error, timestamp now) {
+  if (!error.empty())
+    health_.failed(alerts, receiver, error, now);
+  else if (!has_undelivered(alerts, receiver))
+    health_.accepted(alerts, receiver, now);
 }
 
 // The failed attempts of a task that goes on are not stored in its alerts, because it may have a thousand.

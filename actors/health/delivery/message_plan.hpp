@@ -38,6 +38,10 @@ public:
   /// Likewise for the end of a task. `error` is empty if it completed or was cancelled.
   void task_ended(alert_book& alerts, const task_id& task, bool completed, const std::string& error, timestamp now);
 
+  /// The outcome of a repetition, which is not a task. A success does not count while the receiver has still to accept
+  /// a notification, because it would hide that notification's failures.
+  void repeated(alert_book& alerts, const std::string& receiver, const std::string& error, timestamp now);
+
   /// A user has resolved the alert about this receiver.
   void forget_failures(const std::string& receiver, timestamp now) { health_.reset(receiver, now); }
 

@@ -104,9 +104,15 @@ void alert_reminder_state::remind(const due_alerts& all) {
           if (!reply.result.taken)
             log_line(severity::warning, "notify", "failed to resend open alerts to Alertmanager",
                      {{"receiver", to}, {"reason", reply.result.problem}});
+          report({to, reply.result.taken ? std::string{} : reply.result.problem});
         },
         [this](const caf::error&) { --under_way_; });
   }
+}
+
+// A report that is lost is replaced by that of the next repetition.
+void alert_reminder_state::report(const report_repetition_request& x) {
+  self_->request(front_, gather_limit, x).then([](const deliveries_reply&) {}, [](const caf::error&) {});
 }
 
 alert_reminder_actor::behavior_type alert_reminder(alert_reminder_state::pointer self, alert_reminder_options options,

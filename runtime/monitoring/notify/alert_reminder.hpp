@@ -45,6 +45,7 @@ private:
   void gather(alerts_request x, due_alerts due);
   void select(alerts_request x, alert_page page, due_alerts due);
   void remind(const due_alerts& all);
+  void report(const report_repetition_request& x);
 
   pointer self_ = nullptr;
   alert_reminder_options options_;

@@ -254,6 +254,37 @@ TEST_F(HealthManagerTest, FailedAttemptsOfOneTaskMakeItsReceiverFail) {
   EXPECT_EQ(reply.alerts.at(0).receivers.at(0).error, "HTTP 503");
 }
 
+TEST_F(HealthManagerTest, FailedRepetitionsMakeAReceiverFailUntilOneSucceeds) {
+  run();
+  const auto name = ask<deliveries_reply>(manager, deliveries_request{}).receivers.at(0).name;
+  auto repeat = [&](const std::string& error) {
+    return ask<deliveries_reply>(manager, report_repetition_request{name, error}).receivers.at(0).error;
+  };
+  EXPECT_EQ(repeat("HTTP 401"), "");
+  EXPECT_EQ(repeat("HTTP 401"), "");
+  EXPECT_EQ(repeat("HTTP 401"), "HTTP 401");
+  pass(1s);
+  crash(memory_store::survival::none);
+  run();
+  EXPECT_EQ(alerts().at(0).resource_id, name);
+  EXPECT_EQ(repeat({}), "");
+}
+
+TEST_F(HealthManagerTest, AcceptedRepetitionsDoNotHideAFailingNotification) {
+  run();
+  auto pool = offer(std::string{notification_type}, 1);
+  const auto name = ask<deliveries_reply>(manager, deliveries_request{}).receivers.at(0).name;
+  report("web", health_status::unhealthy);
+  std::string error;
+  for (uint32_t i = 0; i < failing_receiver_attempts; ++i) {
+    pass_with_reports(40s);
+    finish(take_assigned(pool).at(0), violation::exception, "HTTP 413");
+    pass(1s);
+    error = ask<deliveries_reply>(manager, report_repetition_request{name, {}}).receivers.at(0).error;
+  }
+  EXPECT_EQ(error, "HTTP 413");
+}
+
 TEST_F(HealthManagerTest, AcknowledgedIsDurable) {
   run();
   report("web", health_status::unhealthy);

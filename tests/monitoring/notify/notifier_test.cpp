@@ -231,6 +231,37 @@ TEST(AlertReminderTest, RepeatsWhatTheReceiverAcceptedUntilFiveMinutesAfterItsEn
   EXPECT_FALSE(needs_reminder(alert, delivery, later)) << "it was raised again during a mute";
 }
 
+TEST_F(NotifierTest, TheOutcomeOfEachRepetitionIsReported) {
+  outside server{{"web", "--answers", "401,200"}};
+  auto front = self_->spawn([test = caf::actor{self_}](caf::event_based_actor* self) -> caf::behavior {
+    cluster_status cluster;
+    cluster.partitions.emplace_back().leader = "db1";
+    receiver_delivery delivered{"ops", delivery_state::delivered, {}, {}, health_status::critical};
+    return {[cluster](const cluster_request&) { return cluster; },
+            [](const alerts_request&) {
+              return alert_page{{full_disk()}, {}};
+            },
+            [delivered](const deliveries_request& x) {
+              return deliveries_reply{{}, {{x.alerts.at(0), {delivered}}}};
+            },
+            [self, test](const report_repetition_request& x) {
+              self->send(test, x);
+              return deliveries_reply{};
+            }};
+  });
+  alert_reminder_options options{{}, "db1", milliseconds{5}};
+  options.receivers.receivers["ops"].kind = "alertmanager";
+  options.receivers.receivers["ops"].url = server.url();
+  auto reminder = self_->spawn(alert_reminder, options, caf::actor_cast<gateway_actor>(front));
+  std::vector<std::string> reports;
+  for (int i = 0; i < 2; ++i)
+    self_->receive([&](const report_repetition_request& x) { reports.push_back(x.receiver + ": " + x.error); },
+                   caf::after(std::chrono::seconds{60}) >> [] {});
+  EXPECT_THAT(reports, testing::ElementsAre(testing::MatchesRegex("ops: .*401.*"), "ops: "));
+  caf::anon_send_exit(reminder, caf::exit_reason::kill);
+  caf::anon_send_exit(front, caf::exit_reason::kill);
+}
+
 TEST_F(NotifierTest, ExternalHeartbeatStopsWhileAllReceiversFail) {
   constexpr int recovers_at = 20;
   outside server{{"web"}};
