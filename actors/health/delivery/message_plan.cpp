@@ -37,9 +37,9 @@ void drop_debts(const delivery_plan& plan, alert_book& alerts, timestamp now) {
 
 bool has_undelivered(const alert_book& alerts, const std::string& receiver) {
   for (const auto& id : alerts.active())
-    for (const auto& to : alerts.find(id)->memory.receivers)
-      if (to.receiver == receiver && (!to.pending.empty() || to.needs_retry()))
-        return true;
+    if (const auto* to = alerts.find(id)->memory_of(receiver);
+        to != nullptr && (!to->pending.empty() || to->needs_retry()))
+      return true;
   return false;
 }
 
