@@ -25,7 +25,7 @@ namespace overwatch {
 namespace worker_limits {
 inline constexpr size_t name_bytes = 128;
 inline constexpr size_t address_bytes = 256;
-inline constexpr size_t task_types = 64;
+inline constexpr size_t task_types = 1'000;
 inline constexpr size_t subsystems = 64;
 inline constexpr uint32_t slots = 10'000;   ///< of one task type
 inline constexpr uint32_t claim = 1'000;    ///< attempts that one claim gets

@@ -44,7 +44,8 @@ namespace overwatch {
 /// 8: edge nodes (`edge.hpp`).
 /// 9: rollouts (`rollout.hpp`) and fleet tokens.
 /// 10: the requests of version 0.4.0, each of which names this number as its `since_protocol`.
-inline constexpr uint32_t protocol_version = 10;
+/// 11: the requests of version 0.5.0, likewise.
+inline constexpr uint32_t protocol_version = 11;
 inline constexpr uint32_t subsystem_protocol = 3;
 inline constexpr uint32_t start_protocol = 3;
 inline constexpr uint32_t health_protocol = 4;

@@ -102,7 +102,8 @@ std::map<std::string, std::string> served_types(const std::string& server, const
       problems.push_back("the name of the tool " + tool +
                          " is too long for a task type; map it to a shorter one with `tools`");
     else if (out.size() == worker_limits::task_types)
-      problems.push_back("the server has more than 64 tools; select some with `tools`; skipped: " + tool);
+      problems.push_back("the server has more than " + std::to_string(worker_limits::task_types) +
+                         " tools; select some with `tools`; skipped: " + tool);
     else if (!out.emplace(type, tool).second)
       problems.push_back("the tools " + out[type] + " and " + tool +
                          " map to the same task type; assign different ones with `tools`");
