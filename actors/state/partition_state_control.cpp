@@ -93,6 +93,8 @@ command_result partition_state::run(const patch_command& x, task_entry& task, ap
   if (x.scheduled_at && (state.fence.attempt > 0 || before == task_status::running))
     return refused(x.id, {ec::conflict, "/scheduled_at",
                           "task " + to_string(x.id) + " has already started, so its start time cannot be changed"});
+  if (x.importance && static_cast<size_t>(*x.importance) >= priority_names.size()) // a log of 0.4.0 can hold one
+    return refused(x.id, {ec::invalid, "/priority", "the priority is unknown"});
   auto spec = std::make_shared<task_spec>(*task.spec);
   if (x.importance)
     spec->importance = *x.importance;
