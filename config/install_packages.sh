@@ -160,17 +160,22 @@ install_without_services() {
   return "$status"
 }
 
+# Earlier series lose acknowledged entries, and later code changes who owns memory.
+is_raft_series() {
+  [[ $1 == "$raft_version"[.-]* ]]
+}
+
 raft_is_installed() {
   local version
   version=$(dpkg-query --show --showformat '${Version}' "$raft_package" 2>/dev/null) || return 1
-  [[ -n $version ]] && dpkg --compare-versions "$version" ge "$raft_version"
+  is_raft_series "$version"
 }
 
-# Prints the newest version of the Raft library that apt's lists know and that is new enough.
+# Prints the newest version of the Raft library that apt's lists know in the required series.
 known_raft() {
   local version newest=
   while read -r version; do
-    dpkg --compare-versions "$version" ge "$raft_version" || continue
+    is_raft_series "$version" || continue
     [[ -n $newest ]] && dpkg --compare-versions "$version" le "$newest" || newest=$version
   done < <(apt-cache madison "$raft_package" 2>/dev/null | cut -d'|' -f2 | tr -d ' ')
   printf '%s' "$newest"
@@ -198,7 +203,7 @@ add_backports() {
     "${as_root[@]}" tee "/etc/apt/sources.list.d/overwatch-backports.$extension" >/dev/null
 }
 
-# Makes apt offer a Raft library that is new enough, and sets `version` to its version.
+# Makes apt offer a Raft library of that series, and sets `version` to its version.
 offer_raft() {
   version=$(known_raft)
   if [[ -z $version ]]; then
@@ -222,7 +227,7 @@ install_raft() {
 }
 
 fail_without_raft() {
-  fail "could not install $raft_package $raft_version or newer. It is in Debian 13, and in backports of Debian 12:" \
+  fail "could not install $raft_package $raft_version. It is in Debian 13, and in backports of Debian 12:" \
     "add that suite to apt's sources and run: apt-get install -t bookworm-backports $raft_package"
 }
 

@@ -109,6 +109,9 @@ struct log_update {
   bool became_leader = false;   ///< propose something: until an entry of its own term is committed a leader can
                                 ///< neither change members nor hold a lease
   bool leader_changed = false;  ///< `leader()` has a new answer
+  /// 11. Not 0: this replica had acknowledged the entries up to this index, and its store has lost some of them. The
+  ///     leader sends them again. Report it, because the disk or its restore is at fault.
+  uint64_t lost_through = 0;
 };
 
 /// What becomes of a request to change the members.

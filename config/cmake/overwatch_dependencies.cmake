@@ -86,13 +86,16 @@ overwatch_find(zlib zlib.h z zlib1g-dev)
 overwatch_find(lua lua5.4/lua.h lua5.4-c++ liblua5.4-dev)
 
 # The Raft library is used by one C file (runtime/replication).
-set(raft_package "libraft-dev 0.22 or newer, which Debian 12 has in bookworm-backports")
+set(raft_package "libraft-dev 0.22, which Debian 12 has in bookworm-backports")
 overwatch_find(raft raft.h libraft.a ${raft_package}) # into the program: the shared one of Debian 12 is older
 if(RAFT_INCLUDE)
-  file(STRINGS ${RAFT_INCLUDE}/raft.h raft_minor REGEX "define RAFT_VERSION_MINOR +[0-9]+")
-  string(REGEX REPLACE ".* " "" raft_minor "${raft_minor}")
-  if(NOT raft_minor MATCHES "^[0-9]+$" OR raft_minor LESS 22)
+  file(STRINGS ${RAFT_INCLUDE}/raft.h raft_series REGEX "define RAFT_VERSION_M(AJ|IN)OR +[0-9]+")
+  list(TRANSFORM raft_series REPLACE ".* " "")
+  list(JOIN raft_series . raft_series)
+  if(NOT raft_series OR raft_series VERSION_LESS 0.22)
     overwatch_missing("a newer C-Raft: this one can lose acknowledged entries" ${raft_package})
+  elseif(raft_series VERSION_GREATER 0.22)
+    overwatch_missing("C-Raft of the 0.22 series: ${raft_series} changes who owns memory" ${raft_package})
   endif()
 endif()
 

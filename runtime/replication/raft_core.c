@@ -6,9 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#if RAFT_VERSION_NUMBER < 2200
-#error "C-Raft 0.22 is needed: 0.15 of Debian 12 loses acknowledged entries"
+#if RAFT_VERSION_MAJOR != 0 || RAFT_VERSION_MINOR != 22
+#error "C-Raft 0.22 is needed: 0.15 loses acknowledged entries, and later code changes who owns memory"
 #endif
+
+/* Internal to the library, which we link statically. It resets the servers that the current configuration lacks. */
+int progressRebuildArray(struct raft* raft, const struct raft_configuration* configuration);
 
 struct raft_core {
   struct raft raft;
@@ -265,9 +268,14 @@ enum core_result core_receive(struct raft_core* core, uint64_t now, const struct
   }
   clear(&event, RAFT_RECEIVE);
   event.receive.message = &x;
+  bool is_stale = message->term < core->raft.current_term;
   enum core_result result =
     message->kind == core_vote ? vote_as_voter(core, now, &event, update) : step(core, now, &event, update);
   free_batch(&batch);
+  /* The library leaves this index unset when it refuses a term. Its later code sets it to 0. */
+  for (unsigned i = 0; result == core_done && is_stale && i < update->messages; ++i)
+    if (core->messages[i].type == RAFT_APPEND_ENTRIES_RESULT)
+      core->messages[i].append_entries_result.last_log_index = 0;
   return result;
 }
 
@@ -330,6 +338,23 @@ enum core_result core_transfer(struct raft_core* core, uint64_t now, uint64_t to
   clear(&event, RAFT_TRANSFER);
   event.transfer.server_id = to;
   return step(core, now, &event, update);
+}
+
+enum core_result core_forget_progress(struct raft_core* core, uint64_t id) {
+  struct raft_configuration whole = core->raft.configuration;
+  struct raft_server* others = calloc(whole.n, sizeof(*others));
+  if (others == NULL)
+    return core_broken;
+  for (unsigned i = 0; i < whole.n; ++i) {
+    others[i] = whole.servers[i];
+    if (others[i].id == id)
+      others[i].id = 0;
+  }
+  core->raft.configuration.servers = others;
+  int result = progressRebuildArray(&core->raft, &whole);
+  core->raft.configuration = whole;
+  free(others);
+  return result == 0 ? core_done : core_broken;
 }
 
 void core_message_at(const struct raft_core* core, unsigned i, struct core_message* message) {

@@ -56,7 +56,8 @@ enum core_message_kind {
   core_short_lease = 9, /* these, too: of a leader, and of a follower whose connection with it failed */
   core_lost_leader = 10,
   core_pre_vote = 11, /* ours as well: see raft_log_pre_vote.cpp */
-  core_pre_vote_granted = 12
+  core_pre_vote_granted = 12,
+  core_acknowledged = 13 /* ours: see raft_log_lost_writes.cpp */
 };
 
 struct core_message {
@@ -64,7 +65,7 @@ struct core_message {
   uint64_t peer; /* who sent it, or who is to get it */
   uint64_t term;
   uint64_t index;      /* append: entry before; append_result, vote, pre_vote, elect_now, lost_leader: last entry;
-                          install: of the snapshot */
+                          install: of the snapshot; acknowledged: an entry that the receiver has acknowledged */
   uint64_t index_term; /* of the entry at `index`; not in append_result */
   uint64_t commit;     /* append */
   uint64_t rejected;   /* append_result: 0 or the index that did not match */
@@ -124,6 +125,8 @@ enum core_result core_snapshot_taken(struct raft_core* core, uint64_t now, const
 enum core_result core_snapshot_installed(struct raft_core* core, uint64_t now, const struct core_snapshot* snapshot,
                                          struct core_update* update);
 enum core_result core_transfer(struct raft_core* core, uint64_t now, uint64_t to, struct core_update* update);
+/* A leader forgets how far a member is, as if it had just been added. */
+enum core_result core_forget_progress(struct raft_core* core, uint64_t id);
 
 void core_message_at(const struct raft_core* core, unsigned i, struct core_message* message);
 

@@ -55,6 +55,7 @@ void core_fill_message(const struct core_message* from, struct raft_message* to)
     case core_lost_leader:
     case core_pre_vote:
     case core_pre_vote_granted:
+    case core_acknowledged:
       break;
   }
 }

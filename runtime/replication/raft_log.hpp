@@ -24,7 +24,6 @@ struct raft_log_options {
   log_time election_timeout{1000}; ///< a follower that hears nothing waits this long, up to twice as long
   log_time heartbeat{100};
   log_time quiet_after{2000};                  ///< a group in which nothing happens falls asleep
-  log_time snapshot_timeout{60'000};           ///< then a snapshot is asked for anew
   unsigned seed = 1;                           ///< of the election timeouts; different on every node
   unsigned max_inflight = 256;                 ///< entries on their way to one member
   size_t max_uncommitted = 65'536;             ///< own entries; then proposals are refused
@@ -94,6 +93,7 @@ private:
   struct contact { // what a leader knows of a member
     log_time heard{0};
     log_time promised{0}; ///< when it got an append, by our clock: until an election timeout later it elects nobody
+    log_time matched{0};  ///< when its match index last rose
   };
 
   struct shipment { // entries in one message to a member that has answered nothing later
@@ -143,6 +143,13 @@ private:
   void send_append(const core_message& x, log_update& out);
   uint64_t on_its_way_from(const core_message& x) const;
   std::vector<log_append> entries_to_send(uint64_t first, uint64_t last) const;
+
+  // lost writes
+  bool contradicts_match(const raft_envelope& x) const;
+  void refill(member_id id, log_update& out);
+  void receive_acknowledged(const raft_envelope& x, log_update& out);
+  bool lacks_acknowledged(uint64_t last_term, uint64_t last_index) const;
+  bool has_lost_writes() const { return lacks_acknowledged(terms_.at(terms_.last()), terms_.last()); }
 
   // loss of the leader
   log_time promise() const;
@@ -219,6 +226,8 @@ private:
     log_time until{0};    ///< a leader has to be heard, else it counts
   } late_;
   std::set<member_id> told_lease_; ///< of the current leadership: who knows that its leases are
+
+  std::pair<uint64_t, uint64_t> lost_; ///< term and index of a committed entry that the store has lost
 
   std::optional<pre_vote_round> pre_vote_;
   unsigned timeouts_ = 0; ///< election timeouts since a leader was last heard

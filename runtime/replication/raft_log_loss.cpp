@@ -102,7 +102,7 @@ void raft_log::plan_election() {
 
 void raft_log::elect(log_update& out) {
   elect_at_.reset();
-  if (!is_follower()) // its own timeout came first
+  if (!is_follower() || has_lost_writes()) // its own timeout came first, or it must not lead
     return;
   if (core_last_stored(core_.get()) < terms_.last()) { // the library would wait for another timeout
     elect_at_ = now_ + options_.heartbeat / 4;

@@ -38,13 +38,17 @@ log_update raft_log::receive(log_time now, std::string_view message) {
       for (auto& sent = on_their_way_[x.from]; !sent.empty() && sent.front().at < x.sent_at;)
         sent.pop_front();
       tell_lease(x.from, out);
+      if (contradicts_match(x))
+        refill(x.from, out);
+      else if (x.content.rejected == 0 && x.content.index > core_match_index(core_.get(), x.from))
+        contact.matched = now_;
     }
     // A late refusal of what was accepted since: the library would go back behind it, and send no entries ever after.
     if (x.content.rejected > 0 && x.content.rejected <= core_match_index(core_.get(), x.from))
       x.content.rejected = x.content.index = 0;
     break;
   case core_vote:
-    if (!x.content.disrupt && now_ < votes_from_)
+    if ((!x.content.disrupt && now_ < votes_from_) || lacks_acknowledged(x.content.index_term, x.content.index))
       return out;
     // The library sticks to a leader that is silent: a voter up to twice the election timeout, a learner for ever.
     if (is_follower() && !x.content.disrupt && x.content.term >= term()) {
@@ -64,7 +68,7 @@ log_update raft_log::receive(log_time now, std::string_view message) {
   case core_elect_now:
     if (is_lone_voter()) // elects itself by its own timeout, in a new term
       return out;
-    if (avoids_leadership())
+    if (avoids_leadership() || has_lost_writes())
       return out;
     // The leader relies on it that what it was told of later makes an offer void.
     if (heard_.leader != x.from || heard_.term != x.content.term || x.sent_at < heard_.sent_at)
@@ -89,6 +93,9 @@ log_update raft_log::receive(log_time now, std::string_view message) {
     return out;
   case core_pre_vote_granted:
     receive_grant(x, out);
+    return out;
+  case core_acknowledged:
+    receive_acknowledged(x, out);
     return out;
   }
   require(core_receive(core_.get(), time(), &x.content, nullptr, 0, nullptr, &update));
@@ -184,16 +191,20 @@ void raft_log::send(const core_message& x, log_update& out) {
   envelope.from = options_.id;
   envelope.to = x.peer;
   envelope.content = x;
-  if (x.kind == core_append_result) {
-    envelope.content.index = std::min(x.index, terms_.last()); // the library leaves it unset when it refuses a term
-    if (heard_.leader == x.peer && heard_.term == x.term)
-      envelope.sent_at = heard_.sent_at;
-  }
+  if (x.kind == core_append_result && heard_.leader == x.peer && heard_.term == x.term)
+    envelope.sent_at = heard_.sent_at;
   if (x.kind == core_vote)
     envelope.content.disrupt = x.disrupt && x.term == disrupting_in_; // the library would go on with it for ever
   if (x.kind == core_elect_now)
     offered_[x.peer] = envelope.sent_at = now_;
   out.messages.push_back({x.peer, encode_message(envelope)});
+  // A log that ends with a committed entry matches that of every leader. Without this acknowledgement, a leader that
+  // has missed the one of an installed snapshot would send another snapshot.
+  if (x.kind == core_append_result && x.rejected > 0 && x.index > 0 && x.index == reported_ &&
+      x.index == terms_.last() && x.index <= core_last_stored(core_.get())) {
+    envelope.content.rejected = 0;
+    out.messages.push_back({x.peer, encode_message(envelope)});
+  }
 }
 
 // The last entry that follows `x.index` without a gap and may still be on its way to that member; else `x.index`.

@@ -27,7 +27,7 @@ void raft_log::begin_pre_vote(log_update& out) {
   auto before = current_role();
   core_postpone_election(core_.get(), time());
   note_role(before, out);
-  if (++timeouts_ <= timeouts_left_to_others && avoids_leadership())
+  if ((++timeouts_ <= timeouts_left_to_others && avoids_leadership()) || has_lost_writes())
     return;
   pre_vote_ = pre_vote_round{term(), now_, {options_.id}};
   raft_envelope x;
@@ -53,7 +53,8 @@ void raft_log::begin_pre_vote(log_update& out) {
 void raft_log::receive_pre_vote(const raft_envelope& x, std::string_view message, log_update& out) {
   auto own_log = std::pair{terms_.at(terms_.last()), terms_.last()};
   auto their_log = std::pair{x.content.index_term, x.content.index};
-  if (leads() || asleep_since_ || installing_ || now_ < votes_from_ || their_log < own_log)
+  if (leads() || asleep_since_ || installing_ || now_ < votes_from_ || their_log < own_log ||
+      lacks_acknowledged(x.content.index_term, x.content.index))
     return;
   if (is_follower() && now_ < heard_at_ + promise()) {
     if (!vote_to_come_)

@@ -17,7 +17,9 @@ raft_core* open_core(const raft_log_options& x) {
   options.seed = x.seed;
   options.election_timeout = static_cast<unsigned>(x.election_timeout.count());
   options.heartbeat = static_cast<unsigned>(x.heartbeat.count());
-  options.install_timeout = static_cast<unsigned>(x.snapshot_timeout.count());
+  // Until this timeout, the library ignores the rejections of a member whose snapshot is older than the newest one. The
+  // timeout ends no transfer, because the driver makes those.
+  options.install_timeout = 2 * options.election_timeout;
   options.max_inflight = std::min<unsigned>(x.max_inflight, max_message_entries);
   auto* core = core_open(&options);
   invariant(core != nullptr, "there is memory for a log");

@@ -69,6 +69,7 @@ void put_content(encoder& f, const raft_envelope& x) {
   case core_quiet:
   case core_lost_leader:
   case core_pre_vote:
+  case core_acknowledged:
     f(content.index, content.index_term, x.sent_at);
     break;
   case core_agreed_quiet:
@@ -102,6 +103,7 @@ bool get_content(decoder& f, raft_envelope& x) {
   case core_quiet:
   case core_lost_leader:
   case core_pre_vote:
+  case core_acknowledged:
     return f(content.index, content.index_term, x.sent_at) &&
            is_position(content.index, content.index_term, content.term);
   case core_agreed_quiet:
@@ -139,7 +141,7 @@ bool decode_message(std::string_view bytes, raft_envelope& x) {
     return false;
   decoder f{bytes.substr(1)};
   auto kind = f.get_size();
-  if (!f.ok() || kind < core_append || kind > core_pre_vote_granted)
+  if (!f.ok() || kind < core_append || kind > core_acknowledged)
     return false;
   x.content.kind = static_cast<core_message_kind>(kind);
   if (!f(x.from, x.to, x.content.term) || x.from == 0 || x.to == 0 || x.from == x.to || x.content.term == 0 ||

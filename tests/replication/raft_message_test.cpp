@@ -32,7 +32,8 @@ raft_envelope message(core_message_kind kind) {
 
 constexpr core_message_kind all_kinds[] = {core_append,      core_append_result, core_vote,     core_vote_result,
                                            core_install,     core_elect_now,     core_quiet,    core_agreed_quiet,
-                                           core_short_lease, core_lost_leader,   core_pre_vote, core_pre_vote_granted};
+                                           core_short_lease, core_lost_leader,   core_pre_vote, core_pre_vote_granted,
+                                           core_acknowledged};
 
 } // namespace
 

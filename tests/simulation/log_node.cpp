@@ -24,7 +24,6 @@ log_node::log_node(world& all, network& net, member_id id, std::vector<log_membe
   options_.election_timeout = log_time{150};
   options_.heartbeat = log_time{20};
   options_.quiet_after = log_time{80};
-  options_.snapshot_timeout = log_time{200};
   options_.max_inflight = 16;
   options_.recent_bytes = 512; // so that most of what is sent is read
   options_.max_append_bytes = 256;

@@ -151,7 +151,6 @@ std::unique_ptr<replicated_log> make_small_log(log_setup x, unsigned seed, mutat
   options.lacks_pre_vote = std::move(x.lacks_pre_vote);
   options.avoids_leadership = std::move(x.avoids_leadership);
   options.election_timeout = log_time{600}; // as `make_raft_log` has it
-  options.snapshot_timeout = log_time{10'000};
   options.max_inflight = 32;
   options.recent_bytes = 4'096;
   options.max_append_bytes = 2'048;
