@@ -314,14 +314,15 @@ peers_reply membership_state::status() const {
   peers_reply result{options_.node,        options_.address, identity_.member,
                      options_.instance,    options_.version, identity_.cluster,
                      identity_.partitions, waiting_for_,     {}};
-  auto snapshot_failure_of = [this](const std::string& node) -> std::string {
-    for (const auto& [partition, failures] : snapshot_failures_)
-      if (auto found = failures.find(node); found != failures.end())
-        return "cannot catch up, because the Raft snapshot of partition " + std::to_string(partition) +
-               " failed: " + found->second;
+  auto problem_of = [this](const std::string& node) -> std::string {
+    for (const auto& [partition, problems] : problems_)
+      if (auto found = problems.find(node); found != problems.end())
+        return found->second;
     return {};
   };
-  result.problem = snapshot_failure_of(options_.node);
+  result.problem = options_.store_problem();
+  if (result.problem.empty())
+    result.problem = problem_of(options_.node);
   for (const auto& [node, x] : peers_) {
     peer_status y;
     y.node = node;
@@ -338,7 +339,7 @@ peers_reply membership_state::status() const {
     y.bytes_sent = x.stats.bytes_sent;
     y.bytes_received = x.stats.bytes_received;
     y.dropped = x.stats.dropped;
-    y.problem = x.problem.empty() ? snapshot_failure_of(node) : x.problem;
+    y.problem = x.problem.empty() ? problem_of(node) : x.problem;
     result.peers.push_back(std::move(y));
   }
   return result;

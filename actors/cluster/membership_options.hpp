@@ -21,6 +21,8 @@ struct membership_options {
   link_options link;
   /// Gets the name of a peer whose cluster has replaced this one, and should end the process.
   std::function<void(const std::string&)> on_replaced = [](const std::string&) {};
+  /// Returns what is wrong with this node's store, as the predicate of a sentence, or an empty string. Must not block.
+  std::function<std::string()> store_problem = [] { return std::string{}; };
   std::function<timestamp()> clock = now;
 };
 

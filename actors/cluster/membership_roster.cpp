@@ -42,11 +42,10 @@ void membership_state::change_roster(const node_roster& x) {
   auto before = removed_;
   auto known_before = roster();
   members_[x.partition] = x.members;
-  auto known_failures = std::exchange(snapshot_failures_[x.partition], x.snapshot_failures);
-  for (const auto& [node, reason] : x.snapshot_failures)
-    if (known_failures[node] != reason)
-      log_line(severity::warning, "membership", "a node cannot receive a Raft snapshot; it retries with pauses",
-               {{"node", node}, {"partition", x.partition}, {"reason", reason}});
+  auto known_problems = std::exchange(problems_[x.partition], x.problems);
+  for (const auto& [node, problem] : x.problems)
+    if (known_problems[node] != problem)
+      log_line(severity::warning, "membership", "a node is behind", {{"node", node}, {"reason", problem}});
   if (x.partition == control_partition)
     told_to_go_ = {x.removed.begin(), x.removed.end()};
   removed_ = told_to_go_;

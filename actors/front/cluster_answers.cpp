@@ -119,21 +119,6 @@ void cluster_answers::store(command x, caf::typed_response_promise<cluster_statu
     promise);
 }
 
-caf::result<cluster_status>
-cluster_answers::change_member(std::function<caf::expected<command>(const group_status&)> make) {
-  auto promise = gateway_.self->make_response_promise<cluster_status>();
-  gateway_.look_up(
-    gateway_.links.replica, group_request{},
-    [this, promise, make](const group_status& group) mutable {
-      if (auto change = make(group))
-        store(std::move(*change), promise);
-      else
-        promise.deliver(std::move(change.error()));
-    },
-    promise);
-  return promise;
-}
-
 caf::result<cluster_status> cluster_answers::add(const add_node_request& x) {
   if (!is_node_name(x.node))
     return make_error(
@@ -149,13 +134,15 @@ caf::result<cluster_status> cluster_answers::add(const add_node_request& x) {
 }
 
 caf::result<cluster_status> cluster_answers::remove(const remove_node_request& x) {
-  return change_member([x](const group_status& group) -> caf::expected<command> {
-    if (auto fault = no_such_node(group, x.node))
-      return make_error(fault);
-    if (group.members.size() <= 1)
-      return make_error(ec::conflict, shown(x.node) + " is the only node and cannot be removed", "/node");
-    return command{put_command{document_kind::node, x.node, encode(node_document{{}, true}), {}}};
-  });
+  auto promise = gateway_.self->make_response_promise<cluster_status>();
+  auto with_group = [this, promise, node = x.node](const group_status& group) mutable {
+    if (auto fault = no_such_node(group, node))
+      promise.deliver(make_error(fault));
+    else
+      store(put_command{document_kind::node, node, encode(node_document{{}, true}), {}}, promise);
+  };
+  gateway_.look_up(gateway_.links.replica, x, with_group, promise);
+  return promise;
 }
 
 caf::result<cluster_status> cluster_answers::drain(const drain_node_request& x) {

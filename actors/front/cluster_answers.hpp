@@ -17,7 +17,6 @@ public:
 private:
   void describe(caf::typed_response_promise<cluster_status> promise);
   void store(command x, caf::typed_response_promise<cluster_status> promise);
-  caf::result<cluster_status> change_member(std::function<caf::expected<command>(const group_status&)> make);
 
   gateway_context& gateway_;
 };

@@ -118,12 +118,12 @@ struct local_components {
 
 /// What the replicated state knows of the nodes. Sent by whoever reads it, again when it changes.
 struct node_roster {
-  std::vector<node_address> nodes;            ///< members, and those that were added by a command
-  std::vector<std::string> removed;           ///< names that are refused, once no partition counts on them any more
-  partition_id partition = control_partition; ///< only the control partition's says more than its members:
-  std::vector<std::string> members{};         ///< by name, committed or not: whose votes it may still need
-  uint32_t format = first_format;             ///< that is in force: who does not know it is refused
-  std::map<std::string, std::string> snapshot_failures{}; ///< by node: why it cannot receive this partition's state
+  std::vector<node_address> nodes;               ///< members, and those that were added by a command
+  std::vector<std::string> removed;              ///< names that are refused, once no partition counts on them any more
+  partition_id partition = control_partition;    ///< only the control partition's says more than its members:
+  std::vector<std::string> members{};            ///< by name, committed or not: whose votes it may still need
+  uint32_t format = first_format;                ///< that is in force: who does not know it is refused
+  std::map<std::string, std::string> problems{}; ///< by node: why it does not catch up in this partition
 };
 
 /// Who wants to hear of peers, and of the node's own identity.

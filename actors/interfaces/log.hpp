@@ -39,6 +39,8 @@ struct journal_done {
 /// Everything written to `state` up to this position survives a crash: the log before may be cut.
 struct checkpoint_done {
   uint64_t applied = 0;
+  uint64_t state_bytes = 0; ///< the approximate size of the partition's state
+  uint64_t spare_bytes = 0; ///< the free space that the disk can do without
 };
 
 struct disk_report {
@@ -323,6 +325,8 @@ using replica_actor = caf::typed_actor<
   caf::replies_to<group_request>::with<group_status>, caf::replies_to<transfer_request>::with<group_status>,
   caf::reacts_to<log_delivery>, caf::reacts_to<peer_report>, caf::reacts_to<state_offer>,
   caf::reacts_to<transfer_ended>, caf::reacts_to<receive_report>,
+  // Changes nothing. Fails with `conflict` if the group would have no working majority without that node.
+  caf::replies_to<remove_node_request>::with<group_status>,
   // Internal: who belongs to the group.
   caf::reacts_to<caf::idle_atom>,
   // Internal: the log's own time.

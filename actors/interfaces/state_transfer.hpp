@@ -23,9 +23,9 @@
 ///    `close_transfer`, and try again at the next heartbeat. Otherwise remember the transfer as open and send the
 ///    `state_offer` to M's shipper, which hands it to M's replica.
 /// 4. `transfer_ended` comes from the own shipper, however it ended: forget it. When it was complete, begin no other
-///    one to M for `shipping_pause`: M is installing.
-/// While transfers are open, and during the pause behind them, keep the log from the oldest offered position on:
-/// `snapshot_taken` with `first_kept` of that position + 1 at most. Otherwise M is behind again when it has arrived.
+///    one to M for as long as the transfer took, and at least for `shipping_pause`: M is installing.
+/// Keep the log from the offered position on, including that entry, until M has acknowledged a later one (see
+/// `log_retention`). Otherwise M is behind again when it has arrived.
 /// Losing the leadership closes all (`close_transfer`): M answers to another leader now.
 ///
 /// The replica of M, on a `state_offer`:
@@ -154,9 +154,11 @@ using state_shipper_actor = caf::typed_actor<
   caf::reacts_to<caf::join_atom, partition_id, caf::strong_actor_ptr>,
   caf::replies_to<open_transfer>::with<transfer_opened>, caf::replies_to<chunk_request>::with<state_chunk>,
   caf::reacts_to<close_transfer>,
+  // How many bytes of a transfer have been requested; 0 if it has ended.
+  caf::replies_to<caf::get_atom, transfer_id>::with<uint64_t>,
   // From another node: handed to the replica of the partition.
   caf::reacts_to<state_offer>,
-  // Internal: idle and old transfers go.
+  // Internal: idle transfers go.
   caf::reacts_to<caf::tick_atom>>;
 
 /// Pulls one transfer.

@@ -20,4 +20,9 @@ overwatch_library(actors_log LOOPS
     member_disks.cpp
     failure_search.cpp
     failure_counter.cpp
+    applying_entry.cpp
+    log_retention.cpp
+    member_progress.cpp
+    replica_catch_up.cpp
+    stuck_members.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::messages dep::zlib)

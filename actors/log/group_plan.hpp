@@ -30,6 +30,9 @@ struct group_view {
   std::vector<node> nodes;       ///< the peers that are known
   std::set<std::string> removed; ///< names that may not be members
   std::set<member_id> unfit;     ///< voters that should not lead: see `member_disks::unfit_to_lead`
+  std::set<member_id> down;      ///< members whose connection has failed
+  std::set<member_id> slow;      ///< members that are not prompt: see `member_progress`
+  bool stalled = false;          ///< the leader's own disk does not complete a write
 };
 
 struct group_change {
@@ -38,13 +41,20 @@ struct group_change {
   log_member member;
 };
 
-/// A learner becomes a voter when it lacks at most so many committed entries, and was heard lately.
+/// A member has caught up if it was heard lately, and has all committed entries or promptly follows the log within
+/// this many.
 inline constexpr uint64_t promotion_lag = 1'000;
 inline constexpr log_time heard_lately{2'000};
+bool has_caught_up(const group_view& x, member_id id);
 
 /// The next thing to do so that the members are the nodes that belong to the cluster, or nothing. A member of a name
 /// that another, living node has now is a disk that was lost: its successor catches up as a learner first, then the
-/// old one goes, then the new one votes. A leader that is unfit hands over first.
+/// old one goes, then the new one votes. A leader that is unfit hands over first. A removal waits until the
+/// remaining voters have a working majority.
 std::optional<group_change> next_group_change(const group_view& x);
+
+/// Why `node` must not be removed now, as a sentence that names the nodes which are down or behind. Empty if it may.
+/// Removals that were accepted earlier count as done.
+std::string why_not_removable(const group_view& x, const std::string& node);
 
 } // namespace overwatch

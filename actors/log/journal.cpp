@@ -1,5 +1,6 @@
 #include "actors/log/journal.hpp"
 
+#include "actors/log/chunk_codec.hpp"
 #include "messages/inline_actors.hpp"
 
 #include <caf/actor_cast.hpp>
@@ -116,10 +117,12 @@ void start_checkpoint(journal_pointer self) {
 void checkpoint_ended(journal_pointer self, bool done) {
   auto& state = self->state;
   auto positions = std::exchange(state.checkpointing, {});
+  const auto free_bytes = state.db->free_bytes();
+  const auto spare_bytes = free_bytes - std::min(free_bytes, 2 * state.options.min_free_bytes);
   if (done)
     for (const auto& [partition, applied] : positions)
       if (auto i = state.replicas.find(partition); i != state.replicas.end())
-        self->send(i->second, checkpoint_done{applied});
+        self->send(i->second, checkpoint_done{applied, state.db->approximate_bytes(state_of(partition)), spare_bytes});
   if (std::exchange(state.checkpoint_again, false))
     start_checkpoint(self);
 }

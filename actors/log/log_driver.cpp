@@ -1,5 +1,6 @@
 #include "actors/log/log_driver.hpp"
 
+#include "actors/log/applying_entry.hpp"
 #include "actors/seams/invariant.hpp"
 #include "actors/seams/log_codec.hpp"
 #include "actors/state/keys.hpp"
@@ -13,11 +14,35 @@ namespace {
 // Messages that wait for one write, which a full disk can block for days. Raft tolerates the loss of the oldest.
 constexpr size_t max_held_messages = 4'096;
 
+// A start keeps at most this much of the log in front of the snapshot, which bounds its time and memory.
+constexpr size_t max_old_entries = 200'000;
+constexpr uint64_t max_old_bytes = 512ULL << 20;
+
 log_append entry_at(const store_cursor& i) {
   log_append x;
   x.index = keys::read_u64(i.key().substr(3));
   invariant(decode_entry(i.value(), x), "a stored log entry is readable");
   return x;
+}
+
+log_append without_command(log_append x) {
+  if (x.kind == entry_kind::command)
+    std::string{}.swap(x.bytes); // `clear` would keep the memory
+  return x;
+}
+
+// The entries up to `last`, or the newest of them. `has_more` becomes true if older ones were left out.
+std::vector<log_append> read_old_entries(const store_reader& db, partition_id partition, uint64_t last,
+                                         bool& has_more) {
+  std::vector<log_append> result;
+  auto i = db.scan(key_space::log, keys::log_entry(partition, 0), keys::log_entry(partition, last + 1), true);
+  for (uint64_t bytes = 0; i->valid() && result.size() < max_old_entries && bytes < max_old_bytes; i->next()) {
+    bytes += i->value().size();
+    result.push_back(without_command(entry_at(*i)));
+  }
+  has_more = i->valid();
+  std::reverse(result.begin(), result.end());
+  return result;
 }
 
 } // namespace
@@ -49,18 +74,24 @@ void log_driver::start(const store_reader& db, uint64_t applied, log_time now) {
     invariant(decode_hard_state(*record, stored.hard_state), "the stored term of a log is readable");
   if (auto record = db.get(key_space::log, keys::log_snapshot(partition_)))
     invariant(decode_snapshot(*record, stored.snapshot.emplace()), "the stored position of a log is readable");
-  auto first = keys::log_entry(partition_, 0);
+  auto last_old = std::min(applied, stored.snapshot ? stored.snapshot->index : 0);
+  auto has_more = false;
+  stored.entries = read_old_entries(db, partition_, last_old, has_more);
+  auto first = keys::log_entry(partition_, last_old + 1);
   for (auto i = db.scan(key_space::log, first, keys::end_of_log(partition_)); i->valid(); i->next()) {
     auto x = entry_at(*i);
     if (x.index > applied) {
       unapplied_[x.index] = {x.kind, 0, std::nullopt, x.bytes};
       bytes_ += x.bytes.size();
     }
-    if (x.kind == entry_kind::command)
-      x.bytes.clear();
-    stored.entries.push_back(std::move(x));
+    stored.entries.push_back(without_command(std::move(x)));
   }
   first_index_ = stored.entries.empty() ? applied + 1 : stored.entries.front().index;
+  if (has_more) {
+    log_update cut;
+    cut.first_kept = std::exchange(first_index_, 0);
+    store(cut);
+  }
   carry_out(log_->start(now, stored));
 }
 
@@ -94,6 +125,7 @@ void log_driver::checkpointed(uint64_t index, uint64_t first_kept) {
 void log_driver::carry_out(log_update update) {
   if (update.install)
     installing_ = update.install;
+  lost_through_ = std::max(lost_through_, update.lost_through);
   store(update);
   for (auto member : update.send_snapshot)
     hooks_.send_snapshot(member);
@@ -180,6 +212,7 @@ void log_driver::store(log_update& update) {
   for (auto& append : update.append) {
     write.last_append = append.index;
     bytes_ += append.bytes.size();
+    appended_bytes_ += append.bytes.size();
     x.batch.put(key_space::log, keys::log_entry(partition_, append.index), encode_entry(append));
     auto& here = unapplied_[append.index];
     here.kind = append.kind;
@@ -221,6 +254,7 @@ void log_driver::apply(uint64_t commit_index) {
       continue; // the state had it when this log started
     invariant(next.key() == applied_ + 1, "entries are applied without a gap");
     applied_ = next.key();
+    const applying_entry mark{partition_, applied_};
     committed_entry x{applied_, next.mapped().kind, next.mapped().proposal, {}};
     if (x.kind == entry_kind::command && next.mapped().batch)
       x.batch = std::move(*next.mapped().batch);

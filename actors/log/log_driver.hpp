@@ -79,6 +79,11 @@ public:
   const replicated_log& log() const { return *log_; }
   uint64_t bytes_since_checkpoint() const { return bytes_; }
   void checkpoint_asked_for() { bytes_ = 0; }
+  uint64_t appended_bytes() const { return appended_bytes_; } ///< since the start
+  uint64_t first_index() const { return first_index_; }
+
+  /// Whether the store has lost entries that it had acknowledged, and has not got them back yet.
+  bool lacks_acknowledged_entries() const { return applied_ < lost_through_; }
 
 private:
   struct entry {
@@ -110,6 +115,8 @@ private:
   uint64_t applied_ = 0;
   uint64_t first_index_ = 1; // of the entries that are kept
   uint64_t bytes_ = 0;
+  uint64_t appended_bytes_ = 0;
+  uint64_t lost_through_ = 0;
   std::optional<log_snapshot> installing_;
 };
 

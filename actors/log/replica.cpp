@@ -137,6 +137,7 @@ void open_leadership(replica_pointer self) {
 void leadership_lost(replica_pointer self) {
   self->state.group.opened = false;
   self->state.group.formats.reset();
+  self->state.group.progress.clear();
   self->state.refused.clear();
   replica_group::stop_shipping(self);
   report_role(self);
@@ -161,7 +162,7 @@ void propose_refused(replica_pointer self) {
 
 log_driver_hooks make_hooks(replica_pointer self) {
   log_driver_hooks hooks;
-  hooks.write = [self](journal_write x) { self->send(self->state.links.journal, std::move(x)); };
+  hooks.write = [self](journal_write x) { write(self, std::move(x)); };
   hooks.apply = [self](committed_entry& x) { apply_entry(self, x); };
   hooks.send = [self](log_message&& x) { replica_group::send(self, std::move(x)); };
   hooks.send_snapshot = [self](member_id to) { replica_group::ship(self, to); };
@@ -209,7 +210,7 @@ void answer_confirmations(replica_pointer self) {
 void after_event(replica_pointer self) {
   propose_refused(self);
   answer_confirmations(self);
-  replica_group::review_snapshot_failure(self);
+  replica_group::review_own_problems(self);
   tick_when_due(self);
   replica_group::keep_looking(self);
 }
@@ -269,14 +270,6 @@ void exclude_kept_snapshots(replica_pointer self, std::vector<task_id>& ids) {
   ids.erase(std::remove_if(ids.begin(), ids.end(), is_kept), ids.end());
 }
 
-// Entries for members that lag are kept since the checkpoint before this one.
-void checkpointed(replica_pointer self, uint64_t applied) {
-  auto& state = self->state;
-  auto is_alone = state.log->log().configuration().members.size() <= 1;
-  auto first_kept = is_alone ? applied + 1 : std::exchange(state.group.previous_checkpoint, applied) + 1;
-  state.log->checkpointed(applied, std::min(first_kept, replica_group::needed_from(self)));
-}
-
 } // namespace
 
 // The state that was installed takes the place of the one in memory. Whoever waits asks again. Subscribers get the
@@ -320,13 +313,15 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
       after_event(self);
     },
     [=](const journal_done& x) {
+      if (!self->state.pending_writes.empty())
+        self->state.pending_writes.pop_front();
       if (x.flush_number)
         flush_done(self, x.flush_number);
       if (x.log_write)
         self->state.log->written(x.log_write);
       after_event(self);
     },
-    [=](const checkpoint_done& x) { checkpointed(self, x.applied); },
+    [=](const checkpoint_done& x) { replica_group::cut_log(self, x); },
     [=](const confirm_request&) {
       auto result = confirm(self);
       after_event(self);
@@ -338,9 +333,10 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
       after_event(self);
     },
     [=](const log_delivery& x) {
-      if (self->state.group.failures.receive(x.bytes))
+      auto& group = self->state.group;
+      if (group.failures.receive(x.bytes) || group.stuck.receive(x.bytes, steady_now(self)))
         replica_group::tell_roster(self);
-      else if (!self->state.group.disks.receive(x.bytes, steady_now(self)))
+      else if (!group.disks.receive(x.bytes, steady_now(self)))
         self->state.log->receive(steady_now(self), x.bytes);
       after_event(self);
     },
@@ -355,6 +351,11 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
     [=](const group_request&) { return replica_group::status(self); },
     [=](const transfer_request& x) {
       auto result = replica_group::transfer(self, x);
+      after_event(self);
+      return result;
+    },
+    [=](const remove_node_request& x) {
+      auto result = replica_group::check_removal(self, x);
       after_event(self);
       return result;
     },

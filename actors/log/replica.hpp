@@ -4,9 +4,12 @@
 #include "actors/interfaces/actors.hpp"
 #include "actors/interfaces/cluster.hpp"
 #include "actors/log/log_driver.hpp"
+#include "actors/log/log_retention.hpp"
 #include "actors/log/member_disks.hpp"
+#include "actors/log/member_progress.hpp"
 #include "actors/log/snapshot_failures.hpp"
 #include "actors/log/state_receiver.hpp"
+#include "actors/log/stuck_members.hpp"
 #include "actors/state/partition_state.hpp"
 #include "messages/access.hpp"
 
@@ -43,6 +46,7 @@ struct replica_state {
     std::vector<std::function<void(uint64_t)>> then; ///< called with `applied` once it is in the store
   };
   std::deque<flush_on_its_way> flushes;
+  std::deque<log_time> pending_writes; ///< when each write was sent that the journal has not answered
   bool ticking = false;
   bool outlining = false;            ///< waits for a page of missing outlines
   bool recovering = false;           ///< entries are applied that were stored when it started
@@ -61,7 +65,10 @@ struct replica_state {
     std::optional<state_offer> offer; ///< none: no transfer is open
     log_time told{0};                 ///< of the offer
     log_time not_before{0};           ///< of the next transfer
-    uint64_t kept_from = 0;           ///< entries that it may need until then
+    log_time opened{0};               ///< of the newest transfer
+    uint64_t position = 0;            ///< of its state
+    uint64_t bytes = 0;               ///< of its chunks that were requested
+    bool was_outrun = false;          ///< a whole snapshot arrived, and the log had been cut beyond it
   };
   /// The state of another member on its way here.
   struct arrival {
@@ -74,7 +81,9 @@ struct replica_state {
     std::map<std::string, peer_report> peers; ///< by node
     std::map<member_id, shipment> shipments;
     std::optional<arrival> arriving;
-    uint64_t previous_checkpoint = 0; ///< entries behind it are kept for members that lag
+    std::map<member_id, member_progress> progress; ///< of the other members, in this leadership
+    log_retention retention;
+    log_time next_low_disk_cut{0};
     bool looking = false;
     bool looked = false;                  ///< since the last news of peers
     bool opened = false;                  ///< it leads, and its first entry is applied
@@ -82,6 +91,8 @@ struct replica_state {
     std::optional<timestamp> leaderless_since;
     member_disks disks;
     snapshot_failures failures;
+    stuck_members stuck;
+    bool lacks_acknowledged_entries = false; ///< as membership was told
   } group;
   log_maker make_log;
 };

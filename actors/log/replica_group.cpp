@@ -21,13 +21,6 @@ const log_member* find_member(const log_configuration& x, member_id id) {
   return i == x.members.end() ? nullptr : &*i;
 }
 
-const peer_report* find_peer(replica_pointer self, member_id id) {
-  for (const auto& [node, peer] : self->state.group.peers)
-    if (peer.member == id)
-      return &peer;
-  return nullptr;
-}
-
 bool has_others(replica_pointer self) {
   const auto& log = self->state.log->log();
   return !self->state.group.peers.empty() || log.configuration().members.size() > 1;
@@ -52,6 +45,11 @@ std::set<member_id> unfit_members(replica_pointer self) {
     if (const auto* peer = find_peer(self, member.id); member.voter && peer && peer->up)
       others.push_back(member.id);
   return state.group.disks.unfit_to_lead(state.options.self, others, steady_now(self));
+}
+
+bool is_stalled(replica_pointer self) {
+  const auto& pending = self->state.pending_writes;
+  return !pending.empty() && steady_now(self) - pending.front() >= self->state.options.stall_limit;
 }
 
 // Directly to the links: the log holds its messages back while a term cannot be written.
@@ -88,6 +86,14 @@ group_view view_of(replica_pointer self) {
     if (document.removed)
       x.removed.insert(node);
   x.unfit = unfit_members(self);
+  x.stalled = is_stalled(self);
+  for (const auto& member : x.configuration.members) {
+    if (const auto* peer = find_peer(self, member.id); member.id != x.self && !(peer && peer->up))
+      x.down.insert(member.id);
+    const auto progress = state.group.progress.find(member.id);
+    if (progress == state.group.progress.end() ? !member.voter : !progress->second.is_prompt(x.now))
+      x.slow.insert(member.id);
+  }
   return x;
 }
 
@@ -131,6 +137,13 @@ log_time steady_now(replica_pointer self) {
   return std::chrono::duration_cast<log_time>(self->clock().now().time_since_epoch());
 }
 
+const peer_report* find_peer(replica_pointer self, member_id id) {
+  for (const auto& [node, peer] : self->state.group.peers)
+    if (peer.member == id)
+      return &peer;
+  return nullptr;
+}
+
 void send(replica_pointer self, log_message&& x) {
   const auto* peer = find_peer(self, x.to);
   if (peer && peer->up && peer->link)
@@ -164,7 +177,8 @@ bool lacks_pre_vote(replica_pointer self, member_id id) {
 }
 
 bool avoids_leadership(replica_pointer self) {
-  return self->state.group.disks.own() != disk_state::ok && unfit_members(self).count(self->state.options.self) > 0;
+  return is_stalled(self) ||
+         (self->state.group.disks.own() != disk_state::ok && unfit_members(self).count(self->state.options.self) > 0);
 }
 
 void disk_changed(replica_pointer self, disk_state x) {
@@ -179,11 +193,12 @@ void look_soon(replica_pointer self) {
 }
 
 // The others have nothing to look after; nor has one that sleeps, once it has looked at what came since.
-// A replica with a low disk repeats its notice.
+// A replica with a low disk repeats its notice, and a notice of stuck members has to expire.
 void keep_looking(replica_pointer self) {
   const auto& group = self->state.group;
   const auto& log = self->state.log->log();
-  auto has_duties = (log.leads() && !(log.sleeps() && group.looked)) || group.disks.own() != disk_state::ok;
+  auto is_idle = log.sleeps() && group.looked && self->state.pending_writes.empty();
+  auto has_duties = (log.leads() && !is_idle) || group.disks.own() != disk_state::ok || !group.stuck.all().empty();
   if (has_duties && has_others(self))
     look_soon(self);
 }
@@ -222,8 +237,15 @@ void look_after(replica_pointer self) {
   state.group.looked = true;
   tell_formats(self);
   send_disk_notice(self);
-  if (state.log->log().leads())
+  cut_log_on_low_disk(self);
+  const auto stuck = state.group.stuck.all();
+  state.group.stuck.expire(steady_now(self));
+  if (state.log->log().leads()) {
+    watch_progress(self);
     change_members(self);
+  }
+  if (state.group.stuck.all() != stuck)
+    tell_roster(self);
   keep_looking(self);
 }
 
@@ -272,9 +294,20 @@ void tell_roster(replica_pointer self) {
       else
         roster.nodes.push_back({node, document.address});
   }
-  for (const auto& [id, reason] : state.group.failures.reasons())
+  // A later problem replaces an earlier one, because it names the cause more exactly.
+  auto add_problem = [&](member_id id, std::string problem) {
     if (const auto* peer = find_peer(self, id); peer || id == state.options.self)
-      roster.snapshot_failures[peer ? peer->node : state.options.node] = reason;
+      roster.problems[peer ? peer->node : state.options.node] = std::move(problem);
+  };
+  const auto partition = std::to_string(roster.partition);
+  for (const auto& [id, cause] : state.group.stuck.all())
+    add_problem(id, explain_stuck(cause, roster.partition));
+  if (state.group.lacks_acknowledged_entries)
+    add_problem(state.options.self, "has lost acknowledged writes in partition " + partition +
+                                      ", which the leader sends again. Its disk ignores syncs, or its data directory "
+                                      "was rolled back");
+  for (const auto& [id, reason] : state.group.failures.reasons())
+    add_problem(id, "cannot catch up, because the Raft snapshot of partition " + partition + " failed: " + reason);
   self->send(state.links.roster_listener, std::move(roster));
 }
 
@@ -315,15 +348,15 @@ caf::result<group_status> transfer(replica_pointer self, const transfer_request&
   if (x.node == self->state.options.node)
     return status(self);
   auto answer = log_answer::bad_member;
-  auto unfit = unfit_members(self);
+  const auto view = view_of(self);
   std::string low_node;
   for (const auto& member : log.log().configuration().members) {
     if (!member.voter || member.id == self->state.options.self || !(x.node.empty() || node_of(member) == x.node))
       continue;
-    if (unfit.count(member.id) > 0)
+    if (view.unfit.count(member.id) > 0)
       low_node = node_of(member);
     else if (answer != log_answer::accepted)
-      answer = log.transfer(member.id);
+      answer = has_caught_up(view, member.id) ? log.transfer(member.id) : log_answer::lags_behind;
   }
   if (answer == log_answer::bad_member && !low_node.empty())
     return make_error(ec::no_space,
@@ -338,6 +371,19 @@ caf::result<group_status> transfer(replica_pointer self, const transfer_request&
       "node \"" + x.node +
         "\" is not ready to lead: it is still catching up, or another membership change is in progress; try again",
       "/node");
+  return status(self);
+}
+
+caf::result<group_status> check_removal(replica_pointer self, const remove_node_request& x) {
+  if (!self->state.log->log().leads())
+    return make_error(ec::not_leader, "this node does not lead the partition");
+  self->state.log->wake(steady_now(self)); // a quiesced leader has no recent contact with any member
+  const auto view = view_of(self);
+  const auto& members = view.configuration.members;
+  const auto is_member =
+    std::any_of(members.begin(), members.end(), [&](const auto& member) { return node_of(member) == x.node; });
+  if (auto refusal = is_member ? why_not_removable(view, x.node) : std::string{}; !refusal.empty())
+    return make_error(ec::conflict, std::move(refusal), "/node");
   return status(self);
 }
 
@@ -364,6 +410,9 @@ void opened(replica_pointer self, member_id to, const transfer_opened& x) {
     return;
   }
   i->second.opening = false;
+  i->second.opened = steady_now(self);
+  i->second.position = x.applied;
+  i->second.bytes = 0;
   i->second.offer = state_offer{state.options.partition, state.options.self, x.transfer, x.applied, std::move(*offer)};
   send_offer(self, to, i->second);
 }
@@ -382,6 +431,7 @@ void ship(replica_pointer self, member_id to) {
   if (x.offer || x.opening || now < x.not_before)
     return;
   x.opening = true;
+  x.was_outrun = x.was_outrun || (x.position > 0 && x.position + 1 < state.log->first_index());
   // The view has to show a position that the log still has: what is applied now.
   self->request(replica_actor{self}, std::chrono::seconds{30}, flush_request{})
     .then(
@@ -400,13 +450,13 @@ void transfer_ended(replica_pointer self, const overwatch::transfer_ended& x) {
   auto i = shipments.find(x.to);
   if (i == shipments.end() || !i->second.offer || i->second.offer->transfer != x.transfer)
     return;
-  auto applied = i->second.offer->applied;
-  i->second = {};
-  if (!x.completed)
-    return;
-  auto pause = std::chrono::duration_cast<log_time>(shipping_pause);
-  i->second.not_before = steady_now(self) + pause;
-  i->second.kept_from = applied + 1; // until it has installed the state
+  auto& shipment = i->second;
+  auto now = steady_now(self);
+  shipment.offer.reset();
+  if (x.completed) // installing takes longer for a larger state
+    shipment.not_before = now + std::max<log_time>(shipping_pause, now - shipment.opened);
+  else
+    shipment.position = 0;
 }
 
 void stop_shipping(replica_pointer self) {
@@ -415,18 +465,6 @@ void stop_shipping(replica_pointer self) {
     if (x.offer)
       self->send(state.links.shipper, close_transfer{x.offer->transfer, false});
   state.group.shipments.clear();
-}
-
-uint64_t needed_from(replica_pointer self) {
-  auto result = UINT64_MAX;
-  auto now = steady_now(self);
-  for (const auto& [member, x] : self->state.group.shipments) {
-    if (x.offer)
-      result = std::min(result, x.offer->applied + 1);
-    if (now < x.not_before)
-      result = std::min(result, x.kept_from);
-  }
-  return result;
 }
 
 // -- the member's side -----------------------------------------------------------
@@ -479,8 +517,11 @@ void take_report(replica_pointer self, const receive_report& x) {
   }
 }
 
-void review_snapshot_failure(replica_pointer self) {
+void review_own_problems(replica_pointer self) {
   auto& state = self->state;
+  const auto lacks = state.log->lacks_acknowledged_entries();
+  if (std::exchange(state.group.lacks_acknowledged_entries, lacks) != lacks)
+    tell_roster(self);
   if (state.group.failures.catch_up(state.options.self, state.machine->applied()))
     report_snapshot_failure(self);
 }

@@ -10,6 +10,7 @@ using replica_pointer = replica_interface::stateful_pointer<replica_state>;
 
 log_time steady_now(replica_pointer self);
 
+const peer_report* find_peer(replica_pointer self, member_id id);
 void send(replica_pointer self, log_message&& x);
 void peer_changed(replica_pointer self, const peer_report& x);
 
@@ -27,6 +28,7 @@ void keep_looking(replica_pointer self);
 
 group_status status(replica_pointer self);
 caf::result<group_status> transfer(replica_pointer self, const transfer_request& x);
+caf::result<group_status> check_removal(replica_pointer self, const remove_node_request& x);
 
 /// Tells who wants to know which node leads, and membership what is said of nodes.
 void tell_leader(replica_pointer self);
@@ -38,9 +40,6 @@ void ship(replica_pointer self, member_id to);
 void transfer_ended(replica_pointer self, const transfer_ended& x);
 void stop_shipping(replica_pointer self);
 
-/// The oldest entry that a member may need behind the state that it is sent; no entry below may be kept for it.
-uint64_t needed_from(replica_pointer self);
-
 void take_offer(replica_pointer self, const state_offer& x);
 void take_report(replica_pointer self, const receive_report& x);
 void install_when_quiet(replica_pointer self);
@@ -48,7 +47,18 @@ void install_when_quiet(replica_pointer self);
 /// In replica.cpp: reads the state that was installed.
 void restart_machine(replica_pointer self);
 
-/// Reports the end of a failure to receive a Raft snapshot, once the replica has caught up in any way.
-void review_snapshot_failure(replica_pointer self);
+/// Reports that the replica has lost acknowledged entries, and the end of that or of a failure to receive a snapshot.
+void review_own_problems(replica_pointer self);
+
+// -- catching up: in replica_catch_up.cpp ----------------------------------------
+
+/// On the leader: samples how the members advance, and reports those that are stuck.
+void watch_progress(replica_pointer self);
+
+/// Cuts the log, except for what other members still need.
+void cut_log(replica_pointer self, const checkpoint_done& x);
+
+/// Gives up the entries that are kept for other members if the disk needs their space.
+void cut_log_on_low_disk(replica_pointer self);
 
 } // namespace overwatch::replica_group

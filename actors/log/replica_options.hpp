@@ -23,6 +23,7 @@ struct replica_options {
   uint64_t checkpoint_bytes = 32ULL << 20; ///< log since the last checkpoint; bounds the time of a restart
   size_t max_waits = 10'000;               ///< `wait_request`s at once
   milliseconds group_interval{250};        ///< between two looks at who belongs to the group
+  milliseconds stall_limit{5'000};         ///< a journal write that is pending this long makes the node unfit to lead
   bool standalone = false; ///< no other node is configured: a new format need not wait for their handshakes
   state_receiver_options receiving;
   bool receive_detached = true;             ///< false: on the scheduler's threads (for tests)

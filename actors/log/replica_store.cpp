@@ -21,6 +21,11 @@ void keep_ticking(replica_pointer self) {
 
 // -- writing -------------------------------------------------------------------
 
+void write(replica_pointer self, journal_write x) {
+  self->state.pending_writes.push_back(replica_group::steady_now(self));
+  self->send(self->state.links.journal, std::move(x));
+}
+
 void flush(replica_pointer self) {
   auto& state = self->state;
   if (state.log->installs())
@@ -30,7 +35,9 @@ void flush(replica_pointer self) {
   x.flush_number = state.machine->flush(x.batch);
   x.applied = state.machine->applied();
   state.flushes.push_back({x.flush_number, x.applied, {}});
-  self->send(state.links.journal, std::move(x));
+  write(self, std::move(x));
+  if (state.log->log().sleeps()) // no other event would notice that this write stalls
+    replica_group::keep_looking(self);
   if (state.log->bytes_since_checkpoint() >= state.options.checkpoint_bytes) {
     state.log->checkpoint_asked_for();
     self->send(state.links.journal, checkpoint_request{state.options.partition}); // behind the flush

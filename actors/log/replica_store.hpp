@@ -16,6 +16,9 @@ inline constexpr auto read_timeout = std::chrono::seconds{30};
 
 void keep_ticking(replica_pointer self);
 
+/// Sends a write to the journal, and notes since when it is pending.
+void write(replica_pointer self, journal_write x);
+
 void flush(replica_pointer self);
 void flush_when_due(replica_pointer self);
 void flush_done(replica_pointer self, uint64_t number);

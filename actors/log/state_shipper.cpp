@@ -39,7 +39,7 @@ caf::result<transfer_opened> open(shipper_pointer self, const open_transfer& x) 
     return make_error(ec::unavailable,
                       "there is no Raft snapshot of partition " + std::to_string(x.partition) + " yet");
   fresh.first_keys.push_back(fresh.range.first);
-  fresh.opened = fresh.used = self->clock().now();
+  fresh.used = self->clock().now();
   auto id = ++state.newest;
   state.transfers.emplace(id, std::move(fresh));
   keep_ticking(self);
@@ -53,6 +53,7 @@ std::string cut_chunk(transfer& x, size_t enough) {
   for (; cursor.valid() && bytes.size() < enough; cursor.next())
     append_row(bytes, cursor.key(), cursor.value());
   if (++x.next == x.first_keys.size() && !x.whole) {
+    x.bytes += bytes.size();
     x.whole = !cursor.valid();
     if (!x.whole)
       x.first_keys.emplace_back(cursor.key());
@@ -101,7 +102,7 @@ void close_old_ones(shipper_pointer self) {
   auto time = self->clock().now();
   for (auto i = state.transfers.begin(); i != state.transfers.end();) {
     auto old = i++;
-    if (time - old->second.used >= state.options.idle_limit || time - old->second.opened >= state.options.view_limit)
+    if (time - old->second.used >= state.options.idle_limit)
       close(self, old, false);
   }
   keep_ticking(self);
@@ -128,6 +129,10 @@ state_shipper_actor::behavior_type state_shipper(shipper_pointer self, const sto
     [=](const close_transfer& x) {
       if (auto i = self->state.transfers.find(x.transfer); i != self->state.transfers.end())
         close(self, i, x.completed);
+    },
+    [=](caf::get_atom, transfer_id id) {
+      auto i = self->state.transfers.find(id);
+      return i == self->state.transfers.end() ? uint64_t{0} : i->second.bytes;
     },
     [=](const state_offer& x) {
       if (auto i = self->state.replicas.find(x.partition); i != self->state.replicas.end())

@@ -12,12 +12,11 @@
 namespace overwatch {
 
 struct state_shipper_options {
-  size_t chunk_bytes = 256 * 1024;       ///< of keys and values; a chunk ends with the row that reaches it
-  size_t max_transfers = 4;              ///< at once; each keeps the space of what is overwritten meanwhile
-  uint64_t max_ahead = 16;               ///< a request may be so far beyond the next chunk
-  std::chrono::seconds idle_limit{60};   ///< without a request a transfer goes
-  std::chrono::seconds view_limit{1800}; ///< the longest that a view is kept
-  transfer_id first_transfer = 0;        ///< 0: a random one
+  size_t chunk_bytes = 256 * 1024;     ///< of keys and values; a chunk ends with the row that reaches it
+  size_t max_transfers = 4;            ///< at once; each keeps the space of what is overwritten meanwhile
+  uint64_t max_ahead = 16;             ///< a request may be so far beyond the next chunk
+  std::chrono::seconds idle_limit{60}; ///< without a request a transfer goes
+  transfer_id first_transfer = 0;      ///< 0: a random one
 };
 
 /// Opens views of partitions for transfers and cuts them into chunks. Keeps no chunk: one that is asked for again is
@@ -34,7 +33,7 @@ struct state_shipper_state {
     uint64_t next = 0;                    // the chunk that the cursor is at
     std::vector<std::string> first_keys;  // of all chunks that are known
     bool whole = false;                   // there are no others
-    caf::actor_clock::time_point opened;
+    uint64_t bytes = 0;                   // of all chunks that were cut, each counted once
     caf::actor_clock::time_point used;
 
     bool at_end() const { return whole && next == first_keys.size(); }

@@ -25,7 +25,7 @@ caf::expected<stored_log> read_log(const store& db, partition_id partition) {
   result.term = std::max(hard_state.term, snapshot.term);
   result.last = snapshot.index;
   result.members = snapshot.configuration.members;
-  auto error = each_entry(db, partition, 0, [&](const log_append& x) -> caf::error {
+  auto error = each_entry(db, partition, snapshot.index + 1, [&](const log_append& x) -> caf::error {
     result.term = std::max(result.term, x.term);
     result.last = std::max(result.last, x.index);
     if (x.kind == entry_kind::configuration && x.index > snapshot.configuration.index)

@@ -20,7 +20,7 @@ struct stored_log {
   std::vector<log_member> members;
 };
 
-/// Reads all entries. An error says that the store is damaged.
+/// Reads all entries after the snapshot. An error says that the store is damaged.
 caf::expected<stored_log> read_log(const store& db, partition_id partition);
 
 /// A sentence that the store is damaged.

@@ -132,6 +132,14 @@ public:
 
   /// Bytes it occupies.
   virtual uint64_t used_bytes() const = 0;
+
+  /// About how many bytes the keys and values of a range occupy. It blocks; a large store overrides the scan.
+  virtual uint64_t approximate_bytes(const key_range& range) const {
+    uint64_t bytes = 0;
+    for (auto i = scan(range.space, range.first, range.last); i->valid(); i->next())
+      bytes += i->key().size() + i->value().size();
+    return bytes;
+  }
 };
 
 } // namespace overwatch

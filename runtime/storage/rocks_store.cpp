@@ -250,4 +250,13 @@ uint64_t rocks_store::free_bytes() const { return directory_->free_bytes(); }
 
 uint64_t rocks_store::used_bytes() const { return directory_->used_bytes(); }
 
+uint64_t rocks_store::approximate_bytes(const key_range& range) const {
+  rocksdb::SizeApproximationOptions options;
+  options.include_memtables = true;
+  const rocksdb::Range keys{range.first, range.last};
+  uint64_t bytes = 0;
+  database_->db->GetApproximateSizes(options, database_->family(range.space), &keys, 1, &bytes);
+  return bytes;
+}
+
 } // namespace overwatch

@@ -66,6 +66,7 @@ public:
   std::unique_ptr<range_replacement> replace(std::vector<key_range> ranges) override;
   uint64_t free_bytes() const override;
   uint64_t used_bytes() const override;
+  uint64_t approximate_bytes(const key_range& range) const override;
 
   enum class compaction : uint8_t {
     done,

@@ -61,6 +61,8 @@ overwatch_test(actors
     front/router_test.cpp
     front/task_import_test.cpp
     interfaces/wire_test.cpp
+    log/applying_entry_test.cpp
+    log/catching_up_test.cpp
     log/group_plan_test.cpp
     log/journal_test.cpp
     log/mirror_test.cpp

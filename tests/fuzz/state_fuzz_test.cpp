@@ -28,6 +28,7 @@ state_shipper_actor::behavior_type liar(state_shipper_actor::stateful_pointer<li
       return chunk;
     },
     [](const close_transfer&) {},
+    [](caf::get_atom, transfer_id) { return uint64_t{0}; },
     [](const state_offer&) {},
     [](caf::tick_atom) {},
   };

@@ -1,5 +1,6 @@
 #include "actors/log/group_plan.hpp"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 namespace overwatch::test {
@@ -45,6 +46,22 @@ public:
     return *this;
   }
 
+  played_group& slow(member_id id) {
+    view_.slow.insert(id);
+    return *this;
+  }
+
+  played_group& down(member_id id) {
+    view_.down.insert(id);
+    return *this;
+  }
+
+  played_group& stalled() {
+    view_.stalled = true;
+    return *this;
+  }
+
+  std::string refusal(const std::string& node) const { return why_not_removable(view_, node); }
   std::optional<group_change> next() const { return next_group_change(view_); }
 
 private:
@@ -108,6 +125,38 @@ TEST(GroupPlanTest, LeaderThatWasRemovedHandsOverFirst) {
   auto group = played_group{}.removed("a").member(2, "b", true, 4'500).member(3, "c", true, 5'000);
   expect_change(group.next(), kind::transfer, 3);
   EXPECT_FALSE(played_group{}.removed("a").member(2, "b", true, 5'000).silent().next()) << "nobody can take it";
+}
+
+TEST(GroupPlanTest, LearnerThatDoesNotFollowTheLogIsNotPromoted) {
+  EXPECT_FALSE(played_group{}.node("b", 2).member(2, "b", false, 4'999).slow(2).next());
+  expect_change(played_group{}.node("b", 2).member(2, "b", false, 5'000).slow(2).next(), kind::promote, 2);
+}
+
+TEST(GroupPlanTest, RemovalThatEndsTheQuorumIsRefusedOrWaits) {
+  using testing::HasSubstr;
+  auto group = played_group{}.member(2, "b", true, 5'000).member(3, "c", true, 5'000);
+  EXPECT_EQ(group.refusal("b"), "");
+  EXPECT_THAT(group.down(3).refusal("b"), HasSubstr("\"c\" is down"));
+  EXPECT_THAT(group.refusal("a"), HasSubstr("\"c\" is down"));
+  EXPECT_EQ(group.refusal("c"), "");
+  EXPECT_FALSE(group.removed("b").next()) << "c went down after the removal was accepted";
+  expect_change(group.removed("c").next(), kind::remove, 3);
+  EXPECT_THAT(group.refusal("a"), HasSubstr("only node"));
+  EXPECT_THAT(played_group{}.member(2, "b", true, 5'000).member(3, "c", true, 10).refusal("b"),
+              HasSubstr("\"c\" is still catching up"));
+}
+
+TEST(GroupPlanTest, RemovalsThatWereAcceptedCountAsDone) {
+  auto group = played_group{}.member(2, "b", true, 5'000).member(3, "c", true, 5'000).member(4, "d", true, 0).down(4);
+  EXPECT_EQ(group.refusal("c"), "");
+  EXPECT_NE(group.removed("b").refusal("c"), "");
+}
+
+TEST(GroupPlanTest, StalledLeaderHandsOverOnlyToAPromptMajority) {
+  const auto group = played_group{}.member(2, "b", true, 5'000).member(3, "c", true, 4'990).stalled();
+  expect_change(group.next(), kind::transfer, 2);
+  EXPECT_FALSE(played_group{group}.slow(3).next());
+  EXPECT_FALSE(played_group{group}.down(3).next());
 }
 
 } // namespace overwatch::test

@@ -56,6 +56,7 @@ inline state_shipper_actor::behavior_type played_way(state_shipper_actor::statef
   return {
     [=](caf::join_atom, partition_id, const caf::strong_actor_ptr&) {},
     [=](const open_transfer& x) { return self->delegate(self->state.shipper, x); },
+    [=](caf::get_atom, transfer_id x) { return self->delegate(self->state.shipper, caf::get_atom::value, x); },
     [=](chunk_request x) -> caf::result<state_chunk> {
       auto& state = self->state;
       ++state.asked;

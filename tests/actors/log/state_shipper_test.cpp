@@ -104,14 +104,13 @@ TEST_F(StateShipperTest, AnIdleTransferEnds) {
   EXPECT_FALSE(ask<state_chunk>(chunk_request{idle, 0}));
 }
 
-TEST_F(StateShipperTest, AViewIsKeptForSoLongAtMost) {
+TEST_F(StateShipperTest, ATransferThatIsUsedHasNoTimeLimit) {
   auto transfer = offered().transfer;
-  for (auto passed = std::chrono::seconds{0}; passed < options_.view_limit; passed += std::chrono::seconds{10}) {
-    EXPECT_TRUE(ask<state_chunk>(chunk_request{transfer, 0}));
-    advance(std::chrono::seconds{10});
+  for (auto passed = std::chrono::seconds{0}; passed < std::chrono::hours{2}; passed += std::chrono::seconds{50}) {
+    ASSERT_TRUE(ask<state_chunk>(chunk_request{transfer, 0}));
+    advance(std::chrono::seconds{50});
   }
-  EXPECT_FALSE(ask<state_chunk>(chunk_request{transfer, 0}));
-  EXPECT_EQ(sender().ended.size(), 1u);
+  EXPECT_TRUE(sender().ended.empty());
 }
 
 TEST_F(StateShipperTest, ItsEndIsToldToTheReplicaThatOpenedIt) {
