@@ -27,6 +27,7 @@ overwatch_library(node_simulation LOOPS
     edge_network.cpp
     simulated_edge.cpp
     rollout_cluster.cpp
+    repair_cluster.cpp
   LINK overwatch::simulation overwatch::test_support overwatch::actors)
 
 add_executable(simulation main.cpp)

@@ -26,6 +26,8 @@ public:
   void lose_power();
   void start_anew();
   void wipe() { left_ = std::make_unique<test::memory_store>(); } ///< another disk, before the next life
+  void take_image() { image_ = content_->lose_unsynced(test::memory_store::survival::all); }
+  void roll_back() { left_ = std::move(image_); } ///< to that image, before the next life
   void fill(bool full) { content_->fill_disk(full); }
 
   std::optional<std::string> get(key_space space, std::string_view key) const override {
@@ -56,6 +58,7 @@ private:
   mutation fault_;
   std::unique_ptr<test::memory_store> content_;
   std::unique_ptr<test::memory_store> left_; ///< by the crash
+  std::unique_ptr<test::memory_store> image_;
   bool dead_ = false;
 };
 

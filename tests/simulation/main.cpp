@@ -2,6 +2,7 @@
 #include "tests/simulation/edge_cluster.hpp"
 #include "tests/simulation/log_cluster.hpp"
 #include "tests/simulation/node_cluster.hpp"
+#include "tests/simulation/repair_cluster.hpp"
 #include "tests/simulation/rollout_cluster.hpp"
 #include "tests/simulation/seeds.hpp"
 #include "tests/simulation/worker_cluster.hpp"
@@ -11,8 +12,9 @@
 #include <cstring>
 #include <map>
 
-/// Runs simulations of whole nodes, monitoring, attached workers, durable steps, edge nodes, rollouts or the Raft log:
-/// `simulation [--of nodes|monitoring|workers|steps|edges|rollouts|log] [--seeds N] [--from S] [--with MISTAKE]
+/// Runs simulations of whole nodes, monitoring, attached workers, durable steps, edge nodes, rollouts, repairs or the
+/// Raft log: `simulation [--of nodes|monitoring|workers|steps|edges|rollouts|repair|log] [--seeds N] [--from S] [--with
+/// MISTAKE]
 /// [--verbose]`. A failing seed is printed and ends the program with 1; the same seed fails the same way again. A
 /// mistake is one of `mutation`: with it, seeds are to fail.
 int main(int argc, char** argv) {
@@ -62,10 +64,11 @@ int main(int argc, char** argv) {
     }
   }
   if (of != "nodes" && of != "monitoring" && of != "workers" && of != "steps" && of != "edges" && of != "rollouts" &&
-      of != "log") {
-    std::fprintf(stderr,
-                 "usage: simulation [--of nodes|monitoring|workers|steps|edges|rollouts|log] [--seeds N] [--from S] "
-                 "[--with MISTAKE] [--verbose]\n");
+      of != "repair" && of != "log") {
+    std::fprintf(
+      stderr,
+      "usage: simulation [--of nodes|monitoring|workers|steps|edges|rollouts|repair|log] [--seeds N] [--from S] "
+      "[--with MISTAKE] [--verbose]\n");
     return 2;
   }
   if (!verbose)
@@ -76,6 +79,8 @@ int main(int argc, char** argv) {
       return run_edge_cluster(seed, fault);
     if (of == "rollouts")
       return run_rollout_cluster(seed, fault);
+    if (of == "repair")
+      return run_repair_cluster(seed, fault);
     if (of == "steps")
       return run_steps_cluster(seed, fault);
     if (of == "workers")

@@ -147,7 +147,7 @@ void node_cluster::fail_disk() {
     world_.time.after(random.between(milliseconds{100}, milliseconds{5'000}), [&x] { x.disk().fill(false); });
     break;
   case 1:
-    x.stall_disk(random.between(milliseconds{1}, milliseconds{1'500}));
+    x.stall_disk(random.between(milliseconds{1}, milliseconds{random.one_in(3) ? 9'000 : 1'500}));
     break;
   case 2:
     x.disk().faults = {random.number(3, 40), random.number(3, 40), 0};

@@ -1,6 +1,7 @@
 #include "tests/simulation/edge_cluster.hpp"
 #include "tests/simulation/expect_seeds.hpp"
 #include "tests/simulation/node_cluster.hpp"
+#include "tests/simulation/repair_cluster.hpp"
 #include "tests/simulation/rollout_cluster.hpp"
 #include "tests/simulation/seeds.hpp"
 #include "tests/simulation/worker_cluster.hpp"
@@ -165,6 +166,10 @@ TEST(RolloutSimulationTest, FindsProgressThatIsNotStored) {
 
 TEST(RolloutSimulationTest, FindsATaskThatIsNotWithdrawn) {
   EXPECT_TRUE(shows(mutation::keep_rollout_tasks, {"after the failure limit"}, run_rollout_cluster, 1));
+}
+
+TEST(RepairSimulationTest, ClustersRepairThemselvesUnderSteadyWrites) {
+  expect_seeds_pass("repair", run_repair_cluster, repair_kinds);
 }
 
 TEST(MonitoringSimulationTest, AlertsAndRepairsKeepTheirInvariants) {

@@ -64,8 +64,12 @@ void wire::send(host_id from, host_id to, frame x) {
 void wire::transmit(connection& through, host_id from, host_id to, frame x) {
   auto& way = through.from[from];
   auto copies = x.loose && happens(faults.duplicate_one_in) ? 2 : 1;
+  way.busy_until = std::max<std::chrono::microseconds>(way.busy_until, time_.now());
+  if (auto rate = std::max(rates_[names_[from]], rates_[names_[to]]); rate > 0)
+    way.busy_until += std::chrono::microseconds{x.content.size() * 1'000'000 / rate};
+  auto sent = std::chrono::duration_cast<milliseconds>(way.busy_until);
   for (int i = 0; i < copies; ++i) {
-    auto when = std::max(way.last_arrival, time_.now() + random_.between(milliseconds{1}, faults.delay));
+    auto when = std::max(way.last_arrival, sent + random_.between(milliseconds{1}, faults.delay));
     if (x.loose && happens(faults.slow_one_in))
       when += random_.between(milliseconds{0}, faults.slow_delay);
     else

@@ -60,6 +60,9 @@ public:
   void break_connections(const std::string& a, const std::string& b);
   void heal();
 
+  /// Each direction of each connection of this node carries so many bytes per second. 0 ends the limit.
+  void limit_rate(const std::string& node, uint64_t bytes_per_second) { rates_[node] = bytes_per_second; }
+
   host* living(host_id id) const;
   host* living(const std::string& node) const;
   uint64_t sent() const { return sent_; }
@@ -71,6 +74,7 @@ public:
 private:
   struct direction {
     milliseconds last_arrival{0};
+    std::chrono::microseconds busy_until{0};
     std::deque<frame> held;
   };
   struct connection {
@@ -91,6 +95,7 @@ private:
   std::map<host_id, std::string> names_;
   std::map<pair, connection> connections_;
   std::set<std::pair<std::string, std::string>> cuts_;
+  std::map<std::string, uint64_t> rates_;
   uint64_t newest_connection_ = 0;
   uint64_t sent_ = 0;
   uint64_t digest_ = 0xCBF29CE484222325ULL;
