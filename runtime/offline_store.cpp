@@ -7,6 +7,7 @@
 #include "actors/state/keys.hpp"
 #include "actors/state/partition_context.hpp"
 #include "runtime/fenced_store.hpp"
+#include "runtime/lost_commands.hpp"
 #include "runtime/random_seed.hpp"
 #include "runtime/storage/data_directory.hpp"
 #include "runtime/storage/rocks_store.hpp"
@@ -70,7 +71,8 @@ caf::expected<compacted_store> compact_stopped_store(const std::string& data_dir
   return result;
 }
 
-caf::expected<surviving_store> recover_stopped_store(const std::string& data_directory, bool dry_run) {
+caf::expected<surviving_store> recover_stopped_store(const std::string& data_directory, bool dry_run,
+                                                     const entry_positions& skipped) {
   auto opened = open_stopped_store(data_directory);
   if (!opened)
     return opened.error();
@@ -83,9 +85,12 @@ caf::expected<surviving_store> recover_stopped_store(const std::string& data_dir
   for (uint32_t i = 0; i < identity->partitions; ++i)
     if (auto error = survey_partition(db, static_cast<partition_id>(i), *identity, result))
       return error;
+  for (const auto& [partition, index] : skipped)
+    if (auto error = list_lost_commands(db, partition, index, result.lost_commands))
+      return error;
   if (dry_run)
     return result;
-  if (auto made = refound(db, {true, now(), random_seed, forget_expected_nodes, true}); !made)
+  if (auto made = refound(db, {true, now(), random_seed, forget_expected_nodes, true, skipped}); !made)
     return make_error(describe(made.error()).code,
                       describe(made.error()).message + ". Run this command again before you start the node");
   lift_fence(data_directory);

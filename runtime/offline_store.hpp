@@ -9,6 +9,7 @@ namespace overwatch {
 
 caf::expected<compacted_store> compact_stopped_store(const std::string& data_directory);
 
-caf::expected<surviving_store> recover_stopped_store(const std::string& data_directory, bool dry_run);
+caf::expected<surviving_store> recover_stopped_store(const std::string& data_directory, bool dry_run,
+                                                     const entry_positions& skipped);
 
 } // namespace overwatch

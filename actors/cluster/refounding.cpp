@@ -1,6 +1,7 @@
 #include "actors/cluster/refounding.hpp"
 
 #include "actors/cluster/succession.hpp"
+#include "actors/log/applying_entry.hpp"
 #include "actors/log/group_plan.hpp"
 #include "actors/log/stored_log.hpp"
 #include "actors/seams/log_codec.hpp"
@@ -34,14 +35,18 @@ caf::error flush(store& db, partition_state& machine) {
 }
 
 // Applies what the log has beyond the state.
-caf::error catch_up(store& db, partition_id partition, partition_state& machine) {
+caf::error catch_up(store& db, partition_id partition, partition_state& machine, const refounding_options& options) {
   return each_entry(db, partition, machine.applied() + 1, [&](const log_append& x) -> caf::error {
     if (x.index != machine.applied() + 1)
       return unreadable(partition, "Raft log entries are missing");
-    if (x.kind == entry_kind::command) {
+    const applying_entry mark{partition, x.index};
+    if (x.kind == entry_kind::command && options.skipped.count({partition, x.index}) == 0) {
+      const auto entry = std::to_string(partition) + ':' + std::to_string(x.index);
       command_batch batch;
       if (!decode_batch(x.bytes, batch))
-        return unreadable(partition, "a Raft log entry is unreadable");
+        return unreadable(partition, ("the Raft log entry " + entry + " is unreadable, and `overwatch store recover " +
+                                      "--skip-entry " + entry + "` would leave it out")
+                                       .c_str());
       machine.apply(batch, x.index);
     } else {
       machine.skip(x.index);
@@ -123,7 +128,7 @@ caf::error refound_partition(store& db, partition_id partition, const node_ident
     return before.founder ? caf::error{} // it has not begun, and will begin with this member
                           : make_error(ec::not_found, "the node had not finished joining its cluster when the backup "
                                                       "was made: use a later backup, or one from another node");
-  if (auto error = catch_up(db, partition, machine))
+  if (auto error = catch_up(db, partition, machine, options))
     return error;
   if (machine.applied() < log->last)
     return unreadable(partition, "its state is older than its Raft log");

@@ -5,6 +5,9 @@
 #include "actors/state/document_table.hpp"
 #include "messages/time.hpp"
 
+#include <set>
+#include <utility>
+
 namespace overwatch {
 
 struct refounding_options {
@@ -15,6 +18,8 @@ struct refounding_options {
   /// Further commands that remove the old nodes from a partition's documents; may be empty.
   std::function<std::vector<command>(const document_table&, timestamp)> forget_more{};
   bool replaces = false; ///< the old cluster is lost, so its members stop when they meet the new one
+  /// Log entries that are left out, by partition and index, because applying them crashes.
+  std::set<std::pair<partition_id, uint64_t>> skipped{};
 };
 
 /// Makes the node of a store the founder and only member of a new cluster, with all that the store has. For a copy of

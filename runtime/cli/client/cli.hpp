@@ -34,11 +34,23 @@ struct compacted_store {
   bool complete = false;   ///< false: there was room only for rewriting single files
 };
 
+/// Raft log entries, by partition and index.
+using entry_positions = std::set<std::pair<uint16_t, uint64_t>>;
+
+/// A command that a recovery leaves out together with its log entry.
+struct lost_command {
+  uint16_t partition = 0;
+  uint64_t index = 0;
+  std::string kind;    ///< such as "submit" or "patch"; "unreadable" stands for the whole entry
+  std::string subject; ///< the task or document that it would have changed; may be empty
+};
+
 /// What the store of a surviving node knows of its old cluster.
 struct surviving_store {
   std::string node;
   std::set<std::string> other_nodes;
   std::vector<timestamp> newest_changes; ///< by partition
+  std::vector<lost_command> lost_commands;
 };
 
 /// What `overwatch health-monitor` was told to do.
@@ -88,8 +100,11 @@ struct cli_hooks {
   /// Releases the space of deleted data in the store of a stopped node.
   std::function<caf::expected<compacted_store>(const std::string& data_directory)> compact_store;
 
-  /// Makes a stopped node the only member of a new cluster, with all of its data. A dry run only reports.
-  std::function<caf::expected<surviving_store>(const std::string& data_directory, bool dry_run)> recover_store;
+  /// Makes a stopped node the only member of a new cluster, with all of its data except the `skipped` entries. A dry
+  /// run only reports.
+  std::function<caf::expected<surviving_store>(const std::string& data_directory, bool dry_run,
+                                               const entry_positions& skipped)>
+    recover_store;
 };
 
 /// The whole of `main`: parses the command line, runs the command and returns the exit status (`exit_code`).

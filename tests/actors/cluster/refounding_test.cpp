@@ -145,4 +145,26 @@ TEST_F(RefoundingTest, GapInTheLogIsDamage) {
   EXPECT_EQ(describe(refused.error()).code, ec::internal);
 }
 
+TEST_F(RefoundingTest, AnEntryThatCannotBeAppliedIsNamedAndCanBeLeftOut) {
+  log({submit(1)});
+  const auto bad = old_.state->applied() + 1;
+  append({bad, 8, "\xFF\xFF"});
+  append({bad + 1, 8, encode_batch({beginning, {submit(2)}})});
+  auto refused = refound();
+  ASSERT_FALSE(refused);
+  EXPECT_THAT(describe(refused.error()).message, HasSubstr("--skip-entry 0:" + std::to_string(bad)));
+  ASSERT_TRUE(overwatch::refound(old_.db, {true, beginning, [] { return uint64_t{7}; }, {}, false, {{here, bad}}}));
+  const partition_state state{old_.db, here, 1};
+  EXPECT_TRUE(state.find(id_of(1)));
+  EXPECT_TRUE(state.find(id_of(2)));
+}
+
+TEST_F(RefoundingTest, ALoggedPatchWithAnUnknownPriorityChangesNothing) {
+  log({submit(1)});
+  const patch_command patch{id_of(1), static_cast<priority>(priority_names.size()), {}, {}, {}};
+  append({old_.state->applied() + 1, 8, encode_batch({beginning, {patch}})});
+  ASSERT_TRUE(refound());
+  EXPECT_EQ(partition_state(old_.db, here, 1).find(id_of(1))->spec.importance, priority::normal);
+}
+
 } // namespace overwatch::test

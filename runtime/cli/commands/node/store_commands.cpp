@@ -10,6 +10,7 @@
 #include <boost/json.hpp>
 #include <date/date.h>
 
+#include <charconv>
 #include <memory>
 #include <ostream>
 
@@ -22,7 +23,24 @@ struct store_command_options {
   std::string data_dir;
   setting_options settings;
   bool new_cluster = false;
+  std::vector<std::string> skipped_entries;
 };
+
+entry_positions read_entry_positions(const std::vector<std::string>& texts) {
+  entry_positions result;
+  for (const auto& text : texts) {
+    entry_positions::value_type entry;
+    const auto* end = text.data() + text.size();
+    auto read = std::from_chars(text.data(), end, entry.first);
+    const auto has_index = read.ec == std::errc{} && read.ptr != end && *read.ptr == ':';
+    if (has_index)
+      read = std::from_chars(read.ptr + 1, end, entry.second);
+    if (!has_index || read.ec != std::errc{} || read.ptr != end)
+      throw usage_failure("--skip-entry: \"" + printable(text) + "\" is not PARTITION:INDEX, such as 0:4711");
+    result.insert(entry);
+  }
+  return result;
+}
 
 std::string store_directory(const command_context& context, const store_command_options& options) {
   if (!options.data_dir.empty())
@@ -68,9 +86,16 @@ void print_survivor(const console& console, const surviving_store& x, bool recov
               << "\nchanges that only the other nodes had are lost. The newest changes on this node are from:\n";
   for (size_t i = 0; i < x.newest_changes.size(); ++i)
     console.out << "  partition " << i << "  " << local_time(x.newest_changes[i]) << '\n';
+  if (!x.lost_commands.empty())
+    console.out << "these commands are left out with their entries, so repeat those that you need:\n";
+  for (const auto& one : x.lost_commands)
+    console.out << "  " << one.partition << ':' << one.index << "  " << one.kind << "  " << printable(one.subject)
+                << '\n';
   console.out << "tasks that were running run again. Check `overwatch access list` for keys revoked after that.\n";
   if (!recovered) {
-    console.out << "nothing was changed. If a majority of the nodes is lost for good, add --new-cluster\n";
+    console.out << "nothing was changed. "
+                << (x.lost_commands.empty() ? "If a majority of the nodes is lost for good" : "To recover without them")
+                << ", add --new-cluster\n";
     return;
   }
   console.out << "this node is now the only member of a new cluster, and stops the members of the old one.\n"
@@ -79,7 +104,8 @@ void print_survivor(const console& console, const surviving_store& x, bool recov
 }
 
 exit_code recover_store_offline(const command_context& context, const store_command_options& options) {
-  const auto x = store_result_of(context.hooks.recover_store(store_directory(context, options), !options.new_cluster));
+  const auto x = store_result_of(context.hooks.recover_store(store_directory(context, options), !options.new_cluster,
+                                                             read_entry_positions(options.skipped_entries)));
   if (!context.options.json) {
     print_survivor(context.console, x, options.new_cluster);
     return exit_code::good;
@@ -88,10 +114,15 @@ exit_code recover_store_offline(const command_context& context, const store_comm
   times.reserve(x.newest_changes.size());
   for (const auto time : x.newest_changes)
     times.push_back(date::format("%FT%TZ", time));
+  boost::json::array lost;
+  for (const auto& one : x.lost_commands)
+    lost.push_back(boost::json::object{
+      {"partition", one.partition}, {"index", one.index}, {"kind", one.kind}, {"subject", one.subject}});
   context.print_raw(json_of(boost::json::object{{"recovered", options.new_cluster},
                                                 {"node", x.node},
                                                 {"other_nodes", to_array({x.other_nodes.begin(), x.other_nodes.end()})},
-                                                {"newest_changes", to_array(times)}}));
+                                                {"newest_changes", to_array(times)},
+                                                {"lost_commands", std::move(lost)}}));
   return exit_code::good;
 }
 
@@ -121,10 +152,13 @@ void add_store_commands(CLI::App& app, command_context& context) {
   auto* recover =
     add_store_command(group, "recover", "Create a new cluster from one survivor after permanent quorum loss", *options);
   recover->add_flag("--new-cluster", options->new_cluster, "Do it; without this flag, only report what may be lost");
+  recover->add_option("--skip-entry", options->skipped_entries, "Leave out a Raft log entry that crashes the node")
+    ->type_name("PARTITION:INDEX");
   recover->footer("This cannot be undone. Use it on one node only, after all nodes of the old cluster have stopped.\n"
                   "Examples:\n"
                   "  overwatch store recover --data-dir /var/lib/overwatch\n"
-                  "  overwatch store recover --data-dir /var/lib/overwatch --new-cluster");
+                  "  overwatch store recover --data-dir /var/lib/overwatch --new-cluster\n"
+                  "  overwatch store recover --data-dir /var/lib/overwatch --skip-entry 0:4711 --new-cluster");
   runs(recover, context, [&context, options] { return recover_store_offline(context, *options); });
 }
 
