@@ -43,6 +43,7 @@
 #include "runtime/rules/lua_rules.hpp"
 #include "runtime/monitoring/series/open_series.hpp"
 #include "runtime/storage/rocks_store.hpp"
+#include "runtime/store_damage.hpp"
 #include "runtime/store_upkeep.hpp"
 #include "runtime/platform/system/host_sampler.hpp"
 
@@ -286,6 +287,7 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
   auto db = open_rocks_store(config.node.data_dir, {config.storage.cache_mb, config.storage.write_buffer_mb});
   if (!db)
     return fail_start(describe(db.error()));
+  const auto scrubber = start_scrubber(**db);
   auto system = std::make_unique<system_config>(config);
   caf::actor_system actors{*system};
   const node_parts parts{**db, std::make_shared<obd2::buses>(actors), make_snapshots(config),
@@ -295,6 +297,7 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
     return fail_start(describe(refusal));
   auto options = make_fixed_setup(config, own, parts);
   options.identity = *identity;
+  options.membership.emplace().store_problem = [&scrubber] { return describe_damage(*scrubber); };
   options.limit_is_default = has_default_limit(loaded);
   exchangeable_handlers exchangeable;
   handler_registry handlers;

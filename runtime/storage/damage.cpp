@@ -165,6 +165,15 @@ std::optional<std::string> find_damaged_table(const rocks_settings& settings, ro
   return std::nullopt;
 }
 
+// Opening reads the manifest and replays the write-ahead logs.
+std::optional<std::string> open_to_check(rocks_database& database, rocks_settings settings, const std::string& path) {
+  if (auto damage = find_damaged_tail(path))
+    return damage;
+  settings.database.info_log = std::make_shared<silent_logger>(); // or this look would begin a file LOG
+  auto status = database.open(settings, path, rocks_database::mode::read_only);
+  return status.ok() ? std::nullopt : std::optional{status.ToString()};
+}
+
 } // namespace
 
 uint64_t wal_end(const fs::path& file) {
@@ -211,18 +220,18 @@ bool has_damaged_tail(const std::string& block) {
   return false;
 }
 
-std::optional<std::string> find_damage(const rocks_settings& settings, const std::string& path) {
-  if (auto damage = find_damaged_tail(path))
-    return damage;
-  auto quiet = settings;
-  quiet.database.info_log = std::make_shared<silent_logger>(); // or this look would begin a file LOG
+std::optional<std::string> find_damaged_logs(const rocks_settings& settings, const std::string& path) {
   rocks_database database;
-  auto status = database.open(quiet, path, rocks_database::mode::read_only);
-  if (!status.ok())
-    return status.ToString();
+  return open_to_check(database, settings, path);
+}
+
+std::optional<std::string> find_damage(const rocks_settings& settings, const std::string& path) {
+  rocks_database database;
+  if (auto damage = open_to_check(database, settings, path))
+    return damage;
   if (auto damage = find_lost_writes(*database.db, path))
     return damage;
-  return find_damaged_table(quiet, *database.db);
+  return find_damaged_table(settings, *database.db);
 }
 
 } // namespace overwatch

@@ -18,6 +18,9 @@ struct rocks_settings;
 /// SST contents are read up to `checked_at_open_bytes`; damage beyond is found when it is read.
 std::optional<std::string> find_damage(const rocks_settings& settings, const std::string& path);
 
+/// The part of that check which reads the manifest and the write-ahead logs. It suits a backup too.
+std::optional<std::string> find_damaged_logs(const rocks_settings& settings, const std::string& path);
+
 /// SST files read and compared with their checksums at a start: those of `log` first, then the newest ones.
 inline constexpr uint64_t checked_at_open_bytes = 512 * 1024 * 1024;
 

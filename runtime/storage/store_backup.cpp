@@ -2,6 +2,7 @@
 
 #include "config/fs/directories.hpp"
 #include "messages/error_code.hpp"
+#include "runtime/storage/backup_contents.hpp"
 #include "runtime/storage/backup_directory.hpp"
 #include "runtime/storage/backup_engine.hpp"
 #include "runtime/storage/data_directory.hpp"
@@ -109,9 +110,10 @@ void remove_incomplete(const backup_directory& directory, rocksdb::BackupEngine&
   engine.GarbageCollect();
 }
 
-/// Compares a backup with its checksums. Empty, or what is damaged; `stopped` when it was told to stop.
-std::string find_damage_in(const backup_directory& directory, const rocksdb::BackupEngineReadOnly& engine, uint32_t id,
-                           bool& stopped) {
+/// Compares a backup with its checksums. Returns what is damaged, or nothing. See `check_backup_contents` for
+/// `checked`.
+std::string find_damage_in(const backup_directory& directory, const opened_reader& opened, uint32_t id,
+                           std::set<std::string>& checked) {
   auto record = directory.read(id);
   if (!record)
     return describe(record.error()).message;
@@ -123,8 +125,9 @@ std::string find_damage_in(const backup_directory& directory, const rocksdb::Bac
     if (!bytes || bytes->size() != file.size || checksum_of(*bytes) != file.checksum)
       return "the file " + (directory.files_path(id) / file.name).string() + " is damaged or missing";
   }
-  auto status = engine.VerifyBackup(id, true);
-  stopped = status.IsAborted();
+  rocksdb::Status status = opened.engine->VerifyBackup(id, true);
+  if (status.ok())
+    status = check_backup_contents(*opened.engine, *opened.files, directory.engine_path(), id, checked);
   return status.ok() ? std::string{} : status.ToString();
 }
 
@@ -137,8 +140,7 @@ caf::expected<store_backup> create_store_backup(rocks_store& store, const std::s
   auto directory = backup_directory::open(path, backup_directory::purpose::write);
   if (!directory)
     return directory.error();
-  auto before = shared_files(**directory);
-  auto missing = missing_bytes(store, before);
+  auto missing = missing_bytes(store, shared_files(**directory));
   if ((*directory)->free_bytes() < missing + reserve_bytes)
     return make_error(ec::no_space, "a backup may need " + std::to_string((missing + reserve_bytes) >> 20) +
                                       " MiB, and the disk of " + path + " has only " +
@@ -146,15 +148,27 @@ caf::expected<store_backup> create_store_backup(rocks_store& store, const std::s
   // RocksDB keeps what it copies from being deleted, and so does this: less of the log has to be in the backup.
   if (store.checkpoint() == store::write_result::no_space)
     return make_error(ec::no_space, "the disk of the store is full");
-  auto opened = open_engine((*directory)->engine_path(), watch, missing);
+  auto opened = open_engine((*directory)->engine_path(), watch, 2 * missing); // written, then checked
   if (!opened.status.ok())
     return backup_failed("the backups in " + path + " cannot be opened", opened.status);
   remove_incomplete(**directory, *opened.engine);
+  auto before = shared_files(**directory);
   still_database still{store};
   rocksdb::BackupID id = 0;
   rocksdb::Status status = opened.engine->CreateNewBackupWithMetadata(rocksdb::CreateBackupOptions{}, &still, "", &id);
   if (!status.ok())
     return backup_failed("the backup failed", status);
+  std::set<std::string> checked; // by the backups that copied them
+  for (const auto& [name, size] : before)
+    checked.insert(name);
+  status = check_backup_contents(*opened.engine, *opened.files, (*directory)->engine_path(), id, checked);
+  if (!status.ok()) {
+    remove_incomplete(**directory, *opened.engine);
+    return watch.stop && watch.stop() ? told_to_stop()
+                                      : backup_failed("no backup was made, because its copy of the store is damaged. "
+                                                      "Check the disks of both, and keep the earlier backups",
+                                                      status);
+  }
   rocksdb::BackupInfo info;
   status = opened.engine->GetBackupInfo(id, &info);
   auto list = content_of((*directory)->list_path(id));
@@ -203,15 +217,15 @@ caf::expected<std::vector<verified_backup>> verify_store_backups(const std::stri
   uint64_t bytes = 0;
   for (auto x : ids)
     if (auto record = (*directory)->read(x))
-      bytes += record->backup.bytes;
+      bytes += record->backup.bytes + (x == ids.front() ? record->backup.bytes : record->backup.new_bytes);
   auto opened = open_engine_reader((*directory)->engine_path(), watch, bytes);
   if (!opened.status.ok())
     return backup_failed("the backups in " + path + " cannot be opened", opened.status);
   std::vector<verified_backup> result;
+  std::set<std::string> checked;
   for (auto x : ids) {
-    bool stopped = watch.stop && watch.stop();
-    auto damage = stopped ? std::string{} : find_damage_in(**directory, *opened.engine, x, stopped);
-    if (stopped)
+    auto damage = find_damage_in(**directory, opened, x, checked);
+    if (watch.stop && watch.stop())
       return told_to_stop();
     result.push_back({x, std::move(damage)});
   }

@@ -45,14 +45,14 @@ struct store_backup {
   uint64_t new_files = 0;
 };
 
-/// Makes one more backup. Copies what no earlier one has.
+/// Makes one more backup. Copies what no earlier one has, and fails if that is damaged.
 caf::expected<store_backup> create_store_backup(rocks_store& store, const std::string& path, const std::string& node,
                                                 const backup_watch& watch);
 
 /// All complete ones, the oldest first. One whose record is damaged is an error of `verify_store_backups` only.
 caf::expected<std::vector<store_backup>> list_store_backups(const std::string& path);
 
-/// Reads a backup, or all, back and compares every byte's checksum.
+/// Reads a backup, or all, back and compares every byte's checksum: that of the copy, and that of the store.
 struct verified_backup {
   uint32_t id = 0;
   std::string damage; ///< empty: it is good

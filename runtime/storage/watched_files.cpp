@@ -46,6 +46,21 @@ private:
   meter& meter_;
 };
 
+class watched_block_reader final : public rocksdb::FSRandomAccessFileOwnerWrapper {
+public:
+  watched_block_reader(std::unique_ptr<rocksdb::FSRandomAccessFile>&& file, meter& counted)
+    : FSRandomAccessFileOwnerWrapper{std::move(file)}, meter_{counted} {}
+
+  rocksdb::IOStatus Read(uint64_t offset, size_t n, const rocksdb::IOOptions& options, rocksdb::Slice* result,
+                         char* scratch, rocksdb::IODebugContext* debug) const override {
+    auto status = FSRandomAccessFileOwnerWrapper::Read(offset, n, options, result, scratch, debug);
+    return status.ok() ? meter_.count(result->size()) : status;
+  }
+
+private:
+  meter& meter_;
+};
+
 class watched_writer final : public rocksdb::FSWritableFileOwnerWrapper {
 public:
   watched_writer(std::unique_ptr<rocksdb::FSWritableFile>&& file, meter& counted)
@@ -78,6 +93,14 @@ public:
     auto status = FileSystemWrapper::NewSequentialFile(name, options, result, debug);
     if (status.ok())
       *result = std::make_unique<watched_reader>(std::move(*result), meter_);
+    return status;
+  }
+  rocksdb::IOStatus NewRandomAccessFile(const std::string& name, const rocksdb::FileOptions& options,
+                                        std::unique_ptr<rocksdb::FSRandomAccessFile>* result,
+                                        rocksdb::IODebugContext* debug) override {
+    auto status = FileSystemWrapper::NewRandomAccessFile(name, options, result, debug);
+    if (status.ok())
+      *result = std::make_unique<watched_block_reader>(std::move(*result), meter_);
     return status;
   }
   rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
