@@ -5,7 +5,7 @@ add_executable(overwatch-bench
   measure_kill.cpp measure_snapshot.cpp measure_backup.cpp bench_tree.cpp measure_decisions.cpp measure_scan.cpp measure_series.cpp
   measure_listeners.cpp measure_output.cpp measure_soak.cpp
   bench_cluster.cpp measure_log.cpp measure_cluster.cpp measure_fail_over.cpp measure_catch_up.cpp measure_idle.cpp
-  submit_scripts.cpp
+  measure_replace.cpp submit_scripts.cpp
   peers/aims.cpp peers/comparison.cpp peers/durable_file.cpp peers/limit_contenders.cpp peers/limit_servers.cpp
   peers/measure_peers.cpp peers/node_contender.cpp peers/print_comparison.cpp peers/process_load.cpp
   peers/redis_contender.cpp peers/redis_scripts.cpp peers/resp.cpp peers/serve_by_epoll.cpp peers/serve_by_threads.cpp
@@ -26,8 +26,8 @@ if(TARGET overwatch)
     COMMAND overwatch-bench --overwatch $<TARGET_FILE:overwatch> --seconds 1 --tasks 2000 --deep 10000
             --snapshot-mb 8 --scan-files 2000 --series-metrics 200 --listeners 200 --idle-seconds 1 --json)
   add_test(NAME bench.ClusterSmoke
-    COMMAND overwatch-bench --overwatch $<TARGET_FILE:overwatch> --only log,cluster,catch-up,fail-over --seconds 1
-            --tasks 2000 --fail-overs 1 --json)
+    COMMAND overwatch-bench --overwatch $<TARGET_FILE:overwatch> --only log,cluster,catch-up,replace,fail-over --seconds 1
+            --replace-mb 20 --tasks 2000 --fail-overs 1 --json)
   add_test(NAME bench.PeersSmoke
     COMMAND overwatch-bench --overwatch $<TARGET_FILE:overwatch> --peers --seconds 1 --rounds 1 --tasks 2000 --json)
   set_tests_properties(bench.Smoke bench.ClusterSmoke bench.PeersSmoke PROPERTIES LABELS "process;benchmark" TIMEOUT 600

@@ -21,6 +21,7 @@ struct bench_options {
   uint32_t kill_rounds = 0;
   uint64_t snapshot_mb = 1024;   ///< size of the tree that is captured and restored
   uint64_t scan_files = 200'000; ///< in the tree that is scanned
+  uint64_t replace_mb = 5'000;   ///< of payloads in the cluster whose node is replaced
   size_t series_metrics = 10'000;
   uint64_t listeners = 10'000;   ///< clients that are told of every task
   uint32_t fail_overs = 50;      ///< leaders that are killed
@@ -101,6 +102,9 @@ void measure_fail_over(const bench_options& options, report& results);
 
 /// A node that lost its disk, beside `cp -a` of the data.
 void measure_catch_up(const bench_options& options, report& results);
+
+/// A node that lost its disk in a large cluster, under steady writes.
+void measure_replace(const bench_options& options, report& results);
 
 /// Processor time and memory of the nodes of an idle cluster.
 void measure_idle(const bench_options& options, report& results);

@@ -45,6 +45,7 @@ const std::vector<part>& cluster_parts() {
   static const std::vector<part> all{
     {"log", measure_log},           {"cluster", measure_cluster},     {"partitions", measure_partitions},
     {"catch-up", measure_catch_up}, {"fail-over", measure_fail_over}, {"idle", measure_idle},
+    {"replace", measure_replace},
   };
   return all;
 }
@@ -109,6 +110,8 @@ void declare(CLI::App& app, command_line& line) {
   app.add_option("--deep", line.options.deep, "Tasks in the deep queue")->check(CLI::Range(10'000, 100'000'000));
   app.add_option("--snapshot-mb", line.options.snapshot_mb, "Size of the tree that is captured and restored")
     ->check(CLI::Range(1, 100'000));
+  app.add_option("--replace-mb", line.options.replace_mb, "Size of the cluster whose node is replaced")
+    ->check(CLI::Range(1, 1'000'000));
   app.add_option("--scan-files", line.options.scan_files, "Files in the tree that is scanned")
     ->check(CLI::Range(1000, 100'000'000));
   app.add_option("--series-metrics", line.options.series_metrics, "Metrics of the large history; the small has 1 %")
