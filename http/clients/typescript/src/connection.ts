@@ -3,7 +3,7 @@
 import { ApiError, NotFoundError } from './errors';
 import { type Fields, fromApi, pathOf, taskFields, toApi, withQuery } from './fields';
 import { encode } from './json';
-import { currentContext } from './current';
+import { currentContext } from './context';
 import { checkCompatibility } from './lenient/compatibility';
 import { Submitter } from './submitter';
 import { Semaphore } from './sync';

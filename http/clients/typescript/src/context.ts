@@ -1,4 +1,5 @@
 import { inspect } from 'node:util';
+import { scopes } from './current';
 import { NonRetryableError, OverwatchError } from './errors';
 import { milliseconds } from './fields';
 import type { Schema } from './schemas';
@@ -218,4 +219,10 @@ export interface Context extends DurableSteps {
   progress(percent: number, message?: string): void;
   /** Appends to the task log. `data` that is not JSON of up to 4,096 bytes is appended to the message instead. */
   log(message: string, options?: { level?: LogLevel; data?: unknown }): void;
+}
+
+/** @internal Returns the context of the attempt that the caller belongs to. Timers and sockets can outlive that attempt. */
+export function currentContext(): Context | undefined {
+  const run = scopes.getStore()?.run;
+  return run?.ended ? undefined : (run?.ctx as Context | undefined);
 }

@@ -1,7 +1,6 @@
-// Tracks the attempt to which running code belongs.
+// Tracks the attempt to which running code belongs. It imports nothing of the library, so every module can use it.
 
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { Context } from './context';
 
 /** The part of an attempt's steps that its input schema needs. */
 export interface InputKeeper {
@@ -11,10 +10,11 @@ export interface InputKeeper {
 
 export interface Scope {
   readonly run: {
-    readonly ctx: Context;
+    /** A `Context`. */
+    readonly ctx: { readonly id: string };
     readonly ended: boolean;
     holdsLimit: boolean;
-    readonly steps: InputKeeper & { readonly records: { readonly strict: boolean } };
+    readonly steps: InputKeeper & { readonly records: { readonly rules: { readonly isLike02: boolean } } };
   };
   /** Names the surroundings if they are not the handler itself, such as a step. */
   readonly place: string | undefined;
@@ -23,9 +23,3 @@ export interface Scope {
 }
 
 export const scopes = new AsyncLocalStorage<Scope>();
-
-/** Returns the context of the attempt that the caller belongs to. Timers and sockets can outlive that attempt. */
-export function currentContext(): Context | undefined {
-  const run = scopes.getStore()?.run;
-  return run?.ended ? undefined : run?.ctx;
-}

@@ -3,8 +3,8 @@
 import { format } from 'node:util';
 import type { App, Rollback } from './app';
 import type { Assignment, Report } from './attempt';
-import { AttemptStoppedError, type Context, describe, type StopReason, SuspendedError } from './context';
-import { currentContext, scopes } from './current';
+import { AttemptStoppedError, type Context, currentContext, describe, type StopReason, SuspendedError } from './context';
+import { scopes } from './current';
 import { NonRetryableError } from './errors';
 import { decode, encode } from './json';
 import type { StepCalls } from './step-calls';
@@ -271,7 +271,7 @@ export class Run implements StepHost {
     const registration = app.types.get(ctx.taskType);
     if (!registration) throw new TypeError(`the app has no task type '${ctx.taskType}'; define it with app.task`);
     const { strict, keepAlive } = registration;
-    this.steps.records.wantsStrict = strict;
+    this.steps.mode.wantsStrict = strict;
     // Middleware may give each attempt resources of its own, which a handler from an earlier attempt would not see.
     if (keepAlive ?? (strict && !app.middleware.length)) this.steps.continuesFrom = keepAlive ? 0 : KEEP_ALIVE_RECORDS;
     if (this.#started && this.steps.canContinue) return this.#runHandler(this.#started.execute);

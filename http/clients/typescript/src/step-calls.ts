@@ -9,11 +9,11 @@ import { digest } from './step-arguments';
 import { Backoffs } from './step-backoffs';
 import { type ChildRef, Children, childResult } from './step-children';
 import { ReplayError } from './step-errors';
-import { Identities } from './step-identities';
 import { checkName } from './step-names';
 import { derivedName, type StepRecords, type StoredStep } from './step-records';
+import type { Naming } from './step-rules';
 import { StepRunner } from './step-runner';
-import { type Call, type Condition, endOf, forever, type Identity, type Outcome, Scheduler, type SchedulerListener } from './step-scheduler';
+import { type Call, type Condition, endOf, forever, type Outcome, Scheduler, type SchedulerListener } from './step-scheduler';
 import { Waits } from './step-waits';
 import type { Duration, TaskSpec } from './types';
 import { isPlain, toJson } from './values';
@@ -42,8 +42,7 @@ export class StepCalls {
   readonly waits: Waits;
   readonly #children: Children;
   readonly #backoffs: Backoffs;
-  /** Of a strict task. */
-  readonly #identities: Identities | undefined;
+  readonly #naming: Naming;
   readonly #refs = new WeakMap<Child, ChildRef>();
   readonly #versions = new Map<string, number>();
 
@@ -56,7 +55,7 @@ export class StepCalls {
     this.#children = new Children(records);
     this.waits = new Waits(records, this.scheduler, this.#children, (...values) => this.#until(...values));
     this.#backoffs = new Backoffs(records, this.scheduler);
-    this.#identities = records.strict ? new Identities(this.scheduler) : undefined;
+    this.#naming = records.rules.naming(this.scheduler);
     this.#learn(records.all());
   }
 
@@ -71,7 +70,7 @@ export class StepCalls {
 
   #learn(records: readonly StoredStep[]): void {
     for (const record of records) {
-      for (const part of [this.scheduler, this.#children, this.waits, this.#identities]) part?.learn(record);
+      for (const part of [this.scheduler, this.#children, this.waits, this.#naming]) part.learn(record);
     }
   }
 
@@ -193,7 +192,7 @@ export class StepCalls {
   async #until(call: Call, condition: Condition, isNew: boolean): Promise<boolean> {
     if (isNew && this.dryRun) return false;
     // A loop with another order may have steps to undo behind this call.
-    if (this.dryRun?.skipsFailures && this.records.strict && !condition.met()) return false;
+    if (this.dryRun?.skipsFailures && this.records.rules.allowsReordering && !condition.met()) return false;
     if (isNew) await condition.announce();
     await this.scheduler.until(call, condition, isNew);
     return true;
@@ -203,29 +202,20 @@ export class StepCalls {
   #admit(given: string): void {
     const { place } = this.records.host;
     if (place) {
-      const message = `step '${given}' is called inside ${place}; call it from the handler itself`;
-      if (!this.records.strict) throw new NonRetryableError(message);
-      const error = new ReplayError(message);
-      this.listener.onMismatch(error);
+      const error = this.records.rules.refusal(`step '${given}' is called inside ${place}; call it from the handler itself`);
+      if (error instanceof ReplayError) this.listener.onMismatch(error);
       throw error;
     }
     if (this.records.assignment.resumed === undefined) {
       throw new NonRetryableError(`step '${given}' needs durable steps, and the cluster is too old; upgrade Overwatch`);
     }
-    if (this.records.wantsStrict && !this.records.assignment.resumed) this.#requireProtocol('step in a strict task');
+    if (this.records.rules.needsExtendedProtocol && !this.records.assignment.resumed) this.#requireProtocol('step in a strict task');
     for (const write of this.listener.onCall?.() ?? []) this.scheduler.journal.add(write);
   }
 
   #requireProtocol(method: string): void {
     if (this.records.extended) return;
     throw new NonRetryableError(`ctx.${method} needs version 0.3.0 on every node of the cluster; upgrade Overwatch`);
-  }
-
-  #identify(kind: string, given: string, item: unknown): Identity {
-    if (this.#identities) return this.#identities.take(kind, given, item);
-    // A task that began before its handler became strict ignores items, and so finds its numbered steps.
-    if (item === undefined || this.records.wantsStrict) return { name: given };
-    throw new NonRetryableError(`step '${given}' has an item; set strict: true on its task or app`);
   }
 
   #call(kind: string, given: string, options: ItemOption | undefined, plain: boolean, body: Body): Promise<unknown> {
@@ -239,7 +229,7 @@ export class StepCalls {
       if (scheduler.closed) return forever();
       records.host.throwIfStopped();
       if (scheduler.refusal) throw scheduler.refusal;
-      return scheduler.call(kind, this.#identify(kind, given, options?.item), plain, complete);
+      return scheduler.call(kind, this.#naming.take(kind, given, options?.item), plain, complete);
     } catch (error) {
       if (error instanceof ReplayError) this.listener.onMismatch(error);
       this.listener.onFailure();

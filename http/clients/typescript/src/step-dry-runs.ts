@@ -3,18 +3,17 @@
 import { describe, type StepOptions } from './context';
 import { NonRetryableError, OverwatchError } from './errors';
 import { encode } from './json';
-import { maySkipUndo } from './lenient/refusals';
 import { readValue } from './schemas';
 import { type DryRun, StepCalls } from './step-calls';
 import { causesOf, ReplayError } from './step-errors';
-import { adviseStrict, type StepRecords, type StoredStep } from './step-records';
+import type { StepRecords, StoredStep } from './step-records';
 import { containRejections } from './step-rejections';
 import { stepInfo } from './step-runner';
 import type { Call, Outcome } from './step-scheduler';
 
 const GRACE_MS = 1000; // for branches that await something other than a step
 const MAX_PLACEHOLDERS = 1000;
-const MAX_STRICT_PLACEHOLDERS = 50_000; // a reordered loop may put as many calls as a task can have in front of a stored one
+const MAX_REORDERED_PLACEHOLDERS = 50_000; // a reordered loop may put as many calls as a task can have in front of a stored one
 
 type Ending = { how: string; error?: unknown };
 
@@ -85,7 +84,8 @@ export type Attach = (calls: StepCalls) => void;
 /** Replays the handler until it has called every owed step. Returns their options, and how the replay ended. */
 async function findUndos(records: StepRecords, owed: Set<string>, handler: () => unknown, attach: Attach) {
   const found = new Map<string, StepOptions<unknown>>();
-  const limit = records.strict ? MAX_STRICT_PLACEHOLDERS : MAX_PLACEHOLDERS;
+  const { allowsReordering } = records.rules;
+  const limit = allowsReordering ? MAX_REORDERED_PLACEHOLDERS : MAX_PLACEHOLDERS;
   let how = '';
   // An added step may be what failed the task, and the handler may branch on its result.
   for (const round of ['as stored', 'past failures', 'with falsy results']) {
@@ -102,7 +102,7 @@ async function findUndos(records: StepRecords, owed: Set<string>, handler: () =>
     attach(rehearsal.calls);
     const ending = await rehearsal.run(handler);
     how ||= ending.how;
-    const mayDiffer = records.strict || answered || rehearsal.calls.scheduler.deliveredErrors.length;
+    const mayDiffer = allowsReordering || answered || rehearsal.calls.scheduler.deliveredErrors.length;
     if (found.size === owed.size || !mayDiffer) break;
   }
   return { found, how };
@@ -113,7 +113,7 @@ export type Undone = { undone: number; skipped?: string[] };
 
 /** Runs the owed undos, newest step first. One that cannot run does not keep the others from running. */
 export async function rollBack(records: StepRecords, handler: () => unknown, attach: Attach): Promise<Undone> {
-  const { host } = records;
+  const { host, rules } = records;
   const isOwed = (x: StoredStep) => x.undo && !x.undone_at && (x.status === 'completed' || x.in_doubt);
   const owed = records.all().filter(isOwed);
   if (!owed.length) return { undone: 0 };
@@ -134,7 +134,7 @@ export async function rollBack(records: StepRecords, handler: () => unknown, att
       problems.push(`step '${name}' may still be running, so it cannot be undone yet`);
       continue;
     }
-    if (records.strict && status !== 'completed' && !undoByKey) {
+    if (!rules.undoesWithoutResult && status !== 'completed' && !undoByKey) {
       const fix = 'give it undoByKey, then retry this task. Throw Refused in a step that has had no effect';
       doubts.push(`step '${name}' has no result and may have had an effect; ${fix}`);
       continue;
@@ -147,12 +147,10 @@ export async function rollBack(records: StepRecords, handler: () => unknown, att
       await host.within(`the undo of step '${name}'`, () => (byKey ? byKey(info) : undo?.(value, info)), info.key);
     } catch (error) {
       if (status === 'completed') throw error; // the earlier steps may be what it depends on
-      if (undoByKey || !maySkipUndo(step, error)) {
+      if (undoByKey || !rules.skipsUndo(step, error)) {
         problems.push(`step '${name}' has no result, and its undo failed with ${describe(error)}`);
         continue;
       }
-      host.ctx.log(`step '${name}' threw ${step.error}, so its undo, which needs a result, is skipped`, { level: 'warning' });
-      adviseStrict(host, `the text of its error suggests that step '${name}' had no effect`, 'throw Refused or give it undoByKey');
       skipped.push(name);
       if (records.assignment.canHold) op = 'skip';
     }

@@ -22,6 +22,17 @@ export class StepTimeoutError extends OverwatchError {
 
 const MAX_CAUSES = 1000;
 
+const originals = new WeakMap<object, unknown>();
+
+/** Notes that a handler gets `error` in place of the one that its step threw. */
+export function rememberOriginal(error: Error, original: Error): void {
+  error.stack = original.stack;
+  originals.set(error, original);
+}
+
+/** Returns what the step itself threw, if the handler got `error` in its place. It has more for logs and middleware. */
+export const originalError = (error: unknown): unknown => originals.get(error as object) ?? error;
+
 /** Returns `Name [CODE]: message`, as Node.js prints errors. The name is that of the closest class among `listed`. */
 export function stepErrorText(error: unknown, listed: readonly ErrorClass[] = []): string {
   if (!(error instanceof Error)) return inspect(error);

@@ -5,6 +5,7 @@ import { inspect } from 'node:util';
 import { ReplayError } from './step-errors';
 import { checkName } from './step-names';
 import type { StoredStep } from './step-records';
+import type { Naming } from './step-rules';
 import type { Identity, Scheduler } from './step-scheduler';
 
 const ITEM_NAME_BYTES = 240; // it leaves room for the index of a map's member
@@ -20,7 +21,7 @@ function nameWithItem(given: string, item: unknown): string {
   return `${given}(${createHash('sha256').update(String(item)).digest('hex').slice(0, HASH_DIGITS)})`;
 }
 
-export class Identities {
+export class Identities implements Naming {
   /** `KIND:NAME` of the calls and records that have an item, without it. */
   readonly #withItem = new Set<string>();
   /** The labels of those that have none. */

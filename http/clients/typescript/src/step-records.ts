@@ -6,6 +6,7 @@ import type { Context } from './context';
 import { ConflictError, InvalidRequestError, NonRetryableError, NotFoundError } from './errors';
 import { encode } from './json';
 import type { ErrorDetails } from './step-failures';
+import type { Rules } from './step-rules';
 import type { StepKind, StepStatus, TaskSpec } from './types';
 
 export const NAME_BYTES = 256;
@@ -13,7 +14,6 @@ export const WRITE_STEPS = 1000;
 export const WRITE_BYTES = 400_000; // a write is closed after this, to fit the default limit of nginx
 
 const RECORD_BYTES = 400; // an estimate of a record in memory, without its result
-const STRICT_MARK = '{"kind":"mark","name":"strict","result":1}';
 
 export type RecordKind = StepKind | 'mark';
 
@@ -108,10 +108,8 @@ export const labelOf = ({ kind, name }: { kind: string; name: string }): string 
 /** Whether an attempt has stored the record for a call of the handler. */
 export const isCall = ({ kind, supplied }: StoredStep): boolean => kind !== 'signal' && kind !== 'mark' && !supplied;
 
-/** Tells the developer that the library has inferred something for a lenient handler, and what strict mode asks for. */
-export function adviseStrict(host: StepHost, guess: string, form: string): void {
-  host.advise('strict', `${guess}; set strict: true on the task or app, and ${form}`);
-}
+/** Whether every try of the step was refused. */
+export const wasRefused = (record: StoredStep): boolean => record.status === 'failed' && record.note?.refused === true;
 
 /** Returns `name` with `suffix`, shortened in the middle so that it stays a valid name. */
 export function derivedName(name: string, suffix: string): string {
@@ -126,8 +124,6 @@ export class StepRecords {
   /** The prefix of the idempotency keys. */
   scope: string;
   loaded: boolean;
-  /** Whether the handler asks for strict steps. */
-  wantsStrict = false;
   /** Returns the writes that must precede the next one. */
   takePreamble: () => string[] = () => [];
   readonly #stored = new Map<string, StoredStep>();
@@ -139,7 +135,6 @@ export class StepRecords {
   #readUpTo = 0;
   #highestNumber = 0;
   #total: number | undefined;
-  #strict: boolean | undefined;
   #writing: Promise<void> | undefined;
   #writingPreamble = false;
   /** Why a preamble was not stored. Nothing may be written after that. */
@@ -149,6 +144,7 @@ export class StepRecords {
     readonly host: StepHost,
     public assignment: Assignment,
     readonly store: StepStore,
+    private readonly mode: { rulesOf(records: StepRecords): Rules },
   ) {
     this.extended = assignment.stepsProtocol >= 2;
     this.scope = assignment.id;
@@ -169,12 +165,8 @@ export class StepRecords {
     return this.size * RECORD_BYTES + this.#resultBytes;
   }
 
-  /** A task keeps the mode of its first write. Until its records are loaded, it counts as lenient. */
-  get strict(): boolean {
-    if (this.#strict !== undefined || !this.loaded) return this.#strict ?? false;
-    if (this.get('mark', 'strict')) this.#strict = true;
-    else if (this.wantsStrict) this.#strict = this.extended && this.all().every((x) => x.kind === 'signal' || x.supplied);
-    return this.#strict ?? false;
+  get rules(): Rules {
+    return this.mode.rulesOf(this);
   }
 
   get(kind: RecordKind, name: string): StoredStep | undefined {
@@ -254,7 +246,8 @@ export class StepRecords {
     while (this.#queue.length) {
       // After a stop nothing starts, and the node may accept only the outcome of a begun step.
       const preamble = this.host.stopped ? [] : this.takePreamble();
-      if (this.strict && !this.get('mark', 'strict')) preamble.unshift(STRICT_MARK);
+      const { mark } = this.rules;
+      if (mark && !this.get('mark', mark)) preamble.unshift(encode({ kind: 'mark', name: mark, result: 1 }));
       const parts = this.#queue.splice(0, this.host.stopped ? 1 : this.#partsThatFit());
       this.#writingPreamble = preamble.length > 0;
       await this.#writeParts(preamble, parts);

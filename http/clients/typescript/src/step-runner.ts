@@ -6,13 +6,10 @@ import { describe, type ErrorClass, RetryAfterError, type StepInfo, type StepOpt
 import { NonRetryableError, Refused } from './errors';
 import { milliseconds } from './fields';
 import { encode } from './json';
-import { followsVersion02 } from './lenient/compatibility';
-import { isRefusal, wasRefused } from './lenient/refusals';
 import { checkSchema, readValue, writeValue } from './schemas';
 import type { Backoffs } from './step-backoffs';
-import { ReplayError, StepTimeoutError, stepErrorText } from './step-errors';
-import { errorDetails, type Restoring, replayedError, unlistedClass } from './step-failures';
-import { adviseStrict, derivedName, NAME_BYTES, type Note, type StepRecords, type StoredStep } from './step-records';
+import { StepTimeoutError, stepErrorText } from './step-errors';
+import { derivedName, NAME_BYTES, type Note, type StepRecords, type StoredStep, wasRefused } from './step-records';
 import { type Call, endOf, type Outcome, type Scheduler } from './step-scheduler';
 import { shorten } from './text';
 
@@ -28,11 +25,6 @@ type Options = StepOptions<unknown>;
 type Failure = { error: unknown; refused?: boolean };
 
 const isErrorClass = (type: ErrorClass) => type === Error || type?.prototype instanceof Error;
-
-const originals = new WeakMap<object, unknown>();
-
-/** Returns what the step itself threw, if a strict handler got `error` in its place. It has more for logs and middleware. */
-export const originalError = (error: unknown): unknown => originals.get(error as object) ?? error;
 
 /** Returns the delay after the given number of failed tries, or nothing if they are used up. */
 function backoff(name: string, { maxAttempts: given, retry = {} }: Options): (tries: number) => number | undefined {
@@ -104,7 +96,7 @@ export class StepRunner {
     this.#name = name;
     const reverts = undo ?? undoByKey;
     this.#undo = reverts && (reverts.name.slice(0, NAME_BYTES / 4) || 'undo');
-    this.#announced = reverts !== undefined && records.extended && (undoByKey !== undefined || !followsVersion02());
+    this.#announced = reverts !== undefined && records.extended && (undoByKey !== undefined || !records.rules.isLike02);
     this.#note = call.base === undefined ? undefined : { base: call.base };
     this.#timeoutMs = timeout === undefined ? undefined : milliseconds('timeout', timeout);
     this.#delayMs = retry === undefined && maxAttempts === undefined ? () => undefined : backoff(name, options);
@@ -115,36 +107,8 @@ export class StepRunner {
     if (record.status === 'completed') {
       return { record, read: () => readValue(record.result ?? null, 'result', this.options.schema) };
     }
-    if (this.records.strict) return this.#strictFailure(record, failure);
-    const onClassGuess = (name: string) => {
-      const guess = `a replay matches the error of step '${this.#name}' with the class ${name} by its name`;
-      adviseStrict(this.records.host, guess, `give the step errors: [${name}]`);
-    };
-    const error = failure ? failure.error : this.#replayedError(record, { onLostRead() {}, onClassGuess });
-    return { record, failed: [record], read: () => Promise.reject(error) };
-  }
-
-  /** The first run gets the replay's error. One of a class that is not listed may only end the attempt. */
-  #strictFailure(record: StoredStep, failure?: Failure): Outcome {
-    const { scheduler } = this;
-    const unlisted = scheduler.dry ? undefined : unlistedClass(record.note?.error, this.options.errors ?? []);
-    const problem = `the handler goes on after step '${this.#name}' threw ${record.error}`;
-    const refusal = unlisted === undefined ? undefined : new ReplayError(`${problem}; give the step errors: [${unlisted}]`);
-    if (refusal && !failure) throw refusal;
-    const error = refusal ? failure?.error : this.#replayedError(record, { onLostRead: (x) => scheduler.listener.onMismatch(x) });
-    if (error instanceof Error && failure?.error instanceof Error) {
-      error.stack = failure.error.stack;
-      originals.set(error, failure.error);
-    }
-    const read = () => {
-      scheduler.refusal ??= refusal;
-      return Promise.reject(error);
-    };
-    return { record, failed: [record], read };
-  }
-
-  #replayedError({ error, note }: StoredStep, callbacks: Omit<Restoring, 'step' | 'listed'>): unknown {
-    return replayedError(error, note?.error, { step: this.#name, listed: this.options.errors ?? [], ...callbacks });
+    const deliver = this.records.rules.errorOf({ record, listed: this.options.errors ?? [], thrown: failure }, this.scheduler);
+    return { record, failed: [record], read: () => Promise.reject(deliver()) };
   }
 
   /** Returns the stored outcome, or runs the step until it has one. */
@@ -163,7 +127,7 @@ export class StepRunner {
       if (!failure) return this.outcomeOf(this.#record as StoredStep);
       const delayMs = this.#delayAfter(++tries, failure);
       pause = delayMs === undefined ? undefined : this.#pauseFor(tries, delayMs);
-      const note: Note = { ...this.#note, error: errorDetails(failure.error, this.records.strict) };
+      const note: Note = { ...this.#note, error: this.records.rules.failureNote(failure.error) };
       if (delayMs !== undefined) Object.assign(note, { tries, pause });
       if (this.#announced && failure.refused && (!earlier?.in_doubt || wasRefused(earlier))) note.refused = true;
       const inDoubt = !(failure.error instanceof Refused) || earlier?.in_doubt === true;
@@ -214,7 +178,7 @@ export class StepRunner {
       await this.#put(`"result":${result}${others}`, startedAt);
       return undefined;
     } catch (error) {
-      return { error, refused: !hasReturned && !host.stopped && !this.records.strict && isRefusal(error) };
+      return { error, refused: !hasReturned && !host.stopped && this.records.rules.suggestsNoEffect(error) };
     }
   }
 

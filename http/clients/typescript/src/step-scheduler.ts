@@ -1,13 +1,11 @@
 // Delivers the outcomes of a handler's calls one at a time, and in a replay in the recorded order. Between two
 // deliveries the handler runs until it awaits again, so what it does depends only on that order.
 
-import { describe } from './context';
-import { BranchTags } from './lenient/branch-tags';
 import { causesOf, ReplayError } from './step-errors';
 import { type Entry, Journal } from './step-journal';
 import { StepNames } from './step-names';
 import { type Audience, WaitPromise } from './step-races';
-import { adviseStrict, isCall, labelOf, type StepRecords, type StoredStep } from './step-records';
+import { isCall, labelOf, type StepRecords, type StoredStep } from './step-records';
 
 const GRACE_MS = 1000; // for a recorded call that the handler has not made yet
 const PATIENT_GRACE_MS = 30_000; // if the handler awaited something else in front of that call
@@ -98,12 +96,6 @@ function graceMs({ lagMs = 0, interrupts }: Partial<Entry> = {}): number {
   return interrupts || lagMs > NO_LAG_MS ? PATIENT_GRACE_MS + 2 * lagMs : GRACE_MS;
 }
 
-function undecodable(name: string, cause: unknown): ReplayError {
-  if (cause instanceof ReplayError) return cause;
-  const fix = 'deploy code that accepts it, then retry the task';
-  return new ReplayError(`the stored result of '${name}' does not decode: ${describe(cause)}; ${fix}`, { cause });
-}
-
 export class Scheduler {
   readonly journal: Journal;
   closed = false;
@@ -154,12 +146,7 @@ export class Scheduler {
   ) {
     this.journal = new Journal(records);
     if (!dry) records.takePreamble = () => this.journal.takeWrites();
-    const onTag = (label: string) => {
-      const guess = `concurrent branches share the name of ${label}, so a replay tells them apart by their stack traces`;
-      adviseStrict(records.host, guess, 'give each call an item');
-    };
-    const tags = records.strict ? undefined : new BranchTags(this.journal, onTag);
-    this.names = new StepNames(this.journal, (label) => this.#open.has(label), tags);
+    this.names = new StepNames(this.journal, (label) => this.#open.has(label), records.rules.branches(this.journal));
   }
 
   /** Notes a record that another attempt has stored. */
@@ -304,11 +291,7 @@ export class Scheduler {
     const reopened = new Set<string | undefined>();
     for (const [index, { entry, failed, calls, error: delivered }] of this.#failures.splice(0).entries()) {
       const isPassed = calls < this.#calls || index < this.#earlierFailures;
-      if (isPassed && (this.records.strict || !causes.has(delivered))) continue;
-      if (isPassed) {
-        const guess = `the handler made other calls after ${entry.label} failed, and the next attempt runs it again`;
-        adviseStrict(this.records.host, guess, 'such an error is final');
-      }
+      if (isPassed && !(causes.has(delivered) && this.records.rules.repeatsRethrown(entry.label))) continue;
       reopened.add(entry.label);
       this.journal.postpone(Object.assign(entry, { retried: true, detail: undefined }));
       for (const { kind, name, error } of failed) {
@@ -456,7 +439,7 @@ export class Scheduler {
    * they been concurrent, both would have been made by now, unless one of them follows an `await` of something else.
    */
   #isReordered(call: Call): boolean {
-    const holder = this.records.strict ? this.#holder(call) : undefined;
+    const holder = this.records.rules.allowsReordering ? this.#holder(call) : undefined;
     return holder !== undefined && !this.names.isTaken(holder.label) && !holder.interrupts && !call.entry.interrupts;
   }
 
@@ -507,7 +490,8 @@ export class Scheduler {
       [value, threw] = [error, true];
     }
     this.#delivering = false;
-    if (threw && record && !failed.length && this.records.strict) this.listener.onMismatch(undecodable(call.name, value));
+    const mismatch = threw && record && !failed.length && this.records.rules.undecodable(call.name, value);
+    if (mismatch) this.listener.onMismatch(mismatch);
     if (this.closed) return;
     call.outcome = undefined;
     this.#open.delete(entry.label);

@@ -10,7 +10,7 @@ import { type ChildRef, type Children, childResult } from './step-children';
 import { ReplayError } from './step-errors';
 import { checkName } from './step-names';
 import { type Receipt, type SignalWaits, signalWaits } from './step-races';
-import { adviseStrict, derivedName, labelOf, type Note, type StepRecords, type StoredStep } from './step-records';
+import { derivedName, labelOf, type Note, type StepRecords, type StoredStep } from './step-records';
 import { type Call, type Condition, endOf, type Outcome, type Scheduler } from './step-scheduler';
 import type { Duration } from './types';
 
@@ -198,9 +198,7 @@ export class Waits implements SignalWaits {
     for (const [other, open] of signals.length ? this.#undelivered : []) {
       const shared = other.setAsideAt === undefined && open.find(({ signal = '' }) => signals.includes(signal))?.signal;
       if (!shared) continue;
-      const problem = `two waits for the signal '${shared}' are open at once`;
-      if (this.records.strict) throw new ReplayError(`${problem}; ${ONE_PLACE}`);
-      adviseStrict(this.records.host, `${problem}, so one signal goes to both`, ONE_PLACE);
+      this.records.rules.tolerate(`two waits for the signal '${shared}' are open at once`, 'one signal goes to both', ONE_PLACE);
       break;
     }
     this.#undelivered.set(call, writes);
@@ -219,8 +217,8 @@ export class Waits implements SignalWaits {
 
   async #receive(call: Call, signal: string, record: StoredStep, schema?: Schema): Promise<unknown> {
     const { result = null, position = 1 } = record;
-    const { strict } = this.records;
-    if (strict && this.#delivered.has(`${position}:${signal}`)) {
+    const { rules } = this.records;
+    if (!rules.sharesSignals && this.#delivered.has(`${position}:${signal}`)) {
       throw new ReplayError(`two waits for the signal '${signal}' were open at once, and got the same one; ${ONE_PLACE}`);
     }
     this.#last = { call, signal, position, before: this.#received.get(signal) ?? 0 };
@@ -228,9 +226,7 @@ export class Waits implements SignalWaits {
     try {
       return await readValue(structuredClone(result), 'data', schema);
     } catch (cause) {
-      const problem = `the signal '${signal}' is invalid: ${describe(cause)}`;
-      if (!strict) throw new NonRetryableError(problem, { cause });
-      throw new ReplayError(`${problem}; it stays queued, so deploy code that accepts it and retry the task`, { cause });
+      throw rules.invalidSignal(`the signal '${signal}' is invalid: ${describe(cause)}`, cause);
     }
   }
 

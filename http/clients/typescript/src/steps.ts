@@ -7,10 +7,10 @@ import { type Default, findDefaults, withDefaults } from './input-defaults';
 import { encode } from './json';
 import { type CallListener, StepCalls } from './step-calls';
 import { findDifferences, rollBack, type StoredRun, type Undone } from './step-dry-runs';
-import { ReplayError } from './step-errors';
+import { originalError, ReplayError } from './step-errors';
+import { StepMode } from './step-mode';
 import { isCall, labelOf, type StepHost, StepRecords, type StepStore, type StoredStep } from './step-records';
 import { containRejections, type Unhandled } from './step-rejections';
-import { originalError } from './step-runner';
 import { shorten } from './text';
 
 const DEFAULTS_MARK = 'input defaults';
@@ -33,6 +33,7 @@ export class Steps implements CallListener {
   refusal: ReplayError | undefined;
   /** From how many records on a suspended handler can be continued. */
   continuesFrom = Number.POSITIVE_INFINITY;
+  readonly mode = new StepMode();
   readonly records: StepRecords;
   /** Created on demand, so that a handler without steps pays nothing. */
   #calls: StepCalls | undefined;
@@ -51,7 +52,7 @@ export class Steps implements CallListener {
     assignment: Assignment,
     store: StepStore,
   ) {
-    this.records = new StepRecords(host, assignment, store);
+    this.records = new StepRecords(host, assignment, store, this.mode);
   }
 
   get calls(): StepCalls {
@@ -90,7 +91,7 @@ export class Steps implements CallListener {
       return result;
     } catch (error) {
       this.#ended = true;
-      if (error instanceof ReplayError && records.strict) this.refusal = error;
+      if (error instanceof ReplayError && records.rules.holdsOnRefusal) this.refusal = error;
       if (this.#calls) await this.#endEarly(this.#calls, error);
       throw originalError(error);
     }
@@ -126,7 +127,7 @@ export class Steps implements CallListener {
 
   /** Whether a refusal holds the task instead of failing it: its steps must not be undone for a mistake in the code. */
   get isWorthHolding(): boolean {
-    return this.records.strict && this.records.all().some(isCall);
+    return this.records.rules.holdsOnRefusal && this.records.all().some(isCall);
   }
 
   /** Asks the node to hold the task when this attempt fails. */
@@ -213,7 +214,7 @@ export class Steps implements CallListener {
   /** If the name or item of a stored step has changed, its effect has probably been repeated. */
   async #reportUnreached({ scheduler: { uncalled } }: StepCalls): Promise<void> {
     const { records, host } = this;
-    if (!uncalled.size || !(records.strict || records.wantsStrict) || host.stopped) return;
+    if (!uncalled.size || !records.rules.reportsUnreached || host.stopped) return;
     const unreached = records.all().filter((record) => uncalled.has(labelOf(record)) && mayHaveHadEffect(record));
     if (!unreached.length) return;
     const names = unreached.slice(0, SHOWN_NAMES).map(({ name }) => `'${name}'`);

@@ -15,6 +15,7 @@ import { MemorySteps, type Surroundings } from './memory-steps';
 import { Run } from './run';
 import { outputOf, readValue } from './schemas';
 import { ReplayError } from './step-errors';
+import { STRICT_MARK } from './step-strict';
 import { forwardAbort } from './sync';
 import { Transport } from './transport';
 import type { LogLevel, Progress, TaskSpec } from './types';
@@ -103,7 +104,7 @@ async function runToJson(app: App, spec: TaskSpec, options: RunOptions): Promise
       const missing = store.missingSignals.map((each) => `'${each}'`).join(' or ');
       throw new NonRetryableError(`the task would wait for the signal ${missing} forever; add it to signals`);
     }
-    if (run.steps.records.get('mark', 'strict')) {
+    if (run.steps.records.get('mark', STRICT_MARK)) {
       await checkReplay(app, { ...assignment, payload: structuredClone(surroundings.payload), rollbackOf: undefined }, store);
     }
     return decode(result);

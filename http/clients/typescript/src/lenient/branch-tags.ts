@@ -2,6 +2,7 @@
 // Their journal entries are therefore tagged with the branch, which only the asynchronous stack trace reveals.
 
 import type { Entry, Journal } from '../step-journal';
+import type { Branches } from '../step-names';
 
 const STACK_FRAMES = 50;
 
@@ -30,7 +31,7 @@ interface Family {
   tagged: boolean;
 }
 
-export class BranchTags {
+export class BranchTags implements Branches {
   /** By `KIND:GIVEN`. */
   readonly #families = new Map<string, Family>();
   /** The labels of the tagged entries by `BRANCH:KIND:GIVEN`, in the order of their calls. */
@@ -50,7 +51,6 @@ export class BranchTags {
     }
   }
 
-  /** Returns the caller's branch if it matters. `isTagged` is whether the next entry of the family has a tag. */
   branchOfCaller(first: string, isTagged: boolean, inTurn: boolean): number | undefined {
     if (isTagged) this.#family(first).tagged = true;
     return !inTurn || this.#families.get(first)?.tagged ? currentBranch() : undefined;

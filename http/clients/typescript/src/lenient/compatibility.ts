@@ -8,7 +8,9 @@ export function checkCompatibility(): void {
   if (value && value !== '0.2') throw new TypeError(`OVERWATCH_COMPAT is '${value}'; set it to 0.2, or unset it`);
 }
 
+export const selectsVersion02 = (): boolean => process.env.OVERWATCH_COMPAT === '0.2';
+
 /** Whether the calling code gets the behaviour of 0.2.0. The code of a strict task never does. */
 export function followsVersion02(): boolean {
-  return process.env.OVERWATCH_COMPAT === '0.2' && !scopes.getStore()?.run.steps.records.strict;
+  return scopes.getStore()?.run.steps.records.rules.isLike02 ?? selectsVersion02();
 }

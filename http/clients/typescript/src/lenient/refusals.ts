@@ -3,7 +3,7 @@
 
 import { describe } from '../context';
 import { causesOf } from '../step-errors';
-import type { StoredStep } from '../step-records';
+import { type StoredStep, wasRefused } from '../step-records';
 
 const UNANSWERED = /connect|time(d)? ?out|deadline|network|socket|unavailable|abort|^E(CONN|PIPE|HOST|NET)|^UND_ERR/i;
 
@@ -17,9 +17,6 @@ export function isRefusal(error: unknown): boolean {
   }
   return true;
 }
-
-/** Whether every try of the step was refused. */
-export const wasRefused = (record: StoredStep): boolean => record.status === 'failed' && record.note?.refused === true;
 
 /** Whether the step's undo, which has thrown `error`, may be skipped. */
 export const maySkipUndo = (record: StoredStep, error: unknown): boolean =>

@@ -1,0 +1,71 @@
+// Everything in which strict and lenient steps differ. `StepMode` chooses the implementation; no other code asks for the mode.
+
+import type { ErrorClass } from './context';
+import type { NonRetryableError } from './errors';
+import type { ReplayError } from './step-errors';
+import type { ErrorDetails } from './step-failures';
+import type { Journal } from './step-journal';
+import type { Branches } from './step-names';
+import type { StoredStep } from './step-records';
+import type { Identity, Scheduler } from './step-scheduler';
+
+/** Names the calls of one run of a handler from its top. */
+export interface Naming {
+  /** Notes a record that another attempt has stored. */
+  learn(record: StoredStep): void;
+  /** Throws if the mode does not allow the call. */
+  take(kind: string, given: string, item: unknown): Identity;
+}
+
+/** A step whose last try has failed. */
+export interface FailedStep {
+  readonly record: StoredStep;
+  /** Its option `errors`. */
+  readonly listed: readonly ErrorClass[];
+  /** What its function threw, if that was in this attempt. */
+  readonly thrown: { error: unknown } | undefined;
+}
+
+/** An instance serves one task. */
+export interface Rules {
+  /** The name of the mark that the task's first write stores, by which later attempts find these rules. */
+  readonly mark?: string;
+  /** Whether the handler's code gets the behaviour of version 0.2.0. */
+  readonly isLike02: boolean;
+  /** Whether a first attempt refuses its calls if the node has only protocol 1. */
+  readonly needsExtendedProtocol: boolean;
+  /** Whether a replay may make the stored calls in another order. */
+  readonly allowsReordering: boolean;
+  /** Whether one signal may go to several waits. */
+  readonly sharesSignals: boolean;
+  /** Whether a `ReplayError` holds the task instead of failing it. */
+  readonly holdsOnRefusal: boolean;
+  /** Whether a handler that ends reports the stored steps that it has not reached. */
+  readonly reportsUnreached: boolean;
+  /** Whether `undo` also runs for a step that has no result. */
+  readonly undoesWithoutResult: boolean;
+
+  naming(scheduler: Scheduler): Naming;
+  /** Returns what tells apart the concurrent branches that share a name, if they may. */
+  branches(journal: Journal): Branches | undefined;
+
+  /** Whether the error of a step's function suggests that it had no effect, although it is not `Refused`. */
+  suggestsNoEffect(error: unknown): boolean;
+  /** Returns what the step's record keeps of an error. */
+  failureNote(error: unknown): ErrorDetails;
+  /** Returns the function that yields the handler's error at the delivery. Throws `ReplayError` if no replay could. */
+  errorOf(step: FailedStep, scheduler: Scheduler): () => unknown;
+  /** Whether the next attempt repeats a failed call that the handler has moved past, and whose error has then ended it. */
+  repeatsRethrown(label: string): boolean;
+  /** Whether the error of an `undo` that got no result means that there was nothing to undo. */
+  skipsUndo(step: StoredStep, error: unknown): boolean;
+
+  /** Returns the error for a mistake in the handler's code. */
+  refusal(message: string): NonRetryableError;
+  /** Returns the error for a signal that fails its schema. */
+  invalidSignal(problem: string, cause: unknown): NonRetryableError;
+  /** Returns the error that ends the attempt if a stored result does not decode. Without one, the handler gets `cause`. */
+  undecodable(name: string, cause: unknown): ReplayError | undefined;
+  /** Throws `ReplayError` in a strict task, and otherwise warns of the consequence. */
+  tolerate(problem: string, consequence: string, fix: string): void;
+}

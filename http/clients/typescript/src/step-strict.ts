@@ -1,0 +1,78 @@
+// The rules of strict steps, which refuse whatever a replay could confuse.
+
+import { describe } from './context';
+import { ReplayError, rememberOriginal } from './step-errors';
+import { type ErrorDetails, errorDetails, replayedError, unlistedClass } from './step-failures';
+import { Identities } from './step-identities';
+import type { FailedStep, Naming, Rules } from './step-rules';
+import type { Scheduler } from './step-scheduler';
+
+export const STRICT_MARK = 'strict';
+
+export class StrictRules implements Rules {
+  readonly mark = STRICT_MARK;
+  readonly isLike02 = false;
+  readonly needsExtendedProtocol = true;
+  readonly allowsReordering = true;
+  readonly sharesSignals = false;
+  readonly holdsOnRefusal = true;
+  readonly reportsUnreached = true;
+  readonly undoesWithoutResult = false;
+
+  naming(scheduler: Scheduler): Naming {
+    return new Identities(scheduler);
+  }
+
+  branches(): undefined {
+    return undefined;
+  }
+
+  suggestsNoEffect(): boolean {
+    return false;
+  }
+
+  failureNote(error: unknown): ErrorDetails {
+    return errorDetails(error, true);
+  }
+
+  /** The first run gets the replay's error. One of a class that is not listed may only end the attempt. */
+  errorOf({ record: { name: step, error: text, note }, listed, thrown }: FailedStep, scheduler: Scheduler): () => unknown {
+    const unlisted = scheduler.dry ? undefined : unlistedClass(note?.error, listed);
+    const problem = `the handler goes on after step '${step}' threw ${text}`;
+    const refusal = unlisted === undefined ? undefined : new ReplayError(`${problem}; give the step errors: [${unlisted}]`);
+    if (refusal && !thrown) throw refusal;
+    const onLostRead = (lost: ReplayError) => scheduler.listener.onMismatch(lost);
+    const error = refusal ? thrown?.error : replayedError(text, note?.error, { step, listed, onLostRead });
+    if (error instanceof Error && thrown?.error instanceof Error) rememberOriginal(error, thrown.error);
+    return () => {
+      scheduler.refusal ??= refusal;
+      return error;
+    };
+  }
+
+  repeatsRethrown(): boolean {
+    return false;
+  }
+
+  skipsUndo(): boolean {
+    return false;
+  }
+
+  refusal(message: string): ReplayError {
+    return new ReplayError(message);
+  }
+
+  invalidSignal(problem: string, cause: unknown): ReplayError {
+    return new ReplayError(`${problem}; it stays queued, so deploy code that accepts it and retry the task`, { cause });
+  }
+
+  undecodable(name: string, cause: unknown): ReplayError {
+    if (cause instanceof ReplayError) return cause;
+    const fix = 'deploy code that accepts it, then retry the task';
+    return new ReplayError(`the stored result of '${name}' does not decode: ${describe(cause)}; ${fix}`, { cause });
+  }
+
+  tolerate(problem: string, _consequence: string, fix: string): never {
+    throw new ReplayError(`${problem}; ${fix}`);
+  }
+}
