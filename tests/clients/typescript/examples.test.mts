@@ -118,6 +118,10 @@ test('code that was written for the types of version 0.3.0 compiles', () => {
   const key: string | undefined = report.spec({}, { concurrency: { key: 'db' } }).concurrency?.key;
   const ofList = report.spec({}, { rate: [{ key: 'mail' }, { key: 'all', per: '1s' }] }).rate?.key;
   assert.deepEqual([key, ofList], ['db', undefined]);
+  const { concurrency } = report.spec({}, { concurrency: { key: 'db' } });
+  assert.equal(concurrency?.key.length, 2);
+  const stub: Pick<ReturnType<typeof report.handle>, 'signal'> = { signal: async (name) => void name.length };
+  assert.notEqual(stub.signal, notify);
 });
 
 describe('with a node', { timeout: 200_000 }, () => {

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { inspect } from 'node:util';
 import { App, NonRetryableError, Refused, ReplayError, RetryAfterError, registerCodec, Worker } from '@overwatch/client';
 import { LocalNode, replayTask, runTask } from '@overwatch/client/testing';
 import * as z from 'zod';
@@ -167,19 +168,87 @@ describe('with a node', { concurrency: 8 }, () => {
       await assert.rejects((await task.submit({ changes: true })).result(), /child 'one' now has another task type or payload/);
     });
 
-    test(`a ${mode} replay reads the status of a caught response, and refuses what was not stored`, async (t) => {
+    test(`a ${mode} replay reads the status of a caught response, and notices what was not stored`, async (t) => {
       const seen = [];
       const define = () => async (ctx, { readsHeaders }) => {
         const error = Object.assign(new Error('not found'), { response: new Response('gone', { status: 404 }) });
         const { response } = await ctx.step('get', throwing(error)).catch((caught) => caught);
         await ctx.sleep('pause', '200ms');
         seen.push(response.status, response.ok, response.absent);
-        return readsHeaders && response.headers.get('etag');
+        return readsHeaders && [response.headers?.get?.('etag'), response.text];
       };
       const { task } = await deploy(t, `response-${mode}`, define, { strict });
       await (await task.submit({})).result();
       assert.deepEqual(seen, [404, false, undefined]);
-      await assert.rejects((await task.submit({ readsHeaders: true })).result(), /step 'get' is stored without 'response.headers'/);
+      const handle = await task.submit({ readsHeaders: true });
+      if (strict) return assert.rejects(handle.result(), /step 'get' is stored without 'response.headers'/);
+      assert.deepEqual(await handle.result(), [null, null]);
+      assert.match((await warnings(handle)).join('\n'), /^the error of step 'get' is stored without 'response.headers', so a replay reads undefined.*$/);
+    });
+  }
+
+  test('a lenient replay gets large errors, and undefined for what exceeds even those', async (t) => {
+    const page = 'x'.repeat(20_000);
+    const define = () => async (ctx) => {
+      const all = new AggregateError([new RangeError('first')], 'all', { cause: Object.assign(new Error('inner'), { stderr: page.slice(-3000) }) });
+      const error = await ctx.step('get', throwing(Object.assign(all, { response: { data: page } }))).catch((caught) => caught);
+      const huge = await ctx.step('run', throwing(Object.assign(new GatewayError(), { stdout: page.repeat(9) }))).catch((caught) => caught);
+      await ctx.waitForSignal('go');
+      const kept = [error.response.data.length, error.errors.map(String), error.cause.stderr.length];
+      return [...kept, huge instanceof GatewayError, 'stdout' in huge, typeof huge.stdout];
+    };
+    const { task } = await deploy(t, 'large-errors', define, { strict: false });
+    const handle = await task.submit();
+    await suspended(handle, 'signal:go');
+    await handle.signal('go');
+    assert.deepEqual(await handle.result(), [20_000, ['RangeError: first'], 3000, true, false, 'undefined']);
+    assert.equal((await warnings(handle)).filter((text) => text.includes("step 'run' is stored without 'stdout'")).length, 1);
+  });
+
+  test('a lenient task stores 32 large errors, and warns when a replay reads a later one', async (t) => {
+    const define = () => async (ctx) => {
+      const fail = (_, n) => ctx.step(`get ${n}`, throwing(Object.assign(new Error(), { body: `${n}`.repeat(2000) }))).catch((caught) => caught);
+      const errors = await Promise.all(Array.from({ length: 34 }, fail));
+      await ctx.waitForSignal('go');
+      return errors.filter(({ body }) => body).length;
+    };
+    const handle = await (await deploy(t, 'many-errors', define, { strict: false })).task.submit();
+    await suspended(handle, 'signal:go');
+    await handle.signal('go');
+    assert.equal(await handle.result(), 32);
+    assert.match((await warnings(handle)).join(), /stored without 'body'/);
+  });
+
+  for (const strict of [true, false]) {
+    test(`a ${strict ? 'strict' : 'lenient'} task does not wait for a time in the past`, async (t) => {
+      const define = () => async (ctx) => {
+        await ctx.sleep('until', '-86400000ms');
+        const signal = await ctx.waitForSignal('reply', { timeout: '-0.5s' }).catch(({ name }) => name);
+        return [signal, (await ctx.waitForFirst('first', { signals: ['other'], timeout: '-1h' })).kind];
+      };
+      const { app, task } = await deploy(t, `past-${strict}`, define, { strict });
+      assert.deepEqual(await (await task.submit()).result(), ['SignalTimeoutError', 'timeout']);
+      assert.deepEqual(await runTask(app, task.spec()), ['SignalTimeoutError', 'timeout']);
+    });
+
+    test(`a ${strict ? 'strict' : 'lenient'} attempt reports its outcome whatever its error does when it is printed`, async (t) => {
+      const trap = () => assert.fail('trapped');
+      const { proxy: revoked, revoke } = Proxy.revocable({}, {});
+      revoke();
+      const errors = [
+        ...['message', 'name', 'stack', 'cause', 'code'].map((key) => Object.defineProperty(new Error('own'), key, { get: trap })),
+        Object.assign(new Error('own'), { [inspect.custom]: trap }),
+        Object.assign(new NonRetryableError(), { message: Symbol('own') }),
+        revoked,
+      ];
+      const define = () => async (ctx, { index, inStep }) => {
+        if (inStep) await ctx.step('fail', throwing(errors[index]));
+        throw errors[index];
+      };
+      const { task } = await deploy(t, `unprintable-${strict}`, define, { strict, maxAttempts: 1 });
+      for (const index of errors.keys()) {
+        for (const inStep of [false, true]) await assert.rejects((await task.submit({ index, inStep })).result(), { kind: 'exception' });
+      }
     });
   }
 

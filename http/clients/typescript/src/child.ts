@@ -1,12 +1,12 @@
 // The entry point of a handler's child process: `child.js MODULE_URL PARENT_PID`.
 
-import { inspect } from 'node:util';
 import { Worker as Thread } from 'node:worker_threads';
 import type { Command } from './attempt';
+import { describeFully } from './context';
 import { messageOf } from './errors';
 import { Executor, importApp } from './executor';
 import { CHILD_MARK, type FromChild } from './processes';
-import { logEntries } from './text';
+import { logEntries, printed } from './text';
 import type { Settings } from './transport';
 
 const [url = '', parent] = process.argv.splice(2);
@@ -16,8 +16,8 @@ function send(message: FromChild, then = () => {}): void {
 }
 
 function crash(error: unknown): void {
-  const entries = logEntries(inspect(error), 'error');
-  send({ kind: 'crashed', message: messageOf(error), entries }, () => process.exit(1));
+  const entries = logEntries(describeFully(error), 'error');
+  send({ kind: 'crashed', message: printed(() => messageOf(error)), entries }, () => process.exit(1));
 }
 
 // A thread ends this process group if the worker dies, even while a handler blocks the event loop.

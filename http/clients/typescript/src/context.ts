@@ -3,6 +3,7 @@ import { scopes } from './current';
 import { NonRetryableError, OverwatchError } from './errors';
 import { milliseconds } from './fields';
 import type { Schema } from './schemas';
+import { printed } from './text';
 import type { Duration, LogLevel, Priority, TaskOptions, TaskSpec, TaskStatus } from './types';
 import type { CodecTypes } from './values';
 
@@ -38,8 +39,15 @@ export class SuspendedError extends OverwatchError {
 
 /** @internal */
 export function describe(error: unknown): string {
-  if (error instanceof NonRetryableError || error instanceof RetryAfterError) return error.message;
-  return error instanceof Error ? `${error.name}: ${error.message}` : inspect(error);
+  return printed(() => {
+    if (error instanceof NonRetryableError || error instanceof RetryAfterError) return error.message;
+    return error instanceof Error ? `${error.name}: ${error.message}` : inspect(error);
+  });
+}
+
+/** @internal Like `describe`, with the stack trace and the properties. */
+export function describeFully(error: unknown): string {
+  return printed(() => inspect(error, { depth: 4 }), describe(error));
 }
 
 /** A value after its trip through JSON: a `Date` is a string. The types of codecs are unchanged. */
@@ -155,7 +163,7 @@ export interface DurableSteps {
     options: StepOptions<Input, Output> & { schema: Schema<Input, Output> },
   ): Promise<Output>;
   step<T>(name: string, action: (step: StepInfo) => T, options?: StepOptions<T>): Promise<Json<Awaited<T>>>;
-  /** Waits for up to 10 years, counted from the first call. */
+  /** Waits for up to 10 years, counted from the first call. A negative duration, like a negative `timeout`, does not wait. */
   sleep(name: string, duration: Duration, options?: ItemOption): Promise<void>;
   /**
    * Returns the data of the next signal with this name, which may have come earlier. A strict task refuses a second open

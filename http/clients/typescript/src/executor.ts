@@ -2,11 +2,10 @@
 
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { inspect } from 'node:util';
 import { App } from './app';
 import type { Assignment, Command, Outcome, Report } from './attempt';
 import type { Connection } from './connection';
-import { AttemptStoppedError, describe, RetryAfterError, type StopReason } from './context';
+import { AttemptStoppedError, describe, describeFully, RetryAfterError, type StopReason } from './context';
 import { NonRetryableError } from './errors';
 import { Run } from './run';
 import { StepWriter } from './step-writer';
@@ -70,25 +69,31 @@ export class Executor {
     try {
       outcome = { result: await run.execute(this.app) };
     } catch (error) {
-      const cause = error instanceof Error && error.name === 'AbortError' ? error.cause : error;
-      if (run.steps.suspended) {
-        outcome = { suspended: true };
-        if (run.canContinue) this.#waiting.keep(run);
-      } else if (cause instanceof AttemptStoppedError && run.stopped) {
-        outcome = { message: `stopped: ${cause.reason}`, retryable: true };
-      } else if (error instanceof RetryAfterError && run.holdsLimit && !run.stopped) {
-        run.ctx.log(`released until the hold of its limit ends: ${describe(error)}`, { level: 'warning' });
-        outcome = { released: true };
-      } else {
-        run.ctx.log(inspect(error, { depth: 4 }), { level: 'error' });
-        const retryAfterMs = error instanceof RetryAfterError ? error.delayMs : undefined;
-        outcome = { message: describe(error), retryable: !(error instanceof NonRetryableError), retryAfterMs };
-      }
+      outcome = run.steps.suspended ? { suspended: true } : failureOf(run, error);
+      if (run.steps.suspended && run.canContinue) this.#waiting.keep(run);
     }
     outcome.seconds = (performance.now() - startedAt) / 1000;
     this.#running.delete(key);
     this.report({ kind: 'end', key, outcome });
   }
+}
+
+/** Logs the error that has ended an attempt, and returns the outcome. */
+function failureOf(run: Run, error: unknown): Outcome {
+  let terms: { retryable: boolean; retryAfterMs?: number };
+  try {
+    const cause = run.stopped && error instanceof Error && error.name === 'AbortError' ? error.cause : error;
+    if (cause instanceof AttemptStoppedError && run.stopped) return { message: `stopped: ${cause.reason}`, retryable: true };
+    if (error instanceof RetryAfterError && run.holdsLimit && !run.stopped) {
+      run.ctx.log(`released until the hold of its limit ends: ${describe(error)}`, { level: 'warning' });
+      return { released: true };
+    }
+    terms = { retryable: !(error instanceof NonRetryableError), retryAfterMs: error instanceof RetryAfterError ? error.delayMs : undefined };
+  } catch {
+    terms = { retryable: true }; // a getter or a proxy has thrown
+  }
+  run.ctx.log(describeFully(error), { level: 'error' });
+  return { message: describe(error), ...terms };
 }
 
 export function moduleUrl(module: string | URL): string {

@@ -21,6 +21,8 @@ interface WaitOptions {
   signal?: AbortSignal;
 }
 
+type SendOptions = { messageId?: string };
+
 /** It is also `void`, so that callers which expect `Promise<void>` compile. */
 // biome-ignore lint/suspicious/noConfusingVoidType: `undefined` would make the type `never`
 type SignalReceipt = { existing: boolean } & void;
@@ -89,7 +91,12 @@ export class TaskHandle<Result = unknown> {
    * id, which is stable inside a step; without an id, equal data counts as a repeat. Throws `ConflictError` if the task
    * has ended without the signal.
    */
-  async signal(name: string, data: unknown = null, { messageId }: { messageId?: string } = {}): Promise<SignalReceipt> {
+  signal<Receipt extends SignalReceipt = SignalReceipt>(name: string, data?: unknown, options?: SendOptions): Promise<Receipt>;
+  // Calls match the first signature. A stub is compared with the second, and with the first after `Receipt` has been
+  // erased, so it may return nothing.
+  // biome-ignore lint/suspicious/noExplicitAny: mocks derive their result from this type, with or without `existing`
+  signal<_Receipt extends SignalReceipt = SignalReceipt>(name: string, data?: unknown, options?: SendOptions): Promise<any>;
+  async signal(name: string, data: unknown = null, { messageId }: SendOptions = {}): Promise<SignalReceipt> {
     const body = toJson(data, 'data');
     const id = messageId ?? (this.#connection.givesMessageIds ? newMessageId(this.id, name, body) : undefined);
     const path = this.#path + pathOf('signals', name);

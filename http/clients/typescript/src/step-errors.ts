@@ -3,6 +3,7 @@
 import { inspect } from 'node:util';
 import type { ErrorClass } from './context';
 import { NonRetryableError, OverwatchError } from './errors';
+import { printed } from './text';
 
 /**
  * The handler's calls do not match the stored ones, or could not be replayed. The handler cannot catch it. It holds a
@@ -35,6 +36,10 @@ export const originalError = (error: unknown): unknown => originals.get(error as
 
 /** Returns `Name [CODE]: message`, as Node.js prints errors. The name is that of the closest class among `listed`. */
 export function stepErrorText(error: unknown, listed: readonly ErrorClass[] = []): string {
+  return printed(() => textOf(error, listed));
+}
+
+function textOf(error: unknown, listed: readonly ErrorClass[]): string {
   if (!(error instanceof Error)) return inspect(error);
   let closest: ErrorClass | undefined;
   for (const type of listed) {

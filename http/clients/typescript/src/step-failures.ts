@@ -1,13 +1,18 @@
 // How a step's failure is stored, and which error the handler gets for it. What the record lacks is listed, so that
-// reading it is an error instead of `undefined`.
+// reading it does not go unnoticed.
 
 import { isDeepStrictEqual } from 'node:util';
 import { type ErrorClass, RetryAfterError } from './context';
 import * as libraryErrors from './errors';
 import { decode, encode } from './json';
-import { matchClassesByName } from './lenient/class-names';
-import { ReplayError, StepTimeoutError, stepErrorText } from './step-errors';
+import { StepTimeoutError, stepErrorText } from './step-errors';
+import { printed } from './text';
 import { fromJson, toJson } from './values';
+
+/** The properties that a stored object lacks, or `true` if they are too many to list. */
+export type Missing = readonly string[] | true;
+
+type WrappedError = { text: string; details: ErrorDetails };
 
 /** What the text of an error lacks. */
 export interface ErrorDetails {
@@ -20,23 +25,35 @@ export interface ErrorDetails {
   members?: unknown;
   /** The properties that `members` lacks. */
   lost?: string[];
-  /** By member that is stored in part: the properties that it lacks, or `true` if they are too many to list. */
-  partial?: Record<string, string[] | true>;
-  cause?: { text: string; details: ErrorDetails };
+  /** By member that is stored in part. */
+  partial?: Record<string, Missing>;
+  cause?: WrappedError;
+  /** Its property `errors`, as in an `AggregateError`. A note has no room for them. */
+  errors?: WrappedError[];
+  /** In the note of a lenient task: its lists, and the name of the mark that has more of the error. */
+  omitted?: Pick<ErrorDetails, 'lost' | 'partial'>;
+  mark?: string;
 }
 
-/** The step to which a failure belongs. */
+/** Makes a restored error react when the handler reads something that is not stored. */
+export interface LostReads {
+  ofError(error: Error, missing: readonly string[]): void;
+  /** Returns the value for the error's property `name`, of which only `kept` is stored. */
+  ofMember(kept: object, missing: Missing, name: string): object;
+}
+
+/** How the step to which a failure belongs restores it. */
 export interface Restoring {
-  readonly step: string;
   readonly listed: readonly ErrorClass[];
-  /** Gets the error for a read of something that is not stored, before it is thrown. */
-  onLostRead(error: ReplayError): void;
-  /** Without it, the application's classes are restored only if they are listed. */
-  onClassGuess?: (name: string) => void;
+  readonly lostReads: LostReads;
+  /** Matches the error with classes that are not listed. `onMatch` follows a change of its prototype. */
+  guessClass?(error: Error, names: readonly string[], onMatch: () => void): void;
 }
 
 const MEMBER_BYTES = 2000; // with the cause's share and the lists of names, they fit the 4 KiB of a note
 const CAUSE_BYTES = 400;
+const CAUSE_SHARE = 1 / 8; // of more than `MEMBER_BYTES`
+const MAX_WRAPPED = 20;
 const LIST_BYTES = 200;
 const MAX_CLASSES = 8;
 const IN_TEXT = ['stack', 'message', 'name', 'cause'];
@@ -87,7 +104,7 @@ class Capture {
   }
 
   /** Of a large object, such as an HTTP response, it keeps the small members. */
-  part(source: object): { kept: Record<string, unknown>; lost: string[] | true } | undefined {
+  part(source: object): { kept: Record<string, unknown>; lost: Missing } | undefined {
     if (this.bytes < LIST_BYTES / 4) return undefined;
     const keys = new Set(Object.keys(source));
     for (let type = Object.getPrototypeOf(source); type && Object.getPrototypeOf(type); type = Object.getPrototypeOf(type)) {
@@ -122,7 +139,12 @@ export function errorDetails(error: unknown, exact: boolean, bytes = MEMBER_BYTE
   const classes = types.map(({ name }) => name);
   const foreign = types.filter((type) => !KNOWN_CLASSES.includes(type)).length;
   const { kept, lost } = capture.members(error, Object.getOwnPropertyNames(error).filter((key) => !IN_TEXT.includes(key)));
-  const details: ErrorDetails = { classes, foreign, name: String(error.name), members: kept, lost: [] };
+  const details: ErrorDetails = { classes, foreign, name: printed(() => error.name), members: kept, lost: [] };
+  const wrapped = lost.get('errors');
+  if (bytes > MEMBER_BYTES && Array.isArray(wrapped) && wrapped.length <= MAX_WRAPPED && wrapped.every((each) => each instanceof Error)) {
+    details.errors = wrapped.map((each) => wrap(each, exact, MEMBER_BYTES));
+    lost.delete('errors');
+  }
   for (const [key, value] of lost) {
     const isRecord = typeof value === 'object' && value !== null && !(Symbol.iterator in value) && !(value instanceof Date);
     const part = isRecord ? capture.part(value) : undefined;
@@ -130,13 +152,19 @@ export function errorDetails(error: unknown, exact: boolean, bytes = MEMBER_BYTE
     if (part) Object.defineProperty(kept, key, { value: part.kept, enumerable: true });
     if (part) details.partial = { ...details.partial, [key]: part.lost };
   }
-  if (error.cause !== undefined && bytes > CAUSE_BYTES) {
-    const text = Buffer.from(stepErrorText(error.cause)).toString('utf8', 0, CAUSE_BYTES);
-    details.cause = { text, details: errorDetails(error.cause, exact, CAUSE_BYTES) };
-  } else if (error.cause !== undefined) {
-    details.lost?.push('cause');
-  }
+  const cause = readProperty(error, 'cause');
+  if (cause !== undefined && bytes > CAUSE_BYTES) details.cause = wrap(cause, exact, Math.max(CAUSE_BYTES, bytes * CAUSE_SHARE));
+  else if (cause !== undefined) details.lost?.push('cause');
   return details;
+}
+
+function wrap(error: unknown, exact: boolean, bytes: number): WrappedError {
+  return { text: Buffer.from(stepErrorText(error)).toString('utf8', 0, bytes), details: errorDetails(error, exact, bytes) };
+}
+
+/** Whether a read of `key` asks for something that was not stored. `await` and JSON probe any object for two names. */
+export function isLost(kept: object, missing: Missing, key: string | symbol): key is string {
+  return typeof key === 'string' && !(key in kept) && key !== 'then' && key !== 'toJSON' && (missing === true || missing.includes(key));
 }
 
 /** Returns the name of the error's class if that is the application's own, and neither it nor a base class is listed. */
@@ -148,10 +176,10 @@ export function unlistedClass({ classes = [], foreign }: ErrorDetails = {}, list
 export function replayedError(text: string | undefined, details: ErrorDetails | undefined, restoring: Restoring): unknown {
   const restore = (json: unknown) => fromJson(structuredClone(json), 'error');
   if (details && !details.classes) return details.members === undefined ? text : restore(details.members);
-  const { listed, onClassGuess } = restoring;
+  const { listed, lostReads, guessClass } = restoring;
   const [, stored, code, message] = /^([^\s:]+)(?: \[(\w+)\])?:(?: |$)(.*)$/s.exec(text ?? '') ?? [];
-  const { classes, foreign = 0, name = stored, members = {}, lost = [], partial = {}, cause } = details ?? {};
-  const losesCause = cause && !onClassGuess && unlistedClass(cause.details, listed) !== undefined;
+  const { classes, foreign = 0, name = stored, members = {}, lost = [], partial = {}, cause, errors } = details ?? {};
+  const losesCause = cause && !guessClass && unlistedClass(cause.details, listed) !== undefined;
   const error = new Error(message ?? text, cause && { cause: replayedError(cause.text, cause.details, restoring) });
   // In the text, a subclass that sets no name appears as `Error`, so that name does not identify a class.
   const names = classes ? [...classes, 'Error'] : [stored === 'Error' ? '' : stored, 'OverwatchError'];
@@ -159,38 +187,18 @@ export function replayedError(text: string | undefined, details: ErrorDetails | 
     [...listed, ...(index < foreign ? [] : KNOWN_CLASSES)].find((known) => known.name === each);
   const type = names.map(classNamed).find(Boolean) ?? Error;
   Object.setPrototypeOf(error, type.prototype); // its constructor may need arguments that were not stored
-  if (onClassGuess && classes?.length && !classNamed(classes[0], 0)) matchClassesByName(error, classes, onClassGuess);
   if (name) Object.defineProperty(error, 'name', { value: name, writable: true, configurable: true });
   for (const [key, member] of Object.entries({ ...(code && { code }), ...(restore(members) as object) })) {
     const missing = Object.hasOwn(partial, key) ? partial[key] : undefined;
-    const value = missing ? guarded(member as unknown as object, missing, `${key}.`, restoring) : member;
+    const value = missing ? lostReads.ofMember(member as unknown as object, missing, key) : member;
     Object.defineProperty(error, key, { value, enumerable: true, writable: true, configurable: true });
   }
-  for (const key of losesCause ? [...lost, 'cause'] : lost) {
-    // Node.js reads these two when it prints an error, so only their members are refused.
-    const isPrinted = key === 'cause' || key === 'errors';
-    const get = () => refuseRead(key, restoring);
-    const set = (value: unknown) => Object.defineProperty(error, key, { value, enumerable: true, writable: true });
-    const stub = isPrinted && { value: guarded({}, true, `${key}.`, restoring), writable: true };
-    Object.defineProperty(error, key, { ...(stub || { get, set }), configurable: true });
+  if (errors) {
+    const value = errors.map((each) => replayedError(each.text, each.details, restoring));
+    Object.defineProperty(error, 'errors', { value, writable: true, configurable: true });
   }
+  const watch = () => lostReads.ofError(error, losesCause ? [...lost, 'cause'] : lost);
+  watch();
+  if (classes?.length && !classNamed(classes[0], 0)) guessClass?.(error, classes, watch);
   return error;
-}
-
-/** Returns a view of `kept` that refuses to read the `missing` properties; with `true`, any that it lacks. */
-function guarded(kept: object, missing: readonly string[] | true, prefix: string, restoring: Restoring): object {
-  const isProbe = (key: string) => key === 'then' || key === 'toJSON'; // `await` and JSON read these of any object
-  return new Proxy(kept, {
-    get(target, key) {
-      const isMissing = typeof key === 'string' && !(key in target) && !isProbe(key) && (missing === true || missing.includes(key));
-      return isMissing ? refuseRead(prefix + key, restoring) : Reflect.get(target, key);
-    },
-  });
-}
-
-function refuseRead(path: string, { step, onLostRead }: Restoring): never {
-  const fix = 'catch the error inside the step and return what the handler needs';
-  const error = new ReplayError(`the error of step '${step}' is stored without '${path}', which is not a small JSON value; ${fix}`);
-  onLostRead(error);
-  throw error;
 }

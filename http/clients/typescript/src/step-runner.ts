@@ -127,7 +127,8 @@ export class StepRunner {
       if (!failure) return this.outcomeOf(this.#record as StoredStep);
       const delayMs = this.#delayAfter(++tries, failure);
       pause = delayMs === undefined ? undefined : this.#pauseFor(tries, delayMs);
-      const note: Note = { ...this.#note, error: this.records.rules.failureNote(failure.error) };
+      const journal = delayMs === undefined ? this.scheduler.journal : undefined;
+      const note: Note = { ...this.#note, error: this.records.rules.failureNote(failure.error, journal) };
       if (delayMs !== undefined) Object.assign(note, { tries, pause });
       if (this.#announced && failure.refused && (!earlier?.in_doubt || wasRefused(earlier))) note.refused = true;
       const inDoubt = !(failure.error instanceof Refused) || earlier?.in_doubt === true;

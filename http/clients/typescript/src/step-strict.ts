@@ -4,6 +4,7 @@ import { describe } from './context';
 import { ReplayError, rememberOriginal } from './step-errors';
 import { type ErrorDetails, errorDetails, replayedError, unlistedClass } from './step-failures';
 import { Identities } from './step-identities';
+import { refuseLostReads } from './step-lost-reads';
 import type { FailedStep, Naming, Rules } from './step-rules';
 import type { Scheduler } from './step-scheduler';
 
@@ -41,8 +42,8 @@ export class StrictRules implements Rules {
     const problem = `the handler goes on after step '${step}' threw ${text}`;
     const refusal = unlisted === undefined ? undefined : new ReplayError(`${problem}; give the step errors: [${unlisted}]`);
     if (refusal && !thrown) throw refusal;
-    const onLostRead = (lost: ReplayError) => scheduler.listener.onMismatch(lost);
-    const error = refusal ? thrown?.error : replayedError(text, note?.error, { step, listed, onLostRead });
+    const lostReads = refuseLostReads(step, (lost) => scheduler.listener.onMismatch(lost));
+    const error = refusal ? thrown?.error : replayedError(text, note?.error, { listed, lostReads });
     if (error instanceof Error && thrown?.error instanceof Error) rememberOriginal(error, thrown.error);
     return () => {
       scheduler.refusal ??= refusal;

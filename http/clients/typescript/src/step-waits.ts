@@ -28,8 +28,14 @@ interface WaitWrite {
 /** Waits until the condition is met. `isNew` means that no earlier attempt has stored what it waits for. */
 export type Await = (call: Call, condition: Condition, isNew: boolean) => Promise<boolean>;
 
+const NEGATIVE = /^-\d*\.?\d+(e[-+]?\d+)?(ms|s|min|m|h|d|w)$/;
 const NEVER: Condition = { met: () => false, announce: async () => {} };
 const ONE_PLACE = 'wait for it in one place, with a timeout or ctx.waitForFirst';
+
+/** A negative duration, such as the time until a moment that has passed, does not wait. */
+function timerOf(name: string, duration: Duration): Duration {
+  return NEGATIVE.test(checkDuration(name, duration)) ? '0ms' : duration;
+}
 
 function noteOf({ kind, base }: Call): Note | undefined {
   return base === undefined ? undefined : { base, first: kind === 'first' || undefined };
@@ -85,13 +91,13 @@ export class Waits implements SignalWaits {
   }
 
   async sleep(call: Call, duration: Duration): Promise<Outcome | undefined> {
-    const write = { kind: 'sleep', name: call.name, duration: checkDuration('duration', duration), note: noteOf(call) } as const;
+    const write = { kind: 'sleep', name: call.name, duration: timerOf('duration', duration), note: noteOf(call) } as const;
     return this.#single(call, write, (record) => ({ record, read: () => {} }));
   }
 
   async signal(call: Call, signal: string, { timeout, schema }: SignalOptions): Promise<Outcome | undefined> {
     checkSchema('schema', schema);
-    const duration = timeout === undefined ? undefined : checkDuration('timeout', timeout);
+    const duration = timeout === undefined ? undefined : timerOf('timeout', timeout);
     return this.#single(call, { ...this.#waitWrite(call, call.name, signal), duration }, (record) => {
       if (record.status === 'completed') return { record, read: () => this.#receive(call, signal, record, schema) };
       return { record, failed: [record], read: () => Promise.reject(new SignalTimeoutError(signal)) };
@@ -161,7 +167,7 @@ export class Waits implements SignalWaits {
       return this.#waitWrite(call, nameFor('wait', `[${signal}]`), signal);
     });
     if (timeout !== undefined) {
-      const duration = checkDuration('timeout', timeout);
+      const duration = timerOf('timeout', timeout);
       waits.push({ kind: 'sleep', name: nameFor('sleep', '[timeout]'), duration, note: noteOf(call) });
     }
     return { waits, children: children.map(refOf), stored };

@@ -20,6 +20,15 @@ function* split(text: string): Generator<string> {
   } while (start < bytes.length);
 }
 
+/** Returns a text about a thrown value, whose getters and `toString` are the application's code and may throw too. */
+export function printed(print: () => unknown, fallback = 'a value that cannot be printed'): string {
+  try {
+    return String(print());
+  } catch {
+    return fallback;
+  }
+}
+
 export function shorten(text: string): string {
   return split(text).next().value;
 }

@@ -163,8 +163,12 @@ export interface TaskInfo<Result = unknown> extends TaskSummary {
 
 type OneOrMore<T> = T | readonly T[];
 
-/** The members of one limit can be read without first ruling out a list. */
-type Limits<T> = T | (readonly T[] & Partial<T>);
+/**
+ * The members of one limit can be read without first ruling out a list. Programs read `key` as a `string`, and `any` is
+ * the only type of an optional member that allows this.
+ */
+// biome-ignore lint/suspicious/noExplicitAny: see above
+type Limits<T> = T | (readonly T[] & Partial<Omit<T, 'key'>> & { key?: any });
 
 /** A task must meet every condition, and any one value of a list. */
 export interface TaskFilter {

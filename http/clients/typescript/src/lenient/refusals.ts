@@ -9,6 +9,14 @@ const UNANSWERED = /connect|time(d)? ?out|deadline|network|socket|unavailable|ab
 
 /** Whether nothing in the error, or in those that it wraps, suggests a request whose outcome is unknown. */
 export function isRefusal(error: unknown): boolean {
+  try {
+    return suggestsNoLostResponse(error);
+  } catch {
+    return false; // one of its getters has thrown
+  }
+}
+
+function suggestsNoLostResponse(error: unknown): boolean {
   for (const each of causesOf(error)) {
     const { name, code, message, status, statusCode, response, constructor: type } = Object(each);
     if ([name, code, type?.name, message].some((text) => typeof text === 'string' && UNANSWERED.test(text))) return false;

@@ -1,14 +1,16 @@
 // The rules of lenient steps. Released programs depend on them, so they do not change.
 
 import { NonRetryableError } from '../errors';
-import { type ErrorDetails, errorDetails, replayedError } from '../step-failures';
+import { type ErrorDetails, type Restoring, replayedError } from '../step-failures';
 import type { Journal } from '../step-journal';
 import type { Branches } from '../step-names';
 import type { StepRecords, StoredStep } from '../step-records';
 import type { FailedStep, Naming, Rules } from '../step-rules';
 import { BranchTags } from './branch-tags';
+import { matchClassesByName } from './class-names';
 import { selectsVersion02 } from './compatibility';
 import { isRefusal, maySkipUndo } from './refusals';
+import { reportLostReads, StoredErrors } from './stored-errors';
 
 export class LenientRules implements Rules {
   readonly needsExtendedProtocol: boolean = false;
@@ -17,8 +19,11 @@ export class LenientRules implements Rules {
   readonly holdsOnRefusal = false;
   readonly reportsUnreached: boolean = false;
   readonly undoesWithoutResult = true;
+  readonly #errors: StoredErrors;
 
-  constructor(private readonly records: StepRecords) {}
+  constructor(private readonly records: StepRecords) {
+    this.#errors = new StoredErrors(records);
+  }
 
   get isLike02(): boolean {
     return selectsVersion02();
@@ -43,17 +48,24 @@ export class LenientRules implements Rules {
     return isRefusal(error);
   }
 
-  failureNote(error: unknown): ErrorDetails {
-    return errorDetails(error, false);
+  failureNote(error: unknown, journal: Journal | undefined): ErrorDetails {
+    return this.#errors.store(error, journal);
   }
 
   /** The first run gets the original error. */
   errorOf({ record, listed, thrown }: FailedStep): () => unknown {
-    const onClassGuess = (name: string) => {
-      const guess = `a replay matches the error of step '${record.name}' with the class ${name} by its name`;
-      this.#adviseStrict(guess, `give the step errors: [${name}]`);
-    };
-    const error = thrown ? thrown.error : replayedError(record.error, record.note?.error, { step: record.name, listed, onLostRead() {}, onClassGuess });
+    if (thrown) return () => thrown.error;
+    const guessClass: Restoring['guessClass'] = (error, names, onMatch) =>
+      matchClassesByName(error, names, (name) => {
+        onMatch();
+        const guess = `a replay matches the error of step '${record.name}' with the class ${name} by its name`;
+        this.#adviseStrict(guess, `give the step errors: [${name}]`);
+      });
+    const lostReads = reportLostReads((path) => {
+      const fix = 'catch the error inside the step and return what the handler needs';
+      this.records.host.advise('lost', `the error of step '${record.name}' is stored without '${path}', so a replay reads undefined; ${fix}`);
+    });
+    const error = replayedError(record.error, this.#errors.load(record.note?.error), { listed, lostReads, guessClass });
     return () => error;
   }
 
