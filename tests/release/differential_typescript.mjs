@@ -62,17 +62,16 @@ async function advance(run) {
   return true;
 }
 
-/** `sequence` has the libraries that take turns, one attempt each. A single library keeps one worker throughout. */
-async function execute(sequence, names) {
-  const plan = sequence.join('-');
-  const { send } = processes.get(sequence[0]);
+/** The library `first` runs the first attempt, and then the libraries in `later` take turns, one attempt each. */
+async function execute({ plan, first, later }, names) {
+  const { send } = processes.get(first);
   const all = (await send('submit', plan, names)).map((id) => ({ id, effects: [], seen: new Set() }));
   for (const [index, name] of names.entries()) runs.set(`${plan}.${name}`, all[index]);
   const isAtRest = async () => (await Promise.all(all.map((run) => run.claimed || advance(run)))).every(Boolean);
-  if (sequence.length === 1) await send('serve', plan, names).then(() => until(isAtRest));
+  if (plan === first) await send('serve', plan, names).then(() => until(isAtRest));
   for (let round = 0; !all.every(({ outcome }) => outcome); round++) {
     assert.ok(round < 30, 'the tasks do not end');
-    const worker = processes.get(sequence[round % sequence.length]);
+    const worker = processes.get(round ? later[(round - 1) % later.length] : first);
     await worker.send('beginRound', plan, names);
     await until(isAtRest);
     await worker.send('endRound');
@@ -85,19 +84,27 @@ function observed(plan, name) {
   return { ...outcome, effects, seen: [...seen].sort() };
 }
 
-const sequences = [...libraries.map((library) => [library]), ...releases.flatMap((release) => [[release, 'tree'], ['tree', release]])];
-for (const sequence of sequences) {
-  test(sequence.join(' alternating with '), async (t) => {
-    const isRunnable = (name) => sequence.every((library) => libraries.indexOf(library) >= libraries.indexOf(firstRelease(name)));
+/** A library that runs alone keeps one worker throughout. */
+const plans = [
+  ...libraries.map((library) => ({ plan: library, first: library, later: [library] })),
+  ...releases.flatMap((release) => [
+    { plan: `${release}-then-tree`, first: release, later: ['tree'] },
+    { plan: `${release}-and-tree`, first: release, later: ['tree', release] },
+    { plan: `tree-and-${release}`, first: 'tree', later: [release, 'tree'] },
+  ]),
+];
+for (const { plan, first, later } of plans) {
+  test(plan, async (t) => {
+    const isRunnable = (name) => [first, ...later].every((library) => libraries.indexOf(library) >= libraries.indexOf(firstRelease(name)));
     const names = Object.keys(programs).filter(isRunnable);
-    await execute(sequence, names);
+    await execute({ plan, first, later }, names);
     for (const name of names) {
-      const [actual, expected] = [observed(sequence.join('-'), name), observed(firstRelease(name), name)];
-      if (sequence.join() === firstRelease(name)) {
+      const [actual, expected] = [observed(plan, name), observed(firstRelease(name), name)];
+      if (plan === firstRelease(name)) {
         const status = programs[name].fails ? 'failed' : 'completed';
         await t.test(`${name} has ${status}`, () => assert.equal(actual.status, status, actual.error));
-      } else if (sequence[0] === programs[name].brokenIn) {
-        await t.test(`${name} shows the known fault of ${sequence[0]}`, () => assert.notDeepEqual(actual, expected));
+      } else if (first === programs[name].brokenIn && later.includes(first)) {
+        await t.test(`${name} shows the known fault of ${first}`, () => assert.notDeepEqual(actual, expected));
       } else {
         await t.test(`${name} runs as on ${firstRelease(name)}`, () => assert.deepEqual(actual, expected));
       }

@@ -4,9 +4,8 @@
 //   see(name, value)    notes a value and its types, which must be the same in every replay
 //   echo                a child task that returns its payload, or fails if that has `fails`
 //
-// `since` is the first release that runs the program. `brokenIn` is a release that gives a wrong result for a task that
-// it has begun. With `fails`, the task is meant to fail. A wait for a signal gets `{ signal: NAME }` once the task has
-// suspended.
+// `since` is the first release that runs the program. `brokenIn` is a release that gives a wrong result when it replays its
+// own steps. With `fails`, the task is meant to fail. A wait for a signal gets `{ signal: NAME }` once the task has suspended.
 
 import * as overwatch from '@overwatch/client';
 import * as z from 'zod';
