@@ -260,8 +260,8 @@ function checkName(what: string, name: string): void {
 }
 
 /** @internal */
-export function checkSlots(slots: number): void {
+export function checkSlots(slots: number, name = 'slots'): void {
   if (!Number.isInteger(slots) || slots < 1 || slots > 10_000) {
-    throw new RangeError(`slots is ${inspect(slots)}; give an integer from 1 to 10000`);
+    throw new RangeError(`${name} is ${inspect(slots)}; give an integer from 1 to 10000`);
   }
 }

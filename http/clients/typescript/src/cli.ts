@@ -13,7 +13,8 @@ const USAGE = `Usage: overwatch-worker MODULE [OPTIONS]
 Runs the handlers of the App that MODULE exports as \`app\`. SIGTERM or Ctrl-C drains the worker; a second one ends the
 drain. Unless the app sets its own, OVERWATCH_URL, OVERWATCH_KEY and OVERWATCH_CA_FILE select the cluster.
 
-  --slots N                   concurrent attempts per task type (default: 10)
+  --slots N                   concurrent attempts per task type (default: the concurrency, or 10)
+  --concurrency N             concurrent attempts of all task types together (default: no limit)
   --prefetch N                attempts per task type to claim beyond the slots, for short tasks (default: 0)
   --task-type TYPE            run only this type; repeatable
   --subsystem NAME            run only this subsystem; repeatable
@@ -50,6 +51,7 @@ async function main(): Promise<void> {
   const flag = { type: 'boolean' } as const;
   const options = {
     slots: one,
+    concurrency: one,
     prefetch: one,
     'task-type': many,
     subsystem: many,
@@ -81,6 +83,7 @@ async function main(): Promise<void> {
       new Worker(app, {
         module,
         slots: values.slots === undefined ? undefined : Number(values.slots),
+        concurrency: values.concurrency === undefined ? undefined : Number(values.concurrency),
         prefetch: values.prefetch === undefined ? undefined : Number(values.prefetch),
         taskTypes: values['task-type'],
         subsystems: values.subsystem,

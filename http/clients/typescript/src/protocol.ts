@@ -8,14 +8,12 @@ import type { StopReason } from './context';
 import type { DirectEnd, DirectTerms } from './direct';
 import { ApiError, InvalidRequestError, messageOf, OutcomeUnknownError, UnavailableError } from './errors';
 import { encode } from './json';
+import { type Claim, noClaim, Slots } from './slots';
 import { type Settings, Transport } from './transport';
 
-const CLAIM_LIMIT = 1000;
 const CLAIM_WAIT_MS = 5000;
-const CLAIMS_PER_TYPE = 2; // in flight: the node serves one while handlers run the attempts of the other
-const SPLIT_SLOTS = 64; // from here on, each of those claims gets its share of the slots
 const LINGER_MS = 1; // the longest that outcomes wait for an earlier request with outcomes, whose claim may be idle
-const PREFETCH_WAIT_MS = 1000; // then a prefetched attempt is released; a node allows 2 s
+const WITHDRAW_MS = 100; // for the responses to withdrawn claims
 const HEARTBEAT_MS = 1000;
 const HEARTBEAT_ATTEMPTS = 2000;
 const REGISTER_MS = 6000;
@@ -24,6 +22,8 @@ const RETRY_MS = 250;
 const LEASE_MARGIN = 0.8; // the share of its lease after which an unconfirmed exclusive attempt is stopped
 const REQUEST_BYTES = 400_000; // a request is closed after this, to fit the default limit of nginx
 const TOO_OLD = 'the node is too old for this library: it has no POST /workers/sync; upgrade Overwatch';
+const OLD_TYPE_LIMIT = 64;
+const TOO_MANY_TYPES = 'upgrade the node to 0.5.0, or divide the types among workers with taskTypes (--task-type)';
 const NO_PREFETCH = 'running without prefetch: it needs a cluster with one partition and version 0.3.0 or later on every node';
 
 /** The body of `POST /workers`. */
@@ -54,22 +54,11 @@ interface Registration {
   prefetch?: number;
 }
 
-/** The capacity for one task type. */
-interface Lane {
-  slots: number;
-  /** Slots that neither hold an attempt nor are part of a claim. Prefetching makes it negative. */
-  free: number;
-  claims: number;
-  running: number;
-  /** The prefetched attempts, oldest first, each with the time at which it is released. */
-  waiting: Map<Attempt, number>;
-}
-
 /** What one request reports and claims. */
 interface Exchange {
   worker: string;
   finished: Attempt[];
-  claim: Map<string, number>;
+  claim: Claim;
 }
 
 const NOT_STARTED: Outcome = { message: 'not started', retryable: true };
@@ -79,7 +68,7 @@ const halves = <T>(items: T[]) => [items.slice(0, items.length >> 1), items.slic
 /** A worker's dealings with the cluster. Its attempts outlive registrations and nodes. */
 export class Session {
   readonly #transport: Transport;
-  readonly #lanes = new Map<string, Lane>();
+  readonly #slots: Slots;
   readonly #attempts = new Map<string, Attempt>();
   /** Attempts whose outcome is in no request. */
   readonly #unsent = new Set<Attempt>();
@@ -93,8 +82,7 @@ export class Session {
   #leaseMs = 0;
   #registered = false;
   #leaving = false;
-  #unfinished = 0; // attempts that run or wait for a slot
-  #claims = 0;
+  #withdrawing = false;
   #reports = 0; // requests with outcomes in flight
   #sendingOutcomes = false; // in a request without a claim
   #sendingLogs = false;
@@ -105,12 +93,11 @@ export class Session {
   constructor(
     settings: Settings,
     private readonly identity: Identity,
+    concurrency: number | undefined,
     private readonly listener: SessionListener,
   ) {
     this.#transport = new Transport(settings);
-    for (const [taskType, slots] of Object.entries(identity.types)) {
-      this.#lanes.set(taskType, { slots, free: slots, claims: 0, running: 0, waiting: new Map() });
-    }
+    this.#slots = new Slots(identity.types, concurrency);
     setMaxListeners(0, this.#abortClaims.signal);
   }
 
@@ -122,6 +109,7 @@ export class Session {
       this.#checkLeases();
       this.#checkDirect();
       this.#releaseWaiting(performance.now());
+      this.#checkClaims();
     }, 100);
     this.#sendHeartbeats();
   }
@@ -132,7 +120,7 @@ export class Session {
     this.#releaseWaiting(Number.POSITIVE_INFINITY);
     // This ends the waiting claims. Their responses may still bring attempts.
     if (this.#id && !(await this.#unregister(this.#id))) this.#abortClaims.abort();
-    while (this.#claims || this.#attempts.size) await sleep(5);
+    while (this.#slots.claims || this.#attempts.size) await sleep(5);
   }
 
   log(attempt: Attempt, entries: string[]): void {
@@ -142,7 +130,7 @@ export class Session {
 
   stop(attempt: Attempt, reason: StopReason): void {
     if (attempt.ended || attempt.stopReason === 'stale' || (attempt.stopReason && reason !== 'stale')) return;
-    if (this.#lane(attempt.assignment.taskType).waiting.has(attempt)) {
+    if (this.#slots.isWaiting(attempt)) {
       this.#release(attempt);
       return;
     }
@@ -154,20 +142,13 @@ export class Session {
 
   /** Frees the slot and queues the outcome. `hung` means that the handler still runs. */
   finish(attempt: Attempt, outcome: Outcome, hung = false): void {
-    const lane = this.#lane(attempt.assignment.taskType);
     attempt.end(outcome);
-    this.#unfinished--;
-    lane.free++;
-    if (!lane.waiting.delete(attempt)) lane.running--;
+    this.#slots.remove(attempt);
     // Handing it back would give its exclusive name away at once. This way the lease has to end first.
     if (hung && attempt.handBack && attempt.exclusive) this.#forget(attempt);
     else this.#unsent.add(attempt);
     this.#flushSoon();
-    if (lane.waiting.size && !this.#leaving) this.#startWaiting(lane);
-  }
-
-  #lane(taskType: string): Lane {
-    return this.#lanes.get(taskType) as Lane;
+    if (!this.#leaving) this.#startWaiting(performance.now());
   }
 
   #forget(attempt: Attempt): void {
@@ -213,7 +194,11 @@ export class Session {
       const options = { body: encode(identity), timeoutMs: REGISTER_MS };
       ({ body } = await this.#transport.request<Registration>('POST', '/workers', options));
     } catch (error) {
-      if (!(error instanceof ApiError && error.errors.some(({ message }) => message.startsWith('unknown field')))) throw error;
+      if (!(error instanceof ApiError)) throw error;
+      if (Object.keys(identity.types).length > OLD_TYPE_LIMIT && error.errors.some(({ field }) => field === '/types')) {
+        throw new ApiError(`${error.message}; ${TOO_MANY_TYPES}`, error.code, error.errors);
+      }
+      if (!error.errors.some(({ message }) => message.startsWith('unknown field'))) throw error;
       if (identity.prefetch) return this.#requestRegistration({ ...identity, prefetch: undefined }); // a node of 0.2.0
       throw new ApiError(TOO_OLD, 'unsupported');
     }
@@ -250,7 +235,7 @@ export class Session {
 
   /** Outcomes leave at once, unless others are in flight and running attempts could share the next request. */
   #flushSoon(): void {
-    if (this.#reports && this.#unfinished > this.#unsent.size) {
+    if (this.#reports && this.#slots.unfinished > this.#unsent.size) {
       this.#linger ??= setTimeout(() => this.#flush(), LINGER_MS).unref(); // such a timer is cheaper to clear
     } else if (!this.#flushQueued) {
       this.#flushQueued = true;
@@ -270,41 +255,42 @@ export class Session {
       finished.push(attempt);
       bytes += attempt.reportBytes;
     }
-    // Outcomes take the claims for their own types along. Idle types wait in a request of their own.
-    const claim = this.#reserve(new Set(finished.map((attempt) => attempt.assignment.taskType)));
-    if (claim.size || (finished.length && !this.#sendingOutcomes)) {
+    this.#checkClaims();
+    const mayClaim = this.#registered && !this.#leaving && !this.#withdrawing;
+    const ahead = this.#inherited.size ? 0 : this.#prefetch;
+    const claim = mayClaim ? this.#slots.claimAfter(finished, ahead) : noClaim();
+    if (claim.counts.size || (finished.length && !this.#sendingOutcomes)) {
       void this.#exchange(finished, claim);
       if (bytes > REQUEST_BYTES) this.#flushSoon();
     }
-    for (let others = this.#reserve(); others.size; others = this.#reserve()) void this.#exchange([], others);
+    if (!mayClaim) return;
+    for (let other = this.#slots.claimOthers(ahead); other; other = this.#slots.claimOthers(ahead)) void this.#exchange([], other);
   }
 
-  /**
-   * Moves the free slots of these task types into a claim. By default it takes all types, but a second claim only for
-   * a full share: a smaller one can wait for outcomes to take it along.
-   */
-  #reserve(taskTypes?: Iterable<string>): Map<string, number> {
-    const claim = new Map<string, number>();
-    const ahead = this.#inherited.size ? 0 : this.#prefetch;
-    for (const taskType of this.#registered && !this.#leaving ? (taskTypes ?? this.#lanes.keys()) : []) {
-      const lane = this.#lane(taskType);
-      const all = lane.slots + ahead;
-      const share = all < SPLIT_SLOTS ? all : Math.min(Math.ceil(all / CLAIMS_PER_TYPE), CLAIM_LIMIT);
-      const count = Math.min(lane.free + ahead, share);
-      if (count <= 0 || lane.claims >= CLAIMS_PER_TYPE || (!taskTypes && lane.claims && count < share)) continue;
-      claim.set(taskType, count);
-      lane.free -= count;
-      lane.claims++;
+  #checkClaims(): void {
+    if (this.#slots.shouldWithdraw && this.#registered && !this.#leaving && !this.#withdrawing) void this.#withdrawClaims();
+  }
+
+  /** Nothing is claimed meanwhile, so that the task types can share requests again afterwards. */
+  async #withdrawClaims(): Promise<void> {
+    this.#withdrawing = true;
+    try {
+      this.#applyStops(await this.#sync([',"withdraw":true']));
+      for (const end = performance.now() + WITHDRAW_MS; this.#slots.claims && performance.now() < end; ) await sleep(1);
+    } catch (error) {
+      this.#warn(`cannot withdraw the claims; retrying: ${messageOf(error)}`);
+      await sleep(RETRY_MS);
     }
-    return claim;
+    this.#withdrawing = false;
+    this.#flushSoon();
   }
 
-  async #exchange(finished: Attempt[], claim: Map<string, number>): Promise<void> {
+  async #exchange(finished: Attempt[], claim: Claim): Promise<void> {
     const exchange = this.#beginExchange(finished, claim);
     try {
       await this.#finishAndClaim(finished, claim);
     } catch (error) {
-      if (!claim.size || (error instanceof UnavailableError && !(error instanceof OutcomeUnknownError))) {
+      if (!claim.counts.size || (error instanceof UnavailableError && !(error instanceof OutcomeUnknownError))) {
         this.#warn(`a request for outcomes or claims failed; retrying: ${messageOf(error)}`);
       } else {
         // Also after a lost response: attempts that it carried occupy the slots of the old registration.
@@ -315,13 +301,12 @@ export class Session {
     this.#endExchange(exchange);
   }
 
-  #beginExchange(finished: Attempt[], claim: Map<string, number>): Exchange {
+  #beginExchange(finished: Attempt[], claim: Claim): Exchange {
     for (const attempt of finished) {
       this.#unsent.delete(attempt);
       attempt.sending = true;
     }
-    if (claim.size) this.#claims++;
-    else this.#sendingOutcomes = true;
+    if (!claim.counts.size) this.#sendingOutcomes = true;
     if (finished.length) this.#reports++;
     return { worker: this.#id, finished, claim };
   }
@@ -329,12 +314,8 @@ export class Session {
   #endExchange({ finished, claim }: Exchange): void {
     const unconfirmed = finished.filter((attempt) => !attempt.forgotten);
     if (unconfirmed.length) setTimeout(() => this.#sendAgain(unconfirmed), RETRY_MS);
-    for (const [taskType, count] of claim) {
-      this.#lane(taskType).free += count;
-      this.#lane(taskType).claims--;
-    }
-    if (claim.size) this.#claims--;
-    else this.#sendingOutcomes = false;
+    this.#slots.endClaim(claim);
+    if (!claim.counts.size) this.#sendingOutcomes = false;
     if (finished.length) this.#reports--;
     this.#flushSoon();
   }
@@ -354,14 +335,14 @@ export class Session {
     this.#flushSoon();
   }
 
-  async #finishAndClaim(finished: Attempt[], claim = new Map<string, number>()): Promise<void> {
+  async #finishAndClaim(finished: Attempt[], claim = noClaim()): Promise<void> {
     const waitMs = Math.round(Math.min(CLAIM_WAIT_MS, this.#leaseMs / 3));
     const members: string[] = [];
     for (const attempt of finished) members.push(members.length ? ',' : ',"finish":[', attempt.report(attempt.outcome).json);
     if (finished.length) members.push(']');
     let counts = '';
-    for (const [taskType, count] of claim) counts += `${counts && ','}"${taskType}":${count}`;
-    if (counts) members.push(`,"claim":{${counts}},"wait":${waitMs / 1000}`);
+    for (const [taskType, count] of claim.counts) counts += `${counts && ','}"${taskType}":${count}`;
+    if (counts) members.push(`,"claim":{${counts}},"wait":${claim.kind === 'turn' ? 0 : waitMs / 1000}`);
     const sentAt = performance.now();
     let reply: SyncReply;
     try {
@@ -374,10 +355,10 @@ export class Session {
       else this.#refuseOutcome(only, error.message);
       return;
     }
-    this.#applyReply(finished, reply, sentAt);
+    this.#applyReply(finished, claim, reply, sentAt);
   }
 
-  #applyReply(finished: Attempt[], reply: SyncReply, sentAt: number): void {
+  #applyReply(finished: Attempt[], claim: Claim, reply: SyncReply, sentAt: number): void {
     for (const [index, receipt] of reply.finished.entries()) {
       const sent = finished[index]; // receipts keep the order, unless one is left out
       const isSent = sent?.assignment.id === receipt.id && sent.assignment.token === receipt.token;
@@ -390,7 +371,7 @@ export class Session {
         if (message && !attempt.stopReason) this.#warn(message);
       }
     }
-    this.#accept(reply.attempts, sentAt);
+    this.#accept(claim, reply.attempts, sentAt);
     this.#applyStops(reply);
   }
 
@@ -405,43 +386,32 @@ export class Session {
   }
 
   /** The lease counts from the request, because the response may have been delayed. */
-  #accept(claimed: Claimed[], sentAt: number): void {
-    const releaseAt = performance.now() + PREFETCH_WAIT_MS;
+  #accept(claim: Claim, claimed: Claimed[], sentAt: number): void {
+    const now = performance.now();
+    claim.served = new Set();
     for (const fields of claimed) {
       const attempt = this.#add(fields, sentAt);
-      this.#lane(fields.task_type).waiting.set(attempt, releaseAt);
+      this.#slots.add(attempt, claim, now);
       if (this.#leaving || this.#mayBeReassigned(attempt)) this.#release(attempt);
     }
-    if (claimed.length) for (const lane of this.#lanes.values()) this.#startWaiting(lane);
+    if (claimed.length) this.#startWaiting(now);
   }
 
   #add(fields: Claimed, sentAt: number): Attempt {
     const attempt = new Attempt(fields, sentAt);
     this.#attempts.set(attempt.assignment.key, attempt);
-    this.#lane(fields.task_type).free--;
-    this.#unfinished++;
     return attempt;
   }
 
   // Attempts that have not begun
 
-  #startWaiting(lane: Lane): void {
-    const started: Attempt[] = [];
-    const now = performance.now();
-    for (const [attempt, releaseAt] of lane.waiting) {
-      if (lane.running >= lane.slots) break;
-      if (releaseAt <= now) continue;
-      lane.waiting.delete(attempt);
-      lane.running++;
-      started.push(attempt);
-    }
+  #startWaiting(now: number): void {
+    const started = this.#slots.start(now);
     if (started.length) this.listener.onAttempts(started, false);
   }
 
   #releaseWaiting(now: number): void {
-    for (const { waiting } of this.#lanes.values()) {
-      for (const [attempt, releaseAt] of waiting) if (releaseAt <= now) this.#release(attempt);
-    }
+    for (const attempt of this.#slots.overdue(now)) this.#release(attempt);
   }
 
   #release(attempt: Attempt): void {
@@ -452,16 +422,13 @@ export class Session {
   // Requests of the event loop; see `DirectPath`
 
   get directTerms(): DirectTerms | undefined {
-    if (!this.#registered || this.#leaving || this.#prefetch) return undefined;
+    if (!this.#registered || this.#leaving || this.#prefetch || this.#slots.isShared) return undefined;
     return { url: this.#transport.url, worker: this.#id, leaseMs: this.#leaseMs };
   }
 
   /** The event loop has sent these outcomes after `sentAt`, with a claim for all slots of the task type. */
   beginDirect(taskType: string, finished: Attempt[], sentAt: number): void {
-    const lane = this.#lane(taskType);
-    lane.free -= lane.slots;
-    lane.claims++;
-    this.#direct = { ...this.#beginExchange(finished, new Map([[taskType, lane.slots]])), sentAt, overdue: false };
+    this.#direct = { ...this.#beginExchange(finished, this.#slots.claimAll(taskType)), sentAt, overdue: false };
   }
 
   endDirect(taskType: string, end: DirectEnd): void {
@@ -472,10 +439,11 @@ export class Session {
       for (const attempt of direct.finished) this.#forget(attempt);
       // The event loop has their other fields.
       const add = (named: Named) => this.#add({ ...named, task_type: taskType, exclusive: false } as Claimed, direct.sentAt);
-      this.#lane(taskType).running += end.started.length;
-      this.listener.onAttempts(end.started.map(add), true);
+      const started = end.started.map(add);
+      for (const attempt of started) this.#slots.addRunning(attempt, direct.claim);
+      this.listener.onAttempts(started, true);
     } else if ('reply' in end) {
-      this.#applyReply(direct.finished, end.reply, direct.sentAt);
+      this.#applyReply(direct.finished, direct.claim, end.reply, direct.sentAt);
     } else {
       this.#registerAgain(direct.worker, end.error);
     }

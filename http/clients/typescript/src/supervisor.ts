@@ -23,6 +23,7 @@ export interface SupervisorConfig {
   results: SharedArrayBuffer;
   settings: Settings;
   identity: Identity;
+  concurrency: number | undefined;
   processTypes: string[];
   module: string;
   execArgv: string[];
@@ -41,6 +42,7 @@ export type FromSupervisor =
 
 class Supervisor implements SessionListener {
   readonly #running = new Map<string, { attempt: Attempt; timer?: NodeJS.Timeout }>();
+  readonly #processTypes: Set<string>;
   readonly #session: Session;
   readonly #processes: ProcessPool;
   readonly #results: SharedResults;
@@ -51,11 +53,12 @@ class Supervisor implements SessionListener {
   #draining = false;
 
   constructor(private readonly config: SupervisorConfig) {
-    this.#session = new Session(config.settings, config.identity, this);
+    this.#processTypes = new Set(config.processTypes);
+    this.#session = new Session(config.settings, config.identity, config.concurrency, this);
     this.#processes = new ProcessPool(config.module, config.execArgv, config.settings, (x) => this.#receive(x));
     this.#results = new SharedResults(config.results);
     this.#schedules = config.declared && new ScheduleKeeper(config.settings, config.declared, (x) => this.onWarning(x));
-    this.#directType = Object.keys(config.identity.types).find((type) => !config.processTypes.includes(type)) ?? '';
+    this.#directType = Object.keys(config.identity.types).find((type) => !this.#processTypes.has(type)) ?? '';
     config.port.on('message', (message: ToSupervisor) => this.#handle(message));
     setInterval(() => this.#collectResults(), COLLECT_MS);
   }
@@ -81,7 +84,7 @@ class Supervisor implements SessionListener {
     for (const attempt of attempts) {
       this.#running.set(attempt.assignment.key, { attempt });
       if (begun) continue;
-      if (this.config.processTypes.includes(attempt.assignment.taskType)) this.#processes.run(attempt.assignment);
+      if (this.#processTypes.has(attempt.assignment.taskType)) this.#processes.run(attempt.assignment);
       else assignments.push(attempt.assignment);
     }
     if (!assignments.length) return;
@@ -91,7 +94,7 @@ class Supervisor implements SessionListener {
   onStop({ assignment: { key, id, taskType } }: Attempt, reason: StopReason): void {
     const running = this.#running.get(key);
     if (!running) return;
-    if (this.config.processTypes.includes(taskType)) {
+    if (this.#processTypes.has(taskType)) {
       if (reason === 'stale') this.#processes.kill(key); // another worker may be about to run the task
       else this.#processes.stop(key, reason);
       running.timer ??= setTimeout(() => this.#processes.kill(key), KILL_MS);

@@ -16,8 +16,10 @@ import type { FromSupervisor, SupervisorConfig, ToSupervisor } from './superviso
 import type { Duration } from './types';
 
 export interface WorkerOptions {
-  /** Concurrent attempts of each task type that does not set its own, 1 to 10,000. Default: 10. */
+  /** Concurrent attempts of each task type that does not set its own, 1 to 10,000. Default: `concurrency`, or 10. */
   slots?: number;
+  /** Concurrent attempts of all task types together, 1 to 10,000. Types with waiting tasks take turns. Default: no limit. */
+  concurrency?: number;
   /**
    * How many attempts of each task type to claim beyond its slots, 0 to 1,000. It speeds up tasks that take milliseconds.
    * An attempt that finds no free slot within 1 s is handed back. Default: 0.
@@ -47,6 +49,7 @@ export interface WorkerOptions {
 }
 
 const SIGNALS = ['SIGTERM', 'SIGINT'];
+const MAX_TYPES = 1000;
 
 /** Runs an app's handlers. A worker can be started once. Background errors go to the app's `onError`. */
 export class Worker {
@@ -62,13 +65,19 @@ export class Worker {
   #failure: unknown;
 
   constructor(app: App, options: WorkerOptions = {}) {
-    const { slots = 10, taskTypes = [...app.types.keys()], subsystems = [], labels, memoryMb, module } = options;
+    const { concurrency, slots = concurrency ?? 10, taskTypes = [...app.types.keys()], subsystems = [], labels, memoryMb, module } = options;
+    if (concurrency !== undefined) checkSlots(concurrency, 'concurrency');
     checkSlots(slots);
     const { prefetch = 0 } = options;
     if (!Number.isInteger(prefetch) || prefetch < 0 || prefetch > 1000) {
       throw new RangeError(`prefetch is ${inspect(prefetch)}; give an integer from 0 to 1000`);
     }
     if (!taskTypes.length) throw new TypeError('the worker has no task types; import the modules that define them');
+    const count = new Set(taskTypes).size;
+    if (count > MAX_TYPES) {
+      const fix = 'divide them among workers with taskTypes (--task-type)';
+      throw new RangeError(`the worker has ${count} task types and the limit is ${MAX_TYPES}; ${fix}`);
+    }
     const unknown = taskTypes.filter((type) => !app.types.has(type));
     if (unknown.length) throw new TypeError(`the app has no task type ${unknown}; it has ${[...app.types.keys()]}`);
     const processTypes = taskTypes.filter((type) => app.types.get(type)?.process);
@@ -77,7 +86,8 @@ export class Worker {
     }
     const lease = options.lease === undefined ? undefined : Math.round(milliseconds('lease', options.lease)) / 1000;
     const resources = memoryMb === undefined ? undefined : { memory_mb: memoryMb };
-    const types = Object.fromEntries(taskTypes.map((type) => [type, app.types.get(type)?.slots ?? slots]));
+    const slotsOf = (type: string) => Math.min(app.types.get(type)?.slots ?? slots, concurrency ?? Number.POSITIVE_INFINITY);
+    const types = Object.fromEntries(taskTypes.map((type) => [type, slotsOf(type)]));
     const name = options.name ?? `${hostname()}-${process.pid}`;
     this.#app = app;
     this.#client = app.client;
@@ -85,6 +95,7 @@ export class Worker {
     this.#config = {
       settings: app.client.connection.settings,
       identity: { name, types, subsystems, lease, labels, resources, prefetch: prefetch || undefined },
+      concurrency,
       processTypes,
       module: module ? moduleUrl(module) : '',
       execArgv: childExecArgv(),
