@@ -193,15 +193,16 @@ describe('with a node', { concurrency: 8 }, () => {
       const all = new AggregateError([new RangeError('first')], 'all', { cause: Object.assign(new Error('inner'), { stderr: page.slice(-3000) }) });
       const error = await ctx.step('get', throwing(Object.assign(all, { response: { data: page } }))).catch((caught) => caught);
       const huge = await ctx.step('run', throwing(Object.assign(new GatewayError(), { stdout: page.repeat(9) }))).catch((caught) => caught);
+      const plain = await ctx.step('ask', throwing({ page })).catch((caught) => caught);
       await ctx.waitForSignal('go');
-      const kept = [error.response.data.length, error.errors.map(String), error.cause.stderr.length];
+      const kept = [plain.page.length, error.response.data.length, error.errors.map(String), error.cause.stderr.length];
       return [...kept, huge instanceof GatewayError, 'stdout' in huge, typeof huge.stdout];
     };
     const { task } = await deploy(t, 'large-errors', define, { strict: false });
     const handle = await task.submit();
     await suspended(handle, 'signal:go');
     await handle.signal('go');
-    assert.deepEqual(await handle.result(), [20_000, ['RangeError: first'], 3000, true, false, 'undefined']);
+    assert.deepEqual(await handle.result(), [20_000, 20_000, ['RangeError: first'], 3000, true, false, 'undefined']);
     assert.equal((await warnings(handle)).filter((text) => text.includes("step 'run' is stored without 'stdout'")).length, 1);
   });
 

@@ -13,7 +13,9 @@ const MEMBER_BYTES = 64 << 10;
 const MARK_BYTES = 192 << 10; // with the cause and the members of an `AggregateError`
 const MAX_MARKS = 32; // of one task, whose results and marks share a limit of 64 MiB
 
-const isComplete = ({ lost, partial, cause }: ErrorDetails): boolean => !lost?.length && !partial && (!cause || isComplete(cause.details));
+function isComplete({ members, lost, partial, cause }: ErrorDetails): boolean {
+  return members !== undefined && !lost?.length && !partial && (!cause || isComplete(cause.details));
+}
 
 /** A worker of version 0.4.0 would fail the task when its handler reads a property that these lists name. */
 function withoutLists({ lost: _lost, partial: _partial, cause, ...details }: ErrorDetails): ErrorDetails {
