@@ -5,8 +5,9 @@ import { ChildFailedError } from './errors';
 import { encode } from './json';
 import { outputOf, readValue } from './schemas';
 import { type Arguments, areSame, argumentsOf } from './step-arguments';
+import { batches } from './step-batches';
 import { ReplayError } from './step-errors';
-import { batches, type StepRecords, type StoredStep } from './step-records';
+import type { StepRecords, StoredStep } from './step-records';
 import type { Call, Condition } from './step-scheduler';
 import type { TaskSpec } from './types';
 

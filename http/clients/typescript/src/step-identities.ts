@@ -5,8 +5,7 @@ import { inspect } from 'node:util';
 import { ReplayError } from './step-errors';
 import { checkName } from './step-names';
 import type { StoredStep } from './step-records';
-import type { Naming } from './step-rules';
-import type { Identity, Scheduler } from './step-scheduler';
+import type { Identity, Naming, Replay } from './step-rules';
 
 const ITEM_NAME_BYTES = 240; // it leaves room for the index of a map's member
 const HASH_DIGITS = 32;
@@ -27,7 +26,7 @@ export class Identities implements Naming {
   /** The labels of those that have none. */
   readonly #withoutItem = new Set<string>();
 
-  constructor(private readonly scheduler: Scheduler) {}
+  constructor(private readonly replay: Replay) {}
 
   learn({ kind, name, note }: StoredStep): void {
     if (note?.base === undefined) this.#withoutItem.add(`${kind}:${name}`);
@@ -46,7 +45,7 @@ export class Identities implements Naming {
       throw new ReplayError(`this task has step '${given}' with and without an item; ${fix}`);
     }
     const exact = hasItem || kind === 'run' || kind === 'child';
-    if (exact && this.scheduler.names.isTaken(`${kind}:${name}`)) {
+    if (exact && this.replay.names.isTaken(`${kind}:${name}`)) {
       const fix = 'give each call its own item, such as { item: order.id }';
       const limit = 'Use a counter only for rounds, never for the position in a list that may change';
       throw new ReplayError(`step '${name}' is called twice; ${fix}. ${limit}`);

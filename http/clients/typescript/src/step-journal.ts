@@ -2,7 +2,8 @@
 // A sequence of successful steps has only one possible order, and so has no entries.
 
 import { encode } from './json';
-import { batches, type StepRecords } from './step-records';
+import { batches } from './step-batches';
+import type { StoredStep } from './stored-step';
 
 /** The share of a gap between two orders that a call takes if a deploy has added it there. */
 const INSERTED_SHARE = 1 / 4096;
@@ -28,6 +29,14 @@ export interface Entry {
   detail?: string;
 }
 
+/** The part of `StepRecords` that the journal needs. */
+interface JournalRecords {
+  readonly extended: boolean;
+  readonly writingPreamble: boolean;
+  get(kind: 'mark', name: string): StoredStep | undefined;
+  write(name: string, writes: readonly string[]): Promise<void>;
+}
+
 export class Journal {
   /** Whether no effect may start, and the attempt may not suspend, before the changes are durable. */
   urgent = false;
@@ -44,7 +53,7 @@ export class Journal {
   #writes: string[] = [];
   #marks = 0;
 
-  constructor(private readonly records: StepRecords) {
+  constructor(private readonly records: JournalRecords) {
     this.expect(this.readMarks());
   }
 

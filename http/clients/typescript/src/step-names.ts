@@ -5,19 +5,11 @@ import { inspect } from 'node:util';
 import { NonRetryableError } from './errors';
 import type { Entry, Journal } from './step-journal';
 import { NAME_BYTES } from './step-records';
+import type { Branches } from './step-rules';
 
 export function checkName(given: string, name = given): void {
   if (typeof given === 'string' && given && Buffer.byteLength(name) <= NAME_BYTES) return;
   throw new NonRetryableError(`a step's name is ${inspect(name)}; give a string of 1 to ${NAME_BYTES} bytes`);
-}
-
-/** Tells apart concurrent branches that share a name. `first` is `KIND:GIVEN`, the label of that name's first call. */
-export interface Branches {
-  /** Returns the caller's branch if it matters. `isTagged` is whether the next entry of the family has a tag. */
-  branchOfCaller(first: string, isTagged: boolean, inTurn: boolean): number | undefined;
-  /** Returns the labels of the branch's stored calls, in their order. */
-  labelsOf(first: string, branch: number): readonly string[];
-  tag(first: string, entry: Entry, branch: number): void;
 }
 
 export class StepNames {

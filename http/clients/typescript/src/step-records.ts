@@ -5,60 +5,16 @@ import type { Assignment } from './attempt';
 import type { Context } from './context';
 import { ConflictError, InvalidRequestError, NonRetryableError, NotFoundError } from './errors';
 import { encode } from './json';
-import type { ErrorDetails } from './step-failures';
+import { batches, WRITE_BYTES, WRITE_STEPS } from './step-batches';
 import type { Rules } from './step-rules';
-import type { StepKind, StepStatus, TaskSpec } from './types';
+import type { Note, RecordKind, StoredStep } from './stored-step';
+import type { TaskSpec } from './types';
 
 export const NAME_BYTES = 256;
-export const WRITE_STEPS = 1000;
-export const WRITE_BYTES = 400_000; // a write is closed after this, to fit the default limit of nginx
 
 const RECORD_BYTES = 400; // an estimate of a record in memory, without its result
 
-export type RecordKind = StepKind | 'mark';
-
-/** What this library keeps with a record. */
-export interface Note {
-  /** Of a call with an item: its name without the item. */
-  base?: string;
-  /** That call is `waitForFirst`. */
-  first?: boolean;
-  /** Of a step that will be tried again: its failed tries, and the sleep in front of the next. */
-  tries?: number;
-  pause?: { name: string; seconds: number; endsAt?: number };
-  error?: ErrorDetails;
-  /** Of a step with an undo: every try threw an error that does not suggest a lost response. */
-  refused?: boolean;
-  /** The fingerprint of a child's type and payload. */
-  args?: string;
-  /** The codec values in that payload whose form varies, and the fingerprint of the rest. */
-  varying?: { rest: string; values: unknown[] };
-}
-
-/** A step with the API's field names. */
-export interface StoredStep {
-  number: number;
-  kind: RecordKind;
-  name: string;
-  status: StepStatus;
-  started_at?: string;
-  finished_at?: string | null;
-  result?: unknown;
-  child?: string;
-  signal?: string;
-  position?: number;
-  error?: string;
-  /** Whether the handler has moved past this failure. */
-  final?: boolean;
-  note?: Note;
-  undo?: string;
-  in_doubt?: boolean;
-  /** Of a step: its function may be running until then. */
-  until?: string | null;
-  undone_at?: string | null;
-  /** A test has supplied the result, so no earlier attempt made this call. */
-  supplied?: boolean;
-}
+export type { Note, RecordKind, StoredStep };
 
 /** The reply to a write has only `steps`. */
 export interface StepPage {
@@ -107,9 +63,6 @@ export const labelOf = ({ kind, name }: { kind: string; name: string }): string 
 
 /** Whether an attempt has stored the record for a call of the handler. */
 export const isCall = ({ kind, supplied }: StoredStep): boolean => kind !== 'signal' && kind !== 'mark' && !supplied;
-
-/** Whether every try of the step was refused. */
-export const wasRefused = (record: StoredStep): boolean => record.status === 'failed' && record.note?.refused === true;
 
 /** Returns `name` with `suffix`, shortened in the middle so that it stays a valid name. */
 export function derivedName(name: string, suffix: string): string {
@@ -316,19 +269,4 @@ export class StepRecords {
       throw new NonRetryableError(`the node refused ${subject}: ${cause.message}`, { cause });
     }
   }
-}
-
-/** Splits JSON texts into lists that each fit one write. */
-export function* batches(writes: readonly string[]): Generator<string[]> {
-  let batch: string[] = [];
-  let bytes = 0;
-  for (const write of writes) {
-    if (batch.length === WRITE_STEPS || bytes > WRITE_BYTES) {
-      yield batch;
-      [batch, bytes] = [[], 0];
-    }
-    batch.push(write);
-    bytes += Buffer.byteLength(write);
-  }
-  if (batch.length) yield batch;
 }

@@ -4,17 +4,42 @@ import type { ErrorClass } from './context';
 import type { NonRetryableError } from './errors';
 import type { ReplayError } from './step-errors';
 import type { ErrorDetails } from './step-failures';
-import type { Journal } from './step-journal';
-import type { Branches } from './step-names';
-import type { StoredStep } from './step-records';
-import type { Identity, Scheduler } from './step-scheduler';
+import type { Entry, Journal } from './step-journal';
+import type { StoredStep } from './stored-step';
 
-/** Names the calls of one run of a handler from its top. */
+/** One run of a handler from its top. */
+export interface Replay {
+  /** Whether it runs no step and writes nothing. */
+  readonly dry: boolean;
+  readonly names: { isTaken(label: string): boolean };
+  readonly listener: { onMismatch(error: ReplayError): void };
+  /** The next call is refused with it. */
+  refusal: ReplayError | undefined;
+}
+
+export interface Identity {
+  readonly name: string;
+  /** Whether the name is final. Otherwise a repeated one is numbered. */
+  readonly exact?: boolean;
+  /** If the name includes an item: the name without it. */
+  readonly base?: string;
+}
+
+/** Names the calls of one `Replay`. */
 export interface Naming {
   /** Notes a record that another attempt has stored. */
   learn(record: StoredStep): void;
   /** Throws if the mode does not allow the call. */
   take(kind: string, given: string, item: unknown): Identity;
+}
+
+/** Tells apart concurrent branches that share a name. `first` is `KIND:GIVEN`, the label of that name's first call. */
+export interface Branches {
+  /** Returns the caller's branch if it matters. `isTagged` is whether the next entry of the family has a tag. */
+  branchOfCaller(first: string, isTagged: boolean, inTurn: boolean): number | undefined;
+  /** Returns the labels of the branch's stored calls, in their order. */
+  labelsOf(first: string, branch: number): readonly string[];
+  tag(first: string, entry: Entry, branch: number): void;
 }
 
 /** A step whose last try has failed. */
@@ -45,7 +70,7 @@ export interface Rules {
   /** Whether `undo` also runs for a step that has no result. */
   readonly undoesWithoutResult: boolean;
 
-  naming(scheduler: Scheduler): Naming;
+  naming(replay: Replay): Naming;
   /** Returns what tells apart the concurrent branches that share a name, if they may. */
   branches(journal: Journal): Branches | undefined;
 
@@ -54,7 +79,7 @@ export interface Rules {
   /** Returns what the step's record keeps of an error. After the last try, `journal` takes further writes. */
   failureNote(error: unknown, journal: Journal | undefined): ErrorDetails;
   /** Returns the function that yields the handler's error at the delivery. Throws `ReplayError` if no replay could. */
-  errorOf(step: FailedStep, scheduler: Scheduler): () => unknown;
+  errorOf(step: FailedStep, replay: Replay): () => unknown;
   /** Whether the next attempt repeats a failed call that the handler has moved past, and whose error has then ended it. */
   repeatsRethrown(label: string): boolean;
   /** Whether the error of an `undo` that got no result means that there was nothing to undo. */

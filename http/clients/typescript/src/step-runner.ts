@@ -9,8 +9,9 @@ import { encode } from './json';
 import { checkSchema, readValue, writeValue } from './schemas';
 import type { Backoffs } from './step-backoffs';
 import { StepTimeoutError, stepErrorText } from './step-errors';
-import { derivedName, NAME_BYTES, type Note, type StepRecords, type StoredStep, wasRefused } from './step-records';
+import { derivedName, NAME_BYTES, type Note, type StepRecords, type StoredStep } from './step-records';
 import { type Call, endOf, type Outcome, type Scheduler } from './step-scheduler';
+import { wasRefused } from './stored-step';
 import { shorten } from './text';
 
 const RESULT_BYTES = 1 << 20;

@@ -6,6 +6,7 @@ import { type Entry, Journal } from './step-journal';
 import { StepNames } from './step-names';
 import { type Audience, WaitPromise } from './step-races';
 import { isCall, labelOf, type StepRecords, type StoredStep } from './step-records';
+import type { Identity, Replay } from './step-rules';
 
 const GRACE_MS = 1000; // for a recorded call that the handler has not made yet
 const PATIENT_GRACE_MS = 30_000; // if the handler awaited something else in front of that call
@@ -33,14 +34,6 @@ export interface Condition {
   announce(): Promise<void>;
   /** Reads the state again, if that is cheaper than `announce`. */
   poll?(): Promise<void>;
-}
-
-export interface Identity {
-  readonly name: string;
-  /** Whether the name is final. Otherwise a repeated one is numbered. */
-  readonly exact?: boolean;
-  /** If the name includes an item: the name without it. */
-  readonly base?: string;
 }
 
 export interface Call {
@@ -96,7 +89,7 @@ function graceMs({ lagMs = 0, interrupts }: Partial<Entry> = {}): number {
   return interrupts || lagMs > NO_LAG_MS ? PATIENT_GRACE_MS + 2 * lagMs : GRACE_MS;
 }
 
-export class Scheduler {
+export class Scheduler implements Replay {
   readonly journal: Journal;
   closed = false;
   /** Whether the handler is repeating code that an earlier attempt has run. */

@@ -5,8 +5,7 @@ import { ReplayError, rememberOriginal } from './step-errors';
 import { type ErrorDetails, errorDetails, replayedError, unlistedClass } from './step-failures';
 import { Identities } from './step-identities';
 import { refuseLostReads } from './step-lost-reads';
-import type { FailedStep, Naming, Rules } from './step-rules';
-import type { Scheduler } from './step-scheduler';
+import type { FailedStep, Naming, Replay, Rules } from './step-rules';
 
 export const STRICT_MARK = 'strict';
 
@@ -20,8 +19,8 @@ export class StrictRules implements Rules {
   readonly reportsUnreached = true;
   readonly undoesWithoutResult = false;
 
-  naming(scheduler: Scheduler): Naming {
-    return new Identities(scheduler);
+  naming(replay: Replay): Naming {
+    return new Identities(replay);
   }
 
   branches(): undefined {
@@ -37,16 +36,16 @@ export class StrictRules implements Rules {
   }
 
   /** The first run gets the replay's error. One of a class that is not listed may only end the attempt. */
-  errorOf({ record: { name: step, error: text, note }, listed, thrown }: FailedStep, scheduler: Scheduler): () => unknown {
-    const unlisted = scheduler.dry ? undefined : unlistedClass(note?.error, listed);
+  errorOf({ record: { name: step, error: text, note }, listed, thrown }: FailedStep, replay: Replay): () => unknown {
+    const unlisted = replay.dry ? undefined : unlistedClass(note?.error, listed);
     const problem = `the handler goes on after step '${step}' threw ${text}`;
     const refusal = unlisted === undefined ? undefined : new ReplayError(`${problem}; give the step errors: [${unlisted}]`);
     if (refusal && !thrown) throw refusal;
-    const lostReads = refuseLostReads(step, (lost) => scheduler.listener.onMismatch(lost));
+    const lostReads = refuseLostReads(step, (lost) => replay.listener.onMismatch(lost));
     const error = refusal ? thrown?.error : replayedError(text, note?.error, { listed, lostReads });
     if (error instanceof Error && thrown?.error instanceof Error) rememberOriginal(error, thrown.error);
     return () => {
-      scheduler.refusal ??= refusal;
+      replay.refusal ??= refusal;
       return error;
     };
   }

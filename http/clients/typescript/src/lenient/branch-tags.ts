@@ -2,7 +2,7 @@
 // Their journal entries are therefore tagged with the branch, which only the asynchronous stack trace reveals.
 
 import type { Entry, Journal } from '../step-journal';
-import type { Branches } from '../step-names';
+import type { Branches } from '../step-rules';
 
 const STACK_FRAMES = 50;
 

@@ -3,7 +3,7 @@
 
 import { describe } from '../context';
 import { causesOf } from '../step-errors';
-import { type StoredStep, wasRefused } from '../step-records';
+import { type StoredStep, wasRefused } from '../stored-step';
 
 const UNANSWERED = /connect|time(d)? ?out|deadline|network|socket|unavailable|abort|^E(CONN|PIPE|HOST|NET)|^UND_ERR/i;
 

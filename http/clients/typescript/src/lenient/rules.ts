@@ -3,9 +3,8 @@
 import { NonRetryableError } from '../errors';
 import { type ErrorDetails, type Restoring, replayedError } from '../step-failures';
 import type { Journal } from '../step-journal';
-import type { Branches } from '../step-names';
 import type { StepRecords, StoredStep } from '../step-records';
-import type { FailedStep, Naming, Rules } from '../step-rules';
+import type { Branches, FailedStep, Naming, Rules } from '../step-rules';
 import { BranchTags } from './branch-tags';
 import { matchClassesByName } from './class-names';
 import { selectsVersion02 } from './compatibility';

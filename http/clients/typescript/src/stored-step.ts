@@ -1,0 +1,52 @@
+// The record of a step, as the node stores it.
+
+import type { ErrorDetails } from './step-failures';
+import type { StepKind, StepStatus } from './types';
+
+export type RecordKind = StepKind | 'mark';
+
+/** What this library keeps with a record. */
+export interface Note {
+  /** Of a call with an item: its name without the item. */
+  base?: string;
+  /** That call is `waitForFirst`. */
+  first?: boolean;
+  /** Of a step that will be tried again: its failed tries, and the sleep in front of the next. */
+  tries?: number;
+  pause?: { name: string; seconds: number; endsAt?: number };
+  error?: ErrorDetails;
+  /** Of a step with an undo: every try threw an error that does not suggest a lost response. */
+  refused?: boolean;
+  /** The fingerprint of a child's type and payload. */
+  args?: string;
+  /** The codec values in that payload whose form varies, and the fingerprint of the rest. */
+  varying?: { rest: string; values: unknown[] };
+}
+
+/** A step with the API's field names. */
+export interface StoredStep {
+  number: number;
+  kind: RecordKind;
+  name: string;
+  status: StepStatus;
+  started_at?: string;
+  finished_at?: string | null;
+  result?: unknown;
+  child?: string;
+  signal?: string;
+  position?: number;
+  error?: string;
+  /** Whether the handler has moved past this failure. */
+  final?: boolean;
+  note?: Note;
+  undo?: string;
+  in_doubt?: boolean;
+  /** Of a step: its function may be running until then. */
+  until?: string | null;
+  undone_at?: string | null;
+  /** A test has supplied the result, so no earlier attempt made this call. */
+  supplied?: boolean;
+}
+
+/** Whether every try of the step was refused. */
+export const wasRefused = (record: StoredStep): boolean => record.status === 'failed' && record.note?.refused === true;
