@@ -3,6 +3,7 @@
 import { inspect } from 'node:util';
 import type { ErrorClass } from './context';
 import { NonRetryableError, OverwatchError } from './errors';
+import { printed } from './text';
 
 /**
  * The handler's calls do not match the stored ones, or could not be replayed. The handler cannot catch it. It holds a
@@ -22,8 +23,23 @@ export class StepTimeoutError extends OverwatchError {
 
 const MAX_CAUSES = 1000;
 
+const originals = new WeakMap<object, unknown>();
+
+/** Notes that a handler gets `error` in place of the one that its step threw. */
+export function rememberOriginal(error: Error, original: Error): void {
+  error.stack = original.stack;
+  originals.set(error, original);
+}
+
+/** Returns what the step itself threw, if the handler got `error` in its place. It has more for logs and middleware. */
+export const originalError = (error: unknown): unknown => originals.get(error as object) ?? error;
+
 /** Returns `Name [CODE]: message`, as Node.js prints errors. The name is that of the closest class among `listed`. */
 export function stepErrorText(error: unknown, listed: readonly ErrorClass[] = []): string {
+  return printed(() => textOf(error, listed));
+}
+
+function textOf(error: unknown, listed: readonly ErrorClass[]): string {
   if (!(error instanceof Error)) return inspect(error);
   let closest: ErrorClass | undefined;
   for (const type of listed) {

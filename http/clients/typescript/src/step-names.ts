@@ -3,9 +3,9 @@
 
 import { inspect } from 'node:util';
 import { NonRetryableError } from './errors';
-import type { BranchTags } from './lenient/branch-tags';
 import type { Entry, Journal } from './step-journal';
 import { NAME_BYTES } from './step-records';
+import type { Branches } from './step-rules';
 
 export function checkName(given: string, name = given): void {
   if (typeof given === 'string' && given && Buffer.byteLength(name) <= NAME_BYTES) return;
@@ -20,7 +20,7 @@ export class StepNames {
   constructor(
     private readonly journal: Journal,
     private readonly isOpen: (label: string) => boolean,
-    private readonly tags: BranchTags | undefined,
+    private readonly tags: Branches | undefined,
   ) {}
 
   isTaken(label: string): boolean {

@@ -5,60 +5,16 @@ import type { Assignment } from './attempt';
 import type { Context } from './context';
 import { ConflictError, InvalidRequestError, NonRetryableError, NotFoundError } from './errors';
 import { encode } from './json';
-import type { ErrorDetails } from './step-failures';
-import type { StepKind, StepStatus, TaskSpec } from './types';
+import { batches, WRITE_BYTES, WRITE_STEPS } from './step-batches';
+import type { Rules } from './step-rules';
+import type { Note, RecordKind, StoredStep } from './stored-step';
+import type { TaskSpec } from './types';
 
 export const NAME_BYTES = 256;
-export const WRITE_STEPS = 1000;
-export const WRITE_BYTES = 400_000; // a write is closed after this, to fit the default limit of nginx
 
 const RECORD_BYTES = 400; // an estimate of a record in memory, without its result
-const STRICT_MARK = '{"kind":"mark","name":"strict","result":1}';
 
-export type RecordKind = StepKind | 'mark';
-
-/** What this library keeps with a record. */
-export interface Note {
-  /** Of a call with an item: its name without the item. */
-  base?: string;
-  /** That call is `waitForFirst`. */
-  first?: boolean;
-  /** Of a step that will be tried again: its failed tries, and the sleep in front of the next. */
-  tries?: number;
-  pause?: { name: string; seconds: number; endsAt?: number };
-  error?: ErrorDetails;
-  /** Of a step with an undo: every try threw an error that does not suggest a lost response. */
-  refused?: boolean;
-  /** The fingerprint of a child's type and payload. */
-  args?: string;
-  /** The codec values in that payload whose form varies, and the fingerprint of the rest. */
-  varying?: { rest: string; values: unknown[] };
-}
-
-/** A step with the API's field names. */
-export interface StoredStep {
-  number: number;
-  kind: RecordKind;
-  name: string;
-  status: StepStatus;
-  started_at?: string;
-  finished_at?: string | null;
-  result?: unknown;
-  child?: string;
-  signal?: string;
-  position?: number;
-  error?: string;
-  /** Whether the handler has moved past this failure. */
-  final?: boolean;
-  note?: Note;
-  undo?: string;
-  in_doubt?: boolean;
-  /** Of a step: its function may be running until then. */
-  until?: string | null;
-  undone_at?: string | null;
-  /** A test has supplied the result, so no earlier attempt made this call. */
-  supplied?: boolean;
-}
+export type { Note, RecordKind, StoredStep };
 
 /** The reply to a write has only `steps`. */
 export interface StepPage {
@@ -108,11 +64,6 @@ export const labelOf = ({ kind, name }: { kind: string; name: string }): string 
 /** Whether an attempt has stored the record for a call of the handler. */
 export const isCall = ({ kind, supplied }: StoredStep): boolean => kind !== 'signal' && kind !== 'mark' && !supplied;
 
-/** Tells the developer that the library has inferred something for a lenient handler, and what strict mode asks for. */
-export function adviseStrict(host: StepHost, guess: string, form: string): void {
-  host.advise('strict', `${guess}; set strict: true on the task or app, and ${form}`);
-}
-
 /** Returns `name` with `suffix`, shortened in the middle so that it stays a valid name. */
 export function derivedName(name: string, suffix: string): string {
   const bytes = Buffer.from(name + suffix);
@@ -126,8 +77,6 @@ export class StepRecords {
   /** The prefix of the idempotency keys. */
   scope: string;
   loaded: boolean;
-  /** Whether the handler asks for strict steps. */
-  wantsStrict = false;
   /** Returns the writes that must precede the next one. */
   takePreamble: () => string[] = () => [];
   readonly #stored = new Map<string, StoredStep>();
@@ -139,7 +88,6 @@ export class StepRecords {
   #readUpTo = 0;
   #highestNumber = 0;
   #total: number | undefined;
-  #strict: boolean | undefined;
   #writing: Promise<void> | undefined;
   #writingPreamble = false;
   /** Why a preamble was not stored. Nothing may be written after that. */
@@ -149,6 +97,7 @@ export class StepRecords {
     readonly host: StepHost,
     public assignment: Assignment,
     readonly store: StepStore,
+    private readonly mode: { rulesOf(records: StepRecords): Rules },
   ) {
     this.extended = assignment.stepsProtocol >= 2;
     this.scope = assignment.id;
@@ -169,12 +118,8 @@ export class StepRecords {
     return this.size * RECORD_BYTES + this.#resultBytes;
   }
 
-  /** A task keeps the mode of its first write. Until its records are loaded, it counts as lenient. */
-  get strict(): boolean {
-    if (this.#strict !== undefined || !this.loaded) return this.#strict ?? false;
-    if (this.get('mark', 'strict')) this.#strict = true;
-    else if (this.wantsStrict) this.#strict = this.extended && this.all().every((x) => x.kind === 'signal' || x.supplied);
-    return this.#strict ?? false;
+  get rules(): Rules {
+    return this.mode.rulesOf(this);
   }
 
   get(kind: RecordKind, name: string): StoredStep | undefined {
@@ -254,7 +199,8 @@ export class StepRecords {
     while (this.#queue.length) {
       // After a stop nothing starts, and the node may accept only the outcome of a begun step.
       const preamble = this.host.stopped ? [] : this.takePreamble();
-      if (this.strict && !this.get('mark', 'strict')) preamble.unshift(STRICT_MARK);
+      const { mark } = this.rules;
+      if (mark && !this.get('mark', mark)) preamble.unshift(encode({ kind: 'mark', name: mark, result: 1 }));
       const parts = this.#queue.splice(0, this.host.stopped ? 1 : this.#partsThatFit());
       this.#writingPreamble = preamble.length > 0;
       await this.#writeParts(preamble, parts);
@@ -323,19 +269,4 @@ export class StepRecords {
       throw new NonRetryableError(`the node refused ${subject}: ${cause.message}`, { cause });
     }
   }
-}
-
-/** Splits JSON texts into lists that each fit one write. */
-export function* batches(writes: readonly string[]): Generator<string[]> {
-  let batch: string[] = [];
-  let bytes = 0;
-  for (const write of writes) {
-    if (batch.length === WRITE_STEPS || bytes > WRITE_BYTES) {
-      yield batch;
-      [batch, bytes] = [[], 0];
-    }
-    batch.push(write);
-    bytes += Buffer.byteLength(write);
-  }
-  if (batch.length) yield batch;
 }

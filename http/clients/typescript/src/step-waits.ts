@@ -10,7 +10,7 @@ import { type ChildRef, type Children, childResult } from './step-children';
 import { ReplayError } from './step-errors';
 import { checkName } from './step-names';
 import { type Receipt, type SignalWaits, signalWaits } from './step-races';
-import { adviseStrict, derivedName, labelOf, type Note, type StepRecords, type StoredStep } from './step-records';
+import { derivedName, labelOf, type Note, type StepRecords, type StoredStep } from './step-records';
 import { type Call, type Condition, endOf, type Outcome, type Scheduler } from './step-scheduler';
 import type { Duration } from './types';
 
@@ -28,8 +28,14 @@ interface WaitWrite {
 /** Waits until the condition is met. `isNew` means that no earlier attempt has stored what it waits for. */
 export type Await = (call: Call, condition: Condition, isNew: boolean) => Promise<boolean>;
 
+const NEGATIVE = /^-\d*\.?\d+(e[-+]?\d+)?(ms|s|min|m|h|d|w)$/;
 const NEVER: Condition = { met: () => false, announce: async () => {} };
 const ONE_PLACE = 'wait for it in one place, with a timeout or ctx.waitForFirst';
+
+/** A negative duration, such as the time until a moment that has passed, does not wait. */
+function timerOf(name: string, duration: Duration): Duration {
+  return NEGATIVE.test(checkDuration(name, duration)) ? '0ms' : duration;
+}
 
 function noteOf({ kind, base }: Call): Note | undefined {
   return base === undefined ? undefined : { base, first: kind === 'first' || undefined };
@@ -85,13 +91,13 @@ export class Waits implements SignalWaits {
   }
 
   async sleep(call: Call, duration: Duration): Promise<Outcome | undefined> {
-    const write = { kind: 'sleep', name: call.name, duration: checkDuration('duration', duration), note: noteOf(call) } as const;
+    const write = { kind: 'sleep', name: call.name, duration: timerOf('duration', duration), note: noteOf(call) } as const;
     return this.#single(call, write, (record) => ({ record, read: () => {} }));
   }
 
   async signal(call: Call, signal: string, { timeout, schema }: SignalOptions): Promise<Outcome | undefined> {
     checkSchema('schema', schema);
-    const duration = timeout === undefined ? undefined : checkDuration('timeout', timeout);
+    const duration = timeout === undefined ? undefined : timerOf('timeout', timeout);
     return this.#single(call, { ...this.#waitWrite(call, call.name, signal), duration }, (record) => {
       if (record.status === 'completed') return { record, read: () => this.#receive(call, signal, record, schema) };
       return { record, failed: [record], read: () => Promise.reject(new SignalTimeoutError(signal)) };
@@ -161,7 +167,7 @@ export class Waits implements SignalWaits {
       return this.#waitWrite(call, nameFor('wait', `[${signal}]`), signal);
     });
     if (timeout !== undefined) {
-      const duration = checkDuration('timeout', timeout);
+      const duration = timerOf('timeout', timeout);
       waits.push({ kind: 'sleep', name: nameFor('sleep', '[timeout]'), duration, note: noteOf(call) });
     }
     return { waits, children: children.map(refOf), stored };
@@ -198,9 +204,7 @@ export class Waits implements SignalWaits {
     for (const [other, open] of signals.length ? this.#undelivered : []) {
       const shared = other.setAsideAt === undefined && open.find(({ signal = '' }) => signals.includes(signal))?.signal;
       if (!shared) continue;
-      const problem = `two waits for the signal '${shared}' are open at once`;
-      if (this.records.strict) throw new ReplayError(`${problem}; ${ONE_PLACE}`);
-      adviseStrict(this.records.host, `${problem}, so one signal goes to both`, ONE_PLACE);
+      this.records.rules.tolerate(`two waits for the signal '${shared}' are open at once`, 'one signal goes to both', ONE_PLACE);
       break;
     }
     this.#undelivered.set(call, writes);
@@ -219,8 +223,8 @@ export class Waits implements SignalWaits {
 
   async #receive(call: Call, signal: string, record: StoredStep, schema?: Schema): Promise<unknown> {
     const { result = null, position = 1 } = record;
-    const { strict } = this.records;
-    if (strict && this.#delivered.has(`${position}:${signal}`)) {
+    const { rules } = this.records;
+    if (!rules.sharesSignals && this.#delivered.has(`${position}:${signal}`)) {
       throw new ReplayError(`two waits for the signal '${signal}' were open at once, and got the same one; ${ONE_PLACE}`);
     }
     this.#last = { call, signal, position, before: this.#received.get(signal) ?? 0 };
@@ -228,9 +232,7 @@ export class Waits implements SignalWaits {
     try {
       return await readValue(structuredClone(result), 'data', schema);
     } catch (cause) {
-      const problem = `the signal '${signal}' is invalid: ${describe(cause)}`;
-      if (!strict) throw new NonRetryableError(problem, { cause });
-      throw new ReplayError(`${problem}; it stays queued, so deploy code that accepts it and retry the task`, { cause });
+      throw rules.invalidSignal(`the signal '${signal}' is invalid: ${describe(cause)}`, cause);
     }
   }
 

@@ -3,12 +3,20 @@
 
 import { describe } from '../context';
 import { causesOf } from '../step-errors';
-import type { StoredStep } from '../step-records';
+import { type StoredStep, wasRefused } from '../stored-step';
 
 const UNANSWERED = /connect|time(d)? ?out|deadline|network|socket|unavailable|abort|^E(CONN|PIPE|HOST|NET)|^UND_ERR/i;
 
 /** Whether nothing in the error, or in those that it wraps, suggests a request whose outcome is unknown. */
 export function isRefusal(error: unknown): boolean {
+  try {
+    return suggestsNoLostResponse(error);
+  } catch {
+    return false; // one of its getters has thrown
+  }
+}
+
+function suggestsNoLostResponse(error: unknown): boolean {
   for (const each of causesOf(error)) {
     const { name, code, message, status, statusCode, response, constructor: type } = Object(each);
     if ([name, code, type?.name, message].some((text) => typeof text === 'string' && UNANSWERED.test(text))) return false;
@@ -17,9 +25,6 @@ export function isRefusal(error: unknown): boolean {
   }
   return true;
 }
-
-/** Whether every try of the step was refused. */
-export const wasRefused = (record: StoredStep): boolean => record.status === 'failed' && record.note?.refused === true;
 
 /** Whether the step's undo, which has thrown `error`, may be skipped. */
 export const maySkipUndo = (record: StoredStep, error: unknown): boolean =>
