@@ -15,8 +15,9 @@
 #   tests/run.sh --release       builds the packages; runs the whole-node tests and kill -9 rounds on their binary, and
 #                                hundreds of new simulation seeds
 #   tests/run.sh --release FILE  the same with an existing overwatch package (.deb) or binary
-#   tests/run.sh --release --previous BINARY   also upgrades a cluster of the previous release, node by node, and runs that
-#                                release's library tests and examples against the new libraries and node
+#   tests/run.sh --release --previous BINARY   also upgrades a cluster of the previous release, node by node, runs that
+#                                release's library tests and examples against the new libraries and node, and compares
+#                                the libraries with those of earlier releases
 #   tests/run.sh ... -- A        passes A to CTest, for example: tests/run.sh --dev actors -- -R SchedulerTest
 #
 # Options can be combined. The tests without sanitizers run first, and their summary is repeated at the end.
@@ -164,6 +165,8 @@ run_release() (
     python3 -B "$root/tests/cluster/upgrade_test.py" "$previous_file" "$node"
     say "library tests and examples of $("$previous_file" --version)"
     python3 -B "$root/tests/release/previous_programs.py" "$previous_file" "$node" "$root/.build/once"
+    say "the same handlers on the Python libraries of the releases and of the tree"
+    /usr/bin/python3 -B "$root/tests/release/differential_python.py" "$node" # this interpreter has pydantic
   fi
   say "the wheel and the npm package"
   "$root/tests/clients/typescript/run.sh" pack "$work/typescript"
@@ -270,7 +273,7 @@ main() {
   ((${#steps[@]} > 0)) || steps=(once)
   [[ -z $previous_file ]] || has release || reject "--previous needs --release"
 
-  if has tidy || has format || has lint || [[ ${CI:-} == true ]]; then
+  if has tidy || has format || has lint || [[ -n $previous_file || ${CI:-} == true ]]; then
     "$root/config/install_packages.sh" tidy
   else
     "$root/config/install_packages.sh" tests

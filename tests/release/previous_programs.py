@@ -35,12 +35,17 @@ def identify(binary: Path) -> tuple[str, str]:
     return report["version"], report["commit"]
 
 
+def unpack(commit: str, tree: Path, *paths: str) -> None:
+    """Writes the files of a commit, or only those below `paths`."""
+    archive = subprocess.run(["git", "-C", ROOT, "archive", commit, *paths], stdout=subprocess.PIPE, check=False)
+    if archive.returncode != 0:
+        sys.exit(f"the commit {commit} of an earlier release is not in this clone; fetch the full history")
+    subprocess.run(["tar", "--extract", "--directory", tree], input=archive.stdout, check=True)
+
+
 def assemble_tree(commit: str, tree: Path) -> None:
     """Unpacks the commit and replaces its libraries with those of the working tree."""
-    archive = subprocess.run(["git", "-C", ROOT, "archive", commit], stdout=subprocess.PIPE, check=False)
-    if archive.returncode != 0:
-        sys.exit(f"the previous binary reports the commit {commit}, which is not in this clone; fetch the full history")
-    subprocess.run(["tar", "--extract", "--directory", tree], input=archive.stdout, check=True)
+    unpack(commit, tree)
     shutil.rmtree(tree / "http/clients")
     built = shutil.ignore_patterns("node_modules", "dist", "build", "__pycache__")
     shutil.copytree(ROOT / "http/clients", tree / "http/clients", ignore=built)
