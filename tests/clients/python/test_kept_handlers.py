@@ -122,26 +122,28 @@ class KeptHandlersTest(NodeTestCase):
         handle.signal("go", 1)
         self.assertEqual((handle.result(WAIT), self.runs), (1, [1, 2]))
 
-    def test_a_lenient_handler_is_kept_only_for_children_unless_the_worker_opts_in(self):
-        self.app = overwatch.App(self.node.url, timeout=WAIT)
-        child = self.app.task("kept.child")(lambda ctx: ctx.sleep("slow", 0.1))
+    def test_a_lenient_handler_is_replayed_unless_it_or_its_worker_asks(self):
+        for strict, keep_alive, waiting_handlers, is_kept in (
+            (False, None, None, False),
+            (False, True, None, True),
+            (False, None, 5, True),
+            (True, False, 5, False),
+        ):
+            app = overwatch.App(self.node.url, timeout=WAIT, strict=strict)
+            child = app.task("kept.child")(lambda ctx, parent: eventually(lambda: is_waiting(parent)))
 
-        @self.task
-        def parent(ctx):
-            try:
-                ctx.call("child", child.spec())
-                ctx.wait_for_signal("go")
-            finally:
-                self.runs.append("unwound")
+            def is_waiting(parent):
+                return self.client.handle(parent).info()["waits_for"]
 
-        for waiting_handlers, unwinds in ((None, 2), (5, 1)):
+            @app.task("kept.parent", keep_alive=keep_alive)
+            def parent(ctx, child=child):
+                self.runs.append(ctx.attempt)
+                ctx.call("child", child.spec(ctx.id))
+
             self.runs.clear()
-            with overwatch.Worker(self.app, lease=WAIT, waiting_handlers=waiting_handlers):
-                handle = parent.submit()
-                eventually(lambda x=handle: "go" in str(x.info()["waits_for"]))
-                handle.signal("go")
-                handle.result(WAIT)
-            self.assertEqual(len(self.runs), unwinds)
+            with overwatch.Worker(app, lease=WAIT, waiting_handlers=waiting_handlers):
+                parent.submit().result(WAIT)
+            self.assertEqual(self.runs, [1] if is_kept else [1, 2])
 
     def test_middleware_wraps_a_whole_loop_of_a_strict_task_or_after_an_opt_in(self):
         for strict, waiting_handlers in ((True, None), (False, 5)):

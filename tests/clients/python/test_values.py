@@ -2,15 +2,20 @@
 
 from __future__ import annotations
 
+import copy
 import enum
 import json
+import os
+import pickle
 import uuid
+from collections import ChainMap, Counter, OrderedDict, defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from fractions import Fraction
 from typing import Annotated, Any, Generic, Literal, NamedTuple, NewType, TypedDict, TypeVar
+from unittest import mock
 from zoneinfo import ZoneInfo
 
 from support import WAIT, NodeTestCase, TestCase, overwatch
@@ -77,6 +82,14 @@ class Stamp(NamedTuple):
 
 class Row(TypedDict):
     id: uuid.UUID
+
+
+class ByNumber(dict[int, T]):
+    pass
+
+
+class Prices(ByNumber[Decimal]):
+    pass
 
 
 class Sku(str):
@@ -147,6 +160,31 @@ class ConversionTest(ConversionCase):
         ]:
             with self.subTest(case[0]):
                 self.check(*case)
+
+    def test_every_annotated_mapping_keeps_the_type_of_its_keys(self):
+        mappings = [Counter[int], OrderedDict[int, int], defaultdict[int, int], ChainMap[int, int], ByNumber]
+        for annotation in [*mappings, ByNumber[int], Counter[int] | None]:
+            with self.subTest(annotation):
+                self.check(annotation, Counter({7: 2}), {"7": 2}, {7: 2})
+        self.check(Counter[uuid.UUID], Counter([ID]), {str(ID): 1}, {ID: 1})
+        self.check(Prices, Prices({7: Decimal(2)}), {"7": "2"}, {7: Decimal(2)})
+        self.check(Counter, Counter([7]), {"7": 1}, {"7": 1})
+
+    def test_a_set_keeps_its_order_in_copies_and_is_plain_in_a_pickle(self):
+        names = list("abcdefghij")
+        for cls in (set, frozenset):
+            app, task, arrived = echo_task(cls[str])
+            run_task(app, task.spec(cls(names)))
+            [value] = arrived
+            self.assertEqual([list(x) for x in (value, copy.copy(value), copy.deepcopy(value))], [names] * 3)
+            self.assertEqual((type(loaded := pickle.loads(pickle.dumps(value))), loaded), (cls, cls(names)))
+
+    def test_a_lenient_program_for_0_3_gets_plain_sets(self):
+        self.enter(mock.patch.dict(os.environ, OVERWATCH_COMPAT="0.3"))
+        self.check(set[str], {"a", "b"}, ["a", "b"])
+        app, task, arrived = echo_task(set[str], strict=True)
+        run_task(app, task.spec(set("abcdefghij")))
+        self.assertEqual("".join(arrived[0]), "abcdefghij")
 
     def test_a_repeated_hour_keeps_its_instant(self):
         second = datetime(2030, 10, 27, 2, 30, fold=1, tzinfo=ZoneInfo("Europe/Berlin"))

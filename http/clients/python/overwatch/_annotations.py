@@ -9,6 +9,7 @@ import logging
 import sys
 import typing
 import uuid
+from collections import Counter
 from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from datetime import date, datetime
 from types import SimpleNamespace
@@ -57,6 +58,19 @@ def field_types(annotation: Any) -> Mapping[str, Any]:
     types = _class_annotations(cls)
     arguments = dict(zip(getattr(cls, "__parameters__", ()), get_args(annotation), strict=False))
     return {name: _substitute(x, arguments) for name, x in types.items()} if arguments else types
+
+
+def mapping_types(annotation: Any) -> tuple[Any, Any]:
+    """Returns the annotations of the keys and the values, also for `Counter[int]` or a subclass of `dict[int, str]`."""
+    cls, arguments = get_origin(annotation) or annotation, get_args(annotation)
+    if cls is Counter:
+        return (*arguments, Any)[0], Any
+    for base in vars(cls).get("__orig_bases__", cls.__bases__):
+        if isinstance(origin := get_origin(base) or base, type) and issubclass(origin, Mapping):
+            variables = getattr(cls, "__parameters__", None) or getattr(base, "__parameters__", ())
+            if variables or not arguments:
+                return mapping_types(_substitute(base, dict(zip(variables, arguments, strict=False))))
+    return (arguments[0], arguments[1]) if len(arguments) == 2 else (Any, Any)
 
 
 def underlying(annotation: Any) -> Any:

@@ -22,12 +22,15 @@ from ._annotations import parameter_types, return_type
 from ._async_client import AsyncClient, AsyncTaskHandle
 from ._bridge import run_inline
 from ._client import Client, TaskHandle
-from ._compat import is_like_0_2, resolve_strict
+from ._compat import is_before_0_4, is_like_0_2, resolve_strict
 from ._context import Context
-from ._kept_handlers import DEFAULT_LIMIT, KeptWaits
+from ._kept_handlers import DEFAULT_LIMIT
 from ._schedules import Missed, Overlap, definition
 from ._spec import TaskOptions, TaskSpec, check_options
+from ._step_errors import RetryOn
 from ._submitter import task_id
+from ._unset_fields import has_models
+from ._unset_nulls import as_sent, null_members
 from ._values import in_mode, keeps_json, plain_text, to_json_as
 
 if TYPE_CHECKING:
@@ -44,6 +47,7 @@ Rule = TypeVar("Rule", bound=Callable[[], Iterable[TaskSpec] | None])
 Rollback = Callable[[Context, BaseException], object]
 
 _TASK_TYPE = re.compile(r"[a-z0-9_.-]{1,64}")
+_ATTEMPTS_WITH_RETRY_ON = 4
 _APP_NAME = re.compile(r"[a-z0-9_-]{1,64}")
 
 
@@ -106,6 +110,9 @@ class _FunctionHandler(Handler):
 
     def execute(self, ctx: Context) -> Any:
         payload = ctx.payload if self._takes_payload else {}
+        if ctx._unset_entry and not is_before_0_4():
+            annotations = self._types.converted(payload, ctx._steps.is_strict)
+            payload = as_sent(ctx._unset_entry, ctx.task_type, payload, annotations)
         return self._function(ctx, **self._types.convert(payload, ctx._steps.restore))
 
     @property
@@ -130,6 +137,8 @@ class Registration:
     handlers: list[Handler]
     interval: float | None = None  # seconds; set for rules
     strict: bool | None = None  # None: as the app
+    keep_alive: bool | None = None  # None: if it is strict, or the worker asks
+    retry_on: RetryOn | None = None  # None: every exception
 
 
 class Task(Generic[P, R]):
@@ -181,9 +190,14 @@ class Task(Generic[P, R]):
         spec = TaskSpec(self.task_type, **self._options)
         is_strict = self._app._is_strict(self.task_type)
         spec._annotations = self._types.converted(payload, is_strict) if self._types.converts else {}
-        spec._payload = (None if spec._annotations else plain_text(payload)) or self._types.convert(
-            payload, lambda x, annotation, what: to_json_as(x, in_mode(annotation, is_strict), what, omits_unset=True)
-        )
+
+        def encode(omits_unset: bool) -> dict[str, Any]:
+            return self._types.convert(payload, lambda x, y, z: to_json_as(x, in_mode(y, is_strict), z, omits_unset))
+
+        spec._payload = (None if spec._annotations else plain_text(payload)) or encode(omits_unset=is_strict)
+        if spec._annotations and not is_strict and has_models():
+            if nulls := {x for x in null_members(spec.payload) if len(x) > 1}:
+                spec._unset = nulls.difference(null_members(encode(omits_unset=True)))
         spec._result_type = in_mode(self._types.result, is_strict)
         spec._declares_type = True
         return spec
@@ -222,7 +236,6 @@ class App:
     client: Client
     async_client: AsyncClient
     _waiting_handlers = DEFAULT_LIMIT
-    _own_middleware = 0  # how many are the library's
 
     def __init__(
         self,
@@ -271,6 +284,8 @@ class App:
         process: bool = False,
         rollback: Rollback | None = None,
         strict: bool | None = None,
+        keep_alive: bool | None = None,
+        retry_on: RetryOn | None = None,
         cron: str | None = None,
         interval: float | timedelta | None = None,
         time_zone: str | None = None,
@@ -287,6 +302,8 @@ class App:
         process: bool = False,
         rollback: Rollback | None = None,
         strict: bool | None = None,
+        keep_alive: bool | None = None,
+        retry_on: RetryOn | None = None,
         cron: str | None = None,
         interval: float | timedelta | None = None,
         time_zone: str | None = None,
@@ -300,16 +317,21 @@ class App:
         a child process that can be killed. `slots` is the number of concurrent attempts per worker (1 to 10,000).
         `rollback` is called like `Handler.rollback`. `options` are the defaults for submits through the `Task`.
         With `cron` or `interval`, the task also runs on a schedule, without arguments; see `schedule`.
-        `strict` replaces the app's setting for the steps of this type.
+        `strict` replaces the app's setting for the steps of this type. `keep_alive` decides whether a handler with
+        many steps stays in memory while its task waits; by default a strict one does.
+        With `retry_on`, an exception of any other class fails the task at once, and `max_attempts` defaults to 4.
         """
         if callable(task_type):
             return self.task()(task_type)
+        if retry_on is not None and "max_attempts" not in {**options, **options.get("retry", {})}:
+            options["retry"] = {**options.get("retry", {}), "max_attempts": _ATTEMPTS_WITH_RETRY_ON}
 
         def register(function: Callable[Concatenate[C, P], R]) -> Task[P, R]:
             task = Task(self, task_type or function.__name__, function).options(**options)
             on_loop = inspect.iscoroutinefunction(function)
             handler = _FunctionHandler(function, rollback)
-            self._register(task.task_type, Registration(slots, process, on_loop, [handler], strict=strict))
+            registration = Registration(slots, process, on_loop, [handler], None, strict, keep_alive, retry_on)
+            self._register(task.task_type, registration)
             if any(x is not None for x in (cron, interval, time_zone, missed, overlap)):
                 try:
                     spec = cast("Task[..., R]", task).spec()
@@ -408,11 +430,10 @@ class App:
         strict = self._types[task_type].strict if task_type in self._types else None
         return self._strict if strict is None else strict
 
-    def _kept_waits(self, task_type: str) -> KeptWaits | None:
-        """A kept handler delays its `finally` blocks and middleware, which a program accepts with strict mode."""
-        if self._is_strict(task_type):
-            return "all"
-        return "children" if len(self._middleware) <= self._own_middleware else None
+    def _keeps_alive(self, task_type: str, keeps_all: bool) -> bool:
+        """A kept handler does not run its top again, and delays its `finally` blocks. So a program has to ask."""
+        asked = self._types[task_type].keep_alive
+        return (keeps_all or self._is_strict(task_type)) if asked is None else asked
 
     def _process_setup(self) -> tuple[str, str, Any] | None:
         """Returns a module, its function and a JSON argument that give a child process the state of this one."""
@@ -427,6 +448,12 @@ class App:
             check_slots(registration.slots)
         if registration.strict is not None:
             resolve_strict(registration.strict)
+        if not isinstance(registration.keep_alive, bool | None):
+            raise TypeError(f"keep_alive of {task_type!r} must be True or False, not {registration.keep_alive!r}")
+        if (retry_on := registration.retry_on) is not None:
+            classes = retry_on if isinstance(retry_on, tuple) else (retry_on,)
+            if not all(isinstance(x, type) and issubclass(x, BaseException) for x in classes):
+                raise TypeError(f"retry_on of {task_type!r} is {retry_on!r}; give an exception class or a tuple of them")
         self._types[task_type] = registration
 
 

@@ -17,12 +17,18 @@ from ._step_function import policy_of
 from ._step_history import StepStore
 from ._step_names import Item
 from ._steps import Child, First, Steps
+from ._unset_nulls import CONTEXT_KEY
 from ._values import to_json
 
 T = TypeVar("T")
 Undo = Callable[[Any], object] | Callable[[], object]
 
 current_context: ContextVar[Context | None] = ContextVar("overwatch_context", default=None)
+
+
+class _Stopping(threading.Event):
+    def __bool__(self) -> bool:
+        return self.is_set()
 
 
 class Context:
@@ -51,14 +57,15 @@ class Context:
         self.priority: str = attempt["priority"]
         self.tags: list[str] = attempt["tags"]
         self.payload: dict[str, Any] = attempt["payload"]
-        self.context: dict[str, str] = attempt["context"]
+        self.context: dict[str, str] = dict(attempt["context"])
         """The task's `context` option: user ids, trace ids and the like."""
+        self._unset_entry = self.context.pop(CONTEXT_KEY, "")
         self.parents: list[dict[str, Any]] = attempt["parents"]
         """`name`, `id`, `status` and `result` of each task that this one depends on."""
         self.timeout: float = attempt["limit"]
         """Seconds that this attempt may take, counted from its start."""
-        self.stopping = threading.Event()
-        """Set when the attempt must stop. A value that the handler returns after that is discarded."""
+        self.stopping: threading.Event = _Stopping()
+        """Set, and true, when the attempt must stop. A value that the handler returns after that is discarded."""
         self.stop_reason: str | None = None
         """`cancelled`, `timeout`, `deadline`, `shutdown`, or `stale` if the worker no longer holds the attempt."""
         self.rolling_back = bool(attempt.get("rollback_of"))

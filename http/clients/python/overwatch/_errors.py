@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import traceback
 from collections.abc import Mapping, Sequence
 from datetime import timedelta
 from typing import Any
@@ -127,14 +128,23 @@ class Suspended(BaseException):
 
 def message_of(error: BaseException) -> str:
     try:
-        return str(error)
-    except Exception:
+        return str.__str__(str(error))  # not a subclass, whose methods might raise too
+    except BaseException:
         return ""
+
+
+def traceback_of(error: BaseException) -> str:
+    """Never raises. If the error or one of its causes cannot be printed, it has only the error's own frames."""
+    try:
+        return "".join(traceback.format_exception(error)).rstrip()
+    except BaseException:
+        frames = traceback.format_tb(vars(BaseException)["__traceback__"].__get__(error))
+        return "".join(["Traceback (most recent call last):\n", *frames, describe(error)])
 
 
 def describe(error: BaseException) -> str:
     text = message_of(error)
-    if text and isinstance(error, OverwatchError):
+    if text and issubclass(type(error), OverwatchError):
         return text
     return f"{type(error).__name__}: {text}" if text else type(error).__name__
 

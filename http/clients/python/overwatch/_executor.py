@@ -15,7 +15,6 @@ import signal
 import socket
 import threading
 import time
-import traceback
 from collections import deque
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from typing import Any
@@ -23,13 +22,13 @@ from typing import Any
 from . import _channel
 from ._app import App, Handler, _FunctionHandler, import_app
 from ._async_client import AsyncClient
-from ._attempt import failure, key_of, members
+from ._attempt import key_of
 from ._bridge import call_any, run_inline, wait_at_most
 from ._context import Context, current_context
-from ._errors import ConversionError, NonRetryableError, RetryAfterError, describe
-from ._kept_handlers import KeptHandlers, KeptWaits, Stay
+from ._errors import ConversionError, NonRetryableError, describe
+from ._kept_handlers import KeptHandlers, Stay
 from ._log_capture import capture_logging as capture_logging
-from ._step_errors import leaves
+from ._outcomes import outcome_of, suspension
 from ._step_place import inside
 from ._step_rollback import roll_back
 from ._step_writer import StepWriter
@@ -126,8 +125,7 @@ class _Run:
 class _Keeper:
     """The `Keeper` of one handler. It has only the key of its run, so that it forms no reference cycle."""
 
-    def __init__(self, executor: Executor, key: str, waits: KeptWaits) -> None:
-        self.waits = waits
+    def __init__(self, executor: Executor, key: str) -> None:
         self._executor = executor
         self._key = key
 
@@ -228,10 +226,9 @@ class Executor:
                     self._runs[key] = kept
                     continue
             run = self._runs[key] = _Run(key, Context(attempt, functools.partial(self._send_report, key), self._steps))
-            waits: KeptWaits | None = "all" if self._keeps_all else self._app._kept_waits(run.ctx.task_type)
-            if waits:
-                run.ctx._steps.keeper = _Keeper(self, key, waits)
             try:
+                if self._app._keeps_alive(run.ctx.task_type, self._keeps_all):
+                    run.ctx._steps.keeper = _Keeper(self, key)
                 if self._app._types[run.ctx.task_type].on_loop:
                     on_loop.append(run)
                     continue
@@ -251,7 +248,7 @@ class Executor:
             stay = run.stay = self._kept.offer(run.ctx.id, run, records, size)
         if stay:
             del self._runs[key]
-            self._send_outcome("done", key, True, _suspension(time.monotonic() - run.started_at).decode())
+            self._send_outcome("done", key, True, suspension(time.monotonic() - run.started_at).decode())
         return stay
 
     def _resume(self, attempt: Mapping[str, Any]) -> None:
@@ -299,8 +296,7 @@ class Executor:
     def _serve_thread(self) -> None:
         while run := self._waiting.get():
             outcome = contextvars.Context().run(self._run_in_thread, run)
-            self._idle_threads.append(None)
-            self._report(run, outcome)
+            self._report(run, outcome, lambda: self._idle_threads.append(None))
             del run, outcome  # an idle thread must not keep a payload alive
         self._waiting.put(None)
 
@@ -319,43 +315,17 @@ class Executor:
         except BaseException as error:  # including SystemExit
             return error
 
-    def _report(self, run: _Run, outcome: bytes | BaseException) -> None:
+    def _report(self, run: _Run, outcome: bytes | BaseException, on_idle: Callable[[], None] = lambda: None) -> None:
+        """`on_idle` is called when no more code of the application runs, and before the next attempt can arrive."""
         if run.stay:
+            on_idle()
             self._end_stay(run, run.stay)
             return
-        ctx = run.ctx
-        seconds = time.monotonic() - run.started_at
-        if ctx._steps.suspended:  # even if middleware has caught it
-            encoded = _suspension(seconds)
-        elif isinstance(outcome, bytes):
-            encoded = b'"result":%s,"execution_time":%.6f' % (outcome, seconds)
-        elif _waits_for_limit(ctx, outcome):
-            message = shorten("; ".join(map(describe, leaves(outcome))))
-            encoded = members({"status": "released", "message": message, "execution_time": round(seconds, 6)})
-        else:
-            errors = list(leaves(outcome))
-            message = shorten("; ".join(map(describe, errors)))
-            if ctx.stop_reason and isinstance(outcome, asyncio.CancelledError):
-                message = f"stopped: {ctx.stop_reason}"
-                _logger.info("attempt %d of task %s (%s) was %s", ctx.attempt, ctx.name, ctx.id, message)
-            else:
-                ctx.log("".join(traceback.format_exception(outcome)).rstrip(), level="error")
-                _logger.warning("attempt %d of task %s (%s) failed: %s", ctx.attempt, ctx.name, ctx.id, message)
-            delays = [error.delay for error in errors if isinstance(error, RetryAfterError)]
-            delay = {"retry_after": max(delays)} if delays else {}
-            retryable = not any(isinstance(error, NonRetryableError) for error in errors)
-            encoded = failure(message, retryable=retryable, execution_time=round(seconds, 6), **delay)
+        ctx, registration = run.ctx, self._app._types.get(run.ctx.task_type)
+        encoded = outcome_of(ctx, outcome, time.monotonic() - run.started_at, registration and registration.retry_on)
         del self._runs[run.key]
-        self._send_outcome("done", run.key, ctx._steps.suspended or isinstance(outcome, bytes), encoded.decode())
-
-
-def _waits_for_limit(ctx: Context, error: BaseException) -> bool:
-    """Whether the attempt is released. Without a hold on its limit, the task would start again at once."""
-    return ctx._has_held_limit and not ctx.stop_reason and all(isinstance(x, RetryAfterError) for x in leaves(error))
-
-
-def _suspension(seconds: float) -> bytes:
-    return b'"status":"suspended","execution_time":%.6f' % seconds
+        on_idle()
+        self._send_outcome("done", run.key, ctx._steps.suspended or type(outcome) is bytes, encoded.decode())
 
 
 def _set_async_exception(thread: int, exception: type[BaseException] | None) -> None:

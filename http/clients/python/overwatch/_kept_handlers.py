@@ -8,11 +8,9 @@ from __future__ import annotations
 import threading
 import time
 from collections.abc import Mapping
-from typing import Any, Literal, Protocol
+from typing import Any, Protocol
 
 from ._bridge import new_future, wait_at_most
-
-KeptWaits = Literal["all", "children"]
 
 DEFAULT_LIMIT = 100
 FEWEST_RECORDS = 32  # a shorter history is cheap to replay
@@ -49,9 +47,6 @@ class Stay:
 
 class Keeper(Protocol):
     """What the steps of one handler need from its executor."""
-
-    waits: KeptWaits
-    """The calls during which the handler may stay in memory."""
 
     def keep(self, records: int, size: int) -> Stay | None:
         """Reports the attempt as suspended, unless there is no room for the handler."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any
 
@@ -19,6 +20,16 @@ class _Ordered:
 
     def __repr__(self) -> str:
         return repr(self._base(self))
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        """A program without this library can read the pickle."""
+        return self._base, (list(self),)
+
+    def __copy__(self) -> Any:
+        return ordered_set(self, self._base is frozenset)
+
+    def __deepcopy__(self, memo: dict[int, Any]) -> Any:
+        return ordered_set((copy.deepcopy(x, memo) for x in self), self._base is frozenset)
 
 
 class OrderedSet(_Ordered, set[Any]):

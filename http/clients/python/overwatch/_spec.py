@@ -6,10 +6,11 @@ from __future__ import annotations
 import enum
 import json
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from datetime import datetime, timedelta, timezone
 from typing import TYPE_CHECKING, Any, Literal, TypedDict, cast
 
+from ._unset_nulls import Path, add_entry
 from ._values import plain_text, to_json
 
 if TYPE_CHECKING:
@@ -116,6 +117,7 @@ class TaskSpec:
         self._declares_type = False  # the type has a handler in this program, so it is not a typo
         self._result_type: Any = Any
         self._annotations: Mapping[str, Any] = {}  # of the arguments that the handler converts
+        self._unset: Collection[Path] = ()  # the null members of the payload that are unset fields of a model
 
     @property
     def payload(self) -> dict[str, Any]:
@@ -152,6 +154,8 @@ def task_fields(spec: TaskSpec, parses_payload: bool = True) -> dict[str, Any]:
             fields["unique_key"] = f"{spec.task_type}:{fields['unique_key']}"
         if isinstance(cache := fields.get("cache"), dict) and cache.get("key"):
             cache["key"] = f"{spec.task_type}:{cache['key']}"
+    if spec._unset:
+        add_entry(fields, spec._unset)
     return fields
 
 

@@ -1,6 +1,6 @@
 """Gives a child the payload that an earlier attempt stored, where the same arguments can be encoded in several ways.
 
-A codec that encrypts never repeats its output. And version 0.3.0 encoded the fields of a model that were not set.
+A codec that encrypts never repeats its output. And versions differ in whether they encode a model's unset fields.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ from ._spec import TaskSpec
 from ._step_history import History, Record, note_of
 from ._step_names import child_fingerprint
 from ._text import digest
+from ._unset_nulls import without
 from ._values import from_json, has_custom_codecs, to_json
 
 _MARK = "arguments "
@@ -46,29 +47,42 @@ class Arguments:
             return spec, fingerprint
         if not (self._fingerprints or has_custom_codecs()):
             return spec, fingerprint
-        try:
-            values = _decode(spec, spec.payload)
-            encoded = _encode(values)
-            again = _encode(values) if has_custom_codecs() else encoded
-        except ConversionError:  # the payload was changed after `spec()`; the child reports that
-            return spec, fingerprint
-        if varying := {x: spec.payload[x] for x in values if encoded[x] != again[x]}:
-            return self._settle_varying(name, spec, varying, {x: values[x] for x in varying})
-        older = _with_arguments(name, spec, encoded)
-        return older if older[1] in self._fingerprints else (spec, fingerprint)
-
-    def _settle_varying(self, name: str, spec: TaskSpec, varying: Record, values: Record) -> tuple[TaskSpec, str]:
-        rest = digest([spec.task_type, {**spec.payload, **dict.fromkeys(varying)}, sorted(varying)])
-        with self._lock:
-            for mark, stored in self._unclaimed[rest].items():
-                if _stands_for(spec, stored, values):
-                    del self._unclaimed[rest][mark]
-                    return _with_arguments(name, spec, stored)
-        fingerprint = child_fingerprint(name, spec)
-        if self._stores:
-            result = {"rest": rest, "values": varying}
+        varying: Record = {}
+        for form in (spec, _without_unset(spec)) if spec._unset else (spec,):
+            try:
+                values = _decode(form, form.payload)
+                encoded = _encode(values)
+                again = _encode(values) if has_custom_codecs() else encoded
+            except ConversionError:  # the payload was changed after `spec()`; the child reports that
+                return spec, fingerprint
+            if varying := {x: spec.payload[x] for x in values if encoded[x] != again[x]}:
+                if stored := self._claim(form, {x: values[x] for x in varying}):
+                    return _with_arguments(name, form, stored)
+                continue
+            for older in (_with_arguments(name, form, {}), _with_arguments(name, form, encoded)):
+                if older[1] in self._fingerprints:
+                    return older
+        if varying and self._stores:
+            result = {"rest": _rest(spec, varying), "values": varying}
             self._history.defer({"kind": "mark", "name": _MARK + fingerprint, "result": result})
         return spec, fingerprint
+
+    def _claim(self, spec: TaskSpec, values: Record) -> Record | None:
+        """Returns the stored encoding of these arguments, at most once."""
+        with self._lock:
+            marks = self._unclaimed[_rest(spec, values)]
+            return next((marks.pop(x) for x in list(marks) if _stands_for(spec, marks[x], values)), None)
+
+
+def _rest(spec: TaskSpec, varying: Record) -> str:
+    return digest([spec.task_type, {**spec.payload, **dict.fromkeys(varying)}, sorted(varying)])
+
+
+def _without_unset(spec: TaskSpec) -> TaskSpec:
+    """Returns what version 0.4.0 submitted."""
+    sparse = copy.copy(spec)
+    sparse.payload, sparse._unset = without(spec.payload, spec._unset), ()
+    return sparse
 
 
 def _decode(spec: TaskSpec, payload: Record) -> dict[str, Any]:

@@ -13,8 +13,10 @@ from collections.abc import Callable, Iterator, Mapping
 from types import MemberDescriptorType
 from typing import Any, NoReturn, cast
 
-from ._errors import NonRetryableError, OverwatchError, message_of
+from ._errors import NonRetryableError, OverwatchError, RetryAfterError, message_of
 from ._text import encode
+
+RetryOn = type[BaseException] | tuple[type[BaseException], ...]
 
 _DETAIL_BYTES = 3000  # a record's note has room for 4096
 _BASES = 4
@@ -40,11 +42,19 @@ class StepTimeoutError(OverwatchError, TimeoutError):
 
 def leaves(error: BaseException) -> Iterator[BaseException]:
     """Yields the members of an exception group, such as that of an `asyncio.TaskGroup`, or else the error itself."""
-    if isinstance(error, getattr(builtins, "BaseExceptionGroup", ())):  # Python 3.10 has none
-        for member in getattr(error, "exceptions", ()):
+    group = getattr(builtins, "BaseExceptionGroup", None)  # Python 3.10 has none
+    if group and issubclass(type(error), group):
+        for member in vars(group)["exceptions"].__get__(error):
             yield from leaves(member)
     else:
         yield error
+
+
+def is_retryable(error: BaseException, retry_on: RetryOn | None) -> bool:
+    """Whether a task may get another attempt after the error. It runs none of the error's own code."""
+    wanted = BaseException if retry_on is None else (retry_on, RetryAfterError)
+    classes = [type(x) for x in leaves(error)]
+    return all(issubclass(x, wanted) and not issubclass(x, NonRetryableError) for x in classes)
 
 
 def causes(error: BaseException) -> set[int]:
@@ -72,7 +82,7 @@ def error_details(error: BaseException, parts_of: Callable[[object], dict[str, A
     """
     classes = [cls for cls in type(error).__mro__ if issubclass(cls, Exception) and "_is_replayed" not in vars(cls)]
     values = _attributes(error)
-    lost = [*values, *getattr(error, "_lost_attributes", ())][:_ATTRIBUTES]
+    lost = list(dict.fromkeys([*values, *getattr(type(error), "_lost_attributes", ())]))[:_ATTRIBUTES]
     details: dict[str, Any] = {
         "classes": [[cls.__module__, cls.__qualname__] for cls in classes[:_CLASSES]],
         "bases": [class_name(cls) for cls in classes[1 : 1 + _BASES]],
@@ -147,9 +157,11 @@ def stored_error(step: str, text: str, details: Mapping[str, Any], known: type |
                 vars(error)[name] = values[name]
         return error
 
-    members: dict[str, Any] = {name: _lost_attribute(step, name, details.get("parts", {}).get(name)) for name in lost}
+    members: dict[str, Any] = {name: _LostAttribute(step, name, details.get("parts", {}).get(name)) for name in lost}
+    if hasattr(cls, "__getattr__"):
+        members["__getattr__"] = _guarded(cls.__getattr__)
     try:
-        if not lost and message_of(error := create(cls)) == message:
+        if not lost and _prints_as(error := create(cls), message):
             return cast(Exception, error)
         own = {"__str__": lambda _: message, "_is_replayed": True, "_lost_attributes": lost}
         names = {"__module__": cls.__module__, "__qualname__": cls.__qualname__}
@@ -165,15 +177,44 @@ def lost_attribute_error(step: str, name: str) -> ReplayError:
     )
 
 
-def _lost_attribute(step: str, name: str, parts: Mapping[str, Any] | None) -> property:
-    def refuse(*_: object) -> NoReturn:
-        raise lost_attribute_error(step, name)
+class _LostAttribute:
+    """A descriptor without `__set__`, so that a value which the handler assigns takes its place."""
 
-    if not parts:
-        return property(refuse)
-    uses = ("__getattr__", "__bool__", "__eq__", "__str__", "__iter__", "__getitem__", "__len__")
-    partial = type("Partial", (), {**parts, **dict.fromkeys(uses, refuse)})()
-    return property(lambda _: partial)
+    def __init__(self, step: str, name: str, parts: Mapping[str, Any] | None) -> None:
+        def refuse(*_: object) -> NoReturn:
+            raise lost_attribute_error(step, name)
+
+        uses = ("__getattr__", "__bool__", "__eq__", "__str__", "__iter__", "__getitem__", "__len__")
+        self._refuse = refuse
+        self._partial = type("Partial", (), {**parts, **dict.fromkeys(uses, refuse)})() if parts else None
+
+    def __get__(self, error: object, _cls: object = None) -> object:
+        if error is None:
+            return self
+        return self._refuse() if self._partial is None else self._partial
+
+
+def _guarded(own: Callable[[Any, str], Any]) -> Callable[[Any, str], Any]:
+    """A class's `__getattr__` may need state that its `__init__` has set, and Python calls it to print an error."""
+
+    def get(error: Any, name: str) -> Any:
+        if not name.startswith("__"):
+            try:
+                return own(error, name)
+            except ReplayError:
+                raise
+            except Exception:
+                pass
+        raise AttributeError(f"{type(error).__name__!r} object has no attribute {name!r}")
+
+    return get
+
+
+def _prints_as(error: BaseException, message: str) -> bool:
+    with contextlib.suppress(Exception):
+        getattr(error, "__notes__", None)
+        return message_of(error) == message
+    return False
 
 
 def _find_class(base: type, module: str, qualname: str, known: type | None = None) -> Any:

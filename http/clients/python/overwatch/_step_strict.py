@@ -5,10 +5,10 @@ from __future__ import annotations
 import hashlib
 import inspect
 import threading
-import traceback
 import uuid
 from collections.abc import Callable, Iterable, Mapping
 
+from ._errors import traceback_of
 from ._step_errors import ReplayError, error_details, stored_error
 from ._step_history import Key, Record, note_of
 from ._step_names import Item, check_name
@@ -66,7 +66,7 @@ class StrictRules(Rules):
     def error_of(self, step: Record, original: Exception | None) -> Exception:
         error = stored_error(step["name"], step["error"], note_of(step).get("error", {}), type(original))
         if original and (original.__cause__ or original.__context__):  # for the task log
-            vars(error)["__notes__"] = ["".join(traceback.format_exception(original)).rstrip()]
+            vars(error)["__notes__"] = [traceback_of(original)]
         return error.with_traceback(original.__traceback__) if original else error
 
     def refusal(self, message: str) -> ReplayError:

@@ -632,8 +632,7 @@ class Steps:
                 is_unknown, call.comes_last = True, dry_run.may_guess
                 call.is_stuck = not call.comes_last
             at_once = is_main and not (on_event_loop() and self._had_company(call))
-            may_stay = self.keeper and (self.keeper.waits == "all" or call.kind in ("child", "children", "map"))
-            is_worth_keeping = may_stay and not dry_run and len(self.history.records) >= FEWEST_RECORDS
+            is_worth_keeping = self.keeper and not dry_run and len(self.history.records) >= FEWEST_RECORDS
             await order.wait_for_turn(call, at_once, self._wait_in_memory if is_worth_keeping else None)
             if dry_run and is_unknown:
                 return dry_run.guess(call.name)

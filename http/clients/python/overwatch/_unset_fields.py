@@ -11,6 +11,10 @@ from typing import Any, Literal, get_origin
 _EMPTY_FACTORIES: tuple[object, ...] = (list, dict, set, frozenset, tuple)
 
 
+def has_models() -> bool:
+    return "pydantic.main" in sys.modules
+
+
 def is_model(cls: type) -> bool:
     """Recognizes pydantic without importing it."""
     modules = (sys.modules.get(name) for name in ("pydantic.main", "pydantic.v1.main"))

@@ -26,12 +26,12 @@ from decimal import Decimal
 from pathlib import Path, PosixPath, PurePath, PurePosixPath
 from typing import Any, Literal, NamedTuple, TypeVar, Union, get_args, get_origin
 
-from ._annotations import field_types, underlying
-from ._compat import is_like_0_2
+from ._annotations import field_types, mapping_types, underlying
+from ._compat import is_before_0_4, is_like_0_2
 from ._errors import ConversionError, check_result_size, describe, encode_result
 from ._ordered_sets import ordered_set
 from ._text import encode
-from ._unset_fields import generates_values, has_generated_fields, is_model, with_needed_fields_set
+from ._unset_fields import generates_values, has_generated_fields, has_models, is_model, with_needed_fields_set
 
 T = TypeVar("T")
 
@@ -122,6 +122,7 @@ def to_result(value: object, annotation: Any, what: str, omits_unset: bool = Fal
     """Like `to_json_as`, but it returns JSON text. Raises `NonRetryableError` if that has more than 1 MiB."""
     if keeps_json(annotation) and (text := plain_text(value)):
         return check_result_size(text, what)
+    omits_unset = omits_unset and (isinstance(annotation, _OfStrictTask) or not is_before_0_4())
     return encode_result(to_json_as(value, annotation, what, omits_unset), what)
 
 
@@ -141,7 +142,7 @@ def to_json_as(value: object, annotation: Any, what: str, omits_unset: bool = Fa
         return data
     if is_like_0_2():
         return _report(what, _dump, value)
-    if omits_unset and not keeps_json(annotation) and ("pydantic.main" in sys.modules):
+    if omits_unset and not keeps_json(annotation) and has_models():
         with contextlib.suppress(ConversionError):  # then the receiver needs them to choose a member of a union
             return _report(what, _dump_checked, value, annotation, True)
     return _report(what, _dump_checked, value, annotation, False)
@@ -329,7 +330,7 @@ def _load(data: Any, annotation: Any, strict: bool) -> Any:
         fields = field_types(annotation)
         return {name: _at(name, _load, x, fields.get(name, Any), strict) for name, x in data.items()}
     elif isinstance(data, dict) and issubclass(cls, Mapping):
-        keys, value = arguments if len(arguments) == 2 else (Any, Any)
+        keys, value = mapping_types(annotation)
         members = {_at(key, _load_key, key, keys, strict): _at(key, _load, x, value, strict) for key, x in data.items()}
         if len(members) < len(data):
             raise _Mismatch(f"has two keys that are the same {_name(keys)}")
@@ -501,6 +502,8 @@ def _is_typed(annotation: Any, outer: tuple[Any, ...] = ()) -> bool:
             return True
         if hasattr(cls, "__required_keys__") or hasattr(cls, "_fields"):
             parts = list(field_types(annotation).values())
+        elif issubclass(cls, Mapping):
+            parts = list(mapping_types(annotation))
     return any(_is_typed(x, (*outer, annotation)) for x in parts)
 
 

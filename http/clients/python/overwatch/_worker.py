@@ -40,8 +40,8 @@ class Worker:
     `placement` of tasks. With `memory_mb`, the `resources` of tasks count against this worker and not its node.
     With `schedules=False`, it leaves the schedules of the app and its rules to other workers.
     Up to `waiting_handlers` (0 to 10,000; default 100, with Django 10) handlers with many steps stay in memory while
-    their tasks wait, which saves their replay. Unless it is given, a handler that is not strict stays only while it
-    waits for children, and only in an app without middleware.
+    their tasks wait, which saves their replay. Unless it is given, only handlers that are strict or have
+    `keep_alive=True` stay.
     """
 
     def __init__(

@@ -25,14 +25,15 @@ from ._compat import resolve_strict
 from ._context import Context
 from ._errors import InvalidRequestError, NonRetryableError, OverwatchError, UnavailableError
 from ._executor import capture_logging, execute
-from ._lenient.values import VALUES_MARK
+from ._lenient.values import VALUES_MARK, style_of_new_tasks
 from ._memory_steps import MemorySteps
-from ._spec import TaskSpec
+from ._spec import TaskSpec, task_fields
 from ._step_check import check_replay
-from ._step_errors import ReplayError, leaves
+from ._step_errors import ReplayError, is_retryable
 from ._step_rules import LOGGER
 from ._step_strict import STRICT_MARK
 from ._text import encode
+from ._unset_nulls import CONTEXT_KEY
 from ._values import from_json, to_json
 
 __all__ = ["FakeContext", "LocalNode", "export_task", "replay_task", "run_task"]
@@ -116,7 +117,7 @@ class FakeContext(Context):
     def _choose_mode(self, task_type: str, strict: bool) -> None:
         """The given steps count as those of a task that began in this mode."""
         if self._given_steps:
-            self._store.set_marks({STRICT_MARK: 1} if strict else {VALUES_MARK: "ordered"})
+            self._store.set_marks({STRICT_MARK: 1} if strict else {VALUES_MARK: style_of_new_tasks()})
             self._given_steps = len(self._store.records)
         self._steps = self._new_steps(self._fields, self._store)
         run_inline(self._steps.load())
@@ -153,7 +154,9 @@ def run_task(app: App, spec: TaskSpec, ctx: FakeContext | None = None) -> Any:
     if spec.task_type not in app._types:
         raise ValueError(f"the app has no task type {spec.task_type!r}; it has {', '.join(sorted(app._types))}")
     ctx = ctx or FakeContext()
-    ctx.task_type, ctx.payload = spec.task_type, json.loads(encode(spec.payload))
+    sent = task_fields(spec)
+    ctx.task_type, ctx.payload = spec.task_type, json.loads(encode(sent["payload"]))
+    ctx._unset_entry = sent.get("context", {}).get(CONTEXT_KEY, "")
     ctx.name = spec.options.get("name", spec.task_type)
     ctx.subsystem = spec.options.get("subsystem", ctx.subsystem)
     ctx.priority = spec.options.get("priority", ctx.priority)
@@ -165,8 +168,8 @@ def run_task(app: App, spec: TaskSpec, ctx: FakeContext | None = None) -> Any:
         try:
             result = from_json(json.loads(_run_generations(app, ctx)), spec._result_type, "the result")
         except BaseException as error:
-            is_retryable = not any(isinstance(x, NonRetryableError) for x in leaves(error))
-            is_exhausted = is_retryable and not ctx.stop_reason and spec.options.get("on_exhausted") == "hold"
+            may_retry = is_retryable(error, app._types[spec.task_type].retry_on)
+            is_exhausted = may_retry and not ctx.stop_reason and spec.options.get("on_exhausted") == "hold"
             if ctx._store.has_undos and not (ctx._store.is_held or is_exhausted or ctx._steps.unreached):
                 fields = {**_fields_of(ctx), "rollback_of": ctx.id}
                 run_inline(execute(app, Context(fields, ctx._record, ctx._store)))
@@ -181,7 +184,8 @@ def run_task(app: App, spec: TaskSpec, ctx: FakeContext | None = None) -> Any:
 
 
 def _fields_of(ctx: FakeContext) -> dict[str, Any]:
-    return {name: getattr(ctx, name, value) for name, value in ctx._fields.items()}
+    fields = {name: getattr(ctx, name, value) for name, value in ctx._fields.items()}
+    return {**fields, "context": {**ctx.context, CONTEXT_KEY: ctx._unset_entry}}
 
 
 def _run_generations(app: App, ctx: FakeContext) -> bytes:

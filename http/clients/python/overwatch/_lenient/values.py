@@ -8,9 +8,14 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 
+from .._compat import is_before_0_4
 from .._step_history import History, Record, note_of
 
 VALUES_MARK = "mark", "values"
+
+
+def style_of_new_tasks() -> str:
+    return "unordered" if is_before_0_4() else "ordered"
 
 
 class ValueStyle:
@@ -28,14 +33,14 @@ class ValueStyle:
     def orders_sets(self, is_replaying: bool) -> bool:
         if not self._style and self._history:
             stored = self._history.records.get(VALUES_MARK, {}).get("result")
-            self._settle(stored or ("unordered" if is_replaying else "ordered"))
+            self._settle(stored or ("unordered" if is_replaying else style_of_new_tasks()))
         return self._style == "ordered"
 
     async def choose(self, is_replaying: bool, count_unreached: Callable[[], Awaitable[int]]) -> None:
         """`count_unreached` replays the handler without running a step, and counts the stored steps that it misses."""
         if self._style or not self._history:
             return
-        style = "unordered" if is_replaying else "ordered"
+        style = "unordered" if is_replaying else style_of_new_tasks()
         if is_replaying and not any(x["kind"] == "mark" or note_of(x) for x in self._history.records.values()):
             self._style = style
             if missed := await count_unreached():

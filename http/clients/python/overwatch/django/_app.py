@@ -39,7 +39,6 @@ _logger = logging.getLogger("overwatch.outbox")
 
 class DjangoApp(App):
     _waiting_handlers = 10  # each may have a database connection open
-    _own_middleware = 1
 
     def __init__(self) -> None:
         self._outbox_databases: Sequence[str] | None = None  # None until Django has started
