@@ -102,3 +102,40 @@ class LeaseTest(ProcessTestCase):
         self.assertEqual(crashed.result(WAIT), 2, "it is rerun although max_attempts is 1")
         self.assertIn("lost", str(crashed.info()["attempts"]), "a task that crashes its workers must end as poison")
         self.assertEqual(holding.result(WAIT), 1)
+
+
+class ProcessHooksTest(NodeTestCase):
+    node_arguments = ("--tasks-task-types=pid",)
+
+    def events(self, tasks, *arguments):
+        """Returns the worker's process id, and the events of each process that ran a hook."""
+        directory, events = self.directory(), {}
+        worker = self.spawn_worker(self.node.url, *arguments, app="hooks_app", cwd=directory)
+        for _ in range(tasks):
+            self.client.submit("pid").result(WAIT)
+        worker.terminate()
+        self.assertEqual(worker.wait(WAIT), 0)
+        for pid, event in map(str.split, (directory / "hooks").read_text().splitlines()):
+            events.setdefault(int(pid), []).append(event)
+        return worker.pid, events
+
+    def test_the_hooks_surround_the_attempts_of_the_main_process(self):
+        main, events = self.events(1)
+        self.assertEqual(events, {main: ["start", "task", "stop"]})
+
+    def test_a_child_is_replaced_after_its_tasks_and_runs_the_hooks(self):
+        main, events = self.events(3, "--process", "--concurrency=1", "--max-tasks-per-child=2")
+        self.assertEqual(list(events.values()), [["start", "task", "task", "stop"], ["start", "task", "stop"]])
+        self.assertFalse(main in events or any(map(is_running, events)))
+
+    def test_a_start_hook_that_raises_fails_the_worker_or_the_attempt(self):
+        directory = self.directory()
+        (directory / "broken").touch()
+        worker = self.spawn_worker(self.node.url, app="hooks_app", cwd=directory)
+        self.assertEqual((worker.wait(WAIT), "no database" in worker.output()), (1, True))
+        worker = self.spawn_worker(self.node.url, "--process", app="hooks_app", cwd=directory)
+        with self.assertRaisesRegex(overwatch.TaskFailedError, "process exited with code 1"):
+            self.client.submit("pid").result(WAIT)
+        self.assertIn("no database", worker.output())
+        worker.terminate()
+        self.assertEqual(worker.wait(WAIT), 0)

@@ -1,6 +1,7 @@
 """A worker session against a real node, with a clock that the test controls."""
 
 import asyncio
+import json
 import time
 from unittest import mock
 
@@ -37,10 +38,10 @@ class SessionTest(NodeTestCase):
     def on_stop(self, attempt):
         self.stopped.append((attempt.fields["name"], attempt.stop_reason))
 
-    async def open_session(self, task_type):
-        identity = {"name": "test", "types": {task_type: 9}, "lease": 100}
+    async def open_session(self, *task_types, slots=9, concurrency=None):
+        identity = {"name": "test", "types": dict.fromkeys(task_types, slots), "lease": 100}
         settings = Settings.resolve(self.proxy.url, None, None, WAIT)
-        session = _protocol.Session(settings, identity, self, asyncio.create_task)
+        session = _protocol.Session(settings, identity, self, asyncio.create_task, concurrency)
         self.running = asyncio.create_task(session.run())
         await until(lambda: self.registrations)
         return session
@@ -84,6 +85,38 @@ class SessionTest(NodeTestCase):
             session.finish(self.attempts["kept"], True, b'"result":"first"')
             await until(lambda: not session.attempts)
             self.assertEqual((handle.result(WAIT), handle.info()["attempt"], self.stopped), ("first", 1, []))
+
+        asyncio.run(run())
+
+    def test_the_claims_of_types_that_ran_one_by_one_are_withdrawn_and_merged(self):
+        self.enter(mock.patch.multiple(_protocol, _MOST_CLAIMS=3, _CLAIM_WAIT_SECONDS=30, _WITHDRAW_SECONDS=WAIT))
+
+        async def run():
+            session = await self.open_session("one", "two", "three", slots=1)
+            for name in ("one", "two"):
+                self.client.submit(name)
+                await until(lambda x=name: x in self.attempts)
+                session.finish(self.attempts[name], True, b'"result":null')
+                session.free_slot(name)
+            await until(lambda: any(b'"withdraw"' in body for body in self.proxy.bodies))
+            await until(lambda: len(json.loads(self.proxy.bodies[-1]).get("claim", ())) == 3)
+
+        asyncio.run(run())
+
+    def test_a_worker_that_stays_full_withdraws_its_claims(self):
+        self.enter(mock.patch.object(_protocol, "_CLAIM_WAIT_SECONDS", 30))
+
+        async def run():
+            session = await self.open_session("backlog", "other", concurrency=1)
+            self.client.submit_many([overwatch.TaskSpec("backlog", name=name) for name in "ab"])
+            await until(lambda: self.attempts)
+            session.finish(next(iter(self.attempts.values())), True, b'"result":null')
+            session.free_slot("backlog")
+            await until(lambda: len(self.attempts) == 2 and len(session._claims) == 1)
+            while session._claims:  # a withdrawal may overtake the claim
+                session.release_waiting(self.clock.monotonic() + 1)
+                await asyncio.sleep(0.02)
+            self.assertTrue(any(b'"withdraw"' in body for body in self.proxy.bodies))
 
         asyncio.run(run())
 

@@ -42,6 +42,7 @@ R = TypeVar("R")
 T = TypeVar("T")
 Middleware = TypeVar("Middleware", bound=Callable[[Context], Iterator[None]])
 SubmitHook = TypeVar("SubmitHook", bound=Callable[[dict[str, Any]], object])
+ProcessHook = TypeVar("ProcessHook", bound=Callable[[], object])
 Rule = TypeVar("Rule", bound=Callable[[], Iterable[TaskSpec] | None])
 
 Rollback = Callable[[Context, BaseException], object]
@@ -257,6 +258,8 @@ class App:
         self._background: list[Callable[[], Coroutine[Any, Any, None]]] = []  # each worker runs these
         self._middleware: list[Callable[[Context], contextlib.AbstractContextManager[None]]] = []
         self._submit_hooks: list[Callable[[dict[str, Any]], object]] = []
+        self._start_hooks: list[Callable[[], object]] = []
+        self._stop_hooks: list[Callable[[], object]] = []
         self.configure(url, key=key, ca_file=ca_file, timeout=timeout)
 
     def configure(
@@ -426,6 +429,22 @@ class App:
         self._submit_hooks.append(function)
         return function
 
+    def on_process_start(self, function: ProcessHook) -> ProcessHook:
+        """Registers a function that each process which runs handlers calls before its first attempt. It may be async.
+
+        If it raises, the worker does not start, or the attempt for which a child process was started fails.
+        """
+        self._start_hooks.append(_without_arguments(function))
+        return function
+
+    def on_process_stop(self, function: ProcessHook) -> ProcessHook:
+        """Registers a function that such a process calls after its last attempt, unless it is killed.
+
+        The last one registered runs first. A child process has 10 s for all of them.
+        """
+        self._stop_hooks.append(_without_arguments(function))
+        return function
+
     def _is_strict(self, task_type: str) -> bool:
         strict = self._types[task_type].strict if task_type in self._types else None
         return self._strict if strict is None else strict
@@ -457,9 +476,18 @@ class App:
         self._types[task_type] = registration
 
 
-def check_slots(slots: int) -> None:
+def _without_arguments(hook: ProcessHook) -> ProcessHook:
+    try:
+        with contextlib.suppress(ValueError):  # a built-in function may have no signature
+            inspect.signature(hook).bind()
+    except TypeError:
+        raise TypeError(f"the process hook {hook!r} must be a function that needs no arguments") from None
+    return hook
+
+
+def check_slots(slots: int, name: str = "slots") -> None:
     if not isinstance(slots, int) or not 1 <= slots <= 10_000:
-        raise ValueError(f"slots must be an integer from 1 to 10000, not {slots!r}")
+        raise ValueError(f"{name} must be an integer from 1 to 10000, not {slots!r}")
 
 
 def import_app(target: str) -> App:

@@ -4,6 +4,7 @@ A message to the supervisor is one JSON array per line. A message to an executor
 `marshal`, so that a payload is not serialized and parsed as JSON again; all processes run the same interpreter.
 
 To an executor:   ["run", attempts], ["stop", key, reason], ["interrupt", key]
+To a child process only: ["exit"]
 From an executor: ["log", key, line], ["progress", key, fields], ["done", key, not failed, outcome's JSON members]
 To the main process only:   ["attached", worker id], ["notice", level, message], ["fatal", problem]
 From the main process only: ["drain"]

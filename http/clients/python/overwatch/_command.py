@@ -24,7 +24,10 @@ _RELOAD_DRAIN_SECONDS = 2.0
 def add_worker_options(parser: argparse.ArgumentParser) -> None:
     """Adds every flag. One that is not given is absent from the parsed options."""
     add = functools.partial(parser.add_argument, default=argparse.SUPPRESS)
-    add("--slots", type=int, metavar="N", help="concurrent attempts per task type (default: 10)")
+    add("--slots", type=int, metavar="N", help="concurrent attempts per task type (default: the concurrency, or 10)")
+    add("--concurrency", type=int, metavar="N", help="concurrent attempts of all task types (default: no limit)")
+    add("--process", action="store_true", help="run every handler in a child process")
+    add("--max-tasks-per-child", type=int, metavar="N", help="replace a child process after N attempts")
     add("--prefetch", type=int, metavar="N", help="attempts per task type to claim beyond the slots (default: 0)")
     add("--task-type", action="append", dest="task_types", metavar="TYPE", help="run only this type; repeatable")
     add("--subsystem", action="append", dest="subsystems", metavar="NAME", help="run only this subsystem; repeatable")

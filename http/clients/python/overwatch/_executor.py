@@ -29,6 +29,7 @@ from ._errors import ConversionError, NonRetryableError, describe
 from ._kept_handlers import KeptHandlers, Stay
 from ._log_capture import capture_logging as capture_logging
 from ._outcomes import outcome_of, suspension
+from ._process_hooks import process_hooks
 from ._step_place import inside
 from ._step_rollback import roll_back
 from ._step_writer import StepWriter
@@ -332,6 +333,11 @@ def _set_async_exception(thread: int, exception: type[BaseException] | None) -> 
     ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread), exception and ctypes.py_object(exception))
 
 
+def _kill_group() -> None:
+    """Ends this process, and what its handlers have started."""
+    os.killpg(0, signal.SIGKILL)
+
+
 def _prepare_process(setup: list[Any] | None) -> None:
     """See `App._process_setup`."""
     if setup:
@@ -352,9 +358,22 @@ def main(fd: int) -> None:
     logging.basicConfig(level=config["log_level"], format=LOG_FORMAT)
 
     async def serve() -> None:
+        retires = False
+
+        def until_exit() -> Iterator[list[Any]]:
+            nonlocal retires
+            for message in messages:
+                if retires := message == ["exit"]:
+                    return
+                yield message
+                del message
+
         executor = Executor(app, app.async_client, channel, lambda _: None, config["waiting_handlers"])
-        await asyncio.to_thread(executor.read, messages)
-        os.killpg(0, signal.SIGKILL)  # the supervisor is gone; this also ends what handlers have started
+        async with process_hooks(app._start_hooks, app._stop_hooks):
+            await asyncio.to_thread(executor.read, until_exit())
+            if not retires:
+                _kill_group()  # the supervisor is gone, so the attempt must end at once
+        _kill_group()
 
     with capture_logging():
         asyncio.run(serve())

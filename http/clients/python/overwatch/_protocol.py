@@ -3,25 +3,24 @@
 from __future__ import annotations
 
 import asyncio
-import itertools
 import logging
 import math
 import time
-from collections.abc import Callable, Coroutine, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Callable, Coroutine, Mapping, Sequence
 from typing import Any, Protocol
 from urllib.parse import quote
 
 from ._attempt import Attempt, failure, key_of
 from ._errors import ApiError, InvalidRequestError, OutcomeUnknownError, OverwatchError, UnavailableError
+from ._slots import Claim, Slots
 from ._text import encode
 from ._transport import Settings, Transport
 
-_CLAIM_LIMIT = 1000
 _CLAIM_WAIT_SECONDS = 5.0
-_CLAIMS_PER_TYPE = 2  # in flight: the node serves one while handlers run the attempts of the other
+_MOST_CLAIMS = 32  # in flight; then they are withdrawn and made again as one
+_FULL_SECONDS = 0.25  # a worker without a free slot for this long withdraws its claims
+_WITHDRAW_SECONDS = 0.1  # for the responses to withdrawn claims
 _LINGER_SECONDS = 0.002  # the longest that outcomes wait for an earlier request with outcomes, whose claim may be idle
-_PREFETCH_WAIT_SECONDS = 1.0  # then a prefetched attempt is released; a node allows 2 s
 _HEARTBEAT_SECONDS = 1.0
 _HEARTBEAT_ATTEMPTS = 2000
 _REGISTER_SECONDS = 6.0
@@ -30,6 +29,8 @@ _RETRY_SECONDS = 0.25
 _LEASE_MARGIN = 0.8  # the share of its lease after which an unconfirmed exclusive attempt is stopped
 _REQUEST_BYTES = 400_000  # a request is closed after this, to fit the default limit of nginx
 _TOO_OLD = "the node is too old for this library: it has no POST /workers/sync; upgrade Overwatch"
+_OLD_TYPE_LIMIT = 64
+_TOO_MANY_TYPES = "a node before 0.5.0 accepts no more; upgrade it, or divide the types among workers with --task-type"
 _NO_PREFETCH = "running without prefetch: it needs a cluster with one partition and 0.3.0 or later on every node"
 
 _logger = logging.getLogger("overwatch.worker")
@@ -45,17 +46,6 @@ class Listener(Protocol):
         """A running attempt must stop. It is called again if the attempt then becomes stale."""
 
 
-@dataclass
-class _Lane:
-    """The capacity for one task type."""
-
-    slots: int
-    free: int  # slots that neither hold an attempt nor are part of a claim; prefetching makes it negative
-    claims: int = 0
-    running: int = 0
-    waiting: dict[Attempt, float] = field(default_factory=dict)  # prefetched, oldest first, and when each is released
-
-
 class Session:
     """A worker's dealings with the cluster. Its attempts outlive registrations and nodes.
 
@@ -68,6 +58,7 @@ class Session:
         identity: Mapping[str, Any],
         listener: Listener,
         start: Callable[[Coroutine[Any, Any, Any]], asyncio.Task[Any]],
+        concurrency: int | None = None,
     ) -> None:
         self.attempts: dict[str, Attempt] = {}
         self.lease = 0.0
@@ -75,7 +66,7 @@ class Session:
         self._identity = identity
         self._listener = listener
         self._start = start
-        self._lanes = {task_type: _Lane(slots, slots) for task_type, slots in identity["types"].items()}
+        self._slots = Slots(identity["types"], concurrency)
         self._unsent: dict[Attempt, None] = {}  # attempts whose outcome is in no request, in order
         self._claims: set[asyncio.Task[None]] = set()
         # The node does not know that attempts of earlier registrations occupy slots, so they rule out prefetching.
@@ -84,7 +75,7 @@ class Session:
         self._id = ""
         self._registered = False
         self._leaving = False
-        self._unfinished = 0  # attempts that hold a slot or wait for one
+        self._withdrawing = False
         self._reports = 0  # requests with outcomes in flight
         self._sending_outcomes = False  # in a request without a claim
         self._sending_logs = False
@@ -120,7 +111,7 @@ class Session:
     def stop(self, attempt: Attempt, reason: str) -> None:
         if attempt.outcome or attempt.stop_reason == "stale" or (attempt.stop_reason and reason != "stale"):
             return
-        if attempt in self._lanes[attempt.fields["task_type"]].waiting:
+        if self._slots.is_waiting(attempt):
             self._release(attempt)
             return
         # The first reason counts: a deployment or an outage must not use up the task's attempts, but a timeout does.
@@ -142,36 +133,24 @@ class Session:
             self._flush_soon()
 
     def free_slot(self, task_type: str) -> None:
-        lane = self._lanes[task_type]
-        self._unfinished -= 1
-        lane.running -= 1
-        lane.free += 1
+        self._slots.free(task_type)
         self._flush_soon()
-        if lane.waiting:
-            self._start_waiting(lane)
+        self._start_waiting(time.monotonic())
 
     def release_waiting(self, now: float) -> None:
-        """Hands back the prefetched attempts that have found no slot in time."""
-        for lane in self._lanes.values():
-            for attempt in [x for x, release_at in lane.waiting.items() if release_at <= now]:
-                self._release(attempt)
+        """Hands back the attempts that have found no slot in time, and ends the claims that would bring more."""
+        for attempt in self._slots.overdue(now):
+            self._release(attempt)
+        if now > self._slots.full_since + _FULL_SECONDS:
+            self._withdraw_claims()
 
     def _release(self, attempt: Attempt) -> None:
-        lane = self._lanes[attempt.fields["task_type"]]
-        del lane.waiting[attempt]
-        self._unfinished -= 1
-        lane.free += 1
+        self._slots.remove(attempt)
         attempt.hand_back = True
         self.finish(attempt, False, b"")
 
-    def _start_waiting(self, lane: _Lane) -> None:
-        now = time.monotonic()
-        in_time = (attempt for attempt, release_at in lane.waiting.items() if release_at > now)
-        started = list(itertools.islice(in_time, lane.slots - lane.running))
-        for attempt in started:
-            del lane.waiting[attempt]
-        lane.running += len(started)
-        if started:
+    def _start_waiting(self, now: float) -> None:
+        if started := self._slots.start(now):
             self._listener.on_attempts(started)
 
     def check_leases(self) -> None:
@@ -233,6 +212,8 @@ class Session:
         try:
             response = await self._transport.request("POST", "/workers", encode(identity), timeout=_REGISTER_SECONDS)
         except ApiError as error:
+            if len(identity["types"]) > _OLD_TYPE_LIMIT and any(x.get("field") == "/types" for x in error.errors):
+                raise InvalidRequestError(f"{error}: {_TOO_MANY_TYPES}", error.code, error.errors) from None
             if not any(x["message"].startswith("unknown field") for x in error.errors):
                 raise
             if "prefetch" not in identity:
@@ -262,7 +243,7 @@ class Session:
 
     def _flush_soon(self) -> None:
         """Outcomes leave at once, unless others are in flight and running attempts could share the next request."""
-        lingers = self._reports > 0 and self._unfinished > 0
+        lingers = self._reports > 0 and self._slots.unfinished > 0
         if not lingers and isinstance(self._flush_due, asyncio.TimerHandle):
             self._flush_due.cancel()
         elif self._flush_due:
@@ -283,37 +264,43 @@ class Session:
             if not (attempt.sending or attempt.has_backlog):
                 finished[attempt], _ = attempt.report(attempt.outcome)
                 size += len(finished[attempt])
-        # Outcomes take the claims for their own types along. Idle types wait in a request of their own.
-        claim = self._reserve({attempt.fields["task_type"] for attempt in finished})
-        if claim or (finished and not self._sending_outcomes):
+        may_claim = self._registered and not (self._leaving or self._withdrawing)
+        ahead = 0 if self._inherited else self._prefetch
+        # Outcomes take the claim for the busy types along. Idle types wait in a request of their own.
+        claim = self._slots.claim_busy(ahead) if may_claim else Claim()
+        if claim.counts or (finished and not self._sending_outcomes):
             self._start_exchange(finished, claim)
             if size > _REQUEST_BYTES:
                 self._flush_soon()
-        if others := self._reserve(self._lanes):
-            self._start_exchange({}, others)
+        if may_claim and (idle := self._slots.claim_idle(ahead)).counts:
+            self._start_exchange({}, idle)
+        if len(self._claims) >= _MOST_CLAIMS:
+            self._withdraw_claims()
 
-    def _reserve(self, task_types: Iterable[str]) -> dict[str, int]:
-        """Moves the free slots of these task types into a claim."""
-        claim = {}
-        ahead = 0 if self._inherited else self._prefetch
-        for task_type in task_types if self._registered and not self._leaving else ():
-            lane = self._lanes[task_type]
-            if lane.free + ahead > 0 and lane.claims < _CLAIMS_PER_TYPE:
-                claim[task_type] = min(lane.free + ahead, _CLAIM_LIMIT)
-                lane.free -= claim[task_type]
-                lane.claims += 1
-        return claim
+    def _withdraw_claims(self) -> None:
+        async def withdraw() -> None:
+            try:
+                self._apply_stops((await self._sync(b',"withdraw":true'))["stop"])
+                if self._claims:
+                    await asyncio.wait(self._claims, timeout=_WITHDRAW_SECONDS)
+            except OverwatchError as error:
+                self._warn(f"could not withdraw the claims: {error}")
+                await asyncio.sleep(_RETRY_SECONDS)
+            self._withdrawing = False
+            self._flush_soon()
 
-    def _start_exchange(self, finished: Mapping[Attempt, bytes], claim: Mapping[str, int]) -> None:
+        if self._claims and self._registered and not (self._leaving or self._withdrawing):
+            self._withdrawing = True
+            self._start(withdraw())
+
+    def _start_exchange(self, finished: Mapping[Attempt, bytes], claim: Claim) -> None:
         def on_done(task: asyncio.Task[None]) -> None:
             if unconfirmed := [attempt for attempt in finished if attempt.key in self.attempts]:
                 asyncio.get_running_loop().call_later(_RETRY_SECONDS, self._send_again, unconfirmed)
-            for task_type, count in claim.items():
-                self._lanes[task_type].free += count
-                self._lanes[task_type].claims -= 1
+            self._slots.end_claim(claim)
             self._claims.discard(task)
             self._reports -= bool(finished)
-            if not claim:
+            if not claim.counts:
                 self._sending_outcomes = False
             self._flush_soon()
 
@@ -323,7 +310,7 @@ class Session:
         self._reports += bool(finished)
         task = self._start(self._exchange(finished, claim))
         task.add_done_callback(on_done)
-        if claim:
+        if claim.counts:
             self._claims.add(task)
         else:
             self._sending_outcomes = True
@@ -334,12 +321,13 @@ class Session:
             self._unsent[attempt] = None
         self._flush_soon()
 
-    async def _exchange(self, finished: Mapping[Attempt, bytes], claim: Mapping[str, int]) -> None:
+    async def _exchange(self, finished: Mapping[Attempt, bytes], claim: Claim) -> None:
         worker_id = self._id
         try:
             await self._finish_and_claim(list(finished.items()), claim)
         except OverwatchError as error:
-            if not claim or (isinstance(error, UnavailableError) and not isinstance(error, OutcomeUnknownError)):
+            had_no_effect = isinstance(error, UnavailableError) and not isinstance(error, OutcomeUnknownError)
+            if had_no_effect or not claim.counts:
                 self._warn(f"a request for outcomes or claims failed; retrying: {error}")
             elif self._registered and worker_id == self._id and not self._leaving:
                 # Also after a lost response: attempts that it carried occupy the slots of the old registration.
@@ -348,10 +336,10 @@ class Session:
                 self._start(self._register())
             await asyncio.sleep(_RETRY_SECONDS)
 
-    async def _finish_and_claim(self, finished: Sequence[tuple[Attempt, bytes]], claim: Mapping[str, int]) -> None:
-        wait = min(_CLAIM_WAIT_SECONDS, self.lease / 3) if claim else 0
+    async def _finish_and_claim(self, finished: Sequence[tuple[Attempt, bytes]], claim: Claim) -> None:
+        wait = min(_CLAIM_WAIT_SECONDS, self.lease / 3) if claim.counts and not claim.is_turn else 0
         outcomes = b',"finish":[%s]' % b",".join([report for _, report in finished]) if finished else b""
-        claims = b',"claim":%s,"wait":%.3f' % (encode(claim), wait) if claim else b""
+        claims = b',"claim":%s,"wait":%.3f' % (encode(claim.counts), wait) if claim.counts else b""
         sent_at = time.monotonic()
         try:
             reply = await self._sync(outcomes + claims, wait)
@@ -362,12 +350,13 @@ class Session:
             if len(finished) == 1:
                 self._refuse_outcome(finished[0][0], str(error))
             else:
-                await self._finish_and_claim(finished[: len(finished) // 2], {})
-                await self._finish_and_claim(finished[len(finished) // 2 :], {})
+                await self._finish_and_claim(finished[: len(finished) // 2], Claim())
+                await self._finish_and_claim(finished[len(finished) // 2 :], Claim())
             return
         for receipt in reply["finished"]:
             if attempt := self.attempts.get(key_of(receipt)):
                 self._apply_receipt(attempt, receipt["error"])
+        claim.brought = len(reply["attempts"])
         self._accept(reply["attempts"], sent_at)
         self._apply_stops(reply["stop"])
 
@@ -388,19 +377,16 @@ class Session:
 
     def _accept(self, claimed: Sequence[Mapping[str, Any]], sent_at: float) -> None:
         """The lease counts from the request, because the response may have been delayed."""
-        release_at = time.monotonic() + _PREFETCH_WAIT_SECONDS
+        now = time.monotonic()
         for fields in claimed:
             attempt = Attempt(fields, sent_at)
             self.attempts[attempt.key] = attempt
-            lane = self._lanes[fields["task_type"]]
-            lane.free -= 1
-            lane.waiting[attempt] = release_at
-            self._unfinished += 1
+            self._slots.add(attempt, now)
             if self._leaving or self._may_be_reassigned(attempt):
                 self._release(attempt)
-        for lane in self._lanes.values():
-            if lane.waiting:
-                self._start_waiting(lane)
+        if claimed:
+            self._start_waiting(now)
+            self.release_waiting(now)
 
     # Heartbeats
 

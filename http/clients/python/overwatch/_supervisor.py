@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import json
 import logging
+import math
 import os
 import signal
 import socket
@@ -32,6 +33,7 @@ _EXCLUSIVE_GRACE = 0.05  # the same as a share of the lease, when another worker
 _ABANDON_SECONDS = 3.0  # from the interrupt until a hung handler's slot is reused
 _MAX_HUNG_HANDLERS = 100  # per task type; further ones keep their slots
 _LAST_OUTCOMES_SECONDS = 10.0
+_EXIT_SECONDS = 10.0  # for the stop hooks of a child process
 _READ_BYTES = 1 << 20
 
 _logger = logging.getLogger("overwatch.worker")
@@ -43,10 +45,16 @@ class _Executor:
 
     writer: asyncio.StreamWriter
     process: subprocess.Popen[bytes] | None = None
+    attempts: int = 0  # that it was given
+    exit_by: float = math.inf
 
     def send(self, *message: object) -> None:
         if not self.writer.is_closing():
             self.writer.write(_channel.executor_frame(*message))
+
+    def retire(self) -> None:
+        self.send("exit")
+        self.exit_by = time.monotonic() + _EXIT_SECONDS
 
     def kill(self) -> None:
         if self.process:
@@ -79,7 +87,8 @@ class Supervisor:
     def __init__(self, config: dict[str, Any], main: _Executor) -> None:
         self._config = config
         self._main = main
-        self._session = Session(Settings(**config["settings"]), config["identity"], self, self._start)
+        settings = Settings(**config["settings"])
+        self._session = Session(settings, config["identity"], self, self._start, config["concurrency"])
         self._assignments: dict[str, _Assignment] = {}
         self._replaced: Counter[str] = Counter()  # hung handlers whose slots are reused, by task type
         self._children: set[_Executor] = set()
@@ -95,8 +104,10 @@ class Supervisor:
         await self._draining.wait()
         while self._handlers_run():
             await asyncio.sleep(_TICK_SECONDS / 5)
-        deadline = time.monotonic() + _LAST_OUTCOMES_SECONDS
-        while not self._session.idle and time.monotonic() < deadline:
+        while self._idle_children:
+            self._idle_children.pop().retire()
+        deadline = time.monotonic() + max(_LAST_OUTCOMES_SECONDS, _EXIT_SECONDS)
+        while (self._children or not self._session.idle) and time.monotonic() < deadline:
             await asyncio.sleep(_TICK_SECONDS / 5)
         if self._session.attempts:
             _logger.warning("stopped before the cluster confirmed every outcome; these tasks may run again")
@@ -155,6 +166,7 @@ class Supervisor:
             self._on_done(attempt.key, False, failure(f"stopped: {attempt.stop_reason}"))
         else:
             assignment.executor = child
+            child.attempts += 1
             child.send("run", [attempt.fields])
 
     def on_stop(self, attempt: Attempt) -> None:
@@ -174,10 +186,12 @@ class Supervisor:
             return
         task_type, executor = assignment.attempt.fields["task_type"], assignment.executor
         if executor and executor in self._children:
-            if assignment.force_at is None:
-                self._idle_children.append(executor)
-            else:
+            if assignment.force_at is not None:
                 executor.kill()  # programs that the stopped handler has started must stop too
+            elif executor.attempts == self._config["max_tasks_per_child"]:
+                executor.retire()
+            else:
+                self._idle_children.append(executor)
         if not assignment.hung:
             self._session.finish(assignment.attempt, completed, outcome)
         if assignment.keeps_slot:
@@ -208,8 +222,8 @@ class Supervisor:
             self._session.check_leases()
             self._session.release_waiting(now)
             for child in self._children:
-                if child.process and child.process.poll() is not None:
-                    child.kill()  # its descendants may keep the channel open
+                if now > child.exit_by or (child.process and child.process.poll() is not None):
+                    child.kill()  # the descendants of one that has exited may keep the channel open
             for assignment in list(self._assignments.values()):  # a freed slot may start a prefetched attempt
                 self._enforce_stop(assignment, now)
 

@@ -9,9 +9,9 @@ import os
 import signal
 import socket
 import threading
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from concurrent.futures import Future
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from typing import Any
 
 from . import _channel
@@ -19,11 +19,15 @@ from ._app import App, check_slots, import_app
 from ._bridge import call_async
 from ._errors import NotFoundError, OverwatchError, UnavailableError, error_from_problem
 from ._executor import Executor, capture_logging
+from ._process_hooks import process_hooks
 from ._schedules import ScheduleKeeper
 from ._spec import TaskSpec, api_fields
 from ._stop_signals import on_stop_signals
 
 _STOP_POLL_SECONDS = 0.05
+_DEFAULT_SLOTS = 10
+_MOST_TYPES = 1000
+_LISTED_NAMES = 20
 
 _logger = logging.getLogger("overwatch.worker")
 
@@ -33,6 +37,8 @@ class Worker:
 
     `app` is an `App` or an import string such as `"shop:app"`; handlers with `process=True` need the string.
     `slots` (1 to 10,000) is the number of concurrent attempts of each task type that does not set its own.
+    `concurrency` (1 to 10,000) bounds the attempts of all types together. `slots` defaults to it, or else to 10.
+    With `process`, every handler runs in a child process. A child is replaced after `max_tasks_per_child` attempts.
     `prefetch` (0 to 1,000) claims so many more of each type, which speeds up tasks that take milliseconds.
     `task_types` and `subsystems` restrict what the worker takes. After `stop()`, running attempts have
     `drain_timeout` seconds to finish. After `lease` seconds without a heartbeat (1 to 3,600; default: the cluster's
@@ -48,7 +54,10 @@ class Worker:
         self,
         app: App | str,
         *,
-        slots: int = 10,
+        slots: int | None = None,
+        concurrency: int | None = None,
+        process: bool = False,
+        max_tasks_per_child: int | None = None,
         prefetch: int = 0,
         task_types: Sequence[str] | None = None,
         subsystems: Sequence[str] = (),
@@ -60,7 +69,12 @@ class Worker:
         schedules: bool = True,
         waiting_handlers: int | None = None,
     ) -> None:
+        if concurrency is not None:
+            check_slots(concurrency, "concurrency")
+        slots = (concurrency or _DEFAULT_SLOTS) if slots is None else slots
         check_slots(slots)
+        if max_tasks_per_child is not None and (type(max_tasks_per_child) is not int or max_tasks_per_child < 1):
+            raise ValueError(f"max_tasks_per_child must be an integer from 1, not {max_tasks_per_child!r}")
         if type(prefetch) is not int or not 0 <= prefetch <= 1000:
             raise ValueError(f"prefetch must be an integer from 0 to 1000, not {prefetch!r}")
         if waiting_handlers is not None and (type(waiting_handlers) is not int or not 0 <= waiting_handlers <= 10_000):
@@ -78,7 +92,12 @@ class Worker:
         self._types = {x: known[x] for x in (known if task_types is None else task_types)}
         if not self._types:
             raise ValueError("the worker has no task types; import the modules that use @app.task first")
-        isolated = [x for x, how in self._types.items() if how.process]
+        if len(self._types) > _MOST_TYPES:
+            fix = "divide them among workers with --task-type"
+            raise ValueError(f"the worker has {len(self._types)} task types and the limit is {_MOST_TYPES}; {fix}")
+        isolated = [x for x, how in self._types.items() if process or how.process]
+        if max_tasks_per_child and not isolated:
+            raise ValueError("max_tasks_per_child needs child processes; add --process, or process=True to a task")
         if isolated and not isinstance(app, str):
             raise ValueError(f"{_names(isolated)} has process=True, so pass an import string: Worker('shop:app')")
         self._client = self._app.async_client
@@ -96,6 +115,8 @@ class Worker:
             "target": app if isinstance(app, str) else None,
             "identity": api_fields(identity),
             "process_types": isolated,
+            "concurrency": concurrency,
+            "max_tasks_per_child": max_tasks_per_child,
             "drain_timeout": drain_timeout,
             "waiting_handlers": waiting_handlers,
         }
@@ -167,6 +188,11 @@ class Worker:
         self._ended.result()
 
     async def _serve(self) -> None:
+        runs_handlers = len(self._config["process_types"]) < len(self._types)
+        async with process_hooks(self._app._start_hooks, self._app._stop_hooks) if runs_handlers else nullcontext():
+            await self._supervise()
+
+    async def _supervise(self) -> None:
         loop = asyncio.get_running_loop()
         self._config["setup"] = self._app._process_setup() if self._config["process_types"] else None
         process, channel = _channel.spawn("_supervisor")
@@ -270,5 +296,6 @@ class Worker:
                 self._error = error_from_problem(problem)
 
 
-def _names(names: Iterable[str]) -> str:
-    return ", ".join(sorted(names))
+def _names(names: Collection[str]) -> str:
+    more = f" and {len(names) - _LISTED_NAMES} more" if len(names) > _LISTED_NAMES else ""
+    return ", ".join(sorted(names)[:_LISTED_NAMES]) + more

@@ -1,0 +1,34 @@
+"""Runs an app's hooks for the start and the stop of a process that runs handlers."""
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+import logging
+from collections.abc import AsyncIterator, Callable, Sequence
+from contextlib import asynccontextmanager
+
+Hook = Callable[[], object]
+
+_logger = logging.getLogger("overwatch.worker")
+
+
+@asynccontextmanager
+async def process_hooks(on_start: Sequence[Hook], on_stop: Sequence[Hook]) -> AsyncIterator[None]:
+    """The error of a start hook is raised. That of a stop hook is logged, and the others still run."""
+    for hook in on_start:
+        await _call(hook)
+    try:
+        yield
+    finally:
+        for hook in reversed(on_stop):
+            try:
+                await _call(hook)
+            except Exception:
+                _logger.exception("the stop hook %r failed", hook)
+
+
+async def _call(hook: Hook) -> None:
+    """A `def` runs in a thread, because it may block, and Django allows no query on an event loop."""
+    if inspect.isawaitable(value := await asyncio.to_thread(hook)):
+        await value

@@ -1,0 +1,130 @@
+"""Workers with many task types, and with one bound for all their attempts."""
+
+import json
+import threading
+import unittest
+from collections import Counter
+from types import SimpleNamespace
+
+from support import WAIT, NodeTestCase, Proxy, overwatch
+
+from overwatch._slots import Slots  # isort: skip
+
+
+class FakeAttempt(SimpleNamespace):
+    __hash__ = object.__hash__
+
+
+def respond(slots, claim, *task_types, limit=1800):
+    """Ends the claim with one attempt of each of these types, and returns the types of those that start."""
+    for task_type in task_types:
+        slots.add(FakeAttempt(fields={"task_type": task_type, "limit": limit}), 0)
+    claim.brought = len(task_types)
+    started = slots.start(0)
+    slots.end_claim(claim)
+    return [x.fields["task_type"] for x in started]
+
+
+class SlotsTest(unittest.TestCase):
+    def after_a_burst(self, task_types, concurrency):
+        slots = Slots(dict.fromkeys(task_types, concurrency), concurrency)
+        started = respond(slots, slots.claim_idle(0), *task_types)
+        self.assertEqual(len(started), concurrency)
+        for attempt in slots.overdue(1):
+            slots.remove(attempt)
+        self.assertEqual([slots.claim_busy(0).counts, slots.claim_idle(0).counts], [{}, {}])
+        for task_type in started:
+            slots.free(task_type)
+        return slots
+
+    def test_busy_types_take_turns_for_the_free_slots(self):
+        slots, turns = self.after_a_burst("abcde", 2), ""
+        for _ in range(5):
+            claim = slots.claim_busy(0)
+            self.assertEqual(slots.claim_busy(0).counts, {})
+            for task_type in respond(slots, claim, *Counter(claim.counts).elements()):
+                slots.free(task_type)
+                turns += task_type
+        self.assertEqual(turns, "abcdeabcde")
+
+    def test_a_few_empty_turns_make_a_thousand_types_idle(self):
+        slots, turns = self.after_a_burst([f"t{i}" for i in range(1000)], 1), 0
+        while (claim := slots.claim_busy(0)).counts:
+            respond(slots, claim)
+            turns += 1
+        self.assertLessEqual(turns, 12)
+        self.assertEqual(len(slots.claim_idle(0).counts), 1000)
+
+    def test_a_type_leaves_the_claims_of_a_busy_one(self):
+        slots = Slots({"often": 1, "once": 1}, None)
+        started = respond(slots, slots.claim_idle(0), "often", "once")
+        for _ in range(60):
+            for task_type in started:
+                slots.free(task_type)
+            started = respond(slots, claim := slots.claim_busy(0), "often")
+        self.assertEqual([claim.counts, slots.claim_idle(0).counts], [{"often": 1}, {"once": 1}])
+
+    def test_an_attempt_with_a_short_timeout_does_not_wait_for_a_slot(self):
+        slots = Slots({"a": 1, "b": 1}, 1)
+        self.assertEqual(respond(slots, slots.claim_idle(0), "a", "b", limit=1), ["a"])
+        self.assertEqual(len(slots.overdue(0)), 1)
+
+
+class WorkerTest(NodeTestCase):
+    def define(self, count, handler):
+        prefix = self._testMethodName[5:25]
+        return [self.app.task(f"{prefix}.{i}")(handler) for i in range(count)]
+
+    def test_all_types_share_the_concurrency_and_use_all_of_it(self):
+        free, together = threading.Semaphore(3), threading.Barrier(3)
+
+        def handler(ctx):
+            if not free.acquire(blocking=False):
+                return "one too many"
+            together.wait(WAIT)
+            free.release()
+
+        specs = [task.spec() for task in self.define(12, handler)]
+        handles = self.app.client.submit_many(specs + specs[:1] * 12)
+        self.start_worker(self.app, concurrency=3)
+        self.assertEqual([x.result(WAIT) for x in handles], [None] * 24)
+
+    def test_a_type_that_always_has_tasks_starves_no_other(self):
+        def handler(ctx, repeats):
+            if repeats:
+                endless.submit(True)
+
+        endless, other = self.define(2, handler)
+        first, _ = endless.submit(True), endless.submit(True)
+        self.start_worker(self.app, concurrency=1)
+        first.result(WAIT)
+        for _ in range(3):
+            other.submit(False).result(WAIT)
+
+    def test_a_thousand_types_need_few_requests(self):
+        proxy = self.enter(Proxy(self.node.url))
+        self.app.configure(proxy.url, timeout=WAIT)
+        tasks = self.define(1000, lambda ctx: ctx.task_type)
+        self.start_worker(self.app)
+        for task in (tasks[0], tasks[-1]):
+            self.assertEqual(task.submit().result(WAIT), task.task_type)
+        handles = self.app.client.submit_many([tasks[1].spec()] * 200)
+        self.assertEqual({x.result(WAIT) for x in handles}, {tasks[1].task_type})
+        claims = [json.loads(body) for body in proxy.bodies if b'"claim"' in body]
+        self.assertLessEqual(max(len(x["claim"]) for x in claims if "finish" in x), 3)
+
+    def test_limits_are_explained(self):
+        tasks = self.define(1001, lambda ctx: None)
+        some = [x.task_type for x in tasks[:65]]
+        for options, message in (
+            ({}, "has 1001 task types and the limit is 1000; divide"),
+            ({"concurrency": 0}, "concurrency must be an integer from 1 to 10000, not 0"),
+            ({"max_tasks_per_child": 0}, "max_tasks_per_child must be an integer from 1, not 0"),
+            ({"max_tasks_per_child": 5, "task_types": some}, "needs child processes; add --process"),
+        ):
+            with self.assertRaisesRegex(ValueError, message):
+                overwatch.Worker(self.app, **options)
+        refusal = {"error": {"code": "invalid", "message": "1 to 64", "errors": [{"field": "/types", "message": ""}]}}
+        self.app.configure(self.enter(Proxy(self.node.url, lambda *_: refusal)).url)
+        with self.assertRaisesRegex(overwatch.ApiError, "1 to 64: a node before 0.5.0.*upgrade"):
+            overwatch.Worker(self.app, task_types=some).run()
