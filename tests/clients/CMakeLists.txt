@@ -15,6 +15,11 @@ add_test(NAME clients.python_frameworks
   COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/python/run.py $<TARGET_FILE:overwatch> frameworks)
 set_tests_properties(clients.python_frameworks PROPERTIES LABELS process TIMEOUT 600 PROCESSORS 2)
 
+# Django 6 needs a newer Python than Debian 12 has, so the script installs both.
+add_test(NAME clients.python_django_tasks COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/python/django_tasks/run.sh
+  $<TARGET_FILE:overwatch>)
+set_tests_properties(clients.python_django_tasks PROPERTIES LABELS process SKIP_RETURN_CODE 77 TIMEOUT 600)
+
 # Heady's pages, with their client from npm: skipped where it is missing.
 add_test(NAME clients.heady COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/heady_clients.sh
   ${PROJECT_BINARY_DIR}/tests/socketio/npm $<TARGET_FILE:overwatch>)

@@ -12,6 +12,13 @@ from .models import Order
 def confirm_order(ctx: Context, order_id: int) -> str:
     order = Order.objects.get(id=order_id)
     subject = f"Order {order.id} is confirmed"
-    send_mail(subject, f"Total: {order.total}", "shop@example.org", [order.email])
-    Order.objects.filter(id=order_id).update(status="confirmed")
+
+    def mail() -> None:
+        send_mail(subject, f"Total: {order.total}", "shop@example.org", [order.email])
+
+    def confirm() -> None:
+        Order.objects.filter(id=order_id).update(status="confirmed")
+
+    ctx.step("mail", mail)
+    ctx.step("confirm", confirm)
     return subject

@@ -1,8 +1,8 @@
 """Client and worker library for Overwatch. Only the names listed here and `overwatch.testing` are public."""
 
-from ._app import App, Handler, Task
+from ._app import App, Handler, PlainTask, Task
 from ._async_client import AsyncClient, AsyncTaskHandle, Subscription
-from ._client import Client, TaskHandle
+from ._client import Client, DelayedHandle, TaskHandle
 from ._context import AsyncContext, Context
 from ._errors import (
     AccessDeniedError,
@@ -48,6 +48,7 @@ __all__ = [
     "ConflictError",
     "Context",
     "ConversionError",
+    "DelayedHandle",
     "Event",
     "First",
     "Handler",
@@ -58,6 +59,7 @@ __all__ = [
     "NotFoundError",
     "OutcomeUnknownError",
     "OverwatchError",
+    "PlainTask",
     "Refused",
     "ReplayError",
     "RetryAfterError",

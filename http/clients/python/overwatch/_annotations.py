@@ -67,7 +67,7 @@ def mapping_types(annotation: Any) -> tuple[Any, Any]:
         return (*arguments, Any)[0], Any
     for base in vars(cls).get("__orig_bases__", cls.__bases__):
         if isinstance(origin := get_origin(base) or base, type) and issubclass(origin, Mapping):
-            variables = getattr(cls, "__parameters__", None) or getattr(base, "__parameters__", ())
+            variables: Any = getattr(cls, "__parameters__", None) or getattr(base, "__parameters__", ())
             if variables or not arguments:
                 return mapping_types(_substitute(base, dict(zip(variables, arguments, strict=False))))
     return (arguments[0], arguments[1]) if len(arguments) == 2 else (Any, Any)

@@ -16,12 +16,11 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable, Coroutine, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, Protocol, TypeVar, cast, overload
+from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, Protocol, TypeVar, overload
 
 from ._annotations import parameter_types, return_type
 from ._async_client import AsyncClient, AsyncTaskHandle
-from ._bridge import run_inline
-from ._client import Client, TaskHandle
+from ._client import Client, DelayedHandle, TaskHandle
 from ._compat import is_before_0_4, is_like_0_2, resolve_strict
 from ._context import Context
 from ._kept_handlers import DEFAULT_LIMIT
@@ -48,8 +47,9 @@ Rule = TypeVar("Rule", bound=Callable[[], Iterable[TaskSpec] | None])
 Rollback = Callable[[Context, BaseException], object]
 
 _TASK_TYPE = re.compile(r"[a-z0-9_.-]{1,64}")
-_ATTEMPTS_WITH_RETRY_ON = 4
 _APP_NAME = re.compile(r"[a-z0-9_-]{1,64}")
+_CONTEXT_ANNOTATION = re.compile(r"(overwatch\.)?(Async)?Context")
+_ATTEMPTS_WITH_RETRY_ON = 4
 
 
 class Handler(ABC):
@@ -75,9 +75,9 @@ class Handler(ABC):
 class _Types:
     """A handler's annotations. They are read at the first use, when the classes that they name are defined."""
 
-    def __init__(self, function: Callable[..., Any]) -> None:
+    def __init__(self, function: Callable[..., Any], takes_context: bool) -> None:
         self._function = function
-        self._parameters = dict(list(inspect.signature(function).parameters.items())[1:])
+        self._parameters = dict(list(inspect.signature(function).parameters.items())[takes_context:])
         self._rest = next((x.name for x in self._parameters.values() if x.kind == x.VAR_KEYWORD), "")
 
     @functools.cached_property
@@ -103,18 +103,20 @@ class _Types:
 
 
 class _FunctionHandler(Handler):
-    def __init__(self, function: Callable[..., Any], rollback: Rollback | None) -> None:
+    def __init__(self, function: Callable[..., Any], rollback: Rollback | None, takes_context: bool = True) -> None:
         self._function = function
-        self._types = _Types(function)
+        self._types = _Types(function, takes_context)
         self._rollback = rollback
-        self._takes_payload = len(inspect.signature(function).parameters) > 1
+        self._takes_context = takes_context
+        self._takes_payload = bool(self._types._parameters)
 
     def execute(self, ctx: Context) -> Any:
         payload = ctx.payload if self._takes_payload else {}
         if ctx._unset_entry and not is_before_0_4():
             annotations = self._types.converted(payload, ctx._steps.is_strict)
             payload = as_sent(ctx._unset_entry, ctx.task_type, payload, annotations)
-        return self._function(ctx, **self._types.convert(payload, ctx._steps.restore))
+        arguments = self._types.convert(payload, ctx._steps.restore)
+        return self._function(ctx, **arguments) if self._takes_context else self._function(**arguments)
 
     @property
     def converts_arguments(self) -> bool:
@@ -145,20 +147,23 @@ class Registration:
 class Task(Generic[P, R]):
     """A function registered with `App.task`. Its arguments after the context are the payload. Immutable."""
 
-    def __init__(self, app: App, task_type: str, function: Callable[Concatenate[Any, P], R]) -> None:
+    _takes_context = True
+
+    def __init__(self, app: App, task_type: str, function: Callable[..., R]) -> None:
         functools.update_wrapper(self, function, updated=())
         self.task_type = task_type
         self._app = app
         self._function = function
-        self._types = _Types(function)
+        self._types = _Types(function, self._takes_context)
         self._options: TaskOptions = {}
         signature = inspect.signature(function)
-        parameters = list(signature.parameters.values())
-        if not parameters or parameters[0].kind > inspect.Parameter.POSITIONAL_OR_KEYWORD:
-            raise TypeError(f"the handler of {task_type!r} must take an overwatch.Context as its first parameter")
-        if any(x.kind in (x.POSITIONAL_ONLY, x.VAR_POSITIONAL) for x in parameters[1:]):
+        if self._takes_context and not _first_positional(function):
+            fix = "or create the app with optional_context=True"
+            raise TypeError(f"the handler of {task_type!r} must take an overwatch.Context first, {fix}")
+        parameters = list(signature.parameters.values())[self._takes_context :]
+        if any(x.kind in (x.POSITIONAL_ONLY, x.VAR_POSITIONAL) for x in parameters):
             raise TypeError(f"the handler of {task_type!r} gets its payload by name; remove *args and `/`")
-        self._signature = signature.replace(parameters=parameters[1:])
+        self._signature = signature.replace(parameters=parameters)
 
     def __repr__(self) -> str:
         return f"<Task {self.task_type}>"
@@ -185,7 +190,14 @@ class Task(Generic[P, R]):
     def spec(self, /, *args: P.args, **kwargs: P.kwargs) -> TaskSpec:
         """Describes a call without submitting it. Raises `TypeError` if the arguments do not fit the function."""
         payload: dict[str, Any] = {}
-        for name, value in self._signature.bind(*args, **kwargs).arguments.items():
+        try:
+            bound = self._signature.bind(*args, **kwargs)
+        except TypeError as error:
+            if not self._takes_context or _asks_for_context(self._function):
+                raise
+            fix = "for handlers without one, create the app with optional_context=True"
+            raise TypeError(f"{error}. The first parameter of {self.task_type!r} gets the context; {fix}") from None
+        for name, value in bound.arguments.items():
             is_rest = self._signature.parameters[name].kind == inspect.Parameter.VAR_KEYWORD
             payload.update(value if is_rest else {name: value})
         spec = TaskSpec(self.task_type, **self._options)
@@ -209,7 +221,15 @@ class Task(Generic[P, R]):
     def submit(self, /, *args: P.args, **kwargs: P.kwargs) -> TaskHandle[R]: ...
     def submit(self, /, *args: Any, **kwargs: Any) -> TaskHandle[Any]:
         """Submits a call and returns when it is durable. Raises `ConversionError` for an invalid argument."""
-        return TaskHandle(run_inline(self._app.client._core._submit_one(self.spec(*args, **kwargs))))
+        return self._app.client._submit_one(self.spec(*args, **kwargs))
+
+    @overload
+    def delay(self: Task[P, Coroutine[Any, Any, T]], /, *args: P.args, **kwargs: P.kwargs) -> DelayedHandle[T]: ...
+    @overload
+    def delay(self, /, *args: P.args, **kwargs: P.kwargs) -> DelayedHandle[R]: ...
+    def delay(self, /, *args: Any, **kwargs: Any) -> DelayedHandle[Any]:
+        """Like `submit`. Its handle also has `get` and `ready`."""
+        return DelayedHandle(self.submit(*args, **kwargs)._core)
 
     @overload
     async def submit_async(
@@ -222,8 +242,34 @@ class Task(Generic[P, R]):
         return await self._app.async_client._submit_one(self.spec(*args, **kwargs))
 
 
+class PlainTask(Task[P, R]):
+    """A `Task` whose function takes no context. All its arguments are the payload."""
+
+    _takes_context = False
+
+    def __call__(self, /, *args: P.args, **kwargs: P.kwargs) -> R:  # type: ignore[override]
+        """Calls the function directly."""
+        return self._function(*args, **kwargs)
+
+
+def _first_positional(function: Callable[..., Any]) -> inspect.Parameter | None:
+    first = next(iter(inspect.signature(function).parameters.values()), None)
+    return first if first and first.kind <= first.POSITIONAL_OR_KEYWORD else None
+
+
+def _asks_for_context(function: Callable[..., Any]) -> bool:
+    """An annotation that is a string is not resolved, because the module is still being imported."""
+    if not (first := _first_positional(function)):
+        return False
+    is_named = isinstance(first.annotation, str) and _CONTEXT_ANNOTATION.fullmatch(first.annotation)
+    return first.name.lstrip("_") == "ctx" or first.annotation is Context or bool(is_named)
+
+
 class _TaskDecorator(Protocol):
+    @overload
     def __call__(self, function: Callable[Concatenate[C, P], R], /) -> Task[P, R]: ...
+    @overload
+    def __call__(self, function: Callable[P, R], /) -> PlainTask[P, R]: ...
 
 
 class App:
@@ -231,6 +277,8 @@ class App:
 
     `name` (1 to 64 characters of a-z, 0-9, `_` and `-`) is needed for schedules, and must be unique in the cluster.
     `strict` selects strict mode for the steps of new tasks, and gives every signal a message id.
+    With `optional_context`, a handler gets the context only if its first parameter is named `ctx` or is annotated as
+    `Context`. `eager` is for tests; see `configure`.
     Creating an app sends no request. Register everything before a worker starts.
     """
 
@@ -247,12 +295,15 @@ class App:
         timeout: float = 30.0,
         name: str | None = None,
         strict: bool | None = None,
+        optional_context: bool = False,
+        eager: bool = False,
     ) -> None:
         is_like_0_2()  # reports an invalid value at once
         if name is not None and not _APP_NAME.fullmatch(name):
             raise ValueError(f"invalid app name {name!r}: use 1 to 64 characters of a-z, 0-9, '_' and '-'")
         self.name = name
         self._strict = resolve_strict(strict)
+        self._optional_context = check_switch("optional_context", optional_context)
         self._types: dict[str, Registration] = {}
         self._schedules: dict[str, dict[str, Any]] = {}
         self._background: list[Callable[[], Coroutine[Any, Any, None]]] = []  # each worker runs these
@@ -260,7 +311,7 @@ class App:
         self._submit_hooks: list[Callable[[dict[str, Any]], object]] = []
         self._start_hooks: list[Callable[[], object]] = []
         self._stop_hooks: list[Callable[[], object]] = []
-        self.configure(url, key=key, ca_file=ca_file, timeout=timeout)
+        self.configure(url, key=key, ca_file=ca_file, timeout=timeout, eager=eager)
 
     def configure(
         self,
@@ -269,14 +320,27 @@ class App:
         key: str | None = None,
         ca_file: str | os.PathLike[str] | None = None,
         timeout: float = 30.0,
+        eager: bool = False,
     ) -> None:
-        """Replaces all connection settings, for example in a test. Existing handles and workers keep the old ones."""
+        """Replaces all connection settings, for example in a test. Existing handles and workers keep the old ones.
+
+        With `eager`, the app uses no cluster. A submit makes all attempts of its task at once, like `testing.run_task`.
+        """
+        self._is_eager = check_switch("eager", eager)
         self.client = Client(url, key=key, ca_file=ca_file, timeout=timeout, strict=self._strict)
         self.async_client = AsyncClient(url, key=key, ca_file=ca_file, timeout=timeout, strict=self._strict)
         self.client._core._submit_hooks = self.async_client._submit_hooks = self._submit_hooks
+        if eager:
+            from ._eager import EagerClient, EagerTasks  # it imports this module
+
+            tasks = EagerTasks(self)
+            self.client._core = EagerClient(tasks, self.client._core)
+            self.async_client = EagerClient(tasks, self.async_client)
 
     @overload
     def task(self, function: Callable[Concatenate[C, P], R], /) -> Task[P, R]: ...
+    @overload
+    def task(self, function: Callable[P, R], /) -> PlainTask[P, R]: ...
     @overload
     def task(
         self,
@@ -329,15 +393,16 @@ class App:
         if retry_on is not None and "max_attempts" not in {**options, **options.get("retry", {})}:
             options["retry"] = {**options.get("retry", {}), "max_attempts": _ATTEMPTS_WITH_RETRY_ON}
 
-        def register(function: Callable[Concatenate[C, P], R]) -> Task[P, R]:
-            task = Task(self, task_type or function.__name__, function).options(**options)
+        def register(function: Callable[..., Any]) -> Task[Any, Any]:
+            kind = PlainTask if self._optional_context and not _asks_for_context(function) else Task
+            task: Task[..., Any] = kind(self, task_type or function.__name__, function).options(**options)
             on_loop = inspect.iscoroutinefunction(function)
-            handler = _FunctionHandler(function, rollback)
+            handler = _FunctionHandler(function, rollback, task._takes_context)
             registration = Registration(slots, process, on_loop, [handler], None, strict, keep_alive, retry_on)
             self._register(task.task_type, registration)
             if any(x is not None for x in (cron, interval, time_zone, missed, overlap)):
                 try:
-                    spec = cast("Task[..., R]", task).spec()
+                    spec = task.spec()
                 except TypeError as error:
                     fix = f"give it a default, or use app.schedule(NAME, {function.__name__}.spec(...), ...)"
                     raise TypeError(f"the schedule of {task.task_type!r} is {error}; {fix}") from None
@@ -467,12 +532,12 @@ class App:
             check_slots(registration.slots)
         if registration.strict is not None:
             resolve_strict(registration.strict)
-        if not isinstance(registration.keep_alive, bool | None):
-            raise TypeError(f"keep_alive of {task_type!r} must be True or False, not {registration.keep_alive!r}")
+        if registration.keep_alive is not None:
+            check_switch(f"keep_alive of {task_type!r}", registration.keep_alive)
         if (retry_on := registration.retry_on) is not None:
             classes = retry_on if isinstance(retry_on, tuple) else (retry_on,)
             if not all(isinstance(x, type) and issubclass(x, BaseException) for x in classes):
-                raise TypeError(f"retry_on of {task_type!r} is {retry_on!r}; give an exception class or a tuple of them")
+                raise TypeError(f"retry_on of {task_type!r} is {retry_on!r}; give an exception class or a tuple")
         self._types[task_type] = registration
 
 
@@ -483,6 +548,12 @@ def _without_arguments(hook: ProcessHook) -> ProcessHook:
     except TypeError:
         raise TypeError(f"the process hook {hook!r} must be a function that needs no arguments") from None
     return hook
+
+
+def check_switch(name: str, value: object) -> bool:
+    if not isinstance(value, bool):
+        raise TypeError(f"{name} must be True or False, not {value!r}")
+    return value
 
 
 def check_slots(slots: int, name: str = "slots") -> None:

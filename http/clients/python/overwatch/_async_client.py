@@ -109,7 +109,7 @@ class AsyncTaskHandle(Generic[R]):
         Raises `TaskFailedError` or `TaskCancelledError` if it has none, and `TimeoutError` after `timeout` seconds.
         The timeout does not cancel the task. For a held task it raises `TaskHeldError`, a `TaskFailedError`.
         """
-        task = await self._client._call(self._client._io.waits.wait(self.id, timeout))
+        task = await self._client._wait(self.id, timeout)
         if task is None:
             raise TimeoutError(f"task {self.id} has not finished after {timeout} s")
         if task["status"] == "completed":
@@ -183,7 +183,7 @@ class AsyncTaskHandle(Generic[R]):
         deadline = None if timeout is None else time.monotonic() + timeout
         while True:
             remaining = None if deadline is None else deadline - time.monotonic()
-            task = await self._client._call(self._client._io.waits.wait(self.id, remaining))
+            task = await self._client._wait(self.id, remaining)
             if task and task["status"] in FINAL and task["rollback"] != "running":
                 return task["rollback"]
             if deadline is not None and time.monotonic() >= deadline:
@@ -552,6 +552,9 @@ class AsyncClient:
             pairs = {name: str(x).lower() if isinstance(x, bool) else x for name, x in parameters.items()}
             path += "?" + urlencode(pairs, doseq=True, quote_via=quote)
         return await self._call(self._io.request(method, path, b"" if body is None else encode(body), idempotent))
+
+    async def _wait(self, task_id: str, timeout: float | None) -> TaskInfo | None:
+        return await self._call(self._io.waits.wait(task_id, timeout))
 
     async def _object(self, method: str, path: str, body: object = None, **options: Any) -> dict[str, Any]:
         return cast(dict[str, Any], (await self._send(method, path, body, **options)).body)

@@ -14,6 +14,7 @@ from ._async_client import AsyncClient, AsyncTaskHandle, Subscription
 from ._bridge import BlockingSignal, call_blocking, run_inline
 from ._records import Event, LogEntry, RollbackStatus, SignalReceipt, Step, TaskInfo, Workflow
 from ._spec import Duration, TaskOptions, TaskSpec
+from ._task_waits import is_settled
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -125,6 +126,18 @@ class TaskHandle(Generic[R]):
         return _iterate(self._core.logs())
 
 
+class DelayedHandle(TaskHandle[R]):
+    """The handle that `Task.delay` returns."""
+
+    def get(self, timeout: float | None = None) -> R:
+        """The same as `result`."""
+        return self.result(timeout)
+
+    def ready(self) -> bool:
+        """Returns whether the task has ended or is held, so that `get` does not wait."""
+        return is_settled(self.info())
+
+
 class Client:
     """A blocking client with the arguments, methods and errors of `AsyncClient`.
 
@@ -153,6 +166,9 @@ class Client:
     def submit_many(self, specs: Iterable[TaskSpec]) -> list[TaskHandle[Any]]:
         """Submits independent tasks. Raises `BatchError` if any is not stored; the others stay stored."""
         return [TaskHandle(handle) for handle in run_inline(self._core.submit_many(specs))]
+
+    def _submit_one(self, spec: TaskSpec) -> TaskHandle[Any]:
+        return TaskHandle(run_inline(self._core._submit_one(spec)))
 
     def handle(self, task_id: str) -> TaskHandle[Any]:
         """Returns a handle for an existing task. It sends no request."""

@@ -323,7 +323,8 @@ class Executor:
             self._end_stay(run, run.stay)
             return
         ctx, registration = run.ctx, self._app._types.get(run.ctx.task_type)
-        encoded = outcome_of(ctx, outcome, time.monotonic() - run.started_at, registration and registration.retry_on)
+        retry_on = registration.retry_on if registration else None
+        encoded = outcome_of(ctx, outcome, time.monotonic() - run.started_at, retry_on)
         del self._runs[run.key]
         on_idle()
         self._send_outcome("done", run.key, ctx._steps.suspended or type(outcome) is bytes, encoded.decode())

@@ -52,7 +52,7 @@ def leaves(error: BaseException) -> Iterator[BaseException]:
 
 def is_retryable(error: BaseException, retry_on: RetryOn | None) -> bool:
     """Whether a task may get another attempt after the error. It runs none of the error's own code."""
-    wanted = BaseException if retry_on is None else (retry_on, RetryAfterError)
+    wanted: Any = BaseException if retry_on is None else (retry_on, RetryAfterError)
     classes = [type(x) for x in leaves(error)]
     return all(issubclass(x, wanted) and not issubclass(x, NonRetryableError) for x in classes)
 

@@ -86,6 +86,8 @@ class Worker:
         if isinstance(task_types, str) or isinstance(subsystems, str):
             raise TypeError("task_types and subsystems are lists of strings, not a string")
         self._app = import_app(app) if isinstance(app, str) else app
+        if self._app._is_eager:
+            raise ValueError("the app is eager, so its tasks run when they are submitted; turn that off for a worker")
         known = self._app._types
         if unknown := set(task_types or ()) - set(known):
             raise ValueError(f"the app has no task type {_names(unknown)}; it has {_names(known)}")

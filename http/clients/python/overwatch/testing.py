@@ -128,8 +128,14 @@ class FakeContext(Context):
             return to_json(self._children[spec.task_type](**json.loads(encode(spec.payload))), "the result")
         if self._app is None:
             raise LookupError(f"no stand-in for the task type {spec.task_type!r}; add it to `children`")
-        child = FakeContext(context=self.context, children=self._children)
-        return to_json(run_task(self._app, spec, child), "the result")
+        return to_json(run_task(self._app, spec, self._child_context()), "the result")
+
+    def _child_context(self) -> FakeContext:
+        return FakeContext(context=self.context, children=self._children)
+
+    def _begins_next_attempt(self, error: Exception, max_attempts: int) -> bool:
+        """Only an eager task has more than one."""
+        return False
 
     def _record(self, kind: str, fields: dict[str, Any]) -> None:
         if kind == "log":
@@ -157,16 +163,18 @@ def run_task(app: App, spec: TaskSpec, ctx: FakeContext | None = None) -> Any:
     sent = task_fields(spec)
     ctx.task_type, ctx.payload = spec.task_type, json.loads(encode(sent["payload"]))
     ctx._unset_entry = sent.get("context", {}).get(CONTEXT_KEY, "")
+    max_attempts = sent.get("retry", {}).get("max_attempts", 1)
     ctx.name = spec.options.get("name", spec.task_type)
     ctx.subsystem = spec.options.get("subsystem", ctx.subsystem)
     ctx.priority = spec.options.get("priority", ctx.priority)
     ctx.tags = list(spec.options.get("tags", ctx.tags))
     ctx.context.update(spec.options.get("context", {}))
+    ctx.context.pop(CONTEXT_KEY, None)
     ctx._app = app
     ctx._on_direct_call(spec.task_type, app._is_strict(spec.task_type))
     with capture_logging():
         try:
-            result = from_json(json.loads(_run_generations(app, ctx)), spec._result_type, "the result")
+            result = from_json(json.loads(_run_attempts(app, ctx, max_attempts)), spec._result_type, "the result")
         except BaseException as error:
             may_retry = is_retryable(error, app._types[spec.task_type].retry_on)
             is_exhausted = may_retry and not ctx.stop_reason and spec.options.get("on_exhausted") == "hold"
@@ -186,6 +194,17 @@ def run_task(app: App, spec: TaskSpec, ctx: FakeContext | None = None) -> Any:
 def _fields_of(ctx: FakeContext) -> dict[str, Any]:
     fields = {name: getattr(ctx, name, value) for name, value in ctx._fields.items()}
     return {**fields, "context": {**ctx.context, CONTEXT_KEY: ctx._unset_entry}}
+
+
+def _run_attempts(app: App, ctx: FakeContext, max_attempts: int) -> bytes:
+    while True:
+        try:
+            return _run_generations(app, ctx)
+        except Exception as error:
+            may_retry = is_retryable(error, app._types[ctx.task_type].retry_on)
+            if not (may_retry and ctx._begins_next_attempt(error, max_attempts)):
+                raise
+        ctx.payload = ctx._store.payload  # the handler may have changed its own
 
 
 def _run_generations(app: App, ctx: FakeContext) -> bytes:

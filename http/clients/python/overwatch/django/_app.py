@@ -15,7 +15,7 @@ from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
 from django.db import DEFAULT_DB_ALIAS, Error, connections, transaction
 
-from .._app import _APP_NAME, App
+from .._app import _APP_NAME, App, check_switch
 from .._async_client import AsyncClient
 from .._bridge import call_blocking, run_inline
 from .._client import Client
@@ -28,8 +28,8 @@ from ._connections import fresh_connections
 
 T = TypeVar("T")
 
-_CONNECTION_SETTINGS = ("URL", "KEY", "CA_FILE", "TIMEOUT")
-_SETTINGS = (*_CONNECTION_SETTINGS, "NAME", "STRICT", "OUTBOX_DATABASES")
+_CONNECTION_SETTINGS = ("URL", "KEY", "CA_FILE", "TIMEOUT", "EAGER")
+_SETTINGS = (*_CONNECTION_SETTINGS, "NAME", "STRICT", "OPTIONAL_CONTEXT", "OUTBOX_DATABASES")
 _COMMIT_SECONDS = 1.0  # how long a commit waits for the cluster before it leaves its tasks to the workers
 _OUTAGE_SECONDS = 10.0  # how long the following commits do not try
 _REMEMBERED_IDS = 1000
@@ -48,7 +48,8 @@ class DjangoApp(App):
 
     def configure(self, *args: Any, **kwargs: Any) -> None:
         super().configure(*args, **kwargs)
-        self.client._core = _TransactionalClient(self, self.client._core)
+        if not self._is_eager:
+            self.client._core = _TransactionalClient(self, self.client._core)
 
     def schedule(self, name: str, *args: Any, **kwargs: Any) -> None:
         if self.name is None:
@@ -72,6 +73,7 @@ class DjangoApp(App):
             raise ImproperlyConfigured(f"OVERWATCH['NAME'] must be {allowed}, not {self.name!r}")
         try:
             self._strict = resolve_strict(values.get("STRICT"))
+            self._optional_context = check_switch("OPTIONAL_CONTEXT", values.get("OPTIONAL_CONTEXT", False))
             self.configure(**{name.lower(): values[name] for name in _CONNECTION_SETTINGS if name in values})
         except (TypeError, ValueError) as error:
             raise ImproperlyConfigured(f"OVERWATCH: {error}") from None

@@ -41,6 +41,11 @@ def delete(alias: str, ids: Sequence[int]) -> None:
             _entries(alias).filter(id__in=free).delete()
 
 
+def find(alias: str, task_id: str) -> Any:
+    """Returns the entry of a task that has not been relayed, or None."""
+    return _entries(alias).filter(task_id=task_id).first()
+
+
 def due_rows(alias: str, after: int, up_to: int, count: int = MOST_ROWS) -> list[Row]:
     """Returns the oldest committed rows in a range of ids, whether or not a relay has locked them."""
     due = _entries(alias).filter(retry_at__lte=time.time(), id__gt=after, id__lte=up_to).order_by("id")

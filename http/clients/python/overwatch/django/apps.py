@@ -3,11 +3,17 @@
 
 from __future__ import annotations
 
+from importlib import import_module
+
+import django
 from django.apps import AppConfig
+from django.conf import settings
 from django.core.signals import setting_changed
 from django.utils.module_loading import autodiscover_modules
 
 from ._app import app
+
+_BACKEND_MODULE = "overwatch.django.backend"
 
 
 class OverwatchConfig(AppConfig):
@@ -21,6 +27,13 @@ class OverwatchConfig(AppConfig):
     def ready(self) -> None:
         setting_changed.connect(_on_setting_changed)
         autodiscover_modules("tasks")
+        if _has_tasks_backend():
+            import_module(_BACKEND_MODULE).register_discovered_tasks()
+
+
+def _has_tasks_backend() -> bool:
+    backends = getattr(settings, "TASKS", {}).values() if django.VERSION >= (6,) else ()
+    return any(x.get("BACKEND") == f"{_BACKEND_MODULE}.Backend" for x in backends)
 
 
 def _on_setting_changed(setting: str, **_: object) -> None:

@@ -1,0 +1,129 @@
+"""Eager mode, for tests: a submit runs its task at once in the calling thread, and there is no cluster."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Mapping, Sequence
+from datetime import datetime, timezone
+from typing import Any, cast
+
+from ._app import App
+from ._async_client import AsyncClient
+from ._errors import ConflictError, InvalidRequestError, NotFoundError, OverwatchError, describe, traceback_of
+from ._records import TaskInfo
+from ._spec import TaskSpec
+from ._step_errors import leaves
+from ._transport import Response
+from .testing import FakeContext, run_task
+
+_KEPT_TASKS = 10_000
+_FIELDS = ("name", "subsystem", "priority", "tags", "context", "on_exhausted", "retry")
+
+
+class _EagerContext(FakeContext):
+    def __init__(self, context: Mapping[str, str] | None = None) -> None:
+        super().__init__(context=context)
+        self.attempts: list[dict[str, Any]] = []
+        self._started_at = _now()
+
+    def end_attempt(self, error: Exception | None) -> None:
+        reason = None
+        if error is not None:
+            self.log(traceback_of(error), level="error")
+            reason = {"kind": "exception", "message": "; ".join(map(describe, leaves(error)))}
+        started_at, self._started_at = self._started_at, _now()
+        times = {"started_at": started_at, "finished_at": self._started_at}
+        self.attempts.append({"attempt": self.attempt, "worker": "eager", "error": reason, **times})
+
+    def _begins_next_attempt(self, error: Exception, max_attempts: int) -> bool:
+        if has_next := self.attempt < max_attempts:
+            self.end_attempt(error)
+            self.attempt += 1
+        return has_next
+
+    def _child_context(self) -> FakeContext:
+        return _EagerContext(self.context)
+
+    def _record(self, kind: str, fields: dict[str, Any]) -> None:
+        if kind == "log":
+            line = {"sequence": len(self.logs) + 1, "time": _now(), "attempt": self.attempt, "data": None}
+            self.logs.append({**line, **fields})
+
+
+class EagerTasks:
+    """Runs tasks, and keeps the newest with their logs. Thread-safe."""
+
+    def __init__(self, app: App) -> None:
+        self._app = app
+        self._lock = threading.Lock()
+        self._tasks: dict[str, tuple[TaskInfo, list[dict[str, Any]]]] = {}
+
+    def find(self, task_id: str) -> tuple[TaskInfo, list[dict[str, Any]]]:
+        if found := self._tasks.get(task_id):
+            return found
+        raise NotFoundError(f"none of the last {_KEPT_TASKS} eager tasks has the id {task_id!r}", "not_found")
+
+    def run(self, fields: Mapping[str, Any]) -> str | OverwatchError:
+        """`fields` are those of a submit, with an id."""
+        if (task_type := fields["task_type"]) not in self._app._types:
+            problem = f"the eager app has no task type {task_type!r}; import the module that registers it"
+            return InvalidRequestError(problem, "unknown_type")
+        if (task_id := str(fields["id"])) in self._tasks:
+            return task_id
+        ctx, result = _EagerContext(), None
+        ctx.id = task_id
+        spec = TaskSpec(task_type, fields["payload"], **{x: fields[x] for x in _FIELDS if x in fields})
+        try:
+            result = run_task(self._app, spec, ctx)
+            ctx.end_attempt(None)
+        except Exception as error:
+            ctx.end_attempt(error)
+        state = {
+            **ctx.attempts[-1],
+            "status": "failed" if ctx.attempts[-1]["error"] else "completed",
+            "result": result,
+            "attempts": ctx.attempts,
+            "created_at": ctx.attempts[0]["started_at"],
+            "rollback": "done" if any(x["kind"] == "undo" for x in ctx.steps) else "none",
+        }
+        with self._lock:
+            self._tasks[task_id] = cast(TaskInfo, {**fields, **state}), ctx.logs
+            if len(self._tasks) > _KEPT_TASKS:
+                del self._tasks[next(iter(self._tasks))]
+        return task_id
+
+
+class EagerClient(AsyncClient):
+    def __init__(self, tasks: EagerTasks, plain: AsyncClient) -> None:
+        vars(self).update(vars(plain))
+        self._tasks = tasks
+
+    async def declare_task_type(self, task_type: str) -> None:
+        pass
+
+    async def _submit(self, specs: Sequence[TaskSpec]) -> list[str | OverwatchError]:
+        return [self._tasks.run({"id": self._io.submitter.new_id(), **self._fields(spec)}) for spec in specs]
+
+    async def _wait(self, task_id: str, timeout: float | None) -> TaskInfo | None:
+        return self._tasks.find(task_id)[0]
+
+    async def _send(self, method: str, path: str, *_: Any, **__: Any) -> Response:
+        match [method, *path.split("/")[1:]]:
+            case ["GET", "tasks", task_id]:
+                return Response(self._tasks.find(task_id)[0], {})
+            case ["GET", "tasks", task_id, "logs"]:
+                return Response({"entries": self._tasks.find(task_id)[1]}, {})
+            case ["POST", "tasks", task_id, "cancel"]:
+                raise ConflictError(f"task {self._tasks.find(task_id)[0]['id']} has finished", "conflict")
+        raise _needs_cluster(f"{method} {path}")
+
+    async def _open_events(self, *_: Any) -> Any:
+        raise _needs_cluster("an event stream")
+
+
+def _needs_cluster(what: str) -> OverwatchError:
+    return OverwatchError(f"{what} needs a cluster, and the app is eager; test it with overwatch.testing.LocalNode")
+
+
+def _now() -> str:
+    return datetime.now(timezone.utc).isoformat()
