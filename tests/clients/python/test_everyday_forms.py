@@ -6,6 +6,8 @@ from decimal import Decimal
 
 from support import TestCase, fail, messages, overwatch
 
+from overwatch.fastapi import lifespan  # isort: skip
+
 
 class FormsTest(TestCase):
     def setUp(self):
@@ -65,7 +67,8 @@ class FormsTest(TestCase):
         outer = self.app.task("outer")(lambda: inner.delay().get()[1])
 
         async def on_loop():
-            return await (await outer.submit_async()).result()
+            async with lifespan(self.app)(None):
+                return await (await outer.submit_async()).result()
 
         self.assertEqual([asyncio.run(on_loop()), self.app.client.submit("outer").result()], ["ann", "ann"])
         [handle] = self.app.client.submit_many([inner.options(id=(chosen := str(uuid.uuid4()))).spec()])

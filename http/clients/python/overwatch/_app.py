@@ -326,11 +326,10 @@ class App:
 
         With `eager`, the app uses no cluster. A submit makes all attempts of its task at once, like `testing.run_task`.
         """
-        self._is_eager = check_switch("eager", eager)
         self.client = Client(url, key=key, ca_file=ca_file, timeout=timeout, strict=self._strict)
         self.async_client = AsyncClient(url, key=key, ca_file=ca_file, timeout=timeout, strict=self._strict)
         self.client._core._submit_hooks = self.async_client._submit_hooks = self._submit_hooks
-        if eager:
+        if check_switch("eager", eager):
             from ._eager import EagerClient, EagerTasks  # it imports this module
 
             tasks = EagerTasks(self)
@@ -509,6 +508,10 @@ class App:
         """
         self._stop_hooks.append(_without_arguments(function))
         return function
+
+    @property
+    def _is_eager(self) -> bool:
+        return self.async_client._is_eager
 
     def _is_strict(self, task_type: str) -> bool:
         strict = self._types[task_type].strict if task_type in self._types else None

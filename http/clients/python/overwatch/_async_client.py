@@ -231,6 +231,8 @@ class AsyncClient:
     Methods raise a subclass of `ApiError` when the cluster refuses, and `UnavailableError` when it cannot be reached.
     """
 
+    _is_eager = False
+
     def __init__(
         self,
         url: str | Sequence[str] | None = None,

@@ -94,6 +94,8 @@ class EagerTasks:
 
 
 class EagerClient(AsyncClient):
+    _is_eager = True
+
     def __init__(self, tasks: EagerTasks, plain: AsyncClient) -> None:
         vars(self).update(vars(plain))
         self._tasks = tasks

@@ -57,7 +57,7 @@ class Slots:
         self._waiting: dict[str, dict[Attempt, float]] = {}  # by type, oldest first, and when each is released
         self._running = 0
         self._in_turns = 0
-        self._empty_turns = 0  # in a row
+        self._skipped_turns = 0  # of the next types, if another turn brings nothing
 
     # Claims. `ahead` is the number of attempts per type to prefetch.
 
@@ -92,10 +92,10 @@ class Slots:
             if claim.brought == 0 or lane.misses > _MISSES_UNTIL_IDLE or task_type not in self._busy:
                 self._set_idle(task_type)
         if claim.is_turn and claim.counts:
-            self._empty_turns = self._empty_turns + 1 if claim.brought == 0 and self._busy else 0
             # A node takes 0.2 s to end an empty turn. After a burst of many types, one turn each would take minutes.
-            for task_type in list(itertools.islice(self._busy, 2**self._empty_turns // 4)):
+            for task_type in list(itertools.islice(self._busy, self._skipped_turns if claim.brought == 0 else 0)):
                 self._set_idle(task_type)
+            self._skipped_turns = min(2 * self._skipped_turns + 1, len(self._busy)) if claim.brought == 0 else 0
 
     def _wanted(self, task_type: str, ahead: int) -> int:
         lane = self._lanes[task_type]

@@ -9,7 +9,7 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
 from typing import Any
 
-from ._app import App
+from ._app import App, import_app
 from ._worker import Worker
 
 __all__ = ["lifespan"]
@@ -26,13 +26,16 @@ def lifespan(app: App | str, **options: Any) -> Callable[[object], AbstractAsync
 
     The arguments are those of `Worker`. Async handlers run on the server's event loop, and shutdown drains the worker.
     Startup fails if the cluster refuses the worker. If the cluster is unreachable, the server starts after 5 s and the
-    worker attaches later. A worker that fails afterwards is logged and replaced.
+    worker attaches later. A worker that fails afterwards is logged and replaced. An eager app gets no worker.
     """
     if not isinstance(app, App | str):
         raise TypeError(f"expected an overwatch.App, not {app!r}; write FastAPI(lifespan=lifespan(app))")
 
     @asynccontextmanager
     async def run(_server: object) -> AsyncIterator[None]:
+        if (import_app(app) if isinstance(app, str) else app)._is_eager:
+            yield
+            return
         worker = Worker(app, **options)
         stopping = asyncio.Event()
         started = False

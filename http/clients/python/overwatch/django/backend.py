@@ -58,8 +58,6 @@ class Backend(BaseTaskBackend):
 
     def __init__(self, alias: str, params: Mapping[str, Any]) -> None:
         super().__init__(alias, params)
-        if app._outbox_databases is None:
-            raise ImproperlyConfigured(f"TASKS[{alias!r}] needs 'overwatch.django' in INSTALLED_APPS")
         try:
             check_options(self.options)
         except TypeError as error:
