@@ -165,8 +165,9 @@ run_release() (
     python3 -B "$root/tests/cluster/upgrade_test.py" "$previous_file" "$node"
     say "library tests and examples of $("$previous_file" --version)"
     python3 -B "$root/tests/release/previous_programs.py" "$previous_file" "$node" "$root/.build/once"
-    say "the same handlers on the Python libraries of the releases and of the tree"
+    say "the same handlers on the libraries of the releases and of the tree"
     /usr/bin/python3 -B "$root/tests/release/differential_python.py" "$node" # this interpreter has pydantic
+    "$root/tests/release/differential_typescript.sh" "$node"
   fi
   say "the wheel and the npm package"
   "$root/tests/clients/typescript/run.sh" pack "$work/typescript"

@@ -383,6 +383,8 @@ describe('without a node', () => {
     assert.deepEqual(undone, [{ seat: 7 }]);
     await assert.rejects(run((ctx) => ctx.step('lossy', () => new Set())), /JSON would lose/);
 
+    process.env.OVERWATCH_COMPAT = '0.3';
+    assert.doesNotThrow(() => new App());
     process.env.OVERWATCH_COMPAT = '0.1';
     assert.throws(() => new App(), /OVERWATCH_COMPAT is '0.1'; set it to 0.2/);
   });

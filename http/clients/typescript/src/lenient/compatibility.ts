@@ -2,10 +2,12 @@
 
 import { scopes } from '../current';
 
-/** Throws if the variable has a value that this library does not know. */
+/** Throws if the variable has a value that this library does not know. `0.3` changes only the Python library. */
 export function checkCompatibility(): void {
   const value = process.env.OVERWATCH_COMPAT;
-  if (value && value !== '0.2') throw new TypeError(`OVERWATCH_COMPAT is '${value}'; set it to 0.2, or unset it`);
+  if (value && value !== '0.2' && value !== '0.3') {
+    throw new TypeError(`OVERWATCH_COMPAT is '${value}'; set it to 0.2 or 0.3, or unset it`);
+  }
 }
 
 export const selectsVersion02 = (): boolean => process.env.OVERWATCH_COMPAT === '0.2';
