@@ -96,6 +96,7 @@ void raft_log::note_role(const role& before, log_update& out) {
   busy_at_ = now_;
   contacts_.clear();
   on_their_way_.clear();
+  deferred_.clear();
   offered_.clear();
   uncommitted_.clear();
   uncommitted_bytes_ = 0;

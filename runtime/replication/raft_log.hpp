@@ -30,7 +30,8 @@ struct raft_log_options {
   size_t max_uncommitted_bytes = 256ULL << 20; ///< likewise
   size_t recent_bytes = 8ULL << 20;            ///< of entries kept in memory for members
   size_t max_append_bytes = 1ULL << 20;        ///< of entries in one message; one entry is sent however large
-  size_t max_append_burst = 16ULL << 20;       ///< to one member in one step; the rest is sent on its answer
+  size_t max_inflight_bytes = 6ULL << 20; ///< on their way to one member; below the link's window, which drops the rest
+  size_t max_unacknowledged_bytes = 24ULL << 20; ///< sent to one member, whose memory holds them until they are durable
   /// Entries from the store: `first` to `last` or the beginning of that, as many as fit `max_bytes`, but one at least.
   /// Asked only for entries that are durable here. What it does not find is sent later.
   std::function<std::vector<log_append>(uint64_t first, uint64_t last, size_t max_bytes)> read_entries;
@@ -96,10 +97,17 @@ private:
     log_time matched{0};  ///< when its match index last rose
   };
 
-  struct shipment { // entries in one message to a member that has answered nothing later
+  struct shipment { // entries in one message that a member has not acknowledged
     uint64_t first = 0;
     uint64_t last = 0;
     log_time at{0};
+    size_t bytes = 0;
+    bool is_under_way = true; // until the member answers a later message
+  };
+
+  struct deferral { // entries that the library takes for sent, and that wait until fewer bytes are on their way
+    uint64_t after = 0;
+    uint64_t last = 0;
   };
 
   struct loss {         // of a follower whose connection with its leader failed
@@ -141,6 +149,10 @@ private:
   bool receive_part(const raft_envelope& x, size_t first, size_t last, log_update& out);
   void send(const core_message& x, log_update& out);
   void send_append(const core_message& x, log_update& out);
+  bool send_entries(member_id to, uint64_t after, uint64_t last, log_update& out);
+  void send_deferred(member_id to, log_update& out);
+  raft_envelope append_to(member_id to, uint64_t after) const;
+  void forget_sent(member_id id);
   uint64_t on_its_way_from(const core_message& x) const;
   std::vector<log_append> entries_to_send(uint64_t first, uint64_t last) const;
 
@@ -209,6 +221,7 @@ private:
   uint64_t disrupting_in_ = 0;            ///< the term for which a leader asked this node to take over
   std::map<member_id, contact> contacts_; ///< of the current leadership
   std::map<member_id, std::deque<shipment>> on_their_way_; ///< likewise; they follow each other without a gap
+  std::map<member_id, deferral> deferred_;                 ///< likewise
   struct {
     member_id leader = 0;
     uint64_t term = 0;

@@ -27,7 +27,7 @@ void raft_log::refill(member_id id, log_update& out) {
   x.sent_at = now_;
   if (x.content.index_term > 0)
     out.messages.push_back({id, encode_message(x)});
-  on_their_way_.erase(id);
+  forget_sent(id);
   require(core_forget_progress(core_.get(), id));
 }
 

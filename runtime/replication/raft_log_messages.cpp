@@ -34,9 +34,12 @@ log_update raft_log::receive(log_time now, std::string_view message) {
       auto& contact = contacts_[x.from];
       contact.heard = now_;
       contact.promised = std::max(contact.promised, std::min(x.sent_at, now_));
-      // Messages come in their order: what was sent before the one that this answers has arrived, or is lost.
-      for (auto& sent = on_their_way_[x.from]; !sent.empty() && sent.front().at < x.sent_at;)
+      auto& sent = on_their_way_[x.from];
+      while (x.content.rejected == 0 && !sent.empty() && sent.front().last <= x.content.index)
         sent.pop_front();
+      // Messages come in their order: what was sent before the one that this answers has arrived, or is lost.
+      for (auto& one : sent)
+        one.is_under_way = one.is_under_way && one.at >= x.sent_at;
       tell_lease(x.from, out);
       if (contradicts_match(x))
         refill(x.from, out);
@@ -104,6 +107,8 @@ log_update raft_log::receive(log_time now, std::string_view message) {
     pre_vote_.reset();
   }
   collect(update, nullptr, out);
+  if (x.content.kind == core_append_result && x.content.rejected == 0 && leads())
+    send_deferred(x.from, out);
   settle(before, 0, out);
   return out;
 }
@@ -210,8 +215,10 @@ void raft_log::send(const core_message& x, log_update& out) {
 // The last entry that follows `x.index` without a gap and may still be on its way to that member; else `x.index`.
 uint64_t raft_log::on_its_way_from(const core_message& x) const {
   auto i = on_their_way_.find(x.peer);
-  if (i == on_their_way_.end() || i->second.empty() || x.index + 1 < i->second.front().first ||
-      x.index > i->second.back().last)
+  if (i == on_their_way_.end())
+    return x.index;
+  auto oldest = std::find_if(i->second.begin(), i->second.end(), [](const auto& one) { return one.is_under_way; });
+  if (oldest == i->second.end() || x.index + 1 < oldest->first || x.index > i->second.back().last)
     return x.index;
   return std::min<uint64_t>(i->second.back().last, x.index + x.count);
 }
@@ -220,45 +227,80 @@ uint64_t raft_log::on_its_way_from(const core_message& x) const {
 // heartbeat until it knows how far a member is: on a slow line large ones would never come to an end. And all that is
 // said behind them waits, so a heartbeat goes before them, which a link can repeat meanwhile.
 void raft_log::send_append(const core_message& x, log_update& out) {
-  constexpr size_t large_bytes = 64 * 1024;
   if (x.count > 0)
     quiet_asked_.clear();
-  raft_envelope envelope;
-  envelope.from = options_.id;
-  envelope.to = x.peer;
-  envelope.content = x;
-  envelope.sent_at = now_;
+  auto anchor = x.index;
+  auto after = on_its_way_from(x);
   auto last = x.index + x.count;
-  auto from = on_its_way_from(x);
-  if (from == last) {
-    out.messages.push_back({x.peer, encode_message(envelope)});
-    if (quiet_asked_.count(x.peer) > 0) // the heartbeat wakes it
-      ask_for_quiet(x.peer, out);
+  // The library limits entries, not bytes, so it may be ahead of what was sent. If it has gone back, it probes.
+  if (auto waiting = deferred_.extract(x.peer);
+      waiting && waiting.mapped().after < x.index && waiting.mapped().after + 1 >= terms_.first())
+    anchor = after = waiting.mapped().after;
+  if (send_entries(x.peer, after, last, out))
     return;
-  }
-  auto& sent = on_their_way_[x.peer];
-  if (!sent.empty() && sent.back().last != from)
+  out.messages.push_back({x.peer, encode_message(append_to(x.peer, anchor))});
+  if (quiet_asked_.count(x.peer) > 0) // the heartbeat wakes it
+    ask_for_quiet(x.peer, out);
+}
+
+void raft_log::send_deferred(member_id to, log_update& out) {
+  if (auto waiting = deferred_.extract(to); waiting && waiting.mapped().after + 1 >= terms_.first())
+    send_entries(to, waiting.mapped().after, waiting.mapped().last, out);
+}
+
+// Sends the entries in (after, last] for which there is room, and defers the others. Returns whether it sent any.
+bool raft_log::send_entries(member_id to, uint64_t after, uint64_t last, log_update& out) {
+  constexpr size_t large_bytes = 64 * 1024;
+  if (after >= last)
+    return false;
+  auto& sent = on_their_way_[to];
+  if (!sent.empty() && sent.back().last != after)
     sent.clear();
-  envelope.content.index = from;
-  envelope.content.index_term = from == x.index ? x.index_term : terms_.at(from);
-  size_t burst = 0;
-  while (envelope.content.index < last && burst < options_.max_append_burst) {
-    auto entries = entries_to_send(envelope.content.index + 1, last);
-    if (entries.empty())
-      return; // not in the store yet: the library tries again
+  size_t inflight = 0;
+  size_t unacknowledged = 0;
+  for (const auto& one : sent) {
+    inflight += one.is_under_way ? one.bytes : 0;
+    unacknowledged += one.bytes;
+  }
+  const auto first = after;
+  while (after < last && inflight < options_.max_inflight_bytes && unacknowledged < options_.max_unacknowledged_bytes) {
+    auto entries = entries_to_send(after + 1, last); // none if they are not in the store yet
     size_t bytes = 0;
     for (const auto& entry : entries)
       bytes += entry.bytes.size() + 1;
+    if (entries.empty() || (inflight > 0 && inflight + bytes > options_.max_inflight_bytes))
+      break;
+    auto envelope = append_to(to, after);
     if (bytes >= large_bytes)
-      out.messages.push_back({x.peer, encode_message(envelope)});
-    burst += bytes;
+      out.messages.push_back({to, encode_message(envelope)});
     envelope.entries = std::move(entries);
-    out.messages.push_back({x.peer, encode_message(envelope)});
-    sent.push_back({envelope.entries.front().index, envelope.entries.back().index, now_});
-    envelope.content.index = sent.back().last;
-    envelope.content.index_term = envelope.entries.back().term;
-    envelope.entries.clear();
+    out.messages.push_back({to, encode_message(envelope)});
+    sent.push_back({after + 1, envelope.entries.back().index, now_, bytes});
+    after = sent.back().last;
+    inflight += bytes;
+    unacknowledged += bytes;
   }
+  if (after < last)
+    deferred_[to] = {after, last};
+  return after > first;
+}
+
+raft_envelope raft_log::append_to(member_id to, uint64_t after) const {
+  raft_envelope x;
+  x.from = options_.id;
+  x.to = to;
+  x.content.kind = core_append;
+  x.content.term = term();
+  x.content.index = after;
+  x.content.index_term = terms_.at(after);
+  x.content.commit = core_commit_index(core_.get());
+  x.sent_at = now_;
+  return x;
+}
+
+void raft_log::forget_sent(member_id id) {
+  on_their_way_.erase(id);
+  deferred_.erase(id);
 }
 
 std::vector<log_append> raft_log::entries_to_send(uint64_t first, uint64_t last) const {

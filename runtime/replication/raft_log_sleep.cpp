@@ -132,7 +132,7 @@ log_update raft_log::reach(log_time now, member_id id, bool in_reach) {
   advance(now);
   log_update out;
   auto changes = in_reach ? in_reach_.insert(id).second : in_reach_.erase(id) > 0;
-  on_their_way_.erase(id); // what was said on another connection is lost
+  forget_sent(id); // what was said on another connection is lost
   told_lease_.erase(id);
   if (!changes)
     return out;

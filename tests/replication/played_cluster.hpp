@@ -40,10 +40,15 @@ struct played_cluster {
     options.avoids_leadership = [all = traits, id] { return all->avoiding.count(id) > 0; };
     auto& x = nodes[id];
     x = std::make_unique<played_replica>(nullptr);
-    options.read_entries = [replica = x.get()](uint64_t first, uint64_t last, size_t) {
+    options.read_entries = [replica = x.get()](uint64_t first, uint64_t last, size_t max_bytes) {
       std::vector<log_append> result;
-      for (auto i = replica->entries.find(first); i != replica->entries.end() && i->first <= last; ++i)
+      size_t bytes = 0;
+      for (auto i = replica->entries.find(first); i != replica->entries.end() && i->first <= last; ++i) {
+        bytes += i->second.bytes.size();
+        if (!result.empty() && bytes > max_bytes)
+          break;
         result.push_back(i->second);
+      }
       return result;
     };
     x->make_log = [options] { return std::make_unique<raft_log>(options); };

@@ -64,15 +64,14 @@ TEST_F(RaftRepairTest, AMemberThatLostWritesElectsNobodyWhoLacksThem) {
 TEST_F(RaftRepairTest, ALateRejectionIsNoLostWrite) {
   std::vector<log_message> rejections;
   commit(1);
-  cluster_.down.insert(follower_);
-  commit(5);
-  cluster_.down.clear();
+  leading_.propose("lost");
+  leading_.sent.clear();
   cluster_.is_lost = [&](member_id, const log_message& x) {
     if (opened(x).content.rejected > 0)
       rejections.push_back(x);
     return false;
   };
-  cluster_.pass(log_time{500});
+  commit(5);
   ASSERT_FALSE(rejections.empty());
   leading_.carry_out(leading_.log->receive(cluster_.now, rejections.front().bytes));
   for (const auto& member : leading_.log->members())
@@ -101,6 +100,31 @@ TEST_F(RaftRepairTest, OneSnapshotSufficesAfterCheckpointsAndALostAcknowledgemen
   behind.sent.clear();
   cluster_.pass(3 * election_timeout);
   EXPECT_EQ(behind.commands, leading_.commands);
+}
+
+TEST_F(RaftRepairTest, LargeEntriesReachAMemberOnceAndWithinBothWindows) {
+  constexpr size_t entry_bytes = 1'000'000;
+  const raft_log_options limits;
+  const auto is_entry = [&](const log_message& x) { return x.to == follower_ && x.bytes.size() > entry_bytes; };
+  commit(1);
+  auto& behind = cluster_[follower_];
+  behind.disk_waits = true;
+  for (int i = 0; i < 30; ++i)
+    leading_.propose(std::string(entry_bytes, 'x'));
+  EXPECT_EQ(static_cast<size_t>(std::count_if(leading_.sent.begin(), leading_.sent.end(), is_entry)),
+            limits.max_inflight_bytes / entry_bytes);
+  size_t sent = 0;
+  cluster_.is_lost = [&](member_id, const log_message& x) {
+    sent += is_entry(x) ? 1 : 0;
+    return false;
+  };
+  cluster_.pass(log_time{900});
+  EXPECT_EQ(sent, 1 + limits.max_unacknowledged_bytes / entry_bytes);
+  behind.disk_waits = false;
+  behind.report_durable();
+  cluster_.pass(log_time{300});
+  EXPECT_EQ(behind.commands.size(), leading_.commands.size());
+  EXPECT_EQ(sent, 30U);
 }
 
 TEST_F(RaftRepairTest, AStaleTermIsAnsweredWithIndexZero) {

@@ -27,7 +27,8 @@ log_node::log_node(world& all, network& net, member_id id, std::vector<log_membe
   options_.max_inflight = 16;
   options_.recent_bytes = 512; // so that most of what is sent is read
   options_.max_append_bytes = 256;
-  options_.max_append_burst = 1024;
+  options_.max_inflight_bytes = 1024;
+  options_.max_unacknowledged_bytes = 2048;
   options_.read_entries = [this](auto first, auto last, auto max_bytes) {
     return read_entries(first, last, max_bytes);
   };

@@ -154,7 +154,8 @@ std::unique_ptr<replicated_log> make_small_log(log_setup x, unsigned seed, mutat
   options.max_inflight = 32;
   options.recent_bytes = 4'096;
   options.max_append_bytes = 2'048;
-  options.max_append_burst = 8'192;
+  options.max_inflight_bytes = 8'192;
+  options.max_unacknowledged_bytes = 16'384;
   if (fault != mutation::accept_stale) // that one is found where much happens
     options.quiet_after = log_time{300};
   if (fault == mutation::sleep_on)
