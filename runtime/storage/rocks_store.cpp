@@ -4,6 +4,7 @@
 #include "runtime/storage/rocks_database.hpp"
 #include "runtime/storage/storage_failed.hpp"
 
+#include <rocksdb/convenience.h>
 #include <rocksdb/db.h>
 #include <rocksdb/perf_level.h>
 #include <rocksdb/write_batch.h>
@@ -71,6 +72,24 @@ rocksdb::Status flush_all(rocks_database& database) {
   rocksdb::FlushOptions options;
   options.allow_write_stall = true;
   return database.db->Flush(options, database.handles);
+}
+
+/// Deletes the files that hold only entries which the batch has erased. A long log lies in deep levels, where no
+/// compaction would reach it for a long time. The batch must be durable. A failure only keeps the files.
+void drop_erased_log_files(const rocks_store& store, rocks_database& database, const write_batch& batch) {
+  for (auto range = batch.changes.begin(); range != batch.changes.end(); ++range) {
+    if (range->space != key_space::log || range->what != write_batch::kind::erase_range || range->key >= range->value)
+      continue;
+    auto is_inside = [&](const auto& x) {
+      return x.space == key_space::log && x.key >= range->key && x.key < range->value;
+    };
+    // The manifest must have room for the change.
+    if (std::any_of(range + 1, batch.changes.end(), is_inside) || store.free_bytes() < 4 * reserved_disk_bytes)
+      continue;
+    const rocksdb::Slice first{range->key};
+    const rocksdb::Slice last{range->value};
+    rocksdb::DeleteFilesInRange(database.db.get(), database.family(key_space::log), &first, &last, false);
+  }
 }
 
 /// RocksDB also reports that it is recovering while only a compaction waits for space.
@@ -159,6 +178,9 @@ store::write_result rocks_store::write_held(const write_batch& batch, bool sync)
       return result;
     database_->synced->manifest_changed();
   }
+
+  if (syncs && logged_->HasDeleteRange())
+    drop_erased_log_files(*this, *database_, batch);
 
   if (unlogged_->Count() == 0)
     return write_result::done;

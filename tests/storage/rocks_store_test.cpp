@@ -100,4 +100,23 @@ TEST(RocksStoreTest, ADamagedPlanOrAMissingFileOfItIsRefused) {
   EXPECT_TRUE(std::filesystem::exists(data + "/staging/7/PLAN")) << "it stays for whoever repairs it";
 }
 
+TEST(RocksLogTest, CuttingALongLogFreesItsFiles) {
+  temporary_directory directory;
+  auto x = open_small(directory.inside("data"));
+  auto write = [&](const std::string& first, const std::string& last, const std::string& key) {
+    write_batch batch;
+    batch.erase_range(key_space::log, first, last);
+    batch.put(key_space::log, key, std::string(1 << 20, 'e'));
+    ASSERT_EQ(x->write(batch, true), store::write_result::done);
+  };
+  for (char i = 'a'; i < 'q'; ++i)
+    write({}, {}, {i});
+  x->compact([] { return false; }, [](const char*, double) {});
+  const key_range entries{key_space::log, "a", "q"};
+  EXPECT_GT(x->approximate_bytes(entries), 15U << 20);
+  write("a", "q", "q");
+  EXPECT_LT(x->approximate_bytes(entries), 2U << 20);
+  EXPECT_TRUE(x->get(key_space::log, "q"));
+}
+
 } // namespace overwatch::test
