@@ -20,9 +20,9 @@ constexpr uint32_t values_per_page = 2'000;
 // them, which bounds their share of the processor.
 constexpr uint64_t passed_over_per_look = 50'000;
 
-// While both options have their defaults, a failure outlasts a weekend.
+// Unless the operator has shortened a retention, a failure outlasts a weekend.
 std::chrono::seconds failed_retention(std::chrono::seconds keep, std::chrono::seconds keep_failed) {
-  return keep_failed.count() == 0 && keep == retention_options{}.keep ? std::chrono::hours{7 * 24} : keep_failed;
+  return keep_failed.count() == 0 && keep >= retention_options{}.keep ? std::chrono::hours{7 * 24} : keep_failed;
 }
 
 } // namespace

@@ -178,7 +178,7 @@ std::vector<option> tasks_and_storage() {
     {"tasks.failed-retention", "", [](settings& s) -> value_ref { return &s.tasks.failed_retention; },
      between(0, 10 * year), "", "", false,
      "failed tasks are kept for this time if it is longer than tasks.retention; 0: seven days while tasks.retention is "
-     "24h",
+     "at least 24h",
      "disk space"},
     {"tasks.cleanup-interval", "", [](settings& s) -> value_ref { return &s.tasks.cleanup_interval; }, between(1, day),
      "TASK_CLEANUP_INTERVAL_MS", "", false, "interval between scans for expired tasks; it grows while there are none",

@@ -84,6 +84,19 @@ TEST_F(RetentionTest, ByDefaultFailedTasksStayForAWeek) {
   EXPECT_FALSE(exists(failed));
 }
 
+TEST_F(RetentionTest, ALongerRetentionDoesNotShortenThatOfFailedTasks) {
+  retaining.keep = 48h;
+  retaining.interval = retaining.idle_interval = 6h;
+  start();
+  auto pool = offer("noop", 10);
+  auto failed = submit("bad").id;
+  finish(take_assigned(pool).at(0), violation::exception, "broken");
+  advance(6 * 24h);
+  EXPECT_TRUE(exists(failed));
+  advance(2 * 24h);
+  EXPECT_FALSE(exists(failed));
+}
+
 TEST_F(RetentionTest, NewestRunsOfAScheduleStayAsLongAsItDoes) {
   retaining.keep = 1h;
   start();
