@@ -287,7 +287,9 @@ void append_execution(std::string& out, const task_record& task, const std::vect
   append_outcome(json, task);
   append_ms(json, "startedAt", state.started_at);
   append_ms(json, "completedAt", state.finished_at);
-  if (auto seconds = execution_seconds(state); seconds && is_terminal(state.status))
+  if (state.started_at && state.finished_at)
+    append_number(json.member("executionTime"), to_ms(*state.finished_at) - to_ms(*state.started_at));
+  else if (auto seconds = execution_seconds(state); seconds && is_terminal(state.status))
     append_number(json.member("executionTime"), whole_ms(*seconds));
   json.close();
 }

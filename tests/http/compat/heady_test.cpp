@@ -205,9 +205,9 @@ TEST_F(HeadyTest, AnExecutionTellsWhatHappened) {
   change(id, [](task_record& task) {
     task.state.status = task_status::completed;
     task.state.percent = 40;
-    task.state.started_at = timestamp{milliseconds{1'700'000'000'000}};
+    task.state.started_at = timestamp{std::chrono::microseconds{1'700'000'000'000'900}};
     task.state.finished_at = timestamp{milliseconds{1'700'000'002'500}};
-    task.state.execution = std::chrono::milliseconds{2'500};
+    task.state.execution = std::chrono::microseconds{2'499'100}; // by itself, it would round to 2,499 ms
     task.result = R"({"files":2})";
   });
   auto execution = shown("/tasks/" + id);
