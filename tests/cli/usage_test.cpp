@@ -20,7 +20,7 @@ const std::vector<std::pair<std::string, std::vector<std::string>>> groups{
   {"keys", {"list", "get", "put", "delete"}},
   {"limits", {"list", "set", "pause", "resume", "reset"}},
   {"workflow", {"list", "submit", "show", "cancel"}},
-  {"schedules", {"list", "show", "set", "delete", "pause", "resume", "run", "next", "nodes"}},
+  {"schedules", {"list", "show", "set", "update", "delete", "pause", "resume", "run", "next", "nodes"}},
   {"rules", {"list", "show", "set", "delete", "enable", "disable", "test"}},
   {"monitors", {"list", "show", "add", "set", "pause", "resume", "remove", "test", "push"}},
   {"alerts", {"list", "show", "ack", "resolve", "history"}},

@@ -1,4 +1,5 @@
 #include "runtime/cli/client/command.hpp"
+#include "runtime/cli/commands/automation/schedule_changes.hpp"
 #include "runtime/cli/commands/command_tree.hpp"
 
 #include "messages/schedule.hpp"
@@ -233,7 +234,7 @@ struct schedule_options {
   task_options task;
 };
 
-// The file's task with what the options say; its name is the schedule's when nobody names it.
+// The file's task with what the options say.
 json::object template_of(const schedule_options& options, std::istream& in) {
   json::object result;
   if (!options.task_file.empty())
@@ -243,14 +244,12 @@ json::object template_of(const schedule_options& options, std::istream& in) {
   given.erase("name");
   for (auto& field : given)
     result[field.key()] = std::move(field.value());
-  if (!options.task_name.empty() || !result.contains("name"))
-    result["name"] = options.task_name.empty() ? options.name : options.task_name;
+  if (!options.task_name.empty())
+    result["name"] = options.task_name;
   return result;
 }
 
 json::object body_of(const schedule_options& options, std::istream& in) {
-  if (options.cron.empty() == options.every.empty())
-    throw usage_failure("schedules set: pass exactly one of --cron and --every");
   json::object body;
   const auto add = [&](const char* field, const std::string& text) {
     if (!text.empty())
@@ -275,16 +274,60 @@ json::object body_of(const schedule_options& options, std::istream& in) {
   return body;
 }
 
+// The default name of the task is the schedule's. It is added last, so that it counts as dropping another name.
 exit_code set_schedule(const command_context& context, const schedule_options& options) {
-  const auto body = json_of(body_of(options, context.console.in));
-  const auto reply = context.client().request("PUT", schedule_path(options.name), body);
+  if (options.cron.empty() == options.every.empty())
+    throw usage_failure("schedules set: pass exactly one of --cron and --every");
+  auto body = body_of(options, context.console.in);
+  const auto client = context.client();
+  const auto before = client.send("GET", schedule_path(options.name));
+  const auto stored = before.good() ? content_of(before) : json::value{};
+  auto& task = body["task"].get_object();
+  if (const auto* old = find_field(stored, "task"); old != nullptr && text_of(*old, "name") == options.name)
+    task.emplace("name", options.name);
+  const auto dropped = dropped_settings(stored, body);
+  task.emplace("name", options.name);
+  const auto reply = client.request("PUT", schedule_path(options.name), json_of(body));
+  if (!dropped.empty()) {
+    context.console.err << "warning: `schedules set` replaced " << printable(options.name)
+                        << " and dropped these settings:\n";
+    for (const auto& setting : dropped)
+      context.console.err << "  " << printable(setting) << '\n';
+    context.console.err << "`overwatch schedules update` changes only the settings that you name\n";
+  }
   return answer(context, reply,
                 [&](const json::value& schedule) { print_next(context.console, options.name, schedule); });
 }
 
-void add_set_schedule_command(CLI::App* schedules, command_context& context) {
+// The write is conditional, so that it cannot undo a concurrent change.
+exit_code update_schedule(const command_context& context, const schedule_options& options, const CLI::App& command) {
+  if (!options.cron.empty() && !options.every.empty())
+    throw usage_failure("schedules update: pass at most one of --cron and --every");
+  auto changes = body_of(options, context.console.in);
+  auto& task = changes["task"].get_object();
+  // `task_of` omits one default and supplies another.
+  if (command.count("--max-attempts") > 0) {
+    auto& retry = task["retry"];
+    (retry.is_object() ? retry.get_object() : retry.emplace_object())["max_attempts"] = options.task.max_attempts;
+  }
+  if (!options.task.concurrency_key.empty() && !options.task.concurrency_limit)
+    task["concurrency"].get_object().erase("limit");
+  if (changes.size() == 1 && task.empty())
+    throw usage_failure("schedules update: name at least one setting, such as --cron");
+  const auto client = context.client();
+  auto before = client.request("GET", schedule_path(options.name));
+  const auto condition = "If-Match: " + before.headers["etag"];
+  const auto reply =
+    client.send("PUT", schedule_path(options.name), json_of(updated_schedule(content_of(before), changes)), {},
+                rest_client::json_type, condition.c_str());
+  if (!reply.good())
+    throw failure_of(reply);
+  return answer(context, reply,
+                [&](const json::value& schedule) { print_next(context.console, options.name, schedule); });
+}
+
+std::shared_ptr<schedule_options> add_schedule_options(CLI::App* set) {
   auto options = std::make_shared<schedule_options>();
-  auto* set = schedules->add_subcommand("set", "Create or replace a schedule");
   set->add_option("NAME", options->name, "Schedule name")->required();
   set
     ->add_option("--cron", options->cron, "Five fields (minute hour day month weekday), or six that begin with seconds")
@@ -299,7 +342,7 @@ void add_set_schedule_command(CLI::App* schedules, command_context& context) {
   set->add_option("--starts", options->starts, "Earliest run")->type_name("TIME|+DURATION");
   set->add_option("--ends", options->ends, "No run at or after this time")->type_name("TIME|+DURATION");
   set->add_option("--description", options->description, "Description")->type_name("TEXT");
-  set->add_flag("--paused", options->paused, "Create it paused");
+  set->add_flag("--paused", options->paused, "Pause it");
   set
     ->add_option("--task", options->task_file,
                  "The task as JSON for POST /tasks; the options below override its fields")
@@ -309,6 +352,22 @@ void add_set_schedule_command(CLI::App* schedules, command_context& context) {
                                   "Run on every server and edge node that has the labels of --label");
   add_task_options(set, options->task);
   each_node->excludes("--node");
+  return options;
+}
+
+void add_update_schedule_command(CLI::App* schedules, command_context& context) {
+  auto* update = schedules->add_subcommand("update", "Change the named settings of a schedule and keep the others");
+  const auto options = add_schedule_options(update);
+  update->footer(
+    "The defaults in brackets do not apply. A payload or a list is replaced as a whole. To remove a setting, use\n"
+    "`schedules set`.\n\n"
+    "Example:\n  overwatch schedules update nightly --cron \"0 4 * * *\"");
+  runs(update, context, [&context, options, update] { return update_schedule(context, *options, *update); });
+}
+
+void add_set_schedule_command(CLI::App* schedules, command_context& context) {
+  auto* set = schedules->add_subcommand("set", "Create or replace a schedule");
+  const auto options = add_schedule_options(set);
   set->footer("A run that fails, is missed or overruns raises an alert; --tag no-alert turns that off.\n\n"
               "Examples:\n"
               "  overwatch schedules set nightly --cron \"0 3 * * mon-fri\" --time-zone Europe/Berlin \\\n"
@@ -367,6 +426,7 @@ void add_schedule_commands(CLI::App& app, command_context& context) {
   runs(all, context, list);
   add_one_schedule_command(schedules, context, "show", "Show a schedule and its latest runs", show_schedule);
   add_set_schedule_command(schedules, context);
+  add_update_schedule_command(schedules, context);
   add_one_schedule_command(schedules, context, "delete", "Delete a schedule; its tasks are kept", remove_schedule);
   add_one_schedule_command(schedules, context, "pause", "Skip all runs until `resume`", pause_schedule);
   add_one_schedule_command(schedules, context, "resume", "Resume a schedule; skipped runs are not repeated",
