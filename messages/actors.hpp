@@ -30,6 +30,8 @@ using front_requests = caf::typed_actor<
   caf::replies_to<list_request>::with<task_page>,
   // Failed tasks, grouped by type and error.
   caf::replies_to<failures_request>::with<failure_page>,
+  // The same two, with the conditions that their released layout lacks.
+  caf::replies_to<search_tasks_request>::with<task_page>, caf::replies_to<search_failures_request>::with<failure_page>,
   // Retries a finished task; falls back to `retry_request` while a node runs an older release.
   caf::replies_to<retry_task_request>::with<submit_receipt>,
   // Task types whose work fails.

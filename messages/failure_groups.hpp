@@ -41,7 +41,7 @@ struct failures_request {
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, failures_request& x) {
-  return f(x.filter, x.text, x.group, x.time, x.scan_time, x.level);
+  return with_released_filter(f, x.filter, x.text, x.group, x.time, x.scan_time, x.level);
 }
 
 struct failed_task {

@@ -60,6 +60,8 @@ public:
     return x;
   }
 
+  void erase(uint32_t number) { values_.erase(number); }
+
   bool empty() const { return values_.empty(); }
 
   /// Of all values, with 4 for each number.

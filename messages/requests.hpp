@@ -1,6 +1,7 @@
 #pragma once
 
 #include "messages/consistency.hpp"
+#include "messages/envelope.hpp"
 #include "messages/error_code.hpp"
 #include "messages/inspect_std.hpp"
 #include "messages/task.hpp"
@@ -203,7 +204,32 @@ struct task_filter {
   std::optional<timestamp> created_to;   ///< exclusive
   std::string text;                      ///< part of the name, in any case
   std::optional<task_id> workflow;
+
+  // Since protocol 11. Between processes they travel only in the requests of `task_search.hpp`. Empty: any.
+  std::string unique_key{};
+  std::string fairness_key{};
+  /// Part of the name, a key, a tag, a context entry or the first `searched_payload_bytes` of the payload, ignoring
+  /// ASCII case. At most `max_search_text_bytes`.
+  std::string search{};
 };
+
+inline constexpr size_t searched_payload_bytes = 2048;
+inline constexpr size_t max_search_text_bytes = 256;
+
+/// Whether the filter has a condition that its released layout lacks.
+inline bool needs_search(const task_filter& x) {
+  return !x.unique_key.empty() || !x.fairness_key.empty() || !x.search.empty();
+}
+
+/// The body of `inspect` for a released request with a filter. It fails to serialize rather than drop a condition.
+template <class Inspector, class... Fields>
+typename Inspector::result_type with_released_filter(Inspector& f, task_filter& filter, Fields&... fields) {
+  if constexpr (std::is_base_of_v<caf::serializer, Inspector>) {
+    if (needs_search(filter))
+      return make_error(ec::invalid, "send this filter in a search_tasks_request or search_failures_request");
+  }
+  return f(filter, fields...);
+}
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, task_filter& x) {
@@ -217,11 +243,12 @@ struct list_request {
   uint32_t limit = 50;           ///< 1 to 1000
   std::optional<task_id> before; ///< the cursor: only tasks older than this one
   consistency level = consistency::current;
+  bool small_payloads = false; ///< include payloads of at most `searched_payload_bytes`; travels like `filter.search`
 };
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, list_request& x) {
-  return f(x.filter, x.limit, x.before, x.level);
+  return with_released_filter(f, x.filter, x.limit, x.before, x.level);
 }
 
 struct task_page {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 
 namespace overwatch {
@@ -9,6 +10,15 @@ using timestamp = std::chrono::time_point<std::chrono::system_clock, std::chrono
 
 /// Durations of the model (timeouts, backoff) have a resolution of one millisecond.
 using milliseconds = std::chrono::milliseconds;
+
+/// The range of a time in a request: the years 0 to 9999, which RFC 3339 can express.
+inline constexpr timestamp earliest_time{std::chrono::seconds{-62'167'219'200}};
+inline constexpr timestamp latest_time{std::chrono::microseconds{253'402'300'799'999'999}};
+
+/// Limits a wait to 0 to 10 years, so that `milliseconds::max()` can be added to any clock.
+constexpr milliseconds bounded_wait(milliseconds x) {
+  return std::clamp<milliseconds>(x, milliseconds{0}, std::chrono::hours{24 * 3650});
+}
 
 /// The current time. Only actors at the edge of a decision call it: `apply` never does.
 inline timestamp now() {

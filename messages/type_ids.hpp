@@ -24,6 +24,7 @@
 #include "messages/schedule.hpp"
 #include "messages/steps.hpp"
 #include "messages/task_output.hpp"
+#include "messages/task_search.hpp"
 #include "messages/task_statuses.hpp"
 #include "messages/type_health.hpp"
 #include "messages/worker.hpp"
@@ -204,6 +205,8 @@ OVERWATCH_MESSAGE(overwatch, overwatch::deliveries_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::deliveries_reply)
 OVERWATCH_MESSAGE(overwatch, overwatch::resolve_alert_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::report_repetition_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::search_tasks_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::search_failures_request)
 CAF_END_TYPE_ID_BLOCK(overwatch)
 
 namespace caf {

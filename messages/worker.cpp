@@ -41,6 +41,17 @@ uint32_t prefetch_of(std::string_view worker) {
   return rest != end && *rest == 'x' && count <= worker_limits::prefetch ? count : 0;
 }
 
+std::string key_marker(const std::string& key_tag) { return 'k' + key_tag; }
+
+std::optional<std::string> key_tag_of(std::string_view worker) {
+  if (!failover_terms_of(worker)) // it runs inside a node, or a client drives the task
+    return std::string{};
+  auto own = worker.substr(worker.rfind(':'));
+  own = own.substr(0, own.find('-'));
+  const auto marker = own.find('k');
+  return marker == std::string_view::npos ? std::nullopt : std::optional{std::string{own.substr(marker + 1)}};
+}
+
 bool may_prefetch(const task_spec& x, uint32_t attempt) {
   return attempt == 1 && !must_not_run_twice(x) && x.rate.key.empty() && x.required_gates.empty();
 }

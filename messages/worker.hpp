@@ -103,6 +103,7 @@ struct attach_request {
   milliseconds lease{0}; ///< 1 s to 1 h; 0: the node's `workers.lease`
   worker_capacity capacity{};
   uint32_t prefetch = 0; ///< 0 to 1,000. Only for HTTP workers: it is not serialized, so it stays within the node.
+  std::string key_tag{}; ///< identifies the access key of an HTTP worker, in hexadecimal digits; not serialized either
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, attach_request& x) {
@@ -137,6 +138,13 @@ uint32_t prefetch_of(std::string_view worker);
 
 /// The part of a worker's id that `prefetch_of` reads. It follows the node's name and the colon.
 std::string prefetch_marker(uint32_t prefetch);
+
+/// The `attach_request::key_tag` of the worker with this id; empty for one without an access key. Nothing for a worker
+/// that registered before protocol 11.
+std::optional<std::string> key_tag_of(std::string_view worker);
+
+/// The part of a worker's id that `key_tag_of` reads. It follows the random part.
+std::string key_marker(const std::string& key_tag);
 
 /// What became of a task that another one depends on.
 struct parent_result {

@@ -195,7 +195,7 @@ void worker_sessions_state::open(const attach_request& x, caf::typed_response_pr
   std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(random_()));
   auto id = options_.node + ':' + prefetch_marker(x.prefetch) + text;
   if (!ends_with_node(worker))
-    id += id_suffix_of({lease, !subsystems.empty() || !x.capacity.empty()});
+    id += key_marker(x.key_tag) + id_suffix_of({lease, !subsystems.empty() || !x.capacity.empty()});
   auto& session = sessions_[id];
   session.id = id;
   session.what = worker;

@@ -167,6 +167,7 @@ void worker_sessions_state::take_outcomes(const exchange_ptr& x) {
 void worker_sessions_state::begin_finish(const attempt_name& which, attempt& x, worker_outcome& how) {
   report(*x.context, {which.id, which.fence, {}, {}, std::exchange(how.how.lines, {})});
   auto spent = std::max(std::chrono::microseconds{0}, options_.pool.clock() - x.claimed_at);
+  how.how.execution = std::min<std::chrono::microseconds>(how.how.execution, task_limits::max_timeout);
   auto execution = how.how.execution.count() > 0 ? how.how.execution : spent;
   auto& served = take_from(sessions_.at(x.session), which);
   auto began = x.claimed_at;

@@ -26,6 +26,9 @@ overwatch_library(actors_front
     edge_runs.cpp
     edge_run_checks.cpp
     handler_table.cpp
+    request_checks_control.cpp
+    request_checks_tasks.cpp
+    router_lists.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::actors_events
        overwatch::actors_execution overwatch::messages overwatch::config)
 

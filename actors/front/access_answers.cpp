@@ -16,8 +16,6 @@ namespace {
 failure check_key(const access_key& x, timestamp now) {
   if (auto fault = check_document_name(x.name, max_access_name_bytes))
     return fault;
-  if (static_cast<size_t>(x.role) >= access_role_names.size())
-    return {ec::invalid, "/role", "must be viewer, worker, operator or admin"};
   if (auto fault = check_secret_hash(x.hash))
     return fault;
   if (x.expires_at && *x.expires_at <= now)
@@ -139,8 +137,6 @@ caf::result<access_key> access_answers::revoke(const revoke_access_key_request& 
 }
 
 caf::result<access_reply> access_answers::set_mode(const set_access_mode_request& x) {
-  if (static_cast<size_t>(x.mode) >= access_mode_names.size())
-    return make_error(ec::invalid, "must be open or closed", "/mode");
   auto promise = gateway_.self->make_response_promise<access_reply>();
   auto answer = [promise](access_reply all) mutable {
     for (auto& key : all.keys)

@@ -3,48 +3,21 @@
 #include "actors/front/gateway_requests.hpp"
 #include "actors/seams/handler.hpp"
 #include "actors/state/output_table.hpp"
-#include "actors/state/submission_rules.hpp"
 
 #include <algorithm>
-#include <cmath>
-#include <tuple>
 #include <utility>
 
 namespace overwatch {
 
 namespace {
 
-constexpr size_t driver_bytes = 128;
 constexpr size_t max_counted = 10'000; // tasks; of others the lines are looked up again
 
 bool ends_attempt(const drive_request& x) { return x.step != drive_step::start && x.step != drive_step::progress; }
 
-failure check_step(const drive_request& x) {
-  if (x.step > drive_step::lose)
-    return {ec::invalid, "/step", "is not one of start, progress, complete, fail, lose"};
-  if (x.percent && !std::isfinite(*x.percent))
-    return {ec::invalid, "/percent", "must be a number from 0 to 100"};
-  for (const auto& [field, text, limit] : {std::tuple{"/driver", &x.driver, driver_bytes},
-                                           {"/message", &x.message, task_limits::message_bytes},
-                                           {"/result", &x.result, task_limits::result_bytes}})
-    if (auto fault = check_text(field, *text, limit))
-      return fault;
-  if (x.lines.size() > attempt_report::max_lines)
-    return {ec::invalid, "/lines",
-            "has " + std::to_string(x.lines.size()) + " lines; at most " + std::to_string(attempt_report::max_lines) +
-              " are allowed per request"};
-  for (size_t i = 0; i < x.lines.size(); ++i)
-    for (const auto* text : {&x.lines[i].message, &x.lines[i].data})
-      if (auto fault = check_text("/lines/" + std::to_string(i), *text, task_limits::message_bytes))
-        return fault;
-  return {};
-}
-
 } // namespace
 
 caf::result<task_record> drive_answers::drive(drive_request& x) {
-  if (auto fault = check_step(x))
-    return make_error(fault);
   auto promise = gateway_.self->make_response_promise<task_record>();
   auto answer = [promise](task_record& task) mutable { promise.deliver(std::move(task)); };
   auto request = std::make_shared<drive_request>(std::move(x));
@@ -122,7 +95,6 @@ void drive_answers::store_lines(const request_ptr& x, const task_record& task, s
   for (auto& line : x->lines) {
     line.attempt = output.attempt;
     line.sequence = keys::sequence_of_line(line.attempt, ++count);
-    line.level = std::min(line.level, log_level::error);
     if (line.time == timestamp{})
       line.time = gateway_.options.clock();
     output.chunk.add(line);

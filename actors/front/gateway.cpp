@@ -10,9 +10,6 @@ namespace overwatch {
 
 namespace {
 
-constexpr uint32_t max_events = 4'096;
-constexpr auto max_event_wait = std::chrono::seconds{60};
-
 caf::result<store_series_reply> store_series(gateway_state& state, store_series_request& x) {
   if (auto fault = state.intake.cannot_take(0, 0))
     return make_error(fault);
@@ -22,15 +19,7 @@ caf::result<store_series_reply> store_series(gateway_state& state, store_series_
   return promise;
 }
 
-caf::result<limit_page> list_limits(gateway_context& context, const limits_request& x) {
-  if (x.limit < 1 || x.limit > max_listed_limits)
-    return make_error(ec::invalid, std::to_string(x.limit) + " is not between 1 and 1000", "/limit");
-  return context.read<limit_page>(context.links.replica, x);
-}
-
 caf::result<limit_page> change_limit(gateway_state& state, const change_limit_request& x) {
-  if (auto fault = check_limit_change(x))
-    return make_error(fault);
   auto& context = state.context;
   auto promise = context.self->make_response_promise<limit_page>();
   const auto reason = reason_of_limit(x.kind, x.key);
@@ -75,14 +64,6 @@ caf::result<submit_reply> gateway_state::generate(const generate_request& x) {
   return context.forward<submit_reply>(context.links.generator, x);
 }
 
-caf::result<event_batch> gateway_state::events(const event_request& x) {
-  if (x.wait.count() < 0 || x.wait > max_event_wait)
-    return make_error(ec::invalid, std::to_string(x.wait.count()) + " ms is not between 0 and 60 s", "/wait");
-  if (x.limit < 1 || x.limit > max_events)
-    return make_error(ec::invalid, std::to_string(x.limit) + " is not between 1 and 4096", "/limit");
-  return context.forward<event_batch>(context.links.events, x, x.wait);
-}
-
 // -- the actor -----------------------------------------------------------------
 
 gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gateway_options options) {
@@ -115,6 +96,8 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       },
       [&state](const list_request& x) { return state.partition.list(x); },
       [&state](const failures_request& x) { return state.partition.failures(x); },
+      [&state](const search_tasks_request& x) { return state.partition.list(x); },
+      [&state](const search_failures_request& x) { return state.partition.failures(x); },
       [&state](const retry_task_request& x) { return state.retries.retry(x); },
       [&context](const type_health_request& x) {
         return context.read<type_health_reply>(context.links.replica, x, x.level);
@@ -158,7 +141,7 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       [&state](put_key_request& x) { return state.keys.put(x); },
       [&state](const remove_key_request& x) { return state.keys.remove(x); },
       [&state](const list_keys_request& x) { return state.keys.list(x); },
-      [&context](const limits_request& x) { return list_limits(context, x); },
+      [&context](const limits_request& x) { return context.read<limit_page>(context.links.replica, x); },
       [&state](const change_limit_request& x) { return change_limit(state, x); },
       [&state](const settings_request& x) { return state.settings.settings(x); },
       [&state](const generate_request& x) { return state.generate(x); },
@@ -190,7 +173,7 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
     handle_all<worker_requests>(by_sessions),
     handle_requests(
       // local_requests
-      [&state](const event_request& x) { return state.events(x); },
+      [&context](const event_request& x) { return context.forward<event_batch>(context.links.events, x, x.wait); },
       [&state](const metrics_request&) { return state.node.metrics(); },
       [&context](const register_worker_request& x) {
         return context.forward<worker_registration>(context.links.sessions, x);

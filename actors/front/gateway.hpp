@@ -28,7 +28,6 @@ public:
 
   void connect(gateway_links links);
   caf::result<submit_reply> generate(const generate_request& x);
-  caf::result<event_batch> events(const event_request& x);
 
   gateway_context context;
   task_intake intake{context};

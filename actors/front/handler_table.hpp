@@ -1,5 +1,7 @@
 #pragma once
 
+#include "actors/front/request_checks.hpp"
+
 #include <caf/behavior.hpp>
 #include <caf/deduce_mpi.hpp>
 #include <caf/detail/invoke_result_visitor.hpp>
@@ -43,6 +45,11 @@ public:
   explicit handler_row(Handler handler) : table_row{typeid(request_type), is_mutable}, handler_{std::move(handler)} {}
 
   void run(caf::detail::invoke_result_visitor& visitor, caf::type_erased_tuple& content) override {
+    if (const failure fault = check_request(content.get_as<request_type>(0))) {
+      auto error = make_error(fault);
+      visitor(error);
+      return;
+    }
     auto result = handler_(request_in(content));
     visitor.visit(result);
   }
@@ -71,7 +78,7 @@ struct typed_handlers : handler_list {
   using signatures = caf::detail::type_list<Signatures...>;
 };
 
-/// Handlers that each take one request and return its response.
+/// Handlers that each take one request and return its response. They get only requests that pass `check_request`.
 template <class... Handlers>
 typed_handlers<caf::deduce_mpi_t<Handlers>...> handle_requests(Handlers... handlers) {
   typed_handlers<caf::deduce_mpi_t<Handlers>...> list;

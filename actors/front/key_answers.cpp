@@ -6,8 +6,6 @@ namespace overwatch {
 
 namespace {
 
-constexpr uint32_t max_listed_keys = 1'000;
-
 failure check_key_name(const std::string& key) {
   if (key.empty() || key.size() > key_limits::key_bytes)
     return {ec::invalid, "/key",
@@ -71,8 +69,6 @@ caf::result<key_record> key_answers::remove(const remove_key_request& x) {
 }
 
 caf::result<key_page> key_answers::list(const list_keys_request& x) {
-  if (x.limit < 1 || x.limit > max_listed_keys)
-    return make_error(ec::invalid, std::to_string(x.limit) + " is not between 1 and 1000", "/limit");
   auto promise = gateway_.self->make_response_promise<key_page>();
   auto answer = [promise, values = x.values](const document_page& found) mutable {
     key_page page;

@@ -1,26 +1,12 @@
 #include "actors/front/partition_answers.hpp"
 
 #include "actors/front/gateway_requests.hpp"
-#include "actors/state/submission_rules.hpp"
 
 #include <algorithm>
 
 namespace overwatch {
 
 namespace {
-
-constexpr uint32_t max_list = 1'000;
-constexpr auto max_wait = std::chrono::seconds{60};
-constexpr size_t person_bytes = 256;
-constexpr size_t reason_bytes = 4096;
-
-failure check_words(const std::string& by, const std::string& reason) {
-  if (by.empty() || by.size() > person_bytes)
-    return {ec::invalid, "/by", "must name who makes the request, in 1 to 256 bytes"};
-  if (reason.empty() || reason.size() > reason_bytes)
-    return {ec::invalid, "/reason", "must give a reason, in 1 to 4096 bytes"};
-  return {};
-}
 
 snapshot_entry_kind kind_of(captured_kind x) {
   switch (x) {
@@ -61,8 +47,6 @@ caf::result<task_record> partition_answers::remove(const remove_request& x) {
 }
 
 caf::result<task_record> partition_answers::wait(const wait_request& x) {
-  if (x.limit.count() < 0 || x.limit > max_wait)
-    return make_error(ec::invalid, std::to_string(x.limit.count()) + " ms is not between 0 and 60 s", "/limit");
   return gateway_.read<task_record>(gateway_.links.replica, x, consistency::current, x.limit);
 }
 
@@ -97,8 +81,6 @@ void partition_answers::search(const Request& x, Then then, caf::typed_response_
 }
 
 caf::result<task_page> partition_answers::list(const list_request& x) {
-  if (x.limit < 1 || x.limit > max_list)
-    return make_error(ec::invalid, std::to_string(x.limit) + " is not between 1 and 1000", "/limit");
   auto promise = gateway_.self->make_response_promise<task_page>();
   auto deliver = [promise](task_page& page) mutable { promise.deliver(std::move(page)); };
   auto add_progress = [this, promise, deliver](task_page& page) mutable {
@@ -113,10 +95,6 @@ caf::result<task_page> partition_answers::list(const list_request& x) {
 }
 
 caf::result<failure_page> partition_answers::failures(const failures_request& x) {
-  if (x.scan_time.count() < 0 || x.scan_time > failure_limits::scan_time)
-    return make_error(ec::invalid, std::to_string(x.scan_time.count()) + " ms is not between 0 and 20 s", "/scan_time");
-  if (auto fault = check_text("/text", x.text, failure_limits::text_bytes))
-    return make_error(fault);
   auto promise = gateway_.self->make_response_promise<failure_page>();
   search(
     x, [promise](failure_page& page) mutable { promise.deliver(std::move(page)); }, promise);
@@ -124,8 +102,6 @@ caf::result<failure_page> partition_answers::failures(const failures_request& x)
 }
 
 caf::result<task_record> partition_answers::approve(const approve_request& x) {
-  if (auto fault = check_words(x.by, x.reason))
-    return make_error(fault);
   if (!x.gate.empty())
     return change(approve_command{x.id, {x.gate, x.by, x.reason, {}}}, x.id);
   auto promise = gateway_.self->make_response_promise<task_record>();
@@ -165,8 +141,6 @@ caf::result<task_record> partition_answers::roll_back(const rollback_request& x)
     named.by = "api";
   if (named.reason.empty())
     named.reason = "no reason given";
-  if (auto fault = check_words(named.by, named.reason))
-    return make_error(fault);
   return gateway_.forward<task_record>(gateway_.links.scheduler, named);
 }
 

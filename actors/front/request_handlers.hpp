@@ -3,6 +3,7 @@
 #include "actors/front/handler_table.hpp"
 #include "messages/actors.hpp"
 #include "messages/compensation.hpp"
+#include "messages/request_traits.hpp"
 
 #include <caf/result.hpp>
 
@@ -47,17 +48,6 @@ auto handle_all(Function f) {
 
 // -- what requests say of themselves ---------------------------------------------
 
-template <class Request, class = void>
-struct only_reads : std::false_type {};
-template <class Request>
-struct only_reads<Request, std::enable_if_t<Request::only_reads>> : std::true_type {};
-
-/// Does it say how old an answer may be?
-template <class Request, class = void>
-struct has_level : std::false_type {};
-template <class Request>
-struct has_level<Request, std::void_t<decltype(std::declval<Request>().level)>> : std::true_type {};
-
 /// Since which version of the protocol nodes know it; 0: since ever.
 template <class Request, class = void>
 struct first_protocol : std::integral_constant<uint32_t, 0> {};
@@ -84,14 +74,5 @@ inline uint32_t needed_protocol(const submit_workflow_request& x) {
 inline uint32_t needed_protocol(const create_join_token_request& x) {
   return x.fleet ? fleet_token_protocol : edge_protocol;
 }
-
-/// How long it may wait on purpose.
-template <class Request>
-milliseconds patience_of(const Request&) {
-  return milliseconds{0};
-}
-inline milliseconds patience_of(const wait_request& x) { return std::max(milliseconds{0}, x.limit); }
-inline milliseconds patience_of(const claim_request& x) { return x.wait; }
-inline milliseconds patience_of(const sync_request& x) { return x.wait; }
 
 } // namespace overwatch

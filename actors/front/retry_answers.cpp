@@ -13,8 +13,6 @@ caf::result<submit_receipt> retry_answers::retry(const retry_task_request& x) {
 }
 
 caf::result<submit_receipt> retry_answers::retry(const delayed_retry_request& x) {
-  if (x.delay.count() < 0 || x.delay > task_limits::max_timeout)
-    return make_error(ec::invalid, "must be between 0 and 30 days", "/delay");
   auto promise = gateway_.self->make_response_promise<submit_receipt>();
   gateway_.look_up(
     gateway_.links.replica, get_request{x.id}, [this, x, promise](task_record& task) { retry(x, task, promise); },

@@ -56,11 +56,9 @@ router_state::interface::behavior_type router(router_state::pointer self, router
       [&state](output_request& x) { return state.output(x); },
       [&state](get_snapshot_request& x) { return state.snapshot(x); },
       [&state](const task_statuses_request& x) { return state.statuses(x); },
-      [&state](list_request& x) {
-        auto merge = [limit = x.limit](task_page& all, task_page&& one) { add_tasks(all, std::move(one), limit); };
-        return state.from_partitions<task_page>(x, merge);
-      },
-      [&state](failures_request& x) { return state.from_partitions<failure_page>(x, add_failures); },
+      [&state](list_request& x) { return state.list(x); }, [&state](failures_request& x) { return state.failures(x); },
+      [&state](search_tasks_request& x) { return state.list(x); },
+      [&state](search_failures_request& x) { return state.failures(x); },
       [&state](retry_task_request& x) { return state.retry(x); },
       [&state](type_health_request& x) { return state.from_partitions<type_health_reply>(x, add_type_health); },
       [&state](stats_request& x) { return state.from_partitions<stats_reply>(x, add_stats); },

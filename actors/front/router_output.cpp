@@ -42,10 +42,6 @@ caf::result<log_page> router_state::log(const log_request& x) {
 }
 
 caf::result<output_page> router_state::output(const output_request& x) {
-  if (x.limit < 1 || x.limit > output_request::max_limit)
-    return make_error(ec::invalid,
-                      std::to_string(x.limit) + " is not between 1 and " + std::to_string(output_request::max_limit),
-                      "/limit");
   auto promise = self_->make_response_promise<output_page>();
   read_output(
     x, [promise](output_page& page) mutable { promise.deliver(std::move(page)); }, failing(promise));

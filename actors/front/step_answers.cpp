@@ -1,7 +1,9 @@
 #include "actors/front/step_answers.hpp"
 
 #include "actors/front/gateway_requests.hpp"
+#include "actors/front/request_checks.hpp"
 #include "actors/state/submission_rules.hpp"
+#include "actors/state/worker_children.hpp"
 #include "actors/state/wrong_clock.hpp"
 #include "messages/front_bytes.hpp"
 #include "messages/retry.hpp"
@@ -15,57 +17,6 @@ namespace overwatch {
 
 namespace {
 
-failure check_step_name(const std::string& name) {
-  if (name.empty())
-    return {ec::invalid, "/name", "is empty: use a name of 1 to 256 bytes"};
-  return check_text("/name", name, step_limits::name_bytes);
-}
-
-failure check_step_extensions(const step_write& x) {
-  const auto is_timed = x.kind == step_kind::sleep || x.kind == step_kind::wait;
-  if (x.operation > step_operation::unreached)
-    return {ec::invalid, "/op", "is not one of put, begin, update, abandon, skip, unreached"};
-  if (x.operation == step_operation::skip && x.kind != step_kind::undo)
-    return {ec::invalid, "/op", "skip is valid only for a step of kind undo"};
-  if (x.operation == step_operation::unreached && x.kind > step_kind::child)
-    return {ec::invalid, "/op", "unreached is valid only for a step of kind run, sleep, wait or child"};
-  if (x.operation == step_operation::begin && (x.kind != step_kind::run || x.undo.empty()))
-    return {ec::invalid, "/op", "begin is valid only for a step of kind run that has an undo"};
-  if (x.operation == step_operation::abandon && !is_timed)
-    return {ec::invalid, "/op", "abandon is valid only for a step of kind sleep or wait"};
-  if (x.kind == step_kind::continuation && (x.name != name_of(x.kind) || x.result.rfind('{', 0) != 0))
-    return {ec::invalid, "/result",
-            "a step of kind continue needs the name \"continue\" and a JSON object as its result"};
-  if (const auto& signal = x.signal.empty() ? x.name : x.signal;
-      x.kind == step_kind::wait && signal.find('\xFF') != std::string::npos)
-    return {ec::invalid, "/signal", "is not UTF-8: give the signal another name"};
-  return check_text("/note", x.note, step_limits::note_bytes);
-}
-
-failure check_step_write(const step_write& x) {
-  if (x.kind == step_kind::signal || x.kind > step_kind::hold)
-    return {ec::invalid, "/kind", "is not one of run, sleep, wait, child, undo, mark, continue, rollback, hold"};
-  if (auto fault = check_step_extensions(x))
-    return fault;
-  if (x.kind == step_kind::sleep && x.operation == step_operation::put && !x.duration)
-    return {ec::invalid, "/duration", "is missing: a sleep step needs a duration"};
-  if (x.duration && (x.duration->count() < 0 || *x.duration > step_limits::duration))
-    return {ec::invalid, "/duration", std::to_string(x.duration->count()) + " ms is not between 0 and 10 years"};
-  if (x.result.size() > task_limits::result_bytes)
-    return {ec::too_large, "/result",
-            "the result has " + std::to_string(x.result.size()) + " bytes; a step stores at most " +
-              std::to_string(task_limits::result_bytes) + ": keep it elsewhere and return its location"};
-  if (x.task.spec && (x.kind != step_kind::child || !x.task.payload))
-    return {ec::invalid, "/task", "is valid only for a step of kind child, and needs a payload"};
-  if (x.task.spec && !x.task.spec->id.is_nil())
-    return {ec::invalid, "/task/id", "the step's name identifies a child: omit the id"};
-  for (auto fault : {check_step_name(x.name), check_text("/signal", x.signal, step_limits::name_bytes),
-                     check_text("/undo", x.undo, step_limits::name_bytes)})
-    if (fault)
-      return fault;
-  return {};
-}
-
 // A worker's key gives no access to the node's machine or to KV keys, unless it names the task type.
 failure check_worker_child(const task_spec& x, const access_limits& limits, const std::set<std::string>& handled) {
   if (limits.task_types.empty() && handled.count(x.task_type) > 0)
@@ -74,12 +25,6 @@ failure check_worker_child(const task_spec& x, const access_limits& limits, cons
   if (!x.snapshot.keys.empty() || !x.snapshot.files.empty())
     return {ec::invalid, "/snapshot", "a key with the role worker cannot submit a snapshot scope: omit this field"};
   return {};
-}
-
-caf::error step_error(const write_steps_request& x, size_t position, const failure& why, const std::string& part = {}) {
-  const auto name = front_bytes(x.steps[position].name, step_limits::name_bytes);
-  return make_error(why.code, "step \"" + std::string{name} + "\": " + why.message,
-                    "/steps/" + std::to_string(position) + part + why.field);
 }
 
 // The parent's time, and 58 bits that depend on its id, its generation and the name. The standard fixes the algorithms.
@@ -146,15 +91,7 @@ void step_answers::store(write_steps_request x, page_promise promise) {
 }
 
 caf::result<step_page> step_answers::write(write_steps_request& x) {
-  if (x.steps.empty() || x.steps.size() > step_limits::writes)
-    return make_error(ec::invalid,
-                      "has " + std::to_string(x.steps.size()) + " steps; one request takes 1 to " +
-                        std::to_string(step_limits::writes),
-                      "/steps");
-  for (size_t i = 0; i < x.steps.size(); ++i) {
-    auto& step = x.steps[i];
-    if (auto fault = check_step_write(step))
-      return step_error(x, i, fault);
+  for (auto& step : x.steps) {
     step.error.resize(front_bytes(step.error, task_limits::message_bytes).size());
     step.execution = std::clamp<std::chrono::microseconds>(step.execution, {}, task_limits::max_timeout);
     step.submitted = {};
@@ -197,7 +134,7 @@ void step_answers::prepare_children(const request_ptr& x, const task_record& par
     auto& [spec, payload] = x->steps[i].task;
     if (x->worker_role && x->steps[i].kind == step_kind::continuation) // it chooses a payload, as for a child
       if (auto fault = check_worker_child(parent.spec, x->limits, gateway_.options.handled_types)) {
-        promise.deliver(step_error(*x, i, fault));
+        promise.deliver(make_error(step_failure(*x, i, fault)));
         return;
       }
     if (!spec)
@@ -206,10 +143,12 @@ void step_answers::prepare_children(const request_ptr& x, const task_record& par
     if (!fault && x->worker_role)
       fault = check_worker_child(*spec, x->limits, gateway_.options.handled_types);
     if (fault) {
-      promise.deliver(step_error(*x, i, fault, "/task"));
+      promise.deliver(make_error(step_failure(*x, i, fault, "/task")));
       return;
     }
     auto child = child_spec(*spec, parent.spec, time);
+    if (x->worker_role && !child->unique_key.empty())
+      child->further.set(submitting_key, key_tag_of(parent.state.worker).value_or(""));
     if (own == control_partition || choose_partition(*child, own, partitions) != control_partition) {
       child->id = gateway_.ids.next(time, own);
       spec = std::move(child);
@@ -227,7 +166,7 @@ void step_answers::prepare_children(const request_ptr& x, const task_record& par
   auto record = [this, x, positions, promise](const submit_reply& reply) mutable {
     for (size_t i = 0; i < positions.size(); ++i) {
       if (const auto& fault = reply.receipts[i].error) {
-        promise.deliver(step_error(*x, positions[i], fault, "/task"));
+        promise.deliver(make_error(step_failure(*x, positions[i], fault, "/task")));
         return;
       }
       x->steps[positions[i]].submitted = reply.receipts[i].id;
@@ -238,10 +177,6 @@ void step_answers::prepare_children(const request_ptr& x, const task_record& par
 }
 
 caf::result<signal_receipt> step_answers::signal(signal_request& x) {
-  for (const auto& fault : {check_step_name(x.name), check_text("/data", x.data, task_limits::result_bytes),
-                            check_text("/message_id", x.message_id, step_limits::name_bytes)})
-    if (fault)
-      return make_error(fault);
   auto promise = gateway_.self->make_response_promise<signal_receipt>();
   propose(std::move(x), 1, promise, [](const command_result& done) {
     return signal_receipt{done.existing, done.status};

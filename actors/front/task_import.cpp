@@ -1,7 +1,9 @@
 #include "actors/front/task_import.hpp"
 
 #include "actors/front/gateway_requests.hpp"
+#include "actors/front/request_checks.hpp"
 #include "actors/seams/handler.hpp"
+#include "actors/state/field_checker.hpp"
 #include "actors/state/submission_rules.hpp"
 
 #include <algorithm>
@@ -13,6 +15,7 @@ namespace overwatch {
 namespace {
 
 constexpr size_t worker_bytes = 256;
+constexpr std::chrono::seconds longest_execution{10'000'000'000};
 constexpr size_t log_bytes = 1024 * 1024;
 
 failure check_outcome(const imported_task& x) {
@@ -36,7 +39,14 @@ failure check_outcome(const imported_task& x) {
   if (auto bytes = size_of_log(x.log); bytes > log_bytes)
     return {ec::invalid, "/log",
             "has " + std::to_string(bytes) + " bytes; at most " + std::to_string(log_bytes) + " are allowed"};
-  return {};
+  return field_checker{}
+    .time("/queued_at", state.queued_at)
+    .time("/started_at", state.started_at)
+    .time("/finished_at", state.finished_at)
+    .duration("/execution_time", state.execution.value_or(std::chrono::microseconds{0}), {}, longest_execution)
+    .json("/result", x.result)
+    .each("/log", x.log, check_log_entry)
+    .part({}, check_new_task(x.task));
 }
 
 // What another system cannot know of a task here is as if it had never been.
@@ -116,6 +126,7 @@ void task_import::store(import_request& x, import_promise promise) {
     command.state = state_of(one, time);
     auto spec = std::make_shared<task_spec>(*one.task.spec);
     spec->workflow = {};
+    remove_task_links(*spec);
     if (spec->created_at == timestamp{})
       spec->created_at = command.state.finished_at.value_or(time);
     if (is_terminal(command.state.status))

@@ -124,7 +124,10 @@ void task_intake::store(submit_request& x, submit_promise promise, const receipt
       reply.receipts[i] = there->second;
       continue;
     }
-    if (auto fault = check_submission(task, gateway_.types, gateway_.options.snapshot_roots)) {
+    auto fault = check_submission(task, gateway_.types, gateway_.options.snapshot_roots);
+    if (!fault)
+      fault = check_new_task(task);
+    if (fault) {
       reply.receipts[i].error = std::move(fault);
       continue;
     }

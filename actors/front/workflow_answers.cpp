@@ -12,8 +12,6 @@ namespace overwatch {
 
 namespace {
 
-constexpr uint32_t max_listed_workflows = 1'000;
-
 // Removes it from the step, whose other extension fields have a smaller limit.
 std::optional<submission> take_compensating_task(submission& step) {
   if (!step.spec || !has_compensating_task(*step.spec))
@@ -155,8 +153,6 @@ caf::result<workflow_record> workflow_answers::cancel(const cancel_workflow_requ
 }
 
 caf::result<workflow_page> workflow_answers::list(const list_workflows_request& x) {
-  if (x.limit < 1 || x.limit > max_listed_workflows)
-    return make_error(ec::invalid, std::to_string(x.limit) + " is not between 1 and 1000", "/limit");
   return gateway_.read<workflow_page>(gateway_.links.replica, x, x.level);
 }
 

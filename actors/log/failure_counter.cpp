@@ -22,7 +22,8 @@ bool failure_counter::can_answer(const store_reader& db, partition_id partition,
   task_filter plain;
   if (selects_held(rest))
     select_held(plain);
-  return request.text.empty() && encode(rest) == encode(plain) && has_failure_index(db, partition);
+  return request.text.empty() && !needs_search(rest) && encode(rest) == encode(plain) &&
+         has_failure_index(db, partition);
 }
 
 failure_counter::failure_counter(const store_reader& db, partition_id partition, failures_request request)

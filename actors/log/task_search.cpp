@@ -21,10 +21,11 @@ constexpr task_id newest_id{~0ULL, ~0ULL};
 std::pair<task_id, task_id> id_range(const list_request& x) {
   task_id first;
   auto last = newest_id;
+  auto saturated = [](timestamp time) { return std::clamp(time, earliest_time, latest_time); };
   if (x.filter.created_from)
-    first = first_task_id_at(*x.filter.created_from - id_time_slack);
+    first = first_task_id_at(saturated(*x.filter.created_from) - id_time_slack);
   if (x.filter.created_to)
-    last = first_task_id_at(*x.filter.created_to + id_time_slack);
+    last = first_task_id_at(saturated(*x.filter.created_to) + id_time_slack);
   if (x.before && *x.before < last)
     last = *x.before;
   return {first, last};
@@ -155,8 +156,9 @@ private:
 // -- the search ------------------------------------------------------------------
 
 task_search::task_search(const store_reader& db, partition_id partition, list_request what)
-  : partition_{partition}, what_{std::move(what)}, states_{std::make_unique<records>(db, keys::prefix(partition, 't'))},
-    specs_{std::make_unique<records>(db, keys::prefix(partition, 's'))} {
+  : db_{&db}, partition_{partition}, what_{std::move(what)},
+    states_{std::make_unique<records>(db, keys::prefix(partition, 't'))}, specs_{std::make_unique<records>(
+                                                                            db, keys::prefix(partition, 's'))} {
   auto pattern = pattern_of(what_.filter);
   if (!pattern.empty() && has_all_outlines(db, partition)) {
     auto [first, last] = id_range(what_);
@@ -182,15 +184,25 @@ bool task_search::read(const task_id& id, task_record& record) {
       return false; // deleted between the two
     whole = *spec;
   }
-  decode_spec(whole, record.spec, nullptr);
+  decode_spec(whole, record.spec, what_.small_payloads || !what_.filter.search.empty() ? &record.payload : nullptr);
   return true;
 }
 
 void task_search::look_at(const task_id& id) {
   task_record record;
   page_.next = id;
-  if (read(id, record) && matches(what_.filter, record.spec, record.state.status))
-    page_.tasks.push_back(std::move(record));
+  if (!read(id, record) || !matches(what_.filter, record.spec, record.state.status) || !has_searched_text(record))
+    return;
+  if (!what_.small_payloads || record.payload.size() > searched_payload_bytes)
+    record.payload = std::string{};
+  page_.tasks.push_back(std::move(record));
+}
+
+// A large payload has its own key, and is read only if nothing else matches.
+bool task_search::has_searched_text(const task_record& x) const {
+  const auto& text = what_.filter.search;
+  return text.empty() || is_found_by(text, x.spec, x.payload) ||
+         (x.payload.empty() && is_found_by(text, x.spec, read_payload(*db_, partition_, x.spec.id)));
 }
 
 bool task_search::look_at(size_t tasks) { return outlines_ ? look_at_outlined(tasks) : look_at_all(tasks); }

@@ -37,9 +37,11 @@ private:
 
   bool read(const task_id& id, task_record& record);
   void look_at(const task_id& id);
+  bool has_searched_text(const task_record& x) const;
   bool look_at_all(size_t tasks);
   bool look_at_outlined(size_t tasks);
 
+  const store_reader* db_;
   partition_id partition_;
   list_request what_;
   std::unique_ptr<outline_search> outlines_; // none: there is nothing to find by them

@@ -9,6 +9,7 @@ overwatch_library(actors_state LOOPS
     document_table.cpp
     edge_documents.cpp
     failure_index.cpp
+    field_checker.cpp
     flow_table.cpp
     keys.cpp
     limit_queues.cpp

@@ -1,4 +1,6 @@
 #include "actors/state/submission_rules.hpp"
+
+#include "actors/state/field_checker.hpp"
 #include "messages/held_tasks.hpp"
 #include "messages/worker.hpp"
 
@@ -95,16 +97,9 @@ failure check_placement(const task_placement& placement) {
   return check_text("/placement/node", placement.node, limits::label_bytes);
 }
 
-// A program that was built against another version may send what has no name here.
 template <class Enum, size_t N>
 failure check_named(std::string_view field, Enum x, const std::array<std::string_view, N>& names) {
-  if (static_cast<size_t>(x) < N)
-    return {};
-  std::string known;
-  for (const auto& name : names)
-    known += (known.empty() ? "" : ", ") + std::string{name};
-  return {ec::invalid, std::string{field},
-          "number " + std::to_string(static_cast<size_t>(x)) + " is not one of: " + known};
+  return field_checker{}.named(field, x, names);
 }
 
 failure check_concurrency(const std::string& field, const concurrency_limit& x) {
@@ -247,6 +242,25 @@ failure check_submission(const submission& x, const std::set<std::string>& types
       return fault;
   return check_control(spec);
 }
+
+failure check_new_task(const submission& x) {
+  if (!x.spec || !x.payload)
+    return {};
+  const auto& spec = *x.spec;
+  constexpr milliseconds shortest{1};
+  field_checker fields;
+  if (x.payload->size() <= limits::payload_bytes)
+    fields.json_object("/payload", *x.payload);
+  return fields.require(spec.id != task_id{~0ULL, ~0ULL}, "/id", "must not be all f: omit the id to generate one")
+    .time("/created_at", spec.created_at)
+    .time("/scheduled_at", spec.scheduled_at)
+    .time("/deadline", spec.deadline)
+    .time("/imported_at", spec.further.get(imported_at))
+    .duration("/unique_for", spec.unique_for.value_or(shortest), shortest, limits::max_timeout)
+    .text("/origin/id", spec.origin.id, limits::label_bytes);
+}
+
+failure check_tags(const std::vector<std::string>& tags) { return check_list("/tags", tags); }
 
 failure check_step_writer(const task_spec& spec, const task_state& state, const fencing_token& fence,
                           const access_limits& limits) {

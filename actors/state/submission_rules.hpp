@@ -20,6 +20,12 @@ failure check_submission(const submission& x, const std::set<std::string>& types
 failure check_submission(const submission& x, const std::set<std::string>& types,
                          const std::vector<std::string>& roots);
 
+/// The further checks for a task or template that arrives in a request: JSON, times and `unique_for`. Stored templates
+/// are exempt, because an earlier release accepted them. A missing spec or payload is left to `check_submission`.
+failure check_new_task(const submission& x);
+
+failure check_tags(const std::vector<std::string>& tags);
+
 /// Why the caller may not use the steps of this task as the attempt with this token.
 failure check_step_writer(const task_spec& spec, const task_state& state, const fencing_token& fence,
                           const access_limits& limits);

@@ -299,7 +299,7 @@ std::optional<uint64_t> count_at_once(service& s, const task_filter& filter) {
   rest.statuses.clear();
   rest.task_types.clear();
   rest.priorities.clear();
-  if (encode(rest) != encode(task_filter{}))
+  if (needs_search(rest) || encode(rest) != encode(task_filter{}))
     return std::nullopt;
   auto stats = s.ask<stats_reply>(stats_request{});
   if (!stats)

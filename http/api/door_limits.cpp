@@ -104,6 +104,18 @@ std::optional<problem> limit_task(const caller& who, submission& task) {
   return std::nullopt;
 }
 
+std::string key_tag(const caller& who) {
+  constexpr size_t tag_digits = 12;
+  return who.key ? hash_of_secret("worker of " + who.key->hash).substr(0, tag_digits) : std::string{};
+}
+
+bool may_act_for(const caller& who, std::string_view worker) {
+  if (manages_all_workers(who))
+    return true;
+  const auto tag = key_tag_of(worker);
+  return !tag || *tag == key_tag(who);
+}
+
 std::optional<response> refuse_task(service& s, const caller& who, const task_id& id) {
   return refuse_stored(s, who, id, refuse_spec);
 }

@@ -19,6 +19,13 @@ std::optional<problem> refuse_spec(const caller& who, const task_spec& spec);
 /// prefix (`limited:build:db`), so that it shares them only with keys of the same limits.
 std::optional<problem> limit_task(const caller& who, submission& task);
 
+/// What the ids of the workers that this caller registers contain. Empty without a key.
+std::string key_tag(const caller& who);
+
+/// Whether the caller may act for the worker with this id, as the nodes know it. The id of a worker that registered at
+/// a node of 0.4.0 or earlier names no key, so it excludes nobody.
+bool may_act_for(const caller& who, std::string_view worker);
+
 /// Looks at a stored task, when the key is limited.
 std::optional<response> refuse_task(service& s, const caller& who, const task_id& id);
 

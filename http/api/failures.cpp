@@ -114,10 +114,11 @@ response list_failures(service& s, const request& x) {
 } // namespace
 
 std::vector<route> failure_routes() {
-  return {{"GET", "/api/overwatch/failures", needs::viewer,
-           "task_type priority tags assigned_to subsystem context.* origin origin_id workflow created_from created_to "
-           "q held group scan_time limit consistency",
-           list_failures}};
+  constexpr std::string_view status = "status ";
+  static_assert(task_conditions.substr(0, status.size()) == status);
+  static const auto parameters =
+    std::string{task_conditions.substr(status.size())} + " group scan_time limit consistency";
+  return {{"GET", "/api/overwatch/failures", needs::viewer, parameters, list_failures}};
 }
 
 } // namespace overwatch::http

@@ -120,7 +120,7 @@ std::vector<std::string> limit_names_of(const task_spec& spec) {
   return names;
 }
 
-// A worker may hold only a limit of a running task that its access key permits.
+// A worker may hold only a limit of a task that a worker of its own access key runs.
 response hold_limit_of_task(service& s, const request& x) {
   const auto id = id_of(x);
   if (!id)
@@ -139,6 +139,10 @@ response hold_limit_of_task(service& s, const request& x) {
     return error_response(*refused);
   if (task->state.status != task_status::running)
     return error_response(make_error(ec::conflict, "only a running task can hold one of its limits", "/id"));
+  if (!may_act_for(x.who, task->state.worker))
+    return error_response(403, "forbidden",
+                          "no worker of this access key runs task " + to_string(*id) +
+                            ": use the key that registered its worker, or an operator key without limits");
   const auto names = limit_names_of(task->spec);
   const auto name = body.name.empty() ? names.begin() : std::find(names.begin(), names.end(), body.name);
   if (name == names.end())

@@ -125,7 +125,7 @@ void read_repair(const input& in, repair_plan& x) {
   const auto& object = in.value.get_object();
   if (object.contains("command") && object.contains("task"))
     in.errors.add(in.at.child("task"), "value_error", "expected exactly one of command and task");
-  else if (x.task_json.empty())
+  else if (!x.task.spec)
     refuse_missing(in.at, in.errors, "command");
 }
 
@@ -248,15 +248,13 @@ std::optional<response> read_monitor(service& s, const request& x, std::string n
 }
 
 void append_repair(std::string& out, const repair_plan& x) {
-  if (x.task_json.empty()) {
+  const auto task = template_json(x.task, x.task_json);
+  if (task.empty()) {
     out += "null";
     return;
   }
   object_writer json{out};
-  json.raw("task", checked_json(x.task_json))
-    .integer("most_per_hour", x.most_per_hour)
-    .seconds("check_after", x.check_after)
-    .close();
+  json.raw("task", task).integer("most_per_hour", x.most_per_hour).seconds("check_after", x.check_after).close();
 }
 
 // `uptime` may be null, and `heartbeat` empty.

@@ -115,7 +115,7 @@ void append_schedule(std::string& out, const schedule_record& x, size_t history_
     .time("starts_at", definition.starts_at)
     .time("ends_at", definition.ends_at)
     .boolean("paused", definition.paused)
-    .raw("task", checked_json(definition.task_json))
+    .raw("task", template_json(definition.task, definition.task_json))
     .time("created_at", x.created_at)
     .time("handled", x.handled)
     .time("next", x.next);

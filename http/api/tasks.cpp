@@ -94,38 +94,10 @@ void check_types(service& s, const std::vector<std::string>& types, error_list& 
                                                   {known.begin(), known.end()});
 }
 
-// Nodes pass a `task_filter` in its released layout, which has neither key, so their pages are filtered here.
-caf::expected<task_page> list_by_keys(service& s, list_request list, const std::string& unique_key,
-                                      const std::string& fairness_key) {
-  if (unique_key.empty() && fairness_key.empty())
-    return s.ask<task_page>(std::move(list));
-  constexpr uint32_t tasks_per_request = 1000;
-  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds{2};
-  const auto wanted = std::exchange(list.limit, tasks_per_request);
-  task_page result;
-  do {
-    auto page = s.ask<task_page>(list);
-    if (!page)
-      return page;
-    for (auto& task : page->tasks) {
-      if ((!unique_key.empty() && task.spec.unique_key != unique_key) ||
-          (!fairness_key.empty() && task.spec.fairness_key != fairness_key))
-        continue;
-      if (result.tasks.size() == wanted) {
-        result.next = result.tasks.back().spec.id;
-        return result;
-      }
-      result.tasks.push_back(std::move(task));
-    }
-    result.next = list.before = page->next;
-  } while (result.next && std::chrono::steady_clock::now() < until);
-  result.cut_short = result.next && result.tasks.size() < wanted;
-  return result;
-}
-
 response list_tasks(service& s, const request& x) {
   error_list errors;
   list_request list;
+  list.small_payloads = true;
   int64_t limit = list.limit;
   x.parameters.read_integer("limit", 1, 1000, limit, errors);
   list.limit = static_cast<uint32_t>(limit);
@@ -139,7 +111,7 @@ response list_tasks(service& s, const request& x) {
     return error_response(errors);
   if (auto refusal = read_consistency(x, list.level))
     return std::move(*refusal);
-  auto page = list_by_keys(s, list, x.parameters.text("unique_key"), x.parameters.text("fairness_key"));
+  auto page = s.ask<task_page>(list);
   if (!page)
     return error_response(page.error());
   if (page->tasks.empty() && !list.before && !list.filter.task_types.empty())
@@ -201,13 +173,11 @@ response task_response(const caf::expected<task_record>& task) {
 }
 
 std::vector<route> task_routes() {
+  static const auto list_parameters = std::string{task_conditions} + " limit cursor consistency";
   return {
     {"POST", "/api/overwatch/tasks", needs::task_operator, "", create_task, body_size::usual, last_segment::one,
      audited::no, create_task_promptly},
-    {"GET", "/api/overwatch/tasks", needs::viewer,
-     "status task_type priority tags assigned_to subsystem context.* origin origin_id workflow created_from created_to "
-     "q held unique_key fairness_key limit cursor consistency",
-     list_tasks},
+    {"GET", "/api/overwatch/tasks", needs::viewer, list_parameters, list_tasks},
     {"GET", "/api/overwatch/tasks/{id}", needs::viewer, "wait consistency", get_task},
     {"DELETE", "/api/overwatch/tasks/{id}", needs::task_operator, "", remove_task},
   };

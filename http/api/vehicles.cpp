@@ -5,9 +5,9 @@
 #include "http/json/monitor_json.hpp"
 #include "http/api/service.hpp"
 #include "http/json/task_json.hpp"
-#include "http/json/vehicle_task.hpp"
 #include "messages/cluster.hpp"
 #include "messages/vehicle.hpp"
+#include "messages/vehicle_tasks.hpp"
 
 #include <algorithm>
 #include <map>
@@ -317,19 +317,16 @@ response get_vehicle(service& s, const request& x) {
   return out;
 }
 
-submission task_of(const std::string& vehicle, const known_vehicle& known, std::string_view action, std::string name) {
-  auto spec = std::make_shared<task_spec>();
-  spec->name = std::move(name);
-  spec->task_type = vehicle_task_type;
-  spec->subsystem = "obd2";
-  spec->created_at = now();
-  json::value payload{{"vehicle", vehicle}, {"action", json::string_view{action.data(), action.size()}}};
-  if (known.named_by_node)
-    spec->placement.node = vehicle;
-  place_vehicle_task(json_of(payload), *spec);
-  if (known.named_by_node)
-    payload.get_object().erase("vehicle");
-  return {std::move(spec), std::make_shared<std::string>(json_of(payload))};
+submission diagnosis_of(const std::string& vehicle, const known_vehicle& known, std::string_view purpose = {}) {
+  auto task = vehicle_diagnosis(vehicle);
+  auto spec = std::make_shared<task_spec>(*task.spec);
+  spec->name += purpose;
+  if (known.named_by_node) {
+    spec->placement = {vehicle, {}};
+    task.payload = std::make_shared<std::string>(R"({"action":"diagnose"})");
+  }
+  task.spec = std::move(spec);
+  return task;
 }
 
 /// Submits it for whoever asks. The answer is that of POST /tasks; `stored`: its id.
@@ -361,7 +358,7 @@ response diagnose_vehicle(service& s, const request& x) {
   known_vehicle known;
   if (auto refused = refuse_vehicle(s, name, known))
     return std::move(*refused);
-  return submit_vehicle_task(s, x.who, task_of(name, known, "diagnose", "Read " + name));
+  return submit_vehicle_task(s, x.who, diagnosis_of(name, known));
 }
 
 /// Declares the gate at which a person approves it, unless it is there. A gate that nobody declared is open.
@@ -372,12 +369,7 @@ caf::error need_approval(service& s) {
   for (const auto& gate : gates->gates)
     if (gate.name == clear_codes_gate && gate.definition.kind == gate_kind::approval)
       return {};
-  set_gate_request change;
-  change.name = clear_codes_gate;
-  change.definition.emplace();
-  change.definition->kind = gate_kind::approval;
-  change.definition->description = "Approval to clear a vehicle's trouble codes after reviewing its report.";
-  auto gate = s.ask<gate_record>(std::move(change));
+  auto gate = s.ask<gate_record>(clear_codes_approval());
   return gate ? caf::error{} : std::move(gate.error());
 }
 
@@ -405,7 +397,7 @@ response clear_vehicle(service& s, const request& x) {
                           "the edge node " + known.node +
                             " cannot clear codes, because it cannot verify the approval; run `overwatch vehicles "
                             "clear` on a server that reaches the adapter");
-  auto diagnosis = task_of(name, known, "diagnose", "Read " + name + " before its codes are cleared");
+  auto diagnosis = diagnosis_of(name, known, " before its codes are cleared");
   if (auto refused = refuse_spec(x.who, *diagnosis.spec)) // before the gate is declared
     return error_response(*refused);
   if (auto error = need_approval(s))
@@ -414,15 +406,10 @@ response clear_vehicle(service& s, const request& x) {
   auto reading = submit_vehicle_task(s, x.who, std::move(diagnosis), &report);
   if (report.is_nil())
     return reading;
-  auto clearing = task_of(name, known, "clear", "Clear the codes of " + name);
+  auto clearing = vehicle_clearing(name, report, std::move(body.reason));
   auto spec = std::make_shared<task_spec>(*clearing.spec);
-  spec->description = std::move(body.reason);
   if (auto by = author(x.who, std::move(body.by)); !by.empty())
     spec->context["asked_by"] = std::move(by);
-  spec->required_gates = {std::string{clear_codes_gate}};
-  spec->on_closed_gate = gate_policy::wait;
-  spec->depends_on = {report};
-  spec->retry = {5, backoff_kind::fixed, std::chrono::seconds{30}}; // until somebody has switched the ignition on
   clearing.spec = std::move(spec);
   return submit_vehicle_task(s, x.who, std::move(clearing));
 }

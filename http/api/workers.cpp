@@ -100,6 +100,7 @@ response create_worker(service& s, const request& x) {
     if (auto refused = refuse_subsystem(x.who, subsystem))
       return error_response(*refused);
   body.worker.address = x.who.address;
+  whole.key_tag = key_tag(x.who);
   auto reply = s.ask<worker_registration>(std::move(whole));
   if (!reply)
     return error_response(reply.error());

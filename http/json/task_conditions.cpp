@@ -63,6 +63,10 @@ bool read_conditions(const query& parameters, task_filter& filter, error_list& e
     filter.origin_id = *id;
   if (const auto* text = parameters.find("q"))
     filter.text = *text;
+  filter.unique_key = parameters.text("unique_key");
+  filter.fairness_key = parameters.text("fairness_key");
+  read_text({json::value(parameters.text("search")), root.child("search"), errors}, 0, max_search_text_bytes,
+            filter.search);
   if (const auto* workflow = parameters.find("workflow")) {
     filter.workflow = parse_task_id(*workflow);
     if (!filter.workflow)

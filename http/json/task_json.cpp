@@ -4,8 +4,10 @@
 #include "http/json/json_text.hpp"
 #include "messages/flow_control.hpp"
 #include "messages/compensation.hpp"
+#include "messages/front_bytes.hpp"
 #include "messages/retry.hpp"
 #include "messages/steps.hpp"
+#include "messages/task_fields.hpp"
 #include "messages/task_history.hpp"
 
 namespace overwatch::http {
@@ -14,6 +16,7 @@ namespace {
 
 // Most of a task without payload fits; saves growing the string.
 constexpr size_t usual_task_bytes = 2200;
+constexpr size_t preview_bytes = 120;
 
 void append_retry(std::string& out, const retry_policy& retry) {
   object_writer json{out};
@@ -166,6 +169,7 @@ void append_control(object_writer& json, const task_state& state) {
 void append_state(object_writer& json, const task_state& state) {
   json.text("status", name_of(state.status))
     .integer("attempt", state.fence.attempt)
+    .integer("failed_attempts", state.failures)
     .time("queued_at", state.queued_at)
     .time("started_at", state.started_at)
     .time("finished_at", state.finished_at);
@@ -282,7 +286,12 @@ void append_task(std::string& out, const task_spec& spec, const task_state& stat
 
 void append_task(std::string& out, const task_record& task, bool whole) {
   if (!whole) {
-    append_task(out, task.spec, task.state, {}, {}, false);
+    out.reserve(out.size() + usual_task_bytes);
+    object_writer json{out};
+    append_spec(json, task.spec);
+    append_state(json, task.state);
+    append_links(json, task.spec.further);
+    json.text_or_null("payload_preview", task.payload == "{}" ? "" : front_bytes(task.payload, preview_bytes)).close();
     return;
   }
   auto payload = checked_json(task.payload);
@@ -295,6 +304,34 @@ void append_task(std::string& out, const task_record& task, bool whole) {
   append_links(json, task.spec.further);
   append_whole(json, payload, result); // last, as ever: scripts without a JSON parser cut the result out there
   json.close();
+}
+
+std::string template_json(const submission& task, const std::string& as_sent) {
+  if (!as_sent.empty() || !task.spec)
+    return checked_json(as_sent);
+  auto members_of = [](const task_spec& spec) {
+    std::string text;
+    object_writer json{text};
+    append_spec(json, spec);
+    json.close();
+    json::value value;
+    return parse_json(text, {}, value) ? json::object{} : std::move(value.get_object());
+  };
+  auto own = members_of(*task.spec);
+  auto defaults = members_of(task_spec{});
+  if (const auto& deadline = task.spec->deadline)
+    own["deadline"] =
+      '+' + std::to_string(std::chrono::ceil<milliseconds>(*deadline - task.spec->created_at).count()) + "ms";
+  std::string out;
+  object_writer json{out};
+  for (const auto& field : task_fields())
+    if (const json::string_view name{field.name.data(), field.name.size()};
+        field.is(taken_by::templates) && own[name] != defaults[name])
+      append_json(json.member(field.name), own[name]);
+  if (task.payload && !task.payload->empty())
+    json.raw("payload", checked_json(*task.payload));
+  json.close();
+  return out;
 }
 
 std::string submitted_task_json(const submission& task, const submit_receipt& receipt) {

@@ -3,6 +3,7 @@
 #include "http/json/vehicle_task.hpp"
 #include "messages/held_tasks.hpp"
 #include "messages/flow_control.hpp"
+#include "messages/task_fields.hpp"
 
 namespace overwatch::http {
 
@@ -411,8 +412,9 @@ std::optional<submission> read_task(const input& in, timestamp now) {
 
 std::optional<submission> read_template(const input& in, timestamp now) {
   auto before = in.errors.count();
-  refuse_fields(in, {"id", "scheduled_at", "unique_key", "unique_for", "origin"},
-                "this field is set for each task that is created from the template; omit it");
+  for (const auto& field : task_fields())
+    if (field.is(taken_by::clients) && !field.is(taken_by::templates))
+      refuse_fields(in, {field.name}, "this field is set for each task that is created from the template; omit it");
   draft x;
   x.is_template = true;
   auto out = finish(in, x, now);

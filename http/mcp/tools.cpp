@@ -2,6 +2,7 @@
 
 #include "http/json/json_reader.hpp"
 #include "http/json/json_text.hpp"
+#include "messages/task_fields.hpp"
 
 #include <algorithm>
 
@@ -15,27 +16,16 @@ constexpr std::string_view id_only =
 
 constexpr std::string_view no_arguments = R"({"type": "object", "additionalProperties": false, "properties": {}})";
 
-constexpr std::string_view submit_input =
-  R"({"type": "object", "required": ["name"], "additionalProperties": false, "properties": {
-  "name": {"type": "string", "description": "A short display name.", "maxLength": 256},
-  "description": {"type": "string", "description": "A longer, human-readable description.", "maxLength": 4096},
-  "task_type": {"type": "string", "default": "user_task", "description": "Selects the handler; see list_task_types."},
-  "payload": {"type": "object", "description": "Input for the handler. Its fields depend on the task type."},
-  "priority": {"type": "string", "enum": ["critical", "high", "normal", "low", "background"], "default": "normal"},
-  "tags": {"type": "array", "items": {"type": "string"}, "description": "Labels for filtering."},
-  "context": {"type": "object", "additionalProperties": {"type": "string"}, "description": "Named strings, such as a session id, that are added to every log line of the task."},
-  "scheduled_at": {"type": "string", "description": "Earliest start time: 2026-01-31T12:00:00Z, or relative to now, such as +5m."},
-  "deadline": {"type": "string", "description": "The task fails if it has not finished by this time. Same format as scheduled_at."},
-  "timeout": {"type": ["number", "string"], "description": "Timeout per attempt: seconds, or a string such as 5m. Default: 30 minutes."},
-  "retry": {"type": "object", "additionalProperties": false, "description": "Retry policy for failed attempts.", "properties": {
+// What `task_fields` cannot express.
+constexpr std::string_view submit_details = R"({
+  "task_type": {"default": "user_task", "description": "Selects the handler; see list_task_types."},
+  "context": {"additionalProperties": {"type": "string"}},
+  "concurrency": {"type": ["object", "array"], "items": {"type": "object"}},
+  "rate": {"type": ["object", "array"], "items": {"type": "object"}},
+  "retry": {"additionalProperties": false, "properties": {
     "max_attempts": {"type": "integer", "minimum": 1, "maximum": 1000, "default": 1},
     "backoff": {"type": "string", "enum": ["fixed", "exponential"]},
-    "base": {"type": ["number", "string"], "description": "Delay before the second attempt: seconds, or a string such as 10s."}}},
-  "required_gates": {"type": "array", "items": {"type": "string"}, "description": "Gates that must be open for the task to start. An approval gate opens for this task when a person approves it."},
-  "on_closed_gate": {"type": "string", "enum": ["fail", "wait"], "default": "fail", "description": "What to do if a required gate is closed."},
-  "depends_on": {"type": "array", "items": {"type": "string"}, "description": "Ids of tasks that must complete successfully first."},
-  "unique_key": {"type": "string", "description": "Deduplication key: while a task with this key is unfinished, another submit returns that task."},
-  "id": {"type": "string", "description": "A client-chosen UUID that makes the submit idempotent."}}})";
+    "base": {"type": ["number", "string"], "description": "Delay before the second attempt: seconds, or a string such as 10s."}}}})";
 
 constexpr std::string_view list_input = R"({"type": "object", "additionalProperties": false, "properties": {
   "status": {"type": "array", "items": {"type": "string", "enum": ["pending", "queued", "running", "completed", "failed", "cancelled", "retrying"]}},
@@ -43,6 +33,10 @@ constexpr std::string_view list_input = R"({"type": "object", "additionalPropert
   "priority": {"type": "array", "items": {"type": "string", "enum": ["critical", "high", "normal", "low", "background"]}},
   "tags": {"type": "array", "items": {"type": "string"}, "description": "Matches tasks with any of these tags."},
   "q": {"type": "string", "description": "Substring of the name, ignoring case."},
+  "search": {"type": "string", "maxLength": 256, "description": "Substring of the name, a key, a tag, the context or the first 2 KiB of the payload, ignoring case."},
+  "unique_key": {"type": "string"},
+  "fairness_key": {"type": "string", "description": "The tenant."},
+  "held": {"type": "boolean", "description": "true: only tasks that wait for a retry or a cancel."},
   "created_from": {"type": "string", "description": "Created at or after this time, such as 2026-01-31T12:00:00Z."},
   "created_to": {"type": "string"},
   "limit": {"type": "integer", "minimum": 1, "maximum": 1000, "default": 20},
@@ -106,9 +100,49 @@ json::value parsed(std::string_view text) {
   return out;
 }
 
+json::object schema_of_field(const task_field& x) {
+  const std::string summary{x.summary};
+  json::object out{{"type", "string"}, {"description", summary}};
+  if (x.type == field_type::string) {
+    out["maxLength"] = x.max;
+  } else if (x.type == field_type::strings || x.type == field_type::ids) {
+    out["type"] = "array";
+    out["items"] = json::object{{"type", "string"}};
+    out["maxItems"] = x.max;
+  } else if (x.type == field_type::choice) {
+    auto& names = out["enum"].emplace_array();
+    for (const auto name : x.choices)
+      names.emplace_back(std::string{name});
+    out["default"] = std::string{x.choices.at(static_cast<size_t>(x.usual))};
+  } else if (x.type == field_type::duration) {
+    out["type"] = json::array{"number", "string"};
+    out["description"] = summary + " Seconds, or a string such as 5m." +
+                         (x.usual > 0 ? " Default: " + std::to_string(x.usual / 1000) + " seconds." : "");
+  } else if (x.type == field_type::time) {
+    out["description"] = summary + " A time such as 2026-01-31T12:00:00Z, or relative to now, such as +5m.";
+  } else if (x.type != field_type::id) {
+    out["type"] = x.type == field_type::boolean ? "boolean" : "object";
+  }
+  return out;
+}
+
+std::string submit_schema() {
+  auto schema = parsed(R"({"type": "object", "required": ["name"], "additionalProperties": false})");
+  auto& properties = schema.get_object()["properties"].emplace_object();
+  for (const auto& field : task_fields())
+    if (field.is(taken_by::clients))
+      properties[std::string{field.name}] = schema_of_field(field);
+  const auto details = parsed(submit_details);
+  for (const auto& field : details.get_object())
+    for (const auto& detail : field.value().get_object())
+      properties.at(field.key()).get_object()[detail.key()] = detail.value();
+  return json_of(schema);
+}
+
 } // namespace
 
 const std::vector<mcp_tool>& mcp_tools() {
+  static const auto submit_input = submit_schema();
   static const std::vector<mcp_tool> table{
     {"submit_task", "Submit a task",
      "Submits a task, which is stored durably and runs as soon as it is eligible. Returns its id and status "

@@ -22,6 +22,7 @@ namespace {
 
 constexpr milliseconds event_wait{30'000};
 constexpr milliseconds look_for_end{100}; // of a subscription, while a reader waits
+constexpr uint32_t task_page_size = 1'000;
 constexpr uint32_t event_page = 1'024;
 constexpr milliseconds one_wait{30'000};
 constexpr auto last_words = std::chrono::seconds{10}; // for outcomes of handlers that were told to stop
@@ -57,6 +58,11 @@ client_options checked(client_options options) {
   if (tls != !options.key.empty() || tls != !options.ca.empty())
     throw client_error{
       {ec::invalid, "/certificate", "mutual TLS needs certificate, key and ca: set all three or none"}};
+  for (const auto& [field, path] :
+       {std::pair{"/certificate", options.certificate}, {"/key", options.key}, {"/ca", options.ca}})
+    if (tls && ::access(path.c_str(), R_OK) != 0)
+      throw client_error{{ec::invalid, field, "cannot read \"" + path + "\": specify a readable file in PEM form"}};
+  options.timeout = bounded_wait(options.timeout);
   if (options.name.empty())
     options.name = host_and_process();
   return options;
@@ -180,9 +186,38 @@ std::future<Reply> client::ask(Request request, bool repeatable, milliseconds ti
   return future;
 }
 
-template <class Reply, class Request>
-Reply client::call(Request request, bool repeatable) {
-  return ask<Reply>(std::move(request), repeatable, options_.timeout).get();
+caf::message client::to_message(list_request x) {
+  return needs_search(x) ? caf::make_message(search_tasks_request{std::move(x)}) : caf::make_message(std::move(x));
+}
+
+caf::message client::to_message(failures_request x) {
+  return needs_search(x.filter) ? caf::make_message(search_failures_request{std::move(x)})
+                                : caf::make_message(std::move(x));
+}
+
+caf::message client::exchange(caf::message content, failure refusal, bool repeatable, milliseconds patience) {
+  if (refusal)
+    throw client_error{std::move(refusal)};
+  auto promise = std::make_shared<std::promise<caf::expected<caf::message>>>();
+  auto future = promise->get_future();
+  connection_->post([=, timeout = options_.timeout + patience](connection_state& connection) {
+    connection.begin_message(content, {}, repeatable, timeout,
+                             [promise](caf::expected<caf::message> reply) { promise->set_value(std::move(reply)); });
+  });
+  auto reply = future.get();
+  if (!reply)
+    throw client_error{describe(reply.error())};
+  return std::move(*reply);
+}
+
+void client::for_each_task(task_filter filter, const std::function<void(const task_record&)>& visit) {
+  list_request list{std::move(filter), task_page_size, std::nullopt};
+  do {
+    const auto page = request(list);
+    for (const auto& task : page.tasks)
+      visit(task);
+    list.before = page.next;
+  } while (list.before);
 }
 
 // -- tasks -----------------------------------------------------------------------
@@ -205,47 +240,47 @@ std::future<submit_reply> client::submit_all(std::vector<submission> tasks) {
   return reply;
 }
 
-task_record client::get(const task_id& id) { return call<task_record>(get_request{id}); }
+task_record client::get(const task_id& id) { return request(get_request{id}); }
 
 task_record client::wait(const task_id& id, milliseconds limit) {
-  auto until = std::chrono::steady_clock::now() + limit;
+  auto until = std::chrono::steady_clock::now() + bounded_wait(limit);
   for (;;) {
     auto left = std::chrono::duration_cast<milliseconds>(until - std::chrono::steady_clock::now());
     auto part = std::clamp(left, milliseconds{0}, one_wait);
-    auto task = ask<task_record>(wait_request{id, part}, true, part + options_.timeout).get();
+    auto task = request(wait_request{id, part});
     if (is_terminal(task.state.status) || left <= part)
       return task;
   }
 }
 
 task_record client::cancel(const task_id& id, std::string reason) {
-  return call<task_record>(cancel_request{id, std::move(reason)});
+  return request(cancel_request{id, std::move(reason)});
 }
 
-submit_receipt client::retry(const task_id& id) { return call<submit_receipt>(retry_request{id}, false); }
+submit_receipt client::retry(const task_id& id) { return request(retry_request{id}); }
 
 // -- durable steps ---------------------------------------------------------------
 
 signal_receipt client::signal(const task_id& id, std::string name, std::string data) {
-  return call<signal_receipt>(signal_request{id, std::move(name), std::move(data)});
+  return request(signal_request{id, std::move(name), std::move(data)});
 }
 
 signal_receipt client::signal(const task_id& id, std::string name, std::string data, std::string message_id) {
-  return call<signal_receipt>(signal_request{id, std::move(name), std::move(data), {}, std::move(message_id)});
+  return request(signal_request{id, std::move(name), std::move(data), {}, std::move(message_id)});
 }
 
-step_page client::steps(const task_id& id, uint32_t after) { return call<step_page>(steps_request{id, after}); }
+step_page client::steps(const task_id& id, uint32_t after) { return request(steps_request{id, after}); }
 
 // -- keys ------------------------------------------------------------------------
 
-key_record client::get_key(const std::string& key) { return call<key_record>(get_key_request{key}); }
+key_record client::get_key(const std::string& key) { return request(get_key_request{key}); }
 
 key_record client::put_key(const std::string& key, std::string value, std::optional<uint64_t> expected) {
-  return call<key_record>(put_key_request{key, std::move(value), expected}, false);
+  return request(put_key_request{key, std::move(value), expected});
 }
 
 key_record client::remove_key(const std::string& key, std::optional<uint64_t> expected) {
-  return call<key_record>(remove_key_request{key, expected}, false);
+  return request(remove_key_request{key, expected});
 }
 
 // -- events ----------------------------------------------------------------------
@@ -254,7 +289,7 @@ subscription client::watch(event_request filter, std::function<void(const event&
   filter.limit = event_page;
   if (!filter.after) { // what happens after this call is heard, also when the first real question comes late
     filter.wait = milliseconds{0};
-    filter.after = call<event_batch>(filter).next;
+    filter.after = request(filter).next;
   }
   filter.wait = event_wait;
   auto ended = std::make_shared<std::atomic<bool>>(false);
@@ -309,7 +344,7 @@ bool client::leave(milliseconds limit) {
     for (const auto& service : all)
       service->leave();
   });
-  if (connection_->wait_until_done(std::chrono::steady_clock::now() + limit))
+  if (connection_->wait_until_done(std::chrono::steady_clock::now() + bounded_wait(limit)))
     return true;
   connection_->post([all](connection_state&) {
     for (const auto& service : all)

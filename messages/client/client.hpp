@@ -2,6 +2,8 @@
 
 #include "messages/actors.hpp"
 #include "messages/client/remote_attempt.hpp"
+#include "messages/client/sendable_numbers.hpp"
+#include "messages/request_traits.hpp"
 
 #include <functional>
 #include <future>
@@ -70,6 +72,29 @@ public:
   client(const client&) = delete;
   client& operator=(const client&) = delete;
 
+  // -- any request --
+
+  /// Sends any request of `gateway_actor` (`messages/actors.hpp`) and returns its response. It blocks for at most
+  /// `timeout` plus the wait that the request asks for. Only a request that `is_idempotent` is repeated once it may
+  /// have reached a node; another one then fails with `ec::timed_out`. A number that is not `is_sendable` fails with
+  /// `ec::invalid`. If the nodes are older than the request, it fails with `ec::unavailable`.
+  template <class Request>
+  reply_to<Request> request(Request x) {
+    if constexpr (std::is_same_v<Request, submit_request>) {
+      return submit_all(std::move(x.tasks)).get();
+    } else {
+      auto refusal = check_sendable(x);
+      const auto repeatable = is_idempotent(x);
+      const auto patience = patience_of(x);
+      auto reply = exchange(to_message(std::move(x)), std::move(refusal), repeatable, patience);
+      return std::move(reply.template get_mutable_as<reply_to<Request>>(0));
+    }
+  }
+
+  /// Calls `visit` on this thread for each matching task, newest first and without payload or result. `visit` may call
+  /// the client, for example to cancel the task. `timeout` applies to each page of 1,000 tasks.
+  void for_each_task(task_filter filter, const std::function<void(const task_record&)>& visit);
+
   // -- tasks --
 
   /// Returns when the task is durable. A task that is refused is a `client_error` with the field.
@@ -81,7 +106,7 @@ public:
 
   task_record get(const task_id& id);
 
-  /// The task once it has ended, or as it is after `limit`.
+  /// The task once it has ended, or as it is after `limit`, which may be `milliseconds::max()`.
   task_record wait(const task_id& id, milliseconds limit);
 
   task_record cancel(const task_id& id, std::string reason);
@@ -130,11 +155,17 @@ public:
   bool leave(milliseconds limit);
 
 private:
-  template <class Reply, class Request>
-  std::future<Reply> ask(Request request, bool repeatable, milliseconds timeout);
+  template <class Request>
+  static caf::message to_message(Request x) {
+    return caf::make_message(std::move(x));
+  }
+  static caf::message to_message(list_request x);
+  static caf::message to_message(failures_request x);
+
+  caf::message exchange(caf::message content, failure refusal, bool repeatable, milliseconds patience);
 
   template <class Reply, class Request>
-  Reply call(Request request, bool repeatable = true);
+  std::future<Reply> ask(Request request, bool repeatable, milliseconds timeout);
 
   client_options options_;
   std::unique_ptr<client_connection> connection_;

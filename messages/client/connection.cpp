@@ -1,6 +1,7 @@
 #include "messages/client/connection.hpp"
 
 #include "messages/client/probe.hpp"
+#include "messages/reply_handler.hpp"
 
 #include <caf/io/middleman.hpp>
 #include <caf/openssl/manager.hpp>
@@ -21,7 +22,7 @@ constexpr milliseconds connect_timeout{3'000};
 constexpr auto dial_limit = std::chrono::seconds{10};
 
 caf::behavior prober(caf::event_based_actor*) {
-  return {[](const std::string& host, uint16_t port) { return can_connect(host, port, std::chrono::seconds{1}); }};
+  return {[](const std::string& host, uint16_t port) { return why_unreachable(host, port, std::chrono::seconds{1}); }};
 }
 
 // `host:port`; [::1]:port for addresses of version 6.
@@ -33,6 +34,23 @@ std::pair<std::string, uint16_t> split(const std::string& address) {
   if (host.size() > 2 && host.front() == '[' && host.back() == ']')
     host = host.substr(1, host.size() - 2);
   return {host, static_cast<uint16_t>(std::strtoul(address.c_str() + colon + 1, nullptr, 10))};
+}
+
+failure describe_response(const caf::error& error) {
+  if (error == caf::sec::unexpected_message)
+    return {ec::unavailable, {}, "the node is too old for this request: upgrade it"};
+  return describe(error);
+}
+
+// CAF reports the same error for each of these causes.
+std::string handshake_failure(const client_options& options) {
+  if (options.certificate.empty())
+    return "the port is open, but the handshake failed: either the node requires TLS (set certificate, key and ca), "
+           "or this is not its CAF port (--caf-port)";
+  return "the port is open, but the TLS handshake failed: either the node's CA did not sign " + options.certificate +
+         ", or " + options.ca +
+         " did not sign the node's certificate, or a certificate has expired, or this is not a "
+         "CAF port with TLS";
 }
 
 } // namespace
@@ -52,8 +70,46 @@ void connection_state::set_up_within(pointer self, const gateway_actor& gateway)
 
 // -- calls -----------------------------------------------------------------------
 
+void connection_state::begin_message(caf::message request, failure refusal, bool repeatable, milliseconds timeout,
+                                     std::function<void(caf::expected<caf::message>)> done) {
+  const auto id = next_call_++;
+  auto& x = calls_[id];
+  x.fail = [done](const failure& why) { done(make_error(why)); };
+  keep_ticking();
+  if (refusal) {
+    x.until = self_->clock().now();
+    x.last = std::move(refusal);
+    return;
+  }
+  timeout = bounded_wait(timeout);
+  x.repeatable = repeatable;
+  x.until = self_->clock().now() + timeout;
+  x.last = {ec::timed_out, {}, "no node responded within " + std::to_string(timeout.count()) + " ms"};
+  x.start = [this, id, timeout, request = std::move(request), done = std::move(done)](uint64_t connection) {
+    on_reply_of<caf::type_erased_tuple>(
+      self_->request(caf::actor_cast<caf::actor>(gateway_), timeout, request),
+      [this, id, done](caf::type_erased_tuple&) {
+        if (calls_.erase(id) > 0)
+          done(self_->current_mailbox_element()->move_content_to_message());
+      },
+      [this, id, connection](caf::error& error) { failed(id, connection, describe_response(error)); });
+  };
+  launch(x);
+}
+
+failure connection_state::with_causes(failure why) const {
+  if (gateway_ || why.code == ec::invalid)
+    return why;
+  for (const auto& address : options_.addresses) {
+    const auto cause = causes_.find(address);
+    why.message +=
+      "; " + address + ": " + (cause == causes_.end() ? "no attempt to connect has ended yet" : cause->second);
+  }
+  return why;
+}
+
 void connection_state::launch(call& x) {
-  if (!gateway_ || x.under_way)
+  if (!gateway_ || x.under_way || !x.start)
     return;
   x.under_way = true;
   x.connection = connection_;
@@ -103,7 +159,7 @@ void connection_state::tick() {
   for (auto i = calls_.begin(); i != calls_.end();) {
     auto& x = i->second;
     if (x.until <= time) {
-      overdue.push_back([fail = std::move(x.fail), why = end_of(x, x.last)] { fail(why); });
+      overdue.push_back([fail = std::move(x.fail), why = with_causes(end_of(x, x.last))] { fail(why); });
       i = calls_.erase(i);
       continue;
     }
@@ -131,13 +187,13 @@ void connection_state::dial() {
   dialling_ = true;
   auto [host, port] = split(options_.addresses[address_ % options_.addresses.size()]);
   self_->request(prober_, dial_limit, host, port)
-    .then([this, host = host, port = port](bool open) { probed(open, host, port); },
-          [this](const caf::error&) { not_connected(); });
+    .then([this, host = host, port = port](const std::string& obstacle) { probed(obstacle, host, port); },
+          [this](const caf::error&) { not_connected("resolving the host name timed out"); });
 }
 
-void connection_state::probed(bool open, const std::string& host, uint16_t port) {
-  if (!open) {
-    not_connected();
+void connection_state::probed(const std::string& obstacle, const std::string& host, uint16_t port) {
+  if (!obstacle.empty()) {
+    not_connected(obstacle);
     return;
   }
   auto& system = self_->system();
@@ -146,10 +202,12 @@ void connection_state::probed(bool open, const std::string& host, uint16_t port)
   self_->request(network, connect_timeout, caf::connect_atom::value, host, port)
     .then(
       [this](const caf::node_id&, caf::strong_actor_ptr& gateway, const std::set<std::string>&) { connected(gateway); },
-      [this](const caf::error&) { not_connected(); });
+      [this](const caf::error&) { not_connected(handshake_failure(options_)); });
 }
 
-void connection_state::not_connected() {
+void connection_state::not_connected(std::string cause) {
+  if (!options_.addresses.empty())
+    causes_[options_.addresses[address_ % options_.addresses.size()]] = std::move(cause);
   dialling_ = false;
   ++address_;
   next_dial_ = self_->clock().now() + dial_pause_;
@@ -158,7 +216,7 @@ void connection_state::not_connected() {
 
 void connection_state::connected(const caf::strong_actor_ptr& gateway) {
   if (!gateway) {
-    not_connected();
+    not_connected("the port belongs to a CAF program that is not an Overwatch node");
     return;
   }
   dialling_ = false;
@@ -194,6 +252,8 @@ void connection_state::lost(const caf::actor_addr& gateway) {
   if (!gateway_ || gateway_.address() != gateway)
     return;
   gateway_ = nullptr;
+  if (!options_.addresses.empty())
+    causes_[options_.addresses[address_ % options_.addresses.size()]] = "the connection was closed";
   ++address_;
   next_dial_ = self_->clock().now();
   std::vector<uint64_t> unknown;

@@ -2,6 +2,7 @@
 
 #include "messages/actors.hpp"
 #include "messages/client/client.hpp"
+#include "messages/client/sendable_numbers.hpp"
 
 #include <caf/actor_clock.hpp>
 #include <caf/allowed_unsafe_message_type.hpp>
@@ -32,24 +33,19 @@ public:
   /// Asks a node. `done` is called once, on this actor's thread.
   template <class Reply, class Request>
   void begin(Request request, bool repeatable, milliseconds timeout, std::function<void(caf::expected<Reply>)> done) {
-    auto id = next_call_++;
-    auto& x = calls_[id];
-    x.repeatable = repeatable;
-    x.until = self_->clock().now() + timeout;
-    x.last = {ec::timed_out, {}, "no node responded within " + std::to_string(timeout.count()) + " ms"};
-    x.fail = [done](const failure& why) { done(make_error(why)); };
-    x.start = [this, id, timeout, request = std::move(request), done](uint64_t connection) {
-      self_->request(gateway_, timeout, request)
-        .then(
-          [this, id, done](Reply& reply) {
-            if (calls_.erase(id) > 0)
-              done(std::move(reply));
-          },
-          [this, id, connection](caf::error& error) { failed(id, connection, describe(error)); });
-    };
-    launch(x);
-    keep_ticking();
+    auto fault = check_sendable(request);
+    begin_message(caf::make_message(std::move(request)), std::move(fault), repeatable, timeout,
+                  [done = std::move(done)](caf::expected<caf::message> reply) {
+                    if (reply)
+                      done(std::move(reply->get_mutable_as<Reply>(0)));
+                    else
+                      done(std::move(reply.error()));
+                  });
   }
+
+  /// The same for any request. If `refusal` is set, nothing is sent, and the call fails with it at the next tick.
+  void begin_message(caf::message request, failure refusal, bool repeatable, milliseconds timeout,
+                     std::function<void(caf::expected<caf::message>)> done);
 
   /// Called about ten times a second, inside a node twice, and when the connection is there again.
   void on_tick(std::function<void(time_point)> f) { listeners_.push_back(std::move(f)); }
@@ -84,9 +80,10 @@ private:
   void launch(call& x);
   void failed(uint64_t id, uint64_t connection, failure why);
   void dial();
-  void probed(bool open, const std::string& host, uint16_t port);
+  void probed(const std::string& obstacle, const std::string& host, uint16_t port);
   void connected(const caf::strong_actor_ptr& gateway);
-  void not_connected();
+  void not_connected(std::string cause);
+  failure with_causes(failure why) const;
   void disconnect();
 
   pointer self_ = nullptr;
@@ -96,6 +93,7 @@ private:
   gateway_actor gateway_;
   uint64_t connection_ = 0; // counts them
   size_t address_ = 0;
+  std::map<std::string, std::string> causes_; // by address: why the last connection failed or ended
   bool dialling_ = false;
   time_point next_dial_;
   milliseconds dial_pause_{100};

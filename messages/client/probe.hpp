@@ -10,4 +10,7 @@ namespace overwatch {
 /// takes.
 bool can_connect(const std::string& host, uint16_t port, milliseconds limit);
 
+/// The same, with the cause. Empty if something listens.
+std::string why_unreachable(const std::string& host, uint16_t port, milliseconds limit);
+
 } // namespace overwatch

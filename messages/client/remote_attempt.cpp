@@ -1,5 +1,7 @@
 #include "messages/client/remote_attempt.hpp"
 
+#include "messages/client/sendable_numbers.hpp"
+
 namespace overwatch {
 
 bool remote_attempt::stopping() const { return reason().has_value(); }
@@ -11,12 +13,13 @@ std::optional<stop_reason> remote_attempt::reason() const {
 
 bool remote_attempt::wait_for(milliseconds duration) const {
   std::unique_lock lock{mutex_};
-  return changed_.wait_for(lock, duration, [this] { return stop_.has_value(); });
+  return changed_.wait_for(lock, bounded_wait(duration), [this] { return stop_.has_value(); });
 }
 
 void remote_attempt::progress(double percent, std::string message) {
   std::lock_guard lock{mutex_};
-  percent_ = percent;
+  percent = std::clamp(percent, 0.0, 100.0);
+  percent_ = is_sendable(percent) ? percent : 0;
   message_ = std::move(message);
 }
 

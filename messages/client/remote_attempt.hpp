@@ -41,7 +41,7 @@ public:
   /// Sleeps; true when the handler shall stop.
   bool wait_for(milliseconds duration) const;
 
-  /// 0 to 100, with a text for people. The newest one counts.
+  /// 0 to 100, with a text for people. Other values are clamped, and NaN counts as 0. The newest one counts.
   void progress(double percent, std::string message = {});
 
   /// Adds a line to the task's log; `data` is JSON as text or empty. Up to 10,000 lines are buffered

@@ -98,6 +98,21 @@ if(TARGET overwatch)
     PROPERTIES LABELS process TIMEOUT 900)
 endif()
 
+# Typed requests, their checks at the gateway, and the table of task fields.
+if(TARGET overwatch)
+  add_executable(attach_tool ${PROJECT_SOURCE_DIR}/examples/attach_tool/main.cpp)
+  target_include_directories(attach_tool PRIVATE ${PROJECT_SOURCE_DIR})
+  target_link_libraries(attach_tool PRIVATE overwatch::client)
+  add_executable(test_requests node_client.cpp random_requests_test.cpp task_fields_test.cpp typed_requests_test.cpp
+    ../config/tls/made_certificates.cpp)
+  target_compile_definitions(test_requests PRIVATE
+    ATTACH_TOOL_BINARY="$<TARGET_FILE:attach_tool>" SOURCE_DIRECTORY="${PROJECT_SOURCE_DIR}")
+  target_link_libraries(test_requests PRIVATE overwatch_process_support overwatch::client overwatch::config GTest::gmock_main)
+  overwatch_use_headers(test_requests overwatch_test_headers)
+  add_dependencies(test_requests overwatch attach_tool)
+  gtest_discover_tests(test_requests TEST_PREFIX cluster. DISCOVERY_TIMEOUT 60 PROPERTIES LABELS process TIMEOUT 900)
+endif()
+
 # The crontab import, export and apply; conditional requests.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME cluster.definitions
@@ -115,6 +130,11 @@ set_tests_properties(cluster.monitoring PROPERTIES LABELS process TIMEOUT 600)
 add_test(NAME cluster.resume
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/resume_test.py $<TARGET_FILE:overwatch>)
 set_tests_properties(cluster.resume PROPERTIES LABELS process TIMEOUT 600)
+
+# Task filters, the reach of a worker's key, and changes of schedules.
+add_test(NAME cluster.selection
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/selection_test.py $<TARGET_FILE:overwatch>)
+set_tests_properties(cluster.selection PROPERTIES LABELS process TIMEOUT 600)
 
 # Durable steps in named commands, the command line and MCP.
 add_test(NAME cluster.command_steps

@@ -244,6 +244,8 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
         by(self, retry<retry_task_request>),
         by(self, retry<delayed_retry_request>),
         by(self, fake::empty_reply<type_health_reply, type_health_request>),
+        by(self, fake::empty_reply<task_page, search_tasks_request>),
+        by(self, fake::empty_reply<failure_page, search_failures_request>),
         [self](retry_workflow_request& x) {
           return answer<workflow_record>(self, [&](fake_node& node) { return fake::get_workflow(node, {x.id}); });
         },

@@ -1,30 +1,13 @@
 #include "http/compat/import/reader.hpp"
 #include "http/json/task_reader.hpp"
 #include "messages/front_bytes.hpp"
+#include "messages/task_fields.hpp"
 
 #include <algorithm>
 
 namespace overwatch::http {
 
 namespace {
-
-// What `read_task` knows. Another workflow's graph, and who made the task, are not for clients to say.
-constexpr std::array<std::string_view, 32> asked_fields{"payload",       "metadata",
-                                                        "name",          "description",
-                                                        "task_type",     "priority",
-                                                        "subsystem",     "tags",
-                                                        "context",       "assigned_to",
-                                                        "deadline",      "scheduled_at",
-                                                        "timeout",       "retry",
-                                                        "depends_on",    "on_dependency_failure",
-                                                        "unique_key",    "required_gates",
-                                                        "resources",     "on_closed_gate",
-                                                        "unique_for",    "cancel_on_gate_close",
-                                                        "concurrency",   "snapshot",
-                                                        "keep_snapshot", "fairness_key",
-                                                        "rate",          "cache",
-                                                        "placement",     "on_exhausted",
-                                                        "on_conflict",   "max_delay"};
 
 void cut_member(json::object& x, std::string_view name, size_t max_bytes) {
   auto* value = x.if_contains({name.data(), name.size()});
@@ -36,12 +19,13 @@ void cut_member(json::object& x, std::string_view name, size_t max_bytes) {
 // What was asked for, as a client would submit it.
 json::value asked_of(const json::object& x) {
   json::object out;
-  for (auto name : asked_fields) {
-    const auto* value = x.if_contains({name.data(), name.size()});
-    auto is_again = name == "metadata" && out.contains("payload");
-    if (value != nullptr && !value->is_null() && !is_again)
-      out[{name.data(), name.size()}] = *value;
+  for (const auto& field : task_fields()) {
+    const json::string_view name{field.name.data(), field.name.size()};
+    if (const auto* value = x.if_contains(name); field.is(taken_by::imports) && value != nullptr && !value->is_null())
+      out[name] = *value;
   }
+  if (const auto* alias = x.if_contains("metadata"); alias != nullptr && !alias->is_null() && !out.contains("payload"))
+    out["metadata"] = *alias;
   cut_member(out, "name", task_limits::name_bytes);
   cut_member(out, "description", task_limits::description_bytes);
   // The first Overwatch shows its numbers as text.

@@ -1,5 +1,6 @@
 #include "runtime/cli/views/task_view.hpp"
 
+#include "messages/task_fields.hpp"
 #include "runtime/cli/views/backup_view.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/views/maintenance_view.hpp"
@@ -13,6 +14,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 #include <chrono>
+#include <cmath>
 #include <ostream>
 
 namespace overwatch::cli {
@@ -145,6 +147,24 @@ std::string rollback_of(const boost::json::value& task) {
   return state == "none" ? "" : state + (message.empty() ? "" : ": " + message);
 }
 
+// The flags, choices and durations that differ from their defaults.
+void add_option_facts(fact_list& facts, const boost::json::value& task) {
+  for (const auto& field : task_fields()) {
+    std::string label{field.name};
+    std::replace(label.begin(), label.end(), '_', ' ');
+    if (field.type == field_type::boolean && is_true(task, field.name))
+      facts.add(label, "yes");
+    else if (field.type == field_type::choice && field.name != "priority")
+      facts.add(label, unless(text_of(task, field.name), field.choices.at(static_cast<size_t>(field.usual))));
+    else if (const auto seconds = number_of(task, field.name);
+             field.type == field_type::duration && seconds && std::llround(*seconds * 1000) != field.usual)
+      facts.add(label, format_duration(*seconds));
+  }
+  if (const auto* retry = find_field(task, "retry"); retry != nullptr && count_of(*retry, "max_attempts") > 1)
+    facts.add("retry", "up to " + text_of(*retry, "max_attempts") + " attempts, " + text_of(*retry, "backoff") +
+                         " backoff of " + format_duration(number_of(*retry, "base").value_or(0)));
+}
+
 void add_control_facts(fact_list& facts, const boost::json::value& task) {
   facts.add("gates", joined(task, "required_gates"));
   for (const auto& approval : list_of(task, "approvals"))
@@ -159,7 +179,6 @@ void add_control_facts(fact_list& facts, const boost::json::value& task) {
   facts.add("depends on", joined(task, "depends_on"));
   facts.add("parents left", unless(text_of(task, "parents_left"), "0"));
   facts.add("unique key", text_of(task, "unique_key"));
-  facts.add("on conflict", text_of(task, "on_conflict"));
   facts.add("concurrency", limited(task, "concurrency", "limit"));
   facts.add("rate", limited(task, "rate", "limit"));
   facts.add("fairness key", text_of(task, "fairness_key"));
@@ -168,6 +187,12 @@ void add_control_facts(fact_list& facts, const boost::json::value& task) {
   facts.add("cached from", text_of(task, "cached_from"));
   facts.add("snapshot of", scope_of(task));
   facts.add("snapshot until", short_time(text_of(task, "snapshot_until")));
+}
+
+// What distinguishes tasks of one name.
+std::string subject_of(const boost::json::value& task) {
+  auto key = text_of(task, "unique_key");
+  return key.empty() ? text_of(task, "payload_preview") : key;
 }
 
 // What a list says beside the status.
@@ -275,6 +300,10 @@ void print_tasks(const console& console, const boost::json::array& tasks, timest
   std::vector<table::column> columns{
     {"ID", false, true}, {"STATUS", false, true}, {"PRIORITY", false, true, 3}, {"TYPE", false, false, 1}, {"NAME"},
     {"AGE", true, true}, {"TOOK", true, true, 2}};
+  const bool has_subjects =
+    std::any_of(tasks.begin(), tasks.end(), [](const boost::json::value& task) { return !subject_of(task).empty(); });
+  if (has_subjects)
+    columns.push_back({"KEY OR PAYLOAD"});
   if (noted)
     columns.push_back({"NOTE"});
   table result{columns};
@@ -289,6 +318,8 @@ void print_tasks(const console& console, const boost::json::array& tasks, timest
                                    text_of(task, "name"),
                                    age_of(task, now),
                                    took(task)};
+    if (has_subjects)
+      cells.emplace_back(subject_of(task));
     if (noted)
       cells.push_back(note_of(task));
     result.add(std::move(cells));
@@ -322,10 +353,12 @@ void print_task(const console& console, const boost::json::value& task) {
   facts.add("context", joined(task, "context"));
   facts.add("assigned to", text_of(task, "assigned_to"));
   add_control_facts(facts, task);
+  add_option_facts(facts, task);
   facts.add("parent", text_of(task, "parent"));
   facts.add("rollback of", text_of(task, "rollback_of"));
   facts.add("origin", unless(joined(task, "origin"), "kind=api, id="));
   facts.add("attempt", unless(text_of(task, "attempt"), "0"));
+  facts.add("failed attempts", count_of(task, "attempt") > 1 ? text_of(task, "failed_attempts") : "");
   facts.add("created", short_time(text_of(task, "created_at")));
   facts.add("scheduled", short_time(text_of(task, "scheduled_at")));
   facts.add("deadline", short_time(text_of(task, "deadline")));

@@ -98,7 +98,7 @@ TEST_F(RetryAnswersTest, AnInvalidCompensatingTaskIsNamed) {
     return fault.field;
   };
   auto with_payload = [](size_t bytes) {
-    return submission{named("u").spec, std::make_shared<const std::string>(bytes, ' ')};
+    return submission{named("u").spec, std::make_shared<const std::string>("{}" + std::string(bytes - 2, ' '))};
   };
   EXPECT_EQ(refused(named("u", [](task_spec& x) { x.task_type = "unknown"; })), "/tasks/0/compensation/task_type");
   EXPECT_EQ(refused(named("u", [](task_spec& x) { x.unique_key = "k"; })), "/tasks/0/compensation/unique_key");

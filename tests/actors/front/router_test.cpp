@@ -158,6 +158,42 @@ protected:
   std::vector<caf::actor> kept_;
 };
 
+TEST_F(RouterTest, FiltersByKeyItselfWhileTheLeaderIsOlder) {
+  // Tasks 3,000 to 1, of which every 1,000th is the tenant's. It knows only the released request.
+  auto older = keep(system_.spawn([](caf::event_based_actor*) -> caf::behavior {
+    return {[](const list_request& x) {
+      EXPECT_FALSE(needs_search(x.filter));
+      task_page page;
+      for (auto n = x.before ? x.before->high - 1 : 3'000; n > 0 && page.tasks.size() < x.limit; --n) {
+        auto& spec = page.tasks.emplace_back().spec;
+        spec.id = {n, 1};
+        spec.fairness_key = n % 1'000 == 0 ? "flood" : "quiet";
+        page.next = n > 1 ? std::optional{spec.id} : std::nullopt;
+      }
+      return page;
+    }};
+  }));
+  peer_report report;
+  report.node = "there";
+  report.up = true;
+  report.protocol = search_protocol - 1;
+  report.handles.gateways = {caf::actor_cast<caf::strong_actor_ptr>(older)};
+  caf::anon_send(router_, std::move(report));
+  leader("there");
+  list_request list;
+  list.filter.fairness_key = "flood";
+  list.limit = 2;
+  const auto first = send<task_page>(list)->value().value();
+  ASSERT_EQ(first.tasks.size(), 2U);
+  EXPECT_EQ(first.tasks[1].spec.id.high, 2'000U);
+  list.before = first.next;
+  const auto rest = send<task_page>(list)->value().value();
+  ASSERT_EQ(rest.tasks.size(), 1U);
+  EXPECT_FALSE(rest.next || rest.cut_short);
+  list.filter.search = "4711";
+  EXPECT_EQ(describe(send<task_page>(list)->value().error()).message, std::string{"node there"} + leader_too_old);
+}
+
 TEST_F(RouterTest, NodeThatDoesNotKnowWhoLeadsDeniesNothing) {
   for (int started = 0; started < 2; ++started) { // before its replica runs, and after
     auto answer = send<task_record>(get_request{{1, 1}});

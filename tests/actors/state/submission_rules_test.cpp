@@ -155,6 +155,12 @@ TEST(SubmissionRulesTest, NumberWithoutANameIsRefused) {
   EXPECT_EQ(check(spec).field, "/retry/backoff");
 }
 
+TEST(SubmissionRulesTest, AStoredTemplateIsExemptFromTheChecksOfNewTasks) {
+  const submission task{std::make_shared<task_spec>(good()), std::make_shared<const std::string>(R"({"bar": nan})")};
+  EXPECT_EQ(check_new_task(task).field, "/payload");
+  EXPECT_FALSE(check_submission(task, types));
+}
+
 TEST(SubmissionRulesTest, PayloadHasABound) {
   EXPECT_FALSE(check(good(), text(limits::payload_bytes)));
   EXPECT_EQ(check(good(), text(limits::payload_bytes + 1)).field, "/payload");

@@ -23,7 +23,7 @@ struct list_options {
   std::vector<std::string> statuses, types, priorities, tags, assigned_to, subsystems, context;
   std::string origin, origin_id, workflow, from, to, text, cursor;
   bool held = false;
-  std::string unique_key, fairness_key;
+  std::string unique_key, fairness_key, search;
 };
 
 std::string past_time_text(const std::string& text, const char* flag) {
@@ -63,6 +63,7 @@ std::string query_of(const list_options& options) {
   add("created_from", percent_encode(past_time_text(options.from, "--from")));
   add("created_to", percent_encode(past_time_text(options.to, "--to")));
   add("q", percent_encode(options.text));
+  add("search", percent_encode(options.search));
   add("held", options.held ? "true" : "");
   add("cursor", percent_encode(options.cursor));
   return result;
@@ -116,11 +117,16 @@ void add_list_command(CLI::App& app, command_context& context) {
     ->type_name("TIME|-DURATION");
   command->add_option("--to", options->to, "Created before this time")->type_name("TIME|-DURATION");
   command->add_option("--text", options->text, "Filter by text in the name, ignoring case");
+  command
+    ->add_option("--search", options->search,
+                 "Search the name, keys, tags, context and the first 2 KiB of the payload, ignoring case")
+    ->type_name("TEXT");
   command->add_option("--cursor", options->cursor, "Continue from the cursor of the previous page");
   command->footer(
     "Repeat a filter or separate its values with commas to match any of them. Different filters must all match.\n"
     "Examples:\n"
     "  overwatch list-tasks --status failed,cancelled --from=-1h\n"
+    "  overwatch list-tasks --search 4711\n"
     "  overwatch list-tasks --tag nightly --context user_id=17 --json | jq -r '.[].id'");
   runs(command, context, [&context, options] { return list_tasks(context, *options); });
 }

@@ -1,0 +1,274 @@
+#include "actors/front/request_checks.hpp"
+
+#include "actors/seams/handler.hpp"
+#include "actors/state/field_checker.hpp"
+#include "actors/state/submission_rules.hpp"
+#include "messages/compensation.hpp"
+#include "messages/front_bytes.hpp"
+
+#include <cmath>
+
+/// The checks of requests about tasks, workflows, steps and workers.
+namespace overwatch {
+
+namespace {
+
+constexpr uint32_t max_page_entries = 1'000;
+constexpr uint32_t max_events = 4'096;
+constexpr milliseconds max_wait{60'000};
+constexpr size_t driver_bytes = 128;
+constexpr std::array<std::string_view, 2> consistency_names{"current", "local"};
+constexpr std::array<std::string_view, 3> retry_mode_names{"single", "bulk", "force"};
+constexpr std::array<std::string_view, 5> drive_step_names{"start", "progress", "complete", "fail", "lose"};
+
+field_checker read_at(consistency level) { return field_checker{}.named("/consistency", level, consistency_names); }
+
+failure check_retry_options(const retry_options& x) { return field_checker{}.named("/mode", x.mode, retry_mode_names); }
+
+// CAF cannot encode an infinity, so a request with one must not be forwarded. Other faults get a receipt.
+failure check_forwardable(const submission& x) {
+  if (!x.spec)
+    return {};
+  const auto* const message = "is infinite: use a number from 0 to 1";
+  return field_checker{}
+    .require(!std::isinf(x.spec->retry.jitter), "/retry/jitter", message)
+    .require(!std::isinf(x.spec->resources.cpu), "/resources/cpu", message)
+    .require(!std::isinf(x.spec->resources.io), "/resources/io", message);
+}
+
+failure check_embedded_task(const submission& x) {
+  return field_checker{}.part({}, check_forwardable(x)).part({}, check_new_task(x));
+}
+
+// Any bounds of the creation time are valid: the search saturates them.
+failure check_filter(const task_filter& x) {
+  return field_checker{}
+    .named("/status", x.statuses, task_status_names)
+    .named("/priority", x.priorities, priority_names)
+    .named("/origin", x.origin, origin_kind_names)
+    .text("/search", x.search, max_search_text_bytes);
+}
+
+failure check_driven_line(const log_entry& x) {
+  return field_checker{}
+    .text({}, x.message, task_limits::message_bytes)
+    .text({}, x.data, task_limits::message_bytes)
+    .part({}, check_log_entry(x));
+}
+
+failure check_beat(const attempt_beat& x) {
+  return field_checker{}.require(!std::isinf(x.percent.value_or(0)), "/percent", "is infinite: use 0 to 100");
+}
+
+failure check_step_name(const std::string& name) {
+  if (name.empty())
+    return {ec::invalid, "/name", "is empty: use a name of 1 to 256 bytes"};
+  return check_text("/name", name, step_limits::name_bytes);
+}
+
+failure check_step_extensions(const step_write& x) {
+  const auto is_timed = x.kind == step_kind::sleep || x.kind == step_kind::wait;
+  if (x.operation > step_operation::unreached)
+    return {ec::invalid, "/op", "is not one of put, begin, update, abandon, skip, unreached"};
+  if (x.operation == step_operation::skip && x.kind != step_kind::undo)
+    return {ec::invalid, "/op", "skip is valid only for a step of kind undo"};
+  if (x.operation == step_operation::unreached && x.kind > step_kind::child)
+    return {ec::invalid, "/op", "unreached is valid only for a step of kind run, sleep, wait or child"};
+  if (x.operation == step_operation::begin && (x.kind != step_kind::run || x.undo.empty()))
+    return {ec::invalid, "/op", "begin is valid only for a step of kind run that has an undo"};
+  if (x.operation == step_operation::abandon && !is_timed)
+    return {ec::invalid, "/op", "abandon is valid only for a step of kind sleep or wait"};
+  if (x.kind == step_kind::continuation && (x.name != name_of(x.kind) || x.result.rfind('{', 0) != 0))
+    return {ec::invalid, "/result",
+            "a step of kind continue needs the name \"continue\" and a JSON object as its result"};
+  if (const auto& signal = x.signal.empty() ? x.name : x.signal;
+      x.kind == step_kind::wait && signal.find('\xFF') != std::string::npos)
+    return {ec::invalid, "/signal", "is not UTF-8: give the signal another name"};
+  return check_text("/note", x.note, step_limits::note_bytes);
+}
+
+failure check_step_write(const step_write& x) {
+  if (x.kind == step_kind::signal || x.kind > step_kind::hold)
+    return {ec::invalid, "/kind", "is not one of run, sleep, wait, child, undo, mark, continue, rollback, hold"};
+  if (auto fault = check_step_extensions(x))
+    return fault;
+  if (x.kind == step_kind::sleep && x.operation == step_operation::put && !x.duration)
+    return {ec::invalid, "/duration", "is missing: a sleep step needs a duration"};
+  if (x.duration && (x.duration->count() < 0 || *x.duration > step_limits::duration))
+    return {ec::invalid, "/duration", std::to_string(x.duration->count()) + " ms is not between 0 and 10 years"};
+  if (x.result.size() > task_limits::result_bytes)
+    return {ec::too_large, "/result",
+            "the result has " + std::to_string(x.result.size()) + " bytes; a step stores at most " +
+              std::to_string(task_limits::result_bytes) + ": keep it elsewhere and return its location"};
+  if (x.task.spec && (x.kind != step_kind::child || !x.task.payload))
+    return {ec::invalid, "/task", "is valid only for a step of kind child, and needs a payload"};
+  if (x.task.spec && !x.task.spec->id.is_nil())
+    return {ec::invalid, "/task/id", "the step's name identifies a child: omit the id"};
+  return field_checker{}
+    .part({}, check_step_name(x.name))
+    .text("/signal", x.signal, step_limits::name_bytes)
+    .text("/undo", x.undo, step_limits::name_bytes)
+    .json("/result", x.result)
+    .json("/note", x.note)
+    .part("/task", check_embedded_task(x.task));
+}
+
+} // namespace
+
+failure check_log_entry(const log_entry& x) {
+  return field_checker{}.time("/time", x.time).named("/level", x.level, log_level_names).json("/data", x.data);
+}
+
+failure check_template(const submission& task, const std::string& json) {
+  return field_checker{}.part({}, check_embedded_task(task)).json_object({}, json);
+}
+
+// -- new tasks -------------------------------------------------------------------
+
+failure check_request(const submit_request& x) { return field_checker{}.each("/tasks", x.tasks, check_forwardable); }
+
+failure check_request(const import_request& x) {
+  auto check = [](const imported_task& one) -> failure {
+    return field_checker{}
+      .part({}, check_forwardable(one.task))
+      .require(!std::isinf(one.state.percent), "/progress", "is infinite: use 0 to 100")
+      .finite("/usage/cpu_seconds", one.state.usage.cpu_seconds);
+  };
+  return field_checker{}.each("/tasks", x.tasks, check);
+}
+
+failure check_request(const submit_workflow_request& x) {
+  auto check = [](const workflow_task& one) -> failure {
+    const auto undo = one.task.spec ? one.task.spec->further.get(compensating_task) : std::nullopt;
+    return field_checker{}
+      .part({}, check_embedded_task(one.task))
+      .part("/compensation", check_new_task(undo.value_or(submission{})));
+  };
+  return field_checker{}.each("/tasks", x.tasks, check);
+}
+
+// -- reads -----------------------------------------------------------------------
+
+failure check_request(const get_request& x) { return read_at(x.level); }
+failure check_request(const stats_request& x) { return read_at(x.level); }
+failure check_request(const type_health_request& x) { return read_at(x.level); }
+failure check_request(const get_workflow_request& x) { return read_at(x.level); }
+failure check_request(const get_key_request& x) { return read_at(x.level); }
+
+failure check_request(const list_workflows_request& x) {
+  return read_at(x.level).count("/limit", x.limit, 1, max_page_entries);
+}
+
+failure check_request(const list_keys_request& x) {
+  return read_at(x.level).count("/limit", x.limit, 1, max_page_entries);
+}
+
+failure check_request(const list_request& x) {
+  return read_at(x.level).count("/limit", x.limit, 1, max_page_entries).part({}, check_filter(x.filter));
+}
+
+failure check_request(const failures_request& x) {
+  return read_at(x.level)
+    .duration("/scan_time", x.scan_time, {}, failure_limits::scan_time)
+    .text("/text", x.text, failure_limits::text_bytes)
+    .time("/time", x.time)
+    .part({}, check_filter(x.filter));
+}
+
+failure check_request(const output_request& x) {
+  return field_checker{}.count("/limit", x.limit, 1, output_request::max_limit);
+}
+
+failure check_request(const wait_request& x) { return field_checker{}.duration("/limit", x.limit, {}, max_wait); }
+
+failure check_request(const event_request& x) {
+  return field_checker{}
+    .duration("/wait", x.wait, {}, max_wait)
+    .count("/limit", x.limit, 1, max_events)
+    .named("/kinds", x.kinds, event_kind_names);
+}
+
+// -- changes ---------------------------------------------------------------------
+
+// Over REST, the name of the access key is added to a reason.
+failure check_request(const cancel_request& x) {
+  return field_checker{}.text("/reason", x.reason, 2 * task_limits::message_bytes);
+}
+
+failure check_request(const cancel_workflow_request& x) { return check_request(cancel_request{x.id, x.reason}); }
+
+failure check_request(const retry_task_request& x) { return check_retry_options(x.options); }
+failure check_request(const retry_workflow_request& x) { return check_retry_options(x.options); }
+
+failure check_request(const delayed_retry_request& x) {
+  return field_checker{}
+    .duration("/delay", x.delay, {}, task_limits::max_timeout)
+    .part({}, check_retry_options(x.options));
+}
+
+failure check_request(const patch_request& x) {
+  return field_checker{}
+    .named("/priority", x.importance, priority_names)
+    .time("/scheduled_at", x.scheduled_at.value_or(std::nullopt))
+    .time("/deadline", x.deadline.value_or(std::nullopt))
+    .part({}, x.tags ? check_tags(*x.tags) : failure{});
+}
+
+failure check_request(const rollback_request& x) {
+  return field_checker{}
+    .text("/by", x.by, task_limits::label_bytes)
+    .text("/reason", x.reason, task_limits::message_bytes);
+}
+
+failure check_request(const approve_request& x) {
+  return field_checker{}
+    .require(!x.by.empty(), "/by", "must name who makes the request, in 1 to 256 bytes")
+    .require(!x.reason.empty(), "/reason", "must give a reason, in 1 to 4096 bytes")
+    .text("/gate", x.gate, task_limits::label_bytes)
+    .part({}, check_request(rollback_request{x.id, x.by, x.reason}));
+}
+
+failure check_request(const drive_request& x) {
+  return field_checker{}
+    .named("/step", x.step, drive_step_names)
+    .finite("/percent", x.percent)
+    .text("/driver", x.driver, driver_bytes)
+    .text("/message", x.message, task_limits::message_bytes)
+    .text("/result", x.result, task_limits::result_bytes)
+    .json("/result", x.result)
+    .count("/lines", x.lines.size(), 0, attempt_report::max_lines)
+    .each("/lines", x.lines, check_driven_line);
+}
+
+// -- steps and workers -----------------------------------------------------------
+
+failure step_failure(const write_steps_request& x, size_t position, const failure& why, const std::string& part) {
+  const auto name = front_bytes(x.steps[position].name, step_limits::name_bytes);
+  return {why.code, "/steps/" + std::to_string(position) + part + why.field,
+          "step \"" + std::string{name} + "\": " + why.message};
+}
+
+failure check_request(const write_steps_request& x) {
+  if (x.steps.empty() || x.steps.size() > step_limits::writes)
+    return {ec::invalid, "/steps",
+            "has " + std::to_string(x.steps.size()) + " steps; one request takes 1 to " +
+              std::to_string(step_limits::writes)};
+  for (size_t i = 0; i < x.steps.size(); ++i)
+    if (auto fault = check_step_write(x.steps[i]))
+      return step_failure(x, i, fault);
+  return {};
+}
+
+failure check_request(const signal_request& x) {
+  return field_checker{}
+    .part({}, check_step_name(x.name))
+    .text("/data", x.data, task_limits::result_bytes)
+    .json("/data", x.data)
+    .text("/message_id", x.message_id, step_limits::name_bytes);
+}
+
+// A refusal would cost the worker all its leases, so the session clamps or drops any other bad value.
+failure check_request(const heartbeat_request& x) { return field_checker{}.each("/attempts", x.attempts, check_beat); }
+failure check_request(const sync_request& x) { return field_checker{}.each("/running", x.running, check_beat); }
+
+} // namespace overwatch

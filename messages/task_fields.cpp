@@ -1,0 +1,129 @@
+#include "messages/task_fields.hpp"
+
+#include "messages/compensation.hpp"
+#include "messages/edge.hpp"
+#include "messages/flow_control.hpp"
+#include "messages/held_tasks.hpp"
+#include "messages/retry.hpp"
+#include "messages/steps.hpp"
+#include "messages/task_history.hpp"
+#include "messages/task_rank.hpp"
+
+namespace overwatch {
+
+namespace {
+
+template <size_t N>
+task_field choice_field(std::string_view name, uint32_t number, unsigned uses, std::string_view summary,
+                        const std::array<std::string_view, N>& names, int64_t usual = 0) {
+  return {name, number, field_type::choice, uses, summary, 0, 0, usual, {names.begin(), names.end()}};
+}
+
+std::vector<task_field> make_task_fields() {
+  using type = field_type;
+  using namespace taken_by;
+  constexpr auto once = submits | clients | imports; // describes one run
+  constexpr auto option = once | retries | templates;
+  constexpr auto carried = submits | retries;
+  constexpr int64_t label = task_limits::label_bytes;
+  constexpr int64_t entries = task_limits::list_entries;
+  constexpr int64_t month = task_limits::max_timeout.count();
+  return {
+    {"id", 0, type::id, submits | clients, "A client-chosen UUID that makes the submit idempotent."},
+    {"name", 0, type::string, option, "A short display name.", 1, task_limits::name_bytes},
+    {"description", 0, type::string, option, "A longer, human-readable description.", 0,
+     task_limits::description_bytes},
+    {"task_type", 0, type::string, option | filters, "Selects the handler.", 1, task_limits::type_bytes},
+    {"payload", 0, type::object, option, "Input for the handler. Its fields depend on the task type."},
+    choice_field("priority", 0, option | filters, "Critical tasks run before all others.", priority_names, 2),
+    {"subsystem", 0, type::string, option | filters, "A label for routing and filtering.", 1, label},
+    {"tags", 0, type::strings, option | filters, "Labels for filtering.", 0, entries},
+    {"assigned_to", 0, type::string, option | filters, "The assignee.", 0, label},
+    {"context", 0, type::object, option, "Named strings, such as a session id, that are added to every log line."},
+    {"origin", 0, type::object, submits | clients | filters, "The task that submits this one: kind task, and its id."},
+    {"scheduled_at", 0, type::time, once, "Earliest start time."},
+    {"deadline", 0, type::time, once | templates, "The task fails if it has not finished by this time."},
+    {"timeout", 0, type::duration, option, "Timeout per attempt.", 1, month, task_spec{}.timeout.count()},
+    {"retry", 0, type::object, option, "Retry policy for failed attempts."},
+    choice_field("on_exhausted", on_exhausted.number, option,
+                 "After the last attempt: fail, or hold the task until it is retried or cancelled.",
+                 exhaustion_policy_names),
+    {"required_gates", 0, type::strings, option,
+     "Gates that must be open for the task to start. An approval gate opens for this task when a person approves it.",
+     0, entries},
+    choice_field("on_closed_gate", 0, option, "What to do if a required gate is closed.", gate_policy_names),
+    {"cancel_on_gate_close", 0, type::boolean, option, "Cancel the task if a required gate closes while it runs."},
+    {"depends_on", 0, type::ids, option, "Ids of tasks that must finish first.", 0, task_limits::workflow_tasks},
+    choice_field("on_dependency_failure", 0, option, "What to do if a dependency fails.", dependency_policy_names),
+    {"unique_key", 0, type::string, once | retries | filters,
+     "Deduplication key: while a task holds it, another submit returns that task.", 0, label},
+    {"unique_for", 0, type::duration, once | retries, "How long the unique key is held.", 1, month},
+    // A retry must not displace newer work.
+    choice_field("on_conflict", on_conflict.number, once | templates,
+                 "What to do if another task holds the unique key.", conflict_policy_names),
+    {"max_delay", 0, type::duration, once | templates, "How long replacements can postpone the start in total.", 0,
+     month},
+    {"resources", 0, type::object, option,
+     "What an attempt reserves: cpu and io (0 to 1), memory_mb, and exclusive names."},
+    {"concurrency", more_concurrency.number, type::object, option, "At most limit running tasks share key."},
+    {"rate", more_rates.number, type::object, option, "At most limit tasks with key start in each period per."},
+    {"fairness_key", 0, type::string, option | filters, "The tenant. Tenants take turns within a priority.", 0, label},
+    {"cache", 0, type::object, option,
+     "Completes at once with the result of an earlier task with key, if younger than ttl."},
+    {"placement", 0, type::object, option, "Runs only on the given node, or on nodes with the given labels."},
+    {"snapshot", 0, type::object, option, "The KV keys and files that are restored if an attempt fails."},
+    {"keep_snapshot", 0, type::duration, option, "How long a completed task can be rolled back.", 0, month},
+
+    // Extension fields that REST clients cannot set.
+    {"relative_times", relative_times.number, type::binary, carried},
+    {"imported_at", imported_at.number, type::binary, submits},
+    {"past_attempts", past_attempts.number},
+    {"task_rank", task_rank.number, type::binary, carried},
+    {"parent_task", parent_task.number, type::binary, submits},
+    {"rollback_of", rollback_of.number},
+    {"has_step_extensions", has_step_extensions.number},
+    {"task_generation", task_generation.number},
+    {"resumed_from", resumed_from.number},
+    {"earlier_children", earlier_children.number, type::binary, carried},
+    {"skipped_undos", skipped_undos.number},
+    {"unreached_steps", unreached_steps.number},
+    {"retry_of", retry_of.number},
+    {"retried_by", retried_by.number},
+    {"retry_ancestors", retry_ancestors.number},
+    {"kept_since", kept_since.number},
+    {"compensating_task", compensating_task.number, type::binary, submits},
+    {"compensates", compensates.number},
+    {"compensated_by", compensated_by.number},
+    {"on_each_node", on_each_node.number, type::binary, carried},
+    {"held_task", held_task.number},
+    {"accepts_step_reports", accepts_step_reports.number},
+    {"succession_of_key", succession_of_key.number},
+
+    // The state machine removes these itself, from storage format 13 on.
+    {"replaced_by", 120, type::binary, carried},
+    {"first_replaced", 121, type::binary, carried},
+    {"key_version", 122, type::binary, carried},
+
+    // These are declared in `actors/state`.
+    {"submitting_key", 58, type::binary, carried},
+    {"starts_once", 85, type::binary, carried},
+    {"started_in_incarnation", 86, type::binary, carried},
+  };
+}
+
+} // namespace
+
+const std::vector<task_field>& task_fields() {
+  static const auto table = make_task_fields();
+  return table;
+}
+
+void keep_fields(unsigned use, task_spec& spec) {
+  if (spec.further.empty())
+    return;
+  for (const auto& field : task_fields())
+    if (field.number != 0 && !field.is(use))
+      spec.further.erase(field.number);
+}
+
+} // namespace overwatch

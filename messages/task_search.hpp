@@ -1,0 +1,35 @@
+#pragma once
+
+#include "messages/envelope.hpp"
+#include "messages/failure_groups.hpp"
+#include "messages/requests.hpp"
+
+/// The requests that carry a whole `task_filter` between processes. `client` and the router choose them when they are
+/// needed; a plain CAF program sends them itself.
+namespace overwatch {
+
+inline constexpr uint32_t search_protocol = 11;
+
+struct search_tasks_request : list_request {
+  static constexpr uint32_t since_protocol = search_protocol;
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, search_tasks_request& x) {
+  return in_envelope(f, {}, x.filter, x.limit, x.before, x.level, x.filter.unique_key, x.filter.fairness_key,
+                     x.filter.search, x.small_payloads);
+}
+
+struct search_failures_request : failures_request {
+  static constexpr uint32_t since_protocol = search_protocol;
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, search_failures_request& x) {
+  return in_envelope(f, {}, x.filter, x.text, x.group, x.time, x.scan_time, x.level, x.filter.unique_key,
+                     x.filter.fairness_key, x.filter.search);
+}
+
+inline bool needs_search(const list_request& x) { return needs_search(x.filter) || x.small_payloads; }
+
+} // namespace overwatch
