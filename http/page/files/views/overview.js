@@ -14,7 +14,7 @@ import {QueueCharts} from './overview_charts.js';
 import {amount, useStill} from './values.js';
 
 /** @import {Column} from '../core/table.js' */
-/** @import {Data, Resource, Stats, ViewProps} from '../core/types.js' */
+/** @import {Data, FailurePage, Resource, Stats, ViewProps} from '../core/types.js' */
 /**
  * @typedef {object} TypeRow
  * @property {string} id the task type
@@ -28,6 +28,7 @@ import {amount, useStill} from './values.js';
  * @property {number} queued
  * @property {number} completed
  * @property {number} failed
+ * @property {number} held
  */
 
 const backlogStatuses = ['queued', 'retrying'];
@@ -44,13 +45,16 @@ async function loadTypes(signal) {
   const [stats, {task_types: declared}, {pools}] = await Promise.all([get('stats', {}, signal), get('task-types', {}, signal), get('pools', {}, signal)]);
   const used = [...Object.keys(stats.by_type), ...declared.filter((type) => type.paused).map((type) => type.task_type),
     ...pools.filter((pool) => pool.worker).map((pool) => pool.task_type)];
+  /** @type {FailurePage['groups']} */
+  const heldGroups = stats.by_status.pending ? (await get('failures', {held: true, limit: 1000}, signal)).groups : [];
   const types = [...new Set(used)].sort((a, b) => (stats.by_type[b] ?? 0) - (stats.by_type[a] ?? 0)).map((id) => {
     const type = declared.find((other) => other.task_type === id);
     const counts = stats.counts?.filter((entry) => entry.task_type === id) ?? [];
     /** @type {(...statuses: string[]) => number} */
     const sum = (...statuses) => counts.reduce((n, entry) => n + (statuses.includes(entry.status) ? entry.count : 0), 0);
-    return {id, known: Boolean(type), paused: type?.paused ?? false, slots: type?.slots ?? 0, workers: pools.filter((pool) => pool.task_type === id).length,
-      running: sum('running'), backlog: sum(...backlogStatuses), waiting: sum('pending'), queued: sum('queued'), completed: sum('completed'), failed: sum('failed')};
+    const held = heldGroups.reduce((n, group) => n + (group.task_type === id ? group.held : 0), 0);
+    return {id, held, known: Boolean(type), paused: type?.paused ?? false, slots: type?.slots ?? 0, workers: pools.filter((pool) => pool.task_type === id).length,
+      running: sum('running'), backlog: sum(...backlogStatuses), waiting: Math.max(0, sum('pending') - held), queued: sum('queued'), completed: sum('completed'), failed: sum('failed')};
   });
   const fresh = Object.keys(stats.by_type).every((type) => generatedTypes.includes(type)) && (await get('tasks', {origin: 'api', limit: 1}, signal)).length === 0;
   return {stats, types, fresh};
@@ -77,7 +81,8 @@ function TaskTypes({types, reload}) {
     {name: 'Backlog', class: 'number', sort: (type) => type.backlog, of: (type) => html`${tasks(type, type.backlog, backlogStatuses)}`},
     {name: 'Waiting', class: 'number optional', sort: (type) => type.waiting, of: (type) => html`${tasks(type, type.waiting, 'pending')}`},
     {name: 'Completed', class: 'number optional', sort: (type) => type.completed, of: (type) => count(type.completed)},
-    {name: 'Failed', class: 'number', sort: (type) => type.failed, of: (type) => html`${tasks(type, type.failed, 'failed')}`},
+    {name: 'Failed', class: 'number', sort: (type) => type.failed, of: (type) => html`${tasks(type, type.failed, 'failed')}${type.held > 0 && html`
+      <a class="tight" href=${link(['tasks'], {task_type: type.id, held: 'true'})}> + ${count(type.held)} held</a>`}`},
     {name: 'p95', class: 'number', sort: (type) => p95.get(type.id), of: (type) => html`<span title="95th percentile of the run time since this node started">${length(p95.get(type.id))}</span>`},
   ];
   if (may) columns.push({name: 'Actions', class: 'actions', of: (type) => type.known && html`<${Action} act=${toggle(type)}

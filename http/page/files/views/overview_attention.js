@@ -69,7 +69,9 @@ async function failures(signal) {
   /** @type {FailurePage} */
   const page = await get('failures', {limit: perSource}, signal);
   return firstOf(page.groups.map((group) => ({
-    id: group.id, status: group.retrying === group.count ? 'retrying' : 'failed', kind: `${count(group.count)}${page.complete ? '' : '+'} failed`,
+    id: group.id, status: group.retrying === group.count ? 'retrying' : 'failed',
+    kind: Object.entries({failed: group.count - group.held, held: group.held}).filter(([, n]) => n > 0)
+      .map(([word, n]) => `${count(n)}${page.complete ? '' : '+'} ${word}`).join(', '),
     title: group.pattern || group.kind, href: link(['failures', group.id]), time: group.last_seen,
     detail: `${group.task_type}${group.retrying ? `, ${count(group.retrying)} retrying` : ''}`,
     action: (done) => html`<${RetryGroup} class="small" group=${group} done=${done} />`})), link(['failures']), 'failure group', page.total_groups);

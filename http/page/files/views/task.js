@@ -98,6 +98,14 @@ function Origin({kind, id}) {
   return kind === 'alert' ? html`<a href=${link(['health', 'alerts', id])}>Alert</a>` : 'API request';
 }
 
+/** Only failures and the current attempt count against the limit. */
+function attemptsOf(x) {
+  const spent = Math.min(x.attempt, x.failed_attempts + (x.held || x.status === 'failed' || x.status === 'retrying' ? 0 : 1));
+  return `${spent} of ${x.retry.max_attempts}${x.attempt > spent ? `; wake-ups and restarts (${x.attempt - spent}) do not count` : ''}`;
+}
+
+const limitsOf = (all, amount) => [all ?? []].flat().map((x) => `${x.key}: ${amount(x)}`).join(', ');
+
 function Facts({task: x}) {
   const {usage} = x;
   const size = (bytes) => bytes > 0 && (bytes < 2 ** 20 ? `${Math.ceil(bytes / 1024)} KB` : `${(bytes / 2 ** 20).toFixed(1)} MB`);
@@ -119,12 +127,15 @@ function Facts({task: x}) {
     ['Finished', x.finished_at && html`<${Time} value=${x.finished_at} />`], ['Duration', x.finished_at && x.started_at && length(x.execution_time)],
     ['Deadline', x.deadline && html`<${Time} value=${x.deadline} />`],
     ['Node', x.node], ['Worker', x.worker !== x.task_type && x.worker],
-    ['Attempts', x.attempt > x.retry.max_attempts ? `${x.attempt}; wake-ups and restarts do not count against the limit of ${x.retry.max_attempts}` : `${x.attempt} of ${x.retry.max_attempts}`], ['Timeout', exactDuration(x.timeout)],
+    ['Attempts', attemptsOf(x)], ['Timeout', exactDuration(x.timeout)],
     ['Tags', x.tags.length > 0 && many(x.tags.map((y) => html`<a href=${link(['tasks'], {tags: y})}>${y}</a>`))],
     ['Assigned to', x.assigned_to], ['Subsystem', x.subsystem !== 'core' && x.subsystem], ['Context', object(x.context)],
     ['Depends on', x.depends_on.length > 0 && many(x.depends_on.slice(0, 20).map((y) => task(y)))],
     ['Gates', x.required_gates.length > 0 && many(x.required_gates.map((y) => html`<a href=${link(['plans', 'gates', y])}>${y}</a>`))],
     ['Approved', x.approvals.map((y) => `${y.gate} by ${y.by}: ${y.reason}`).join('; ')],
+    ['Tenant', x.fairness_key && html`<a href=${link(['tasks'], {fairness_key: x.fairness_key})}>${x.fairness_key}</a>`],
+    ['Concurrency limit', limitsOf(x.concurrency, (y) => `${y.limit} at once`)], ['Rate limit', limitsOf(x.rate, (y) => `${y.limit} per ${exactDuration(y.per)}`)],
+    ['When exhausted', x.on_exhausted === 'hold' && 'Hold the task'], ['On conflict', x.on_conflict],
     ['Resources', held], ['Unique key', x.unique_key], ['Placement', x.placement && [x.placement.node, object(x.placement.labels)].filter(Boolean).join(', ')],
     ['CPU time', usage.cpu_seconds > 0 && length(usage.cpu_seconds)], ['Peak memory', size(usage.peak_memory_bytes)],
     ['Read', size(usage.read_bytes)], ['Written', size(usage.written_bytes)],

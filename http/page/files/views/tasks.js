@@ -21,7 +21,18 @@ const pause = 2000; // ms between two looks for what is new
 const names = {
   task_type: 'type', tags: 'tag', assigned_to: 'assigned to', priority: 'priority', subsystem: 'subsystem', 'context.user_id': 'user',
   created_from: 'created since', created_to: 'created before', workflow: 'workflow', origin: 'origin', origin_id: 'origin',
+  fairness_key: 'tenant', unique_key: 'unique key', q: 'name',
 };
+const singleValued = ['created_from', 'created_to', 'fairness_key', 'unique_key'];
+const searchRounds = 10; // requests of one search that finds nothing
+
+/** The first page with a match. A node ends a long search early, and returns where to continue. */
+async function firstMatches(query, signal) {
+  let found = await page('tasks', query, signal);
+  for (let round = 1; round < searchRounds && found.next && found.rows.length === 0; round++)
+    found = await page('tasks', {...query, cursor: found.next}, signal);
+  return found;
+}
 
 /** The filter in an address, as `GET /tasks` takes it. */
 function filterOf(query) {
@@ -49,7 +60,7 @@ function useRows(filter, cursor) {
       timer = 0;
       if (document.hidden && again.current.loaded) return soon();
       try {
-        const {rows: latest, next} = await page('tasks', {...filter, limit: size, cursor}, gone.signal);
+        const {rows: latest, next} = await firstMatches({...filter, limit: size, cursor}, gone.signal);
         const found = new Map(latest.map((x) => [x.id, x]));
         for (const id of [...stale].filter((x) => !found.has(x)).slice(0, 10))
           found.set(id, await get(`tasks/${id}`, {}, gone.signal).catch((x) => (x.status === 404 ? {deleted: true} : null)));
@@ -137,7 +148,7 @@ function Filters({filter, set, stats, rows}) {
   }, [Boolean(counts)]);
   const search = (value) => {
     if (/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i.test(value)) go(link(['tasks', value]));
-    else set({...filter, q: value}, true);
+    else set({...filter, search: value}, true);
   };
   const toggle = (name, value) => {
     const old = filter[name] || [];
@@ -147,17 +158,17 @@ function Filters({filter, set, stats, rows}) {
   const values = {
     task_type: Object.keys(stats?.by_type || {}), priority: priorities, created_from: ['-1h', '-12h', '-1d', '-7d'], created_to: ['-1h', '-1d'],
     tags: rows.flatMap((x) => x.tags), subsystem: rows.map((x) => x.subsystem), assigned_to: rows.map((x) => x.assigned_to),
-    'context.user_id': rows.map((x) => x.context.user_id),
+    'context.user_id': rows.map((x) => x.context.user_id), fairness_key: rows.map((x) => x.fairness_key), unique_key: rows.map((x) => x.unique_key),
   };
   const add = (event) => {
     event.preventDefault();
     const value = event.target.value.value.trim();
     event.target.reset();
-    if (value) set({...filter, [by]: by.startsWith('created') ? [value] : [...new Set([...(filter[by] || []), value])]});
+    if (value) set({...filter, [by]: singleValued.includes(by) ? [value] : [...new Set([...(filter[by] || []), value])]});
   };
-  const others = Object.entries(filter).flatMap(([name, all]) => (name === 'q' || name === 'status' ? [] : all.map((x) => [name, x])));
+  const others = Object.entries(filter).flatMap(([name, all]) => (['search', 'status', 'held'].includes(name) ? [] : all.map((x) => [name, x])));
   return html`<div class="toolbar" role="search">
-      <${SearchBox} label="Search by name or ID" value=${filter.q?.[0] || ''} onSearch=${search}
+      <${SearchBox} label="Search by name, key, argument or ID" value=${filter.search?.[0] || ''} onSearch=${search}
         onKeyDown=${(e) => e.key === 'ArrowDown' && document.querySelector('.tasks td a')?.focus()} />
       <button aria-expanded=${more} onClick=${() => setMore(!more)}>More filters</button>
       ${others.map(([name, value]) => html`<button class="chip on" title="Remove this filter" onClick=${() => toggle(name, value)}>
@@ -170,12 +181,22 @@ function Filters({filter, set, stats, rows}) {
     <div class="chips status-filter" ref=${chips} role="group" aria-label="Status and age">${statuses.map((x) => html`
       <button class="chip" aria-pressed=${String(!!filter.status?.includes(x))} onClick=${() => toggle('status', x)}><${Status} plain value=${x} /> ${
         counts && html`<b>${count(counts[x])}</b>`}</button>`)}
+      <button class="chip" aria-pressed=${String(!!filter.held)} onClick=${() => toggle('held', 'true')}><${Status} plain value="degraded" word="held" /></button>
       ${['-1h', '-1d'].map((x, i) => html`<button class="chip ${i ? '' : 'end'}" aria-pressed=${String(filter.created_from?.[0] === x)}
         onClick=${() => set({...filter, created_from: filter.created_from?.[0] === x ? [] : [x]})}>${x === '-1h' ? 'Last hour' : 'Last day'}</button>`)}</div>`;
 }
 
+/** What distinguishes tasks of one name: the unique key, or else the first arguments. */
+function Subject({task}) {
+  const text = task.unique_key ?? task.payload_preview?.replace(/^{|}$/g, '');
+  return text ? html` <small class="quiet mono subject" title=${text}>${text}</small>` : null;
+}
+
+// Events change the status of a row before `held` is read again.
+const isHeld = (x) => x.held && x.status === 'pending';
+
 function detailOf(x) {
-  if (x.error && !isSuspended(x)) return html`<small class="clip ${x.status === 'failed' || x.held ? 'problem' : 'quiet'}" title=${x.error.message.slice(0, 1000)}>${x.held && 'Held: '}${x.error.message.slice(0, 300)}</small>`;
+  if (x.error && !isSuspended(x)) return html`<small class="clip ${x.status === 'failed' || x.held ? 'problem' : 'quiet'}" title=${x.error.message.slice(0, 1000)}>${x.error.message.slice(0, 300)}</small>`;
   if (x.status !== 'pending') return html`<${Progress} task=${x} />`;
   if (x.waits_for) return html`<small class="quiet">Waiting for ${awaited(x)}</small>`;
   return x.scheduled_at && html`<small class="quiet">Due <${Time} value=${x.scheduled_at} /></small>`;
@@ -224,8 +245,8 @@ export function List({query, at = ['tasks']}) {
   ], [may]);
   const columns = [
     ...(may ? [{name: 'Select', class: 'actions select', of: (x) => html`<input type="checkbox" aria-label="Select ${x.name}" checked=${all || chosen.has(x.id)} onChange=${mark(x.id)} />`}] : []),
-    {name: 'Task', class: 'bare task', of: (x) => html`<div><a href=${link(['tasks', x.id])}>${x.name}</a>${x.tags.slice(0, 5).map((y) => html` <span class="tag">${y}</span>`)}</div>${detailOf(x)}`},
-    {name: 'Status', class: 'bare tight', of: (x) => x.deleted ? html`<${Status} value="cancelled" word="deleted" />` : html`<${Status} value=${x.status} word=${isSuspended(x) && 'waiting'} />${
+    {name: 'Task', class: 'bare task', of: (x) => html`<div><a href=${link(['tasks', x.id])}>${x.name}</a><${Subject} task=${x} />${x.tags.slice(0, 5).map((y) => html` <span class="tag">${y}</span>`)}</div>${detailOf(x)}`},
+    {name: 'Status', class: 'bare tight', of: (x) => x.deleted ? html`<${Status} value="cancelled" word="deleted" />` : isHeld(x) ? html`<${Status} value="degraded" word="held" />` : html`<${Status} value=${x.status} word=${isSuspended(x) && 'waiting'} />${
       x.retried_by && html` <span class="tag">${x.retried_by.status === 'completed' ? 'recovered' : 'retried'}</span>`}`},
     {name: 'Type', class: 'tight bare', of: (x) => x.task_type},
     {name: 'Priority', class: 'tight optional', of: (x) => html`<span class=${x.priority === 'normal' ? 'quiet' : ''}>${x.priority}</span>`},
