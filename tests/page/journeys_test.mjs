@@ -17,7 +17,7 @@ const give = async (page, name, reason) => {
 test("why does this task wait? Its gate is opened there", async () => {
   const page = await open(ann, site);
   await page.getByRole("searchbox").fill("publish");
-  await page.waitForURL(/q=publish/); // the search replaces the rows, also in the middle of a click
+  await page.waitForURL(/search=publish/); // the search replaces the rows, also in the middle of a click
   await page.getByRole("link", { name: "publish" }).click();
   await page.getByText("Waiting for gate release").waitFor();
   await page.getByRole("button", { name: "Open the gate release" }).click();
