@@ -96,9 +96,9 @@ protected:
     if constexpr (is_any_of<Request, wait_request, patch_request, drive_request, write_steps_request, claim_request,
                             finish_request, sync_request>)
       renew_targets();
-    const auto has_task =
-      is_any_of<Request, submit_request, import_request, submit_workflow_request, put_schedule_request>;
-    const auto rounds = std::is_empty_v<Request> ? 1 : test::usual_or_exhaustive(20, 150) * (has_task ? 5 : 1);
+    const auto changes_tasks =
+      is_any_of<Request, submit_request, import_request, submit_workflow_request, put_schedule_request, patch_request>;
+    const auto rounds = std::is_empty_v<Request> ? 1 : test::usual_or_exhaustive(20, 150) * (changes_tasks ? 5 : 1);
     for (int round = 0; round < rounds; ++round) {
       Request x;
       values_.fill(x);

@@ -43,12 +43,12 @@ protected:
     options.addresses = {address()};
     options.timeout = milliseconds::max();
     program_ = std::make_unique<client>(options);
-    program_->request(settings_request{{{"task_types.job", "1"}}});
+    program_->request(settings_request{{{"task_types.export", "1"}}});
   }
 
-  static task_spec job() {
+  static task_spec export_task() {
     task_spec spec;
-    spec.name = spec.task_type = "job";
+    spec.name = spec.task_type = "export";
     return spec;
   }
 
@@ -73,7 +73,7 @@ protected:
 
 TEST_F(TypedRequestsTest, TheGatewayRefusesUnnamedValuesTimesOutOfRangeAndTextThatIsNotJson) {
   attach();
-  const auto id = program_->submit(job()).id;
+  const auto id = program_->submit(export_task()).id;
   EXPECT_EQ(refused_field(patch_request{id, static_cast<priority>(5), {}, {}, {}}), "/priority");
   EXPECT_EQ(refused_field(patch_request{id, {}, {}, std::optional{timestamp::max()}, {}}), "/deadline");
   EXPECT_EQ(refused_field(patch_request{id, {}, {}, {}, std::vector<std::string>(65, "x")}), "/tags");
@@ -89,12 +89,12 @@ TEST_F(TypedRequestsTest, TheGatewayRefusesUnnamedValuesTimesOutOfRangeAndTextTh
   put_schedule_request schedule;
   schedule.name = "nightly";
   schedule.definition.cron = "0 3 * * *";
-  schedule.definition.task = with_payload(job(), "[]");
+  schedule.definition.task = with_payload(export_task(), "[]");
   EXPECT_EQ(refused_field(schedule), "/task/payload");
 
   for (const auto* payload : {R"({"bar": nan})", "[1]", "{} {}", "{\"a\": \"\xFF\"}"})
-    EXPECT_EQ(refused_task(job(), payload), "/payload") << payload;
-  auto spec = job();
+    EXPECT_EQ(refused_task(export_task(), payload), "/payload") << payload;
+  auto spec = export_task();
   spec.scheduled_at = timestamp::min();
   EXPECT_EQ(refused_task(spec), "/scheduled_at");
   spec.scheduled_at = latest_time;
@@ -106,12 +106,12 @@ TEST_F(TypedRequestsTest, TheGatewayRefusesUnnamedValuesTimesOutOfRangeAndTextTh
 TEST_F(TypedRequestsTest, AFilterSelectsByTenantAndSearchAndItsTimesSaturate) {
   attach();
   for (int number = 0; number < 6; ++number) {
-    auto spec = job();
+    auto spec = export_task();
     spec.fairness_key = number < 4 ? "flood" : "quiet";
     program_->submit(spec, R"({"order": "A-)" + std::to_string(number) + "\"}");
   }
   task_filter filter;
-  filter.task_types = {"job"};
+  filter.task_types = {"export"};
   filter.created_from = timestamp::min();
   filter.created_to = timestamp::max();
   auto count = [&] { return program_->request(list_request{filter, 50, {}}).tasks.size(); };
@@ -127,11 +127,11 @@ TEST_F(TypedRequestsTest, AFilterSelectsByTenantAndSearchAndItsTimesSaturate) {
 
 TEST_F(TypedRequestsTest, OnlyTheChildOfAWorkerKeyIsRestrictedInWhatItDisplaces) {
   attach();
-  const auto unrelated = program_->get(program_->submit(job()).id).spec;
-  const auto worker = program_->request(register_worker_request{"w", {{"job", 1}}, {}, nullptr}).worker;
-  const auto attempt = program_->request(claim_request{worker, "job", 1, 60s}).attempts.at(0);
+  const auto unrelated = program_->get(program_->submit(export_task()).id).spec;
+  const auto worker = program_->request(register_worker_request{"w", {{"export", 1}}, {}, nullptr}).worker;
+  const auto attempt = program_->request(claim_request{worker, "export", 1, 60s}).attempts.at(0);
   auto child = [&](const std::string& name, bool worker_role) {
-    auto spec = job();
+    auto spec = export_task();
     spec.unique_key = name;
     step_write step{step_kind::child, name};
     step.task = with_payload(spec);
@@ -152,7 +152,7 @@ TEST_F(TypedRequestsTest, OnlyTheChildOfAWorkerKeyIsRestrictedInWhatItDisplaces)
 
 TEST_F(TypedRequestsTest, RestReturnsATemplateThatHasNoJsonAndAcceptsItAgain) {
   attach();
-  auto spec = job();
+  auto spec = export_task();
   spec.timeout = 90s;
   spec.rate = {"mail", 10, 1min};
   spec.further.set(on_exhausted, exhaustion_policy::hold);
@@ -167,7 +167,8 @@ TEST_F(TypedRequestsTest, RestReturnsATemplateThatHasNoJsonAndAcceptsItAgain) {
   monitor.definition.repair.task = schedule.definition.task;
   program_->request(monitor);
 
-  const auto expected = boost::json::parse(R"({"name": "job", "task_type": "job", "timeout": 90, "on_exhausted": "hold",
+  const auto expected =
+    boost::json::parse(R"({"name": "export", "task_type": "export", "timeout": 90, "on_exhausted": "hold",
     "rate": {"key": "mail", "limit": 10, "per": 60}, "payload": {"region": "eu"}})");
   const auto shown = client_->object("/schedules/nightly").at("task");
   EXPECT_EQ(shown, expected);
@@ -185,19 +186,19 @@ TEST_F(TypedRequestsTest, NumbersThatCafCannotEncodeAndEndlessWaitsDoNoHarm) {
     metric.value = value;
     EXPECT_EQ(failure_of_call([&] { program_->request(push_metrics_request{{metric}}); }).code, ec::invalid);
   }
-  auto spec = job();
+  auto spec = export_task();
   spec.resources.cpu = infinity;
   EXPECT_THAT(failure_of_call([&] { program_->submit(spec); }).message, HasSubstr("the number inf"));
 
   std::atomic<int> started{0};
-  program_->serve("job", 1, [&](remote_attempt& x) {
+  program_->serve("export", 1, [&](remote_attempt& x) {
     ++started;
     x.progress(infinity);
     support::eventually([&] { return program_->get(x.task().id).state.percent == 100; });
     return std::to_string(program_->get(x.task().id).state.percent);
   });
-  EXPECT_EQ(program_->wait(program_->submit(job()).id, milliseconds::max()).result, "100.000000");
-  program_->submit(job());
+  EXPECT_EQ(program_->wait(program_->submit(export_task()).id, milliseconds::max()).result, "100.000000");
+  program_->submit(export_task());
   EXPECT_TRUE(support::eventually([&] { return started == 2; }));
   EXPECT_TRUE(program_->leave(milliseconds::max()));
 }
