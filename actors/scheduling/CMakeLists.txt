@@ -17,6 +17,7 @@ overwatch_library(actors_scheduling LOOPS
     rollbacks.cpp
     scheduler.cpp
     slot_demands.cpp
+    start_turns.cpp
     task_starts.cpp
     waiting_tasks.cpp
     attempts_edges.cpp

@@ -135,7 +135,7 @@ why_reply explain_slots(const task_record& record, const scheduler_view& by,
     busy += pool->work.busy;
   }
   auto key = ready_key_of(spec, state);
-  auto ahead = by.waiting.ready().ahead_of(spec, state, by.now, [&](const ready_key& other) {
+  auto ahead = by.waiting.ready().ahead_of(spec, state, [&](const ready_key& other) {
     return std::any_of(usable.begin(), usable.end(), [&](const auto* pool) { return fleet::may_run_on(other, *pool); });
   });
   reply.data["slots"] = std::to_string(slots);

@@ -36,6 +36,7 @@ struct ready_key {
   bool serial = false;      ///< see `shared_limit::is_serial`
   uint64_t constraints = 0; ///< see `constraint_class_of`
   uint64_t tenant = 0;      ///< a hash of its fairness key
+  uint64_t limits = 0;      ///< a hash of the names of its limits
 };
 
 inline bool operator<(const ready_key& x, const ready_key& y) {

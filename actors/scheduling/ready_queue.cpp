@@ -13,11 +13,6 @@ namespace overwatch {
 
 namespace {
 
-bool is_serial_task(const task_spec& spec) {
-  const auto limits = shared_limits_of(spec);
-  return std::any_of(limits.begin(), limits.end(), [](const shared_limit& x) { return x.is_serial(); });
-}
-
 auto place_of(const ready_queue::candidate& x) { return std::tie(x.rank, x.key.queued, x.key.id); }
 
 // A gate can be closed on some nodes only, so each required gate restricts the placement, as a label without a value.
@@ -34,6 +29,12 @@ std::shared_ptr<const task_placement> placement_with_gates(const task_spec& spec
 
 ready_key ready_key_of(const task_spec& spec, const task_state& state) {
   const auto& x = spec.resources;
+  auto is_serial = false;
+  uint64_t limits = 0;
+  for (const auto& limit : shared_limits_of(spec)) {
+    is_serial = is_serial || limit.is_serial();
+    limits += stable_hash{}.add(limit.reason).value();
+  }
   return {state.order,
           spec.id,
           state.queued_at.value_or(spec.created_at),
@@ -41,9 +42,10 @@ ready_key ready_key_of(const task_spec& spec, const task_state& state) {
           placement_with_gates(spec),
           spec.subsystem,
           state.lost_in_a_row,
-          is_serial_task(spec),
+          is_serial,
           constraint_class_of(spec),
-          stable_hash{}.add(spec.fairness_key).value()};
+          stable_hash{}.add(spec.fairness_key).value(),
+          limits};
 }
 
 bool allows(const task_placement& x, const std::string& node, const std::map<std::string, std::string>& labels) {
@@ -134,38 +136,53 @@ void ready_queue::pop(const std::string& task_type, const candidate& x) {
   change_range(task_type, {x.importance, x.resources}, [&](ready_range& range) { range.erase(x.key); });
 }
 
-// Of one priority, the task whose turn it is. Of two priorities that have risen to the same rank, the one that waits
-// longer.
-std::optional<ready_queue::candidate> ready_queue::best(const std::string& task_type, timestamp now,
-                                                        const fits& has_room, uint64_t round) const {
+void ready_queue::find_contenders(const std::string& task_type, timestamp now, const fits& has_room, uint64_t round,
+                                  std::vector<candidate>& to) const {
   const auto& all = ranges_of(task_type);
+  const auto type_hash = stable_hash{}.add(task_type).value();
   active_.insert(task_type);
-  std::optional<candidate> result;
+  to.clear();
   for (auto range = all.begin(); range != all.end();) {
     const auto importance = range->first.first;
+    const auto higher = static_cast<ptrdiff_t>(to.size());
     ready_range::choice next;
-    auto resources = false;
     for (; range != all.end() && range->first.first == importance; ++range) {
       auto found = range->second.choose(has_room, round);
+      auto add = [&](const ready_key* x) {
+        to.push_back({importance, *x, rank(importance, x->queued, now), range->first.second, type_hash});
+      };
+      if (found.first)
+        add(found.first);
+      std::for_each(found.rivals.begin(), found.rivals.end(), add);
       if (found.first && (!next.first || *found.first < *next.first))
-        std::tie(next.first, resources) = std::pair{found.first, range->first.second};
+        next.first = found.first;
       if (found.unread && (!next.unread || *found.unread < *next.unread))
         next.unread = std::move(found.unread);
     }
     if (next.unread && (!next.first || *next.unread < *next.first)) {
-      if (!result)
+      to.erase(to.begin() + higher, to.end());
+      if (to.empty())
         break;
       continue;
     }
     if (!next.first)
       continue;
-    candidate own{importance, *next.first, rank(importance, next.first->queued, now), resources};
-    if (!result || place_of(own) < place_of(*result))
-      result = std::move(own);
-    if (importance == priority::critical || is_ranked_order(result->key.order))
+    auto has_later_rank = [own = next.first->order >> order_rank_shift](const candidate& x) {
+      return x.key.order >> order_rank_shift != own;
+    };
+    to.erase(std::remove_if(to.begin() + higher, to.end(), has_later_rank), to.end());
+    if (importance == priority::critical || is_ranked_order(next.first->order))
       break;
   }
-  return result;
+}
+
+std::optional<ready_queue::candidate> ready_queue::best(const std::string& task_type, timestamp now,
+                                                        const fits& has_room, uint64_t round) const {
+  std::vector<candidate> all;
+  find_contenders(task_type, now, has_room, round, all);
+  const auto first =
+    std::min_element(all.begin(), all.end(), [](const auto& x, const auto& y) { return place_of(x) < place_of(y); });
+  return first != all.end() ? std::optional{*first} : std::nullopt;
 }
 
 std::optional<ready_queue::candidate> ready_queue::first_with_demand(const std::string& task_type, timestamp now,
@@ -241,15 +258,14 @@ void ready_queue::page_failed(const ready_request& request) {
 
 // -- counting --------------------------------------------------------------------
 
-uint64_t ready_queue::ahead_of(const task_spec& spec, const task_state& state, timestamp now,
-                               const fits& shares) const {
+uint64_t ready_queue::ahead_of(const task_spec& spec, const task_state& state, const fits& shares) const {
   auto own_key = ready_key_of(spec, state);
-  auto own = rank(spec.importance, own_key.queued, now);
   uint64_t count = 0;
   auto is_before = [&](priority importance, const ready_key& key) {
-    if (importance == spec.importance)
-      return key < own_key;
-    return std::pair{rank(importance, key.queued, now), key.queued} < std::pair{own, own_key.queued};
+    if (importance != spec.importance)
+      return importance < spec.importance;
+    return key.constraints == own_key.constraints ? key < own_key
+                                                  : std::tie(key.queued, key.id) < std::tie(own_key.queued, own_key.id);
   };
   for (const auto& [which, range] : ranges_of(spec.task_type)) {
     std::set<uint64_t> rivals;

@@ -23,9 +23,9 @@ bool allows(const task_placement& x, const std::string& node, const std::map<std
 /// One number for each priority.
 using priority_counts = std::array<uint32_t, priority_names.size()>;
 
-/// Which queued task of a type runs next: `critical` strictly first; below it, a task that waits rises by
-/// one priority per `ageing_step` (0: never), up to `high`, and of two equal ones the older goes first. Within one
-/// priority the order counts, which lets flows take turns (see `flow_table.hpp`).
+/// Which queued tasks of a type may run next. Below `critical`, a task that waits rises by one priority per
+/// `ageing_step` (0: never), up to `high`. Within a priority and class the order counts, which lets tenants take turns
+/// (see `turn_table.hpp`). `start_turns` chooses between priorities and classes.
 ///
 /// Only the first task of each constraint class is examined (see `ready_range`), so tasks that fit no free worker hold
 /// up no others, however many they are.
@@ -41,6 +41,7 @@ public:
     ready_key key;
     double rank = 0; ///< smaller runs first
     bool resources = false;
+    uint64_t task_type = 0; ///< a hash
   };
 
   /// True when there is room for this task now.
@@ -54,8 +55,12 @@ public:
   void insert(const task_spec& spec, const task_state& state, uint64_t index);
   void erase(const task_spec& spec, uint64_t order);
 
-  /// The task of this type that should run next. Nothing while a page may bring one that goes before it. Call it only
-  /// while a worker of the type has a free slot. For `round`, see `ready_range::choose`.
+  /// Replaces `to` by the first tasks of this type's priorities and classes. None while a page may bring one that goes
+  /// before them. Call it only while a worker of the type has a free slot. For `round`, see `ready_range::choose`.
+  void find_contenders(const std::string& task_type, timestamp now, const fits& has_room, uint64_t round,
+                       std::vector<candidate>& to) const;
+
+  /// The contender that has risen highest, and of those the oldest.
   std::optional<candidate> best(const std::string& task_type, timestamp now, const fits& has_room,
                                 uint64_t round = 0) const;
 
@@ -97,8 +102,8 @@ public:
   void expect(const std::string& task_type);
 
   /// How many tasks of this type would run before this one where it may run, which is what `shares` is asked for;
-  /// counts only what is in memory.
-  uint64_t ahead_of(const task_spec& spec, const task_state& state, timestamp now, const fits& shares) const;
+  /// counts only what is in memory, and not the share of aged tasks.
+  uint64_t ahead_of(const task_spec& spec, const task_state& state, const fits& shares) const;
 
   /// How many tasks of this type could start if slots were free, by the priority to which they have risen: at most
   /// `limit` of each.

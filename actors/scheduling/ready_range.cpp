@@ -3,6 +3,7 @@
 #include "actors/seams/invariant.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace overwatch {
@@ -68,9 +69,11 @@ void ready_range::insert(const ready_key& key, uint64_t log_index) {
   auto drop = [this](const ready_key& x) {
     shared_.caught_up = false;
     unindex(x);
+    hides_class_ |= classes_.count(x.constraints) == 0;
   };
   shared_.tasks.insert(
     key, log_index, [this](const ready_key& x) { index(x); }, drop);
+  hides_class_ |= shared_.tasks.incomplete() && classes_.count(key.constraints) == 0;
 }
 
 void ready_range::erase(const ready_key& key) {
@@ -120,7 +123,24 @@ ready_range::choice ready_range::choose(const fits& has_room, uint64_t round) co
       result.unread = std::move(unread);
     }
   }
+  if (result.first)
+    add_rivals(result, has_room);
   return result;
+}
+
+// Positions of different classes say little about whose turn it is. A later task of the same tenant cannot be next.
+void ready_range::add_rivals(choice& to, const fits& has_room) const {
+  const auto& first = *to.first;
+  auto examine = [&](const ready_key& x) {
+    if ((x.tenant != first.tenant || std::tie(x.queued, x.id) < std::tie(first.queued, first.id)) && has_room(x))
+      to.rivals.push_back(&x);
+  };
+  auto head = heads_.upper_bound(&first);
+  for (size_t i = 0; i < max_rivals && head != heads_.end(); ++i, ++head)
+    examine(**head);
+  for (const auto& [constraints, own] : own_)
+    if (!own.tasks.empty() && first < own.tasks.front())
+      examine(own.tasks.front());
 }
 
 void ready_range::for_each_head(const std::function<void(const ready_key&, size_t)>& each) const {
@@ -162,7 +182,7 @@ size_t ready_range::size() const {
 
 // -- pages ---------------------------------------------------------------------
 
-void ready_range::make_room() {
+void ready_range::split_large_classes() {
   const auto least = std::clamp<size_t>(limit_ / 2, 2, least_own_window);
   std::map<uint64_t, ready_key> large;
   for (const auto* key : heads_)
@@ -174,14 +194,16 @@ void ready_range::make_room() {
     sample.losses = 0;
     own_.emplace(constraints, lane{std::move(tasks), false, std::move(sample)});
   }
-  reindex();
-  if (is_crowded())
-    shared_.tasks.set_limit(2 * std::max(shared_.tasks.limit(), shared_.tasks.size()));
+  if (!large.empty())
+    reindex();
 }
 
 void ready_range::want_pages(ready_request request, std::vector<ready_request>& to) {
-  if (std::exchange(is_stuck_, false) && is_crowded())
-    make_room();
+  const auto is_stuck = std::exchange(is_stuck_, false);
+  if ((std::exchange(hides_class_, false) || is_stuck) && is_crowded())
+    split_large_classes();
+  if (is_stuck && is_crowded())
+    shared_.tasks.set_limit(2 * std::max(shared_.tasks.limit(), shared_.tasks.size()));
   auto add = [&](const window<ready_key>& tasks) -> ready_classes& {
     auto& x = to.emplace_back(request);
     if (const auto& start = tasks.page_start())

@@ -16,6 +16,7 @@ namespace overwatch {
 ///
 /// All classes begin in one shared window. When that is full and none of its tasks fits a free worker, its large
 /// classes get windows of their own, and it reads on past them. If there are only small classes, it grows instead.
+/// Large classes also move out when they hide another one, because each class counts its own turns (see `turn_table`).
 ///
 /// Invariant: each class is in exactly one window, which shows the class's first tasks without a gap.
 class ready_range {
@@ -33,9 +34,13 @@ public:
   void erase(const ready_key& key);
 
   struct choice {
-    const ready_key* first = nullptr;  ///< the first task that fits; valid until the range changes
-    std::optional<ready_key> unread{}; ///< tasks after this position may fit too, but a page has yet to bring them
+    const ready_key* first = nullptr;       ///< the first task that fits; valid until the range changes
+    std::optional<ready_key> unread{};      ///< tasks after this position may fit too, but a page has yet to bring them
+    std::vector<const ready_key*> rivals{}; ///< first tasks of other classes that fit, and may have the next turn
   };
+
+  /// The classes of the shared window that `choose` examines for rivals.
+  static constexpr size_t max_rivals = 32;
 
   /// Call it only while a worker of the type has a free slot: finding nothing makes the range look further.
   /// Calls with the same `round` other than 0 skip the classes that did not fit before. Within a round, no task may be
@@ -84,7 +89,8 @@ private:
   void index(const ready_key& key);
   void unindex(const ready_key& key);
   void reindex();
-  void make_room();
+  void add_rivals(choice& to, const fits& has_room) const;
+  void split_large_classes();
   void drop_if_idle(std::map<uint64_t, lane>::iterator own);
 
   size_t limit_;
@@ -93,6 +99,7 @@ private:
   std::set<const ready_key*, by_position> heads_;    // their first tasks
   std::map<uint64_t, lane> own_;                     // by class
   mutable bool is_stuck_ = false;                    // `choose` found nothing in the crowded shared window
+  bool hides_class_ = false;                         // a class has tasks only behind the shared window
 
   struct round_progress {
     uint64_t round = 0;

@@ -458,6 +458,8 @@ void scheduler_state::settle_commands(const applied_entry& entry) {
   auto first_start = lead_->entries.answer_clients(entry);
   for (size_t i = 0; i < entry.results.size(); ++i) {
     const auto& result = entry.results[i];
+    if (i >= first_start)
+      lead_->starts.settle(result.id, !result.error);
     if (!result.error)
       continue;
     if (i < first_start)

@@ -5,6 +5,7 @@
 #include "messages/task_rank.hpp"
 
 #include <algorithm>
+#include <array>
 #include <tuple>
 #include <utility>
 
@@ -15,11 +16,11 @@ namespace {
 /// Of a small pool, too, a few tasks more than it has slots are said to wait: it may get more slots at any time.
 constexpr uint32_t least_said = 16;
 
-// Of several starts that need the same name, the first in the entry gets it.
+// Of several starts that need the same name, the first in the entry gets it. `starts` have one priority.
 void sort_by_arrival(const std::vector<std::pair<size_t, ready_queue::candidate>>& starts, command_batch& entry) {
   auto sorted = starts;
   auto arrival = [](const ready_queue::candidate& x) {
-    return std::tuple{x.rank, x.key.order >> order_rank_shift, x.key.queued, x.key.id};
+    return std::tuple{x.key.order >> order_rank_shift, x.key.queued, x.key.id};
   };
   std::sort(sorted.begin(), sorted.end(),
             [&](const auto& x, const auto& y) { return arrival(x.second) < arrival(y.second); });
@@ -50,52 +51,46 @@ void task_starts::add_to(command_batch& entry, size_t limit, timestamp now, stan
   start_submitted(entry, submits, now, still);
 }
 
-std::optional<ready_queue::candidate> task_starts::next_of(const std::string& task_type, timestamp now) {
+void task_starts::find_next(const std::string& task_type, timestamp now, std::vector<ready_queue::candidate>& to) {
+  to.clear();
   const auto ahead = awaiting_slots_.count(task_type) == 0;
   const auto& pools = nodes_.pools_of(task_type);
   auto is_open = [&](const fleet::pool* x) { return nodes_.is_open(*x, ahead); };
   if (std::none_of(pools.begin(), pools.end(), is_open))
-    return std::nullopt;
+    return;
   const ready_queue::fits has_room = [&](const ready_key& task) {
     if (!running_.is_suspect(task.losses))
       return nodes_.free_pool(task_type, task, ahead) != nullptr;
     auto suspect = task;
     return place(task_type, suspect, now) != nullptr || (ahead && nodes_.free_pool(task_type, task, true) != nullptr);
   };
-  return ready_.best(task_type, now, has_room, round_);
+  ready_.find_contenders(task_type, now, has_room, round_, to);
 }
 
-bool task_starts::goes_before(const ready_queue::candidate& x, const ready_queue::candidate& y) const {
-  auto last_turn = [this](const ready_key& key) {
-    auto i = last_turns_.find(key.tenant);
-    return i != last_turns_.end() ? i->second : 0;
-  };
-  if (x.importance == y.importance && x.key.tenant != y.key.tenant && !(x.key.serial && y.key.serial))
-    if (auto own = last_turn(x.key), other = last_turn(y.key); own != other)
-      return own < other;
-  return std::tie(x.rank, x.key.queued, x.key.id) < std::tie(y.rank, y.key.queued, y.key.id);
-}
-
-void task_starts::count_turn(uint64_t tenant) {
-  constexpr size_t max_tenants = 100'000;
-  if (last_turns_.size() >= max_tenants)
-    last_turns_.clear();
-  last_turns_[tenant] = ++turns_;
-}
-
-// A start only takes capacity, so a type without a candidate stays so, and another type's candidate is checked again
-// only when it is chosen.
+// A start only takes capacity, so a type without a candidate stays so, and another type's candidates are checked again
+// only when one of them is chosen.
 void task_starts::start_queued(const std::vector<std::string>& types, command_batch& entry, size_t limit,
                                timestamp now) {
-  std::vector<contender> all;
-  for (const auto& task_type : types)
-    if (auto next = next_of(task_type, now))
-      all.push_back({task_type, std::move(*next)});
-  std::vector<std::pair<size_t, ready_queue::candidate>> serial; // with the positions of their commands
-  while (entry.commands.size() < limit && !all.empty()) {
-    auto chosen = std::min_element(all.begin(), all.end(),
-                                   [this](const auto& x, const auto& y) { return goes_before(x.next, y.next); });
-    auto& [task_type, best] = *chosen;
+  std::vector<std::vector<ready_queue::candidate>> next(types.size());
+  for (size_t i = 0; i < types.size(); ++i)
+    find_next(types[i], now, next[i]);
+  // By priority, with the positions of their commands.
+  std::array<std::vector<std::pair<size_t, ready_queue::candidate>>, priority_names.size()> serial;
+  start_turns::contenders all;
+  std::vector<size_t> type_of; // of each contender
+  while (entry.commands.size() < limit) {
+    all.clear();
+    type_of.clear();
+    for (size_t i = 0; i < next.size(); ++i)
+      for (const auto& x : next[i]) {
+        all.push_back(&x);
+        type_of.push_back(i);
+      }
+    if (all.empty())
+      break;
+    const auto chosen = turns_.choose(all);
+    const auto& task_type = types[type_of[chosen]];
+    auto best = *all[chosen];
     auto* pool = place(task_type, best.key, now);
     if (!pool && !best.key.demand.needs_free_slot && !running_.is_suspect(best.key.losses) &&
         awaiting_slots_.count(task_type) == 0)
@@ -105,21 +100,21 @@ void task_starts::start_queued(const std::vector<std::string>& types, command_ba
       if (!running_.starts(best.key.id)) { // else its submit came twice, and it was read from the store since
         suspects_.erase(best.key.id);
         if (best.key.serial)
-          serial.emplace_back(entry.commands.size(), best);
-        if (all.size() > 1)
-          count_turn(best.key.tenant);
+          serial[static_cast<size_t>(best.importance)].emplace_back(entry.commands.size(), best);
+        turns_.count(all, chosen);
         start(best.key, best.importance, *pool, entry);
       }
     }
-    auto next = next_of(task_type, now);
-    if (!pool && next && next->key.id == best.key.id) // it could only be prefetched, and must not be
-      next = awaiting_slots_.insert(task_type).second ? next_of(task_type, now) : std::nullopt;
-    if (next)
-      best = std::move(*next);
-    else
-      all.erase(chosen);
+    auto& own = next[type_of[chosen]];
+    find_next(task_type, now, own);
+    if (pool || std::none_of(own.begin(), own.end(), [&](const auto& x) { return x.key.id == best.key.id; }))
+      continue;
+    own.clear(); // it could only be prefetched, and must not be
+    if (awaiting_slots_.insert(task_type).second)
+      find_next(task_type, now, own);
   }
-  sort_by_arrival(serial, entry);
+  for (const auto& starts : serial)
+    sort_by_arrival(starts, entry);
 }
 
 // Also sets the isolation of a suspect.

@@ -1,13 +1,13 @@
 #pragma once
 
 #include "actors/scheduling/attempts.hpp"
+#include "actors/scheduling/start_turns.hpp"
 #include "actors/state/command.hpp"
 
 #include <chrono>
 #include <map>
 #include <set>
 #include <string>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -25,8 +25,6 @@ bool holds_up(standstill x, const std::string& task_type);
 /// node to itself after a while: nothing else that asks for resources starts there before it. A suspect (see
 /// `isolation`) waits at the front of its queue for an idle worker, and after the same time accepts a busy one.
 ///
-/// Between types, which compete for a node or a limit, tenants of one priority take turns too.
-///
 /// A task is prefetched only if no worker has a free slot for it. When the next task of a type needs a free slot, no
 /// other task of that type is prefetched, so that a slot becomes free.
 class task_starts {
@@ -39,6 +37,9 @@ public:
   /// submits. What starts has its slot from now on.
   void add_to(command_batch& entry, size_t limit, timestamp now, standstill still = standstill::none);
 
+  /// The state machine has applied or refused the task's start.
+  void settle(const task_id& id, bool started) { turns_.settle(id, started); }
+
   /// How many tasks could start on the pool, were there more slots.
   priority_counts waiting_for(const fleet::pool& x, timestamp now) const;
 
@@ -49,16 +50,8 @@ public:
   }
 
 private:
-  // The next task of a type.
-  struct contender {
-    std::string task_type;
-    ready_queue::candidate next;
-  };
-
-  std::optional<ready_queue::candidate> next_of(const std::string& task_type, timestamp now);
-  bool goes_before(const ready_queue::candidate& x, const ready_queue::candidate& y) const;
+  void find_next(const std::string& task_type, timestamp now, std::vector<ready_queue::candidate>& to);
   void start_queued(const std::vector<std::string>& types, command_batch& entry, size_t limit, timestamp now);
-  void count_turn(uint64_t tenant);
   void reserve(const std::vector<std::string>& types, timestamp now);
   fleet::pool* place(const std::string& task_type, ready_key& task, timestamp now);
   void start(const ready_key& task, priority importance, fleet::pool& pool, command_batch& entry);
@@ -71,8 +64,7 @@ private:
   std::map<std::string, std::pair<task_id, timestamp>> waiting_; // by task type
   std::map<task_id, timestamp> suspects_;                        // since when each has waited for an idle worker
   std::set<std::string> awaiting_slots_;                         // task types without prefetch in the current entry
-  std::unordered_map<uint64_t, uint64_t> last_turns_; // by `ready_key::tenant`; of starts while several types waited
-  uint64_t turns_ = 0;
+  start_turns turns_;
   uint64_t round_ = 0; // counts the calls of `add_to`; within one, capacity only shrinks
   bool has_reserved_ = false;
 };

@@ -26,6 +26,7 @@ overwatch_library(actors_state LOOPS
     partition_state_mirror.cpp
     partition_state_storage.cpp
     partition_state_workflows.cpp
+    replacement_table.cpp
     retry.cpp
     scope_set.cpp
     series_table.cpp
@@ -46,6 +47,7 @@ overwatch_library(actors_state LOOPS
     task_resumption.cpp
     task_retries.cpp
     task_table.cpp
+    turn_table.cpp
     type_health_table.cpp
     workflow_order.cpp
     workflow_table.cpp

@@ -1,5 +1,6 @@
 #include "actors/state/admission_control.hpp"
 
+#include "actors/state/constraint_class.hpp"
 #include "actors/state/keys.hpp"
 #include "actors/state/stored_gate.hpp"
 #include "actors/state/wait_reason.hpp"
@@ -14,6 +15,8 @@ namespace overwatch {
 namespace {
 
 bool has_scope(const task_spec& spec) { return !spec.snapshot.keys.empty() || !spec.snapshot.files.empty(); }
+
+bool is_in_ready_queue(const task_state& x) { return x.status == task_status::queued && x.waits_for.empty(); }
 
 } // namespace
 
@@ -35,7 +38,8 @@ void admission_control::enqueue(task_entry& x) {
   state.due.reset();
   if (state.order == 0) {
     const uint8_t rank = context_.format >= ordering_format ? x.spec->further.get(task_rank).value_or(0) : 0;
-    state.order = ranked_order(rank, flows_.next_place(*x.spec));
+    state.order =
+      ranked_order(rank, context_.format >= turns_format ? 1 : flows_.next_place(*x.spec)); // see `update_turn`
   }
   const auto resumes = state.queued_at.has_value();
   if (!resumes) {
@@ -54,7 +58,67 @@ void admission_control::join_limits(task_entry& x, bool resumes) {
   queues_.join(*x.spec, *x.state.queued_at - context_.clock().offset, resumes);
 }
 
+admission_control::standing admission_control::standing_of(const task_entry& x) {
+  if (x.state.order == 0)
+    return standing::unnumbered;
+  if (is_in_ready_queue(x.state))
+    return standing::ready;
+  return wait_reason::parks(x.state.waits_for) ? standing::parked : standing::away;
+}
+
+// A task that was away is an interrupted attempt or a replacement, and returns to its position.
+void admission_control::update_turn(task_entry& x, standing before) {
+  using entrance = turn_table::entrance;
+  auto& order = x.state.order;
+  if (context_.format < turns_format || order == 0)
+    return;
+  const auto& spec = *x.spec;
+  const auto old_place = place_in_order(order);
+  auto place = old_place;
+  if (!is_in_ready_queue(x.state)) {
+    if (before == standing::ready)
+      turns_.leave(spec, place, false);
+    else if (before == standing::unnumbered)
+      place = turns_.earliest_place(spec);
+  } else if (before == standing::unnumbered) {
+    place = turns_.enter(spec, entrance::direct, place);
+  } else if (before != standing::ready) {
+    const auto returns = before == standing::away || (queues_.has(spec) && queues_.keeps_position(spec));
+    place = turns_.enter(spec, returns ? entrance::returning : entrance::unblocked, place);
+  }
+  order = order - old_place + place;
+}
+
+void admission_control::change_queue(task_entry& x, const task_spec& old) {
+  if (context_.format >= turns_format && standing_of(x) == standing::ready)
+    turns_.leave(old, place_in_order(x.state.order), false);
+  x.state.order = 0;
+  if (x.state.status != task_status::queued)
+    return;
+  enqueue(x);
+  update_turn(x, standing::unnumbered);
+}
+
+task_state admission_control::bequeath(const task_entry& x, const task_spec& next) {
+  task_state result;
+  if (!x.state.queued_at)
+    return result;
+  const auto& old = *x.spec;
+  const auto has_same_queue = old.task_type == next.task_type && old.importance == next.importance &&
+                              old.fairness_key == next.fairness_key &&
+                              old.further.get(task_rank) == next.further.get(task_rank);
+  result.queued_at = x.state.queued_at;
+  if (has_same_queue && constraint_class_of(old) == constraint_class_of(next))
+    result.order = x.state.order;
+  if (has_ordered_name(next))
+    queues_.join(next, *result.queued_at - context_.clock().offset, false,
+                 has_same_queue && queues_.has(old) ? &old : nullptr);
+  return result;
+}
+
 void admission_control::leave_queue(task_entry& x) {
+  if (context_.format >= turns_format && standing_of(x) == standing::ready)
+    turns_.leave(*x.spec, place_in_order(x.state.order), false);
   set_waits(x, {});
   if (queues_.has(*x.spec))
     queues_.leave(*x.spec, false);
@@ -63,12 +127,14 @@ void admission_control::leave_queue(task_entry& x) {
 }
 
 change_kind admission_control::admit(task_entry& x, applied_entry& out) {
+  const auto before = standing_of(x);
   if (auto reason = has_limit_queues() ? blocked_outside_limits(x) : blocked_by(x); !reason.empty()) {
     park(x, std::move(reason), out);
     return change_kind::parked;
   }
   enqueue(x);
   set_waits(x, queues_.has(*x.spec) ? queues_.assign(*x.spec) : std::string{});
+  update_turn(x, before);
   return x.state.waits_for.empty() ? change_kind::queued : change_kind::parked;
 }
 
@@ -129,6 +195,7 @@ void admission_control::report_rate_wait(const task_entry& x, const std::string&
 }
 
 void admission_control::park(task_entry& x, std::string reason, applied_entry& out) {
+  const auto before = standing_of(x);
   if (wait_reason::is(reason, wait_reason::gate)) {
     tasks_.set_status(x, task_status::pending);
     x.state.due.reset();
@@ -140,6 +207,7 @@ void admission_control::park(task_entry& x, std::string reason, applied_entry& o
   else
     report_rate_wait(x, reason, out);
   set_waits(x, std::move(reason));
+  update_turn(x, before);
 }
 
 void admission_control::park_queued(task_entry& x, std::string reason, applied_entry& out) {
@@ -202,6 +270,10 @@ std::string admission_control::parked_in_front(const task_entry& x) {
 
 void admission_control::start(const task_entry& x) {
   const auto& spec = *x.spec;
+  if (context_.format >= reservation_format && queues_.has(spec))
+    queues_.reserve_for_overtaken(spec);
+  if (context_.format >= turns_format && standing_of(x) == standing::ready)
+    turns_.leave(spec, place_in_order(x.state.order), true);
   usage_.start(spec);
   if (has_scope(spec))
     scopes_.hold(scopes_of(spec.snapshot));
@@ -271,7 +343,10 @@ void admission_control::wake_limits(const task_spec& spec) {
 
 void admission_control::change_limit(const change_limit_request& x) {
   usage_.change(x);
-  queues_.wake(reason_of_limit(x.kind, x.key));
+  const auto reason = reason_of_limit(x.kind, x.key);
+  queues_.wake(reason);
+  if (context_.format >= turns_format && (x.hold || x.paused.value_or(false)))
+    queues_.recheck_offered(reason); // in the ready queue, their positions would grow old
 }
 
 void admission_control::readmit(const task_id& id, applied_entry& out) {

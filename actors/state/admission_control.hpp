@@ -6,6 +6,7 @@
 #include "actors/state/parked_order.hpp"
 #include "actors/state/scope_set.hpp"
 #include "actors/state/task_table.hpp"
+#include "actors/state/turn_table.hpp"
 #include "messages/gate.hpp"
 
 namespace overwatch {
@@ -34,7 +35,14 @@ public:
   /// After a change of priority or times. The caller calls `recheck`, too.
   void change_rank(task_entry& x, priority old_importance, uint64_t old_rank);
 
+  /// After a change of priority: the task goes to the back of its new queue.
+  void change_queue(task_entry& x, const task_spec& old);
+
+  /// The task is about to be replaced by `next`. Returns the initial state of that one, with the task's position.
+  task_state bequeath(const task_entry& x, const task_spec& next);
+
   /// The task stops being queued without a start: it ends, or waits for a later time. This costs its tenant no turn.
+  /// Call it before the status changes.
   void leave_queue(task_entry& x);
 
   /// True if `limit_queues` decides when the parked task continues.
@@ -81,6 +89,11 @@ public:
   void flushed(uint64_t number) { parked_order_.flushed(number); }
 
 private:
+  // Where a task was before it is queued or parked.
+  enum class standing : uint8_t { unnumbered, ready, parked, away };
+
+  static standing standing_of(const task_entry& x);
+  void update_turn(task_entry& x, standing before);
   void park(task_entry& x, std::string reason, applied_entry& out);
   std::string parked_in_front(const task_entry& x);
   std::string blocked_outside_limits(const task_entry& x);
@@ -93,6 +106,7 @@ private:
   partition_context& context_;
   task_table& tasks_;
   flow_table flows_{context_};
+  turn_table turns_{context_, flows_};
   limit_usage usage_{context_};
   parked_counts parked_{context_.base, context_.partition, tasks_.outlines().begins_anew()};
   parked_order parked_order_{context_.base, context_.partition};

@@ -109,6 +109,13 @@ task_entry* dependency_graph::child_waiting_for(const task_id& parent, const tas
   return std::find(parents.begin(), parents.end(), parent) == parents.end() ? nullptr : x;
 }
 
+void dependency_graph::replace_parent(task_entry& child, const task_id& parent, const task_id& next) {
+  count_child(*child.spec, false);
+  auto& parents = tasks_.edit_spec(child).depends_on;
+  std::replace(parents.begin(), parents.end(), parent, next);
+  count_child(*child.spec, true);
+}
+
 void dependency_graph::keep_result(const task_id& child, const parent_result& parent) {
   remote_results_.put(row_name(child) + row_name(parent.id), parent);
   context_.dirty_bytes += parent.result ? parent.result->size() : 0;

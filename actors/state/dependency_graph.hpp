@@ -45,6 +45,11 @@ public:
   /// Removes the edges of a task that has ended. Returns its watchers, sorted.
   std::vector<task_id> take_children(const task_id& parent);
 
+  bool has_watchers(const task_id& id) const { return children_.count(id) > 0; }
+
+  /// Makes the child name, and keep from deletion, the task that has continued its parent.
+  void replace_parent(task_entry& child, const task_id& parent, const task_id& next);
+
   /// Null if the child does not wait for this parent: it has ended, or is a new task with the id of a removed one.
   task_entry* child_waiting_for(const task_id& parent, const task_id& child);
 

@@ -14,6 +14,20 @@ constexpr size_t max_unused_ranges = 4'096;  // of one flow
 
 } // namespace
 
+void give_back_place(uint64_t place, uint64_t& last, unused_places& unused) {
+  if (place > last)
+    return;
+  auto first = place;
+  if (auto below = unused.extract(place - 1))
+    first = below.mapped();
+  if (auto above = unused.upper_bound(place); above != unused.end() && above->second == place + 1)
+    above->second = first;
+  else if (place == last)
+    last = first - 1;
+  else if (unused.size() < max_unused_ranges)
+    unused.emplace(place, first);
+}
+
 flow_table::flow_table(const partition_context& context) : context_{context} {
   auto first = keys::prefix(context_.partition, 'n');
   for (auto i = context_.base.scan(key_space::state, first, keys::after_prefix(first)); i->valid(); i->next()) {
@@ -68,18 +82,15 @@ void flow_table::give_back(const task_spec& spec, uint64_t place) {
   auto i = flow.newest.find(spec.fairness_key);
   if (i == flow.newest.end() || place <= flow.virtual_time || place > i->second.place)
     return;
-  auto& [last_assigned, dirty, unused] = i->second;
-  auto first = place;
-  if (auto below = unused.extract(place - 1))
-    first = below.mapped();
-  if (auto above = unused.upper_bound(place); above != unused.end() && above->second == place + 1)
-    above->second = first;
-  else if (place == last_assigned)
-    last_assigned = first - 1;
-  else if (unused.size() < max_unused_ranges)
-    unused.emplace(place, first);
-  if (!std::exchange(dirty, true))
+  give_back_place(place, i->second.place, i->second.unused);
+  if (!std::exchange(i->second.dirty, true))
     flow.dirty.push_back(spec.fairness_key);
+}
+
+uint64_t flow_table::last_place(const task_spec& spec) {
+  const auto& flow = flow_of(spec);
+  const auto i = flow.newest.find(spec.fairness_key);
+  return i != flow.newest.end() && i->second.place > flow.virtual_time ? i->second.place : 0;
 }
 
 bool flow_table::is_idle(std::string_view key, std::string_view value) const {

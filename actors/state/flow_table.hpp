@@ -9,8 +9,16 @@
 
 namespace overwatch {
 
+/// Ranges of positions that were given back: the last of each, and its first.
+using unused_places = std::map<uint64_t, uint64_t>;
+
+/// Frees a position of a sequence that ends at `last`. Once all positions behind it are free, `last` falls below it.
+void give_back_place(uint64_t place, uint64_t& last, unused_places& unused);
+
 /// Positions in the ready queues, by start-time fair queueing (Goyal, Vin and Cheng, 1996) with tasks of equal size. A
 /// flow is the tasks of one type, priority and fairness key. Flows take turns, and an idle flow earns no credit.
+///
+/// Since `turns_format`, `turn_table` numbers new tasks, and this table follows the starts.
 class flow_table {
 public:
   explicit flow_table(const partition_context& context);
@@ -22,6 +30,11 @@ public:
   /// A task leaves the queue without a start. Once none is behind it in its flow, the next task takes its position.
   void give_back(const task_spec& spec, uint64_t place);
 
+  uint64_t latest_start(const task_spec& spec) { return flow_of(spec).virtual_time; }
+
+  /// The last position of the task's flow; 0 if the starts have reached it.
+  uint64_t last_place(const task_spec& spec);
+
   /// True if this stored key belongs to a flow without queued tasks, which a flush may remove at any time.
   bool is_idle(std::string_view key, std::string_view value) const;
 
@@ -31,7 +44,7 @@ private:
   struct flow_place {
     uint64_t place = 0; // the last one assigned
     bool dirty = false;
-    std::map<uint64_t, uint64_t> unused; // ranges of positions below `place` that were given back: last, first
+    unused_places unused;
   };
   struct flow_clock {
     uint64_t virtual_time = 0;                          // the greatest position that has started

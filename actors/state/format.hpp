@@ -42,6 +42,9 @@ inline constexpr uint32_t held_format = 12;         ///< a task whose attempts a
 inline constexpr uint32_t delivery_format = 12;     ///< alerts record what each receiver has accepted
 inline constexpr uint32_t runs_format = 12;         ///< heartbeats track their runs durably
 inline constexpr uint32_t fleet_format = 12;        ///< servers have records; a start checks that its run is wanted
+inline constexpr uint32_t turns_format = 13;        ///< only ready tasks take turns; interruptions cost no position
+inline constexpr uint32_t reservation_format = 13;  ///< a task that is overtaken under a limit reserves it
+inline constexpr uint32_t replacement_format = 13;  ///< a replacement continues the task that it replaces
 inline constexpr uint32_t newest_format = 13;
 
 inline constexpr std::string_view format_setting = "format";

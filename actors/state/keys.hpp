@@ -46,6 +46,12 @@
 /// | state | partition `W` `p` id | limit_place | limit_queues | the same |
 /// | state | partition `W` `i` reason group turn since id | - (parked) | limit_queues | the same |
 /// | state | partition `W` `s` id | the task that waits for its unique key | unique_succession | the same |
+/// | state | partition `W` `C` type NUL priority class | class_turns | turn_table | the same |
+/// | state | partition `W` `T` type NUL priority class fairness key | tenant_turns | turn_table | the same |
+/// | state | partition `W` `N` type NUL priority fairness key | tenant_classes | turn_table | the same |
+/// | state | partition `U` `c` id | replacement_chain | replacement_table | the same |
+/// | state | partition `U` `a` id | the next replaced task that has watchers | replacement_table | the same |
+/// | state | partition `U` `v` unique key | newest_version | key_versions | the same |
 /// | state | partition `n` type NUL priority fairness key | place given last | flow_table | the same at start |
 /// | state | partition `v` workflow id | workflow | workflow_table | the same |
 /// | state | partition `y` workflow id | - (unfinished) | workflow_table | the same at start |
@@ -86,6 +92,9 @@ enum class limit_table : char {
   parked = 'i',
   overrides = 'o',
   successors = 's',
+  class_turns = 'C',
+  tenant_turns = 'T',
+  tenant_classes = 'N',
 };
 
 void append_u16(std::string& key, uint16_t x);

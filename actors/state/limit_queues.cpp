@@ -38,13 +38,15 @@ size_t offered_before(const limit_group& group, const limit_turn& turn) {
                              group.offered.begin());
 }
 
+bool has_numbers_of(const limit_group& x, const limit_group& y) { return x.limit == y.limit && x.per == y.per; }
+
 } // namespace
 
 // -- groups --------------------------------------------------------------------
 
 limit_queues::seats limit_queues::seats_of(const task_spec& spec, const limit_place& place) const {
   seats result{shared_limits_of(spec), {}};
-  invariant(result.limits.size() == place.turns.size(), "a task has one turn for each of its limits");
+  invariant(result.limits.size() <= place.turns.size(), "a task has one turn for each of its limits");
   stable_hash common;
   common.add(spec.task_type).add(static_cast<uint64_t>(place.importance)).add(constraint_class_of(spec));
   uint64_t line = 0; // a sum, because the order in which a task names its limits has no meaning
@@ -55,7 +57,9 @@ limit_queues::seats limit_queues::seats_of(const task_spec& spec, const limit_pl
     line += group.add(x.reason).add(x.reason).value();
   }
   if (result.limits.size() > 1) {
-    const auto earliest = *std::min_element(place.turns.begin(), place.turns.end());
+    const auto earliest = place.turns.size() > result.limits.size()
+                            ? place.turns.back()
+                            : *std::min_element(place.turns.begin(), place.turns.end());
     result.all.push_back(
       {wait_reason::make(line_reason, std::to_string(line)), common.value(), {earliest, place.since, spec.id}});
   }
@@ -93,7 +97,48 @@ std::string limit_queues::key_of(const seat& x) const {
 limit_usage::capacity limit_queues::capacity_of(const std::string& reason, const limit_group& group) {
   if (is_line(reason))
     return {1};
-  return older_.has(reason) ? limit_usage::capacity{} : usage_.capacity_of({reason, group.limit, group.per});
+  if (older_.has(reason) || yields_to_reservation(reason, group))
+    return {};
+  return usage_.capacity_of({reason, group.limit, group.per});
+}
+
+bool limit_queues::yields_to_reservation(const std::string& reason, const limit_group& group) {
+  const auto* queue = queues_.find(reason);
+  if (!queue || !queue->reserved_by)
+    return false;
+  const auto* owner = find_group(reason, *queue->reserved_by);
+  invariant(owner != nullptr && owner->first && owner->offered.empty(), "a key is reserved for a parked task");
+  return !has_numbers_of(group, *owner) &&
+         (group.importance != priority::critical || owner->importance == priority::critical);
+}
+
+void limit_queues::reserve_for_overtaken(const task_spec& spec) {
+  const auto own = seats_of(spec, *places_.find(row_name(spec.id)));
+  for (size_t i = 0; i < own.limits.size(); ++i) {
+    const auto& x = own.all[i];
+    auto& queue = queues_.edit(x.reason);
+    if (queue.reserved_by)
+      continue;
+    const auto& passing = edit_group(x);
+    const limit_group* oldest = nullptr;
+    for (const auto& [hash, group] : queue.groups) {
+      if (!group.first || !group.offered.empty() || has_numbers_of(group, passing) ||
+          (oldest && oldest->first->since <= group.first->since))
+        continue;
+      const auto is_overtaken = group.first->since < x.turn.since || group.importance < passing.importance;
+      if (is_overtaken && capacity_of(x.reason, group).free == 0) {
+        oldest = &group;
+        queue.reserved_by = hash;
+      }
+    }
+  }
+}
+
+void limit_queues::end_reservation(const seat& x) {
+  if (auto& queue = table_of(x.reason).edit(x.reason); queue.reserved_by == x.group) {
+    queue.reserved_by.reset();
+    wake(x.reason);
+  }
 }
 
 bool limit_queues::admits(const std::string& reason, const limit_group& group, const limit_turn& turn) {
@@ -101,6 +146,7 @@ bool limit_queues::admits(const std::string& reason, const limit_group& group, c
 }
 
 void limit_queues::offer(const seat& x) {
+  end_reservation(x);
   auto& group = edit_group(x);
   group.offered.insert(group.offered.begin() + static_cast<ptrdiff_t>(offered_before(group, x.turn)), x.turn);
   // The ready queue goes by tenants' turns, so it must not have a younger task of a serial limit as well.
@@ -135,6 +181,7 @@ void limit_queues::unpark(const seat& x) {
   (settling_ ? timed_ : woken_).insert(x.reason);
   if (group.first->id != x.turn.id)
     return;
+  end_reservation(x);
   const auto prefix = keys::limits(context_.partition, keys::limit_table::parked) + group_name(x.reason, x.group);
   const auto next = parked_.first_in(key + '\0', keys::after_prefix(prefix));
   group.first = next ? std::optional{turn_in_key(*next)} : std::nullopt;
@@ -146,23 +193,28 @@ bool limit_queues::has(const task_spec& spec) {
   return context_.format >= queue_format && has_ordered_name(spec) && places_.find(row_name(spec.id)) != nullptr;
 }
 
-void limit_queues::join(const task_spec& spec, timestamp since, bool resumes) {
+void limit_queues::join(const task_spec& spec, timestamp since, bool resumes, const task_spec* replaced) {
   const auto rank = spec.further.get(task_rank).value_or(0);
   limit_place place{limit_stage::elsewhere, 0, spec.importance, since, {}};
   place.turns.resize(shared_limits_of(spec).size(), ranked_order(rank, 0));
   const auto own = seats_of(spec, place);
+  const auto inherited = replaced ? seats_of(*replaced, *places_.find(row_name(replaced->id))) : seats{};
   for (size_t i = 0; i < own.all.size(); ++i) {
     const auto& x = own.all[i];
     auto& group = table_of(x.reason).edit(x.reason).groups[x.group];
     const auto limit = i < own.limits.size() ? own.limits[i] : shared_limit{};
     if (group.tasks++ == 0)
       std::tie(group.importance, group.limit, group.per) = std::tie(spec.importance, limit.limit, limit.per);
-    if (limit.is_serial() || resumes)
+    const auto same = std::find_if(inherited.all.begin(), inherited.all.end(),
+                                   [&](const seat& y) { return y.reason == x.reason && y.group == x.group; });
+    const auto inherits = same != inherited.all.end();
+    if (limit.is_serial() || resumes || (inherits && place_in_order(same->turn.turn) == 0))
       continue;
     auto& tenant = tenants_.edit(group_name(x.reason, x.group) + spec.fairness_key);
     ++tenant.tasks;
-    tenant.last_turn = std::max(tenant.last_turn, group.virtual_time) + 1;
-    place.turns[i] = ranked_order(rank, tenant.last_turn);
+    if (!inherits)
+      tenant.last_turn = std::max(tenant.last_turn, group.virtual_time) + 1;
+    place.turns[i] = inherits ? same->turn.turn : ranked_order(rank, tenant.last_turn);
   }
   places_.put(row_name(spec.id), std::move(place));
 }
@@ -231,10 +283,32 @@ std::optional<size_t> limit_queues::find_blocker(const seats& x, std::string_vie
   return crowded;
 }
 
+// While one limit blocks a task, other tenants use up the turns of its other limits. It joins their next round, and
+// does not catch up. Its position in its line stays, or the tasks behind it would all come forward.
+void limit_queues::renew_turns(const seats& x, limit_place& place) {
+  for (size_t i = 0; i < x.limits.size(); ++i) {
+    const auto turn = place_in_order(place.turns[i]);
+    const auto current = find_group(x.all[i].reason, x.all[i].group)->virtual_time;
+    if (i == place.blocker || turn == 0 || turn >= current)
+      continue;
+    place.turns.resize(x.all.size(), x.line()->turn.turn);
+    place.turns[i] += current + 1 - turn;
+  }
+}
+
 std::string limit_queues::assign(const task_spec& spec, std::string_view refused_by) {
   auto& place = places_.edit(row_name(spec.id));
-  const auto own = seats_of(spec, place);
+  auto own = seats_of(spec, place);
+  const auto was_blocked = place.at == limit_stage::parked || place.at == limit_stage::behind;
+  if (!was_blocked && context_.format >= turns_format)
+    place.was_refused = !refused_by.empty();
+  if (place.at == limit_stage::behind && context_.format >= turns_format)
+    place.blocker = UINT32_MAX; // it has waited in none of its limits' own queues
   unlink(own, place);
+  if (was_blocked && own.line() && context_.format >= turns_format) {
+    renew_turns(own, place);
+    own = seats_of(spec, place);
+  }
   const auto blocker = find_blocker(own, refused_by);
   if (!blocker) {
     place.at = limit_stage::offered;
@@ -268,6 +342,8 @@ std::string limit_queues::overtaken_by(const task_spec& spec) {
     const auto& first = find_group(x.reason, x.group)->first;
     if (place.at == limit_stage::offered && first && *first < x.turn) // a tenant has arrived since it was offered
       return x.reason;
+    if (yields_to_reservation(x.reason, *find_group(x.reason, x.group)))
+      return x.reason;
     if (!own.limits[i].is_serial())
       continue;
     for (const auto& [hash, group] : queues_.find(x.reason)->groups)
@@ -276,6 +352,25 @@ std::string limit_queues::overtaken_by(const task_spec& spec) {
         return x.reason;
   }
   return {};
+}
+
+bool limit_queues::keeps_position(const task_spec& spec) {
+  const auto& place = *places_.find(row_name(spec.id));
+  if (place.was_refused)
+    return true;
+  const auto own = seats_of(spec, place);
+  return std::any_of(own.all.begin(), own.all.begin() + static_cast<ptrdiff_t>(own.limits.size()), [&](const seat& x) {
+    const auto& offered = find_group(x.reason, x.group)->offered;
+    return std::any_of(std::upper_bound(offered.begin(), offered.end(), x.turn), offered.end(),
+                       [&](const limit_turn& y) { return y.since > x.turn.since; });
+  });
+}
+
+void limit_queues::recheck_offered(const std::string& reason) {
+  if (const auto* queue = queues_.find(reason))
+    for (const auto& [hash, group] : queue->groups)
+      for (const auto& turn : group.offered)
+        recheck(turn.id);
 }
 
 // -- settling ------------------------------------------------------------------

@@ -43,11 +43,14 @@ typename Inspector::result_type inspect(Inspector& f, limit_group& x) {
 
 struct limit_queue {
   std::map<uint64_t, limit_group> groups; ///< by a hash of what their tasks have in common
+  std::optional<uint64_t> reserved_by;    ///< a group that has a parked task and offers none
 };
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, limit_queue& x) {
-  return f(x.groups);
+  if (!Inspector::writes_state && !x.reserved_by) // the bytes that replicas before `reservation_format` store
+    return f(x.groups);
+  return f(x.groups, x.reserved_by);
 }
 
 /// The tasks of one fairness key in a group.
@@ -73,12 +76,15 @@ struct limit_place {
   uint32_t blocker = 0;
   priority importance = priority::normal;
   timestamp since;
-  std::vector<uint64_t> turns; ///< one for each of `shared_limits_of`
+  std::vector<uint64_t> turns; ///< one for each of `shared_limits_of`; then the line's, once it is not their minimum
+  bool was_refused = false;    ///< it was parked by the refusal of its start; since `turns_format`
 };
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, limit_place& x) {
-  return f(x.at, x.blocker, x.importance, x.since, x.turns);
+  if (!Inspector::writes_state && !x.was_refused) // as for `limit_queue`
+    return f(x.at, x.blocker, x.importance, x.since, x.turns);
+  return f(x.at, x.blocker, x.importance, x.since, x.turns, x.was_refused);
 }
 
 /// The queues of exclusive names, concurrency keys and rate keys, since `queue_format`. They are in the store.
@@ -88,6 +94,10 @@ typename Inspector::result_type inspect(Inspector& f, limit_place& x) {
 ///
 /// Tasks with the same several limits form a line. Only its first task is parked under the limit that blocks it, so
 /// when another limit becomes the blocker, one task moves instead of the backlog.
+///
+/// Tasks may state different numbers for a key. When a larger number lets a task overtake one that is parked under a
+/// smaller number, that one's group reserves the key: groups with other numbers have no capacity until it has offered a
+/// task. An offer ends the reservation, not a start, so a group without a worker holds up no other.
 ///
 /// Invariant after `settle`: a parked task either has a limit without capacity, or is behind offered tasks that fit
 /// wherever it fits, or its limit has a timer that is due.
@@ -106,7 +116,8 @@ public:
   bool has(const task_spec& spec);
 
   /// Gives a queued task its turns. `resumes`: it has waited before, and goes in front of those that have not.
-  void join(const task_spec& spec, timestamp since, bool resumes);
+  /// It takes the turns of `replaced`, a task of the same tenant that has joined, in the groups that they share.
+  void join(const task_spec& spec, timestamp since, bool resumes, const task_spec* replaced = nullptr);
   void leave(const task_spec& spec, bool started);
 
   /// Offers or parks a task that has joined. Returns the reason for which it is parked, or an empty string. It is
@@ -119,9 +130,17 @@ public:
   /// The limit under which a start of this task would overtake one that has yet to be offered, or an empty string.
   std::string overtaken_by(const task_spec& spec);
 
-  /// The next `settle` examines the limit, or the task.
+  /// True if the offered task must return to its old position in the ready queue. Either it had reached the front there
+  /// and lost the capacity to another task, or it is offered in front of one that arrived later.
+  bool keeps_position(const task_spec& spec);
+
+  /// The task is about to start and to use its limits' capacity.
+  void reserve_for_overtaken(const task_spec& spec);
+
+  /// The next `settle` examines the limit, the task, or all tasks that the limit offers.
   void wake(const std::string& reason) { woken_.insert(reason); }
   void recheck(const task_id& id) { rechecks_.push_back(id); }
+  void recheck_offered(const std::string& reason);
 
   struct hooks {
     std::function<void(const task_id&)> recheck; ///< must call `assign` or `withdraw` if the task is offered or parked
@@ -159,6 +178,9 @@ private:
   limit_usage::capacity capacity_of(const std::string& reason, const limit_group& group);
   bool admits(const std::string& reason, const limit_group& group, const limit_turn& turn);
   std::optional<size_t> find_blocker(const seats& x, std::string_view refused_by);
+  bool yields_to_reservation(const std::string& reason, const limit_group& group);
+  void end_reservation(const seat& x);
+  void renew_turns(const seats& x, limit_place& place);
   void offer(const seat& x);
   void retract(const seat& x);
   void park(const seat& x);

@@ -33,6 +33,15 @@ void partition_state::settle_ended(applied_entry& out) {
       }
       step_commands_.settle_steps(*task, out);
       lifecycle_.admit_successor(*task, out);
+      if (context_.format >= replacement_format && !task->spec->unique_key.empty()) {
+        const auto next = tasks_.continuation_of(*task);
+        for (const auto& replaced : tasks_.replacements().take_deferred(*task->spec))
+          settle_replaced(replaced, next ? *next : *task, out);
+        if (next) {
+          settle_replaced(id, *next, out);
+          continue;
+        }
+      }
     }
     settle_children(id, status, out);
   }
@@ -162,6 +171,7 @@ command_result partition_state::run(const remove_command& x, task_entry& task, a
   task.removed = true;
   outputs_.erase(x.id);
   steps_.erase(x.id);
+  lifecycle_.forget_key(*task.spec);
   tasks_.touch(task);
   workflows_.member_removed(*task.spec);
   report_change(change_kind::removed, task, task.state.status, out);
@@ -239,6 +249,22 @@ void partition_state::settle_children(const task_id& parent, task_status status,
       lifecycle_.settle_parent_of(*child, parent, status, out);
     else
       step_commands_.observe_end(id, parent, out);
+}
+
+// The watchers of a replaced task get the outcome of the task that continues it, once there is one.
+void partition_state::settle_replaced(const task_id& replaced, const task_entry& next, applied_entry& out) {
+  if (!is_terminal(next.state.status)) {
+    if (dependencies_.has_watchers(replaced))
+      tasks_.replacements().defer(replaced, *next.spec);
+    return;
+  }
+  for (const auto& id : dependencies_.take_children(replaced))
+    if (auto* child = dependencies_.child_waiting_for(replaced, id)) {
+      dependencies_.replace_parent(*child, replaced, next.spec->id);
+      lifecycle_.settle_parent_of(*child, next.spec->id, next.state.status, out);
+    } else if (auto* watcher = tasks_.lookup(id)) {
+      step_commands_.end_child(*watcher, replaced, next, out);
+    }
 }
 
 command_result partition_state::run(const parents_ended_command& x, applied_entry& out) {

@@ -51,7 +51,7 @@ public:
   stats_reply stats() const;
   type_health_reply type_health() const { return lifecycle_.health().all(); }
 
-  /// Takes out the tasks that an unfinished child or workflow, an owed undo or a possible retry still needs.
+  /// Takes out the tasks that an unfinished child or workflow, an owed undo, a retry or a unique key still needs.
   void exclude_needed(std::vector<task_id>& ids);
 
   /// What other partitions mirror of this one.
@@ -96,6 +96,7 @@ private:
   void announce_edge_run(task_entry& x, applied_entry& out);
   void settle_ended(applied_entry& out);
   void settle_children(const task_id& parent, task_status status, applied_entry& out);
+  void settle_replaced(const task_id& replaced, const task_entry& next, applied_entry& out);
   failure check_not_needed(const task_entry& x);
   void mirror(const mirrored_value& x, applied_entry& out);
   void cancel_members(const workflow_record& record, const std::string& reason, applied_entry& out);

@@ -114,11 +114,8 @@ command_result partition_state::run(const patch_command& x, task_entry& task, ap
   tasks_.count(task, 1);
   task.spec_stored = false;
   auto moved = old->importance != task.spec->importance;
-  if (moved && state.order != 0) {
-    state.order = 0;
-    if (before == task_status::queued)
-      admission_.enqueue(task);
-  }
+  if (moved && state.order != 0)
+    admission_.change_queue(task, *old);
   auto waits_for_time_only = state.fence.attempt == 0 && state.parents_left == 0 && before != task_status::running;
   if (x.scheduled_at && waits_for_time_only) {
     const auto& time = task.spec->scheduled_at;

@@ -231,14 +231,27 @@ void step_commands::observe_end(const task_id& watcher, const task_id& ended, ap
   }
   if (const auto* all = steps_.summary(watcher); all == nullptr || all->open_children == 0)
     return;
+  if (const auto* local = remote == nullptr ? tasks_.lookup(ended) : nullptr) {
+    const auto next = tasks_.continuation_of(*local);
+    if (next && !is_terminal(next->state.status)) {
+      dependencies_.watch(ended, watcher, out);
+      tasks_.replacements().defer(ended, *next->spec);
+    } else {
+      end_child(*task, ended, next ? *next : *local, out);
+    }
+    return;
+  }
   if (remote != nullptr)
     steps_.end_child(watcher, *remote, "see the error of task " + to_string(ended));
-  else if (const auto* local = tasks_.lookup(ended))
-    steps_.end_child(watcher, {{}, ended, local->state.status, tasks_.result_of(*local)},
-                     why_child_ended(local->state));
   else
     steps_.end_child(watcher, {{}, ended, task_status::failed, nullptr}, "task " + to_string(ended) + " was deleted");
   lifecycle_.update_suspension(*task, out);
+}
+
+void step_commands::end_child(task_entry& watcher, const task_id& child, const task_entry& ended, applied_entry& out) {
+  steps_.end_child(watcher.spec->id, {{}, child, ended.state.status, tasks_.result_of(ended)},
+                   why_child_ended(ended.state));
+  lifecycle_.update_suspension(watcher, out);
 }
 
 void step_commands::cancel_child(task_entry& child, const task_id& parent, applied_entry& out) {

@@ -28,10 +28,13 @@ public:
   void observe_end(const task_id& watcher, const task_id& ended, applied_entry& out,
                    const parent_result* remote = nullptr);
 
+  /// Gives the watcher the outcome of its child: that of `ended`, which is the child or continues it.
+  void end_child(task_entry& watcher, const task_id& child, const task_entry& ended, applied_entry& out);
+
   /// A retry must not build on a step that is about to be undone, and an undo must not revert a step of a retry.
   failure check_undos_allow_retry(const task_entry& x, bool fresh = false);
 
-  /// Whether an owed undo or a possible retry needs the finished task. It changes no state.
+  /// Whether an owed undo, a possible retry or its unique key needs the finished task. It changes no state.
   bool outlives_retention(const task_id& id);
 
   task_resumption& resumption() { return resumption_; }

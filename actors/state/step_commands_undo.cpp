@@ -181,7 +181,7 @@ bool step_commands::outlives_retention(const task_id& id) {
     undone || task->state.status != task_status::completed ? steps_.summary(undone.value_or(id)) : nullptr;
   if (all != nullptr && all->open_undos > 0 && !all->retried && (!undone || all->rollback_task == id))
     return true;
-  return resumption_.may_be_resumed(*task);
+  return resumption_.may_be_resumed(*task) || lifecycle_.is_kept_for_key(*task);
 }
 
 } // namespace overwatch

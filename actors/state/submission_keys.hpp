@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/state/key_versions.hpp"
 #include "actors/state/partition_context.hpp"
 #include "actors/state/stored_table.hpp"
 
@@ -35,7 +36,9 @@ class submission_keys {
 public:
   explicit submission_keys(partition_context& context)
     : context_{context}, unique_{context, keys::expiring(context.partition, keys::expiring_kind::unique_key)},
-      cached_{context, keys::expiring(context.partition, keys::expiring_kind::cached_result)} {}
+      cached_{context, keys::expiring(context.partition, keys::expiring_kind::cached_result)}, versions_{context} {}
+
+  key_versions& versions() { return versions_; }
 
   /// The task that holds the unique key, unless that has expired.
   std::optional<task_id> holder_of(const std::string& key) {
@@ -89,6 +92,7 @@ private:
   const partition_context& context_;
   stored_table<unique_holder> unique_;
   stored_table<cached_result> cached_;
+  key_versions versions_;
 };
 
 } // namespace overwatch

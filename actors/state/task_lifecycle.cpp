@@ -96,21 +96,21 @@ command_result task_lifecycle::add_task(const submission& submitted, bool check_
     return refused(spec.id, std::move(fault));
   const auto holder = keys_.holder_of(spec.unique_key);
   auto* first = holder ? tasks_.lookup(*holder) : nullptr;
-  if (!spec.unique_key.empty() && displaces(spec, first)) {
-    const auto successor = take_key(submitted, first, out);
-    const auto has_predecessor =
-      !successor.spec->further.get(succession_of_key).value_or(key_succession{}).after.is_nil();
-    return insert_task(successor, (waits ? 1 : 0) + (has_predecessor ? 1 : 0), out);
-  }
+  if (!spec.unique_key.empty() && displaces(spec, first))
+    return take_key(with_current_links(submitted), first, waits, out);
   if (holder)
     return accepted(*holder, first ? first->state.status : task_status::completed, true);
-  return insert_task(submitted, waits ? 1 : 0, out);
+  if (spec.unique_key.empty() && spec.depends_on.empty())
+    return insert_task(submitted, waits ? 1 : 0, out);
+  return insert_task(with_current_links(submitted), waits ? 1 : 0, out);
 }
 
-command_result task_lifecycle::insert_task(const submission& submitted, uint32_t other_parents, applied_entry& out) {
+command_result task_lifecycle::insert_task(const submission& submitted, uint32_t other_parents, applied_entry& out,
+                                           task_state initial) {
   const auto& spec = *submitted.spec;
   keys_.claim(spec);
   auto& task = tasks_.add(submitted);
+  task.state = std::move(initial);
   tasks_.count(task, 1);
   ++context_.totals.submitted;
   tasks_.touch(task);
@@ -274,7 +274,9 @@ command_result task_lifecycle::run(const finish_command& x, task_entry& task, ap
     return accepted(x.id, state.status);
   }
   if (goes_on) {
-    if (context_.format < ordering_format || !has_ordered_name(*task.spec)) { // else it keeps its position
+    const auto keeps_position = (context_.format >= turns_format && !suspends) ||
+                                (context_.format >= ordering_format && has_ordered_name(*task.spec));
+    if (!keeps_position) {
       state.order = 0;
       state.queued_at.reset();
     }
@@ -315,8 +317,10 @@ command_result task_lifecycle::run(const finish_command& x, task_entry& task, ap
     ++context_.totals.retries;
     tasks_.set_status(task, task_status::retrying);
     state.due = x.retry_at;
-    state.order = 0;
-    state.queued_at.reset();
+    if (context_.format < turns_format || x.kind != violation::lost) { // a lost attempt does not count
+      state.order = 0;
+      state.queued_at.reset();
+    }
     tasks_.touch_and_report(change_kind::retrying, task, task_status::running, out);
     if (*x.retry_at <= context_.now())
       admission_.admit_and_report(task, task_status::retrying, out);
@@ -384,13 +388,15 @@ void task_lifecycle::end(task_entry& x, task_status status, applied_entry& out) 
     health_.add_outcome(x.spec->task_type, status == task_status::failed);
   end_hold(x);
   const auto& spec = *x.spec;
-  tasks_.set_status(x, status);
   admission_.leave_queue(x);
+  tasks_.set_status(x, status);
   auto& state = x.state;
   state.finished_at = finished_at;
   state.due.reset();
   context_.totals.count_end(state);
-  if (!spec.unique_for) // else the key is held for that duration, whatever the outcome
+  const auto is_withdrawn =
+    context_.format >= replacement_format && status == task_status::cancelled && state.fence.attempt == 0;
+  if (!spec.unique_for || is_withdrawn) // else the key is held for that duration, whatever the outcome
     keys_.release(spec);
   return_key(spec);
   dependencies_.forget_parents(spec, out);

@@ -58,6 +58,12 @@ public:
   /// Admits the task that waits for the unique key of one that has ended, once that has no undos left.
   void admit_successor(const task_entry& ended, applied_entry& out);
 
+  /// Whether the finished task still answers for its `unique_for`, or leads to an unfinished replacement.
+  bool is_kept_for_key(const task_entry& x);
+
+  /// The task is being deleted.
+  void forget_key(const task_spec& x);
+
   /// Something that a suspended task may wait for has changed.
   void update_suspension(task_entry& x, applied_entry& out);
   void set_undo_status(const task_id& id, rollback_status status, std::string message, applied_entry& out);
@@ -72,9 +78,12 @@ public:
   std::optional<std::pair<task_id, task_status>> take_ended();
 
 private:
-  command_result insert_task(const submission& submitted, uint32_t other_parents, applied_entry& out);
+  command_result insert_task(const submission& submitted, uint32_t other_parents, applied_entry& out,
+                             task_state initial = {});
   bool displaces(const task_spec& x, const task_entry* holder) const;
-  submission take_key(const submission& x, task_entry* holder, applied_entry& out);
+  submission with_current_links(const submission& x);
+  command_result take_key(const submission& x, task_entry* holder, bool waits, applied_entry& out);
+  bool may_continue(const task_entry& replaced, const task_spec& next);
   void return_key(const task_spec& x);
   void end(task_entry& x, task_status status, applied_entry& out);
   void cancel_driven(task_entry& x, applied_entry& out);

@@ -14,29 +14,87 @@ bool task_lifecycle::displaces(const task_spec& x, const task_entry* holder) con
   return holder != nullptr && holder->state.cancel_requested && !is_terminal(holder->state.status);
 }
 
-submission task_lifecycle::take_key(const submission& x, task_entry* holder, applied_entry& out) {
+// A retry or a client may have copied the fields of another task. A dependency that was replaced is named by the task
+// that continues it.
+submission task_lifecycle::with_current_links(const submission& x) {
+  if (context_.format < replacement_format)
+    return x;
+  auto spec = std::make_shared<task_spec>(*x.spec);
+  spec->further.take(replaced_by);
+  spec->further.take(first_replaced);
+  if (!spec->unique_key.empty())
+    keys_.versions().add(*spec);
+  for (auto& id : spec->depends_on)
+    if (const auto* parent = context_.is_remote(id) ? nullptr : tasks_.lookup(id))
+      if (const auto next = tasks_.continuation_of(*parent))
+        id = next->spec->id;
+  return {std::move(spec), x.payload};
+}
+
+// A workflow accounts for its own members. A further dependency may itself wait for the replaced task, and then all
+// three would wait forever. Children in other partitions must see their parent's own end, which cancels them.
+bool task_lifecycle::may_continue(const task_entry& replaced, const task_spec& next) {
+  const auto& old = *replaced.spec;
+  if (context_.format < replacement_format || !old.workflow.is_nil())
+    return false;
+  if (const auto* all = steps_.summary(old.id); all != nullptr && all->open_children > 0 && context_.partitions > 1)
+    return false;
+  return std::all_of(next.depends_on.begin(), next.depends_on.end(), [&](const task_id& id) {
+    const auto* parent = context_.is_remote(id) ? nullptr : tasks_.lookup(id);
+    return (parent != nullptr && is_terminal(parent->state.status)) ||
+           std::find(old.depends_on.begin(), old.depends_on.end(), id) != old.depends_on.end();
+  });
+}
+
+command_result task_lifecycle::take_key(const submission& x, task_entry* holder, bool waits, applied_entry& out) {
   auto spec = std::make_shared<task_spec>(*x.spec);
   const auto rule = spec->further.get(on_conflict).value_or(conflict_rule{});
   const auto why = "replaced by task " + to_string(spec->id);
   key_succession own{{}, context_.now()};
+  task_state initial;
   if (holder != nullptr && !is_terminal(holder->state.status)) {
     own.after = holder->spec->id;
     if (holder->state.fence.attempt == 0) {
       const auto earlier = holder->spec->further.get(succession_of_key);
       own.first_created = std::min(own.first_created, earlier ? earlier->first_created : holder->spec->created_at);
       own.after = successions_.take_predecessor(*holder->spec).value_or(task_id{});
+      if (context_.format >= replacement_format)
+        initial = admission_.bequeath(*holder, *spec);
+      if (may_continue(*holder, *spec)) {
+        tasks_.replacements().extend(*holder->spec, *spec);
+        tasks_.edit_spec(*holder).further.set(replaced_by, spec->id);
+      }
       cancel(*holder, why, out);
     }
   }
   if (auto* started = own.after.is_nil() ? nullptr : tasks_.lookup(own.after);
-      started != nullptr && rule.policy == conflict_policy::cancel && !is_terminal(started->state.status))
+      started != nullptr && rule.policy == conflict_policy::cancel && !is_terminal(started->state.status)) {
+    const auto was_cancelled_by_user = started->state.cancel_requested && !started->spec->further.get(replaced_by);
+    if (!was_cancelled_by_user && may_continue(*started, *spec))
+      tasks_.edit_spec(*started).further.set(replaced_by, spec->id);
     cancel(*started, why, out);
+  }
   if (rule.max_delay && spec->scheduled_at)
     spec->scheduled_at = std::min<timestamp>(*spec->scheduled_at, own.first_created + *rule.max_delay);
   if (!own.after.is_nil())
     successions_.link(own.after, spec->id);
   spec->further.set(succession_of_key, own);
-  return {std::move(spec), x.payload};
+  return insert_task({std::move(spec), x.payload}, (waits ? 1 : 0) + (own.after.is_nil() ? 0 : 1), out,
+                     std::move(initial));
+}
+
+bool task_lifecycle::is_kept_for_key(const task_entry& x) {
+  if (x.spec->unique_for && keys_.holder_of(x.spec->unique_key) == x.spec->id)
+    return true;
+  const auto next = tasks_.continuation_of(x);
+  return next && !is_terminal(next->state.status);
+}
+
+void task_lifecycle::forget_key(const task_spec& x) {
+  if (context_.format < replacement_format || x.unique_key.empty())
+    return;
+  keys_.versions().remove(x);
+  tasks_.replacements().forget(x);
 }
 
 // A successor that ends before it has started gives the key back, so the next submit still meets the running task.

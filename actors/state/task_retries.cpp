@@ -58,6 +58,11 @@ failure cannot_rerun(const workflow_record& record, const std::string& why, std:
   return {ec::conflict, std::string{field}, "workflow " + to_string(record.id) + " cannot be retried: " + why};
 }
 
+std::string why_outdated(const task_spec& x, const task_id& newer) {
+  return "task " + to_string(newer) + " is a newer version of the unique key " + x.unique_key +
+         ": retry that task, or use force to run the older one regardless";
+}
+
 failure check_rollbacks(const workflow_record& record, retry_mode mode) {
   if (record.compensation == compensation_status::running ||
       (record.compensation == compensation_status::ready && !record.failed_task.empty()))
@@ -96,6 +101,13 @@ command_result task_retries::run(const retry_command& x, applied_entry& out) {
       break;
     source = next;
   }
+  if (const auto newer = newer_version(*source->spec, mode)) {
+    const auto holder = keys_.holder_of(source->spec->unique_key);
+    const auto* other = tasks_.lookup(holder.value_or(*newer));
+    if (source->spec->workflow.is_nil() && (mode == retry_mode::bulk || (holder && other != nullptr)))
+      return accepted(holder.value_or(*newer), other != nullptr ? other->state.status : task_status::completed, true);
+    return refused(x.id, {ec::conflict, "/unique_key", why_outdated(*source->spec, *newer)});
+  }
   const auto original = source->spec;
   auto* workflow = source->state.status == task_status::completed ? nullptr : workflows_.lookup(original->workflow);
   const auto* member = workflow != nullptr ? member_of(workflow->record, original->id) : nullptr;
@@ -104,6 +116,11 @@ command_result task_retries::run(const retry_command& x, applied_entry& out) {
   if (auto fault = rerun(*workflow, original->id, x.retry, x.options, out, x.delay))
     return refused(x.id, std::move(fault));
   return accepted(member->id, tasks_.lookup(member->id)->state.status);
+}
+
+std::optional<task_id> task_retries::newer_version(const task_spec& x, retry_mode mode) {
+  return context_.format >= replacement_format && mode != retry_mode::force ? keys_.versions().newer_than(x)
+                                                                            : std::nullopt;
 }
 
 command_result task_retries::retry_alone(task_entry& source, const retry_command& x, applied_entry& out) {
@@ -224,6 +241,8 @@ failure task_retries::rerun(workflow_state& workflow, const task_id& only, const
     auto& spec = specs[i];
     if (auto fault = plan_rerun(record, member, ids, spec))
       return fault;
+    if (const auto newer = newer_version(spec, options.mode))
+      return cannot_rerun(record, why_outdated(spec, *newer));
     if (auto fault = undos_.check_undos_allow_retry(*tasks_.lookup(member.id), options.fresh))
       return cannot_rerun(record, fault.message);
     if (!permits_task(options.limits, spec))

@@ -25,6 +25,7 @@ private:
   using planned_ids = std::map<std::string, std::pair<task_id, bool>>; // of a workflow's tasks by name; true: new
 
   task_id newest_parent(const task_id& id);
+  std::optional<task_id> newer_version(const task_spec& x, retry_mode mode);
   command_result retry_alone(task_entry& source, const retry_command& x, applied_entry& out);
   failure plan_rerun(const workflow_record& record, const workflow_member& member, const planned_ids& ids,
                      task_spec& spec);

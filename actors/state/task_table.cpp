@@ -301,6 +301,10 @@ statuses_reply task_table::statuses(const std::vector<task_id>& ids) const {
       reply.missing.push_back(ids[i]);
       continue;
     }
+    if (const auto next = state.status == task_status::cancelled ? continuation_of(*peek(ids[i])) : std::nullopt) {
+      state.status = next->state.status;
+      result = result_of(*next);
+    }
     if (!is_terminal(state.status))
       continue;
     if (result && result->empty())
@@ -309,6 +313,21 @@ statuses_reply task_table::statuses(const std::vector<task_id>& ids) const {
     reply.ended.push_back({std::move(spec.name), ids[i], state.status, std::move(result)});
   }
   return reply;
+}
+
+std::optional<task_entry> task_table::continuation_of(const task_entry& x) const {
+  constexpr int max_chains = 64; // each begins where a started task was cancelled; reused ids could form a cycle
+  std::optional<task_entry> result;
+  for (int chain = 0; chain < max_chains && context_.format >= replacement_format; ++chain) {
+    const auto& last = result ? *result : x;
+    if (last.state.status != task_status::cancelled || !last.spec->further.get(replaced_by))
+      break;
+    auto next = peek(replacements_.next_of(*last.spec));
+    if (!next)
+      break;
+    result = std::move(next);
+  }
+  return result;
 }
 
 std::vector<const task_spec*> task_table::running() const {

@@ -4,6 +4,7 @@
 #include "actors/state/failure_index.hpp"
 #include "actors/state/outline_table.hpp"
 #include "actors/state/partition_context.hpp"
+#include "actors/state/replacement_table.hpp"
 #include "messages/task_history.hpp"
 #include "messages/task_statuses.hpp"
 
@@ -119,9 +120,13 @@ public:
   std::shared_ptr<const std::string> result_of(const task_entry& x) const;
   std::shared_ptr<const task_history> history_of(const task_entry& x) const; ///< null: none
   task_statuses_reply statuses_of(const std::vector<task_id>& ids) const;
-  statuses_reply statuses(const std::vector<task_id>& ids) const;
+  statuses_reply statuses(const std::vector<task_id>& ids) const; ///< of a replaced task: those of `continuation_of`
   std::vector<const task_spec*> running() const;
   std::vector<task_count> counts() const;
+
+  /// The task whose outcome counts for a replaced one. Nothing if the task was not replaced, or that one was deleted.
+  std::optional<task_entry> continuation_of(const task_entry& x) const;
+  replacement_table& replacements() { return replacements_; }
 
   /// Sets the progress of a running attempt, in memory only. False if it is not the latest attempt.
   bool set_progress(const task_id& id, const fencing_token& fence, double percent, const std::string& message);
@@ -162,6 +167,7 @@ private:
   partition_context& context_;
   outline_table outlines_{context_.base, context_.partition, context_.totals.applied};
   failure_index failures_{context_.base, context_.partition, context_.totals.applied};
+  replacement_table replacements_{context_};
   entry_map entries_;
   std::map<std::string, type_counts, std::less<>> counts_; // by task type
   std::vector<task_entry*> dirty_;

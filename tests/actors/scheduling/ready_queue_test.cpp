@@ -248,8 +248,8 @@ TEST(ReadyQueueTest, CountsWhatIsAhead) {
   x.insert(priority::normal, 1, 2);
   x.insert(priority::normal, 2, 3);
   x.insert(priority::normal, 3, 4);
-  EXPECT_EQ(x.queue.ahead_of(fixture::spec(priority::normal, 3), fixture::state(3), time_at(10), everything), 3u);
-  EXPECT_EQ(x.queue.ahead_of(fixture::spec(priority::high, 5), fixture::state(5), time_at(10), everything), 0u);
+  EXPECT_EQ(x.queue.ahead_of(fixture::spec(priority::normal, 3), fixture::state(3), everything), 3u);
+  EXPECT_EQ(x.queue.ahead_of(fixture::spec(priority::high, 5), fixture::state(5), everything), 0u);
 }
 
 TEST(ReadyQueueTest, TypeIsIdleOnlyWhenNothingWaits) {

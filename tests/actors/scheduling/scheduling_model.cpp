@@ -1,8 +1,10 @@
 #include "tests/actors/scheduling/scheduling_model.hpp"
 
 #include "messages/task_rank.hpp"
+#include "tests/support/exhaustive.hpp"
 
 #include <algorithm>
+#include <tuple>
 
 namespace overwatch::test {
 
@@ -20,7 +22,35 @@ std::map<std::string, uint32_t> modelled_keys(const task_spec& x) {
   return result;
 }
 
+std::set<std::string> rate_keys(const task_spec& x) {
+  std::set<std::string> result;
+  for (const auto& rate : rate_limits_of(x))
+    result.insert(rate.key);
+  return result;
+}
+
 } // namespace
+
+bool can_be_parked(const task_spec& x) {
+  return !modelled_keys(x).empty() || !x.rate.key.empty() || !x.required_gates.empty();
+}
+
+bool has_same_class(const task_spec& x, const task_spec& y) {
+  auto fields = [](const task_spec& z) {
+    return std::tie(z.task_type, z.subsystem, z.placement.node, z.placement.labels, z.required_gates, z.resources.cpu,
+                    z.resources.io, z.resources.memory_mb);
+  };
+  return fields(x) == fields(y);
+}
+
+std::pair<uint64_t, uint64_t> scheduling_seeds(uint64_t usual, uint64_t exhaustive) {
+  const char* range = std::getenv("OVERWATCH_SCHEDULING_SEEDS");
+  if (range == nullptr)
+    return {1, usual_or_exhaustive(usual, exhaustive)};
+  char* rest = nullptr;
+  const auto first = std::strtoull(range, &rest, 10);
+  return {first, *rest == '-' ? std::strtoull(rest + 1, nullptr, 10) : first};
+}
 
 std::string scheduling_model::obstacle(const task& x, milliseconds margin) const {
   const auto& spec = x.spec;
@@ -85,12 +115,27 @@ std::string scheduling_model::stalled() const {
   return {};
 }
 
+double scheduling_model::risen_priority(const task& x) const {
+  const auto own = static_cast<double>(x.spec.importance);
+  if (x.spec.importance == priority::critical || ageing_step.count() == 0)
+    return own;
+  const auto steps = std::chrono::duration<double>{now - x.state.queued_at.value_or(now)} / ageing_step;
+  return std::max(own - steps, static_cast<double>(priority::high));
+}
+
 bool scheduling_model::goes_before(const task& x, const task& y) const {
   if (x.spec.importance != y.spec.importance)
-    return x.spec.importance < y.spec.importance && (!has_ageing || x.spec.importance == priority::critical);
+    return static_cast<double>(x.spec.importance) < risen_priority(y);
   const auto own_rank = x.spec.further.get(task_rank).value_or(0);
   if (const auto other_rank = y.spec.further.get(task_rank).value_or(0); own_rank != other_rank)
     return own_rank < other_rank;
+  const auto is_alone = std::all_of(tasks.begin(), tasks.end(), [&](const auto& other) {
+    return other.second.state.status != task_status::queued || other.second.spec.fairness_key == x.spec.fairness_key;
+  });
+  const auto has_same_limits = modelled_keys(x.spec) == modelled_keys(y.spec) && rate_keys(x.spec) == rate_keys(y.spec);
+  if ((can_be_parked(x.spec) && !has_same_limits) ||
+      !(has_same_class(x.spec, y.spec) || (is_alone && has_default_window)))
+    return false;
   return x.spec.fairness_key == y.spec.fairness_key && !x.moved && !y.moved && x.state.queued_at && y.state.queued_at &&
          *x.state.queued_at < *y.state.queued_at;
 }

@@ -15,7 +15,7 @@ struct scheduling_model {
   struct task {
     task_spec spec;
     task_state state;   ///< only its status, backoff and time of queueing count
-    bool moved = false; ///< a patch or a hand-back changed its position
+    bool moved = false; ///< a patch or a replacement changed its position
   };
 
   struct worker {
@@ -49,13 +49,26 @@ struct scheduling_model {
   /// Whether the rule puts `x` in front of `y` when both can run on the same worker.
   bool goes_before(const task& x, const task& y) const;
 
+  /// The priority to which the task has risen; smaller is higher.
+  double risen_priority(const task& x) const;
+
   timestamp now;
-  bool has_ageing = false;
+  milliseconds ageing_step{0};
+  bool has_default_window = false; ///< else a full window may hide a class for a moment
   std::map<task_id, task> tasks;
   std::map<std::string, worker> workers; ///< by node
   std::set<std::string> closed_gates;
   std::map<std::string, changed_limit> changed;         ///< by `KIND:KEY`
   std::map<std::string, std::vector<timestamp>> starts; ///< by rate key
 };
+
+/// True if a limit, a snapshot scope or a gate may take the task out of the ready queue.
+bool can_be_parked(const task_spec& x);
+
+/// True if the tasks fit the same workers.
+bool has_same_class(const task_spec& x, const task_spec& y);
+
+/// The first and the last seed of a simulation: 1 to one of the arguments, or OVERWATCH_SCHEDULING_SEEDS.
+std::pair<uint64_t, uint64_t> scheduling_seeds(uint64_t usual, uint64_t exhaustive);
 
 } // namespace overwatch::test

@@ -6,7 +6,6 @@
 #include "messages/worker.hpp"
 #include "tests/actors/scheduling/control_node.hpp"
 #include "tests/actors/scheduling/scheduling_model.hpp"
-#include "tests/support/exhaustive.hpp"
 #include "tests/support/file_content.hpp"
 
 #include <filesystem>
@@ -112,7 +111,8 @@ constexpr std::string_view irrelevant_fields =
   " id name description tags assigned_to context timeout origin created_at keep_snapshot workflow further"
   " relative_times imported_at past_attempts parent_task rollback_of has_step_extensions task_generation resumed_from"
   " earlier_children retry_of retried_by retry_ancestors kept_since compensating_task compensates compensated_by"
-  " on_each_node on_exhausted held_task accepts_step_reports skipped_undos unreached_steps ";
+  " on_each_node on_exhausted held_task accepts_step_reports skipped_undos unreached_steps"
+  " replaced_by first_replaced key_version ";
 
 class SchedulingSimulationTest : public control_node {
 protected:
@@ -131,10 +131,14 @@ protected:
     model = {};
     played.clear();
     passed.clear();
+    passed_in_class.clear();
     history.clear();
     uniform = seed % 4 == 0;
-    model.has_ageing = dice.below(4) == 0;
-    scheduling.waiting.ready = {2 + dice.below(6), model.has_ageing ? 2s : 0s};
+    model.has_default_window = seed % 3 == 0;
+    scheduling.waiting.ready = {2 + dice.below(6), dice.below(4) == 0 ? 0s : 2s};
+    if (model.has_default_window)
+      scheduling.waiting.ready = {};
+    model.ageing_step = scheduling.waiting.ready.ageing_step;
     scheduling.waiting.timer_window = 4;
     scheduling.reserve_after = 3s;
     scheduling.max_lost = 100;
@@ -244,7 +248,6 @@ protected:
       outcome_of(played[node].attempts.at(id), dice.below(5) == 0 ? violation::exception : violation::none);
     outcome.requeue = !uniform && dice.below(10) == 0;
     outcome.result = std::make_shared<const std::string>("1");
-    model.tasks.at(id).moved |= outcome.requeue;
     played[node].attempts.erase(id);
     model.workers[node].running.erase(id);
     report(played[node].pool, std::move(outcome));
@@ -289,8 +292,6 @@ protected:
   }
 
   void disconnect(const std::string& node) {
-    for (const auto& id : model.workers[node].running)
-      model.tasks.at(id).moved = true;
     caf::anon_send_exit(played[node].pool, caf::exit_reason::remote_link_unreachable);
     played.erase(node);
     model.workers.erase(node);
@@ -420,7 +421,7 @@ protected:
     model.now = time();
     for (auto& [id, task] : model.tasks)
       if (const auto stored = is_terminal(task.state.status) ? std::nullopt : tasks.peek(id))
-        update(task, {*stored->spec, stored->state, task.moved});
+        update(task, {*stored->spec, stored->state, task.moved || stored->spec->further.get(succession_of_key)});
     std::vector<std::pair<std::string, assignment>> started;
     for (const auto& [node, worker] : played)
       for (auto& x : worker.pool ? take_assigned(worker.pool) : std::vector<assignment>{})
@@ -441,6 +442,7 @@ protected:
       check_order(before, node, x.task.spec->id, started.size() == 1);
       if (uniform)
         check_turns(model.tasks.at(x.task.spec->id), served);
+      check_turns_in_class(model.tasks.at(x.task.spec->id), served);
     }
   }
 
@@ -509,6 +511,22 @@ protected:
       EXPECT_LE(++passed[other][tenant], 2) << tenant << " keeps passing " << other;
   }
 
+  // Whatever else is queued, a tenant with a free task is passed by at most two rounds of each other tenant's two
+  // lines.
+  void check_turns_in_class(const model_task& task, const std::set<std::string>& served) {
+    auto is_free = [](const model_task& x) { return !x.moved && !can_be_parked(x.spec) && x.state.fence.attempt <= 1; };
+    for (const auto& [id, other] : model.tasks) {
+      const auto& spec = other.spec;
+      if (other.state.status != task_status::queued || served.count(spec.fairness_key) > 0) {
+        passed_in_class.erase(id);
+      } else if (is_free(task) && is_free(other) && has_same_class(spec, task.spec) &&
+                 spec.importance == task.spec.importance &&
+                 spec.further.get(task_rank) == task.spec.further.get(task_rank)) {
+        EXPECT_LE(++passed_in_class[id][task.spec.fairness_key], 4) << "task " << spec.name << " is being passed";
+      }
+    }
+  }
+
   field_dice dice{std::mt19937_64{0}};
   scheduling_model model;
   std::map<std::string, played_worker> played; // by node
@@ -518,6 +536,7 @@ protected:
   bool is_recovering = false;
   bool has_earlier_format = false;
   std::map<std::string, std::map<std::string, int>> passed; // starts of other tenants since a tenant's last one
+  std::map<task_id, std::map<std::string, int>> passed_in_class;
   uint64_t starts = 0;
   std::string history; // printed after a failure
 };
@@ -525,13 +544,7 @@ protected:
 } // namespace
 
 TEST_F(SchedulingSimulationTest, TheSchedulerFollowsTheModel) {
-  uint64_t first = 1;
-  auto last = usual_or_exhaustive<uint64_t>(16, 200);
-  if (const char* range = std::getenv("OVERWATCH_SCHEDULING_SEEDS")) {
-    char* rest = nullptr;
-    first = std::strtoull(range, &rest, 10);
-    last = *rest == '-' ? std::strtoull(rest + 1, nullptr, 10) : first;
-  }
+  const auto [first, last] = scheduling_seeds(16, 200);
   for (auto seed = first; seed <= last && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     run_seed(seed);

@@ -1,0 +1,96 @@
+#include "actors/state/turn_table.hpp"
+
+#include "actors/state/constraint_class.hpp"
+
+#include <algorithm>
+
+namespace overwatch {
+
+namespace {
+
+uint64_t round_of_place(uint64_t place) { return place / 2; }
+bool is_direct_place(uint64_t place) { return place % 2 == 1; }
+
+std::string turn_queue_name(const task_spec& spec) {
+  auto name = spec.task_type;
+  name += '\0';
+  name += static_cast<char>(spec.importance);
+  return name;
+}
+
+std::string turn_class_name(const task_spec& spec) {
+  auto name = turn_queue_name(spec);
+  keys::append_u64(name, constraint_class_of(spec));
+  return name;
+}
+
+} // namespace
+
+turn_table::turn_table(partition_context& context, flow_table& older)
+  : older_{older}, classes_{context, keys::limits(context.partition, keys::limit_table::class_turns)},
+    turns_{context, keys::limits(context.partition, keys::limit_table::tenant_turns)},
+    tenants_{context, keys::limits(context.partition, keys::limit_table::tenant_classes)} {}
+
+uint64_t turn_table::earliest_place(const task_spec& spec) {
+  const auto* own = turns_.find(turn_class_name(spec) + spec.fairness_key);
+  return 2 * (1 + (own != nullptr ? own->last_direct : round_of_place(older_.last_place(spec))));
+}
+
+tenant_turns& turn_table::join(const task_spec& spec, const std::string& class_name) {
+  auto& own = turns_.edit(class_name + spec.fairness_key);
+  if (own.tasks++ > 0)
+    return own;
+  own.last_direct = round_of_place(older_.last_place(spec));
+  auto& tenant = tenants_.edit(turn_queue_name(spec) + spec.fairness_key);
+  ++tenant.classes;
+  if (auto& all = classes_.edit(class_name); all.tenants++ == 0)
+    all.round = std::max(round_of_place(older_.latest_start(spec)), tenant.last_round);
+  return own;
+}
+
+uint64_t turn_table::enter(const task_spec& spec, entrance how, uint64_t place) {
+  const auto class_name = turn_class_name(spec);
+  auto& own = join(spec, class_name);
+  const auto current = classes_.find(class_name)->round;
+  for (auto* unused : {&own.unused_direct, &own.unused_unblocked})
+    unused->erase(unused->begin(), unused->upper_bound(current));
+  const auto next = std::max(current, own.last_unblocked) + 1;
+  if (how == entrance::direct)
+    place = 2 * std::max(next, own.last_direct + 1) + 1;
+  else if (how == entrance::unblocked && (place > older_.last_place(spec) || place <= older_.latest_start(spec)))
+    place = 2 * std::max(next, std::min(round_of_place(place), own.last_direct + 1));
+  auto& last = is_direct_place(place) ? own.last_direct : own.last_unblocked;
+  last = std::max(last, round_of_place(place));
+  own.first_place = std::min(own.first_place, place);
+  auto& tenant = tenants_.edit(turn_queue_name(spec) + spec.fairness_key);
+  tenant.last_round = std::max(tenant.last_round, last);
+  return place;
+}
+
+void turn_table::leave(const task_spec& spec, uint64_t place, bool started) {
+  const auto class_name = turn_class_name(spec);
+  if (classes_.find(class_name) == nullptr)
+    return;
+  auto& all = classes_.edit(class_name);
+  const auto round = round_of_place(place);
+  if (started)
+    all.round = std::max(all.round, round);
+  const auto name = class_name + spec.fairness_key;
+  if (const auto* known = turns_.find(name); known == nullptr || place < known->first_place)
+    return;
+  auto& own = turns_.edit(name);
+  if (--own.tasks > 0) {
+    if (round > all.round && is_direct_place(place))
+      give_back_place(round, own.last_direct, own.unused_direct);
+    else if (round > all.round)
+      give_back_place(round, own.last_unblocked, own.unused_unblocked);
+    return;
+  }
+  turns_.erase(name);
+  if (--all.tenants == 0)
+    classes_.erase(class_name);
+  if (const auto tenant = turn_queue_name(spec) + spec.fairness_key; --tenants_.edit(tenant).classes == 0)
+    tenants_.erase(tenant);
+}
+
+} // namespace overwatch
