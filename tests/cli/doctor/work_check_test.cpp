@@ -18,7 +18,9 @@ TEST(DoctorWorkTest, SaysWhatIsOnFire) {
     {"/rules", R"({"rules":[{"name":"good","error":null},{"name":"bad","error":"line 1: no"}]})"},
     {"/pools",
      R"({"types_without_handler":["resize","idle"],"pools":[{"task_type":"user_task","node":"a","abandoned":2}]})"},
-    {"/stats", R"({"by_type":{"resize":3,"user_task":1}})"},
+    {"/stats", R"({"counts":[{"task_type":"resize","status":"queued","count":2},
+      {"task_type":"resize","status":"pending","count":1},{"task_type":"resize","status":"failed","count":4},
+      {"task_type":"idle","status":"completed","count":5},{"task_type":"user_task","status":"queued","count":1}]})"},
   });
   EXPECT_THAT(
     found_by(check_work, x),
@@ -54,7 +56,7 @@ TEST(DoctorWorkTest, OfManyTheFirstAreNamed) {
 
 TEST(DoctorWorkTest, ATypeWithoutAHandlerMayBeServedByEdgeNodes) {
   const auto x = answering({{"/pools", R"({"types_without_handler":["obd2_diagnostic"]})"},
-                            {"/stats", R"({"by_type":{"obd2_diagnostic":3}})"},
+                            {"/stats", R"({"counts":[{"task_type":"obd2_diagnostic","status":"queued","count":3}]})"},
                             {"/edges", R"({"edges":[{"name":"van"}]})"}});
   EXPECT_THAT(found_by(check_work, x), ElementsAre(StartsWith("good: ")));
 }

@@ -4,6 +4,7 @@
 #include "runtime/cli/render/text.hpp"
 
 #include <algorithm>
+#include <map>
 
 /// What is on fire in the node: alerts, monitors, rules, and tasks that nobody runs.
 namespace overwatch::cli::doctor {
@@ -80,11 +81,14 @@ void judge_rules(const json::value& rules, report& out) {
 // True: there are tasks that nobody can run.
 bool judge_types(const json::value& pools, const json::value& stats, report& out) {
   sentences found{out, "`overwatch pools` lists them"};
-  const auto* unfinished = find_field(stats, "by_type");
+  std::map<std::string, uint64_t> unfinished; // by type
+  for (const auto& x : list_of(stats, "counts"))
+    if (const auto status = text_of(x, "status"); status != "completed" && status != "failed" && status != "cancelled")
+      unfinished[text_of(x, "task_type")] += count_of(x, "count");
   bool result = false;
   for (const auto& entry : list_of(pools, "types_without_handler")) {
     const auto type = text_of(entry);
-    const auto count = unfinished == nullptr ? 0 : count_of(*unfinished, type);
+    const auto count = unfinished[type];
     if (count > 0)
       found.add("no handler or worker for type " + type + ", which has " + counted(count, "unfinished task") +
                 ": attach a worker; `overwatch list-tasks --type " + type +
