@@ -507,7 +507,8 @@ protected:
         << "task " << task.spec.name << " has started before " << other.spec.name;
     }
     passed.erase(tenant);
-    for (const auto& other : is_serial ? std::set<std::string>{} : waiting)
+    const auto has_had_its_turn = task.state.fence.attempt > 1; // it was lost: these tasks have no retries
+    for (const auto& other : is_serial || has_had_its_turn ? std::set<std::string>{} : waiting)
       EXPECT_LE(++passed[other][tenant], 2) << tenant << " keeps passing " << other;
   }
 
