@@ -13,6 +13,9 @@ namespace overwatch {
 
 namespace {
 
+// Positions count the turns of one class, so they cannot order the tasks of different ones.
+auto arrival_of(const ready_key& x) { return std::tuple{x.order >> order_rank_shift, x.queued, x.id}; }
+
 auto place_of(const ready_queue::candidate& x) { return std::tie(x.rank, x.key.queued, x.key.id); }
 
 // A gate can be closed on some nodes only, so each required gate restricts the placement, as a label without a value.
@@ -194,7 +197,8 @@ std::optional<ready_queue::candidate> ready_queue::first_with_demand(const std::
     const ready_key* first = nullptr;
     range.for_each_head([&](const ready_key& key, size_t) {
       const auto& x = key.demand;
-      if ((x.cpu > 0 || x.io > 0 || x.memory_mb > 0) && (!first || key < *first) && possible(key))
+      if ((x.cpu > 0 || x.io > 0 || x.memory_mb > 0) && (!first || arrival_of(key) < arrival_of(*first)) &&
+          possible(key))
         first = &key;
     });
     if (!first)
@@ -264,8 +268,7 @@ uint64_t ready_queue::ahead_of(const task_spec& spec, const task_state& state, c
   auto is_before = [&](priority importance, const ready_key& key) {
     if (importance != spec.importance)
       return importance < spec.importance;
-    return key.constraints == own_key.constraints ? key < own_key
-                                                  : std::tie(key.queued, key.id) < std::tie(own_key.queued, own_key.id);
+    return key.constraints == own_key.constraints ? key < own_key : arrival_of(key) < arrival_of(own_key);
   };
   for (const auto& [which, range] : ranges_of(spec.task_type)) {
     std::set<uint64_t> rivals;

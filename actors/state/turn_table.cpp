@@ -55,9 +55,13 @@ uint64_t turn_table::enter(const task_spec& spec, entrance how, uint64_t place) 
   for (auto* unused : {&own.unused_direct, &own.unused_unblocked})
     unused->erase(unused->begin(), unused->upper_bound(current));
   const auto next = std::max(current, own.last_unblocked) + 1;
+  // A position from before `turns_format` is valid until the starts, or a task that was parked in front, have passed
+  // it.
+  const auto has_older_place = how == entrance::unblocked && place <= older_.last_place(spec) &&
+                               place > std::max(older_.latest_start(spec), 2 * own.last_unblocked);
   if (how == entrance::direct)
     place = 2 * std::max(next, own.last_direct + 1) + 1;
-  else if (how == entrance::unblocked && (place > older_.last_place(spec) || place <= older_.latest_start(spec)))
+  else if (how == entrance::unblocked && !has_older_place)
     place = 2 * std::max(next, std::min(round_of_place(place), own.last_direct + 1));
   auto& last = is_direct_place(place) ? own.last_direct : own.last_unblocked;
   last = std::max(last, round_of_place(place));
