@@ -1,5 +1,7 @@
 #include "actors/state/task_lifecycle.hpp"
 
+#include "actors/state/worker_children.hpp"
+
 #include <algorithm>
 
 /// What happens when a submit meets the holder of its unique key: see `conflict_policy`.
@@ -9,7 +11,9 @@ namespace overwatch {
 bool task_lifecycle::displaces(const task_spec& x, const task_entry* holder) const {
   if (context_.format < queue_format || (holder != nullptr && x.further.get(parent_task) == holder->spec->id))
     return false;
-  if (x.further.get(on_conflict).value_or(conflict_rule{}).policy != conflict_policy::keep)
+  const auto is_permitted =
+    holder == nullptr || context_.format < worker_children_format || may_displace(x, *holder->spec);
+  if (is_permitted && x.further.get(on_conflict).value_or(conflict_rule{}).policy != conflict_policy::keep)
     return true;
   return holder != nullptr && holder->state.cancel_requested && !is_terminal(holder->state.status);
 }
