@@ -6,6 +6,7 @@
 #include "http/json/task_json.hpp"
 #include "http/json/task_reader.hpp"
 #include "http/json/time_text.hpp"
+#include "messages/flow_control.hpp"
 
 #include <set>
 
@@ -32,8 +33,11 @@ std::optional<response> read_submission(const request& x, std::optional<submissi
 }
 
 // Whether the task is as it was sent. Else it has ended at once, with a cached result or because of a parent, or was
-// there before.
-bool is_new(const submit_receipt& x) { return !x.existing && !is_terminal(x.status); }
+// there before, or `max_delay` may have moved its start.
+bool is_new(const submission& task, const submit_receipt& x) {
+  const auto rule = task.spec->further.get(on_conflict);
+  return !x.existing && !is_terminal(x.status) && !(rule && rule->max_delay);
+}
 
 response submitted(const submission& task, const submit_receipt& receipt) {
   return json_response(submitted_task_json(task, receipt)).header("Location", task_location(receipt.id));
@@ -52,7 +56,8 @@ response create_task(service& s, const request& x) {
   auto receipt = s.gateway.submit(*task, s.options.request_timeout);
   if (!receipt)
     return error_response(receipt.error());
-  return is_new(*receipt) ? submitted(*task, *receipt) : found(*receipt, s.ask<task_record>(get_request{receipt->id}));
+  return is_new(*task, *receipt) ? submitted(*task, *receipt)
+                                 : found(*receipt, s.ask<task_record>(get_request{receipt->id}));
 }
 
 response create_task_promptly(service& s, const request& x) {
@@ -64,7 +69,7 @@ response create_task_promptly(service& s, const request& x) {
     s.submit_for(client, task, [&s, task, client](const caf::expected<submit_receipt>& receipt) {
       if (!receipt)
         client->answer(error_response(receipt.error()));
-      else if (is_new(*receipt))
+      else if (is_new(task, *receipt))
         client->answer(submitted(task, *receipt));
       else
         s.ask_for<task_record>(

@@ -114,6 +114,30 @@ class SelectionTest(unittest.TestCase):
         for key in (own, self.make_key("operator", "operator")):
             self.assertTrue(self.call("POST", f"/tasks/{tasks[0]}/hold-limit", {"for": "1h"}, key=key)["held_until"])
 
+    def test_the_response_to_a_debounced_submit_has_the_stored_start(self):
+        task = {"name": "d", "task_type": self.type, "unique_key": "debounced", "on_conflict": "replace"}
+        for _ in range(2):
+            response = self.call("POST", "/tasks", {**task, "scheduled_at": "+1h", "max_delay": "1m"})
+        self.assertEqual(response["scheduled_at"], self.call("GET", f"/tasks/{response['id']}")["scheduled_at"])
+
+    def test_the_child_of_a_worker_key_displaces_only_children_of_that_key(self):
+        own, other = self.make_key("own"), self.make_key("other")
+        first, second, foreign = self.start(own), self.start(own), self.start(other)
+
+        def child_of(attempt, key, unique_key, policy):
+            task = {"name": "c", "task_type": self.type, "unique_key": unique_key, "on_conflict": policy}
+            step = {"kind": "child", "name": f"{unique_key} {policy}", "task": task}
+            body = {"attempts": [{"id": attempt["id"], "token": attempt["token"], "steps": [step]}]}
+            return self.call("POST", "/workers/steps", body, key=key)["attempts"][0]["steps"][0]["child"]
+
+        holders = {"payroll": self.submit(unique_key="payroll"), "theirs": child_of(foreign, other, "theirs", "keep")}
+        for unique_key, holder in holders.items():
+            for policy in ("replace", "cancel"):
+                self.assertEqual(child_of(first, own, unique_key, policy), holder)
+        earlier = child_of(first, own, "digest", "replace")
+        self.assertNotEqual(child_of(second, own, "digest", "replace"), earlier)
+        self.assertEqual(self.found("status=cancelled"), {earlier})
+
     def test_schedules_set_names_what_it_drops(self):
         whole = ["--cron", "30 2 * * *", "--time-zone", "Europe/Berlin", "--type", self.type, "--payload", '{"a": 1}']
         self.assertEqual(self.cli("schedules", "set", "replaced", *whole, "--paused").stderr, "")
