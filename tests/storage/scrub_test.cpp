@@ -3,6 +3,7 @@
 #include "runtime/storage/store_scrubber.hpp"
 #include "tests/storage/temporary_directory.hpp"
 #include "tests/storage/written_entries.hpp"
+#include "tests/support/process/eventually.hpp"
 
 #include <gmock/gmock.h>
 
@@ -11,7 +12,6 @@
 #include <atomic>
 #include <filesystem>
 #include <fstream>
-#include <thread>
 
 /// Damage in files that nobody reads.
 namespace overwatch::test {
@@ -38,9 +38,7 @@ protected:
   }
 
   static bool reports(const store_scrubber& scrubber, const std::string& file) {
-    for (int i = 0; i < 60'000 && scrubber.damaged_file() != file; ++i)
-      std::this_thread::sleep_for(std::chrono::milliseconds{1});
-    return scrubber.damaged_file() == file;
+    return support::eventually([&] { return scrubber.damaged_file() == file; });
   }
 
   temporary_directory directory_;
