@@ -39,8 +39,11 @@ public:
     : services_{services}, certificates_{std::move(certificates)} {}
 
   std::vector<probe_finding> look(milliseconds) override {
-    auto status = services_.status();
     auto cluster = services_.cluster();
+    // The status waits for the disk, so asking for it could hide the known cause behind a timeout.
+    if (auto stuck = cluster ? about_own_problem(*cluster) : std::nullopt)
+      return with_lost_nodes(std::move(*stuck), *cluster);
+    auto status = services_.status();
     if (!status || !cluster) {
       probe_finding silent;
       silent.resource_id = name_;
@@ -50,17 +53,32 @@ public:
       return name_.empty() ? std::vector<probe_finding>{} : std::vector<probe_finding>{std::move(silent)};
     }
     name_ = status->node;
-    std::vector<probe_finding> result{about_this(*status, *cluster)};
-    auto leads = std::any_of(cluster->partitions.begin(), cluster->partitions.end(),
+    return with_lost_nodes(about_this(*status, *cluster), *cluster);
+  }
+
+private:
+  static std::vector<probe_finding> with_lost_nodes(probe_finding own, const cluster_status& cluster) {
+    std::vector<probe_finding> result{std::move(own)};
+    auto leads = std::any_of(cluster.partitions.begin(), cluster.partitions.end(),
                              [](const group_status& x) { return x.partition == 0 && x.leads; });
-    const auto& removed = cluster->removed;
-    for (const auto& x : cluster->nodes)
-      if (leads && !x.up && x.node != cluster->node && std::count(removed.begin(), removed.end(), x.node) == 0)
+    const auto& removed = cluster.removed;
+    for (const auto& x : cluster.nodes)
+      if (leads && !x.up && x.node != cluster.node && std::count(removed.begin(), removed.end(), x.node) == 0)
         result.push_back(about_lost(x));
     return result;
   }
 
-private:
+  static std::optional<probe_finding> about_own_problem(const cluster_status& cluster) {
+    for (const auto& x : cluster.nodes)
+      if (x.node == cluster.node && !x.problem.empty()) {
+        probe_finding result;
+        result.resource_id = x.node;
+        result.problem = x.node + ' ' + x.problem;
+        return result;
+      }
+    return std::nullopt;
+  }
+
   static void add(probe_finding& result, std::string_view name, double value) {
     result.values.push_back(measured(monitor_kind::node, name, value));
   }
@@ -71,9 +89,6 @@ private:
     auto is_expected = status.stopping || now() - status.started_at < time_to_start;
     if (!status.ready && !is_expected)
       result.problem = status.problem.empty() ? status.node + " is not ready" : status.problem;
-    for (const auto& x : cluster.nodes)
-      if (x.node == cluster.node && !x.problem.empty())
-        result.problem = x.node + ' ' + x.problem;
     uint64_t lag = 0;
     double leaderless = 0;
     for (const auto& x : cluster.partitions) {

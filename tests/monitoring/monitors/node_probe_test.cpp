@@ -62,6 +62,16 @@ TEST(NodeProbeTest, NodesTellOfThemselves) {
   EXPECT_EQ(only(probe->look(usual_limit)).problem, "") << "it is only starting";
 }
 
+TEST(NodeProbeTest, AKnownProblemIsReportedWhileTheStatusHangs) {
+  made_up_node node;
+  node.answers = false;
+  node.cluster.nodes[0].problem = "does not catch up";
+  auto found = only(make(definition_of(monitor_kind::node, ""), node.services())->look(usual_limit));
+  EXPECT_EQ(found.resource_id, "n1");
+  EXPECT_EQ(found.problem, "n1 does not catch up");
+  EXPECT_FALSE(found.unreachable);
+}
+
 TEST(NodeProbeTest, LostNodesAreSaidByOneAlone) {
   made_up_node node;
   node.cluster.nodes[2].up = false;
