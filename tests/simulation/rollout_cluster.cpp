@@ -137,7 +137,7 @@ private:
       ask_node<schedule_record>(world_, servers_.any(), remove_schedule_request{"sweep"}, [](auto*, ec) {});
       return request<schedules_reply>(schedules_request{}).schedules.empty();
     });
-    for (int i = 0; i < 8; ++i) // outgrows the Raft log
+    for (int i = 0; i < 40; ++i) // outweighs the state, so the Raft log is cut
       request<key_record>(put_key_request{"filler", '"' + std::string(10'000, 'x') + '"', {}});
     await_shops();
     elapse(2s);
