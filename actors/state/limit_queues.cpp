@@ -359,7 +359,15 @@ bool limit_queues::keeps_position(const task_spec& spec) {
   if (place.was_refused)
     return true;
   const auto own = seats_of(spec, place);
-  return std::any_of(own.all.begin(), own.all.begin() + static_cast<ptrdiff_t>(own.limits.size()), [&](const seat& x) {
+  const auto last = own.all.begin() + static_cast<ptrdiff_t>(own.limits.size());
+  // Other tenants have started their tasks of this round. In the next one, their second tasks could pass it.
+  const auto is_owed_a_turn = [&](const seat& x) {
+    const auto turn = place_in_order(x.turn.turn);
+    return turn > 0 && turn <= find_group(x.reason, x.group)->virtual_time;
+  };
+  if (std::all_of(own.all.begin(), last, is_owed_a_turn))
+    return true;
+  return std::any_of(own.all.begin(), last, [&](const seat& x) {
     const auto& offered = find_group(x.reason, x.group)->offered;
     return std::any_of(std::upper_bound(offered.begin(), offered.end(), x.turn), offered.end(),
                        [&](const limit_turn& y) { return y.since > x.turn.since; });

@@ -130,8 +130,9 @@ public:
   /// The limit under which a start of this task would overtake one that has yet to be offered, or an empty string.
   std::string overtaken_by(const task_spec& spec);
 
-  /// True if the offered task must return to its old position in the ready queue. Either it had reached the front there
-  /// and lost the capacity to another task, or it is offered in front of one that arrived later.
+  /// True if the offered task must return to its old position in the ready queue. It had reached the front there and
+  /// lost the capacity to another task, or its round has begun at all its limits, or it is offered in front of one that
+  /// arrived later.
   bool keeps_position(const task_spec& spec);
 
   /// The task is about to start and to use its limits' capacity.

@@ -494,7 +494,7 @@ protected:
   }
 
   // Under a limit of 1 the oldest task starts. Otherwise, a tenant passes a waiting one at most twice, at the end of
-  // one round and the beginning of the next. A limit's rounds and those of the ready queue can be one apart.
+  // one round and the beginning of the next.
   void check_turns(const model_task& task, const std::set<std::string>& served) {
     const auto is_serial = !common.concurrency.key.empty() && common.concurrency.limit == 1;
     const auto& tenant = task.spec.fairness_key;
@@ -510,7 +510,7 @@ protected:
     passed.erase(tenant);
     const auto has_had_its_turn = task.state.fence.attempt > 1; // it was lost: these tasks have no retries
     for (const auto& other : is_serial || has_had_its_turn ? std::set<std::string>{} : waiting)
-      EXPECT_LE(++passed[other][tenant], has_ordered_name(common) ? 3 : 2) << tenant << " keeps passing " << other;
+      EXPECT_LE(++passed[other][tenant], 2) << tenant << " keeps passing " << other;
   }
 
   // Whatever else is queued, a tenant with a free task is passed by at most two rounds of each other tenant's two
