@@ -14,6 +14,7 @@
 #include <limits>
 #include <map>
 #include <optional>
+#include <set>
 
 namespace overwatch {
 
@@ -109,15 +110,21 @@ bool timespan_overflows(std::string_view literal) {
   return consumer.number > bound || consumer.number < -bound;
 }
 
-/// Durations that CAF does not know, by the offset of what stands for them in the text that it reads.
-using own_durations = std::map<size_t, caf::timespan>;
+/// `header.NAME = value` is an entry of the map `header`.
+constexpr std::string_view dotted_map = "header.";
+
+/// What CAF does not know, by the offset of what stands for it in the text that it reads.
+struct own_syntax {
+  std::map<size_t, caf::timespan> durations;
+  std::set<size_t> dotted_keys;
+};
 
 /// Builds the tree while CAF's parser walks through the text. One object for all levels: CAF asks for a consumer per
 /// list and map, and gets this one again.
 class tree_builder {
 public:
-  tree_builder(parser_state& state, const source_text& source, const own_durations& durations)
-    : state_{state}, source_{source}, durations_{durations} {
+  tree_builder(parser_state& state, const source_text& source, const own_syntax& own)
+    : state_{state}, source_{source}, own_{own} {
     open_.push_back({{}, {}, {}, config_value{{1, 1}, config_value::map{}}});
   }
 
@@ -130,6 +137,8 @@ public:
     frame.key_position = source_.position(implicit || found == std::string_view::npos ? end : found);
     if (implicit && !source_.starts_line(end))
       errors.push_back({source_.position(end), "unexpected text after the value: put it on a new line"});
+    if (own_.dotted_keys.count(found) > 0)
+      name.at(dotted_map.size() - 1) = '.';
     frame.key = std::move(name);
     value_from_ = end;
   }
@@ -141,8 +150,8 @@ public:
 
   void value(std::string x) { add(std::move(x)); }
   void value(int64_t x) {
-    auto own = durations_.find(source_.value_start(value_from_));
-    if (own == durations_.end())
+    auto own = own_.durations.find(source_.value_start(value_from_));
+    if (own == own_.durations.end())
       add(x);
     else
       add(own->second);
@@ -229,14 +238,27 @@ private:
     auto& frame = open_.back();
     if (auto* items = std::get_if<config_value::list>(&frame.value.data))
       items->items.push_back(std::move(value));
+    else if (frame.key.rfind(dotted_map, 0) == 0)
+      dotted_map_of(frame).entries.push_back(
+        {frame.key.substr(dotted_map.size()), frame.key_position, std::move(value)});
     else
       std::get<config_value::map>(frame.value.data)
         .entries.push_back({frame.key, frame.key_position, std::move(value)});
   }
 
+  static config_value::map& dotted_map_of(frame& parent) {
+    const auto name = dotted_map.substr(0, dotted_map.size() - 1);
+    auto& entries = std::get<config_value::map>(parent.value.data).entries;
+    for (auto& entry : entries)
+      if (auto* map = std::get_if<config_value::map>(&entry.value.data); map != nullptr && entry.key == name)
+        return *map;
+    entries.push_back({std::string{name}, parent.key_position, {parent.key_position, config_value::map{}}});
+    return std::get<config_value::map>(entries.back().value.data);
+  }
+
   parser_state& state_;
   const source_text& source_;
-  const own_durations& durations_;
+  const own_syntax& own_;
   std::vector<frame> open_;
   size_t value_from_ = 0;
   bool too_deep_ = false;
@@ -312,10 +334,10 @@ void remove_leading_zeros(std::string& text, size_t begin, size_t end) {
 
 /// Puts what people write into the words of CAF's parser, without moving anything: comments (which may begin with `#`
 /// and have any encoding) are blanked, numbers are decimal, and where one of our own durations is, a number of the same
-/// length stands for it.
+/// length stands for it. The dot of `header.NAME` becomes a dash.
 /// @param before the last character in front of `text` that is neither blank nor in a comment
-own_durations translate(std::string& text, char before) {
-  own_durations result;
+own_syntax translate(std::string& text, char before) {
+  own_syntax result;
   for (size_t i = 0; i < text.size(); ++i) {
     auto c = text[i];
     if (c == ';' || c == '#') {
@@ -331,12 +353,17 @@ own_durations translate(std::string& text, char before) {
       auto next = text.find_first_not_of(" \t", end);
       auto is_key = next != std::string::npos && (text[next] == '=' || text[next] == '{');
       if (auto duration = is_key ? std::nullopt : own_duration(std::string_view{text}.substr(i, end - i))) {
-        result.emplace(i, *duration);
+        result.durations.emplace(i, *duration);
         text.replace(i, end - i, end - i, '1');
       } else if (!is_key) {
         remove_leading_zeros(text, i, end);
       }
       i = end - 1;
+    } else if (i > 0 && before != '=' && before != '[' &&
+               std::string_view{" \t\n{,"}.find(text[i - 1]) != std::string_view::npos &&
+               text.compare(i, dotted_map.size(), dotted_map) == 0) {
+      result.dotted_keys.insert(i);
+      text[i + dotted_map.size() - 1] = '-';
     }
     if (c != ' ' && c != '\t' && c != '\n')
       before = c;
@@ -356,7 +383,7 @@ config_document parse_document(std::string_view input) {
   auto reason = make_utf8(text); // comments may be in any encoding
   normalize_line_endings(text);
   auto nul = text.find('\0'); // CAF's parser would stop there
-  auto durations = translate(text, '\0');
+  const auto own = translate(text, '\0');
   source_text source{text};
   if (nul != std::string::npos) {
     auto is_utf16 = reason.find("UTF-16") != std::string::npos;
@@ -371,7 +398,7 @@ config_document parse_document(std::string_view input) {
     return result;
   }
   parser_state state{text.data(), text.data() + text.size()};
-  tree_builder builder{state, source, durations};
+  tree_builder builder{state, source, own};
   caf::detail::parser::read_ini(state, builder);
   auto at = static_cast<size_t>(state.i - text.data());
   if ((state.code != caf::pec::success || !state.at_end()) && !builder.too_deep())
@@ -394,11 +421,11 @@ config_value parse_value(std::string_view text) {
   if (text.size() > config_limits::file_bytes || text.find('\0') != std::string_view::npos)
     return none;
   std::string translated{text};
-  const auto durations = translate(translated, '=');
+  const auto own = translate(translated, '=');
   text = std::string_view{translated}.substr(0, translated.find_last_not_of(' ') + 1);
   source_text source{text};
   parser_state state{text.data(), text.data() + text.size()};
-  tree_builder builder{state, source, durations};
+  tree_builder builder{state, source, own};
   builder.key({});
   caf::detail::parser::read_ini_value(state, builder);
   auto result = builder.finish();

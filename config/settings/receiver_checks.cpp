@@ -1,12 +1,16 @@
 #include "config/settings/checks.hpp"
 
+#include "config/settings/body_template.hpp"
 #include "config/settings/options.hpp"
 #include "config/settings/secret_file_check.hpp"
 #include "config/text/pem.hpp"
+#include "config/text/strings.hpp"
 #include "config/text/text_file.hpp"
 #include "config/settings/url_host.hpp"
 
 #include <algorithm>
+#include <cctype>
+#include <set>
 
 /// What a receiver of alerts lacks is said when the node starts, not in the night when it is needed.
 namespace overwatch {
@@ -14,6 +18,10 @@ namespace overwatch {
 namespace {
 
 using std::string_view;
+
+constexpr size_t most_headers = 32;
+constexpr size_t longest_header_name = 64;
+constexpr size_t longest_header_value = 4'096;
 
 bool is_any(string_view text, std::initializer_list<string_view> list) {
   return std::find(list.begin(), list.end(), text) != list.end();
@@ -32,8 +40,14 @@ bool is_used(string_view option, string_view kind) {
     return is_any(kind, {"email", "telegram"});
   if (is_any(option, {"sender", "encryption"}))
     return kind == "email";
+  if (option == "standard-severities")
+    return is_any(kind, {"webhook", "alertmanager", "command"});
+  if (is_any(option, {"header", "body"}))
+    return kind == "webhook";
   if (is_any(kind, {"command", "syslog"}))
     return false;
+  if (kind == "apprise")
+    return is_any(option, {"url", "url-file"});
   if (is_any(option, {"token", "token-file"}))
     return is_any(kind, {"webhook", "alertmanager", "ntfy", "telegram"});
   if (is_any(option, {"user", "password", "password-file"}))
@@ -135,6 +149,52 @@ struct receiver_check {
              "must name one chat: to = [\"-1001234567890\"], with :TOPIC after it for a topic, or [\"@channel\"]");
   }
 
+  void apprise() const {
+    if (receiver.url.empty() && receiver.url_file.empty())
+      refuse("url", "is required: set url = \"gotifys://HOST/TOKEN\" or another Apprise URL, or url-file");
+    else if (auto error = receiver.url.empty() ? "" : apprise_url_error(receiver.url); !error.empty())
+      refuse("url", std::move(error));
+  }
+
+  void header(const std::string& field, const std::string& value) const {
+    const auto lower = strings::lower(field);
+    const auto has_bearer =
+      !(receiver.token.empty() && receiver.token_file.empty()) && !has_placeholder(receiver.body, "token");
+    auto is_name = [](unsigned char c) { return std::isalnum(c) != 0 || c == '-' || c == '_'; };
+    auto is_control = [](unsigned char c) { return std::iscntrl(c) != 0; };
+    if (field.empty() || field.size() > longest_header_name || !std::all_of(field.begin(), field.end(), is_name))
+      refuse("header", "has an invalid name: use up to " + std::to_string(longest_header_name) +
+                         " letters, digits, - and _, as in header.X-Api-Key");
+    else if (strings::trim(value).empty() || value.size() > longest_header_value ||
+             std::any_of(value.begin(), value.end(), is_control))
+      refuse("header", field + " must have 1 to " + std::to_string(longest_header_value) +
+                         " bytes, without line breaks or other control characters");
+    else if (is_any(lower, {"content-length", "transfer-encoding", "expect", "via", "x-overwatch-notification"}))
+      refuse("header", field + " is set by the node: remove it");
+    else if (lower == "authorization" && (has_bearer || !receiver.user.empty()))
+      refuse("header", field + " conflicts with `" + (has_bearer ? "token" : "user") + "`: set only one");
+  }
+
+  void webhook() const {
+    if (receiver.headers.size() > most_headers)
+      return refuse("header", "has " + std::to_string(receiver.headers.size()) + " entries; the limit is " +
+                                std::to_string(most_headers));
+    std::set<std::string> names;
+    for (const auto& [field, value] : receiver.headers)
+      if (names.insert(strings::lower(field)).second)
+        header(field, value);
+      else
+        refuse("header", field.substr(0, longest_header_name) + " is set twice, in different letter case: remove one");
+    const auto encoding = body_encoding_of(receiver.headers);
+    if (!encoding || (receiver.body.empty() && encoding != body_encoding::json))
+      refuse("header",
+             "Content-Type must be application/json or, with `body`, application/x-www-form-urlencoded or text/plain");
+    else if (auto error = receiver.body.empty() ? "" : body_template_error(receiver.body, *encoding); !error.empty())
+      refuse("body", std::move(error));
+    else if (has_placeholder(receiver.body, "token") && receiver.token.empty() && receiver.token_file.empty())
+      refuse("token", "is required, because `body` has {{token}}");
+  }
+
   void patterns(const char* option, const std::vector<std::string>& list) const {
     if (std::find(list.begin(), list.end(), "") != list.end())
       refuse(option, "has an empty entry: remove it, or write \"*\" to match every name");
@@ -151,9 +211,13 @@ struct receiver_check {
       if (values.commands.count(receiver.command) == 0)
         refuse("command", receiver.command.empty() ? "must name a command from `commands`"
                                                    : "\"" + receiver.command + "\" is not defined in `commands`");
+    } else if (receiver.kind == "apprise") {
+      apprise();
     } else if (receiver.kind != "syslog") {
       url();
     }
+    if (receiver.kind == "webhook")
+      webhook();
     if (receiver.kind == "email")
       mail();
     if (receiver.kind == "telegram")

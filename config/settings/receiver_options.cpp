@@ -8,9 +8,10 @@ const std::vector<receiver_option>& receiver_options() {
   constexpr int64_t day = 86'400;
   static const std::vector<receiver_option> table{
     {"kind", "", [](settings& r) -> value_ref { return &r.kind; },
-     one_of({"webhook", "alertmanager", "email", "command", "syslog", "ntfy", "slack", "discord", "teams", "telegram"}),
+     one_of({"webhook", "alertmanager", "email", "command", "syslog", "ntfy", "slack", "discord", "teams", "telegram",
+             "apprise"}),
      "delivery method. webhook: Alertmanager's webhook body (version 4); alertmanager: its API (version 2), and "
-     "Alertmanager does the grouping and repeating"},
+     "Alertmanager does the grouping and repeating; apprise: runs the program apprise for one of its services"},
     {"from", "", [](settings& r) -> value_ref { return &r.from; }, one_of({"degraded", "unhealthy", "critical"}),
      "minimum severity; critical includes unhealthy (a service that is down, a missed heartbeat, a failed run)"},
     {"monitors", "", [](settings& r) -> value_ref { return &r.monitors; }, any_text,
@@ -29,8 +30,8 @@ const std::vector<receiver_option>& receiver_options() {
      "interval at which the notification of an open alert is repeated; 0: never"},
     {"url", "", [](settings& r) -> value_ref { return &r.url; }, secret_text,
      "receiver URL: https://..., including the topic for ntfy and without /api for alertmanager; for email, "
-     "smtp://host:587 or smtps://host:465, optionally with /NAME for the EHLO greeting. Never displayed, because it "
-     "may contain a secret"},
+     "smtp://host:587 or smtps://host:465, optionally with /NAME for the EHLO greeting; for apprise, one Apprise URL. "
+     "Never displayed, because it may contain a secret"},
     {"url-file", "", [](settings& r) -> value_ref { return &r.url_file; }, any_text,
      "file that contains the URL, instead of url; this and the following files are read for each notification"},
     {"token", "", [](settings& r) -> value_ref { return &r.token; }, secret_text,
@@ -52,6 +53,15 @@ const std::vector<receiver_option>& receiver_options() {
      "email: whether TLS is required; use none for a local server without a certificate"},
     {"command", "", [](settings& r) -> value_ref { return &r.command; }, any_text,
      "command: the named command to run; it gets the notification as JSON on standard input"},
+    {"standard-severities", "", [](settings& r) -> value_ref { return &r.standard_severities; },
+     one_of({"true", "false"}),
+     "alertmanager, webhook, command: the label severity is critical, also for an outage, or warning; false: it is "
+     "critical, unhealthy or degraded"},
+    {"header", "", [](settings& r) -> value_ref { return &r.headers; }, secret_text,
+     "webhook: request headers, each written as header.NAME; the values are never displayed"},
+    {"body", "", [](settings& r) -> value_ref { return &r.body; }, any_text,
+     "webhook: template of the request body, with {{title}}, {{text}}, {{severity}}, {{status}}, {{link}}, {{group}}, "
+     "{{receiver}}, {{id}} and {{token}}; empty: Alertmanager's webhook body"},
   };
   return table;
 }

@@ -51,6 +51,9 @@ struct receiver_settings {
   std::vector<std::string> monitors;   ///< patterns that select alerts; with all three lists empty, it gets every alert
   std::vector<std::string> schedules;
   std::vector<std::string> tags;
+  std::string standard_severities = "false";  ///< or true: the label `severity` is critical or warning
+  std::map<std::string, std::string> headers; ///< of a webhook, by name; the values are secrets
+  std::string body;                           ///< of a webhook (`body_template.hpp`); empty: Alertmanager's
 };
 
 /// A server of the Model Context Protocol whose tools run tasks. Either a program (`argv`) or an address (`url`).

@@ -20,4 +20,16 @@ bool is_local_url(std::string_view url) {
   return host == "localhost" || is_loopback(host).value_or(false);
 }
 
+// Apprise reads blanks and commas as separators of URLs, and a leading `TAG=` or `include` as a directive.
+std::string apprise_url_error(std::string_view url) {
+  const auto scheme = url.find("://");
+  if (scheme == 0 || scheme == std::string_view::npos ||
+      url.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789") != scheme)
+    return "must begin with the lowercase scheme of an Apprise service, such as gotifys:// or pover://";
+  if (std::any_of(url.begin(), url.end(), [](unsigned char c) { return c <= ' ' || c == '\x7F'; }) ||
+      url.find("://", url.find(',')) != std::string_view::npos)
+    return "must be one URL without blanks: add a receiver for each URL, and write a blank as %20";
+  return {};
+}
+
 } // namespace overwatch
