@@ -35,16 +35,17 @@ enum class monitor_kind : uint8_t {
   agent,      ///< a directory with the work of an agent
   workspace,  ///< a directory: its size, its repository, its database
   database,   ///< SQLite or PostgreSQL
-  service,    ///< an HTTP address, a TCP port or a name in DNS
+  service,    ///< an HTTP address, a TCP port, a Unix socket or a name in DNS
   node,       ///< an Overwatch node
   task_queue, ///< the tasks of the cluster
   vehicle,
-  custom,   ///< values that programs push, or that a named command prints
-  heartbeat ///< something has to report in time
+  custom,    ///< values that programs push, or that a named command prints
+  heartbeat, ///< something has to report in time
+  file       ///< the age, size, permissions and content of files
 };
-inline constexpr std::array<std::string_view, 13> monitor_kind_names{
+inline constexpr std::array<std::string_view, 14> monitor_kind_names{
   "system",  "disk", "filesystem", "process", "agent",  "workspace", "database",
-  "service", "node", "task_queue", "vehicle", "custom", "heartbeat"};
+  "service", "node", "task_queue", "vehicle", "custom", "heartbeat", "file"};
 inline std::string_view name_of(monitor_kind x) { return monitor_kind_names[static_cast<size_t>(x)]; }
 
 /// From which values on a metric is bad. A limit that is not set judges nothing.

@@ -45,6 +45,7 @@ inline constexpr uint32_t fleet_format = 12;        ///< servers have records; a
 inline constexpr uint32_t turns_format = 13;        ///< only ready tasks take turns; interruptions cost no position
 inline constexpr uint32_t reservation_format = 13;  ///< a task that is overtaken under a limit reserves it
 inline constexpr uint32_t replacement_format = 13;  ///< a replacement continues the task that it replaces
+inline constexpr uint32_t checks_format = 13;       ///< monitors check files, exchange texts and may share a target
 inline constexpr uint32_t newest_format = 13;
 
 inline constexpr std::string_view format_setting = "format";
