@@ -63,6 +63,8 @@ using task_requests = caf::typed_actor<
   // Changes an unfinished task; approves it; undoes a completed one.
   caf::replies_to<patch_request>::with<task_record>, caf::replies_to<approve_request>::with<task_record>,
   caf::replies_to<rollback_request>::with<task_record>,
+  // Ends its delay or backoff.
+  caf::replies_to<run_now_request>::with<task_record>,
   // Says how a task goes on that no worker runs.
   caf::replies_to<drive_request>::with<task_record>,
   // Durable steps and signals.
@@ -83,6 +85,9 @@ using cluster_requests = caf::typed_actor<
   caf::replies_to<remove_key_request>::with<key_record>, caf::replies_to<list_keys_request>::with<key_page>,
   // Concurrency keys, exclusive names and rate keys.
   caf::replies_to<limits_request>::with<limit_page>, caf::replies_to<change_limit_request>::with<limit_page>,
+  // Paused tenants.
+  caf::replies_to<pause_tenant_request>::with<paused_tenants_reply>,
+  caf::replies_to<paused_tenants_request>::with<paused_tenants_reply>,
   // Reads and changes live settings.
   caf::replies_to<settings_request>::with<settings_reply>,
   // Creates the periodic tasks now.

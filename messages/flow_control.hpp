@@ -81,6 +81,21 @@ enum class limit_kind : uint8_t { concurrency, exclusive, rate };
 inline constexpr std::array<std::string_view, 3> limit_kind_names{"concurrency", "exclusive", "rate"};
 inline std::string_view name_of(limit_kind x) { return limit_kind_names[static_cast<size_t>(x)]; }
 
+/// A number that tasks state for a key, and how many of them there are.
+struct stated_limit {
+  uint32_t limit = 1;
+  milliseconds per{0}; ///< of a rate
+  uint64_t waiting = 0;
+  uint64_t running = 0;
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, stated_limit& x) {
+  return in_envelope(f, {}, x.limit, x.per, x.waiting, x.running);
+}
+
+inline constexpr size_t max_stated_limits = 16;
+
 /// A key that has waiting or running tasks, or was changed by `change_limit_request`.
 struct limit_record {
   limit_kind kind = limit_kind::concurrency;
@@ -92,11 +107,13 @@ struct limit_record {
   std::optional<timestamp> held_until{};
   uint64_t waiting = 0; ///< queued tasks, whatever they wait for
   uint64_t running = 0;
+  std::vector<stated_limit> stated{}; ///< the lowest `max_stated_limits`, ascending; a leader before 0.5.0 reports none
 };
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, limit_record& x) {
-  return in_envelope(f, {}, x.kind, x.key, x.limit, x.per, x.overridden, x.paused, x.held_until, x.waiting, x.running);
+  return in_envelope(f, {2}, x.kind, x.key, x.limit, x.per, x.overridden, x.paused, x.held_until, x.waiting, x.running,
+                     x.stated);
 }
 
 inline constexpr uint32_t max_listed_limits = 1'000;

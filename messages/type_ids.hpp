@@ -13,6 +13,7 @@
 #include "messages/gate.hpp"
 #include "messages/heartbeat.hpp"
 #include "messages/import.hpp"
+#include "messages/incident_actions.hpp"
 #include "messages/key_value.hpp"
 #include "messages/message_type.hpp"
 #include "messages/metric.hpp"
@@ -207,6 +208,10 @@ OVERWATCH_MESSAGE(overwatch, overwatch::resolve_alert_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::report_repetition_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::search_tasks_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::search_failures_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::run_now_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::pause_tenant_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::paused_tenants_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::paused_tenants_reply)
 CAF_END_TYPE_ID_BLOCK(overwatch)
 
 namespace caf {

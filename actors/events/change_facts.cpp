@@ -6,7 +6,7 @@ namespace overwatch {
 
 bool broke_a_rule(const task_change& change) {
   auto failed = change.kind == change_kind::ended && change.state.status == task_status::failed;
-  auto held = change.kind == change_kind::parked && change.state.waits_for == wait_reason::held;
+  auto held = change.kind == change_kind::parked && wait_of(change.state).cause == wait_cause::held;
   return (failed || held || change.kind == change_kind::retrying) && change.state.error.kind != violation::none;
 }
 

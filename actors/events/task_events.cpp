@@ -28,7 +28,7 @@ std::optional<event_kind> kind_of(const task_change& change) {
     return event_kind::task_approved;
   case change_kind::parked: // what it waits for changes often; `why` says it
     if (change.before == task_status::running &&
-        (wait_reason::suspends(change.state.waits_for) || change.state.waits_for == wait_reason::held))
+        (wait_of(change.state).suspends() || wait_of(change.state).cause == wait_cause::held))
       return event_kind::task_changed;
     return std::nullopt;
   case change_kind::rollback: // told by `rollback_told_by`

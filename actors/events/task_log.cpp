@@ -25,7 +25,7 @@ std::string_view sentence_of(const task_change& change) {
   case change_kind::removed:
     return "task deleted";
   case change_kind::parked:
-    return change.state.waits_for == wait_reason::held ? "task held" : "task waiting";
+    return wait_of(change.state).cause == wait_cause::held ? "task held" : "task waiting";
   case change_kind::patched:
     return "task changed";
   case change_kind::approved:
@@ -48,7 +48,7 @@ std::string_view sentence_of(const task_change& change) {
 // `first` is the cursor of the first event that tells of the change; the line has that of the last one.
 void log_change(const task_change& change, const event_cursor& first) {
   auto failed = change.kind == change_kind::ended && change.state.status == task_status::failed;
-  auto held = change.kind == change_kind::parked && change.state.waits_for == wait_reason::held;
+  auto held = change.kind == change_kind::parked && wait_of(change.state).cause == wait_cause::held;
   auto level = failed || held || change.kind == change_kind::retrying ? severity::warning : severity::debug;
   if (!log_enabled(level))
     return;

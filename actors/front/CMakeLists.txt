@@ -18,6 +18,7 @@ overwatch_library(actors_front
     setting_answers.cpp
     task_import.cpp
     task_intake.cpp
+    tenant_answers.cpp
     workflow_answers.cpp
     router_series.cpp
     step_answers.cpp

@@ -3,6 +3,7 @@
 #include "actors/front/edge_runs.hpp"
 #include "actors/front/gateway_requests.hpp"
 #include "actors/front/request_handlers.hpp"
+#include "actors/front/tenant_answers.hpp"
 #include "actors/state/shared_limit.hpp"
 #include "actors/state/submission_rules.hpp"
 
@@ -125,6 +126,7 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       },
       [&state](const approve_request& x) { return state.partition.approve(x); },
       [&state](const rollback_request& x) { return state.partition.roll_back(x); },
+      [&state](const run_now_request& x) { return state.partition.change(x, x.id); },
       [&state](drive_request& x) { return state.driving.drive(x); },
       [&state](write_steps_request& x) { return state.steps.write(x); },
       [&context](const steps_request& x) { return context.read<step_page>(context.links.replica, x); },
@@ -143,6 +145,8 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       [&state](const list_keys_request& x) { return state.keys.list(x); },
       [&context](const limits_request& x) { return context.read<limit_page>(context.links.replica, x); },
       [&state](const change_limit_request& x) { return change_limit(state, x); },
+      [&context](const pause_tenant_request& x) { return pause_tenant(context, x); },
+      [&context](const paused_tenants_request& x) { return list_paused_tenants(context, x); },
       [&state](const settings_request& x) { return state.settings.settings(x); },
       [&state](const generate_request& x) { return state.generate(x); },
       [&context](const resources_request& x) { return context.forward<resources_reply>(context.links.scheduler, x); },

@@ -41,6 +41,7 @@ failure check_request(const get_key_request& x);
 failure check_request(const list_keys_request& x);
 failure check_request(const limits_request& x);
 failure check_request(const change_limit_request& x);
+failure check_request(const pause_tenant_request& x);
 failure check_request(const drain_node_request& x);
 failure check_request(const set_gate_request& x);
 failure check_request(const put_schedule_request& x);
@@ -85,7 +86,8 @@ inline constexpr bool has_only_lookups =
             gates_request, remove_gate_request, schedules_request, schedule_request, remove_schedule_request,
             schedule_nodes_request, rules_request, rule_request, remove_rule_request, monitors_request, pings_request,
             alert_request, silences_request, access_request, edges_request, join_tokens_request, rollout_request,
-            rollouts_request, leave_request, metrics_request, try_receiver_request>;
+            rollouts_request, leave_request, metrics_request, try_receiver_request, run_now_request,
+            paused_tenants_request>;
 
 /// Requests without enums, times or JSON, whose handler compares them with limits that it owns. A `finish_request` is
 /// never refused for its content, because the work has been done and the worker would send it again for ever.

@@ -72,6 +72,12 @@ failure check_request(const limits_request& x) {
 }
 failure check_request(const change_limit_request& x) { return check_limit_change(x); }
 
+failure check_request(const pause_tenant_request& x) {
+  return field_checker{}
+    .require(!x.fairness_key.empty(), "/fairness_key", "is empty: name the fairness key of the tenant's tasks")
+    .text("/fairness_key", x.fairness_key, task_limits::label_bytes);
+}
+
 failure check_request(const set_gate_request& x) {
   if (!x.definition)
     return {};

@@ -20,6 +20,7 @@ effect effect_of(const Request&) {
 effect effect_of(const settings_request& x) { return x.set.empty() ? effect::none : effect::once; }
 effect effect_of(const write_steps_request&) { return effect::repeatable; }
 effect effect_of(const signal_request&) { return effect::repeatable; }
+effect effect_of(const pause_tenant_request&) { return effect::repeatable; }
 effect effect_of(const add_node_request&) { return effect::repeatable; }
 effect effect_of(const remove_node_request&) { return effect::repeatable; }
 effect effect_of(const drain_node_request&) { return effect::repeatable; }

@@ -264,19 +264,19 @@ std::string rounded_duration(std::chrono::seconds x) {
 // Released programs know no kind for a signal or for children, so `data` tells them apart.
 why_reply explain_suspension(const task_record& record, const scheduler_view& by) {
   const auto& state = record.state;
-  const auto& reason = state.waits_for;
-  why_reply reply{record.spec.id, state.status, wait_kind::dependency, {}, {{"waits_for", reason}}};
+  const auto reason = wait_of(state);
+  why_reply reply{record.spec.id, state.status, wait_kind::dependency, {}, {{"waits_for", state.waits_for}}};
   const auto left = std::chrono::ceil<std::chrono::seconds>(std::max(state.due.value_or(by.now), by.now) - by.now);
   if (state.due)
     reply.data["seconds"] = std::to_string(left.count());
-  if (wait_reason::is(reason, wait_reason::sleep)) {
+  if (reason.cause == wait_cause::sleep) {
     reply.kind = wait_kind::time;
-    reply.data["step"] = wait_reason::name_of(reason, wait_reason::sleep);
+    reply.data["step"] = reason.name;
     reply.sentence = "Sleeping in step \"" + reply.data["step"] + "\" for another " + rounded_duration(left) + '.';
     return reply;
   }
-  if (wait_reason::is(reason, wait_reason::signal)) {
-    reply.data["signal"] = wait_reason::name_of(reason, wait_reason::signal);
+  if (reason.cause == wait_cause::signal) {
+    reply.data["signal"] = reason.name;
     reply.sentence = "Waiting for signal \"" + reply.data["signal"] + '"';
   } else {
     reply.sentence = "Waiting for child tasks";
@@ -289,14 +289,14 @@ why_reply explain_suspension(const task_record& record, const scheduler_view& by
 why_reply explain_wait(const task_record& record, const scheduler_view& by) {
   const auto& [spec, state, payload, result] = record;
   why_reply reply{spec.id, state.status, wait_kind::dependency, {}, {}};
-  const auto& reason = state.waits_for;
+  const auto reason = wait_of(state);
   if (const auto key = spec.further.get(succession_of_key);
-      reason == wait_reason::parents && key && !key->after.is_nil() && spec.depends_on.empty()) {
+      reason.cause == wait_cause::parents && key && !key->after.is_nil() && spec.depends_on.empty()) {
     reply.data = {{"unique_key", spec.unique_key}, {"after", to_string(key->after)}};
     reply.sentence = "Waiting for the end of task " + reply.data["after"] + ", which had the same unique key.";
     return reply;
   }
-  if (reason == wait_reason::parents) {
+  if (reason.cause == wait_cause::parents) {
     reply.data["unfinished"] = std::to_string(state.parents_left);
     reply.sentence = "Waiting for " + std::to_string(state.parents_left) + " of " +
                      std::to_string(spec.depends_on.size()) + " dependencies.";
@@ -308,31 +308,31 @@ why_reply explain_wait(const task_record& record, const scheduler_view& by) {
     return reply;
   }
   struct form {
-    std::string_view word;
+    wait_cause cause;
     wait_kind kind;
     const char* before;
     const char* after;
   };
   static constexpr form forms[] = {
-    {wait_reason::gate, wait_kind::gate, "Waiting for gate ", ", which is closed."},
-    {wait_reason::concurrency, wait_kind::concurrency, "The concurrency limit is reached for key ", "."},
-    {wait_reason::exclusive, wait_kind::exclusive, "Another running task holds ", "."},
-    {wait_reason::rate, wait_kind::rate, "The rate limit is reached for key ", "."},
-    {wait_reason::node, wait_kind::placement, "The task can run only on node ", ", which is unavailable."},
-    {wait_reason::snapshot, wait_kind::snapshot,
+    {wait_cause::gate, wait_kind::gate, "Waiting for gate ", ", which is closed."},
+    {wait_cause::concurrency, wait_kind::concurrency, "The concurrency limit is reached for key ", "."},
+    {wait_cause::exclusive, wait_kind::exclusive, "Another running task holds ", "."},
+    {wait_cause::rate, wait_kind::rate, "The rate limit is reached for key ", "."},
+    {wait_cause::node, wait_kind::placement, "The task can run only on node ", ", which is unavailable."},
+    {wait_cause::snapshot, wait_kind::snapshot,
      "A task that is running or rolling back has an overlapping snapshot: ", "."},
   };
   for (const auto& x : forms) {
-    if (!wait_reason::is(reason, x.word))
+    if (reason.cause != x.cause)
       continue;
-    std::string name{wait_reason::name_of(reason, x.word)};
+    auto name = reason.name;
     if (x.kind == wait_kind::snapshot)
       name.erase(0, 1); // says whether it is a path or a key
     reply.kind = x.kind;
     reply.data["name"] = name;
     reply.sentence = x.before + name + x.after;
   }
-  if (auto next = by.waiting.next_token(reason))
+  if (auto next = by.waiting.next_token(state.waits_for))
     reply.data["seconds"] = std::to_string(std::max(0.0, std::chrono::duration<double>(*next - by.now).count()));
   return reply;
 }
@@ -442,15 +442,16 @@ why_reply explain(const task_record& record, const scheduler_view& by) {
   }
   if (state.status == task_status::running)
     return explain_run(record, by);
-  if (state.waits_for == wait_reason::held)
+  const auto reason = wait_of(state);
+  if (reason.cause == wait_cause::held)
     return {record.spec.id,
             state.status,
             wait_kind::dependency,
             "The task is held after a failure (" + state.error.message + "). Retry it to resume, or cancel it.",
             {{"waits_for", state.waits_for}}};
-  if (wait_reason::suspends(state.waits_for))
+  if (reason.suspends())
     return explain_suspension(record, by);
-  if (wait_reason::is_ordered(state.waits_for))
+  if (reason.is_limit())
     return explain_limit(record, by);
   return state.waits_for.empty() ? explain_queue(record, by) : explain_wait(record, by);
 }

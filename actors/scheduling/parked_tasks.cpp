@@ -16,7 +16,8 @@ constexpr size_t name_window = 64;    // one after the other
 parked_tasks::queue& parked_tasks::queue_of(const std::string& reason, bool complete) {
   auto i = queues_.find(reason);
   if (i == queues_.end()) {
-    auto limit = wait_reason::is(reason, wait_reason::gate) ? gate_window : name_window;
+    const auto cause = wait_reason::from_text(reason).cause;
+    auto limit = cause == wait_cause::gate || cause == wait_cause::tenant ? gate_window : name_window;
     i = queues_.emplace(reason, queue{window<place>{limit, complete}, 0}).first;
   }
   return i->second;
@@ -27,7 +28,7 @@ void parked_tasks::expect(const std::string& reason) { queue_of(reason, false); 
 void parked_tasks::insert(const std::string& reason, const place& task, uint64_t index) {
   auto& x = queue_of(reason, true);
   x.tasks.insert(task, index);
-  if (!wait_reason::is_ordered(reason)) // else the name may be free, and the task parked behind those to be let go
+  if (!wait_reason::from_text(reason).is_limit()) // else it may be parked behind those to be let go
     x.wanted = 0;
 }
 
@@ -54,7 +55,7 @@ void parked_tasks::release(const std::string& reason, uint32_t count) {
 
 void parked_tasks::release_limits() {
   for (const auto& [reason, tasks] : queues_)
-    if (wait_reason::is_ordered(reason))
+    if (wait_reason::from_text(reason).is_limit())
       release(reason, all);
 }
 

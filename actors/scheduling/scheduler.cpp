@@ -59,7 +59,7 @@ bool is_in_log(const attempt_outcome& x, const task_state& state) {
 void park_class_at_gate(const task_change& change, ready_queue& ready, proposals& entries, timestamp now) {
   constexpr int followers = 16;
   if (change.kind != change_kind::parked || change.before != task_status::queued ||
-      !wait_reason::is(change.state.waits_for, wait_reason::gate))
+      wait_of(change.state).cause != wait_cause::gate)
     return;
   const auto& task_type = change.spec->task_type;
   const ready_queue::fits is_alike = [own = constraint_class_of(*change.spec)](const ready_key& x) {
@@ -439,8 +439,8 @@ void scheduler_state::applied(const applied_entry& entry) {
 
 void scheduler_state::react(const task_change& change, uint64_t index) {
   lead_->waiting.follow(change, index);
-  if (const auto& reason = change.state.waits_for; wait_reason::is(reason, wait_reason::node))
-    release_parked(std::string{wait_reason::name_of(reason, wait_reason::node)}); // it may have come back meanwhile
+  if (const auto reason = wait_of(change.state); reason.cause == wait_cause::node)
+    release_parked(reason.name); // it may have come back meanwhile
   lead_->driven.watch(change.spec, change.state);
   // A rollback task, not this scheduler, undoes the steps of a task that did not complete.
   if (change.kind == change_kind::rollback && change.state.status == task_status::completed)
@@ -1012,7 +1012,7 @@ caf::result<why_reply> scheduler_state::why(const why_request& x) {
       [this, promise, not_ready](const task_record& task) mutable {
         if (!lead_)
           promise.deliver(not_ready());
-        else if (wait_reason::is_ordered(task.state.waits_for))
+        else if (wait_of(task.state).is_limit())
           explain_parked(task, std::move(promise));
         else
           explain_to(task, std::move(promise));

@@ -97,7 +97,7 @@ void scheduler_state::park_stranded() {
 
 void scheduler_state::release_parked(const std::string& node) {
   if (const auto* known = fleet_.find_node(node); known && known->pools > 0)
-    lead_->waiting.release(wait_reason::make(wait_reason::node, node));
+    lead_->waiting.release(wait_reason{wait_cause::node, node}.text());
 }
 
 } // namespace overwatch

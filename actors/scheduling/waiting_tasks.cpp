@@ -94,7 +94,8 @@ void waiting_tasks::move(const task_change& change, uint64_t index) {
 // -- what is waited for --------------------------------------------------------
 
 bool waiting_tasks::is_woken_here(const std::string& reason) const {
-  return wait_reason::parks(reason) && (wakes_limits_ || !wait_reason::is_ordered(reason));
+  const auto x = wait_reason::from_text(reason);
+  return x.parks() && (wakes_limits_ || !x.is_limit());
 }
 
 void waiting_tasks::hand_over_limits() {
@@ -122,9 +123,7 @@ void waiting_tasks::follow(const applied_entry& entry) {
 // Who waits for a scope waits for all that overlaps with it, and a gate lets everybody through. Of what is left only
 // one task can take.
 void waiting_tasks::release(const std::string& reason) {
-  auto together = wait_reason::is(reason, wait_reason::gate) || wait_reason::is(reason, wait_reason::node) ||
-                  wait_reason::is(reason, wait_reason::snapshot);
-  parked_.release(reason, together ? parked_tasks::all : 1);
+  parked_.release(reason, wait_reason::from_text(reason).is_limit() ? 1 : parked_tasks::all);
 }
 
 // Of the rate keys that have some again.

@@ -14,6 +14,7 @@ overwatch_library(actors_state LOOPS
     keys.cpp
     limit_queues.cpp
     limit_usage.cpp
+    limit_waits.cpp
     log_level_setting.cpp
     outline_block.cpp
     outline_table.cpp
@@ -50,6 +51,7 @@ overwatch_library(actors_state LOOPS
     task_table.cpp
     turn_table.cpp
     type_health_table.cpp
+    wait_reason.cpp
     workflow_order.cpp
     workflow_table.cpp
     wrong_clock.cpp

@@ -3,7 +3,6 @@
 #include "actors/state/constraint_class.hpp"
 #include "actors/state/keys.hpp"
 #include "actors/state/stored_gate.hpp"
-#include "actors/state/wait_reason.hpp"
 #include "messages/codec.hpp"
 #include "messages/task_rank.hpp"
 
@@ -30,6 +29,12 @@ admission_control::admission_control(partition_context& context, task_table& tas
       scopes_.hold(scopes_of(task->spec->snapshot));
 }
 
+limit_waits& admission_control::limits() {
+  if (context_.format >= queue_format)
+    return queued_waits_;
+  return older_waits_;
+}
+
 // -- queueing and parking ------------------------------------------------------
 
 void admission_control::enqueue(task_entry& x) {
@@ -51,11 +56,16 @@ void admission_control::enqueue(task_entry& x) {
 }
 
 void admission_control::join_limits(task_entry& x, bool resumes) {
-  if (!has_limit_queues() || !has_ordered_name(*x.spec) || queues_.has(*x.spec))
+  if (!limits().queues(*x.spec) || queues_.has(*x.spec))
     return;
-  if (wait_reason::is_ordered(x.state.waits_for)) // it was parked before `queue_format`
+  if (wait_of(x.state).is_limit()) // it was parked before `queue_format`
     set_waits(x, {});
   queues_.join(*x.spec, *x.state.queued_at - context_.clock().offset, resumes);
+}
+
+void admission_control::prepare_start(task_entry& x) {
+  if (limits().queues(*x.spec))
+    enqueue(x);
 }
 
 admission_control::standing admission_control::standing_of(const task_entry& x) {
@@ -63,7 +73,7 @@ admission_control::standing admission_control::standing_of(const task_entry& x) 
     return standing::unnumbered;
   if (is_in_ready_queue(x.state))
     return standing::ready;
-  return wait_reason::parks(x.state.waits_for) ? standing::parked : standing::away;
+  return wait_of(x.state).parks() ? standing::parked : standing::away;
 }
 
 // A task that was away is an interrupted attempt or a replacement, and returns to its position.
@@ -122,18 +132,25 @@ void admission_control::leave_queue(task_entry& x) {
   set_waits(x, {});
   if (queues_.has(*x.spec))
     queues_.leave(*x.spec, false);
-  if (has_limit_queues() && x.state.order != 0)
+  if (x.state.order != 0)
     flows_.give_back(*x.spec, place_in_order(x.state.order));
 }
 
 change_kind admission_control::admit(task_entry& x, applied_entry& out) {
+  auto reason = blocked_outside_limits(x);
+  if (!reason)
+    reason = limits().blocker_on_arrival(x);
+  if (!reason)
+    return offer(x);
+  park(x, std::move(reason), out);
+  return change_kind::parked;
+}
+
+// Only the queues of its limits can still park the task.
+change_kind admission_control::offer(task_entry& x) {
   const auto before = standing_of(x);
-  if (auto reason = has_limit_queues() ? blocked_outside_limits(x) : blocked_by(x); !reason.empty()) {
-    park(x, std::move(reason), out);
-    return change_kind::parked;
-  }
   enqueue(x);
-  set_waits(x, queues_.has(*x.spec) ? queues_.assign(*x.spec) : std::string{});
+  set_waits(x, queues_.has(*x.spec) ? wait_reason::from_text(queues_.assign(*x.spec)) : wait_reason{});
   update_turn(x, before);
   return x.state.waits_for.empty() ? change_kind::queued : change_kind::parked;
 }
@@ -145,72 +162,83 @@ void admission_control::admit_and_report(task_entry& x, task_status before, appl
     wake_others(*x.spec, out);
 }
 
-void admission_control::set_waits(task_entry& x, std::string reason) {
-  auto& waits_for = x.state.waits_for;
-  if (waits_for == reason)
-    return;
-  const auto has_joined = queues_.has(*x.spec);
-  if (!wait_reason::is_ordered(waits_for)) {
-    parked_.remove(waits_for);
-  } else if (!has_joined) {
-    parked_.remove(waits_for);
-    parked_order_.remove(waits_for, parked_rank(*x.spec, x.state), x.spec->id);
-    if (!parked_.has(waits_for))
-      parked_order_.forget(waits_for);
-    if (has_limit_queues())
-      queues_.wake(waits_for);
-  }
-  waits_for = std::move(reason);
-  if (!wait_reason::parks(waits_for) || (has_joined && wait_reason::is_ordered(waits_for)))
-    return;
-  parked_.add(waits_for);
-  if (has_joined)
-    queues_.withdraw(*x.spec);
-  else if (wait_reason::is_ordered(waits_for))
-    parked_order_.add(waits_for, parked_rank(*x.spec, x.state), x.spec->id);
+bool admission_control::is_in_parked_order(const task_spec& spec, const wait_reason& reason) {
+  return reason.cause == wait_cause::tenant || (reason.is_limit() && !queues_.has(spec));
 }
 
-bool admission_control::is_parked_at_limit(const task_entry& x) const {
-  return has_limit_queues() && wait_reason::is_ordered(x.state.waits_for);
+void admission_control::set_waits(task_entry& x, const wait_reason& reason) {
+  const auto before = wait_of(x.state);
+  if (before == reason)
+    return;
+  const auto& spec = *x.spec;
+  auto& key = x.state.waits_for;
+  const auto has_joined = queues_.has(spec);
+  if (!has_joined || !before.is_limit())
+    parked_.remove(key);
+  if (is_in_parked_order(spec, before)) {
+    parked_order_.remove(key, parked_rank(spec, x.state), spec.id);
+    if (!parked_.has(key))
+      parked_order_.forget(key);
+    if (before.is_limit())
+      limits().unpark(before);
+  }
+  key = reason.text();
+  if (!reason.parks() || (has_joined && reason.is_limit()))
+    return;
+  parked_.add(key);
+  if (has_joined)
+    queues_.withdraw(spec);
+  if (is_in_parked_order(spec, reason))
+    parked_order_.add(key, parked_rank(spec, x.state), spec.id);
 }
 
 void admission_control::change_rank(task_entry& x, priority old_importance, uint64_t old_rank) {
-  if (!queues_.has(*x.spec)) {
-    if (!wait_reason::is_ordered(x.state.waits_for))
-      return;
+  if (is_in_parked_order(*x.spec, wait_of(x.state))) {
     parked_order_.remove(x.state.waits_for, old_rank, x.spec->id);
     parked_order_.add(x.state.waits_for, parked_rank(*x.spec, x.state), x.spec->id);
-  } else if (old_importance != x.spec->importance) {
+  }
+  if (old_importance != x.spec->importance && queues_.has(*x.spec)) {
     queues_.leave(*x.spec, false);
     queues_.join(*x.spec, *x.state.queued_at - context_.clock().offset, false);
   }
 }
 
-void admission_control::report_rate_wait(const task_entry& x, const std::string& reason, applied_entry& out) {
-  if (!wait_reason::is(reason, wait_reason::rate))
-    return;
-  const auto& rate = x.spec->rate; // with capacity, it is parked behind another task
-  out.rate_waits.push_back(
-    {reason, usage_.capacity_of({reason, rate.limit, rate.per}).next.value_or(context_.now()), rate});
-}
-
-void admission_control::park(task_entry& x, std::string reason, applied_entry& out) {
+void admission_control::park(task_entry& x, wait_reason reason, applied_entry& out) {
   const auto before = standing_of(x);
-  if (wait_reason::is(reason, wait_reason::gate)) {
+  if (reason.cause == wait_cause::gate) {
     tasks_.set_status(x, task_status::pending);
     x.state.due.reset();
   } else {
     enqueue(x);
   }
-  if (has_limit_queues() && wait_reason::is_ordered(reason))
-    reason = queues_.assign(*x.spec, reason);
-  else
-    report_rate_wait(x, reason, out);
-  set_waits(x, std::move(reason));
+  if (reason.is_limit())
+    reason = limits().park(x, std::move(reason), out);
+  set_waits(x, reason);
   update_turn(x, before);
 }
 
-void admission_control::park_queued(task_entry& x, std::string reason, applied_entry& out) {
+bool admission_control::resume_parked(task_entry& x, applied_entry& out) {
+  const auto& spec = *x.spec;
+  const auto reason = wait_of(x.state);
+  const auto is_at_queue = reason.is_limit() && limits().queues(spec);
+  if (is_at_queue && queues_.has(spec)) { // the timer of its limit
+    x.state.due.reset();
+    limits().release(spec, out);
+    tasks_.touch_and_report(change_kind::parked, x, x.state.status, out);
+    return true;
+  }
+  if (!is_at_queue && blocked_by(x) == reason) { // the scheduler has taken it for awake, so it needs a change
+    report_change(change_kind::parked, x, x.state.status, out);
+    if (reason.is_limit())
+      limits().park(x, reason, out);
+    wake_others(spec, out); // it may have been let go for another reason that it had before
+    return false;
+  }
+  admit_and_report(x, x.state.status, out);
+  return true;
+}
+
+void admission_control::park_queued(task_entry& x, wait_reason reason, applied_entry& out) {
   park(x, std::move(reason), out);
   tasks_.touch_and_report(change_kind::parked, x, task_status::queued, out);
   wake_others(*x.spec, out);
@@ -232,40 +260,46 @@ const std::string* admission_control::closed_gate(const task_entry& x) const {
   return nullptr;
 }
 
-std::string admission_control::blocked_outside_limits(const task_entry& x) {
+// The parked tasks of a resumed tenant return over several log entries. A later task of a serial limit waits for them.
+wait_reason admission_control::blocked_by_tenant(const task_entry& x) {
+  const auto& spec = *x.spec;
+  if (paused_tenants_.count(spec.fairness_key) > 0)
+    return {wait_cause::tenant, spec.fairness_key};
+  if (spec.fairness_key.empty() || !has_ordered_name(spec))
+    return {};
+  wait_reason reason{wait_cause::tenant, spec.fairness_key};
+  if (!parked_.has(reason.text()))
+    return {};
+  const auto own = shared_limits_of(spec);
+  task_state place;
+  place.queued_at = x.state.queued_at.value_or(context_.now());
+  if (std::none_of(own.begin(), own.end(), [](const auto& limit) { return limit.is_serial(); }) ||
+      !parked_order_.has_before(reason.text(), parked_rank(spec, place), spec.id))
+    return {};
+  resuming_tenants_.insert(spec.fairness_key);
+  return reason;
+}
+
+wait_reason admission_control::blocked_outside_limits(const task_entry& x) {
   const auto& spec = *x.spec;
   if (spec.on_closed_gate == gate_policy::wait)
     if (const auto* gate = closed_gate(x))
-      return wait_reason::make(wait_reason::gate, *gate);
+      return {wait_cause::gate, *gate};
+  if (auto reason = blocked_by_tenant(x))
+    return reason;
   if (has_scope(spec) && !scopes_.empty())
     for (const auto& scope : scopes_of(spec.snapshot))
       if (const auto* other = scopes_.overlap(scope))
-        return wait_reason::make(wait_reason::snapshot, *other);
+        return {wait_cause::snapshot, *other};
   return {};
 }
 
-std::string admission_control::blocked_by(const task_entry& x) {
-  if (auto reason = blocked_outside_limits(x); !reason.empty())
+wait_reason admission_control::blocked_by(const task_entry& x) {
+  if (auto reason = blocked_outside_limits(x))
     return reason;
-  for (auto& limit : shared_limits_of(*x.spec))
-    if (usage_.capacity_of(limit).free == 0)
-      return std::move(limit.reason);
-  auto reason = parked_in_front(x);
-  return reason.empty() && queues_.has(*x.spec) ? queues_.overtaken_by(*x.spec) : reason;
-}
-
-// A name or key that is free, but for which another task has waited longer.
-std::string admission_control::parked_in_front(const task_entry& x) {
-  const auto& spec = *x.spec;
-  if (context_.format < ordering_format || !has_ordered_name(spec))
-    return {};
-  task_state place;
-  place.queued_at = x.state.queued_at.value_or(context_.now());
-  auto rank = parked_rank(spec, place);
-  for (auto& limit : shared_limits_of(spec))
-    if (parked_.has(limit.reason) && parked_order_.has_before(limit.reason, rank, spec.id))
-      return std::move(limit.reason);
-  return {};
+  if (auto reason = older_waits_.blocker_on_arrival(x))
+    return reason;
+  return queues_.has(*x.spec) ? wait_reason::from_text(queues_.overtaken_by(*x.spec)) : wait_reason{};
 }
 
 void admission_control::start(const task_entry& x) {
@@ -282,18 +316,14 @@ void admission_control::start(const task_entry& x) {
     queues_.leave(spec, true);
 }
 
-void admission_control::free_reason(const std::string& reason, applied_entry& out) {
-  if (parked_.has(reason))
-    out.freed.push_back(reason);
+void admission_control::free_reason(const wait_reason& reason, applied_entry& out) {
+  if (auto key = reason.text(); parked_.has(key))
+    out.freed.push_back(std::move(key));
 }
 
 void admission_control::release(const task_spec& spec, applied_entry& out) {
   usage_.release(spec);
-  wake_limits(spec);
-  if (!has_limit_queues())
-    for (const auto& limit : shared_limits_of(spec))
-      if (!limit.is_rate())
-        free_reason(limit.reason, out);
+  limits().release(spec, out);
   if (has_scope(spec))
     release_scopes(scopes_of(spec.snapshot), out);
 }
@@ -301,44 +331,14 @@ void admission_control::release(const task_spec& spec, applied_entry& out) {
 void admission_control::release_scopes(const std::vector<std::string>& scopes, applied_entry& out) {
   scopes_.release(scopes);
   for (const auto& scope : scopes)
-    free_reason(wait_reason::make(wait_reason::snapshot, scope), out);
-}
-
-void admission_control::wake_others(const task_spec& spec, applied_entry& out) {
-  if (has_limit_queues())
-    return;
-  for (const auto& limit : shared_limits_of(spec)) {
-    if (!out.rate_waits.empty() && out.rate_waits.back().reason == limit.reason &&
-        usage_.capacity_of(limit).next == out.rate_waits.back().next)
-      continue; // parking the task has just reported it
-    if (const auto [free, next] = usage_.capacity_of(limit); free > 0)
-      free_reason(limit.reason, out);
-    else if (next && parked_.has(limit.reason)) // a new leader has no other way to learn when the next token arrives
-      out.rate_waits.push_back({limit.reason, *next, spec.rate});
-  }
+    free_reason({wait_cause::snapshot, scope}, out);
 }
 
 // -- the queues of limits ------------------------------------------------------
 
-void admission_control::resume_at_limit(task_entry& x, applied_entry& out) {
-  if (!queues_.has(*x.spec)) {
-    admit_and_report(x, x.state.status, out);
-    return;
-  }
-  x.state.due.reset();
-  wake_limits(*x.spec);
-  tasks_.touch_and_report(change_kind::parked, x, x.state.status, out);
-}
-
 void admission_control::recheck(const task_entry& x) {
-  if (has_limit_queues() && has_ordered_name(*x.spec))
+  if (limits().queues(*x.spec))
     queues_.recheck(x.spec->id);
-}
-
-void admission_control::wake_limits(const task_spec& spec) {
-  if (has_limit_queues())
-    for (const auto& limit : shared_limits_of(spec))
-      queues_.wake(limit.reason);
 }
 
 void admission_control::change_limit(const change_limit_request& x) {
@@ -349,32 +349,38 @@ void admission_control::change_limit(const change_limit_request& x) {
     queues_.recheck_offered(reason); // in the ready queue, their positions would grow old
 }
 
-void admission_control::readmit(const task_id& id, applied_entry& out) {
+// A limit brings the backlog of a paused tenant forward task by task. To bound the work of one log entry, a task is
+// offered after all. It cannot start, and the scheduler's proposal to park it continues the work.
+void admission_control::readmit(const task_id& id, size_t& parked_for_tenants, applied_entry& out) {
+  constexpr size_t max_parked_for_tenants = 1'000;
   auto* task = tasks_.lookup(id);
   if (!task || task->state.status != task_status::queued)
     return;
-  const auto before = task->state.waits_for;
-  if (!before.empty() && !wait_reason::is_ordered(before))
+  const auto before = wait_of(task->state);
+  if (before && !before.is_limit())
     return;
-  const auto kind = admit(*task, out);
+  const auto is_put_off = blocked_by_tenant(*task) && ++parked_for_tenants > max_parked_for_tenants;
+  const auto kind = is_put_off ? offer(*task) : admit(*task, out);
   tasks_.touch(*task);
-  if (task->state.waits_for != before)
+  if (wait_of(task->state) != before)
     report_change(kind, *task, task_status::queued, out);
 }
 
 void admission_control::settle(applied_entry& out) {
-  if (!has_limit_queues())
-    return;
   auto set_timer = [&](const task_id& id, const shared_limit& limit, timestamp time) {
     auto* task = tasks_.lookup(id);
-    invariant(task != nullptr && wait_reason::is_ordered(task->state.waits_for), "a limit's first task is parked");
+    invariant(task != nullptr && wait_of(task->state).is_limit(), "a limit's first task is parked");
     if (std::exchange(task->state.due, time) == time)
       return;
     tasks_.touch_and_report(change_kind::parked, *task, task_status::queued, out);
     if (limit.is_rate())
       out.rate_waits.push_back({limit.reason, time, {{}, limit.limit, limit.per}});
   };
-  queues_.settle({[&](const task_id& id) { readmit(id, out); }, set_timer});
+  size_t parked_for_tenants = 0;
+  queues_.settle({[&](const task_id& id) { readmit(id, parked_for_tenants, out); }, set_timer});
+  for (const auto& tenant : std::exchange(resuming_tenants_, {}))
+    if (paused_tenants_.count(tenant) == 0)
+      free_reason({wait_cause::tenant, tenant}, out);
 }
 
 limit_page admission_control::list_limits(const limits_request& x) const {
@@ -392,12 +398,9 @@ limit_page admission_control::list_limits(const limits_request& x) const {
   }
   for (const auto* spec : tasks_.running())
     for (const auto& limit : shared_limits_of(*spec)) {
-      if (limit.reason < first || !wait_reason::is(limit.reason, x.prefix))
+      if (limit.reason < first || limit.reason.compare(0, x.prefix.size(), x.prefix) != 0)
         continue;
-      auto& record = record_of(limit.reason);
-      ++record.running;
-      if (limit.limit > record.limit)
-        std::tie(record.limit, record.per) = std::tie(limit.limit, limit.per);
+      add_stated_number(record_of(limit.reason), {limit.limit, limit.per, 0, 1});
     }
   limit_page page;
   page.more = found.size() > x.limit;
@@ -418,10 +421,12 @@ std::vector<std::string> admission_control::parked_reasons() const {
 
 std::vector<std::string> admission_control::free_reasons() const {
   std::vector<std::string> result;
-  for (const auto& [reason, count] : parked_.all())
-    if (!wait_reason::is(reason, wait_reason::gate) ||
-        gates_.count(wait_reason::name_of(reason, wait_reason::gate)) == 0)
-      result.push_back(reason);
+  for (const auto& [key, count] : parked_.all()) {
+    const auto [cause, name] = wait_reason::from_text(key);
+    if ((cause != wait_cause::gate || gates_.count(name) == 0) &&
+        (cause != wait_cause::tenant || paused_tenants_.count(name) == 0))
+      result.push_back(key);
+  }
   return result;
 }
 
@@ -440,7 +445,14 @@ void admission_control::set_gate(const std::string& name, const std::string* val
     return;
   }
   gates_.erase(name);
-  free_reason(wait_reason::make(wait_reason::gate, name), out);
+  free_reason({wait_cause::gate, name}, out);
+}
+
+void admission_control::set_tenant(const std::string& fairness_key, bool paused, applied_entry& out) {
+  if (paused)
+    paused_tenants_.insert(fairness_key);
+  else if (paused_tenants_.erase(fairness_key) > 0)
+    free_reason({wait_cause::tenant, fairness_key}, out);
 }
 
 void admission_control::flush(write_batch& batch, uint64_t number) {

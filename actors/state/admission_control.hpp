@@ -1,9 +1,7 @@
 #pragma once
 
 #include "actors/state/flow_table.hpp"
-#include "actors/state/limit_queues.hpp"
-#include "actors/state/parked_counts.hpp"
-#include "actors/state/parked_order.hpp"
+#include "actors/state/limit_waits.hpp"
 #include "actors/state/scope_set.hpp"
 #include "actors/state/task_table.hpp"
 #include "actors/state/turn_table.hpp"
@@ -11,26 +9,24 @@
 
 namespace overwatch {
 
-/// Decides which tasks may start: gates, concurrency keys, exclusive names, rates and snapshot scopes. It queues a task
-/// or parks it under a reason (`wait_reason.hpp`), and reports in `applied_entry::freed` when a reason has cleared.
-///
-/// Since `queue_format` it wakes the tasks of names and keys itself, through `limit_queues`. Before, the scheduler
-/// does.
+/// Decides which tasks may start: gates, paused tenants, concurrency keys, exclusive names, rates and snapshot scopes.
+/// It queues a task or parks it under a `wait_reason`, and reports in `applied_entry::freed` when a reason has cleared.
+/// For names and keys, see `limit_waits`.
 class admission_control {
 public:
-  /// Restores what running tasks and rollbacks hold. The owner restores the gates with `set_gate`.
+  /// Restores what running tasks and rollbacks hold. The owner calls `set_gate` and `set_tenant` for the rest.
   admission_control(partition_context& context, task_table& tasks);
 
-  /// The reason why the task cannot start now; empty if it can.
-  std::string blocked_by(const task_entry& x);
+  /// The reason why the task cannot start now, if any.
+  wait_reason blocked_by(const task_entry& x);
   const std::string* closed_gate(const task_entry& x) const; ///< the first that it requires, or null
 
   /// Queues or parks a task that is due and whose parents have ended. The caller touches it and reports the change.
   change_kind admit(task_entry& x, applied_entry& out);
   void admit_and_report(task_entry& x, task_status before, applied_entry& out);
-  void park_queued(task_entry& x, std::string reason, applied_entry& out); ///< also reports the change
+  void park_queued(task_entry& x, wait_reason reason, applied_entry& out); ///< also reports the change
   void enqueue(task_entry& x);                                             ///< without checks; it keeps its position
-  void set_waits(task_entry& x, std::string reason);                       ///< the only way to change `waits_for`
+  void set_waits(task_entry& x, const wait_reason& reason);                ///< the only way to change `waits_for`
 
   /// After a change of priority or times. The caller calls `recheck`, too.
   void change_rank(task_entry& x, priority old_importance, uint64_t old_rank);
@@ -45,11 +41,11 @@ public:
   /// Call it before the status changes.
   void leave_queue(task_entry& x);
 
-  /// True if `limit_queues` decides when the parked task continues.
-  bool is_parked_at_limit(const task_entry& x) const;
+  /// A parked task was woken. Returns false if it stays parked for the same reason.
+  bool resume_parked(task_entry& x, applied_entry& out);
 
-  /// The timer of such a task is due, or it was parked before `queue_format` and joins its limits' queues now.
-  void resume_at_limit(task_entry& x, applied_entry& out);
+  /// Before the start of a queued task: one that was queued before `queue_format` joins its limits' queues now.
+  void prepare_start(task_entry& x);
 
   /// These take effect in `settle`: examines the task, or the limit, again.
   void recheck(const task_entry& x);
@@ -61,15 +57,12 @@ public:
   /// Finds only the keys that have been flushed, but their records are current.
   limit_page list_limits(const limits_request& x) const;
 
-  /// If the reason is a rate, reports when that has its next token.
-  void report_rate_wait(const task_entry& x, const std::string& reason, applied_entry& out);
-
   /// An attempt holds its names, keys and scopes from `start` to `release`.
   void start(const task_entry& x);
   void release(const task_spec& spec, applied_entry& out);
 
   /// Frees those reasons of a task that have capacity: it may have been woken for one that it does not use.
-  void wake_others(const task_spec& spec, applied_entry& out);
+  void wake_others(const task_spec& spec, applied_entry& out) { limits().pass_on(spec, out); }
 
   /// The rollback of a completed task holds only scopes.
   const scope_set& scopes() const { return scopes_; }
@@ -78,10 +71,11 @@ public:
 
   /// `value` is the gate's document; null if it was removed.
   void set_gate(const std::string& name, const std::string* value, applied_entry& out);
+  void set_tenant(const std::string& fairness_key, bool paused, applied_entry& out);
   void expire_rate(const std::string& key) { usage_.expire_rate(key); }
 
   std::vector<std::string> parked_reasons() const;
-  std::vector<std::string> free_reasons() const; ///< all but closed gates: a new leader checks their tasks again
+  std::vector<std::string> free_reasons() const; ///< all but closed gates and paused tenants
   std::vector<std::string> closed_gates() const; ///< except approval gates
   const flow_table& flows() const { return flows_; }
 
@@ -94,14 +88,15 @@ private:
 
   static standing standing_of(const task_entry& x);
   void update_turn(task_entry& x, standing before);
-  void park(task_entry& x, std::string reason, applied_entry& out);
-  std::string parked_in_front(const task_entry& x);
-  std::string blocked_outside_limits(const task_entry& x);
-  void wake_limits(const task_spec& spec);
+  change_kind offer(task_entry& x);
+  void park(task_entry& x, wait_reason reason, applied_entry& out);
+  bool is_in_parked_order(const task_spec& spec, const wait_reason& reason);
+  wait_reason blocked_by_tenant(const task_entry& x);
+  wait_reason blocked_outside_limits(const task_entry& x);
   void join_limits(task_entry& x, bool resumes);
-  void readmit(const task_id& id, applied_entry& out);
-  bool has_limit_queues() const { return context_.format >= queue_format; }
-  void free_reason(const std::string& reason, applied_entry& out);
+  void readmit(const task_id& id, size_t& parked_for_tenants, applied_entry& out);
+  void free_reason(const wait_reason& reason, applied_entry& out);
+  limit_waits& limits();
 
   partition_context& context_;
   task_table& tasks_;
@@ -110,8 +105,12 @@ private:
   limit_usage usage_{context_};
   parked_counts parked_{context_.base, context_.partition, tasks_.outlines().begins_anew()};
   parked_order parked_order_{context_.base, context_.partition};
-  limit_queues queues_{context_, usage_, parked_};        // `parked_` and `parked_order_` do not have its tasks
+  limit_queues queues_{context_, usage_, parked_}; // `parked_` and `parked_order_` do not have its tasks
+  queued_limit_waits queued_waits_{queues_};
+  older_limit_waits older_waits_{context_, usage_, parked_, parked_order_};
   std::map<std::string, gate_record, std::less<>> gates_; // closed ones, without history
+  std::set<std::string> paused_tenants_;
+  std::set<std::string> resuming_tenants_; // a task had to wait behind their parked ones; empty between log entries
   scope_set scopes_;
 };
 

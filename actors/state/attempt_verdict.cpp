@@ -1,6 +1,7 @@
 #include "actors/state/attempt_verdict.hpp"
 
 #include "actors/state/retry.hpp"
+#include "actors/state/wait_reason.hpp"
 #include "messages/steps.hpp"
 
 #include <utility>
@@ -16,7 +17,7 @@ attempt_verdict decide_attempt(const task_spec& spec, const task_state& state, c
                                timestamp now, uint32_t max_lost, double random) {
   using action = attempt_verdict::action;
   // A handler that waits for a timer or a signal has ended its attempt itself, and expects to be replayed.
-  const auto is_suspended = facts.excused && facts.message.rfind(suspension_message, 0) == 0;
+  const auto is_suspended = hand_back_of(facts.excused, facts.message) == hand_back::suspension;
   const auto is_interrupted = !is_suspended && (facts.excused || facts.kind == violation::lost);
   if (is_interrupted && facts.may_have_begun && begins_at_most_once(spec, facts.on_edge)) {
     const auto is_explained = facts.kind == violation::lost && !facts.message.empty();

@@ -2,6 +2,7 @@
 
 #include "actors/state/format.hpp"
 #include "actors/state/paused_types.hpp"
+#include "actors/state/tenant_setting.hpp"
 #include "actors/state/shared_limit.hpp"
 #include "messages/codec.hpp"
 #include "messages/edge.hpp"
@@ -314,6 +315,10 @@ bool uses_flow_control(const command& x) {
 } // namespace
 
 uint32_t needed_format(const command& x) {
+  if (std::holds_alternative<run_now_request>(x))
+    return run_now_format;
+  if (const auto* setting = std::get_if<setting_command>(&x); setting && tenant_of_setting(setting->key))
+    return tenant_pause_format;
   if (needs_held_format(x))
     return held_format;
   if (uses_flow_control(x))

@@ -8,6 +8,7 @@
 #include "actors/state/wrong_clock.hpp"
 #include "messages/drive.hpp"
 #include "messages/flow_control.hpp"
+#include "messages/incident_actions.hpp"
 #include "messages/requests.hpp"
 #include "messages/steps.hpp"
 #include "messages/task.hpp"
@@ -217,7 +218,7 @@ using command =
                rollback_command, workflow_command, cancel_workflow_command, compensated_command, forget_command,
                mirror_command, parents_ended_command, clock_command, move_times_command, drive_command, import_command,
                output_command, series_command, write_steps_request, signal_request, retry_command,
-               retry_workflow_command, compensate_command, park_command, change_limit_request>;
+               retry_workflow_command, compensate_command, park_command, change_limit_request, run_now_request>;
 
 /// The format that all members must know before it is proposed.
 uint32_t needed_format(const command& x);

@@ -78,6 +78,8 @@ void flow_table::start(const task_spec& spec, uint64_t place) {
 }
 
 void flow_table::give_back(const task_spec& spec, uint64_t place) {
+  if (context_.format < queue_format)
+    return;
   auto& flow = flow_of(spec);
   auto i = flow.newest.find(spec.fairness_key);
   if (i == flow.newest.end() || place <= flow.virtual_time || place > i->second.place)

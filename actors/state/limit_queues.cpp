@@ -1,7 +1,6 @@
 #include "actors/state/limit_queues.hpp"
 
 #include "actors/state/constraint_class.hpp"
-#include "actors/state/wait_reason.hpp"
 #include "messages/task_rank.hpp"
 
 #include <algorithm>
@@ -16,7 +15,7 @@ using limit_stage = limit_place::stage;
 
 constexpr std::string_view line_reason = "line:"; // a hash of its limits follows; no task shows it
 
-bool is_line(std::string_view reason) { return wait_reason::is(reason, line_reason); }
+bool is_line(std::string_view reason) { return reason.substr(0, line_reason.size()) == line_reason; }
 
 std::string group_name(const std::string& reason, uint64_t group) {
   std::string name;
@@ -61,7 +60,7 @@ limit_queues::seats limit_queues::seats_of(const task_spec& spec, const limit_pl
                             ? place.turns.back()
                             : *std::min_element(place.turns.begin(), place.turns.end());
     result.all.push_back(
-      {wait_reason::make(line_reason, std::to_string(line)), common.value(), {earliest, place.since, spec.id}});
+      {std::string{line_reason} + std::to_string(line), common.value(), {earliest, place.since, spec.id}});
   }
   return result;
 }
@@ -454,11 +453,8 @@ void limit_queues::settle(const hooks& to) {
 
 void limit_queues::describe(const std::string& reason, limit_record& x) const {
   const auto queue = queues_.peek(reason).value_or(limit_queue{});
-  for (const auto& [hash, group] : queue.groups) {
-    x.waiting += group.tasks;
-    if (group.limit > x.limit)
-      std::tie(x.limit, x.per) = std::tie(group.limit, group.per);
-  }
+  for (const auto& [hash, group] : queue.groups)
+    add_stated_number(x, {group.limit, group.per, group.tasks, 0});
 }
 
 } // namespace overwatch

@@ -16,7 +16,7 @@ const limit_override* limit_usage::find_override(const std::string& reason) {
 }
 
 rate_limit limit_usage::rate_of(const shared_limit& x) {
-  std::string key{wait_reason::name_of(x.reason, wait_reason::rate)};
+  const auto key = wait_reason::from_text(x.reason).name;
   const auto* changed = find_override(x.reason);
   return changed && changed->limit > 0 ? rate_limit{key, changed->limit, changed->per}
                                        : rate_limit{key, x.limit, x.per};

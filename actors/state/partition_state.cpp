@@ -3,7 +3,7 @@
 #include "actors/seams/invariant.hpp"
 #include "actors/state/command_replies.hpp"
 #include "actors/state/rollout_hold.hpp"
-#include "actors/state/wait_reason.hpp"
+#include "actors/state/tenant_setting.hpp"
 
 #include <algorithm>
 #include <type_traits>
@@ -112,47 +112,39 @@ command_result partition_state::run(const retry_command& x, applied_entry& out) 
 command_result partition_state::run(const park_command& x, task_entry& task, applied_entry& out) {
   if (task.state.status != task_status::queued || !task.state.waits_for.empty())
     return refused(x.id, wrong_status(x.id, task.state.status, "only a queued task can be parked"));
-  admission_.park_queued(task, wait_reason::make(wait_reason::node, x.node), out);
+  admission_.park_queued(task, {wait_cause::node, x.node}, out);
   return accepted(x.id, task.state.status);
 }
 
 command_result partition_state::run(const promote_command& x, task_entry& task, applied_entry& out) {
   auto& state = task.state;
   auto before = state.status;
-  if (context_.format >= queue_format && before == task_status::queued && state.waits_for.empty() &&
-      !task.spec->required_gates.empty()) {
+  const auto reason = wait_of(state);
+  const auto may_be_blocked = (context_.format >= queue_format && !task.spec->required_gates.empty()) ||
+                              (context_.format >= tenant_pause_format && !task.spec->fairness_key.empty());
+  if (before == task_status::queued && !reason && may_be_blocked) {
     admission_.admit(task, out); // the scheduler has taken it out of its window, so it needs a change in any case
     tasks_.touch_and_report(change_kind::parked, task, before, out);
     return accepted(x.id, state.status);
   }
-  auto parked = wait_reason::parks(state.waits_for);
-  auto waits =
-    before == task_status::pending || before == task_status::retrying || (before == task_status::queued && parked);
+  auto waits = before == task_status::pending || before == task_status::retrying ||
+               (before == task_status::queued && reason.parks());
   if (!waits)
     return refused(x.id, wrong_status(x.id, before, "only a waiting task can be queued"));
-  if (state.waits_for == wait_reason::held) // the timer of an earlier sleep
+  if (reason.cause == wait_cause::held) // the timer of an earlier sleep
     return refused(x.id, wrong_status(x.id, before, "it is held until it is retried"));
   if (state.due && *state.due > context_.now()) { // it has another time now, which is watched anew
     report_change(change_kind::parked, task, before, out);
     return refused(x.id, wrong_status(x.id, before, "it is not due yet"));
   }
-  if (wait_reason::suspends(state.waits_for)) {
+  if (reason.suspends()) {
     lifecycle_.update_suspension(task, out);
     return accepted(x.id, state.status);
   }
-  if (admission_.is_parked_at_limit(task)) {
-    admission_.resume_at_limit(task, out);
-    return accepted(x.id, state.status);
-  }
-  if (parked) {
-    auto reason = admission_.blocked_by(task);
-    if (reason == state.waits_for) { // it stays where it is, and is told so: it was taken for awake
-      report_change(change_kind::parked, task, before, out);
-      admission_.report_rate_wait(task, reason, out);
-      admission_.wake_others(*task.spec, out); // it may have been let go for another reason that it had before
-      return refused(x.id, wrong_status(x.id, before, "it is still waiting for " + reason));
-    }
-  }
+  if (reason.parks())
+    return admission_.resume_parked(task, out)
+             ? accepted(x.id, state.status)
+             : refused(x.id, wrong_status(x.id, before, "it is still waiting for " + reason.text()));
   state.due.reset();
   tasks_.touch(task);
   if (state.parents_left == 0)
@@ -188,6 +180,8 @@ command_result partition_state::run(const setting_command& x, applied_entry& out
   }
   if (x.key == format_setting && std::exchange(context_.format, format_of(settings_)) < kept_parents_format)
     dependencies_.count_waiting_children();
+  if (const auto tenant = tenant_of_setting(x.key))
+    admission_.set_tenant(*tenant, !x.value.empty(), out);
   out.settings.emplace_back(x.key, x.value);
   return {};
 }

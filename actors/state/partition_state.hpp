@@ -113,6 +113,7 @@ private:
   command_result run(const lead_command& x, applied_entry& out);
   command_result run(const put_command& x, applied_entry& out);
   command_result run(const patch_command& x, task_entry& task, applied_entry& out);
+  command_result run(const run_now_request& x, task_entry& task, applied_entry& out);
   command_result run(const approve_command& x, task_entry& task, applied_entry& out);
   command_result run(const rollback_command& x, task_entry& task, applied_entry& out);
   command_result run(const retry_command& x, applied_entry& out);

@@ -30,7 +30,7 @@ void partition_state::follow_clock(const command_batch& batch, applied_entry& ou
   context_.totals.clock->add(*step);
   out.clock = context_.totals.clock;
   for (const auto& reason : admission_.parked_reasons()) // it is said anew when there is a token
-    if (wait_reason::is(reason, wait_reason::rate))
+    if (wait_reason::from_text(reason).cause == wait_cause::rate)
       out.freed.push_back(reason);
 }
 

@@ -139,6 +139,34 @@ command_result partition_state::run(const patch_command& x, task_entry& task, ap
   return accepted(x.id, state.status);
 }
 
+command_result partition_state::run(const run_now_request& x, task_entry& task, applied_entry& out) {
+  auto& state = task.state;
+  const auto before = state.status;
+  const auto reason = wait_of(state);
+  if (reason.cause == wait_cause::held)
+    return refused(x.id, wrong_status(x.id, before, "it is held: retry it instead"));
+  if (!is_delayed(state))
+    return refused(x.id,
+                   wrong_status(x.id, before,
+                                reason ? "it is waiting for " + reason.text() + ", not for a start time or a backoff"
+                                       : "only a task that waits for its start time or a backoff can be run now"));
+  auto old = task.spec;
+  if (old->scheduled_at > context_.now()) {
+    auto spec = std::make_shared<task_spec>(*old);
+    spec->scheduled_at = context_.now();
+    task.spec = std::move(spec);
+    task.spec_stored = false;
+  }
+  const auto old_order = state.order;
+  state.due.reset();
+  if (state.parents_left == 0)
+    admission_.admit(task, out);
+  auto& change = tasks_.touch_and_report(change_kind::patched, task, before, out);
+  change.old = std::move(old);
+  change.old_order = old_order;
+  return accepted(x.id, state.status);
+}
+
 command_result partition_state::run(const approve_command& x, task_entry& task, applied_entry& out) {
   auto& state = task.state;
   if (is_terminal(state.status))
@@ -153,7 +181,7 @@ command_result partition_state::run(const approve_command& x, task_entry& task, 
   state.approvals.push_back(x.consent);
   state.approvals.back().time = context_.now();
   tasks_.touch_and_report(change_kind::approved, task, state.status, out);
-  if (state.waits_for == wait_reason::make(wait_reason::gate, x.consent.gate))
+  if (wait_of(state) == wait_reason{wait_cause::gate, x.consent.gate})
     admission_.admit_and_report(task, state.status, out);
   return accepted(x.id, state.status);
 }

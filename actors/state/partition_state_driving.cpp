@@ -32,8 +32,8 @@ failure partition_state::begin_driven(task_entry& x, const std::string& driver, 
     lifecycle_.fail(x, violation::gate, closed, out);
     return wrong_status(id, state.status, closed);
   }
-  if (auto reason = admission_.blocked_by(x); !reason.empty())
-    return wrong_status(id, state.status, "it is waiting for " + reason);
+  if (const auto reason = admission_.blocked_by(x))
+    return wrong_status(id, state.status, "it is waiting for " + reason.text());
   admission_.set_waits(x, {});
   state.due.reset();
   if (!state.queued_at)

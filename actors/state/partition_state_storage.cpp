@@ -2,6 +2,7 @@
 #include "actors/state/keys.hpp"
 #include "actors/state/partition_state.hpp"
 #include "actors/state/task_codec.hpp"
+#include "actors/state/tenant_setting.hpp"
 #include "messages/codec.hpp"
 
 /// Loads and writes the state of a partition.
@@ -20,6 +21,9 @@ partition_state::partition_state(const store_reader& base, partition_id partitio
     settings_.emplace(i->key().substr(first.size()), i->value());
   context_.format = format_of(settings_);
   applied_entry unused;
+  for (const auto& [key, value] : settings_)
+    if (const auto tenant = tenant_of_setting(key))
+      admission_.set_tenant(*tenant, true, unused);
   for (const auto& [key, row] : documents_.all())
     if (key.first == document_kind::gate)
       admission_.set_gate(key.second, row.value.get(), unused);

@@ -1,6 +1,7 @@
 #include "actors/state/shared_limit.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace overwatch {
@@ -15,6 +16,22 @@ limit_record record_of_limit(std::string_view reason) {
   result.kind = parse_name<limit_kind>(limit_kind_names, reason.substr(0, colon)).value_or(result.kind);
   result.key = reason.substr(colon + 1);
   return result;
+}
+
+void add_stated_number(limit_record& record, const stated_limit& x) {
+  record.waiting += x.waiting;
+  record.running += x.running;
+  if (x.limit > record.limit)
+    std::tie(record.limit, record.per) = std::tie(x.limit, x.per);
+  auto& all = record.stated;
+  auto own = std::find_if(all.begin(), all.end(),
+                          [&](const auto& y) { return std::tie(y.limit, y.per) >= std::tie(x.limit, x.per); });
+  if (own == all.end() || own->limit != x.limit || own->per != x.per)
+    own = all.insert(own, {x.limit, x.per});
+  own->waiting += x.waiting;
+  own->running += x.running;
+  if (all.size() > max_stated_limits)
+    all.pop_back();
 }
 
 bool has_ordered_name(const task_spec& spec) {

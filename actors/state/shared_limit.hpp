@@ -24,6 +24,9 @@ std::string reason_of_limit(limit_kind kind, std::string_view key);
 /// A record that has only the kind and the key of `reason`.
 limit_record record_of_limit(std::string_view reason);
 
+/// Counts tasks that state a number for the record's key.
+void add_stated_number(limit_record& record, const stated_limit& x);
+
 /// True for a task with a concurrency key, an exclusive name or a rate.
 bool has_ordered_name(const task_spec& spec);
 

@@ -261,13 +261,13 @@ std::optional<suspension> step_table::suspension_of(const task_id& id, uint32_t 
   if (all->woken)
     return result;
   if (all->awaited_children > 0 || !all->groups.empty())
-    result.reason = wait_reason::children;
+    result.reason = {wait_cause::children};
   for (auto number : all->waits) {
     const auto& step = at(id, number);
     if (step.record.kind == step_kind::wait)
-      result.reason = wait_reason::make(wait_reason::signal, step.record.signal);
-    else if (result.reason.empty())
-      result.reason = wait_reason::make(wait_reason::sleep, step.record.name);
+      result.reason = {wait_cause::signal, step.record.signal};
+    else if (!result.reason)
+      result.reason = {wait_cause::sleep, step.record.name};
     if (step.due && (!result.due || *step.due + context_.clock().offset < *result.due))
       result.due = *step.due + context_.clock().offset;
   }

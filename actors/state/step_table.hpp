@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/state/stored_table.hpp"
+#include "actors/state/wait_reason.hpp"
 #include "messages/steps.hpp"
 #include "messages/worker.hpp"
 
@@ -89,7 +90,7 @@ typename Inspector::result_type inspect(Inspector& f, delivered_message& x) {
 
 /// What an attempt has asked to wait for.
 struct suspension {
-  std::string reason; ///< see `wait_reason.hpp`; empty: the wait is over
+  wait_reason reason; ///< none: the wait is over
   std::optional<timestamp> due;
 };
 

@@ -125,7 +125,7 @@ command_result task_lifecycle::insert_task(const submission& submitted, uint32_t
   if (spec.scheduled_at && *spec.scheduled_at > context_.now())
     task.state.due = spec.scheduled_at;
   if (task.state.parents_left > 0)
-    admission_.set_waits(task, std::string{wait_reason::parents});
+    admission_.set_waits(task, {wait_cause::parents});
   if (!broken.is_nil()) {
     report_change(change_kind::created, task, task_status::pending, out);
     settle_parent_of(task, broken, task_status::failed, out);
@@ -184,10 +184,9 @@ command_result task_lifecycle::run(const start_command& x, task_entry& task, app
     fail(task, violation::gate, "gate " + *gate + " is closed", out);
     return refused(x.id, wrong_status(x.id, state.status, "gate " + *gate + " is closed"));
   }
-  if (context_.format >= queue_format && has_ordered_name(*task.spec))
-    admission_.enqueue(task); // one that was queued before that format joins its limits now
-  if (auto reason = admission_.blocked_by(task); !reason.empty()) {
-    auto fault = wrong_status(x.id, state.status, "it is waiting for " + reason);
+  admission_.prepare_start(task);
+  if (auto reason = admission_.blocked_by(task)) {
+    auto fault = wrong_status(x.id, state.status, "it is waiting for " + reason.text());
     admission_.park_queued(task, std::move(reason), out);
     return refused(x.id, std::move(fault));
   }
@@ -254,7 +253,7 @@ command_result task_lifecycle::run(const finish_command& x, task_entry& task, ap
   }
   state.usage = x.usage;
   auto goes_on = x.requeue && !state.cancel_requested;
-  auto suspends = goes_on && x.message.rfind(suspension_message, 0) == 0;
+  auto suspends = goes_on && hand_back_of(x.requeue, x.message) == hand_back::suspension;
   std::optional<suspension> wait;
   if (suspends)
     wait = start_over(task) ? suspension{} : steps_.suspension_of(x.id, x.fence.attempt);
@@ -270,7 +269,7 @@ command_result task_lifecycle::run(const finish_command& x, task_entry& task, ap
   if (wait) {
     state.percent = x.percent;
     state.message = x.progress;
-    suspend(task, std::move(*wait), out);
+    suspend(task, *wait, out);
     return accepted(x.id, state.status);
   }
   if (goes_on) {
@@ -353,14 +352,14 @@ void task_lifecycle::reschedule(task_entry& x, std::optional<timestamp> due, app
     admission_.admit_and_report(x, state.status, out);
 }
 
-void task_lifecycle::suspend(task_entry& x, suspension wait, applied_entry& out) {
+void task_lifecycle::suspend(task_entry& x, const suspension& wait, applied_entry& out) {
   auto& state = x.state;
   const auto before = state.status;
   state.order = 0;
   state.queued_at.reset();
   state.due = wait.due;
-  admission_.set_waits(x, std::move(wait.reason));
-  if (state.waits_for.empty()) {
+  admission_.set_waits(x, wait.reason);
+  if (!wait.reason) {
     admission_.admit_and_report(x, before, out);
     return;
   }
@@ -370,11 +369,11 @@ void task_lifecycle::suspend(task_entry& x, suspension wait, applied_entry& out)
 
 void task_lifecycle::update_suspension(task_entry& x, applied_entry& out) {
   const auto& state = x.state;
-  if (!wait_reason::suspends(state.waits_for))
+  if (!wait_of(state).suspends())
     return;
   auto wait = steps_.suspension_of(x.spec->id, state.fence.attempt).value_or(suspension{});
-  if (wait.reason != state.waits_for || wait.due != state.due)
-    suspend(x, std::move(wait), out);
+  if (wait.reason != wait_of(state) || wait.due != state.due)
+    suspend(x, wait, out);
 }
 
 // -- ending -------------------------------------------------------------------

@@ -87,7 +87,7 @@ private:
   void return_key(const task_spec& x);
   void end(task_entry& x, task_status status, applied_entry& out);
   void cancel_driven(task_entry& x, applied_entry& out);
-  void suspend(task_entry& x, suspension wait, applied_entry& out);
+  void suspend(task_entry& x, const suspension& wait, applied_entry& out);
   bool should_hold(const task_entry& x, const finish_command& how);
   void hold(task_entry& x, applied_entry& out);
   void end_hold(task_entry& x);

@@ -22,11 +22,11 @@ void task_lifecycle::hold(task_entry& x, applied_entry& out) {
   tasks_.edit_spec(x).further.set(held_task, true);
   health_.count_held(x.spec->task_type, 1);
   health_.add_outcome(x.spec->task_type, true);
-  suspend(x, {std::string{wait_reason::held}, std::nullopt}, out);
+  suspend(x, {{wait_cause::held}, std::nullopt}, out);
 }
 
 void task_lifecycle::end_hold(task_entry& x) {
-  if (x.state.waits_for != wait_reason::held)
+  if (wait_of(x.state).cause != wait_cause::held)
     return;
   tasks_.edit_spec(x).further.take(held_task);
   health_.count_held(x.spec->task_type, -1);

@@ -265,7 +265,7 @@ task_statuses_reply task_table::statuses_of(const std::vector<task_id>& ids) con
   task_statuses_reply reply;
   auto add = [&](const task_id& id, const task_state& state) {
     reply.tasks.push_back({id, state.status, true, {}});
-    if (state.waits_for == wait_reason::held)
+    if (wait_of(state).cause == wait_cause::held)
       reply.held.push_back(id);
   };
   for (const auto& id : ids) {
@@ -478,7 +478,7 @@ void task_table::write_entry(task_entry& x, write_batch& batch) {
   update([&](const auto&) { return tells_time(id, spec.created_at) ? "" : keys::odd_time(partition, id); });
   update(ready, context_.format >= queue_format ? ready_value_of(spec) : spec.subsystem);
   update([&](const auto& y) {
-    return wait_reason::parks(y.waits_for) ? keys::parked(partition, id, y.waits_for, y.rank) : "";
+    return wait_reason::from_text(y.waits_for).parks() ? keys::parked(partition, id, y.waits_for, y.rank) : "";
   });
   update([&](const auto& y) { return y.due ? keys::timer(partition, id, *y.due, keys::timer_kind::eligible) : ""; });
   update([&](const auto& y) {

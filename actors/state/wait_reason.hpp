@@ -1,50 +1,75 @@
 #pragma once
 
-#include "messages/requests.hpp"
+#include "messages/task.hpp"
 
-#include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 
-/// Why a task is parked: what it waits for, as text `word:name` in `task_state::waits_for`. The state machine parks
-/// tasks under it and says when it is gone; the scheduler lets them try again then.
-namespace overwatch::wait_reason {
+namespace overwatch {
 
-inline constexpr std::string_view gate = "gate:";               ///< a closed gate
-inline constexpr std::string_view concurrency = "concurrency:"; ///< a key whose limit is reached
-inline constexpr std::string_view exclusive = "exclusive:";     ///< a name that another task holds
-inline constexpr std::string_view rate = "rate:";               ///< a key that had enough starts
-inline constexpr std::string_view snapshot = "snapshot:";       ///< a scope that overlaps with a running task's
-inline constexpr std::string_view node = "node:";               ///< the absent node that it is pinned to
-inline constexpr std::string_view parents = "parents";          ///< unfinished tasks; not parked, the parents wake it
-inline constexpr std::string_view sleep = "sleep:";             ///< a step of its own
-inline constexpr std::string_view signal = "signal:";           ///< a signal that has not arrived
-inline constexpr std::string_view children = "children";        ///< unfinished tasks that it submitted
-inline constexpr std::string_view held = "held";                ///< a retry or a cancel; not parked
+enum class wait_cause : uint8_t {
+  none,        ///< at most a time or a slot
+  gate,        ///< a closed gate
+  concurrency, ///< a key whose limit is reached
+  exclusive,   ///< a name that another task holds
+  rate,        ///< a key that had enough starts
+  snapshot,    ///< a scope that overlaps with a running task's
+  node,        ///< the absent node that it is pinned to
+  tenant,      ///< its fairness key is paused
+  sleep,       ///< a step of its own
+  signal,      ///< a signal that has not arrived
+  parents,     ///< unfinished dependencies
+  children,    ///< unfinished tasks that it submitted
+  held,        ///< a retry or a cancel
+  unknown,     ///< the name is the whole text
+};
 
-inline std::string make(std::string_view word, std::string_view name) {
-  std::string result{word};
-  result += name;
-  return result;
+/// What a task waits for. Released messages and the store have it as the text `CAUSE:NAME`: in `task_state::waits_for`,
+/// and as the key of the tasks that are parked under it. Only `from_text` and `text` know that encoding.
+struct wait_reason {
+  wait_cause cause = wait_cause::none;
+  std::string name{};
+
+  static wait_reason from_text(std::string_view x);
+  std::string text() const;
+
+  explicit operator bool() const { return cause != wait_cause::none; }
+  bool operator==(const wait_reason& y) const { return cause == y.cause && name == y.name; }
+  bool operator!=(const wait_reason& y) const { return !(*this == y); }
+
+  /// A name or key whose tasks start one after the other.
+  bool is_limit() const {
+    return cause == wait_cause::concurrency || cause == wait_cause::exclusive || cause == wait_cause::rate;
+  }
+
+  /// The task has suspended itself. The state machine wakes it; see `messages/steps.hpp`.
+  bool suspends() const {
+    return cause == wait_cause::sleep || cause == wait_cause::signal || cause == wait_cause::children;
+  }
+
+  /// The task is parked: it waits for something named that other tasks may wait for, too.
+  bool parks() const {
+    return cause != wait_cause::none && cause != wait_cause::parents && cause != wait_cause::held && !suspends();
+  }
+};
+
+inline wait_reason wait_of(const task_state& x) {
+  return x.waits_for.empty() ? wait_reason{} : wait_reason::from_text(x.waits_for);
 }
 
-inline bool is(std::string_view reason, std::string_view word) { return reason.substr(0, word.size()) == word; }
-
-/// True when the task has suspended itself. The state machine wakes it; see `messages/steps.hpp`.
-inline bool suspends(std::string_view reason) { return is(reason, sleep) || is(reason, signal) || reason == children; }
-
-/// True when a task with this `waits_for` is parked: it waits for something named that other tasks may wait for, too.
-inline bool parks(std::string_view reason) {
-  return !reason.empty() && reason != parents && reason != held && !suspends(reason);
+/// True if the task waits for its start time or for the end of a backoff. A durable sleep is neither.
+inline bool is_delayed(const task_state& x) {
+  return (x.status == task_status::pending || x.status == task_status::retrying) && x.due && !wait_of(x).suspends();
 }
 
-/// True for names and keys whose parked tasks start one after the other, by their rank.
-inline bool is_ordered(std::string_view reason) {
-  return is(reason, concurrency) || is(reason, exclusive) || is(reason, rate);
-}
+/// Why an attempt gives its task back without an outcome.
+enum class hand_back : uint8_t {
+  none,       ///< it has an outcome
+  release,    ///< it was interrupted
+  suspension, ///< it waits for a sleep, a signal or children, and expects to be replayed
+};
 
-/// What stands behind the word.
-inline std::string_view name_of(std::string_view reason, std::string_view word) { return reason.substr(word.size()); }
+/// Decodes the flag and the message with which workers and the Raft log have carried it since their release.
+hand_back hand_back_of(bool requeue, std::string_view message);
 
-} // namespace overwatch::wait_reason
+} // namespace overwatch

@@ -119,7 +119,7 @@ void count_from(timestamp now, task_spec& spec) {
 bool move_times(const clock_step& step, timestamp now, task_spec& spec, task_state& state, bool keep_slots) {
   auto moved = step.forward() ? move_on(step, spec, state) : move_back(step.by(), now, spec, state, keep_slots);
   // Its steps, or its limit, know when it is due.
-  return moved || (state.due && (wait_reason::suspends(state.waits_for) || wait_reason::is_ordered(state.waits_for)));
+  return moved || (state.due && (wait_of(state).suspends() || wait_of(state).is_limit()));
 }
 
 } // namespace overwatch

@@ -5,6 +5,7 @@
 #include "messages/flow_control.hpp"
 #include "messages/compensation.hpp"
 #include "messages/front_bytes.hpp"
+#include "messages/replacement.hpp"
 #include "messages/retry.hpp"
 #include "messages/steps.hpp"
 #include "messages/task_fields.hpp"
@@ -203,7 +204,8 @@ void append_links(object_writer& json, const further_fields& fields) {
   } else {
     json.null("retried_by");
   }
-  json.text_or_null("compensates", text_of(fields.get(compensates).value_or(task_id{})))
+  json.text_or_null("replaced_by", text_of(fields.get(replaced_by).value_or(task_id{})))
+    .text_or_null("compensates", text_of(fields.get(compensates).value_or(task_id{})))
     .text_or_null("compensated_by", text_of(fields.get(compensated_by).value_or(task_id{})))
     .text_or_null("parent", text_of(fields.get(parent_task).value_or(task_id{})))
     .text_or_null("rollback_of", text_of(fields.get(rollback_of).value_or(task_id{})));

@@ -311,6 +311,16 @@ caf::result<limit_page> change_limit(fake_node&, const change_limit_request& x) 
     {{x.kind, x.key, x.limit.value_or(0), x.per.value_or(milliseconds{0}), x.limit.has_value(), x.paused == true}}};
 }
 
+caf::result<task_record> run_now(fake_node& node, const run_now_request& x) { return find(node.tasks, x.id); }
+
+caf::result<paused_tenants_reply> pause_tenant(fake_node&, const pause_tenant_request& x) {
+  return x.paused ? paused_tenants_reply{{{x.fairness_key, now()}}} : paused_tenants_reply{};
+}
+
+caf::result<paused_tenants_reply> paused_tenants(fake_node&, const paused_tenants_request&) {
+  return paused_tenants_reply{};
+}
+
 caf::result<resources_reply> resources(fake_node& node, const resources_request&) {
   resources_reply reply;
   reply.nodes.push_back({"test", 1.5, 2048, 0.25, 512, 0, node.ids.next(now(), 0), node.labels});

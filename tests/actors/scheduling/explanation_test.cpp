@@ -99,7 +99,7 @@ TEST_F(ExplanationTest, ShareThatIsUsedUpIsSaid) {
 
 TEST_F(ExplanationTest, TokensAreExpectedInSeconds) {
   auto task = queued();
-  task.state.waits_for = wait_reason::make(wait_reason::rate, "mail");
+  task.state.waits_for = wait_reason{wait_cause::rate, "mail"}.text();
   applied_entry entry;
   entry.rate_waits = {{task.state.waits_for, now + 4s, {"mail", 1, 10s}}};
   waiting.follow(entry);
@@ -114,7 +114,7 @@ TEST_F(ExplanationTest, ParentsInOtherPartitionsAreNamed) {
   parents.add(parent, clock);
   auto task = queued([&](task_spec& x) { x.depends_on = {parent, {8, 1}}; });
   task.state.status = task_status::pending;
-  task.state.waits_for = wait_reason::parents;
+  task.state.waits_for = "parents";
   task.state.parents_left = 2;
   EXPECT_EQ(why(task).data["elsewhere"], to_string(parent));
 }

@@ -89,7 +89,7 @@ TEST_F(WaitingTasksTest, QueuedTasksAreReadyUntilTheyStartOrEnd) {
 }
 
 TEST_F(WaitingTasksTest, WhatIsFreedIsForOneOnly) {
-  auto reason = wait_reason::make(wait_reason::concurrency, "db");
+  auto reason = wait_reason{wait_cause::concurrency, "db"}.text();
   park(1, reason);
   park(2, reason);
   EXPECT_EQ(let_go(), ids{});
@@ -99,7 +99,7 @@ TEST_F(WaitingTasksTest, WhatIsFreedIsForOneOnly) {
 }
 
 TEST_F(WaitingTasksTest, OneThatCouldNotTryAgainMakesRoomForTheNext) {
-  auto reason = wait_reason::make(wait_reason::exclusive, "can0");
+  auto reason = wait_reason{wait_cause::exclusive, "can0"}.text();
   park(1, reason);
   park(2, reason);
   free(reason);
@@ -111,7 +111,7 @@ TEST_F(WaitingTasksTest, OneThatCouldNotTryAgainMakesRoomForTheNext) {
 }
 
 TEST_F(WaitingTasksTest, GateThatOpensLetsAllGo) {
-  auto reason = wait_reason::make(wait_reason::gate, "g");
+  auto reason = wait_reason{wait_cause::gate, "g"}.text();
   park(1, reason);
   park(2, reason);
   free(reason);
@@ -119,7 +119,7 @@ TEST_F(WaitingTasksTest, GateThatOpensLetsAllGo) {
 }
 
 TEST_F(WaitingTasksTest, TokensComeWithTime) {
-  auto reason = wait_reason::make(wait_reason::rate, "mail");
+  auto reason = wait_reason{wait_cause::rate, "mail"}.text();
   for (uint64_t n = 1; n <= 5; ++n)
     park(n, reason);
   applied_entry wait;

@@ -119,7 +119,8 @@ std::vector<command> one_of_each() {
         command{retry_workflow_command{{1, 2}, {3, 4}, {true, retry_mode::force}}},
         command{compensate_command{{1, 2}}},
         command{park_command{{1, 2}, "van"}},
-        command{change_limit_request{limit_kind::rate, "mail", true, 5, 1s, false, 2s}}})
+        command{change_limit_request{limit_kind::rate, "mail", true, 5, 1s, false, 2s}},
+        command{run_now_request{{1, 2}}}})
     commands.push_back(std::move(x));
   return commands;
 }

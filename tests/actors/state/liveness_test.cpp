@@ -24,7 +24,7 @@ public:
   void react(const applied_entry& entry) {
     for (const auto& x : entry.changes)
       if (x.kind <= change_kind::retrying || x.kind == change_kind::parked)
-        if (wait_reason::parks(x.state.waits_for) && !wait_reason::is_ordered(x.state.waits_for))
+        if (wait_of(x.state).parks() && !wait_of(x.state).is_limit())
           wanted_[x.state.waits_for] = 0; // the reason holds
     for (const auto& x : entry.rate_waits)
       rates_[x.reason] = x;
@@ -33,7 +33,7 @@ public:
   }
 
   void release(const std::string& reason) {
-    auto together = wait_reason::is(reason, wait_reason::gate) || wait_reason::is(reason, wait_reason::snapshot);
+    auto together = !wait_reason::from_text(reason).is_limit();
     wanted_[reason] = together ? all : wanted_[reason] + (wanted_[reason] < all ? 1 : 0);
   }
 

@@ -106,6 +106,7 @@ private:
   bool run(const retry_workflow_command&) { return false; }
   bool run(const compensate_command&) { return false; }
   bool run(const park_command&) { return false; }
+  bool run(const run_now_request&) { return false; }     // incident_actions_test.cpp
   bool run(const change_limit_request&) { return true; } // scheduling_simulation_test.cpp
 
   task* find(const task_id& id);
