@@ -9,6 +9,10 @@
 #include "messages/task_history.hpp"
 #include "messages/task_rank.hpp"
 
+#include <algorithm>
+#include <iterator>
+#include <type_traits>
+
 namespace overwatch {
 
 namespace {
@@ -17,6 +21,48 @@ template <size_t N>
 task_field choice_field(std::string_view name, uint32_t number, unsigned uses, std::string_view summary,
                         const std::array<std::string_view, N>& names, int64_t usual = 0) {
   return {name, number, field_type::choice, uses, summary, 0, 0, usual, {names.begin(), names.end()}};
+}
+
+template <class T>
+option_value to_option(const T& x) {
+  if constexpr (std::is_same_v<T, std::string>)
+    return {0, x};
+  else if constexpr (std::is_same_v<T, milliseconds>)
+    return {x.count()};
+  else
+    return {static_cast<int64_t>(x)};
+}
+
+template <class T>
+T from_option(option_value x) {
+  if constexpr (std::is_same_v<T, std::string>)
+    return std::move(x.text);
+  else
+    return static_cast<T>(x.number);
+}
+
+// A plain option that is a member of the spec.
+template <auto Member>
+task_field plain_member(task_field row) {
+  row.plain.get = [](const task_spec& spec) { return to_option(spec.*Member); };
+  row.plain.set = [](task_spec& spec, option_value x) {
+    spec.*Member = from_option<std::decay_t<decltype(spec.*Member)>>(std::move(x));
+  };
+  return row;
+}
+
+// A plain option that is an extension field. Its default is zero or empty and is not stored, so nodes of earlier
+// releases accept a task that names the default.
+template <const auto& Field>
+task_field plain_extension(task_field row) {
+  using value = typename std::decay_t<decltype(Field)>::type;
+  row.number = Field.number;
+  row.plain.get = [](const task_spec& spec) { return to_option(spec.further.get(Field).value_or(value{})); };
+  row.plain.set = [](task_spec& spec, option_value x) {
+    if (const auto given = from_option<value>(std::move(x)); given != value{})
+      spec.further.set(Field, given);
+  };
+  return row;
 }
 
 std::vector<task_field> make_task_fields() {
@@ -43,18 +89,22 @@ std::vector<task_field> make_task_fields() {
     {"origin", 0, type::object, submits | clients | filters, "The task that submits this one: kind task, and its id."},
     {"scheduled_at", 0, type::time, once, "Earliest start time."},
     {"deadline", 0, type::time, once | templates, "The task fails if it has not finished by this time."},
-    {"timeout", 0, type::duration, option, "Timeout per attempt.", 1, month, task_spec{}.timeout.count()},
+    plain_member<&task_spec::timeout>(
+      {"timeout", 0, type::duration, option, "Timeout per attempt.", 1, month, task_spec{}.timeout.count()}),
     {"retry", 0, type::object, option, "Retry policy for failed attempts."},
-    choice_field("on_exhausted", on_exhausted.number, option,
-                 "After the last attempt: fail, or hold the task until it is retried or cancelled.",
-                 exhaustion_policy_names),
+    plain_extension<on_exhausted>(choice_field(
+      "on_exhausted", 0, option, "After the last attempt: fail, or hold the task until it is retried or cancelled.",
+      exhaustion_policy_names)),
     {"required_gates", 0, type::strings, option,
      "Gates that must be open for the task to start. An approval gate opens for this task when a person approves it.",
      0, entries},
-    choice_field("on_closed_gate", 0, option, "What to do if a required gate is closed.", gate_policy_names),
-    {"cancel_on_gate_close", 0, type::boolean, option, "Cancel the task if a required gate closes while it runs."},
+    plain_member<&task_spec::on_closed_gate>(
+      choice_field("on_closed_gate", 0, option, "What to do if a required gate is closed.", gate_policy_names)),
+    plain_member<&task_spec::cancel_on_gate_close>(
+      {"cancel_on_gate_close", 0, type::boolean, option, "Cancel the task if a required gate closes while it runs."}),
     {"depends_on", 0, type::ids, option, "Ids of tasks that must finish first.", 0, task_limits::workflow_tasks},
-    choice_field("on_dependency_failure", 0, option, "What to do if a dependency fails.", dependency_policy_names),
+    plain_member<&task_spec::on_dependency_failure>(
+      choice_field("on_dependency_failure", 0, option, "What to do if a dependency fails.", dependency_policy_names)),
     {"unique_key", 0, type::string, once | retries | filters,
      "Deduplication key: while a task holds it, another submit returns that task.", 0, label},
     {"unique_for", 0, type::duration, once | retries, "How long the unique key is held.", 1, month},
@@ -67,12 +117,14 @@ std::vector<task_field> make_task_fields() {
      "What an attempt reserves: cpu and io (0 to 1), memory_mb, and exclusive names."},
     {"concurrency", more_concurrency.number, type::object, option, "At most limit running tasks share key."},
     {"rate", more_rates.number, type::object, option, "At most limit tasks with key start in each period per."},
-    {"fairness_key", 0, type::string, option | filters, "The tenant. Tenants take turns within a priority.", 0, label},
+    plain_member<&task_spec::fairness_key>({"fairness_key", 0, type::string, option | filters,
+                                            "The tenant. Tenants take turns within a priority.", 0, label}),
     {"cache", 0, type::object, option,
      "Completes at once with the result of an earlier task with key, if younger than ttl."},
     {"placement", 0, type::object, option, "Runs only on the given node, or on nodes with the given labels."},
     {"snapshot", 0, type::object, option, "The KV keys and files that are restored if an attempt fails."},
-    {"keep_snapshot", 0, type::duration, option, "How long a completed task can be rolled back.", 0, month},
+    plain_member<&task_spec::keep_snapshot>(
+      {"keep_snapshot", 0, type::duration, option, "How long a completed task can be rolled back.", 0, month}),
 
     // Extension fields that REST clients cannot set.
     {"relative_times", relative_times.number, type::binary, carried},
@@ -116,6 +168,16 @@ std::vector<task_field> make_task_fields() {
 const std::vector<task_field>& task_fields() {
   static const auto table = make_task_fields();
   return table;
+}
+
+const std::vector<task_field>& plain_options() {
+  static const auto rows = [] {
+    std::vector<task_field> result;
+    std::copy_if(task_fields().begin(), task_fields().end(), std::back_inserter(result),
+                 [](const task_field& x) { return x.plain.get != nullptr; });
+    return result;
+  }();
+  return rows;
 }
 
 void keep_fields(unsigned use, task_spec& spec) {

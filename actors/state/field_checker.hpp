@@ -45,6 +45,12 @@ public:
     return *this;
   }
 
+  field_checker& named(std::string_view field, size_t x, const std::vector<std::string_view>& names) {
+    if (x >= names.size())
+      refuse_number(field, x, names);
+    return *this;
+  }
+
   template <class Enum, size_t N>
   field_checker& named(std::string_view field, const std::optional<Enum>& x,
                        const std::array<std::string_view, N>& names) {

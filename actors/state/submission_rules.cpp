@@ -2,6 +2,7 @@
 
 #include "actors/state/field_checker.hpp"
 #include "messages/held_tasks.hpp"
+#include "messages/task_fields.hpp"
 #include "messages/worker.hpp"
 
 #include <algorithm>
@@ -147,6 +148,22 @@ failure check_conflict_rule(const task_spec& spec) {
   return rule->max_delay ? check_duration("/max_delay", *rule->max_delay) : failure{};
 }
 
+failure check_plain_options(const task_spec& spec) {
+  for (const auto& row : plain_options()) {
+    const auto value = row.plain.get(spec);
+    field_checker checker;
+    if (row.type == field_type::choice)
+      checker.named({}, static_cast<size_t>(value.number), row.choices);
+    else if (row.type == field_type::string)
+      checker.text({}, value.text, static_cast<size_t>(row.max));
+    else if (row.type == field_type::duration && value.number != row.usual)
+      checker.duration({}, milliseconds{value.number}, milliseconds{row.min}, milliseconds{row.max});
+    if (const failure fault = checker)
+      return {fault.code, '/' + std::string{row.name}, fault.message};
+  }
+  return {};
+}
+
 failure check_control(const task_spec& spec) {
   if (spec.snapshot.files.size() > limits::list_entries)
     return {ec::invalid, "/snapshot/files", "at most " + std::to_string(limits::list_entries) + " are allowed"};
@@ -167,7 +184,7 @@ failure check_control(const task_spec& spec) {
       return fault;
   for (const auto& fault : {check_key("/fairness_key", spec.fairness_key), check_conflict_rule(spec),
                             check_key("/cache/key", spec.cache.key), check_key("/unique_key", spec.unique_key),
-                            check_duration("/keep_snapshot", spec.keep_snapshot), check_placement(spec.placement)})
+                            check_placement(spec.placement)})
     if (fault)
       return fault;
   return {};
@@ -218,18 +235,12 @@ failure check_submission(const submission& x, const std::set<std::string>& types
     return unknown_type(spec.task_type, types);
   if (x.payload->size() > limits::payload_bytes)
     return too_long("/payload", x.payload->size(), limits::payload_bytes);
-  if (spec.timeout.count() <= 0 || spec.timeout > limits::max_timeout)
-    return {ec::invalid, "/timeout", "must be more than 0 and at most 30 days"};
   if (spec.depends_on.size() > limits::workflow_tasks)
     return {ec::invalid, "/depends_on",
             "has " + std::to_string(spec.depends_on.size()) + " tasks; at most " +
               std::to_string(limits::workflow_tasks) + " are allowed: group them behind intermediate tasks"};
   for (const auto& fault :
-       {check_named("/priority", spec.importance, priority_names),
-        check_named("/on_closed_gate", spec.on_closed_gate, gate_policy_names),
-        check_named("/on_dependency_failure", spec.on_dependency_failure, dependency_policy_names),
-        check_named("/on_exhausted", spec.further.get(on_exhausted).value_or(exhaustion_policy::fail),
-                    exhaustion_policy_names),
+       {check_named("/priority", spec.importance, priority_names), check_plain_options(spec),
         check_named("/retry/backoff", spec.retry.backoff, backoff_kind_names),
         check_named("/origin/kind", spec.origin.kind, origin_kind_names),
         check_text("/name", spec.name, limits::name_bytes),

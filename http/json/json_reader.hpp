@@ -146,9 +146,10 @@ void refuse_missing(const place& object, error_list& errors, std::string_view na
 /// Reports a member that no rule knows, with the nearest of the names that are allowed.
 void refuse_unknown(const place& at, error_list& errors, std::string_view name, std::vector<std::string> allowed);
 
-/// Reads an object by its rules; members without a rule are errors. False when it is no object.
-template <class Target, size_t N>
-bool read_object(const input& in, const std::array<field_rule<Target>, N>& rules, Target& target) {
+/// Reads an object by its rules, each with a `name` and a `read` like those of `field_rule`. Members without a rule are
+/// errors. False when it is no object.
+template <class Rules, class Target>
+bool read_object(const input& in, const Rules& rules, Target& target) {
   const auto* object = in.value.if_object();
   if (object == nullptr) {
     in.refuse("an object");
@@ -157,7 +158,7 @@ bool read_object(const input& in, const std::array<field_rule<Target>, N>& rules
   for (const auto& member : *object) {
     std::string_view name{member.key().data(), member.key().size()};
     auto at = in.at.child(name);
-    const field_rule<Target>* found = nullptr;
+    const typename Rules::value_type* found = nullptr;
     for (const auto& rule : rules)
       if (rule.name == name)
         found = &rule;

@@ -106,7 +106,6 @@ void append_limits(object_writer& json, const task_spec& spec) {
     object_writer scope{json.member("snapshot")};
     scope.texts("keys", spec.snapshot.keys).texts("files", spec.snapshot.files).close();
   }
-  json.seconds("keep_snapshot", spec.keep_snapshot).text_or_null("fairness_key", spec.fairness_key);
   append_limit_list(json.member("rate"), rate_limits_of(spec));
   append_cache(json, spec.cache);
   if (spec.placement.empty()) {
@@ -117,6 +116,21 @@ void append_limits(object_writer& json, const task_spec& spec) {
   }
   append_origin(json.member("origin"), spec.origin);
   json.text_or_null("workflow", text_of(spec.workflow));
+}
+
+void append_plain_options(object_writer& json, const task_spec& spec) {
+  for (const auto& row : plain_options()) {
+    const auto value = row.plain.get(spec);
+    if (row.type == field_type::string)
+      json.text_or_null(row.name, value.text);
+    else if (row.type == field_type::boolean)
+      json.boolean(row.name, value.number != 0);
+    else if (row.type == field_type::duration)
+      json.seconds(row.name, milliseconds{value.number});
+    else // an earlier release may have stored an unnamed value
+      json.text(row.name, row.choices.at(static_cast<size_t>(
+                            static_cast<size_t>(value.number) < row.choices.size() ? value.number : row.usual)));
+  }
 }
 
 void append_spec(object_writer& json, const task_spec& spec) {
@@ -131,15 +145,11 @@ void append_spec(object_writer& json, const task_spec& spec) {
     .map("context", spec.context)
     .time("created_at", spec.created_at)
     .time("scheduled_at", spec.scheduled_at)
-    .time("deadline", spec.deadline)
-    .seconds("timeout", spec.timeout);
+    .time("deadline", spec.deadline);
+  append_plain_options(json, spec);
   append_retry(json.member("retry"), spec.retry);
-  json.text("on_exhausted", name_of(holds_when_exhausted(spec) ? exhaustion_policy::hold : exhaustion_policy::fail))
-    .texts("required_gates", spec.required_gates)
-    .text("on_closed_gate", name_of(spec.on_closed_gate))
-    .boolean("cancel_on_gate_close", spec.cancel_on_gate_close);
+  json.texts("required_gates", spec.required_gates);
   append_ids(json.member("depends_on"), spec.depends_on);
-  json.text("on_dependency_failure", name_of(spec.on_dependency_failure));
   append_limits(json, spec);
 }
 

@@ -1,9 +1,10 @@
 #include "http/json/task_reader.hpp"
 
 #include "http/json/vehicle_task.hpp"
-#include "messages/held_tasks.hpp"
 #include "messages/flow_control.hpp"
 #include "messages/task_fields.hpp"
+
+#include <functional>
 
 namespace overwatch::http {
 
@@ -210,10 +211,27 @@ void read_time(const input& in, draft& x, std::optional<timestamp>& out, uint8_t
     x.relative |= bit;
 }
 
-void read_exhaustion_policy(const input& in, draft& x) {
-  auto policy = exhaustion_policy::fail;
-  if (read_name(in, exhaustion_policy_names, policy) && policy != exhaustion_policy::fail)
-    x.spec.further.set(on_exhausted, policy);
+void read_plain_option(const input& in, const task_field& row, task_spec& spec) {
+  option_value value;
+  auto is_read = false;
+  if (row.type == field_type::string) {
+    is_read =
+      !in.value.is_null() && read_text(in, static_cast<size_t>(row.min), static_cast<size_t>(row.max), value.text);
+  } else if (row.type == field_type::choice) {
+    size_t position = 0;
+    is_read = find_name(in, row.choices.data(), row.choices.size(), position);
+    value.number = static_cast<int64_t>(position);
+  } else if (row.type == field_type::boolean) {
+    auto flag = false;
+    is_read = read_boolean(in, flag);
+    value.number = flag ? 1 : 0;
+  } else {
+    milliseconds duration{0};
+    is_read = read_duration(in, milliseconds{row.min}, milliseconds{row.max}, duration);
+    value.number = duration.count();
+  }
+  if (is_read)
+    row.plain.set(spec, std::move(value));
 }
 
 // W3C `baggage` and `tracestate` are lists, whose members may be dropped. Tracing must not fail a submit.
@@ -237,81 +255,86 @@ void shorten_trace_lists(json::object& context) {
   }
 }
 
-constexpr std::array<field_rule<draft>, 37> task_rules{{
-  {"name",
-   [](const input& in, draft& x) {
-     x.has_name = true;
-     read_text(in, 1, limits::name_bytes, x.spec.name);
-   }},
-  {"payload", read_payload},
-  {"metadata", read_payload},
-  {"task_type", [](const input& in, draft& x) { read_text(in, 1, limits::type_bytes, x.spec.task_type); }},
-  {"priority", [](const input& in, draft& x) { read_priority(in, x.spec.importance); }},
-  {"description", [](const input& in, draft& x) { read_text(in, 0, limits::description_bytes, x.spec.description); }},
-  {"subsystem", [](const input& in, draft& x) { read_text(in, 1, limits::label_bytes, x.spec.subsystem); }},
-  {"tags", [](const input& in, draft& x) { read_labels(in, x.spec.tags); }},
-  {"assigned_to",
-   [](const input& in, draft& x) {
-     if (!in.value.is_null())
-       read_label(in, x.spec.assigned_to);
-   }},
-  {"context", [](const input& in, draft& x) { read_context(in, x.spec.context); }},
-  {"scheduled_at", [](const input& in, draft& x) { read_time(in, x, x.spec.scheduled_at, 1); }},
-  {"deadline", [](const input& in, draft& x) { read_time(in, x, x.spec.deadline, 2); }},
-  {"timeout", [](const input& in, draft& x) { read_duration(in, shortest, limits::max_timeout, x.spec.timeout); }},
-  {"retry", [](const input& in, draft& x) { read_object(in, retry_rules, x.spec.retry); }},
-  {"on_exhausted", read_exhaustion_policy},
-  {"id",
-   [](const input& in, draft& x) {
-     if (!in.value.is_null())
-       read_id(in, x.spec.id);
-   }},
-  {"required_gates", [](const input& in, draft& x) { read_labels(in, x.spec.required_gates); }},
-  {"on_closed_gate", [](const input& in, draft& x) { read_name(in, gate_policy_names, x.spec.on_closed_gate); }},
-  {"depends_on", read_parents},
-  {"on_dependency_failure",
-   [](const input& in, draft& x) { read_name(in, dependency_policy_names, x.spec.on_dependency_failure); }},
-  {"resources", [](const input& in, draft& x) { read_object(in, resource_rules, x.spec.resources); }},
-  {"cpu_requirement", [](const input& in, draft& x) { read_cpu_share(in, x.spec.resources); }},
-  {"memory_requirement", [](const input& in, draft& x) { read_memory_mb(in, x.spec.resources); }},
-  {"io_requirement", [](const input& in, draft& x) { read_io_share(in, x.spec.resources); }},
-  {"unique_key",
-   [](const input& in, draft& x) {
-     if (!in.value.is_null())
-       read_label(in, x.spec.unique_key);
-   }},
-  {"unique_for",
-   [](const input& in, draft& x) {
-     milliseconds duration{0};
-     if (!in.value.is_null() && read_duration(in, shortest, limits::max_timeout, duration))
-       x.spec.unique_for = duration;
-   }},
-  {"on_conflict", read_conflict_policy},
-  {"max_delay", read_max_delay},
-  {"concurrency",
-   [](const input& in, draft& x) { read_limits(in, concurrency_rules, x.spec.concurrency, x.spec, more_concurrency); }},
-  {"snapshot",
-   [](const input& in, draft& x) {
-     if (!in.value.is_null())
-       read_object(in, snapshot_rules, x.spec.snapshot);
-   }},
-  {"origin", [](const input& in, draft& x) { read_origin(in, x.spec.origin); }},
-  {"cancel_on_gate_close", [](const input& in, draft& x) { read_boolean(in, x.spec.cancel_on_gate_close); }},
-  {"keep_snapshot",
-   [](const input& in, draft& x) { read_duration(in, milliseconds{0}, limits::max_timeout, x.spec.keep_snapshot); }},
-  {"fairness_key",
-   [](const input& in, draft& x) {
-     if (!in.value.is_null())
-       read_label(in, x.spec.fairness_key);
-   }},
-  {"rate", [](const input& in, draft& x) { read_limits(in, rate_rules, x.spec.rate, x.spec, more_rates); }},
-  {"cache", [](const input& in, draft& x) { read_cache(in, x.spec.cache); }},
-  {"placement",
-   [](const input& in, draft& x) {
-     if (!in.value.is_null())
-       read_object(in, placement_rules, x.spec.placement);
-   }},
-}};
+struct task_rule {
+  std::string_view name;
+  std::function<void(const input&, draft&)> read;
+};
+
+// The members that are not plain options.
+std::vector<task_rule> special_rules() {
+  return {
+    {"name",
+     [](const input& in, draft& x) {
+       x.has_name = true;
+       read_text(in, 1, limits::name_bytes, x.spec.name);
+     }},
+    {"payload", read_payload},
+    {"metadata", read_payload},
+    {"task_type", [](const input& in, draft& x) { read_text(in, 1, limits::type_bytes, x.spec.task_type); }},
+    {"priority", [](const input& in, draft& x) { read_priority(in, x.spec.importance); }},
+    {"description", [](const input& in, draft& x) { read_text(in, 0, limits::description_bytes, x.spec.description); }},
+    {"subsystem", [](const input& in, draft& x) { read_text(in, 1, limits::label_bytes, x.spec.subsystem); }},
+    {"tags", [](const input& in, draft& x) { read_labels(in, x.spec.tags); }},
+    {"assigned_to",
+     [](const input& in, draft& x) {
+       if (!in.value.is_null())
+         read_label(in, x.spec.assigned_to);
+     }},
+    {"context", [](const input& in, draft& x) { read_context(in, x.spec.context); }},
+    {"scheduled_at", [](const input& in, draft& x) { read_time(in, x, x.spec.scheduled_at, 1); }},
+    {"deadline", [](const input& in, draft& x) { read_time(in, x, x.spec.deadline, 2); }},
+    {"retry", [](const input& in, draft& x) { read_object(in, retry_rules, x.spec.retry); }},
+    {"id",
+     [](const input& in, draft& x) {
+       if (!in.value.is_null())
+         read_id(in, x.spec.id);
+     }},
+    {"required_gates", [](const input& in, draft& x) { read_labels(in, x.spec.required_gates); }},
+    {"depends_on", read_parents},
+    {"resources", [](const input& in, draft& x) { read_object(in, resource_rules, x.spec.resources); }},
+    {"cpu_requirement", [](const input& in, draft& x) { read_cpu_share(in, x.spec.resources); }},
+    {"memory_requirement", [](const input& in, draft& x) { read_memory_mb(in, x.spec.resources); }},
+    {"io_requirement", [](const input& in, draft& x) { read_io_share(in, x.spec.resources); }},
+    {"unique_key",
+     [](const input& in, draft& x) {
+       if (!in.value.is_null())
+         read_label(in, x.spec.unique_key);
+     }},
+    {"unique_for",
+     [](const input& in, draft& x) {
+       milliseconds duration{0};
+       if (!in.value.is_null() && read_duration(in, shortest, limits::max_timeout, duration))
+         x.spec.unique_for = duration;
+     }},
+    {"on_conflict", read_conflict_policy},
+    {"max_delay", read_max_delay},
+    {"concurrency", [](const input& in,
+                       draft& x) { read_limits(in, concurrency_rules, x.spec.concurrency, x.spec, more_concurrency); }},
+    {"snapshot",
+     [](const input& in, draft& x) {
+       if (!in.value.is_null())
+         read_object(in, snapshot_rules, x.spec.snapshot);
+     }},
+    {"origin", [](const input& in, draft& x) { read_origin(in, x.spec.origin); }},
+    {"rate", [](const input& in, draft& x) { read_limits(in, rate_rules, x.spec.rate, x.spec, more_rates); }},
+    {"cache", [](const input& in, draft& x) { read_cache(in, x.spec.cache); }},
+    {"placement",
+     [](const input& in, draft& x) {
+       if (!in.value.is_null())
+         read_object(in, placement_rules, x.spec.placement);
+     }},
+  };
+}
+
+const std::vector<task_rule>& task_rules() {
+  static const auto rules = [] {
+    auto all = special_rules();
+    for (const auto& row : plain_options())
+      all.push_back({row.name, [&row](const input& in, draft& x) { read_plain_option(in, row, x.spec); }});
+    return all;
+  }();
+  return rules;
+}
 
 // Otherwise the order of the fields would decide which of the two values applies.
 void refuse_repeated_resources(const input& in) {
@@ -331,7 +354,7 @@ std::optional<submission> finish(const input& in, draft& x, timestamp now) {
   x.now = now;
   x.spec.created_at = now;
   auto before = in.errors.count();
-  if (!read_object(in, task_rules, x))
+  if (!read_object(in, task_rules(), x))
     return std::nullopt;
   if (!x.has_name)
     refuse_missing(in.at, in.errors, "name");

@@ -1,12 +1,13 @@
 #include "runtime/cli/commands/tasks/task_options.hpp"
 
-#include "messages/held_tasks.hpp"
 #include "messages/flow_control.hpp"
 #include "messages/task.hpp"
+#include "messages/task_fields.hpp"
 #include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/client/command.hpp"
 #include "runtime/cli/render/text.hpp"
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <charconv>
 #include <limits>
@@ -35,6 +36,28 @@ void add_label_options(CLI::App* command, task_options& options) {
   command->add_option("--assigned-to", options.assigned_to, "Assignee");
 }
 
+void add_extension_option(CLI::App* command, const task_field& row, json::object& given) {
+  const std::string name{row.name};
+  auto flag = "--" + name;
+  std::replace(flag.begin(), flag.end(), '_', '-');
+  std::string meaning{row.summary.substr(0, row.summary.rfind('.'))};
+  if (row.type == field_type::boolean) {
+    command->add_flag_callback(
+      flag, [&given, name] { given[name] = true; }, meaning);
+    return;
+  }
+  if (row.type == field_type::choice)
+    meaning += " [" + std::string{row.choices.at(static_cast<size_t>(row.usual))} + ']';
+  const auto take = [&given, &row, name, flag](const std::string& text) {
+    given[name] = row.type == field_type::duration ? json::value(seconds_of(text, flag.c_str())) : json::value(text);
+  };
+  auto* option = command->add_option_function<std::string>(flag, take, meaning);
+  if (row.type == field_type::choice)
+    option->check(CLI::IsMember(std::vector<std::string>{row.choices.begin(), row.choices.end()}));
+  else if (row.type == field_type::duration)
+    option->type_name("DURATION");
+}
+
 void add_attempt_options(CLI::App* command, task_options& options) {
   command
     ->add_option("--timeout", options.timeout,
@@ -45,10 +68,9 @@ void add_attempt_options(CLI::App* command, task_options& options) {
     ->capture_default_str();
   command->add_option("--backoff", options.backoff, "Delay between attempts: fixed:1s, exponential:1s:10m [fixed:1s]")
     ->type_name("KIND[:DELAY[:LONGEST]]");
-  command
-    ->add_option("--on-exhausted", options.on_exhausted,
-                 "After the last attempt: fail, or hold the task until it is retried or cancelled [fail]")
-    ->check(CLI::IsMember(texts_of(exhaustion_policy_names)));
+  for (const auto& row : plain_options())
+    if (row.number != 0)
+      add_extension_option(command, row, options.extensions);
 }
 
 void add_gate_options(CLI::App* command, task_options& options) {
@@ -267,7 +289,8 @@ json::object task_of(const task_options& options, std::istream& standard_input) 
   if (!options.max_delay.empty())
     task["max_delay"] = seconds_of(options.max_delay, "--max-delay");
   add_text("fairness_key", options.fairness_key);
-  add_text("on_exhausted", options.on_exhausted);
+  for (const auto& member : options.extensions)
+    task[member.key()] = member.value();
   add_text("on_closed_gate", options.on_closed_gate);
   add_text("on_dependency_failure", options.on_dependency_failure);
   add_texts("tags", options.tags);

@@ -15,7 +15,8 @@ struct task_options {
   std::string name, description, type, priority, payload, subsystem, assigned_to, at, deadline, timeout, backoff;
   std::string on_conflict, max_delay;
   std::string unique_key, unique_for, on_closed_gate, on_dependency_failure, concurrency_key, rate, fairness_key;
-  std::string cache, keep_snapshot, node, on_exhausted;
+  std::string cache, keep_snapshot, node;
+  boost::json::object extensions; ///< the plain options that are extension fields, as the API takes them
   std::vector<std::string> tags, context, depends_on, gates, exclusive, snapshot_keys, snapshot_files, labels;
   std::optional<double> cpu, io;
   std::optional<uint32_t> memory_mb, concurrency_limit;
