@@ -108,6 +108,7 @@ void add_commands(CLI::App& app, command_context& context) {
   add_rollout_commands(app, context);
   add_list_command(app, context);
   add_task_commands(app, context);
+  add_bulk_command(app, context);
   add_failure_commands(app, context);
   add_control_commands(app, context);
   add_step_commands(app, context);
@@ -153,7 +154,7 @@ const char* help_topic(const std::string& command) {
       "config"}},
     {"Tasks",
      {"create-task", "list-tasks", "show", "logs", "why", "cancel", "retry", "delete", "patch", "approve", "rollback",
-      "snapshot", "failures", "signal", "step", "run", "rollouts"}},
+      "snapshot", "bulk", "failures", "signal", "step", "run", "rollouts"}},
     {"Automation", {"workflow", "gates", "keys", "limits", "schedules", "rules", "mcp"}},
     {"Administration",
      {"access", "cluster", "backup", "maintenance", "restore", "store", "import", "export", "apply", "security"}},

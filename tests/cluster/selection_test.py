@@ -95,6 +95,26 @@ class SelectionTest(unittest.TestCase):
         self.call("POST", "/tasks/bulk", {"action": "cancel", "filter": {"fairness_key": "flood"}})
         self.assertEqual(self.found("status=queued"), quiet)
 
+    def test_the_command_line_changes_the_tasks_that_its_filters_select(self):
+        flood = {self.submit(fairness_key="flood", context={"region": "a,b"}) for _ in range(3)}
+        quiet = {self.submit(fairness_key="quiet")}
+        chosen = ("--type", self.type, "--fairness-key", "flood", "--context", "region=a,b")
+        self.assertIn("would cancel 3 of 3", self.cli("bulk", "cancel", *chosen, "--dry-run").stdout)
+        self.cli("bulk", "priority", "low", *chosen)
+        self.assertEqual(self.found("priority=low&status=queued"), flood)
+        self.assertIn("cancelled 3 of 3", self.cli("bulk", "cancel", *chosen, "--reason", "flood").stdout)
+        self.assertEqual(self.found("status=queued"), quiet)
+        self.assertEqual(json.loads(self.cli("--json", "bulk", "retry", *chosen).stdout)["done"], 3)
+        self.cli("bulk", "delete", *chosen)
+        self.assertEqual((len(self.found("")), self.found("") & flood), (4, set()))
+
+    def test_a_missing_or_empty_filter_does_not_select_everything(self):
+        task = self.submit()
+        self.assertIn("--all", self.cli("bulk", "cancel", status=2).stderr)
+        refusal = self.cli("bulk", "cancel", "--type", self.type, "--fairness-key", "", status=2)
+        self.assertIn("--fairness-key is empty", refusal.stderr)
+        self.assertEqual(self.found("status=queued"), {task})
+
     def test_failure_groups_take_the_filter(self):
         for tenant in ("north", "south", "south"):
             self.submit(fairness_key=tenant, deadline="+1ms")

@@ -16,6 +16,7 @@ void add_pool_commands(CLI::App& app, command_context& context);
 void add_create_command(CLI::App& app, command_context& context);
 void add_list_command(CLI::App& app, command_context& context);
 void add_task_commands(CLI::App& app, command_context& context);
+void add_bulk_command(CLI::App& app, command_context& context);
 void add_failure_commands(CLI::App& app, command_context& context);
 void add_step_commands(CLI::App& app, command_context& context);
 void add_control_commands(CLI::App& app, command_context& context);

@@ -5,6 +5,7 @@
 #include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/client/retry_flags.hpp"
+#include "runtime/cli/commands/tasks/bulk_pages.hpp"
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
 
@@ -104,48 +105,15 @@ exit_code list_failure_groups(const command_context& context, const failure_list
                 [&](const boost::json::value& page) { print_failure_groups(context.console, page); });
 }
 
-// Follows the cursor to the end of the group, and adds up the responses.
 exit_code retry_failure_group(const command_context& context, const group_retry_options& options) {
-  const auto client = context.client();
   auto body = options.flags.body();
   body["dry_run"] = options.dry_run;
   if (!options.since.empty())
     body["filter"] = boost::json::object{{"created_from", failures_since(options.since)}};
   if (!options.spread.empty())
     body["spread"] = seconds_of(options.spread, "--spread");
-  std::map<std::string, uint64_t> sums{{"matched", 0}, {"done", 0}, {"failed", 0}, {"skipped", 0}, {"superseded", 0}};
-  boost::json::array failures;
-  for (auto more = true; more;) {
-    const auto page =
-      content_of(client.request("POST", "/failures/" + percent_encode(options.group) + "/retry", json_of(body)));
-    for (auto& [name, sum] : sums)
-      sum += count_of(page, name);
-    for (const auto& one : list_of(page, "failures"))
-      failures.push_back(one);
-    const auto next = text_of(page, "next");
-    body["cursor"] = next;
-    more = !next.empty();
-  }
-  if (context.options.json) {
-    boost::json::object all{{"dry_run", options.dry_run}, {"failures", failures}};
-    for (const auto& [name, sum] : sums)
-      all[name] = sum;
-    context.print_raw(json_of(all));
-  } else {
-    context.console.out << (options.dry_run ? "would retry " : "retried ")
-                        << format_count(options.dry_run ? sums["matched"] - sums["skipped"] - sums["superseded"]
-                                                        : sums["done"])
-                        << " of " << format_count(sums["matched"]) << " tasks; skipped "
-                        << format_count(sums["skipped"]) << " that were already retried\n";
-    if (sums["superseded"] > 0)
-      context.console.out << "left out " << format_count(sums["superseded"])
-                          << " because a newer task has the same unique key\n";
-    for (const auto& one : failures)
-      if (const auto* error = find_field(one, "error"))
-        context.console.err << "overwatch: " << printable(text_of(one, "id")) << ": "
-                            << printable(text_of(*error, "message")) << '\n';
-  }
-  return sums["failed"] > 0 ? exit_code::refused : exit_code::good;
+  return run_bulk_request(context, "/failures/" + percent_encode(options.group) + "/retry", std::move(body),
+                          {"retry", "retried"});
 }
 
 } // namespace

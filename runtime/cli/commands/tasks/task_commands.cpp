@@ -130,8 +130,8 @@ void add_cancel_command(CLI::App& app, command_context& context) {
   auto* command = app.add_subcommand("cancel", "Cancel unfinished tasks and stop their running handlers");
   command->add_option("ID", options->ids, "Task ids")->required();
   command->add_option("--reason", options->reason, "Reason to store with the task");
-  command->footer("Example:\n  overwatch cancel $(overwatch list-tasks --status queued --json | jq -r '.[].id') "
-                  "--reason \"wrong input\"");
+  command->footer("`overwatch bulk cancel` selects tasks by filters.\nExample:\n  overwatch cancel 019ab3d2 --reason "
+                  "\"wrong input\"");
   runs(command, context, [&context, options] { return cancel_tasks(context, options->ids, options->reason); });
 }
 

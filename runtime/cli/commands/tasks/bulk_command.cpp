@@ -1,0 +1,87 @@
+#include "runtime/cli/client/arguments.hpp"
+#include "runtime/cli/client/retry_flags.hpp"
+#include "runtime/cli/commands/command_tree.hpp"
+#include "runtime/cli/commands/tasks/bulk_pages.hpp"
+#include "runtime/cli/commands/tasks/task_filter_flags.hpp"
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <memory>
+
+namespace overwatch::cli {
+
+namespace {
+
+struct bulk_options {
+  task_filter_flags filter;
+  retry_flags retry;
+  std::string reason, spread, priority;
+  bool all = false;
+  bool dry_run = false;
+};
+
+// An unset shell variable must not select more tasks than its author meant.
+void refuse_empty_filters(const CLI::App& command) {
+  for (const auto* option : command.parse_order()) {
+    const auto& values = option->results();
+    if (option->get_group() == "Filters" && std::find(values.begin(), values.end(), "") != values.end())
+      throw usage_failure(option->get_name() + " is empty: give it a value, or omit it to match any");
+  }
+}
+
+boost::json::object bulk_body(const command_context& context, const std::string& action, const bulk_options& options) {
+  boost::json::object filter;
+  for (const auto& [name, values] : options.filter.conditions(context.client()))
+    filter[name] = boost::json::value_from(values);
+  if (filter.empty() != options.all)
+    throw usage_failure("give either filters, such as --fairness-key KEY, or --all");
+  auto body = options.retry.body();
+  body["action"] = action;
+  body["filter"] = std::move(filter);
+  body["dry_run"] = options.dry_run;
+  if (!options.reason.empty())
+    body["reason"] = options.reason;
+  if (!options.spread.empty())
+    body["spread"] = seconds_of(options.spread, "--spread");
+  if (!options.priority.empty())
+    body["priority"] = priority_value(options.priority);
+  return body;
+}
+
+} // namespace
+
+void add_bulk_command(CLI::App& app, command_context& context) {
+  auto options = std::make_shared<bulk_options>();
+  auto* bulk = app.add_subcommand("bulk", "Change all tasks that match the filters of list-tasks");
+  bulk->require_subcommand(1);
+  bulk->footer("Examples:\n"
+               "  overwatch bulk cancel --fairness-key acme --dry-run\n"
+               "  overwatch bulk retry --status failed --from=-12h --spread 10m");
+  const auto add_action = [&](const char* action, const char* meaning, bulk_verb verb, const std::string& example) {
+    auto* command = bulk->add_subcommand(action, meaning);
+    command->add_flag("--all", options->all, "Select all tasks instead of giving filters");
+    command->add_flag("--dry-run", options->dry_run, "Count the tasks without changing them");
+    command->option_defaults()->group("Filters");
+    options->filter.add_to(command);
+    command->option_defaults()->group("Options");
+    command->footer(std::string{"Example:\n  overwatch bulk "} + action + ' ' + example);
+    runs(command, context, [&context, options, command, action, verb] {
+      refuse_empty_filters(*command);
+      return run_bulk_request(context, "/tasks/bulk", bulk_body(context, action, *options), verb);
+    });
+    return command;
+  };
+  add_action("cancel", "Cancel the unfinished tasks that match", {"cancel", "cancelled"}, "--fairness-key acme")
+    ->add_option("--reason", options->reason, "Reason to store with the tasks");
+  auto* retry = add_action("retry", "Retry the finished tasks that match, or resume held ones", {"retry", "retried"},
+                           "--status failed --type mail");
+  options->retry.add_to(retry, "Also retry tasks whose retry is in progress");
+  retry->add_option("--spread", options->spread, "Start the retries evenly over this time")->type_name("DURATION");
+  add_action("delete", "Delete the finished tasks that match", {"delete", "deleted"}, "--status cancelled --tag test");
+  add_action("priority", "Change the priority of the unfinished tasks that match", {"change", "changed"},
+             "low --tag import")
+    ->add_option("LEVEL", options->priority, "New priority, by name or as 0 to 4")
+    ->required();
+}
+
+} // namespace overwatch::cli
