@@ -7,6 +7,10 @@
 #include "http/api/workflow_graph.hpp"
 #include "messages/compensation.hpp"
 #include "messages/front_bytes.hpp"
+#include "messages/held_tasks.hpp"
+
+#include <algorithm>
+#include <set>
 
 /// Workflows: submit, list, get, cancel and retry.
 namespace overwatch::http {
@@ -84,17 +88,18 @@ constexpr std::array<field_rule<workflow_body>, 4> workflow_rules{{
   {"tasks", read_tasks},
 }};
 
-void append_member(std::string& out, const workflow_member& x) {
+void append_member(std::string& out, const workflow_member& x, bool held) {
   object_writer json{out};
   json.text("name", x.name)
     .text("id", to_string(x.id))
     .text("status", name_of(x.status))
+    .boolean("held", held)
     .text("rollback", name_of(x.rollback))
     .texts("depends_on", x.depends_on)
     .close();
 }
 
-void append_workflow(std::string& out, const workflow_record& x, bool whole) {
+void append_workflow(std::string& out, const workflow_record& x, bool whole, const std::set<task_id>& held = {}) {
   object_writer json{out};
   json.text("id", to_string(x.id))
     .text("name", x.name)
@@ -106,16 +111,39 @@ void append_workflow(std::string& out, const workflow_record& x, bool whole) {
     .text_or_null("cancel_reason", x.cancel_reason);
   if (whole) {
     auto& tasks = json.member("tasks");
-    append_array(tasks, x.tasks, [&](const workflow_member& task) { append_member(tasks, task); });
+    append_array(tasks, x.tasks,
+                 [&](const workflow_member& task) { append_member(tasks, task, held.count(task.id) > 0); });
   }
   json.close();
 }
 
-response workflow_response(const caf::expected<workflow_record>& workflow) {
+// A member has only a status, so the held ones are looked up by the task filter.
+caf::expected<std::set<task_id>> held_members(service& s, const workflow_record& workflow) {
+  std::set<task_id> held;
+  const auto is_pending = [](const workflow_member& x) { return x.status == task_status::pending; };
+  if (std::none_of(workflow.tasks.begin(), workflow.tasks.end(), is_pending) || !has_held_tasks(s))
+    return held;
+  list_request list;
+  list.limit = 1000;
+  list.filter.statuses = {task_status::pending};
+  list.filter.workflow = workflow.id;
+  select_held(list.filter);
+  do {
+    const auto page = s.ask<task_page>(list);
+    if (!page)
+      return page.error();
+    for (const auto& task : page->tasks)
+      held.insert(task.spec.id);
+    list.before = page->next;
+  } while (list.before);
+  return held;
+}
+
+response workflow_response(const caf::expected<workflow_record>& workflow, const std::set<task_id>& held = {}) {
   if (!workflow)
     return error_response(workflow.error());
   response out;
-  append_workflow(out.body, *workflow, true);
+  append_workflow(out.body, *workflow, true, held);
   return out;
 }
 
@@ -191,7 +219,9 @@ response get_workflow(service& s, const request& x) {
   get_workflow_request get{*id};
   if (auto refusal = read_consistency(x, get.level))
     return std::move(*refusal);
-  return workflow_response(s.ask<workflow_record>(get));
+  const auto workflow = s.ask<workflow_record>(get);
+  const auto held = workflow ? held_members(s, *workflow) : std::set<task_id>{};
+  return held ? workflow_response(workflow, *held) : error_response(held.error());
 }
 
 constexpr std::array<field_rule<cancel_workflow_request>, 1> cancel_workflow_rules{{

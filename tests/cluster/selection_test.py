@@ -115,6 +115,18 @@ class SelectionTest(unittest.TestCase):
         self.assertIn("--fairness-key is empty", refusal.stderr)
         self.assertEqual(self.found("status=queued"), {task})
 
+    def test_a_held_member_of_a_workflow_is_called_held(self):
+        first = {"name": "first", "task_type": self.type, "on_exhausted": "hold"}
+        second = {"name": "second", "task_type": self.type, "depends_on": ["first"]}
+        workflow = self.call("POST", "/workflows", {"name": "w", "tasks": [first, second]})["id"]
+        worker = self.call("POST", "/workers", {"name": "w", "types": {self.type: 1}, "lease": 600})["id"]
+        (attempt,) = self.call("POST", f"/workers/{worker}/claim", {"wait": WAIT_SECONDS})["attempts"]
+        self.call("POST", f"/tasks/{attempt['id']}/fail", {"token": attempt["token"], "error": "broken"})
+        members = self.call("GET", f"/workflows/{workflow}")["tasks"]
+        self.assertEqual([(x["status"], x["held"]) for x in members], [("pending", True), ("pending", False)])
+        self.assertRegex(self.cli("workflow", "show", workflow).stdout, r"first +held")
+        self.assertRegex(self.cli("list-tasks", "--type", self.type, "--held").stdout, r"\n\S+ +held ")
+
     def test_failure_groups_take_the_filter(self):
         for tenant in ("north", "south", "south"):
             self.submit(fairness_key=tenant, deadline="+1ms")

@@ -198,7 +198,7 @@ std::string subject_of(const boost::json::value& task) {
 // What a list says beside the status.
 std::string note_of(const boost::json::value& task) {
   if (is_true(task, "held"))
-    return "held";
+    return {};
   if (const auto reason = text_of(task, "waits_for"); !reason.empty())
     return "waits for " + reason;
   if (const auto rollback = text_of(task, "rollback"); !rollback.empty() && rollback != "none")
@@ -290,6 +290,10 @@ exit_code outcome_of(const boost::json::value& task) {
   return text_of(task, "status") == "completed" ? exit_code::good : exit_code::failed;
 }
 
+std::string shown_status(const boost::json::value& task) {
+  return is_true(task, "held") ? "held" : text_of(task, "status");
+}
+
 void print_tasks(const console& console, const boost::json::array& tasks, timestamp now) {
   if (tasks.empty()) {
     console.out << "no tasks\n";
@@ -310,7 +314,7 @@ void print_tasks(const console& console, const boost::json::array& tasks, timest
   const auto ids = shown_ids(console, texts_of(tasks, "id"));
   for (size_t i = 0; i < tasks.size(); ++i) {
     const auto& task = tasks[i];
-    const auto status = text_of(task, "status");
+    const auto status = shown_status(task);
     std::vector<table::cell> cells{ids[i],
                                    {status, colour_of_status(status)},
                                    text_of(task, "priority"),

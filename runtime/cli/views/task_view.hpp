@@ -16,6 +16,9 @@ bool is_ended(const boost::json::value& task);
 /// `good` for a completed task, `failed` for one that ended otherwise, `server` for one that goes on.
 exit_code outcome_of(const boost::json::value& task);
 
+/// The status of a task or of a workflow's member as people read it: `held` in place of `pending` for a held one.
+std::string shown_status(const boost::json::value& task);
+
 /// A list of tasks as a table; a console that is too narrow gets the most important columns.
 void print_tasks(const console& console, const boost::json::array& tasks, timestamp now);
 

@@ -100,7 +100,7 @@ void print_members(const console& console, const json::array& tasks) {
   const auto ids = shown_ids(console, texts_of(tasks, "id"));
   for (const auto& line : draw_graph(tasks)) {
     const auto& task = tasks[line.task];
-    const auto status = text_of(task, "status");
+    const auto status = shown_status(task);
     const auto rollback = text_of(task, "rollback");
     std::vector<table::cell> cells{line.branches + text_of(task, "name"), {status, colour_of_status(status)}};
     if (undone)
@@ -115,7 +115,7 @@ void print_members(const console& console, const json::array& tasks) {
 void tell_changes(const console& console, const json::value& workflow, std::map<std::string, std::string>& told) {
   for (const auto& task : list_of(workflow, "tasks")) {
     const auto name = text_of(task, "name");
-    const auto status = text_of(task, "status");
+    const auto status = shown_status(task);
     const auto rollback = text_of(task, "rollback");
     auto state = status + (rollback == "none" ? "" : ", rollback " + rollback);
     if (told[name] == state)

@@ -37,7 +37,7 @@ export function WorkflowTimeline({steps, all, tasks, note, focus, reveal}) {
     const ran = task?.started_at ? task : undefined;
     const names = step.depends_on.slice(0, 20).join(', ');
     return {
-      id: step.id, name: step.name, status: task?.error?.kind === 'dependency' ? 'skipped' : step.status, word: step.status,
+      id: step.id, name: step.name, status: task?.error?.kind === 'dependency' ? 'skipped' : step.status, word: step.held ? 'held' : step.status,
       kind: step.rollback === 'done' ? 'undone' : task?.retry_of ? 'rerun' : undefined, note: note(step),
       ready: task && readyAt(step, task), start: timeOf(ran?.started_at), end: timeOf(ran?.finished_at),
       detail: () => html`${names && html`<p class="quiet">Depends on ${names}${step.depends_on.length > 20 && ', …'}</p>`}${taskDetail(step.id, task)}`,

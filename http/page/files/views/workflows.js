@@ -52,6 +52,7 @@ function says(flow, x) {
 /** A few words for a box of the picture. */
 function note(flow, x) {
   const why = flow.why.get(x.name);
+  if (x.held) return 'held';
   if (neverRan(flow, x)) return 'upstream failed';
   if (x.status === 'running' && flow.told.get(x.id)?.progress.percent) return `running, ${Math.round(flow.told.get(x.id).progress.percent)}%`;
   if (!why || x.status === 'queued') return x.rollback === 'done' ? `${x.status}, undone` : undefined;
@@ -108,7 +109,7 @@ function Workflow({id, query}) {
       ${failed && html`<${Notice} tone="bad" label="Error"><p><strong>Step ${failed.name} failed${failures.length > 1 && `, and ${count(failures.length - 1)} more`}</strong></p>
         <p class="mono message">${says(flow, failed)}</p></${Notice}>`}
       ${blocked.length > 0 && html`<${Panel} title="Waiting steps" flush><${Table} label="Waiting steps" rows=${blocked} open=${(x) => link(['tasks', x.id])} columns=${[
-          {name: 'Step', of: (x) => x.name}, {name: 'Status', of: (x) => html`<${Status} value=${x.status} />`}, {name: 'Reason', class: 'wide bare', of: (x) => says(flow, x)},
+          {name: 'Step', of: (x) => x.name}, {name: 'Status', of: (x) => html`<${Status} value=${x.held ? 'degraded' : x.status} word=${x.held ? 'held' : undefined} />`}, {name: 'Reason', class: 'wide bare', of: (x) => says(flow, x)},
           {name: 'Actions', class: 'actions', of: (x) => html`<${Unblock} flow=${flow} step=${x} done=${all.reload} />`}]} />
         ${flow.next > asked && html`<p class="quiet">${plural(flow.next - asked, 'more step')} waiting.</p>`}</${Panel}>`}
       <${Panel} title="Timeline" flush actions=${(counts.length > 1 || chosen) && filters}>${rows.length === 0 ? html`<${Empty} title="No steps have this status." />` : html`
