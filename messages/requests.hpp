@@ -243,7 +243,9 @@ struct list_request {
   uint32_t limit = 50;           ///< 1 to 1000
   std::optional<task_id> before; ///< the cursor: only tasks older than this one
   consistency level = consistency::current;
-  bool small_payloads = false; ///< include payloads of at most `searched_payload_bytes`; travels like `filter.search`
+  /// Includes the first `searched_payload_bytes` of each payload, which may end inside a JSON value. Once a partition
+  /// has read 8 MiB of larger payloads for a page, it leaves the further ones out. This travels like `filter.search`.
+  bool payload_starts = false;
 };
 
 template <class Inspector>

@@ -17,7 +17,7 @@ struct search_tasks_request : list_request {
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, search_tasks_request& x) {
   return in_envelope(f, {}, x.filter, x.limit, x.before, x.level, x.filter.unique_key, x.filter.fairness_key,
-                     x.filter.search, x.small_payloads);
+                     x.filter.search, x.payload_starts);
 }
 
 struct search_failures_request : failures_request {
@@ -30,6 +30,6 @@ typename Inspector::result_type inspect(Inspector& f, search_failures_request& x
                      x.filter.fairness_key, x.filter.search);
 }
 
-inline bool needs_search(const list_request& x) { return needs_search(x.filter) || x.small_payloads; }
+inline bool needs_search(const list_request& x) { return needs_search(x.filter) || x.payload_starts; }
 
 } // namespace overwatch

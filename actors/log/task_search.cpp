@@ -5,6 +5,7 @@
 #include "actors/state/outline_table.hpp"
 #include "actors/state/task_codec.hpp"
 #include "actors/state/task_filter.hpp"
+#include "messages/front_bytes.hpp"
 
 #include <algorithm>
 
@@ -184,7 +185,7 @@ bool task_search::read(const task_id& id, task_record& record) {
       return false; // deleted between the two
     whole = *spec;
   }
-  decode_spec(whole, record.spec, what_.small_payloads || !what_.filter.search.empty() ? &record.payload : nullptr);
+  decode_spec(whole, record.spec, what_.payload_starts || !what_.filter.search.empty() ? &record.payload : nullptr);
   return true;
 }
 
@@ -193,8 +194,12 @@ void task_search::look_at(const task_id& id) {
   page_.next = id;
   if (!read(id, record) || !matches(what_.filter, record.spec, record.state.status) || !has_searched_text(record))
     return;
-  if (!what_.small_payloads || record.payload.size() > searched_payload_bytes)
-    record.payload = std::string{};
+  if (what_.payload_starts && record.payload.empty() && large_payload_bytes_ < max_large_payload_bytes) {
+    record.payload = read_payload(*db_, partition_, id);
+    large_payload_bytes_ += record.payload.size();
+  }
+  record.payload.resize(front_bytes(record.payload, what_.payload_starts ? searched_payload_bytes : 0).size());
+  record.payload.shrink_to_fit();
   page_.tasks.push_back(std::move(record));
 }
 

@@ -41,9 +41,12 @@ private:
   bool look_at_all(size_t tasks);
   bool look_at_outlined(size_t tasks);
 
+  static constexpr size_t max_large_payload_bytes = size_t{8} << 20U; // see `list_request::payload_starts`
+
   const store_reader* db_;
   partition_id partition_;
   list_request what_;
+  size_t large_payload_bytes_ = 0;
   std::unique_ptr<outline_search> outlines_; // none: there is nothing to find by them
   std::unique_ptr<ids> ids_;                 // none: that of the outlines are enough
   std::unique_ptr<records> states_;

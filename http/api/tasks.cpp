@@ -102,7 +102,7 @@ void check_types(service& s, const std::vector<std::string>& types, error_list& 
 response list_tasks(service& s, const request& x) {
   error_list errors;
   list_request list;
-  list.small_payloads = true;
+  list.payload_starts = true;
   int64_t limit = list.limit;
   x.parameters.read_integer("limit", 1, 1000, limit, errors);
   list.limit = static_cast<uint32_t>(limit);

@@ -33,7 +33,7 @@ class SelectionTest(unittest.TestCase):
 
     def call(self, method, path, body=None, status=200, key=None):
         headers = {"Content-Type": "application/json", **({"Authorization": f"Bearer {key}"} if key else {})}
-        data = None if body is None else json.dumps(body).encode()
+        data = None if body is None else json.dumps(body, ensure_ascii=False).encode()
         request = urllib.request.Request(f"{self.node.url}/api/overwatch{path}", data, headers, method=method)
         try:
             response = urllib.request.urlopen(request, timeout=2 * WAIT_SECONDS)
@@ -126,6 +126,13 @@ class SelectionTest(unittest.TestCase):
         self.assertEqual([(x["status"], x["held"]) for x in members], [("pending", True), ("pending", False)])
         self.assertRegex(self.cli("workflow", "show", workflow).stdout, r"first +held")
         self.assertRegex(self.cli("list-tasks", "--type", self.type, "--held").stdout, r"\n\S+ +held ")
+
+    def test_a_large_payload_has_a_preview_within_the_budget_of_its_page(self):
+        for number in range(30):
+            self.submit(payload={"number": number, "rest": "é" * 500_000})
+        previews = [x["payload_preview"] for x in self.call("GET", f"/tasks?task_type={self.type}&limit=30")]
+        self.assertTrue(previews[0].startswith('{"number":29,"rest":"éé'), previews[0])
+        self.assertIn(None, previews)
 
     def test_failure_groups_take_the_filter(self):
         for tenant in ("north", "south", "south"):
