@@ -1,6 +1,6 @@
 overwatch_library(messages OWN_HEADERS
   SOURCES task_id.cpp task.cpp task_history.cpp task_spread.cpp further_fields.cpp event.cpp metric.cpp error_code.cpp message_types.cpp
-          held_tasks.cpp type_health.cpp task_fields.cpp vehicle_tasks.cpp
+          held_tasks.cpp type_health.cpp task_fields.cpp vehicle_places.cpp vehicle_tasks.cpp
           network.cpp worker.cpp retry.cpp failure_groups.cpp steps.cpp durable_steps.cpp durable_steps_errors.cpp durable_steps_waits.cpp edge.cpp inline_actors.cpp reply_handler.cpp
   LINK overwatch::caf)
 target_compile_features(overwatch_messages PUBLIC cxx_std_17)

@@ -27,8 +27,13 @@ submission with_vehicle_action(task_spec spec, const std::string& vehicle, const
 
 } // namespace
 
-submission vehicle_diagnosis(const std::string& vehicle) {
-  return with_vehicle_action(spec_at_vehicle(vehicle, "Read " + vehicle), vehicle, "diagnose");
+submission vehicle_diagnosis(const std::string& vehicle, const vehicle_place& place) {
+  auto spec = spec_at_vehicle(vehicle, "Read " + vehicle);
+  if (!place.named_by_node)
+    return with_vehicle_action(std::move(spec), vehicle, "diagnose");
+  spec.placement = {vehicle, {}};
+  return {std::make_shared<const task_spec>(std::move(spec)),
+          std::make_shared<const std::string>(R"({"action":"diagnose"})")};
 }
 
 set_gate_request clear_codes_approval() {

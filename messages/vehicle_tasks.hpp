@@ -2,6 +2,7 @@
 
 #include "messages/gate.hpp"
 #include "messages/requests.hpp"
+#include "messages/vehicle_places.hpp"
 
 #include <string>
 
@@ -10,7 +11,8 @@
 namespace overwatch {
 
 /// A task that reads the vehicle. Its result is the report, which is also kept under `report_key_of_vehicle`.
-submission vehicle_diagnosis(const std::string& vehicle);
+/// A vehicle that is named by its edge node needs its `place` from `client::vehicles`.
+submission vehicle_diagnosis(const std::string& vehicle, const vehicle_place& place = {});
 
 /// Declares the approval gate `clear_codes_gate`. Send it before the first `vehicle_clearing`.
 set_gate_request clear_codes_approval();

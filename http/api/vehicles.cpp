@@ -21,12 +21,8 @@ namespace {
 
 constexpr uint32_t most_reports = 1'000;
 
-struct known_vehicle {
-  std::string node;
-  bool present = false;       ///< the node is up
-  json::object kept;          ///< its key; empty: nobody has read it
-  bool named_by_node = false; ///< the name is that of an edge node and stands for its only vehicle
-  bool on_edge = false;
+struct known_vehicle : vehicle_place {
+  json::object kept; ///< its key; empty: nobody has read it
 };
 
 // What is said of the last look, whether the vehicle answered or not; and of the last report in which it did.
@@ -65,25 +61,6 @@ caf::expected<std::map<std::string, json::object>> find_kept(service& s, const s
   for (const auto& key : page->keys)
     result.emplace(key.key.substr(vehicle_report_prefix.size()), parse_kept(key.value));
   return result;
-}
-
-/// Edge nodes without a label for a vehicle have one if they monitor one.
-caf::error add_monitored_vehicles(service& s, const std::vector<edge_record>& edges,
-                                  std::map<std::string, known_vehicle>& vehicles) {
-  auto monitors = s.ask<monitors_reply>(monitors_request{});
-  if (!monitors)
-    return std::move(monitors.error());
-  std::set<std::string> nodes;
-  for (const auto& monitor : monitors->monitors)
-    for (const auto& resource : monitor.resources)
-      if (resource.resource_type == name_of(monitor_kind::vehicle))
-        nodes.insert(resource.node);
-  for (const auto& [name, vehicle] : vehicles)
-    nodes.erase(vehicle.node);
-  for (const auto& edge : edges)
-    if (nodes.count(edge.node) > 0)
-      vehicles.try_emplace(edge.node, known_vehicle{edge.node, edge.online, {}, true});
-  return {};
 }
 
 /// An edge node cannot write keys, so its reports are looked up among the newest diagnostic tasks.
@@ -129,40 +106,20 @@ caf::expected<std::map<std::string, known_vehicle>> find_vehicles(service& s, co
   if (!nodes)
     return std::move(nodes.error());
   const auto edges = edges_if_known(s).value_or(std::vector<edge_record>{});
+  auto monitors = name.empty() && !edges.empty() ? s.ask<monitors_reply>(monitors_request{}) : monitors_reply{};
+  if (!monitors)
+    return std::move(monitors.error());
   std::map<std::string, known_vehicle> result;
-  auto add_labelled = [&](const std::string& node, bool present, const std::map<std::string, std::string>& labels) {
-    for (const auto& [label, value] : labels) {
-      if (label.rfind(vehicle_label_prefix, 0) != 0 || value != vehicle_label_value)
-        continue;
-      auto vehicle = label.substr(vehicle_label_prefix.size());
-      if (!name.empty() && vehicle != name)
-        continue;
-      auto& x = result[vehicle];
-      if (x.node.empty() || (present && !x.present)) {
-        x.node = node;
-        x.present = present;
-      }
-    }
-  };
-  std::set<std::string> gone; // their vehicles are not those of the configuration any more
-  for (const auto& node : nodes->nodes) {
-    if (node.present)
-      gone.insert(node.node);
-    add_labelled(node.node, node.present, node.labels);
-  }
-  for (const auto& edge : edges)
-    add_labelled(edge.node, edge.online, edge.terms.labels);
+  for (auto& [vehicle, place] : find_vehicle_places(*nodes, edges, monitors->monitors))
+    if (name.empty() || vehicle == name)
+      result.emplace(vehicle, known_vehicle{std::move(place), {}});
   for (const auto& edge : edges)
     if (edge.node == name)
-      result.try_emplace(name, known_vehicle{name, edge.online, {}, true});
-  if (name.empty() && !edges.empty())
-    if (auto error = add_monitored_vehicles(s, edges, result))
-      return error;
-  std::set<std::string_view> edge_names;
-  for (const auto& edge : edges)
-    edge_names.insert(edge.node);
-  for (auto& [vehicle, x] : result)
-    x.on_edge = edge_names.count(x.node) > 0;
+      result.try_emplace(name, known_vehicle{{name, edge.online, true, true}, {}});
+  std::set<std::string> gone; // their vehicles are not those of the configuration any more
+  for (const auto& node : nodes->nodes)
+    if (node.present)
+      gone.insert(node.node);
   auto kept = find_kept(s, name);
   if (!kept)
     return std::move(kept.error());
@@ -318,13 +275,9 @@ response get_vehicle(service& s, const request& x) {
 }
 
 submission diagnosis_of(const std::string& vehicle, const known_vehicle& known, std::string_view purpose = {}) {
-  auto task = vehicle_diagnosis(vehicle);
+  auto task = vehicle_diagnosis(vehicle, known);
   auto spec = std::make_shared<task_spec>(*task.spec);
   spec->name += purpose;
-  if (known.named_by_node) {
-    spec->placement = {vehicle, {}};
-    task.payload = std::make_shared<std::string>(R"({"action":"diagnose"})");
-  }
   task.spec = std::move(spec);
   return task;
 }

@@ -220,6 +220,12 @@ void client::for_each_task(task_filter filter, const std::function<void(const ta
   } while (list.before);
 }
 
+std::map<std::string, vehicle_place> client::vehicles() {
+  const auto nodes = request(resources_request{});
+  const auto edges = request(edges_request{});
+  return find_vehicle_places(nodes, edges.nodes, request(monitors_request{}).monitors);
+}
+
 // -- tasks -----------------------------------------------------------------------
 
 submit_receipt client::submit(task_spec spec, std::string payload) {

@@ -4,6 +4,7 @@
 #include "messages/client/remote_attempt.hpp"
 #include "messages/client/sendable_numbers.hpp"
 #include "messages/request_traits.hpp"
+#include "messages/vehicle_places.hpp"
 
 #include <functional>
 #include <future>
@@ -94,6 +95,10 @@ public:
   /// Calls `visit` on this thread for each matching task, newest first and without payload or result. `visit` may call
   /// the client, for example to cancel the task. `timeout` applies to each page of 1,000 tasks.
   void for_each_task(task_filter filter, const std::function<void(const task_record&)>& visit);
+
+  /// The vehicles by name, from three requests. Those of a server that has been away since the last election are
+  /// missing.
+  std::map<std::string, vehicle_place> vehicles();
 
   // -- tasks --
 
