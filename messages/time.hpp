@@ -20,6 +20,13 @@ constexpr milliseconds bounded_wait(milliseconds x) {
   return std::clamp<milliseconds>(x, milliseconds{0}, std::chrono::hours{24 * 3650});
 }
 
+/// `time + x` for any duration, limited to the range from `earliest_time` to `latest_time`.
+constexpr timestamp saturated_end(timestamp time, milliseconds x) {
+  time = std::clamp(time, earliest_time, latest_time);
+  return time + std::clamp(x, std::chrono::ceil<milliseconds>(earliest_time - time),
+                           std::chrono::floor<milliseconds>(latest_time - time));
+}
+
 /// The current time. Only actors at the edge of a decision call it: `apply` never does.
 inline timestamp now() {
   return std::chrono::time_point_cast<std::chrono::microseconds>(std::chrono::system_clock::now());

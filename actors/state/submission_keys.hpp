@@ -48,7 +48,7 @@ public:
 
   void claim(const task_spec& x) {
     if (!x.unique_key.empty())
-      unique_.put(x.unique_key, {x.id, x.unique_for ? std::optional{timestamp{context_.steady_now() + *x.unique_for}}
+      unique_.put(x.unique_key, {x.id, x.unique_for ? std::optional{saturated_end(context_.steady_now(), *x.unique_for)}
                                                     : std::nullopt});
   }
 

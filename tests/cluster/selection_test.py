@@ -121,7 +121,7 @@ class SelectionTest(unittest.TestCase):
         workflow = self.call("POST", "/workflows", {"name": "w", "tasks": [first, second]})["id"]
         worker = self.call("POST", "/workers", {"name": "w", "types": {self.type: 1}, "lease": 600})["id"]
         (attempt,) = self.call("POST", f"/workers/{worker}/claim", {"wait": WAIT_SECONDS})["attempts"]
-        self.call("POST", f"/tasks/{attempt['id']}/fail", {"token": attempt["token"], "error": "broken"})
+        self.call("POST", f"/workers/{worker}/finish", {"token": attempt["token"], "status": "failed", "message": "x"})
         members = self.call("GET", f"/workflows/{workflow}")["tasks"]
         self.assertEqual([(x["status"], x["held"]) for x in members], [("pending", True), ("pending", False)])
         self.assertRegex(self.cli("workflow", "show", workflow).stdout, r"first +held")
