@@ -43,9 +43,15 @@ void membership_state::change_roster(const node_roster& x) {
   auto known_before = roster();
   members_[x.partition] = x.members;
   auto known_problems = std::exchange(problems_[x.partition], x.problems);
-  for (const auto& [node, problem] : x.problems)
-    if (known_problems[node] != problem)
-      log_line(severity::warning, "membership", "a node is behind", {{"node", node}, {"reason", problem}});
+  for (const auto& [node, problem] : x.problems) {
+    if (known_problems[node] == problem)
+      continue;
+    const auto failed = x.snapshot_failures.find(node);
+    const auto is_snapshot = failed != x.snapshot_failures.end();
+    log_line(severity::warning, "membership",
+             is_snapshot ? "a node cannot receive a Raft snapshot; it retries with pauses" : "a node is behind",
+             {{"node", node}, {"partition", x.partition}, {"reason", is_snapshot ? failed->second : problem}});
+  }
   if (x.partition == control_partition)
     told_to_go_ = {x.removed.begin(), x.removed.end()};
   removed_ = told_to_go_;

@@ -124,6 +124,7 @@ struct node_roster {
   std::vector<std::string> members{};            ///< by name, committed or not: whose votes it may still need
   uint32_t format = first_format;                ///< that is in force: who does not know it is refused
   std::map<std::string, std::string> problems{}; ///< by node: why it does not catch up in this partition
+  std::map<std::string, std::string> snapshot_failures{}; ///< by node: the cause, if that problem is a failed snapshot
 };
 
 /// Who wants to hear of peers, and of the node's own identity.

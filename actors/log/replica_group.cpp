@@ -306,8 +306,11 @@ void tell_roster(replica_pointer self) {
     add_problem(state.options.self, "has lost acknowledged writes in partition " + partition +
                                       ", which the leader sends again. Its disk ignores syncs, or its data directory "
                                       "was rolled back");
-  for (const auto& [id, reason] : state.group.failures.reasons())
+  for (const auto& [id, reason] : state.group.failures.reasons()) {
     add_problem(id, "cannot catch up, because the Raft snapshot of partition " + partition + " failed: " + reason);
+    if (const auto* peer = find_peer(self, id); peer || id == state.options.self)
+      roster.snapshot_failures[peer ? peer->node : state.options.node] = reason;
+  }
   self->send(state.links.roster_listener, std::move(roster));
 }
 

@@ -69,7 +69,7 @@ colour colour_of_status(std::string_view status) {
     return colour::red;
   if (status == "running")
     return colour::cyan;
-  if (status == "retrying")
+  if (status == "retrying" || status == "held")
     return colour::yellow;
   if (status == "cancelled")
     return colour::dim;
