@@ -121,7 +121,8 @@ class SelectionTest(unittest.TestCase):
         workflow = self.call("POST", "/workflows", {"name": "w", "tasks": [first, second]})["id"]
         worker = self.call("POST", "/workers", {"name": "w", "types": {self.type: 1}, "lease": 600})["id"]
         (attempt,) = self.call("POST", f"/workers/{worker}/claim", {"wait": WAIT_SECONDS})["attempts"]
-        self.call("POST", f"/workers/{worker}/finish", {"token": attempt["token"], "status": "failed", "message": "x"})
+        report = {"id": attempt["id"], "token": attempt["token"], "status": "failed", "message": "broken"}
+        self.call("POST", f"/workers/{worker}/finish", {"attempts": [report]})
         members = self.call("GET", f"/workflows/{workflow}")["tasks"]
         self.assertEqual([(x["status"], x["held"]) for x in members], [("pending", True), ("pending", False)])
         self.assertRegex(self.cli("workflow", "show", workflow).stdout, r"first +held")
