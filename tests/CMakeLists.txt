@@ -5,16 +5,21 @@ overwatch_find(rapidcheck rapidcheck.h rapidcheck)
 overwatch_headers(overwatch_test_headers HEADERS ${common_headers} <gmock/gmock.h>)
 target_link_libraries(overwatch_test_headers PRIVATE GTest::gmock)
 
-# overwatch_test(name SOURCES ... LINK ...): the test program `test_<name>`. Its tests are named after `test_folder`, because
-# tests/run.sh selects them by that.
+# overwatch_test(name [LONG] SOURCES ... LINK ...): the test program `test_<name>`. Its tests are named after `test_folder`,
+# because tests/run.sh selects them by that. CTest starts tests by descending COST, so these fill the end of a run, after the
+# scripts and real processes; those of a LONG program start early.
 function(overwatch_test name)
-  cmake_parse_arguments(arg "" "" "SOURCES;LINK" ${ARGN})
+  cmake_parse_arguments(arg LONG "" "SOURCES;LINK" ${ARGN})
+  set(cost -1)
+  if(arg_LONG)
+    set(cost 50)
+  endif()
   add_executable(test_${name} ${arg_SOURCES})
   target_link_libraries(test_${name} PRIVATE ${arg_LINK} GTest::gmock_main)
   add_dependencies(test_${name} check_test_sources)
   overwatch_fill_units(test_${name})
   overwatch_use_headers(test_${name} overwatch_test_headers)
-  gtest_discover_tests(test_${name} TEST_PREFIX ${test_folder}. DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 300)
+  gtest_discover_tests(test_${name} TEST_PREFIX ${test_folder}. DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 300 COST ${cost})
 endfunction()
 
 add_subdirectory(support)

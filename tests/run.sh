@@ -2,7 +2,7 @@
 # Installs what is missing, builds, and runs the tests. Ends with CTest's summary; exits non-zero when
 # anything failed. Works from any directory, as root or as a user with sudo.
 #
-#   tests/run.sh                 builds one configuration and runs every test once
+#   tests/run.sh                 builds one configuration and runs every test once, except those that build packages
 #   tests/run.sh --dev FOLDER... the incremental build, and the tests of these folders (such as `cli`) or of all
 #   tests/run.sh --ci            --format, --lint, and every test once; code that parses input runs under ASan and UBSan
 #   tests/run.sh --asan          only the unit tests, under AddressSanitizer and UBSan
@@ -154,7 +154,8 @@ run_release() (
   fi
   chmod 755 "$work/packaged"
   touch --date=@1 "$work/packaged" # if this script is killed, the next build replaces it
-  build once "${folders[@]}" simulation
+  build once "${folders[@]}" simulation actors package
+  run_tests once -L package # these package the debug build
   mv -- "$node" "$work/built"
   trap 'mv -- "$work/built" "$node"' EXIT
   mv -- "$work/packaged" "$node"
@@ -174,6 +175,7 @@ run_release() (
   python3 -B "$root/tests/package/wrapped_test.py" "${tarball:-$node}" "$work/typescript"
   say "new simulation seeds"
   "$root/tests/release/new_seeds.sh" "$root/.build/once/tests/simulation/simulation"
+  "$root/tests/release/new_model_seeds.sh" "$root/.build/once/tests"
   at_once=4 run_tests once -R "$(tests_of "${folders[@]}")"
 )
 
@@ -211,6 +213,12 @@ finish_job() {
 run_tidy() {
   say "clang-tidy"
   (cd "$root" && git ls-files '*.cpp' '*.hpp' | tests/tidy/judge.sh)
+}
+
+# print_slowest(log): the 20 slowest tests in CTest's output.
+print_slowest() {
+  say "the 20 slowest tests, in seconds"
+  sed -nE 's/^ *[0-9]+\/[0-9]+ +Test +#[0-9]+: ([^ ]+) .* ([0-9]+)\.[0-9]+ sec$/\2 \1/p' "$1" | sort -rn | sed -n 1,20p
 }
 
 # Whether a step is wanted.
@@ -305,7 +313,7 @@ main() {
     ((${#folders[@]} == 0)) || selection=(-R "$(tests_of "${folders[@]}")")
     run_tests dev "${selection[@]}" | tee "$log"
   elif has once; then
-    at_once=4 run_tests once -LE benchmark
+    at_once=4 run_tests once -LE 'benchmark|package'
   elif has whole; then
     run_whole | tee "$log"
   fi
@@ -320,6 +328,7 @@ main() {
     later=yes
   done
   if [[ $later == yes ]] && { has dev || has whole; }; then
+    print_slowest "$log"
     say "summary of the tests without sanitizers"
     sed -n '/% tests passed/,$p' "$log"
   fi

@@ -1,3 +1,5 @@
+# Every test has its own ports. The two locks keep at most two clusters on a small machine at once.
+
 # Real processes: kill -9 on a node under load. OVERWATCH_KILL_ROUNDS=200 in the environment makes it long.
 add_executable(test_cluster kill_test.cpp run_record.cpp)
 target_link_libraries(test_cluster PRIVATE overwatch_process_support GTest::gmock_main)
@@ -5,7 +7,7 @@ overwatch_use_headers(test_cluster overwatch_test_headers)
 if(TARGET overwatch)
   add_dependencies(test_cluster overwatch)
   gtest_discover_tests(test_cluster TEST_PREFIX cluster. DISCOVERY_TIMEOUT 60
-    PROPERTIES LABELS process TIMEOUT 900 RUN_SERIAL ON)
+    PROPERTIES LABELS process TIMEOUT 900 RESOURCE_LOCK loaded_cluster COST 60)
 endif()
 
 # Bad input and faults, one node or more for each test; they need the programs of the whole build.
@@ -47,7 +49,7 @@ if(TARGET overwatch)
   overwatch_use_headers(test_nodes overwatch_test_headers)
   add_dependencies(test_nodes overwatch)
   gtest_discover_tests(test_nodes TEST_PREFIX cluster. DISCOVERY_TIMEOUT 60
-    PROPERTIES LABELS process TIMEOUT 300 RUN_SERIAL ON)
+    PROPERTIES LABELS process TIMEOUT 300 RESOURCE_LOCK cluster COST 60)
 endif()
 
 # The same with all kinds of faults, and a judge of all that clients saw. OVERWATCH_FAULT_ROUNDS=50 makes it long.
@@ -67,7 +69,7 @@ if(TARGET overwatch)
   overwatch_use_headers(test_cluster_faults overwatch_test_headers)
   add_dependencies(test_cluster_faults overwatch)
   gtest_discover_tests(test_cluster_faults TEST_PREFIX cluster. DISCOVERY_TIMEOUT 60
-    PROPERTIES LABELS process TIMEOUT 900 RUN_SERIAL ON)
+    PROPERTIES LABELS process TIMEOUT 900 RESOURCE_LOCK loaded_cluster COST 60)
 endif()
 
 # Links between processes, on CAF's own network.

@@ -7,5 +7,5 @@ foreach(name frame journeys looks day modules jobs task_views forms status_views
   add_test(NAME page.${name} COMMAND ${page_test} ${name} ${npm_directory} $<TARGET_FILE:overwatch>
     ${CMAKE_CURRENT_BINARY_DIR}/pictures)
   set_tests_properties(page.${name} PROPERTIES LABELS "process;npm" SKIP_RETURN_CODE 77 TIMEOUT 900
-    FIXTURES_REQUIRED page_packages RESOURCE_LOCK chromium)
+    FIXTURES_REQUIRED page_packages RESOURCE_LOCK chromium COST 150)
 endforeach()

@@ -44,7 +44,7 @@ foreach(line IN LISTS fixed_seeds)
   set_tests_properties(${name} PROPERTIES TIMEOUT 300)
 endforeach()
 
-overwatch_test(simulation
+overwatch_test(simulation LONG
   SOURCES log_simulation_test.cpp node_simulation_test.cpp
   LINK overwatch::node_simulation)
 set_target_properties(test_simulation PROPERTIES UNITY_BUILD OFF) # both files have the same words for their own simulation

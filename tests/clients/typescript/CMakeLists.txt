@@ -10,5 +10,5 @@ foreach(suite client http values worker claims concurrency schedules steps workf
   set_tests_properties(clients.typescript.${suite} PROPERTIES LABELS "process;npm" SKIP_RETURN_CODE 77 TIMEOUT 300
     FIXTURES_REQUIRED typescript_tarball ENVIRONMENT OVERWATCH_BINARY=$<TARGET_FILE:overwatch>)
 endforeach()
-set_tests_properties(clients.typescript.replay PROPERTIES TIMEOUT 900)
+set_tests_properties(clients.typescript.replay PROPERTIES TIMEOUT 900 COST 50)
 set_tests_properties(clients.typescript.scenario clients.typescript.orders PROPERTIES PROCESSORS 2 COST 100)
