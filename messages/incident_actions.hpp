@@ -11,9 +11,14 @@ namespace overwatch {
 
 inline constexpr uint32_t incident_protocol = 11;
 
+/// True if the task waits for its start time or for the end of a backoff. A durable sleep is neither.
+inline bool is_delayed(const task_state& x) {
+  return (x.status == task_status::pending || x.status == task_status::retrying) && x.due &&
+         (x.waits_for.empty() || x.parents_left > 0);
+}
+
 /// Ends the wait of a task for its `scheduled_at`, or for the backoff before its next attempt. Dependencies, gates,
-/// limits and pauses still apply. The reply is the task. Fails with `conflict` if the task waits for no such time; a
-/// durable sleep is not shortened.
+/// limits and pauses still apply. The reply is the task. Fails with `conflict` unless the task `is_delayed`.
 struct run_now_request {
   static constexpr uint32_t since_protocol = incident_protocol;
   task_id id;

@@ -57,11 +57,6 @@ inline wait_reason wait_of(const task_state& x) {
   return x.waits_for.empty() ? wait_reason{} : wait_reason::from_text(x.waits_for);
 }
 
-/// True if the task waits for its start time or for the end of a backoff. A durable sleep is neither.
-inline bool is_delayed(const task_state& x) {
-  return (x.status == task_status::pending || x.status == task_status::retrying) && x.due && !wait_of(x).suspends();
-}
-
 /// Why an attempt gives its task back without an outcome.
 enum class hand_back : uint8_t {
   none,       ///< it has an outcome
