@@ -132,6 +132,7 @@ using health_requests = caf::typed_actor<
   // What each receiver has accepted, and which receivers fail.
   caf::replies_to<deliveries_request>::with<deliveries_reply>,
   caf::replies_to<report_repetition_request>::with<deliveries_reply>,
+  caf::replies_to<retry_deliveries_request>::with<deliveries_reply>,
   // Silences.
   caf::replies_to<silences_request>::with<silences_reply>, caf::replies_to<put_silence_request>::with<silence_record>,
   caf::replies_to<remove_silence_request>::with<silence_record>>;

@@ -17,6 +17,7 @@
 namespace overwatch {
 
 inline constexpr uint32_t delivery_protocol = 10;
+inline constexpr uint32_t delivery_retry_protocol = 11;
 
 /// The alert about a failing receiver has this resource type, and the receiver's name as its resource id.
 inline constexpr std::string_view receiver_resource_type = "receiver";
@@ -54,10 +55,12 @@ struct alert_deliveries {
   task_id alert;
   std::vector<receiver_delivery> receivers{}; ///< one for each receiver of the leader
   std::optional<timestamp> reopens_at{};      ///< when a manual resolve ends, if the resource is still failing then
+  std::string description{};                  ///< of its monitor or schedule, as notifications have it
+  std::vector<std::string> tags{};            ///< likewise
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, alert_deliveries& x) {
-  return in_envelope(f, {}, x.alert, x.receivers, x.reopens_at);
+  return in_envelope(f, {2, 1}, x.alert, x.receivers, x.reopens_at, x.description, x.tags);
 }
 
 struct receiver_status {
@@ -102,6 +105,17 @@ struct report_repetition_request {
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, report_repetition_request& x) {
   return in_envelope(f, {}, x.receiver, x.error);
+}
+
+/// Ends the pause that follows a receiver's failed attempts. Notifications that wait for a retry are cancelled, and the
+/// current state of their alerts is sent at once. The reply has the status of all receivers.
+struct retry_deliveries_request {
+  static constexpr uint32_t since_protocol = delivery_retry_protocol;
+  std::string receiver; ///< empty: all
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, retry_deliveries_request& x) {
+  return in_envelope(f, {}, x.receiver);
 }
 
 inline constexpr milliseconds default_resolve_time{24 * 3'600'000LL};

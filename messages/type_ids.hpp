@@ -212,6 +212,7 @@ OVERWATCH_MESSAGE(overwatch, overwatch::run_now_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::pause_tenant_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::paused_tenants_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::paused_tenants_reply)
+OVERWATCH_MESSAGE(overwatch, overwatch::retry_deliveries_request)
 CAF_END_TYPE_ID_BLOCK(overwatch)
 
 namespace caf {

@@ -34,6 +34,7 @@
 #include "runtime/tasks/mcp/tool_servers.hpp"
 #include "runtime/monitoring/monitors/probes.hpp"
 #include "runtime/monitoring/notify/receivers.hpp"
+#include "runtime/monitoring/notify/reload_retry.hpp"
 #include "runtime/tasks/obd2/diagnostic.hpp"
 #include "runtime/random_seed.hpp"
 #include "runtime/reboot_schedules.hpp"
@@ -258,7 +259,8 @@ std::map<std::string, mcp_server_settings> make_mcp_servers(const settings& conf
 }
 
 // Until it shall end.
-void serve(const node_signals& signals, configuration& config, supervised_node& init) {
+void serve(const node_signals& signals, configuration& config, supervised_node& init,
+           const std::function<void()>& reloaded) {
   if (signals.can_reread() && config.can_reread())
     config.offer();
   for (int received = 0;;)
@@ -268,7 +270,10 @@ void serve(const node_signals& signals, configuration& config, supervised_node& 
       return;
     } else if (config.can_reread()) {
       init.reloading();
-      init.reloaded(describe(config.reread()));
+      const auto& note = config.reread();
+      if (note.problems.empty())
+        reloaded();
+      init.reloaded(describe(note));
     }
 }
 
@@ -387,7 +392,7 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
       log_line(severity::info, "node", "running in the background");
     const store_upkeep upkeep{**db, {options.journal.min_free_bytes, uint64_t{config.tasks.output_budget_mb} << 20}};
     init.watch(look_at_node(actors, public_front, address));
-    serve(signals, configured, init);
+    serve(signals, configured, init, [&] { retry_deliveries_after_reload(actors, public_front); });
   }
   if (top)
     stop_root(actors, top, configured.current(), init);

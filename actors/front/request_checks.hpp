@@ -94,9 +94,9 @@ inline constexpr bool has_only_lookups =
 template <class Request>
 inline constexpr bool is_bounded_by_handler =
   is_any_of<Request, task_statuses_request, put_key_request, settings_request, add_node_request, next_slots_request,
-            deliveries_request, report_repetition_request, create_join_token_request, change_edge_request,
-            remove_edge_request, revoke_join_token_request, claim_request, finish_request, register_worker_request,
-            register_for_subsystems_request, attach_request>;
+            deliveries_request, report_repetition_request, retry_deliveries_request, create_join_token_request,
+            change_edge_request, remove_edge_request, revoke_join_token_request, claim_request, finish_request,
+            register_worker_request, register_for_subsystems_request, attach_request>;
 
 /// Requests that only servers send. `edge_run_checks.hpp` validates what they relay from edge nodes.
 template <class Request>

@@ -401,6 +401,9 @@ std::vector<monitor_record> health_book::list_monitors(const std::string& name) 
 // Of a node that will not come back, whoever says that its alert is over says so.
 caf::expected<alert_record> health_book::change_alert(const change_alert_request& x, timestamp now,
                                                       milliseconds lasting) {
+  if (const auto* alert = alerts_.find(x.id); alert != nullptr && alert->record.metric.empty())
+    if (const auto miss = pushed_.next_miss({alert->record.resource_type, alert->record.resource_id}, now))
+      lasting = std::min(lasting, std::chrono::ceil<milliseconds>(*miss - now));
   auto record = alerts_.change(x, now, lasting);
   if (record && x.action == alert_action::resolve && is_receiver_alert(*record))
     messages_.forget_failures(record->resource_id, now);

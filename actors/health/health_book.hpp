@@ -120,6 +120,11 @@ public:
     messages_.repeated(alerts_, receiver, error, now);
   }
 
+  /// See `message_plan::end_pause`.
+  std::vector<task_id> end_pause(const std::string& receiver, timestamp now) {
+    return messages_.end_pause(alerts_, receiver, now);
+  }
+
   /// A task that an alert made has ended. `error`: why it failed.
   void task_ended(const task_id& id, bool completed, const std::string& error, timestamp now);
 

@@ -698,6 +698,20 @@ caf::result<deliveries_reply> health_manager_state::repeated(const report_repeti
   return deliveries({});
 }
 
+// If the cancellations are lost, the tasks go on as before.
+caf::result<deliveries_reply> health_manager_state::retry_deliveries(const retry_deliveries_request& x) {
+  if (auto fault = not_loaded())
+    return make_error(fault);
+  propose_request cancellations;
+  for (const auto& id : book_->end_pause(x.receiver, options_.clock()))
+    cancellations.commands.emplace_back(cancel_command{id, "a new notification with the current state replaces it"});
+  if (!cancellations.commands.empty())
+    self_->request(scheduler_, options_.request_timeout, std::move(cancellations))
+      .then([](const propose_reply&) {}, [](const caf::error&) {});
+  look_soon();
+  return deliveries({});
+}
+
 caf::result<alert_record> health_manager_state::resolve(const resolve_alert_request& x) {
   if (auto fault = not_loaded())
     return make_error(fault);
@@ -900,6 +914,7 @@ health_manager_interface::behavior_type health_manager(health_manager_state::poi
     [=](const resolve_alert_request& x) { return self->state.resolve(x); },
     [=](const deliveries_request& x) { return self->state.deliveries(x); },
     [=](const report_repetition_request& x) { return self->state.repeated(x); },
+    [=](const retry_deliveries_request& x) { return self->state.retry_deliveries(x); },
     [=](const silences_request&) { return self->state.silences(); },
     [=](const put_silence_request& x) { return self->state.put(x); },
     [=](const remove_silence_request& x) { return self->state.remove(x); },

@@ -50,6 +50,7 @@ public:
   caf::result<alert_record> resolve(const resolve_alert_request& x);
   caf::result<deliveries_reply> deliveries(const deliveries_request& x);
   caf::result<deliveries_reply> repeated(const report_repetition_request& x);
+  caf::result<deliveries_reply> retry_deliveries(const retry_deliveries_request& x);
   caf::result<silences_reply> silences();
   caf::result<silence_record> put(put_silence_request request);
   caf::result<silence_record> remove(const remove_silence_request& request);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/seams/urgency.hpp"
 #include "messages/alert.hpp"
 
 #include <algorithm>
@@ -26,13 +27,21 @@ struct receiver_rule {
   size_t most_alerts = SIZE_MAX; ///< of one notification; the others follow in the next
 };
 
-/// A resource that is down is as urgent as a critical value.
 inline bool is_severe_enough(health_status severity, const receiver_rule& to) {
-  return severity >= std::min(to.from, health_status::unhealthy);
+  return urgency_of(severity) >= urgency_of(to.from);
 }
 
 /// The group of a notification about alerts of several groups.
 inline constexpr std::string_view group_of_many = "cluster";
+
+/// What an alert's monitor or schedule adds to its notifications.
+struct alert_context {
+  std::string description{};       ///< at most `max_context_description` bytes
+  std::vector<std::string> tags{}; ///< at most `max_context_tags`, each of at most `max_context_tag` bytes
+};
+inline constexpr size_t max_context_description = 1'000;
+inline constexpr size_t max_context_tags = 32;
+inline constexpr size_t max_context_tag = 64;
 
 /// A message: what changed in a group of alerts. Each one is a task of type `notification`.
 struct notification {
@@ -41,6 +50,7 @@ struct notification {
   std::vector<alert_record> alerts; ///< firing ones and, once each, resolved ones
   std::string reason;               ///< for people: why now (raised, worse, resolved, still open, repair failed)
   std::map<task_id, health_status> earlier_severity{}; ///< of alerts last sent to this receiver with another one
+  std::map<task_id, alert_context> contexts{};
 };
 
 /// Makes the payload of the task (JSON) that the handler of the type reads again.

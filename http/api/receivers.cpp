@@ -36,8 +36,9 @@ response list_receivers(service& s, const request&) {
   return out;
 }
 
-// If this fails, the next notification that the receiver accepts resolves the alert.
+// Also ends the receiver's pause. If this fails, the next notification that the receiver accepts resolves the alert.
 void resolve_receiver_alert(service& s, const request& x) {
+  s.gateway.ask<deliveries_reply>(retry_deliveries_request{x.values.front()}, receiver_status_timeout);
   alerts_request open;
   open.resource_type = receiver_resource_type;
   const auto page = s.gateway.ask<alert_page>(open, receiver_status_timeout);

@@ -80,6 +80,7 @@ caf::result<alert_record> change_alert(fake_node& node, const change_alert_reque
 caf::result<alert_record> resolve_alert(fake_node& node, const resolve_alert_request& x);
 caf::result<deliveries_reply> deliveries(fake_node& node, const deliveries_request& x);
 caf::result<deliveries_reply> report_repetition(fake_node& node, const report_repetition_request& x);
+caf::result<deliveries_reply> retry_deliveries(fake_node& node, const retry_deliveries_request& x);
 caf::result<try_receiver_reply> try_receiver(fake_node& node, const try_receiver_request& x);
 
 caf::result<access_reply> access(fake_node& node, const access_request& x);

@@ -396,6 +396,7 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
         by(self, fake::resolve_alert),
         by(self, fake::deliveries),
         by(self, fake::report_repetition),
+        by(self, fake::retry_deliveries),
         by(self, fake::silences),
         by(self, fake::put_silence),
         by(self, fake::remove_silence),

@@ -132,6 +132,10 @@ caf::result<deliveries_reply> report_repetition(fake_node& node, const report_re
   return deliveries(node, {});
 }
 
+caf::result<deliveries_reply> retry_deliveries(fake_node& node, const retry_deliveries_request&) {
+  return deliveries(node, {});
+}
+
 caf::result<try_receiver_reply> try_receiver(fake_node&, const try_receiver_request& x) {
   return try_receiver_reply{x.receiver != "broken", "250 ok"};
 }

@@ -300,17 +300,23 @@ void alert_book::follow(kept_alert& alert, const sight& x, timestamp now) {
   if (record.monitor.empty() && !x.resource.monitor.empty())
     edit(id).record.monitor = x.resource.monitor;
   if (status == health_status::no_data) {
-    if (record.no_data)
+    if (record.no_data) {
+      if (data_loss_of(record) == nullptr) // it never had data
+        record.message = x.sentence;
       return;
+    }
     edit(id);
     record.no_data = true;
     record.changed_at = now;
     alert.tell(alert_step::lost_data, now, x.sentence);
     return;
   }
-  if (record.metric.empty() && record.resource_type == name_of(monitor_kind::heartbeat) && is_alarming(status) &&
-      (record.message != x.sentence || record.reading.note != x.reading.note))
-    edit(id).record.message = x.sentence;       // it describes the newest run
+  if (is_alarming(status) && (record.message != x.sentence || record.reading.note != x.reading.note)) {
+    // A new leader gets the text from the next check, so it is not worth a write. A heartbeat has no checks.
+    if (record.metric.empty() && record.resource_type == name_of(monitor_kind::heartbeat))
+      edit(id);
+    record.message = x.sentence;
+  }
   if (x.reading.value || record.metric.empty()) // else what was known last stays
     record.reading = x.reading;
   if (record.no_data) {
@@ -340,7 +346,6 @@ void alert_book::set_severity(kept_alert& alert, const sight& x, timestamp now) 
   if (record.flapping && next < record.severity)
     return; // it stays as bad as it was at its worst
   edit(id);
-  record.message = x.sentence;
   auto step = next > record.severity ? alert_step::escalated : alert_step::eased;
   record.severity = next;
   record.changed_at = now;

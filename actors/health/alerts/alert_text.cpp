@@ -3,6 +3,8 @@
 #include "config/text/number.hpp"
 #include "messages/front_bytes.hpp"
 
+#include <algorithm>
+
 namespace overwatch {
 
 namespace {
@@ -38,6 +40,13 @@ std::string sentence_of(const resource_state& resource, const metric_reading& x)
   else if (limit) // it came back, and not far enough
     beyond = " (recovering, but still near the threshold " + with_unit(*limit, x.unit) + ')';
   return title + ": " + x.metric + " = " + with_unit(*x.value, x.unit) + beyond + note;
+}
+
+const alert_entry* data_loss_of(const alert_record& x) {
+  const auto found = std::find_if(x.story.rbegin(), x.story.rend(), [](const alert_entry& entry) {
+    return entry.step == alert_step::raised || entry.step == alert_step::lost_data;
+  });
+  return x.no_data && found != x.story.rend() && found->step == alert_step::lost_data ? &*found : nullptr;
 }
 
 std::string take_run_output(resource_state& x) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "messages/alert.hpp"
 #include "messages/monitor.hpp"
 
 #include <string>
@@ -12,6 +13,9 @@ std::string sentence_of(const resource_state& resource, const metric_reading& re
 
 /// Of the resource as a whole: "service web: connection refused"
 std::string sentence_of(const resource_state& resource);
+
+/// Why an open alert that had data has none now; its message is then the last known problem. Null: it does not apply.
+const alert_entry* data_loss_of(const alert_record& x);
 
 /// At most so many bytes of it; never a part of a character.
 std::string cut(std::string text, size_t bytes);

@@ -2,6 +2,7 @@
 
 #include "actors/health/alerts/alert_text.hpp"
 #include "actors/health/alerts/problem_report.hpp"
+#include "actors/seams/notification.hpp"
 #include "config/text/run_note.hpp"
 #include "messages/codec.hpp"
 #include "messages/edge.hpp"
@@ -136,6 +137,7 @@ bool schedule_alerts::set(const std::string& name, const std::string* document) 
   schedule_record record;
   if (!decode(*document, record) || !record.definition.task.spec)
     return false;
+  known.description = cut(record.definition.description, max_context_description);
   known.tags = record.definition.task.spec->tags;
   known.follow_runs(record);
   if (!known.unstarted.empty())
@@ -346,6 +348,11 @@ void schedule_alerts::update_nodes(const std::string& name, entry& known, alert_
 std::vector<std::string> schedule_alerts::tags_of(const std::string& name) const {
   auto found = schedules_.find(name);
   return found == schedules_.end() ? std::vector<std::string>{} : found->second.tags;
+}
+
+std::string schedule_alerts::description_of(const std::string& name) const {
+  const auto found = schedules_.find(name);
+  return found == schedules_.end() ? std::string{} : found->second.description;
 }
 
 } // namespace overwatch

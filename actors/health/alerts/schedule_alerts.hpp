@@ -68,6 +68,8 @@ public:
   /// The tags of the schedule's task template.
   std::vector<std::string> tags_of(const std::string& name) const;
 
+  std::string description_of(const std::string& name) const;
+
 private:
   enum class start_state : uint8_t { unknown, waits, stalled };
 
@@ -77,6 +79,7 @@ private:
   };
 
   struct entry {
+    std::string description;
     std::vector<std::string> tags;
     bool is_per_node = false;
     std::optional<problem> to_raise;

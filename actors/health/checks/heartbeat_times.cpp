@@ -65,6 +65,14 @@ report_window next_report_window(const monitor_definition& x, timestamp last) {
           last + x.interval * failures_needed(x) + heartbeat_grace(x)};
 }
 
+timestamp next_deadline_after(const monitor_definition& x, timestamp first, timestamp now) {
+  if (first > now)
+    return first;
+  if (const auto window = next_cron_window(x, now - heartbeat_grace(x)))
+    return window->due + heartbeat_grace(x);
+  return first + x.interval * ((now - first) / x.interval + 1);
+}
+
 timestamp credited_report_time(const monitor_definition& x, timestamp time) {
   const auto next = next_cron_window(x, time);
   if (!next || next->due - time > std::min(max_report_lead, heartbeat_grace(x) / 2))

@@ -18,6 +18,9 @@ struct report_window {
 /// The window that follows a report at `last`.
 report_window next_report_window(const monitor_definition& x, timestamp last);
 
+/// The first deadline after `now` if no report arrives. `first` is that of the awaited report.
+timestamp next_deadline_after(const monitor_definition& x, timestamp first, timestamp now);
+
 /// The time for which a report at `time` counts. That is the next cron time if the report is only slightly early, as it
 /// is when the sender's clock is ahead.
 timestamp credited_report_time(const monitor_definition& x, timestamp time);

@@ -21,7 +21,7 @@ bool node_view::put(resource_state x) {
     gone_.erase(where.first);
     of_monitor_[x.monitor].insert(where.first);
   }
-  auto news = is_new || status_differs(i->second, x);
+  auto news = is_new || status_differs(i->second, x) || i->second.problem != x.problem;
   i->second = std::move(x);
   if (news)
     changed_.insert(where.first);

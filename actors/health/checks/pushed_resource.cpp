@@ -135,6 +135,13 @@ std::string pushed_resource::overdue_run_text(timestamp now) const {
          duration_text(std::chrono::duration_cast<std::chrono::seconds>(*limit));
 }
 
+// Only its open alert keeps an expired resource of a pattern, so a manual resolve must be able to remove it.
+std::optional<timestamp> pushed_resource::next_miss(timestamp now) const {
+  if (!terms_ || !terms_->is_heartbeat() || paused_ || (missed_ && next().value_or(timestamp::max()) <= now))
+    return std::nullopt;
+  return next_deadline_after(terms_->record.definition, report_deadline(), now);
+}
+
 pings_reply pushed_resource::pings() const {
   pings_reply result;
   if (!paused_) {

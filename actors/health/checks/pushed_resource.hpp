@@ -78,6 +78,9 @@ public:
   /// The deadline of the heartbeat, else when the resource expires. None: it never does.
   std::optional<timestamp> next() const;
 
+  /// When a heartbeat misses its next report. None: it is no heartbeat, is paused, or has expired.
+  std::optional<timestamp> next_miss(timestamp now) const;
+
   /// Of a heartbeat that has its terms.
   pings_reply pings() const;
 

@@ -287,6 +287,11 @@ caf::expected<pings_reply> pushed_resources::pings(const std::string& id) const 
   return found->second.state->pings();
 }
 
+std::optional<timestamp> pushed_resources::next_miss(const key& x, timestamp now) const {
+  const auto found = resources_.find(x);
+  return found == resources_.end() ? std::nullopt : found->second.state->next_miss(now);
+}
+
 pushed_resources::round_result pushed_resources::finish(std::vector<report> reports, timestamp now) {
   std::sort(reports.begin(), reports.end(), [](const report& a, const report& b) {
     const auto& x = a.state->identity();
@@ -311,7 +316,7 @@ pushed_resources::round_result pushed_resources::finish(std::vector<report> repo
       set_next(name, x, next);
     if (is_push_ || (outcome.changed && state->judged().known()))
       result.resources.push_back(state->judged().state());
-    if (outcome.run_failed)
+    if (outcome.run_failed || outcome.missed)
       result.failed_runs.push_back(name);
     std::move(outcome.samples.begin(), outcome.samples.end(), std::back_inserter(result.samples));
     result.must_commit = result.must_commit || essential_.count(name) + writing_.count(name) > 0;

@@ -65,10 +65,13 @@ public:
   /// Of the heartbeat with this resource id.
   caf::expected<pings_reply> pings(const std::string& id) const;
 
+  /// See `pushed_resource::next_miss`.
+  std::optional<timestamp> next_miss(const key& x, timestamp now) const;
+
   struct round_result {
     std::vector<resource_state> resources; ///< all of a push; else those loaded, missed or affected by their monitor
     std::vector<pushed_metric> samples;    ///< for the history, each with a value and a time
-    std::vector<key> failed_runs;          ///< heartbeats whose run reported a failure in this round
+    std::vector<key> failed_runs;          ///< heartbeats whose run failed, was missed or became overdue in this round
     bool must_commit = false;              ///< the response has to wait until the documents are committed
     bool is_complete = true;               ///< false: a report is missing. `pass_time` repeats its own lost orders
   };

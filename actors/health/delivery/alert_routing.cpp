@@ -1,6 +1,7 @@
 #include "actors/health/delivery/alert_routing.hpp"
 
 #include "actors/health/alerts/alert_book.hpp"
+#include "actors/health/alerts/alert_text.hpp"
 #include "actors/health/delivery/alert_selection.hpp"
 #include "actors/health/checks/monitor_book.hpp"
 #include "actors/health/alerts/schedule_alerts.hpp"
@@ -24,6 +25,19 @@ bool alert_routing::is_selected(const receiver_rule& to, const alert_record& x) 
   if (x.monitor.empty() ? selects(to, x, {}) : selects_monitor(to, x.monitor))
     return true;
   return reports_dead_node(x) && selects_monitor_on(to, x.resource_id);
+}
+
+alert_context alert_routing::context_of(const alert_record& x) const {
+  alert_context result;
+  if (is_schedule_alert(x))
+    result = {schedules_->description_of(x.resource_id), schedules_->tags_of(x.resource_id)};
+  else if (const auto* monitor = monitors_->find(x.monitor))
+    result = {monitor->description, tags_of(*monitor)};
+  result.description = cut(std::move(result.description), max_context_description);
+  result.tags.resize(std::min(result.tags.size(), max_context_tags));
+  for (auto& tag : result.tags)
+    tag = cut(std::move(tag), max_context_tag);
+  return result;
 }
 
 bool alert_routing::selects_monitor(const receiver_rule& to, const std::string& name) const {

@@ -27,6 +27,9 @@ public:
 
   bool is_selected(const receiver_rule& to, const alert_record& x) const;
 
+  /// The description and tags of the alert's monitor or schedule.
+  alert_context context_of(const alert_record& x) const;
+
 private:
   bool selects_monitor(const receiver_rule& to, const std::string& name) const;
   bool selects_monitor_on(const receiver_rule& to, const std::string& node) const;

@@ -35,6 +35,11 @@ void drop_debts(const delivery_plan& plan, alert_book& alerts, timestamp now) {
   }
 }
 
+void end_backoff(receiver_memory& x, timestamp now) {
+  x.rejections = 1;
+  x.last_rejected_at = now - first_resend_pause;
+}
+
 bool has_undelivered(const alert_book& alerts, const std::string& receiver) {
   for (const auto& id : alerts.active())
     if (const auto* to = alerts.find(id)->memory_of(receiver);
@@ -93,6 +98,7 @@ message_plan::message message_plan::make_message(const planned_notification& x, 
     auto& alert = alerts.edit(id);
     const auto& record = alert.record;
     next.what.alerts.push_back(record);
+    next.what.contexts[id] = routing_.context_of(record);
     next.words.emplace_back(id, alert_word{to.name, alert.is_open() ? record.severity : health_status::healthy,
                                            record.flapping, alert.memory.gave_up, now});
     auto& owed = alert.memory.owed;
@@ -113,6 +119,7 @@ message_plan::message message_plan::make_message(const planned_notification& x, 
 void message_plan::attempt_failed(alert_book& alerts, const task_id& task, const std::string& error, timestamp now) {
   for (const auto& id : alerts.alerts_of_task(task))
     if (const auto* to = alerts.find(id)->memory_of_task(task)) {
+      retrying_.insert(task);
       health_.failed(alerts, to->receiver, error, now);
       return;
     }
@@ -121,6 +128,8 @@ void message_plan::attempt_failed(alert_book& alerts, const task_id& task, const
 void message_plan::task_ended(alert_book& alerts, const task_id& task, bool completed, const std::string& error,
                               timestamp now) {
   const auto why = error.empty() ? "the notification was cancelled" : cut(error, max_story_text);
+  const auto is_replaced = replaced_.erase(task) > 0 && !completed;
+  retrying_.erase(task);
   std::string receiver;
   for (const auto& id : alerts.alerts_of_task(task)) {
     const auto* to = alerts.find(id)->memory_of_task(task);
@@ -130,16 +139,39 @@ void message_plan::task_ended(alert_book& alerts, const task_id& task, bool comp
     auto& alert = alerts.edit(id);
     if (completed)
       alert.tell(alert_step::told, now, receiver, {}, task);
-    else if (to->error != why) // retries must not push everything else out of the timeline
+    else if (!is_replaced && to->error != why) // retries must not push everything else out of the timeline
       alert.tell(alert_step::not_told, now, receiver + ": " + why, {}, task);
-    alert.edit_memory_of(receiver).finish(task, completed, why, now);
+    auto& memory = alert.edit_memory_of(receiver);
+    memory.finish(task, completed, why, now);
+    if (is_replaced)
+      end_backoff(memory, now);
   }
-  if (receiver.empty())
+  if (receiver.empty() || is_replaced)
     return;
   if (completed)
     health_.accepted(alerts, receiver, now);
   else
     health_.failed(alerts, receiver, error, now);
+}
+
+// The time of a task's retry cannot be changed. A new task also has the alerts' current state.
+std::vector<task_id> message_plan::end_pause(alert_book& alerts, const std::string& receiver, timestamp now) {
+  std::map<std::string, std::set<task_id>> pending;
+  for (const auto& id : std::set<task_id>{alerts.active()})
+    for (const auto& to : alerts.find(id)->memory.receivers) {
+      if (!receiver.empty() && to.receiver != receiver)
+        continue;
+      for (const auto& x : to.pending)
+        pending[to.receiver].insert(x.task);
+      if (to.needs_retry())
+        end_backoff(alerts.edit(id).edit_memory_of(to.receiver), now);
+    }
+  std::vector<task_id> result;
+  for (const auto& [name, tasks] : pending)
+    if (std::any_of(tasks.begin(), tasks.end(), [this](const auto& x) { return retrying_.count(x) > 0; }))
+      result.insert(result.end(), tasks.rbegin(), tasks.rend());
+  replaced_.insert(result.begin(), result.end());
+  return result;
 }
 
 void message_plan::repeated(alert_book& alerts, const std::string& receiver, const std::string& error, timestamp now) {
@@ -153,13 +185,17 @@ void message_plan::repeated(alert_book& alerts, const std::string& receiver, con
 deliveries_reply message_plan::describe(const alert_book& alerts, const std::vector<task_id>& ids,
                                         timestamp now) const {
   deliveries_reply reply{health_.list(alerts), describe_deliveries(facts(alerts, now), ids)};
-  for (auto& alert : reply.alerts)
+  for (auto& alert : reply.alerts) {
+    auto context = routing_.context_of(alerts.find(alert.alert)->record);
+    alert.description = std::move(context.description);
+    alert.tags = std::move(context.tags);
     for (auto& x : alert.receivers)
       if (auto error = x.task.is_nil() ? std::string{} : health_.error_of(x.receiver);
           !error.empty() && x.state != delivery_state::muted) {
         x.state = delivery_state::retrying;
         x.error = std::move(error);
       }
+  }
   return reply;
 }
 

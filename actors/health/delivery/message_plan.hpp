@@ -42,6 +42,10 @@ public:
   /// a notification, because it would hide that notification's failures.
   void repeated(alert_book& alerts, const std::string& receiver, const std::string& error, timestamp now);
 
+  /// Ends the pause of a receiver, or with an empty name those of all. Returns the tasks to cancel, newest first: the
+  /// notifications of each receiver that waits for a retry. New ones replace them as soon as they have ended.
+  std::vector<task_id> end_pause(alert_book& alerts, const std::string& receiver, timestamp now);
+
   /// A user has resolved the alert about this receiver.
   void forget_failures(const std::string& receiver, timestamp now) { health_.reset(receiver, now); }
 
@@ -60,6 +64,8 @@ private:
   std::function<bool(const kept_alert&, timestamp)> is_replaying_;
   receiver_health health_;
   last_notifications last_;
+  std::set<task_id> retrying_; // pending notifications with a failed attempt
+  std::set<task_id> replaced_; // pending notifications that `end_pause` has returned
   timestamp started_;
   timestamp next_ = timestamp::max();
 };

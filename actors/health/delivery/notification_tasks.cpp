@@ -9,8 +9,8 @@ namespace overwatch {
 namespace {
 
 constexpr milliseconds first_pause{5'000};
-constexpr milliseconds longest_pause{600'000};
-constexpr milliseconds attempt_limit{720'000}; // a delivery, and the wait that its receiver may ask for
+constexpr milliseconds longest_pause{60'000};  // later notifications wait behind it
+constexpr milliseconds attempt_limit{720'000}; // a mail server may take 11 minutes
 
 } // namespace
 

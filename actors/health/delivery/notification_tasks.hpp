@@ -6,7 +6,7 @@
 namespace overwatch {
 
 /// Makes the tasks that tell people. Those of one receiver run in the order in which they were made, whatever becomes
-/// of each; one that fails is tried again for a day.
+/// of each; one that fails is tried again for up to a day.
 class notification_tasks {
 public:
   notification_tasks(notification_writer write, std::function<task_id(timestamp)> ids)

@@ -54,8 +54,8 @@ void receiver_health::failed(alert_book& alerts, const std::string& receiver, co
     return;
   auto& x = found->second;
   x.error = cut(error, max_story_text);
-  if (++x.failures >= failing_receiver_attempts)
-    report_receiver(alerts, receiver, x.error, now);
+  if (++x.failures >= failing_receiver_attempts) // an open alert gets the newest error
+    report_problem(alerts, receiver_resource_type, receiver, {}, x.error, now);
 }
 
 void receiver_health::reset(const std::string& receiver, timestamp now) {

@@ -3,6 +3,7 @@ overwatch_library(notify
     alert_message.cpp
     alert_reminder.cpp
     alertmanager_json.cpp
+    apprise.cpp
     chat_json.cpp
     courier.cpp
     errands.cpp
@@ -12,6 +13,8 @@ overwatch_library(notify
     node_watch.cpp
     notifier.cpp
     receivers.cpp
+    reload_retry.cpp
+    replies.cpp
     secrets.cpp
     sentences.cpp
     transfer.cpp

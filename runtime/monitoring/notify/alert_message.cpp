@@ -1,5 +1,6 @@
 #include "runtime/monitoring/notify/alert_message.hpp"
 
+#include "actors/health/alerts/alert_text.hpp"
 #include "actors/health/alerts/schedule_alerts.hpp"
 #include "config/text/json.hpp"
 #include "runtime/handlers/json_text.hpp"
@@ -74,6 +75,8 @@ json::object object_of(const alert_record& x) {
     result["resolution"] = end->text;
     result["resolved_by"] = end->by;
   }
+  if (const auto* loss = data_loss_of(x))
+    result["data_loss"] = loss->text;
   if (auto run = run_of(x); !run.is_nil())
     result["run"] = to_string(run);
   if (x.metric.empty() && !x.reading.note.empty())
@@ -160,13 +163,36 @@ alert_record alert_of(const json::object& x) {
                               text_at(*step, "text"),
                               {},
                               {}});
+  if (x.contains("data_loss"))
+    result.story.push_back({result.changed_at, alert_step::lost_data, text_at(x, "data_loss"), {}, {}});
   if (x.contains("resolution"))
     result.story.push_back(
       {result.changed_at, alert_step::resolved, text_at(x, "resolution"), text_at(x, "resolved_by"), {}});
   return result;
 }
 
+alert_context read_context(const json::object& x) {
+  alert_context result{text_at(x, "description")};
+  for (const auto& tag : array_at(x, "tags"))
+    if (const auto text = if_text(tag); text && result.tags.size() < max_context_tags)
+      result.tags.emplace_back(*text);
+  return result;
+}
+
 } // namespace
+
+const alert_context& alert_message::context_of(const alert_record& x) const {
+  static const alert_context none;
+  const auto found = contexts.find(x.id);
+  return found == contexts.end() ? none : found->second;
+}
+
+urgency urgency_of(const alert_message& x) {
+  auto result = urgency::resolved;
+  for (const auto& alert : x.alerts)
+    result = std::max(result, urgency_of(alert));
+  return result;
+}
 
 const alert_entry* resolution_of(const alert_record& x) {
   auto found = std::find_if(x.story.rbegin(), x.story.rend(),
@@ -192,6 +218,10 @@ std::string write_notification(const notification& x) {
       auto object = object_of(alert);
       if (auto earlier = x.earlier_severity.find(alert.id); earlier != x.earlier_severity.end())
         object["earlier_severity"] = name_of(earlier->second);
+      if (const auto context = x.contexts.find(alert.id); context != x.contexts.end()) {
+        object["description"] = context->second.description;
+        object["tags"] = json::value_from(context->second.tags);
+      }
       told.emplace_back(std::move(object));
     }
   json::object result{{"receiver", x.receiver}, {"group", x.group}, {"reason", x.reason}};
@@ -219,6 +249,7 @@ std::string read_notification(std::string_view payload, alert_message& x) {
   for (const auto& alert : array_at(content, "alerts"))
     if (const auto* object = alert.if_object(); object != nullptr && x.alerts.size() < max_told_alerts) {
       const auto& added = x.alerts.emplace_back(alert_of(*object));
+      x.contexts[added.id] = read_context(*object);
       if (auto earlier = name_at(*object, "earlier_severity", health_status_names, added.severity);
           earlier != added.severity)
         x.earlier_severity[added.id] = earlier;

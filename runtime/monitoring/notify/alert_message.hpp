@@ -23,6 +23,10 @@ struct alert_message {
   std::map<task_id, health_status> earlier_severity; ///< see `notification`
   std::vector<std::string> only_to; ///< mail goes only to these of the receiver's addresses; empty: to all
   std::string web_ui;               ///< base of links; empty: no links
+  std::map<task_id, alert_context> contexts;
+
+  /// Empty if the alert has none.
+  const alert_context& context_of(const alert_record& x) const;
 };
 
 inline constexpr size_t max_told_alerts = 100;
@@ -38,6 +42,9 @@ std::string read_notification(std::string_view payload, alert_message& x);
 
 /// The worst and the newest first, those that are over last.
 void sort_for_people(std::vector<alert_record>& alerts);
+
+/// That of its most urgent alert.
+urgency urgency_of(const alert_message& x);
 
 inline bool is_over(const alert_record& x) { return x.state == alert_state::resolved; }
 

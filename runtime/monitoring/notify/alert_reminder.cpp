@@ -72,8 +72,10 @@ void alert_reminder_state::select(alerts_request x, alert_page page, due_alerts 
           for (const auto& to : one.receivers)
             if (const auto known = options_.receivers.receivers.find(to.receiver);
                 alert != page.alerts.end() && known != options_.receivers.receivers.end() &&
-                known->second.kind == kind && needs_reminder(*alert, to, options_.clock()))
-              due[to.receiver].push_back(*alert);
+                known->second.kind == kind && needs_reminder(*alert, to, options_.clock())) {
+              due[to.receiver].alerts.push_back(*alert);
+              due[to.receiver].contexts[one.alert] = {one.description, one.tags};
+            }
         }
         if (!x.states.empty()) {
           remind(due);
@@ -92,9 +94,11 @@ void alert_reminder_state::select(alerts_request x, alert_page page, due_alerts 
 void alert_reminder_state::remind(const due_alerts& all) {
   if (under_way_ > 0)
     return; // receivers that do not answer must not make a queue
-  for (const auto& [name, alerts] : all) {
-    auto run = [courier = courier_, due = alerts, to = name](const stop_signal& stop) {
-      return courier->remind_alertmanager(to, due, stop.asked);
+  for (auto [name, message] : all) {
+    message.id = "reminder";
+    message.receiver = name;
+    auto run = [courier = courier_, due = std::move(message)](const stop_signal& stop) {
+      return courier->deliver(due, stop);
     };
     ++under_way_;
     self_->request(errands_.runner_for(self_), remind_limit, errand_request{run})

@@ -40,7 +40,7 @@ public:
   const alert_reminder_options& options() const { return options_; }
 
 private:
-  using due_alerts = std::map<std::string, std::vector<alert_record>>; ///< by receiver
+  using due_alerts = std::map<std::string, alert_message>; ///< by receiver
 
   void gather(alerts_request x, due_alerts due);
   void select(alerts_request x, alert_page page, due_alerts due);

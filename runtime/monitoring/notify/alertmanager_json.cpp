@@ -2,6 +2,7 @@
 
 #include "config/text/json.hpp"
 #include "config/text/number.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/handlers/json_text.hpp"
 #include "runtime/monitoring/notify/sentences.hpp"
 
@@ -9,6 +10,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <cstdio>
 
 namespace overwatch {
@@ -19,8 +21,10 @@ namespace json = boost::json;
 
 constexpr const char* no_time = "0001-01-01T00:00:00Z"; // Go's zero, which firing alerts have as their end
 
-label_map annotations_of(const alert_record& x, const std::string& api) {
-  label_map result{{"summary", headline_of(x)}, {"description", details_of(x, api)}};
+label_map annotations_of(const alert_record& x, const std::string& api, const alert_context& context) {
+  label_map result{{"summary", headline_of(x)}, {"description", details_of(x, api, context)}};
+  if (!context.tags.empty())
+    result["tags"] = one_line(strings::join(context.tags, ","));
   if (!x.node.empty())
     result["node"] = one_line(x.node);
   if (x.reading.value)
@@ -63,9 +67,16 @@ std::string in_quotes(std::string_view text) {
   return result + "\"";
 }
 
-json::object api_alert(const alert_record& x, health_status severity, timestamp end, const std::string& api) {
-  json::object result{{"labels", object_of(labels_of(x, severity))},
-                      {"annotations", object_of(annotations_of(x, api))},
+std::string tag_label(std::string tag) {
+  std::replace_if(
+    tag.begin(), tag.end(), [](unsigned char c) { return c > 127 || std::isalnum(c) == 0; }, '_');
+  return "tag_" + tag;
+}
+
+json::object api_alert(const alert_record& x, const label_map& labels, timestamp end, const std::string& api,
+                       const alert_context& context) {
+  json::object result{{"labels", object_of(labels)},
+                      {"annotations", object_of(annotations_of(x, api, context))},
                       {"startsAt", iso_time(x.started_at)},
                       {"endsAt", iso_time(std::max(end, x.started_at))}};
   if (auto page = page_of(x, api); !page.empty())
@@ -83,13 +94,19 @@ std::optional<timestamp> severity_changed_at(const alert_record& x) {
 
 } // namespace
 
-label_map labels_of(const alert_record& x, health_status severity) {
+label_map labels_of(const alert_record& x, health_status severity, label_style style, const alert_context& context) {
   label_map result{{"alertname", x.metric.empty() ? "resource_unhealthy" : one_line(x.metric)},
                    {"severity", std::string{name_of(severity)}},
                    {"resource_type", one_line(x.resource_type)},
                    {"resource", one_line(x.resource_id)},
                    {"monitor", one_line(x.monitor)},
                    {"node", x.resource_type == "schedule" ? one_line(x.node) : ""}}; // it has one alert per node
+  if (style == label_style::standard) {
+    result["state"] = name_of(severity);
+    result["severity"] = name_of(urgency_of(severity));
+    for (const auto& tag : context.tags)
+      result[tag_label(tag)] = "true";
+  }
   for (auto i = result.begin(); i != result.end();)
     i = i->second.empty() ? result.erase(i) : std::next(i); // Alertmanager has none that are empty
   return result;
@@ -112,13 +129,13 @@ std::string fingerprint_of(const label_map& labels) {
   return text.data();
 }
 
-std::string webhook_body(const alert_message& x, const std::string& api) {
+std::string webhook_body(const alert_message& x, const std::string& api, label_style style) {
   json::array alerts;
   std::vector<label_map> labels;
   std::vector<label_map> annotations;
   auto add = [&](const alert_record& alert) {
-    labels.push_back(labels_of(alert, alert.severity));
-    annotations.push_back(annotations_of(alert, api));
+    labels.push_back(labels_of(alert, alert.severity, style, x.context_of(alert)));
+    annotations.push_back(annotations_of(alert, api, x.context_of(alert)));
     alerts.push_back(json::object{
       {"status", is_over(alert) ? "resolved" : "firing"},
       {"labels", object_of(labels.back())},
@@ -126,7 +143,7 @@ std::string webhook_body(const alert_message& x, const std::string& api) {
       {"startsAt", iso_time(alert.started_at)},
       {"endsAt", is_over(alert) ? iso_time(alert.resolved_at.value_or(alert.changed_at)) : std::string{no_time}},
       {"generatorURL", page_of(alert, api)},
-      {"fingerprint", fingerprint_of(labels.back())}});
+      {"fingerprint", fingerprint_of(labels_of(alert, alert.severity))}});
   };
   for (const auto& alert : x.alerts)
     add(alert);
@@ -149,17 +166,18 @@ std::string webhook_body(const alert_message& x, const std::string& api) {
                               {"truncatedAlerts", x.left_out}});
 }
 
-std::string alertmanager_body(const std::vector<alert_record>& alerts, timestamp now, const std::string& api) {
+std::string alertmanager_body(const alert_message& x, timestamp now, const std::string& api, label_style style) {
   constexpr std::array<health_status, 4> severities{health_status::degraded, health_status::unhealthy,
                                                     health_status::critical, health_status::no_data};
   json::array result;
-  for (const auto& alert : alerts) {
+  for (const auto& alert : x.alerts) {
+    const auto& context = x.context_of(alert);
     auto end = is_over(alert) ? alert.resolved_at.value_or(now) : now + alertmanager_patience;
-    result.push_back(api_alert(alert, alert.severity, end, api));
+    result.push_back(api_alert(alert, labels_of(alert, alert.severity, style, context), end, api, context));
     if (auto changed = severity_changed_at(alert); changed && *changed + alertmanager_echo > now)
       for (auto other : severities)
         if (other != alert.severity)
-          result.push_back(api_alert(alert, other, *changed, api));
+          result.push_back(api_alert(alert, labels_of(alert, other, style, context), *changed, api, context));
   }
   return json_of(result);
 }

@@ -27,11 +27,10 @@ constexpr size_t teams_text = 16'000;
 constexpr size_t telegram_text = 4'096;
 constexpr size_t telegram_title = 250;
 
-bool is_all_over(const alert_message& x) { return std::all_of(x.alerts.begin(), x.alerts.end(), is_over); }
-
-bool has_critical(const alert_message& x) {
-  return std::any_of(x.alerts.begin(), x.alerts.end(),
-                     [](const auto& alert) { return !is_over(alert) && alert.severity == health_status::critical; });
+template <class Value>
+Value by_urgency(const alert_message& x, Value resolved, Value warning, Value critical) {
+  const auto level = urgency_of(x);
+  return level == urgency::critical ? critical : level == urgency::warning ? warning : resolved;
 }
 
 /// `text` with `escape(character)` for each, cut between two of them.
@@ -92,23 +91,25 @@ json::object plain_text(std::string text) {
   return {{"type", "plain_text"}, {"text", std::move(text)}, {"emoji", false}};
 }
 
-/// A text that Teams takes as it is, unlike that of a `TextBlock`.
-json::object teams_line(std::string_view text, bool is_title) {
+/// A text that Teams takes as it is, unlike that of a `TextBlock`. Only the title has a colour.
+json::object teams_line(std::string_view text, const char* title_color = nullptr) {
+  const auto is_title = title_color != nullptr;
   json::object run{{"type", "TextRun"}, {"text", json::string_view{text.data(), text.size()}}};
   if (is_title) {
     run["weight"] = "Bolder";
     run["size"] = "Medium";
+    run["color"] = title_color;
   }
   return {{"type", "RichTextBlock"}, {"spacing", is_title ? "Default" : "Small"}, {"inlines", json::array{run}}};
 }
 
 std::string teams_card(const alert_message& x, size_t limit) {
-  json::array lines{teams_line(title_of(x), true)};
+  json::array lines{teams_line(title_of(x), by_urgency(x, "Good", "Warning", "Attention"))};
   auto text = text_of(x, limit);
   for (std::string_view rest = text; !rest.empty();) {
     auto line = rest.substr(0, rest.find('\n'));
     if (!line.empty())
-      lines.push_back(teams_line(line, false));
+      lines.push_back(teams_line(line));
     rest.remove_prefix(std::min(line.size() + 1, rest.size()));
   }
   json::object card{{"$schema", "http://adaptivecards.io/schemas/adaptive-card.json"},
@@ -123,18 +124,12 @@ std::string teams_card(const alert_message& x, size_t limit) {
 } // namespace
 
 std::string ntfy_body(const alert_message& x, const std::string& topic) {
-  auto over = is_all_over(x);
-  auto critical = has_critical(x);
   return json_of(json::object{
     {"topic", topic},
     {"title", shortened(title_of(x), ntfy_title)},
     {"message", text_of(x, ntfy_message)},
-    {"priority", critical          ? 5
-                 : over || x.trial ? 3
-                                   : 4},
-    {"tags", json::array{over       ? "white_check_mark"
-                         : critical ? "rotating_light"
-                                    : "warning"}},
+    {"priority", x.trial ? 3 : by_urgency(x, 3, 4, 5)},
+    {"tags", json::array{by_urgency(x, "white_check_mark", "warning", "rotating_light")}},
   });
 }
 
@@ -154,9 +149,7 @@ std::string discord_body(const alert_message& x) {
   constexpr int green = 0x12B76A;
   json::object embed{{"title", for_discord(title_of(x), discord_title)},
                      {"description", discord_text(x)},
-                     {"color", is_all_over(x)    ? green
-                               : has_critical(x) ? red
-                                                 : orange}};
+                     {"color", by_urgency(x, green, orange, red)}};
   return json_of(json::object{{"embeds", json::array{std::move(embed)}},
                               {"allowed_mentions", json::object{{"parse", json::array{}}}}});
 }

@@ -1,15 +1,15 @@
 #include "runtime/monitoring/notify/courier.hpp"
 
+#include "config/settings/body_template.hpp"
 #include "config/settings/http_addresses.hpp"
-#include "config/text/json.hpp"
 #include "runtime/monitoring/notify/alertmanager_json.hpp"
+#include "runtime/monitoring/notify/apprise.hpp"
 #include "runtime/monitoring/notify/chat_json.hpp"
 #include "runtime/monitoring/notify/local_delivery.hpp"
 #include "runtime/monitoring/notify/mail_text.hpp"
+#include "runtime/monitoring/notify/replies.hpp"
 #include "runtime/monitoring/notify/secrets.hpp"
 #include "runtime/monitoring/notify/sentences.hpp"
-
-#include <boost/json.hpp>
 
 #include <unistd.h>
 
@@ -48,16 +48,25 @@ std::string discord_url(const std::string& url) {
   return url + (url.find('?') == std::string::npos ? "?" : "&") + "wait=true";
 }
 
-/// Telegram's flood control names the delay in the body of its response.
-milliseconds telegram_retry_after(const std::string& body) {
-  boost::json::value reply;
-  if (parse_json(body, {}, reply))
-    return {};
-  boost::system::error_code ignored;
-  const auto* seconds = reply.find_pointer("/parameters/retry_after", ignored);
-  if (seconds == nullptr || !seconds->is_int64())
-    return {};
-  return std::chrono::seconds{std::clamp<int64_t>(seconds->get_int64(), 0, longest_retry_after.count())};
+label_style label_style_of(const receiver_settings& x) {
+  return x.standard_severities == "true" ? label_style::standard : label_style::released;
+}
+
+std::string template_body(const receiver_settings& receiver, const std::string& token, const alert_message& x) {
+  constexpr size_t title_bytes = 250; // within the limits of Pushover, the strictest of the usual services
+  constexpr size_t text_bytes = 1'024;
+  const auto level = urgency_of(x);
+  const auto link = x.alerts.size() == 1 ? link_of(x.alerts.front(), x.web_ui) : "";
+  return fill_body_template(receiver.body, body_encoding_of(receiver.headers).value_or(body_encoding::json),
+                            {{"title", shortened(title_of(x), title_bytes)},
+                             {"text", text_of(x, text_bytes)},
+                             {"severity", std::string{name_of(level)}},
+                             {"status", level == urgency::resolved ? "resolved" : "firing"},
+                             {"link", link.empty() && !x.web_ui.empty() ? x.web_ui + "/#/health/alerts" : link},
+                             {"group", one_line(x.group)},
+                             {"receiver", x.receiver},
+                             {"id", x.id},
+                             {"token", token}});
 }
 
 /// One message to one receiver, whose secrets are known.
@@ -75,8 +84,12 @@ struct errand {
     web_request result;
     result.server = server();
     result.server.url = std::move(url);
-    result.headers = {"Content-Type: application/json", "X-Overwatch-Notification: " + message.id};
-    if (!secrets.token.empty() && receiver.kind != "telegram")
+    result.headers = {"X-Overwatch-Notification: " + message.id};
+    if (find_receiver_header(receiver.headers, "Content-Type") == nullptr)
+      result.headers.emplace_back("Content-Type: application/json");
+    for (const auto& [name, value] : receiver.headers)
+      result.headers.emplace_back(name).append(": ").append(value);
+    if (!secrets.token.empty() && receiver.kind != "telegram" && !has_placeholder(receiver.body, "token"))
       result.headers.push_back("Authorization: Bearer " + secrets.token);
     result.body = std::move(body);
     return result;
@@ -99,46 +112,13 @@ struct errand {
                      telegram_body(message, receiver.to.at(0)));
     if (kind == "discord")
       return request(discord_url(secrets.url), discord_body(message));
-    return request(secrets.url, kind == "slack"   ? slack_body(message)
-                                : kind == "teams" ? teams_body(message)
-                                                  : webhook_body(message, api));
-  }
-
-  web_request alertmanager(const std::vector<alert_record>& alerts) const {
-    auto url = secrets.url;
-    url.erase(url.find_last_not_of('/') + 1);
-    return request(url + "/api/v2/alerts", alertmanager_body(alerts, now(), api));
-  }
-
-  delivery send(const web_request& x, const stop_check& stop) const { return judge(ask_web(x, stop)); }
-
-  delivery judge(web_reply reply) const {
-    constexpr int too_many = 429;
-    constexpr int too_slow = 408;
-    if (receiver.kind == "telegram")
-      reply.retry_after = std::max(reply.retry_after, telegram_retry_after(reply.body));
-    auto answer = one_line(secrets.hidden_in(std::move(reply.body)), max_answer_bytes);
-    if (reply.status == 0)
-      return delivery::failed(reply.problem, true);
-    auto status = std::to_string(reply.status);
-    // An old connector of Teams says 200 and that it failed.
-    if (receiver.kind == "teams" && answer.find("failed with error") != std::string::npos)
-      return delivery::failed("HTTP " + status + ", but the response reports a failed delivery", true, answer);
-    // Only the beginning of a long response is kept, so it cannot be parsed.
-    if (receiver.kind == "telegram" && reply.status / 100 == 2 && answer.find("\"ok\":true") == std::string::npos &&
-        answer.find("\"ok\": true") == std::string::npos)
-      return delivery::failed("HTTP " + status + ", but the response does not confirm the delivery", true, answer);
-    if (reply.status >= 200 && reply.status < 300)
-      return {true, false, status + (answer.empty() ? "" : " " + answer), {}};
-    if (reply.status >= 300 && reply.status < 400)
-      return delivery::failed("HTTP " + status + ": redirected" + (reply.moved.empty() ? "" : " to " + reply.moved) +
-                                ". Redirects are not followed; configure the new URL",
-                              false, answer);
-    auto again = reply.status >= 500 || reply.status == too_many || reply.status == too_slow;
-    auto result = delivery::failed("HTTP " + status + (again ? "" : ": check the receiver's URL, credentials and kind"),
-                                   again, answer);
-    result.retry_after = again ? reply.retry_after : milliseconds{0};
-    return result;
+    if (kind == "alertmanager")
+      return request(secrets.url.substr(0, secrets.url.find_last_not_of('/') + 1) + "/api/v2/alerts",
+                     alertmanager_body(message, now(), api, label_style_of(receiver)));
+    return request(secrets.url, kind == "slack"         ? slack_body(message)
+                                : kind == "teams"       ? teams_body(message)
+                                : receiver.body.empty() ? webhook_body(message, api, label_style_of(receiver))
+                                                        : template_body(receiver, secrets.token, message));
   }
 
   delivery mail(const std::string& node, const stop_check& stop) const {
@@ -163,7 +143,9 @@ struct errand {
       return {true,   false,
               answer, refused.empty() ? "" : "some recipients were rejected: " + shortened(refused, max_answer_bytes),
               {},     reply.deferred};
-    return delivery::failed(reply.problem + (refused.empty() ? "" : ": " + shortened(refused, max_answer_bytes)),
+    const auto is_refusal = !answer.empty() && (answer.front() == '4' || answer.front() == '5');
+    const auto reason = !refused.empty() ? refused : is_refusal ? answer : "";
+    return delivery::failed(reply.problem + (reason.empty() ? "" : ": " + shortened(reason, max_answer_bytes)),
                             !reply.for_good, answer);
   }
 };
@@ -192,27 +174,17 @@ delivery courier::deliver(alert_message x, const stop_signal& stop) const {
     auto command = options_.commands.find(receiver.command);
     if (command == options_.commands.end())
       return delivery::failed("\"" + receiver.command + "\" is not a named command of this node", true);
-    return run_command(receiver.command, command->second, x, options_.api, stop);
+    return run_command(receiver.command, command->second, x, options_.api, label_style_of(receiver), stop);
   }
   auto secrets = read_secrets(receiver);
   if (!secrets.problem.empty())
     return delivery::failed(secrets.problem, true);
+  if (receiver.kind == "apprise")
+    return run_apprise(secrets, x, stop);
   errand one{receiver, secrets, x, options_.api};
   if (receiver.kind == "email")
     return one.mail(options_.node, stop.asked);
-  return one.send(receiver.kind == "alertmanager" ? one.alertmanager(x.alerts) : one.web(), stop.asked);
-}
-
-delivery courier::remind_alertmanager(const std::string& receiver, const std::vector<alert_record>& alerts,
-                                      const stop_check& stop) const {
-  const auto& settings = options_.receivers.at(receiver);
-  auto secrets = read_secrets(settings);
-  if (!secrets.problem.empty())
-    return delivery::failed(secrets.problem, true);
-  alert_message none;
-  none.id = "reminder";
-  errand one{settings, secrets, none, options_.api};
-  return one.send(one.alertmanager(alerts), stop);
+  return classify_reply(receiver.kind, ask_web(one.web(), stop.asked), secrets);
 }
 
 courier_options make_courier_options(const settings& config) {

@@ -10,12 +10,15 @@
 
 namespace overwatch {
 
+/// Of a receiver's own words in `delivery::problem`.
+inline constexpr size_t max_reason_bytes = 300;
+
 /// What became of one try.
 struct delivery {
   bool taken = false;
   bool again = false;                  ///< of a failure: it may go away by itself
   std::string answer;                  ///< of the receiver, as it came but for secrets; at most `max_answer_bytes`
-  std::string problem;                 ///< a sentence; also when a part of it was refused
+  std::string problem;                 ///< a sentence with the receiver's reason; also when a part was refused
   milliseconds retry_after{0};         ///< the receiver asks for no request within this time
   std::vector<std::string> deferred{}; ///< of a mail that was taken: addresses to try again
 
@@ -49,10 +52,6 @@ public:
   std::string why_unknown(const std::string& receiver) const;
 
   const courier_options& options() const { return options_; }
-
-  /// Says again what is open, and what has ended lately: Alertmanager forgets what it does not hear of.
-  delivery remind_alertmanager(const std::string& receiver, const std::vector<alert_record>& alerts,
-                               const stop_check& stop) const;
 
 private:
   courier_options options_;

@@ -30,23 +30,21 @@ constexpr int stop_check_ms = 250;
 constexpr size_t longest_text = 64 * 1024;
 constexpr size_t syslog_bytes = 2'000; // many servers cut longer lines
 
-std::string input_of(const alert_message& x, const std::string& api) {
+std::string input_of(const alert_message& x, const std::string& api, label_style style) {
   boost::json::value body;
-  parse_json(webhook_body(x, api), {}, body);
+  parse_json(webhook_body(x, api, style), {}, body);
   auto& object = body.as_object();
   object["id"] = x.id;
   object["reason"] = x.reason;
+  object["urgency"] = name_of(urgency_of(x));
   object["title"] = title_of(x);
   object["text"] = text_of(x, longest_text);
   return json_of(body);
 }
 
 int priority_of(const alert_record& x) {
-  if (is_over(x))
-    return LOG_NOTICE;
-  return x.severity == health_status::critical    ? LOG_CRIT
-         : x.severity == health_status::unhealthy ? LOG_ERR
-                                                  : LOG_WARNING;
+  const auto level = urgency_of(x);
+  return level == urgency::critical ? LOG_CRIT : level == urgency::warning ? LOG_WARNING : LOG_NOTICE;
 }
 
 /// What a program said at last.
@@ -70,14 +68,14 @@ private:
 } // namespace
 
 delivery run_command(const std::string& name, const named_command& command, const alert_message& x,
-                     const std::string& api, const stop_signal& stop) {
+                     const std::string& api, label_style style, const stop_signal& stop) {
   cancellation limit;
   limit.let_run_for(command_limit);
   auto options = options_of(command);
   options.environment["OVERWATCH_NOTIFICATION"] = x.id;
   if (!api.empty())
     options.environment["OVERWATCH_API"] = api;
-  options.input = input_of(x, api);
+  options.input = input_of(x, api, style);
   options.lease = limit.lease_fd();
   process program;
   if (auto error = program.start(options); !error.empty())
@@ -90,11 +88,13 @@ delivery run_command(const std::string& name, const named_command& command, cons
              : !end.lost.empty() ? " timed out after 1 minute and was killed"
              : end.signal != 0   ? " was terminated by signal " + std::to_string(end.signal)
                                  : " failed with exit status " + std::to_string(end.exit_status);
-  return delivery::failed("command \"" + name + "\"" + how, true, said.text());
+  const auto output = said.text();
+  const auto last_line = one_line(output.substr(output.rfind('\n') + 1), max_reason_bytes);
+  return delivery::failed("command \"" + name + "\"" + how + (last_line.empty() ? "" : ": " + last_line), true, output);
 }
 
-std::string syslog_line(const alert_record& x) {
-  auto text = headline_of(x) + ": " + details_of(x);
+std::string syslog_line(const alert_record& x, const alert_context& context) {
+  auto text = headline_of(x) + ": " + details_of(x, {}, context);
   return "<" + std::to_string(LOG_DAEMON | priority_of(x)) + ">overwatch[" + std::to_string(::getpid()) +
          "]: " + one_line(text, syslog_bytes);
 }
@@ -113,7 +113,7 @@ delivery write_syslog(const alert_message& x, const stop_check& stop, const std:
     return failed(errno);
   auto until = std::chrono::steady_clock::now() + syslog_limit;
   for (const auto& alert : x.alerts) {
-    auto line = syslog_line(alert);
+    auto line = syslog_line(alert, x.context_of(alert));
     while (::send(socket.get(), line.data(), line.size(), MSG_NOSIGNAL) < 0) {
       if (auto error = errno; error != EAGAIN || std::chrono::steady_clock::now() > until || (stop && stop()))
         return failed(error);

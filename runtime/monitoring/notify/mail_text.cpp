@@ -104,6 +104,8 @@ std::string mail_text(const alert_message& x, const std::string& sender, const s
   // All that is said of one alert stands together in the mailbox, whichever node says it.
   if (x.alerts.size() == 1 && !x.alerts.front().id.is_nil())
     result += "References: <" + to_string(x.alerts.front().id) + "@overwatch>\r\n";
+  if (urgency_of(x) == urgency::critical)
+    result += "Importance: high\r\n";
   return result + "X-Overwatch-Notification: " + x.id +
          "\r\nAuto-Submitted: auto-generated\r\nMIME-Version: 1.0\r\nContent-Type: text/plain; charset=UTF-8\r\n"
          "Content-Transfer-Encoding: quoted-printable\r\n\r\n" +

@@ -72,7 +72,9 @@ caf::result<try_receiver_reply> notifier_state::try_receiver(const try_receiver_
         --trials_under_way_;
         const auto& result = reply.result;
         const auto* separator = result.problem.empty() || result.answer.empty() ? "" : ": ";
-        promise.deliver(try_receiver_reply{result.taken, result.problem + separator + result.answer});
+        // The problem of a failure has the receiver's reason.
+        promise.deliver(
+          try_receiver_reply{result.taken, result.taken ? result.problem + separator + result.answer : result.problem});
       },
       [this, promise](caf::error& error) mutable {
         --trials_under_way_;

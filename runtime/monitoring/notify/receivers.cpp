@@ -64,12 +64,10 @@ outcome run_notification(const attempt_context& ctx, const courier& postman) {
     ctx.log(log_level::info, "notification delivered to " + message.receiver, json_of(said));
     return outcome::completed(json_of(said));
   }
-  if (result.retry_after > milliseconds{0}) { // while this attempt runs, no node sends to the receiver
-    ctx.progress(0, "waiting " + std::to_string(result.retry_after.count() / 1'000) + " s (Retry-After)");
-    ctx.wait_for(result.retry_after);
-  }
   auto end = outcome::failed("delivery to " + message.receiver + " failed: " + result.problem, json_of(said));
   end.retryable = result.again;
+  if (result.retry_after > milliseconds{0}) // the receiver's later notifications depend on this task, so they wait too
+    end.retry_after = std::max(result.retry_after, ctx.task().retry.base);
   return end;
 }
 

@@ -1,5 +1,8 @@
 #include "runtime/monitoring/notify/secrets.hpp"
 
+#include "config/settings/url_host.hpp"
+#include "config/text/percent.hpp"
+#include "config/text/strings.hpp"
 #include "config/text/text_file.hpp"
 
 #include <algorithm>
@@ -17,6 +20,33 @@ void hide(std::string& text, std::string_view secret) {
     return;
   for (auto at = text.find(secret); at != std::string::npos; at = text.find(secret, at + cover.size()))
     text.replace(at, secret.size(), cover);
+}
+
+// Any part of an Apprise URL may be a token, even its host.
+void add_apprise_secrets(receiver_secrets& x) {
+  constexpr size_t shortest_token = 4;
+  if (auto error = apprise_url_error(x.url); x.problem.empty() && !error.empty())
+    x.problem = "the URL " + error;
+  if (!x.problem.empty())
+    return;
+  for (const auto& parameter : strings::words(x.url.substr(x.url.find("://")), "?&"))
+    for (auto& part : strings::words(parameter.substr(parameter.front() == ':' ? 0 : parameter.find('=') + 1), "/:@,"))
+      if (part.size() >= shortest_token) {
+        x.others.push_back(percent_decode(part).value_or(part));
+        x.others.push_back(std::move(part));
+      }
+}
+
+void add_header_secrets(const std::map<std::string, std::string>& headers, receiver_secrets& x) {
+  constexpr size_t shortest_value = 4; // `1` or `yes` would mask parts of every response
+  for (const auto& [name, value] : headers) {
+    if (strings::lower(name) == "content-type" || value.size() < shortest_value)
+      continue;
+    x.others.push_back(value);
+    for (auto& word : strings::words(value, " =,;\""))
+      if (word.size() >= shortest_hidden)
+        x.others.push_back(std::move(word));
+  }
 }
 
 } // namespace
@@ -51,13 +81,21 @@ receiver_secrets read_secrets(const receiver_settings& x) {
       result.problem = "the token is not that of a Telegram bot, which has the form 123456:ABC-def";
   }
   result.password = read_secret(x.password, x.password_file, result.problem);
+  if (x.kind == "apprise")
+    add_apprise_secrets(result);
+  add_header_secrets(x.headers, result);
+  std::sort(result.others.begin(), result.others.end(), // one may contain another
+            [](const auto& a, const auto& b) { return a.size() > b.size(); });
   return result;
 }
 
 std::string receiver_secrets::hidden_in(std::string text) const {
   hide(text, token);
+  hide(text, percent_encode(token)); // as a form has it
   hide(text, password);
   hide(text, url);
+  for (const auto& secret : others)
+    hide(text, secret);
   if (!topic.empty())
     hide(text, '"' + topic + '"'); // as the server repeats it, however short it is
   auto host = url.find("://");

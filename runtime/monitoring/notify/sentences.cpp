@@ -1,8 +1,10 @@
 #include "runtime/monitoring/notify/sentences.hpp"
 
+#include "actors/health/alerts/alert_text.hpp"
 #include "actors/health/alerts/schedule_alerts.hpp"
 #include "config/text/encoding.hpp"
 #include "config/text/number.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/handlers/output_lines.hpp"
 
 #include <algorithm>
@@ -68,6 +70,23 @@ std::string value_line(const alert_record& x) {
     result += (x.reading.limits.side == comparison::above ? " (threshold: " : " (minimum: ") +
               quantity(*limit, x.reading.unit) + ")";
   return result + "\n";
+}
+
+std::string cause_lines(const alert_record& x) {
+  if (const auto* loss = data_loss_of(x))
+    return one_line(loss->text) + "\nLast known problem: " + one_line(x.message) + "\n";
+  return x.message.empty() ? "" : (is_over(x) ? "Previous problem: " : "") + one_line(x.message) + "\n";
+}
+
+std::string context_lines(const alert_context& x) {
+  return (x.description.empty() ? "" : "Description: " + one_line(x.description, max_context_description) + "\n") +
+         (x.tags.empty() ? "" : "Tags: " + one_line(strings::join(x.tags, ", ")) + "\n");
+}
+
+// The title already shows that an alert is new or resolved.
+std::string reason_line(const alert_message& x) {
+  return x.reason.empty() || x.reason == "new" || x.reason == "resolved" ? ""
+                                                                         : "Status: " + one_line(x.reason, 100) + "\n";
 }
 
 std::string time_line(const alert_record& x) {
@@ -185,11 +204,8 @@ std::string headline_of(const alert_record& x) {
   return result;
 }
 
-std::string details_of(const alert_record& x, const std::string& web_ui) {
-  std::string result;
-  if (!x.message.empty())
-    result += (is_over(x) ? "Previous problem: " : "") + one_line(x.message) + "\n";
-  result += value_line(x) + time_line(x) + resolution_line(x);
+std::string details_of(const alert_record& x, const std::string& web_ui, const alert_context& context) {
+  auto result = cause_lines(x) + value_line(x) + context_lines(context) + time_line(x) + resolution_line(x);
   if (x.flapping)
     result += "This alert is flapping. Notifications resume when it is stable.\n";
   if (!x.acknowledged_by.empty() && !is_over(x))
@@ -215,14 +231,13 @@ std::string title_of(const alert_message& x) {
 }
 
 std::string text_of(const alert_message& x, size_t max_bytes) {
-  constexpr size_t room_for_count = 100;
+  const auto reason = reason_line(x);
+  const auto room_for_count = 100 + reason.size();
   auto alone = x.alerts.size() == 1 && x.left_out == 0;
   std::string result;
-  if (!x.reason.empty())
-    result += one_line(x.reason) + "\n\n";
   auto missing = x.left_out;
   for (const auto& alert : x.alerts) {
-    auto block = (alone ? "" : headline_of(alert) + "\n") + details_of(alert, x.web_ui) + "\n";
+    auto block = (alone ? "" : headline_of(alert) + "\n") + details_of(alert, x.web_ui, x.context_of(alert)) + "\n";
     auto is_first = &alert == &x.alerts.front();
     if (is_first && result.size() + block.size() + room_for_count > max_bytes)
       block = shortened(block, max_bytes - std::min(max_bytes, result.size() + room_for_count)) + "\n";
@@ -231,6 +246,7 @@ std::string text_of(const alert_message& x, size_t max_bytes) {
     else
       result += block;
   }
+  result += reason;
   if (missing > 0)
     result += std::to_string(missing) + " more: overwatch alerts\n";
   while (!result.empty() && result.back() == '\n')

@@ -15,8 +15,9 @@ std::string title_of(const alert_message& x);
 /// One block of lines for each alert, an empty line between two. What is longer than `max_bytes` is counted instead.
 std::string text_of(const alert_message& x, size_t max_bytes);
 
-/// The lines about one alert, without its headline. With the address of the web UI, they include a link.
-std::string details_of(const alert_record& x, const std::string& web_ui = {});
+/// The lines about one alert, without its headline and with the cause first. With the address of the web UI, they
+/// include a link.
+std::string details_of(const alert_record& x, const std::string& web_ui = {}, const alert_context& context = {});
 
 /// The address of the alert or its run in the web UI; empty if there is none.
 std::string link_of(const alert_record& x, const std::string& web_ui);

@@ -11,7 +11,7 @@ namespace overwatch {
 namespace {
 
 constexpr size_t most_read_bytes = 1 << 20; // of an answer: then the connection is cut
-constexpr size_t kept_bytes = 4 * max_answer_bytes;
+constexpr size_t kept_bytes = 256 << 10;    // a chat service repeats the whole message, with escapes
 
 int watch_progress(void* context, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
   const auto& stop = *static_cast<const stop_check*>(context);

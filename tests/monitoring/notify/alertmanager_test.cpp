@@ -78,7 +78,7 @@ TEST_F(AlertmanagerServerTest, TakesAlertsAndTheirEnd) {
   ASSERT_EQ(told_.told(1).size(), 1u); // Alertmanager sends nothing for an alert that is resolved before it was sent
   alert.state = alert_state::resolved;
   alert.resolved_at = now();
-  EXPECT_TRUE(courier_->remind_alertmanager("ops", {alert}, {}).taken);
+  EXPECT_TRUE(courier_->deliver(message_of({alert}), {}).taken);
   EXPECT_TRUE(support::eventually([this] { return alerts().value().empty(); }));
   EXPECT_EQ(told_.told(2).size(), 2u) << "one message each way";
 }

@@ -14,7 +14,6 @@
 
 #include <array>
 #include <fstream>
-#include <future>
 
 using namespace overwatch;
 using testing::AllOf;
@@ -270,7 +269,8 @@ TEST(CourierTest, CommandGetsTheMessageAsJson) {
   courier_options options;
   options.receivers["ops"].kind = "command";
   options.receivers["ops"].command = "page";
-  options.commands["page"].argv = {"/bin/sh", "-c", "cat; exit $STATUS"};
+  options.commands["page"].argv = {"/bin/sh", "-c",
+                                   "cat; [ $STATUS = 0 ] || printf '\\nno credit left\\n'; exit $STATUS"};
   options.commands["page"].environment["STATUS"] = "0";
   auto taken = courier{options}.deliver(message_of({full_disk()}), {});
   EXPECT_TRUE(taken.taken) << taken.problem;
@@ -280,7 +280,7 @@ TEST(CourierTest, CommandGetsTheMessageAsJson) {
   options.commands["page"].environment["STATUS"] = "3";
   auto failed = courier{options}.deliver(message_of({full_disk()}), {});
   EXPECT_TRUE(failed.again);
-  EXPECT_EQ(failed.problem, "command \"page\" failed with exit status 3");
+  EXPECT_EQ(failed.problem, "command \"page\" failed with exit status 3: no credit left");
 }
 
 TEST(CourierTest, CommandLeavesWhatItMayLeave) {
@@ -422,14 +422,9 @@ TEST(NotificationHandlerTest, WaitsAsLongAsRetryAfterAsks) {
   outside server{{"web", "--answers", "429", "--retry-after", "86400"}};
   settings config;
   config.receivers["ops"] = receiver("slack", server.url());
-  handler_registry registry;
-  add_notification_handler(registry, config);
-  attempt limited{payload()};
-  auto end = std::async(std::launch::async, registry.entries().at("notification").run, std::cref(*limited.context));
-  EXPECT_TRUE(support::eventually([&] { return limited.report->take().message.find("600 s") != std::string::npos; }));
-  EXPECT_EQ(end.wait_for(milliseconds{50}), std::future_status::timeout);
-  limited.stop->request(cancellation::cause::shutdown);
-  EXPECT_TRUE(end.get().retryable);
+  const auto end = run_task(config, payload());
+  EXPECT_TRUE(end.retryable);
+  EXPECT_EQ(end.retry_after, milliseconds{longest_retry_after});
 }
 
 TEST(NotificationHandlerTest, ReceiversThatHangCannotTakeAllSlots) {

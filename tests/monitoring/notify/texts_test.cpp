@@ -148,7 +148,7 @@ TEST(AlertmanagerTest, WebhookHasAllMembersOfVersionFour) {
 
 TEST(AlertmanagerTest, ApiIsToldWhenAnAlertEndsUnlessItIsSaidAgain) {
   auto time = time_of(night + 3'600);
-  auto body = json::parse(alertmanager_body({full_disk(), with_end(full_disk(), night + 600)}, time, ""));
+  auto body = json::parse(alertmanager_body(message_of({full_disk(), with_end(full_disk(), night + 600)}), time, ""));
   ASSERT_EQ(body.as_array().size(), 2u);
   EXPECT_EQ(text_at(body, "/0/startsAt"), "2026-12-24T03:10:00.000000Z");
   EXPECT_EQ(text_at(body, "/0/endsAt"), "2026-12-24T04:14:00.000000Z");
@@ -160,13 +160,13 @@ TEST(AlertmanagerTest, ApiIsToldWhenAnAlertEndsUnlessItIsSaidAgain) {
 TEST(AlertmanagerTest, AnotherSeverityEndsTheAlertThatWas) {
   auto alert = full_disk();
   alert.story = {{time_of(night + 60), alert_step::escalated, "", {}, {}}};
-  auto soon = json::parse(alertmanager_body({alert}, time_of(night + 90), "")).as_array();
+  auto soon = json::parse(alertmanager_body(message_of({alert}), time_of(night + 90), "")).as_array();
   ASSERT_EQ(soon.size(), 4u);
   for (size_t i = 1; i < soon.size(); ++i) {
     EXPECT_NE(text_at(soon[i], "/labels/severity"), "critical");
     EXPECT_EQ(text_at(soon[i], "/endsAt"), "2026-12-24T03:11:00.000000Z");
   }
-  EXPECT_EQ(json::parse(alertmanager_body({alert}, time_of(night + 600), "")).as_array().size(), 1u);
+  EXPECT_EQ(json::parse(alertmanager_body(message_of({alert}), time_of(night + 600), "")).as_array().size(), 1u);
 }
 
 TEST(ChatTest, TextOfUsersStaysText) {

@@ -2,6 +2,7 @@
 #include "runtime/cli/commands/doctor/certificate_options.hpp"
 #include "runtime/cli/commands/doctor/checks.hpp"
 #include "runtime/cli/render/json_fields.hpp"
+#include "runtime/platform/system/system_program.hpp"
 
 /// Would the node start with it, and does it run with it?
 namespace overwatch::cli::doctor {
@@ -26,6 +27,16 @@ void compare_with_running(const subject& x, const load_result& loaded, report& o
   }
 }
 
+void check_receiver_options(const settings& values, report& out) {
+  for (const auto& [name, x] : values.receivers)
+    if (x.kind == "apprise" && find_system_program("apprise").empty())
+      out.fail("receiver " + name + " needs the program apprise, which is not installed: run `apt install apprise`");
+    else if ((x.kind == "alertmanager" || (x.kind == "webhook" && x.body.empty())) && x.standard_severities != "true")
+      out.note("receiver " + name +
+               " gets an outage with the label severity=\"unhealthy\", which a route for \"critical\" misses: set "
+               "`standard-severities = true`, unless your routes match the present labels");
+}
+
 } // namespace
 
 void check_configuration(const subject& x, report& out) {
@@ -37,6 +48,7 @@ void check_configuration(const subject& x, report& out) {
     if (!is_about_certificates(warning))
       out.warn(warning.to_string());
   compare_with_running(x, loaded, out);
+  check_receiver_options(loaded.values, out);
   if (!out.is_well())
     return;
   out.good(x.config_file.empty() ? "no configuration file: using defaults, environment variables and flags"
