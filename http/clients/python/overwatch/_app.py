@@ -113,7 +113,7 @@ class _FunctionHandler(Handler):
     def execute(self, ctx: Context) -> Any:
         payload = ctx.payload if self._takes_payload else {}
         if ctx._unset_entry and not is_before_0_4():
-            annotations = self._types.converted(payload, ctx._steps.is_strict)
+            annotations = self._types.converted(payload, ctx._steps.rules.converts_strictly)
             payload = as_sent(ctx._unset_entry, ctx.task_type, payload, annotations)
         arguments = self._types.convert(payload, ctx._steps.restore)
         return self._function(ctx, **arguments) if self._takes_context else self._function(**arguments)

@@ -134,7 +134,7 @@ class Execution:
 
     def _start_thread(self, function: Callable[[], object]) -> Future[Any]:
         outcome = new_future()
-        loop = asyncio.get_running_loop() if on_event_loop() and not self._rules.is_strict else None
+        loop = asyncio.get_running_loop() if on_event_loop() and self._rules.lends_event_loop else None
 
         def call() -> None:
             asyncio.set_event_loop(loop)  # for libraries whose plain functions return a future

@@ -71,7 +71,7 @@ async def _find_undos(
     """
     undos: dict[str, Callable[[], object] | None] = {}
     ending = ""
-    for skips_unfinished in (False, True) if steps.is_strict else (False,):
+    for skips_unfinished in (False, True) if steps.rules.allows_reordering else (False,):
         for truth in (True, False):
             if missing:
                 how = await steps.replay(handler, run := DryRun(missing, truth, skips_unfinished=skips_unfinished))

@@ -127,7 +127,7 @@ class StepRun:
     @property
     def _registers_undo(self) -> bool:
         """Whether the undo is stored before the effect. Otherwise only a step with a result has one."""
-        return bool(self.undo and self.history.has_journal and not self.rules.is_like_0_2)
+        return bool(self.undo and self.history.has_journal and self.rules.registers_undo_first)
 
     def _encode(self, value: object) -> bytes:
         what = f"the result of step {self.call.name!r}"
@@ -135,7 +135,7 @@ class StepRun:
             return to_result(value, self.annotation, what, omits_unset=True)
         except (ConversionError, NonRetryableError) as error:
             refusal = self.rules.refusal(str(error))
-            raise (self.order.diverge(refusal) if self.rules.is_strict else refusal) from None
+            raise (self.order.diverge(refusal) if self.rules.holds_on_refusal else refusal) from None
 
     def _failure(
         self,

@@ -6,11 +6,11 @@ import hashlib
 import inspect
 import threading
 import uuid
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Iterable
 
 from ._errors import traceback_of
 from ._step_errors import ReplayError, error_details, stored_error
-from ._step_history import Key, Record, note_of
+from ._step_history import History, Key, Record, note_of
 from ._step_names import Item, check_name
 from ._step_rules import Rules
 
@@ -20,14 +20,17 @@ _ITEM_NAME_BYTES = 240  # leaves room for the index of a map's child
 
 
 class StrictRules(Rules):
-    is_strict = True
-
-    def __init__(self, records: Mapping[Key, Record], task_type: str) -> None:
-        super().__init__(records, task_type)
+    def __init__(self, history: History, task_type: str, owed_marks: list[Record]) -> None:
         self._lock = threading.Lock()
+        super().__init__(history, task_type)
+        if not history.records:
+            owed_marks.append({"kind": "mark", "name": STRICT_MARK[1], "result": 1})
+
+    def restart(self) -> None:
+        super().restart()
         self._taken: set[Key] = set()
         self._has_items: dict[Key, bool] = {}  # by kind and given name
-        self.learn(records.values())
+        self.learn(self._records.values())
 
     def learn(self, records: Iterable[Record]) -> None:
         self._has_items |= {(x["kind"], note_of(x)["base"]): True for x in records if "base" in note_of(x)}
@@ -48,7 +51,6 @@ class StrictRules(Rules):
         return name, {} if item is None else {"base": given}
 
     def check_items(self, kind: str, given: str, has_item: bool) -> None:
-        """A call that has gained or lost its item would not find its stored step."""
         plain = [(kind, given), (kind, f"{given}[0]")] if kind == "child" else [(kind, given)]
         was_plain = any(key in self._records and "base" not in note_of(self._records[key]) for key in plain)
         if self._has_items.setdefault((kind, given), has_item) != has_item or (has_item and was_plain):
@@ -68,6 +70,9 @@ class StrictRules(Rules):
         if original and (original.__cause__ or original.__context__):  # for the task log
             vars(error)["__notes__"] = [traceback_of(original)]
         return error.with_traceback(original.__traceback__) if original else error
+
+    async def choose_values(self, is_replaying: bool, count_unreached: Callable[[], Awaitable[int]]) -> None:
+        pass
 
     def refusal(self, message: str) -> ReplayError:
         return ReplayError(message)

@@ -34,9 +34,6 @@ from ._errors import (
     encode_result,
 )
 from ._kept_handlers import FEWEST_RECORDS, Keeper
-from ._lenient.errors import infer_finals
-from ._lenient.rules import LenientRules
-from ._lenient.values import ValueStyle
 from ._spec import Duration, TaskSpec
 from ._step_arguments import Arguments
 from ._step_backoffs import Backoffs
@@ -44,13 +41,13 @@ from ._step_defaults import Defaults
 from ._step_errors import ReplayError, causes, leaves
 from ._step_function import Execution, Policy
 from ._step_history import ABANDONED, History, Key, Record, StepStore, key_of, note_of
+from ._step_mode import choose_rules
 from ._step_names import Item, check_name, derived_name
 from ._step_order import Call, Order, current_branch
 from ._step_place import inside, place_in
 from ._step_rules import Branch, Rules, warn_once
 from ._step_run import StepRun
 from ._step_signals import Signals
-from ._step_strict import STRICT_MARK, StrictRules
 from ._step_undos import DryRun, FoundUndo, check_undo_by_key, is_undo_owed, takes_result, unset_variable
 from ._text import digest
 from ._values import Reading, in_mode
@@ -114,13 +111,9 @@ class Steps:
         self.undoable_runs: dict[str, Future[None]] = {}  # by step; each ends with the current try
         self.keeper: Keeper | None = None
         self.in_transaction: Callable[[], bool] = bool  # middleware may set it
-        self.is_strict = False
         self.rules: Rules  # `choose_rules` sets it
         self.unreached: list[Key] = []  # the stored steps that the handler has ended without
-        self._task_type: str = attempt["task_type"]
-        self._wants_strict = False
         self._owed_marks: list[Record] = []  # they are stored only if the handler makes a call
-        self._values = ValueStyle()
         self._defaults = Defaults(self.history, self._owed_marks)
         self._attempt = attempt
         self._lock = threading.Lock()
@@ -148,12 +141,7 @@ class Steps:
 
     def _restart(self, dry_run: DryRun | None) -> None:
         self._start(dry_run)
-        self.rules = self._new_rules()
-
-    def _new_rules(self) -> Rules:
-        if self.is_strict:
-            return StrictRules(self.history.records, self._task_type)
-        return LenientRules(self.history.records, self._task_type, ignores_items=self._wants_strict)
+        self.rules.restart()
 
     @property
     def suspended(self) -> bool:
@@ -176,19 +164,10 @@ class Steps:
         return payload
 
     def choose_rules(self, task_type: str, strict: bool) -> None:
-        """A task keeps the mode in which it made its first call."""
-        records = self.history.records
-        self._task_type, self._wants_strict = task_type, strict
-        self.is_strict = STRICT_MARK in records or (strict and not records)
-        if self.is_strict and not records:
-            self._owed_marks.append({"kind": "mark", "name": STRICT_MARK[1], "result": 1})
-        self.rules = self._new_rules()
-        if not (self.is_strict or self.rules.is_like_0_2):
-            infer_finals(records.values())
-        self._values = ValueStyle(None if self.is_strict else self.history, self._owed_marks)
+        self.rules = choose_rules(self.history, task_type, strict, self._owed_marks)
 
     async def choose_values(self, handler: Callable[[], object]) -> None:
-        """For a handler whose arguments are converted; see `ValueStyle`."""
+        """For a handler whose arguments are converted."""
 
         async def count_unreached() -> int:
             await self.replay(handler, DryRun(None, True, ends_early=True))
@@ -196,37 +175,26 @@ class Steps:
             self._restart(None)
             return count
 
-        if not self.rules.is_like_0_2:
-            await self._values.choose(bool(self.uncalled), count_unreached)
+        await self.rules.choose_values(bool(self.uncalled), count_unreached)
 
     def in_mode(self, annotation: Any) -> Any:
-        return in_mode(annotation, self.is_strict or self._wants_strict)
+        return in_mode(annotation, self.rules.converts_strictly)
 
     def restore(self, data: Any, annotation: Any, what: str, wait: str = "", was_delivered: bool = False) -> Any:
         """Converts stored data, or the signal that `wait` took. Every attempt would get the same error."""
-        if self._values.is_plain or annotation is Any:
+        if self.rules.has_plain_values or annotation is Any:
             return data
         refuses = functools.partial(self._refuses_ambiguity, wait, was_delivered) if wait else None
-        reading = Reading(lambda: self._values.orders_sets(bool(self.uncalled)), refuses)
+        reading = Reading(lambda: self.rules.orders_sets(bool(self.uncalled)), refuses)
         try:
             return self._defaults.read(data, self.in_mode(annotation), what, reading, f"{what} {wait}")
         except ConversionError as error:
             fix = ". The signal stays queued; deploy a handler that accepts it, then retry the task"
-            raise self._refuse(f"{error}{fix if wait and self.is_strict else ''}") from None
+            raise self._refuse(f"{error}{fix if wait and self.rules.holds_on_refusal else ''}") from None
 
     def _refuses_ambiguity(self, wait: str, was_delivered: bool, is_exact: bool) -> bool:
-        """A lenient task takes the first class, unless the sender may have passed an instance of another one.
-
-        A mark stores its refusal. Without one, an attempt that went on from the wait took the first class.
-        """
-        key = "mark", derived_name("ambiguous ", wait)
-        if self.is_strict or key in self.history.records:
-            return True
-        if not is_exact or was_delivered or self.uncalled:
-            return False
-        if self.history.has_journal and not self._dry_run:
-            self.history.defer({"kind": "mark", "name": key[1], "result": 1})
-        return True
+        is_first_reading = is_exact and not (was_delivered or self.uncalled)
+        return self.rules.refuses_ambiguity(wait, is_first_reading, bool(self._dry_run))
 
     def execution(self) -> Execution:
         return Execution(self.history.stopping, self.threads, self.rules)
@@ -234,7 +202,7 @@ class Steps:
     async def hold_after(self, error: BaseException) -> bool:
         """Asks the node to hold the task if the error is a mistake in strict code, which must not start the undos."""
         history = self.history
-        if not (self.is_strict and history.can_hold) or self.suspended or history.stopping.is_set():
+        if not (self.rules.holds_on_refusal and history.can_hold) or self.suspended or history.stopping.is_set():
             return False
         if not any(isinstance(x, ReplayError) for x in leaves(error)) or all(x == "mark" for x, _ in history.records):
             return False
@@ -264,7 +232,7 @@ class Steps:
     async def _report_unreached(self) -> None:
         """A step whose name or item has changed has had its effect twice."""
         history = self.history
-        if not (self.is_strict or self._wants_strict) or history.stopping.is_set():
+        if not self.rules.reports_unreached or history.stopping.is_set():
             return
         self.unreached = [key for key in self.uncalled if _may_have_had_effect(history.records[key])]
         if self.unreached:
@@ -317,11 +285,11 @@ class Steps:
 
         In a strict task, going on is enough.
         """
-        culprits = causes(error)
+        culprits = causes(error) if self.rules.repeats_rethrown else set()
         for failure in failures:
             call, outcome = failure.call, failure.outcome
             went_on = failure.calls_before < self._calls or failure.was_final
-            is_culprit = not (self.is_strict or culprits.isdisjoint(map(id, [outcome.error, *outcome.listed])))
+            is_culprit = not culprits.isdisjoint(map(id, [outcome.error, *outcome.listed]))
             if went_on and is_culprit and call.kind == "run" and outcome.failed:
                 self.rules.tolerate(f"step {call.name!r} runs again, although the handler went on from its error")
             if not went_on or is_culprit:
@@ -366,7 +334,7 @@ class Steps:
         if undo_by_key:
             check_undo_by_key(name, undo_by_key)
         self._check_place(name)
-        if self.is_strict and (variable := unset_variable(undo) or unset_variable(undo_by_key)):
+        if self.rules.pins_variables and (variable := unset_variable(undo) or unset_variable(undo_by_key)):
             fix = "assign it before the step, or let `undo` take the step's result as its argument"
             raise self._refuse(f"the undo of step {name!r} reads {variable!r}, which has no value yet; {fix}")
         with self._checked():
@@ -400,9 +368,10 @@ class Steps:
                 return _Outcome(None, error or refusal, [key])
 
         def found_undo() -> FoundUndo | None:
-            if undo and (records[key]["status"] == "completed" or not (self.is_strict or undo_by_key)):
-                return FoundUndo(undo, (result(),) if gets_result else (), self.is_strict)
-            return FoundUndo(undo_by_key, (), self.is_strict) if undo_by_key else None
+            rules = self.rules
+            if undo and (records[key]["status"] == "completed" or (rules.undoes_without_result and not undo_by_key)):
+                return FoundUndo(undo, (result(),) if gets_result else (), rules.pins_variables)
+            return FoundUndo(undo_by_key, (), rules.pins_variables) if undo_by_key else None
 
         if (undo or undo_by_key) and self._dry_run and self._dry_run.wanted and name in self._dry_run.wanted:
             self._dry_run.undos[name] = found_undo()
@@ -417,7 +386,7 @@ class Steps:
 
     def wait_for_signal(self, signal: str, timeout: Duration | None, annotation: Any, item: Item) -> Any:
         write = self._signal_wait(*self._name("wait", signal, item), signal, timeout)
-        if self.rules.is_like_0_2:  # every wait got the first signal
+        if not self.rules.queues_signals:
             write["position"] = 1
         call = self._new_call("wait", write["name"], [])
         return self._wait(call, [write], lambda: self._received(call, call.keys[0], signal, annotation))
@@ -432,9 +401,8 @@ class Steps:
         writes = [self._child_wait(child.name, next(self._groups)) for child in children]
         for signal in signals:
             check_name(signal)
-            if isinstance(self.rules, StrictRules):
-                with self._checked():
-                    self.rules.check_items("wait", f"{given}:{signal}", bool(note))
+            with self._checked():
+                self.rules.check_items("wait", f"{given}:{signal}", bool(note))
             wait = self.rules.names.take("wait", derived_name(name, f":{signal}"))
             base = {"base": f"{given}:{signal}"} if note else {}
             writes.append(self._signal_wait(wait, {"first": True, **base}, signal, None))
@@ -488,10 +456,7 @@ class Steps:
         specs, fingerprints = [spec for spec, _ in settled], [fingerprint for _, fingerprint in settled]
         entry = self.history.entries.get(f"map:{name}")
         with self._checked():
-            if self.rules.is_like_0_2:
-                names = [f"{name}[{i}]" for i in range(len(specs))]
-            else:
-                names = self.rules.names.pair(name, fingerprints, bool(entry and entry.detail != ABANDONED))
+            names = self.rules.name_children(name, fingerprints, bool(entry and entry.detail != ABANDONED))
         notes = ({**note, "args": fingerprint} for fingerprint in fingerprints)
         writes = [{**self._child_wait(x, group), "note": y} for x, y in zip(names, notes, strict=True)]
         children = [Child("", x, spec._result_type) for x, spec in zip(names, specs, strict=True)]
@@ -537,7 +502,7 @@ class Steps:
             self._abandon_waits(key for other in self.order.open_calls for key in other.keys)
             if any(map(is_undo_owed, list(self.history.records.values()))) and not self._dry_run:
                 problem = "`continue_as_new` drops the undos of earlier steps; pass on what a later undo has to revert"
-                warn_once(self._task_type, "dropped undos", problem)
+                warn_once(self.rules.task_type, "dropped undos", problem)
             self._continuation = b'{"kind":"continue","name":"continue","result":%s}' % encoded
             raise self.order.halt()
 
@@ -552,7 +517,7 @@ class Steps:
             raise NonRetryableError(f"step {name!r} needs durable steps, and the cluster is too old; upgrade Overwatch")
         if feature and not self.history.has_journal:
             raise NonRetryableError(f"ctx.{feature} needs Overwatch 0.3.0 on every node; upgrade the cluster")
-        if self.is_strict and not self.history.has_journal:
+        if self.rules.needs_journal and not self.history.has_journal:
             raise NonRetryableError("strict mode needs Overwatch 0.3.0 on every node; upgrade the cluster")
         if self._dry_run:
             return
@@ -568,7 +533,7 @@ class Steps:
 
     def _refuse(self, message: str) -> Exception:
         error = self.rules.refusal(message)
-        return self.order.diverge(error) if self.is_strict else error
+        return self.order.diverge(error) if self.rules.holds_on_refusal else error
 
     def _branch(self) -> Branch:
         if self._main_branch in (None, current_branch()):
@@ -580,7 +545,7 @@ class Steps:
         try:
             yield
         except ReplayError as error:
-            if self.is_strict:
+            if self.rules.holds_on_refusal:
                 self.order.raise_if_ended()  # a handler that catches `Suspended` and repeats the call made no mistake
             self.order.diverge(error)
             raise
@@ -698,7 +663,7 @@ class Steps:
         self._last_failure = None
         if outcome.failed and not self._dry_run:
             was_final = all(self.history.records[key].get("final") for key in outcome.failed)
-            runs_again = self.rules.is_like_0_2 and call.kind == "run"
+            runs_again = call.kind == "run" and not self.rules.keeps_step_errors
             self.history.make_final(() if was_final or runs_again else outcome.failed)
             self._last_failure = _Failure(call, outcome, self._calls, was_final)
             self._failures.append(self._last_failure)
@@ -723,7 +688,7 @@ class Steps:
         self._claim(call, [key_of(write) for write in writes])
 
         async def prepare() -> None:
-            for write in writes if self.is_strict else ():
+            for write in () if self.rules.shares_signals else writes:
                 if "signal" in write:
                     await self._signals.listen_alone(call, write["signal"])
             if call.entry and self.history.may_be_stale:
@@ -775,7 +740,7 @@ class Steps:
 
     def _signal_wait(self, name: str, note: Record, signal: str, timeout: Duration | None) -> Record:
         key, records = ("wait", name), self.history.records
-        is_new = self.is_strict and (key not in records or self._is_abandoned(key))
+        is_new = self.rules.allows_reordering and (key not in records or self._is_abandoned(key))
         uncalled = [records[x] for x in list(self.uncalled) if x[0] == "wait" and x != key] if is_new else []
         position = self._signals.next_position(signal, uncalled)
         return {**self._timer("wait", name, timeout, note), "signal": signal, "position": position}
@@ -783,11 +748,11 @@ class Steps:
     def _received(self, call: Call, key: Key, signal: str, annotation: Any) -> _Outcome:
         if (step := self.history.records[key])["status"] != "completed":
             return _Outcome(None, SignalTimeoutError(f"the signal {signal!r} did not arrive in time", signal), [key])
-        self._signals.receive(signal, step.get("position", 1), is_exclusive=self.is_strict)
+        self._signals.receive(signal, step.get("position", 1), is_exclusive=not self.rules.shares_signals)
         try:
             return _Outcome(self.restore(step["result"], annotation, f"signal {signal!r}", key[1], bool(call.entry)))
         except NonRetryableError as error:
-            if self.is_strict:
+            if self.rules.holds_on_refusal:
                 raise
             return _Outcome(None, error)  # the handler may catch it and wait for the next signal
 
@@ -802,7 +767,7 @@ class Steps:
         with self._checked():
             name, note = self.rules.name("child", given, item, fingerprint)
         stored = note_of(self.history.records.get(("child", name))).get("args", fingerprint)
-        if stored != fingerprint and not self.rules.is_like_0_2:
+        if stored != fingerprint and self.rules.checks_arguments:
             raise self.order.diverge(
                 ReplayError(
                     f"child {name!r} has another task type or other arguments than in an earlier attempt; "

@@ -25,13 +25,12 @@ from ._compat import resolve_strict
 from ._context import Context
 from ._errors import InvalidRequestError, NonRetryableError, OverwatchError, UnavailableError
 from ._executor import capture_logging, execute
-from ._lenient.values import VALUES_MARK, style_of_new_tasks
 from ._memory_steps import MemorySteps
 from ._spec import TaskSpec, task_fields
 from ._step_check import check_replay
 from ._step_errors import ReplayError, is_retryable
+from ._step_mode import first_marks
 from ._step_rules import LOGGER
-from ._step_strict import STRICT_MARK
 from ._text import encode
 from ._unset_nulls import CONTEXT_KEY
 from ._values import from_json, to_json
@@ -117,7 +116,7 @@ class FakeContext(Context):
     def _choose_mode(self, task_type: str, strict: bool) -> None:
         """The given steps count as those of a task that began in this mode."""
         if self._given_steps:
-            self._store.set_marks({STRICT_MARK: 1} if strict else {VALUES_MARK: style_of_new_tasks()})
+            self._store.set_marks(first_marks(strict))
             self._given_steps = len(self._store.records)
         self._steps = self._new_steps(self._fields, self._store)
         run_inline(self._steps.load())
@@ -182,7 +181,7 @@ def run_task(app: App, spec: TaskSpec, ctx: FakeContext | None = None) -> Any:
                 fields = {**_fields_of(ctx), "rollback_of": ctx.id}
                 run_inline(execute(app, Context(fields, ctx._record, ctx._store)))
             raise
-    if ctx._steps.is_strict and ctx._store.records:
+    if ctx._steps.rules.is_replayed_in_tests and ctx._store.records:
         run_inline(ctx._steps.history.write("", []))  # the order of the last deliveries
         steps = [x for x in ctx._store.records if x["kind"] not in ("undo", "rollback")]
         export = {"task": {**_fields_of(ctx), "payload": ctx._store.payload}, "steps": steps}

@@ -6,34 +6,49 @@ import inspect
 import re
 import threading
 from collections import Counter
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Iterable, Sequence
 
-from .._compat import is_like_0_2
 from .._errors import NonRetryableError, describe
 from .._step_errors import ReplayError, error_details, stored_error
-from .._step_history import Key, Record, note_of
-from .._step_names import Item, check_name
+from .._step_history import History, Record, note_of
+from .._step_names import Item, check_name, derived_name
 from .._step_rules import Branch, Rules, warn_once
 from .._text import digest
 from .branches import CLAIM_MARK, Branches
-from .errors import is_refusal, readable_parts, replayed_error
+from .errors import infer_finals, is_refusal, readable_parts, replayed_error
 from .loop_functions import calls_coroutine, names_loop_function
+from .values import ValueStyle
 
 _NAMES_NONE = re.compile(r"\bNone(Type)?\b")
 
 
 class LenientRules(Rules):
-    """With `ignores_items`, a task that began before its handler became strict finds its numbered steps."""
+    """With `wants_strict`, a task that began before its handler became strict finds its numbered steps."""
 
-    def __init__(self, records: Mapping[Key, Record], task_type: str, ignores_items: bool = False) -> None:
-        super().__init__(records, task_type)
-        self.is_like_0_2 = is_like_0_2()
-        self._ignores_items = ignores_items
+    needs_journal = False
+    allows_reordering = False
+    shares_signals = True
+    holds_on_refusal = False
+    undoes_without_result = True
+    pins_variables = False
+    repeats_rethrown = True
+    lends_event_loop = True
+    is_replayed_in_tests = False
+
+    def __init__(self, history: History, task_type: str, owed_marks: list[Record], wants_strict: bool) -> None:
+        self.reports_unreached = self.converts_strictly = self._ignores_items = wants_strict
         self._lock = threading.Lock()
+        self._values = ValueStyle(history, owed_marks)
+        super().__init__(history, task_type)
+        if self.keeps_step_errors:
+            infer_finals(history.records.values())
+
+    def restart(self) -> None:
+        super().restart()
         self._fingerprints: Counter[tuple[str, str, str]] = Counter()
         self._by_identity: dict[str, str] = {}
         self._branches: Branches | None = None  # most handlers have none
-        self.learn(records.values())
+        self.learn(self._records.values())
 
     def learn(self, records: Iterable[Record]) -> None:
         self._by_identity |= {note_of(x)["identity"]: x["name"] for x in records if "identity" in note_of(x)}
@@ -41,7 +56,7 @@ class LenientRules(Rules):
     def name(self, kind: str, given: str, item: Item, fingerprint: str = "") -> tuple[str, Record]:
         """The arguments of a child tell it from its namesakes. Other calls are numbered in their order."""
         self._check(given, item)
-        if fingerprint and not self.is_like_0_2:
+        if fingerprint and self.checks_arguments:
             with self._lock:
                 self._fingerprints[use := (kind, given, fingerprint)] += 1
                 identity = digest([*use, self._fingerprints[use]])
@@ -52,7 +67,7 @@ class LenientRules(Rules):
         return name, {}
 
     def name_step(self, given: str, item: Item, function: Callable[..., object], branch: Branch) -> tuple[str, Record]:
-        if branch == "main" or self.is_like_0_2:
+        if branch == "main":
             return self.name("run", given, item)
         self._check(given, item)
         with self._lock:
@@ -63,6 +78,9 @@ class LenientRules(Rules):
             self._warn_of_repeat(given)
         return name, note
 
+    def check_items(self, kind: str, given: str, has_item: bool) -> None:
+        pass
+
     def claim(self, name: str, note: Record) -> Record | None:
         """Another branch might get this name in a replay, and with it the idempotency key of the effect."""
         if "thread" in note or (note and "#" in name):
@@ -70,7 +88,7 @@ class LenientRules(Rules):
         return None
 
     def runs_on_loop(self, function: Callable[..., object], timeout: float | None) -> bool:
-        if (self.is_like_0_2 and timeout is None) or inspect.iscoroutinefunction(function) or calls_coroutine(function):
+        if inspect.iscoroutinefunction(function) or calls_coroutine(function):
             return True
         if needs_loop := names_loop_function(function):
             self.tolerate("a `def` step stays on the event loop because its code seems to need it; use `async def`")
@@ -99,6 +117,28 @@ class LenientRules(Rules):
         """In version 0.2.0, an undo always got a result, and a step that raised an error had none to undo."""
         return _was_refused(step) and bool(_NAMES_NONE.search(describe(error)))
 
+    @property
+    def has_plain_values(self) -> bool:
+        return self._values.is_plain
+
+    async def choose_values(self, is_replaying: bool, count_unreached: Callable[[], Awaitable[int]]) -> None:
+        await self._values.choose(is_replaying, count_unreached)
+
+    def orders_sets(self, is_replaying: bool) -> bool:
+        return self._values.orders_sets(is_replaying)
+
+    def refuses_ambiguity(self, wait: str, is_first_reading: bool, is_dry: bool) -> bool:
+        """It takes the first class, unless the sender may have passed an instance of another one.
+
+        A mark stores its refusal. Without one, an attempt that went on from the wait took the first class.
+        """
+        key = "mark", derived_name("ambiguous ", wait)
+        if key in self._records:
+            return True
+        if is_first_reading and self._history.has_journal and not is_dry:
+            self._history.defer({"kind": "mark", "name": key[1], "result": 1})
+        return is_first_reading
+
     def refusal(self, message: str) -> NonRetryableError:
         return NonRetryableError(message)
 
@@ -113,6 +153,27 @@ class LenientRules(Rules):
 
     def _warn_of_repeat(self, given: str) -> None:
         self.tolerate(f"step {given!r} is repeated, so a replay infers which call is which; give each call an `item=`")
+
+
+class Rules02(LenientRules):
+    """For `OVERWATCH_COMPAT=0.2`."""
+
+    queues_signals = False
+    registers_undo_first = False
+    keeps_step_errors = False
+    checks_arguments = False
+
+    def name_step(self, given: str, item: Item, function: Callable[..., object], branch: Branch) -> tuple[str, Record]:
+        return self.name("run", given, item)
+
+    def name_children(self, name: str, fingerprints: Sequence[str], delivered: bool) -> list[str]:
+        return [f"{name}[{i}]" for i in range(len(fingerprints))]
+
+    def runs_on_loop(self, function: Callable[..., object], timeout: float | None) -> bool:
+        return timeout is None or super().runs_on_loop(function, timeout)
+
+    async def choose_values(self, is_replaying: bool, count_unreached: Callable[[], Awaitable[int]]) -> None:
+        pass
 
 
 def _was_refused(step: Record) -> bool:

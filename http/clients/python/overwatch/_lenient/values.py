@@ -19,26 +19,25 @@ def style_of_new_tasks() -> str:
 
 
 class ValueStyle:
-    """Without a history, it is the current style. It appends the mark that stores its choice to `owed_marks`."""
+    """It appends the mark that stores its choice to `owed_marks`."""
 
-    def __init__(self, history: History | None = None, owed_marks: list[Record] | None = None) -> None:
+    def __init__(self, history: History, owed_marks: list[Record]) -> None:
         self._history = history
-        self._owed_marks = [] if owed_marks is None else owed_marks
-        self._style: str = history.records.get(VALUES_MARK, {}).get("result", "") if history else "ordered"
+        self._owed_marks = owed_marks
+        self._style: str = history.records.get(VALUES_MARK, {}).get("result", "")
 
     @property
     def is_plain(self) -> bool:
         return self._style == "plain"
 
     def orders_sets(self, is_replaying: bool) -> bool:
-        if not self._style and self._history:
+        if not self._style:
             stored = self._history.records.get(VALUES_MARK, {}).get("result")
             self._settle(stored or ("unordered" if is_replaying else style_of_new_tasks()))
         return self._style == "ordered"
 
     async def choose(self, is_replaying: bool, count_unreached: Callable[[], Awaitable[int]]) -> None:
-        """`count_unreached` replays the handler without running a step, and counts the stored steps that it misses."""
-        if self._style or not self._history:
+        if self._style:
             return
         style = "unordered" if is_replaying else style_of_new_tasks()
         if is_replaying and not any(x["kind"] == "mark" or note_of(x) for x in self._history.records.values()):
@@ -49,6 +48,6 @@ class ValueStyle:
         self._settle(style)
 
     def _settle(self, style: str) -> None:
-        if self._history and self._history.has_journal:
+        if self._history.has_journal:
             self._owed_marks.append({"kind": "mark", "name": VALUES_MARK[1], "result": style})
         self._style = style
