@@ -24,7 +24,7 @@ from ._errors import (
     TaskHeldError,
     UnavailableError,
 )
-from ._records import Event, KeyValue, LogEntry, SignalReceipt, Step, TaskInfo, Workflow
+from ._records import Event, KeyValue, LogEntry, SignalReceipt, Step, TaskInfo, Unsettled, Workflow
 from ._spec import TaskOptions, TaskPriority, TaskSpec, TaskType
 from ._step_errors import Refused, ReplayError, StepTimeoutError
 from ._step_place import step_key
@@ -80,6 +80,7 @@ __all__ = [
     "TaskSpec",
     "TaskType",
     "UnavailableError",
+    "Unsettled",
     "Worker",
     "Workflow",
     "register_codec",

@@ -25,7 +25,7 @@ from ._compat import is_before_0_4, is_like_0_2, resolve_strict
 from ._context import Context
 from ._kept_handlers import DEFAULT_LIMIT
 from ._schedules import Missed, Overlap, definition
-from ._spec import TaskOptions, TaskSpec, check_options
+from ._spec import TaskOptions, TaskSpec, check_options, signal_field
 from ._step_errors import RetryOn
 from ._submitter import task_id
 from ._unset_fields import has_models
@@ -64,7 +64,10 @@ class Handler(ABC):
         return True
 
     def rollback(self, ctx: Context, error: BaseException) -> Any:
-        """Undoes the effects of an attempt that raised `error` or was stopped. May be `async def`."""
+        """Undoes the effects of an attempt that raised `error` or was stopped. May be `async def`.
+
+        For a task that ends while it waits or is held, a rollback task calls it with a `TaskFailedError`.
+        """
         return None
 
     @property
@@ -156,6 +159,7 @@ class Task(Generic[P, R]):
         self._function = function
         self._types = _Types(function, self._takes_context)
         self._options: TaskOptions = {}
+        self._signal: dict[str, Any] | None = None
         signature = inspect.signature(function)
         if self._takes_context and not _first_positional(function):
             fix = "or create the app with optional_context=True"
@@ -187,6 +191,12 @@ class Task(Generic[P, R]):
             task._options["retry"] = retry
         return task
 
+    def with_signal(self, name: str, data: object = None, *, message_id: str | None = None) -> Task[P, R]:
+        """Returns a copy whose submits also send a signal; see `TaskSpec.with_signal`."""
+        task = copy.copy(self)
+        task._signal = signal_field(name, data, message_id)
+        return task
+
     def spec(self, /, *args: P.args, **kwargs: P.kwargs) -> TaskSpec:
         """Describes a call without submitting it. Raises `TypeError` if the arguments do not fit the function."""
         payload: dict[str, Any] = {}
@@ -212,7 +222,7 @@ class Task(Generic[P, R]):
             if nulls := {x for x in null_members(spec.payload) if len(x) > 1}:
                 spec._unset = nulls.difference(null_members(encode(omits_unset=True)))
         spec._result_type = in_mode(self._types.result, is_strict)
-        spec._declares_type = True
+        spec._declares_type, spec._signal = True, self._signal
         return spec
 
     @overload

@@ -7,11 +7,12 @@ import asyncio
 import base64
 import inspect
 import logging
+import math
 import os
 import time
-from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Mapping, Sequence
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import Future
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
 from urllib.parse import quote, urlencode
 
@@ -31,12 +32,12 @@ from ._errors import (
 from ._events import EventReader
 from ._records import Event, KeyValue, LogEntry, RollbackStatus, SignalReceipt, Step, TaskInfo, Workflow
 from ._spec import Duration, TaskOptions, TaskSpec, Time, api_fields, task_fields
-from ._step_place import new_message_id
+from ._step_place import new_message_id, new_task_id, place_in
 from ._submitter import Submission, Submitter
 from ._task_waits import FINAL, TaskWaits
 from ._text import encode
 from ._transport import Response, Settings, Transport
-from ._values import from_json, to_json
+from ._values import from_json, in_mode, to_json
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -46,6 +47,7 @@ _Deliver = Callable[[Event], Awaitable[object]]
 
 _MAX_REQUESTS = 32
 _ROLLBACK_POLL_SECONDS = 0.25
+_VALUE_WAIT_SECONDS = (0.25, 5.0)  # in a crowd, and otherwise
 _PAGE_SIZE = 1000
 _NO_ROUTE = "nothing is at "  # how the released nodes report an unknown route
 _CONTEXT_VALUE_BYTES = 256
@@ -62,11 +64,20 @@ class _Connections:
         self.submitter = Submitter(self.transport)
         self._requests = asyncio.Semaphore(_MAX_REQUESTS)
         self.waits = TaskWaits(self.transport)
+        self._value_waits = asyncio.Semaphore(_MAX_REQUESTS)
         self._declaring: dict[str, asyncio.Task[Response]] = {}
 
     async def request(self, method: str, path: str, body: bytes, idempotent: bool) -> Response:
         async with self._requests:
             return await self.transport.request(method, path, body, idempotent=idempotent)
+
+    async def wait_for_value(self, path: str, seconds: float) -> Response:
+        """Callers that find every connection in use take turns with short waits."""
+        deadline = time.monotonic() + min(seconds, _VALUE_WAIT_SECONDS[1])
+        async with self._value_waits:
+            longest = _VALUE_WAIT_SECONDS[0] if self._value_waits.locked() else math.inf
+            wait = max(min(deadline - time.monotonic(), longest), 0)
+            return await self.transport.request("GET", f"{path}?wait={wait:.3f}", wait=wait)
 
     async def declare(self, task_type: str) -> None:
         """Concurrent calls for one task type share a request."""
@@ -103,26 +114,47 @@ class AsyncTaskHandle(Generic[R]):
     def __repr__(self) -> str:
         return f"<AsyncTaskHandle {self.id}>"
 
-    async def result(self, timeout: float | None = None) -> R:
+    async def result(self, timeout: float | None = None, *, follow: bool = False) -> R:
         """Waits for the task's result.
 
         Raises `TaskFailedError` or `TaskCancelledError` if it has none, and `TimeoutError` after `timeout` seconds.
         The timeout does not cancel the task. For a held task it raises `TaskHeldError`, a `TaskFailedError`.
+        With `follow`, it waits for the task that has replaced this one under its unique key, and so on.
         """
-        task = await self._client._wait(self.id, timeout)
+        deadline = time.monotonic() + (math.inf if timeout is None else timeout)
+        task = await self._client._wait(task_id := self.id, timeout)
+        while follow and task and task["status"] == "cancelled" and (replacement := task.get("replaced_by")):
+            task = await self._client._wait(task_id := replacement, deadline - time.monotonic())
         if task is None:
-            raise TimeoutError(f"task {self.id} has not finished after {timeout} s")
-        if task["status"] == "completed":
-            return cast(R, from_json(task["result"], self._result_type, f"the result of task {self.id}"))
-        label = f"task {task['name']} ({self.id})"
-        if task["status"] == "cancelled":
-            reason = f": {task['cancel_reason']}" if task["cancel_reason"] else ""
-            raise TaskCancelledError(f"{label} was cancelled{reason}", self.id, "cancelled")
-        error = task["error"] or {"kind": "exception", "message": ""}
-        if task.get("held"):
-            fix = "retry the task to resume it, or cancel it to undo its steps"
-            raise TaskHeldError(f"{label} is held after it failed: {error['message']} ({fix})", self.id, error["kind"])
-        raise TaskFailedError(f"{label} failed: {error['message']}", self.id, error["kind"])
+            raise TimeoutError(f"task {task_id} has not finished after {timeout} s")
+        if task["status"] != "completed":
+            raise _failure_of(task)
+        return cast(R, from_json(task["result"], self._result_type, f"the result of task {task_id}"))
+
+    async def published(self, name: str, *, timeout: float | None = None, type: Any = None) -> Any:
+        """Waits for a value of `ctx.publish`, and returns its newest version as `type`.
+
+        Raises `TimeoutError` after `timeout` seconds. If the task ends or is held without the value, it raises like
+        `result`, or `NotFoundError` for a completed task.
+        """
+        deadline = time.monotonic() + (math.inf if timeout is None else timeout)
+        path, what = self._path + _path("values", name), f"the published value {name!r}"
+        while True:
+            with _newer_route("GET", path):
+                page = await self._client._wait_for_value(path, deadline - time.monotonic())
+            for entry in page["values"]:
+                return from_json(entry["value"], in_mode(Any if type is None else type, True), what)
+            if page["status"] == "completed":
+                raise NotFoundError(f"task {page['id']} has completed without publishing {name!r}", "not_found")
+            task = await self._client.handle(page["id"]).info()
+            if page["status"] in FINAL or task.get("held"):
+                raise _failure_of(task)
+            if time.monotonic() >= deadline:
+                raise TimeoutError(f"task {page['id']} has not published {name!r} after {timeout} s")
+
+    async def published_values(self) -> dict[str, Any]:
+        """Returns the values that the task has published so far, by name."""
+        return {x["name"]: x["value"] for x in (await self._client._newer("GET", f"{self._path}/values"))["values"]}
 
     async def info(self) -> TaskInfo:
         """Returns the task's current state."""
@@ -176,7 +208,7 @@ class AsyncTaskHandle(Generic[R]):
             after = page["next"]
 
     async def wait_for_rollback(self, timeout: float | None = None) -> RollbackStatus:
-        """Waits until the task and its undos have ended. Returns `done`, `failed`, or `none` if nothing was to undo.
+        """Waits for the task, its undos and its defers. Returns `done`, `failed`, or `none` if nothing was to undo.
 
         Raises `TimeoutError` after `timeout` seconds.
         """
@@ -184,7 +216,7 @@ class AsyncTaskHandle(Generic[R]):
         while True:
             remaining = None if deadline is None else deadline - time.monotonic()
             task = await self._client._wait(self.id, remaining)
-            if task and task["status"] in FINAL and task["rollback"] != "running":
+            if task and task["status"] in FINAL and task["rollback"] != "running" and not task.get("settling"):
                 return task["rollback"]
             if deadline is not None and time.monotonic() >= deadline:
                 raise TimeoutError(f"task {self.id} or its rollback has not finished after {timeout} s")
@@ -342,7 +374,8 @@ class AsyncClient:
             if step not in steps:
                 raise ValueError(f"compensations names {step!r}; the workflow has {', '.join(steps)}")
             steps[step]["compensation"] = {**self._fields(spec), "name": spec.options.get("name", f"undo {step}")}
-        workflow_id = await self._call(self._io.new_id())
+        content = [name, list(tasks), list(undos)]
+        workflow_id = _id_in_step([*tasks.values(), *undos.values()], content) or await self._call(self._io.new_id())
         body = {"id": workflow_id, "name": name, "compensate": compensate or bool(undos), "tasks": [*steps.values()]}
         stored = await self._send_specs("POST", "/workflows", body, [*tasks.values(), *undos.values()])
         handles: dict[str, AsyncTaskHandle[Any]]
@@ -563,12 +596,11 @@ class AsyncClient:
 
     async def _newer(self, method: str, path: str, body: object = None, **options: Any) -> dict[str, Any]:
         """Like `_object`, for a route that older releases lack."""
-        try:
+        with _newer_route(method, path):
             return await self._object(method, path, body, **options)
-        except NotFoundError as error:
-            if str(error).startswith(_NO_ROUTE):
-                raise ApiError(f"the node is too old for {method} {path}; upgrade Overwatch", "unsupported") from None
-            raise
+
+    async def _wait_for_value(self, path: str, seconds: float) -> dict[str, Any]:
+        return cast(dict[str, Any], (await self._call(self._io.wait_for_value(path, seconds))).body)
 
     async def _delete(self, path: str, version: int | None = None) -> None:
         with suppress(NotFoundError):
@@ -588,6 +620,13 @@ class AsyncClient:
             fields["context"] = _with_short_trace_lists(context)
         return fields
 
+    def _submit_fields(self, spec: TaskSpec, parses_payload: bool = True) -> dict[str, Any]:
+        """Like `_fields`, for a task that is no child and belongs to no workflow."""
+        fields = self._fields(spec, parses_payload)
+        if "id" not in fields and (task_id := _id_in_step([spec])):
+            fields["id"] = task_id
+        return fields
+
     async def _submit_one(self, spec: TaskSpec) -> AsyncTaskHandle[Any]:
         [result] = await self._submit([spec])
         if isinstance(result, OverwatchError):
@@ -595,7 +634,7 @@ class AsyncClient:
         return AsyncTaskHandle(self, result, spec._result_type)
 
     async def _submit(self, specs: Sequence[TaskSpec]) -> list[str | OverwatchError]:
-        tasks = [Submission(self._fields(spec, parses_payload=bool(self._submit_hooks))) for spec in specs]
+        tasks = [Submission(self._submit_fields(spec, parses_payload=bool(self._submit_hooks))) for spec in specs]
         results = await self._store(tasks) if tasks else []
         unknown = [i for i, result in enumerate(results) if _is_unknown_type(result) and specs[i]._declares_type]
         if unknown:
@@ -639,6 +678,40 @@ class AsyncClient:
     ) -> Subscription:
         delivery = _deliver_events(await self._open_events(kinds, task_id, after), deliver)
         return Subscription(asyncio.run_coroutine_threadsafe(delivery, io_loop()))
+
+
+def _id_in_step(specs: Sequence[TaskSpec], content: object = None) -> str | None:
+    """Returns the id that makes the submit of a strict step idempotent, and reports a submit outside steps."""
+    if not (specs and (ctx := current_context.get())):
+        return None
+    if not (place := place_in(ctx._steps.history)):
+        ctx._steps.note_submit(specs[0].task_type)
+    elif place.key and ctx._steps.rules.derives_task_ids:
+        # Times are often computed from the clock, and then differ in each try.
+        return new_task_id(place, [content, [{**task_fields(x), "scheduled_at": 0, "deadline": 0} for x in specs]])
+    return None
+
+
+@contextmanager
+def _newer_route(method: str, path: str) -> Iterator[None]:
+    try:
+        yield
+    except NotFoundError as error:
+        if str(error).startswith(_NO_ROUTE):
+            raise ApiError(f"the node is too old for {method} {path}; upgrade Overwatch", "unsupported") from None
+        raise
+
+
+def _failure_of(task: TaskInfo) -> TaskFailedError:
+    label = f"task {task['name']} ({task['id']})"
+    if task["status"] == "cancelled":
+        reason = f": {task['cancel_reason']}" if task["cancel_reason"] else ""
+        return TaskCancelledError(f"{label} was cancelled{reason}", task["id"], "cancelled")
+    error = task["error"] or {"kind": "exception", "message": ""}
+    if task.get("held"):
+        fix = "retry the task to resume it, or cancel it to undo its steps"
+        return TaskHeldError(f"{label} is held after it failed: {error['message']} ({fix})", task["id"], error["kind"])
+    return TaskFailedError(f"{label} failed: {error['message']}", task["id"], error["kind"])
 
 
 async def _deliver_events(reader: EventReader, deliver: _Deliver) -> None:

@@ -69,13 +69,26 @@ class TaskHandle(Generic[R]):
     def __repr__(self) -> str:
         return f"<TaskHandle {self.id}>"
 
-    def result(self, timeout: float | None = None) -> R:
+    def result(self, timeout: float | None = None, *, follow: bool = False) -> R:
         """Waits for the task's result.
 
         Raises `TaskFailedError` or `TaskCancelledError` if it has none, and `TimeoutError` after `timeout` seconds.
         The timeout does not cancel the task. For a held task it raises `TaskHeldError`, a `TaskFailedError`.
+        With `follow`, it waits for the task that has replaced this one under its unique key, and so on.
         """
-        return run_inline(self._core.result(timeout))
+        return run_inline(self._core.result(timeout, follow=follow))
+
+    def published(self, name: str, *, timeout: float | None = None, type: Any = None) -> Any:
+        """Waits for a value of `ctx.publish`, and returns its newest version as `type`.
+
+        Raises `TimeoutError` after `timeout` seconds. If the task ends or is held without the value, it raises like
+        `result`, or `NotFoundError` for a completed task.
+        """
+        return run_inline(self._core.published(name, timeout=timeout, type=type))
+
+    def published_values(self) -> dict[str, Any]:
+        """Returns the values that the task has published so far, by name."""
+        return run_inline(self._core.published_values())
 
     def info(self) -> TaskInfo:
         """Returns the task's current state."""
@@ -107,7 +120,7 @@ class TaskHandle(Generic[R]):
         return _iterate(self._core.steps())
 
     def wait_for_rollback(self, timeout: float | None = None) -> RollbackStatus:
-        """Waits until the task and its undos have ended. Returns `done`, `failed`, or `none` if nothing was to undo.
+        """Waits for the task, its undos and its defers. Returns `done`, `failed`, or `none` if nothing was to undo.
 
         Raises `TimeoutError` after `timeout` seconds.
         """

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import contextvars
 import math
 import threading
 import weakref
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from contextvars import ContextVar
+from datetime import datetime
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar, cast, get_args, overload
 
 from . import _text
@@ -16,6 +18,7 @@ from ._spec import Duration, TaskSpec
 from ._step_function import policy_of
 from ._step_history import StepStore
 from ._step_names import Item
+from ._step_rules import warn_once
 from ._steps import Child, First, Steps
 from ._unset_nulls import CONTEXT_KEY
 from ._values import to_json
@@ -72,6 +75,7 @@ class Context:
         """Whether the handler is only replayed to find its undos. `id` and `payload` are those of the failed task."""
         self._report = report
         self._has_held_limit = False  # in this attempt
+        self._warned: set[str] = set()  # the topics
         self._steps = self._new_steps(attempt, store)
 
     @property
@@ -136,6 +140,31 @@ class Context:
         annotation = return_type(function) if type is None else type
         return cast(T, self._steps.step(name, function, item, undo, undo_by_key, policy, annotation))
 
+    def defer(self, name: str, function: Callable[[], object], *, item: Item = None) -> Any:
+        """Calls `function` when the task ends in any way, even while it waits, or continues as new. Strict mode only.
+
+        Deferred functions and undos run newest first, on any worker, and again after an error or a crash.
+        `overwatch.step_key()` is the idempotency key. Like a `finally` block, the function sees the last values of its
+        variables. With an `item`, it sees them as they are at this call, so it may read a loop variable.
+        """
+        return self._steps.defer(name, function, item)
+
+    def publish(self, name: str, value: object) -> Any:
+        """Stores a value that clients read with `handle.published`, and replaces an earlier one. Strict mode only.
+
+        A task has up to 1,000 names and 1 MiB of values. They outlast `continue_as_new` and the end of the task.
+        A replay does not bring back older values.
+        """
+        return self._steps.publish(name, value)
+
+    def now(self, name: str = "now", *, item: Item = None) -> datetime:
+        """Returns the cluster's time at the first run of this call, in UTC. Strict mode only."""
+        return cast(datetime, self._steps.now(name, item))
+
+    def sleep_until(self, name: str, when: datetime, *, item: Item = None) -> Any:
+        """Like `sleep`, until a time with a time zone. A time in the past does not wait. Strict mode only."""
+        return self._steps.sleep_until(name, when, item)
+
     def sleep(self, name: str, duration: Duration, *, item: Item = None) -> Any:
         """Waits for up to 10 years, counted from the first call. `duration` is seconds, a `timedelta` or `"1h"`."""
         return self._steps.sleep(name, duration, item)
@@ -168,26 +197,37 @@ class Context:
             signals = dict.fromkeys([signals] if isinstance(signals, str) else signals, Any)
         return cast(First, self._steps.wait_for_first(name, signals, list(children), timeout, item))
 
-    def call(self, name: str, spec: TaskSpec, *, item: Item = None) -> Any:
+    def call(self, name: str, spec: TaskSpec, *, item: Item = None, undo_with_parent: bool = False) -> Any:
         """Submits a child, once, and returns its result. Raises `ChildFailedError` if it has none.
 
-        A child inherits `context` and `subsystem`, and is cancelled if this task fails or is cancelled.
+        A child inherits `context` and `subsystem`, and is cancelled if this task fails or is cancelled. With
+        `undo_with_parent`, which needs strict mode, this task's rollback also undoes the steps of a completed child.
         """
-        return self._steps.call(name, spec, item)
+        return self._steps.call(name, spec, item, undo_with_parent)
 
     def map(
-        self, name: str, specs: Iterable[TaskSpec], *, item: Item = None, return_exceptions: bool = False
+        self,
+        name: str,
+        specs: Iterable[TaskSpec],
+        *,
+        item: Item = None,
+        return_exceptions: bool = False,
+        undo_with_parent: bool = False,
     ) -> list[Any]:
         """Like `call` for many children, named `NAME[0]` and so on.
 
         It waits for all of them. Then it raises for the first that failed, or with `return_exceptions` lists the error.
         A replay pairs results with `specs` by their arguments.
         """
-        return cast(list[Any], self._steps.map(name, specs, return_exceptions, item))
+        return cast(list[Any], self._steps.map(name, specs, return_exceptions, item, undo_with_parent))
 
-    def submit(self, name: str, spec: TaskSpec, *, item: Item = None) -> Child:
+    def submit(self, name: str, spec: TaskSpec, *, item: Item = None, undo_with_parent: bool = False) -> Child:
         """Like `call`, but it does not wait."""
-        return cast(Child, self._steps.submit(name, spec, item))
+        return cast(Child, self._steps.submit(name, spec, item, undo_with_parent))
+
+    def cancel_child(self, child: Child) -> Any:
+        """Cancels a submitted child unless it has ended, and does not wait for it. Strict mode only."""
+        return self._steps.cancel_child(child)
 
     def wait_for_child(self, child: Child) -> Any:
         """Returns the result of a submitted child, like `call`."""
@@ -200,14 +240,21 @@ class Context:
     def continue_as_new(self, /, **payload: object) -> NoReturn:
         """Starts the handler again with these arguments and no steps, so that a loop can run without limit.
 
-        The task keeps its id and the signals that it has not received. As on completion, its undos are forgotten and
-        its children go on.
+        The task keeps its id and the signals that it has not received. As on completion, its deferred functions run,
+        its undos are forgotten and its children go on.
         """
         return self._steps.continue_as_new(to_json(payload, "the new payload"))  # type: ignore[misc]
 
     def _new_steps(self, attempt: Mapping[str, Any], store: StepStore) -> Steps:
         # A reference cycle would keep the payload until the next garbage collection.
-        return Steps(attempt, store, self.stopping, weakref.WeakMethod(self._stop))
+        return Steps(attempt, store, self.stopping, weakref.WeakMethod(self._stop), weakref.WeakMethod(self._warn))
+
+    def _warn(self, topic: str, message: str) -> None:
+        """The task log gets a warning even in a replay. The worker's log gets it once per task type."""
+        if topic not in self._warned:
+            self._warned.add(topic)
+            self._report("log", {"level": "warning", "message": message})
+            contextvars.Context().run(warn_once, self.task_type, topic, message)  # without a copy in the task log
 
     def _resume(self, attempt: Mapping[str, Any], report: Callable[[str, dict[str, Any]], None]) -> None:
         """Continues a handler that was kept in memory with the task's next attempt."""
@@ -260,6 +307,10 @@ if TYPE_CHECKING:
             type: Any = None,
         ) -> T: ...
         async def step(self, name: str, function: Callable[[], Any], **options: Any) -> Any: ...
+        async def defer(self, name: str, function: Callable[[], object], *, item: Item = None) -> None: ...
+        async def publish(self, name: str, value: object) -> None: ...
+        async def now(self, name: str = "now", *, item: Item = None) -> datetime: ...  # type: ignore[override]
+        async def sleep_until(self, name: str, when: datetime, *, item: Item = None) -> None: ...
         async def sleep(self, name: str, duration: Duration, *, item: Item = None) -> None: ...
         async def wait_for_signal(
             self, name: str, timeout: Duration | None = None, *, item: Item = None, type: Any = None
@@ -274,13 +325,22 @@ if TYPE_CHECKING:
             item: Item = None,
         ) -> First: ...
         async def continue_as_new(self, /, **payload: object) -> NoReturn: ...  # type: ignore[override]
-        async def call(self, name: str, spec: TaskSpec, *, item: Item = None) -> Any: ...
+        async def call(
+            self, name: str, spec: TaskSpec, *, item: Item = None, undo_with_parent: bool = False
+        ) -> Any: ...
         async def map(  # type: ignore[override]
-            self, name: str, specs: Iterable[TaskSpec], *, item: Item = None, return_exceptions: bool = False
+            self,
+            name: str,
+            specs: Iterable[TaskSpec],
+            *,
+            item: Item = None,
+            return_exceptions: bool = False,
+            undo_with_parent: bool = False,
         ) -> list[Any]: ...
         async def submit(  # type: ignore[override]
-            self, name: str, spec: TaskSpec, *, item: Item = None
+            self, name: str, spec: TaskSpec, *, item: Item = None, undo_with_parent: bool = False
         ) -> Child: ...
+        async def cancel_child(self, child: Child) -> None: ...
         async def wait_for_child(self, child: Child) -> Any: ...
         async def wait_for_children(  # type: ignore[override]
             self, children: Iterable[Child], *, return_exceptions: bool = False

@@ -5,13 +5,14 @@ from __future__ import annotations
 import threading
 from collections.abc import Mapping, Sequence
 from datetime import datetime, timezone
-from typing import Any, cast
+from typing import Any, NamedTuple, cast
+from urllib.parse import unquote
 
 from ._app import App
 from ._async_client import AsyncClient
 from ._errors import ConflictError, InvalidRequestError, NotFoundError, OverwatchError, describe, traceback_of
 from ._records import TaskInfo
-from ._spec import TaskSpec
+from ._spec import TaskSpec, check_signal
 from ._step_errors import leaves
 from ._transport import Response
 from .testing import FakeContext, run_task
@@ -50,15 +51,21 @@ class _EagerContext(FakeContext):
             self.logs.append({**line, **fields})
 
 
+class _Ended(NamedTuple):
+    info: TaskInfo
+    logs: list[dict[str, Any]]
+    values: dict[str, Any]
+
+
 class EagerTasks:
     """Runs tasks, and keeps the newest with their logs. Thread-safe."""
 
     def __init__(self, app: App) -> None:
         self._app = app
         self._lock = threading.Lock()
-        self._tasks: dict[str, tuple[TaskInfo, list[dict[str, Any]]]] = {}
+        self._tasks: dict[str, _Ended] = {}
 
-    def find(self, task_id: str) -> tuple[TaskInfo, list[dict[str, Any]]]:
+    def find(self, task_id: str) -> _Ended:
         if found := self._tasks.get(task_id):
             return found
         raise NotFoundError(f"none of the last {_KEPT_TASKS} eager tasks has the id {task_id!r}", "not_found")
@@ -73,8 +80,11 @@ class EagerTasks:
         ctx, result = _EagerContext(), None
         ctx.id = task_id
         spec = TaskSpec(task_type, fields["payload"], **{x: fields[x] for x in _FIELDS if x in fields})
+        if "signal" in fields:
+            check_signal(fields)
+            spec._signal, spec.options["unique_key"] = fields["signal"], fields["unique_key"]
         try:
-            result = run_task(self._app, spec, ctx)
+            result = run_task(self._app, spec, ctx, allow_unsettled=True)
             ctx.end_attempt(None)
         except Exception as error:
             ctx.end_attempt(error)
@@ -84,10 +94,11 @@ class EagerTasks:
             "result": result,
             "attempts": ctx.attempts,
             "created_at": ctx.attempts[0]["started_at"],
-            "rollback": "done" if any(x["kind"] == "undo" for x in ctx.steps) else "none",
+            "rollback": "done" if ctx.attempts[-1]["error"] and any(x["kind"] == "undo" for x in ctx.steps) else "none",
+            "unsettled": ctx.unsettled,
         }
         with self._lock:
-            self._tasks[task_id] = cast(TaskInfo, {**fields, **state}), ctx.logs
+            self._tasks[task_id] = _Ended(cast(TaskInfo, {**fields, **state}), ctx.logs, ctx.published)
             if len(self._tasks) > _KEPT_TASKS:
                 del self._tasks[next(iter(self._tasks))]
         return task_id
@@ -104,10 +115,13 @@ class EagerClient(AsyncClient):
         pass
 
     async def _submit(self, specs: Sequence[TaskSpec]) -> list[str | OverwatchError]:
-        return [self._tasks.run({"id": self._io.submitter.new_id(), **self._fields(spec)}) for spec in specs]
+        return [self._tasks.run({"id": self._io.submitter.new_id(), **self._submit_fields(spec)}) for spec in specs]
 
     async def _wait(self, task_id: str, timeout: float | None) -> TaskInfo | None:
         return self._tasks.find(task_id)[0]
+
+    async def _wait_for_value(self, path: str, seconds: float) -> dict[str, Any]:
+        return await self._object("GET", path)
 
     async def _send(self, method: str, path: str, *_: Any, **__: Any) -> Response:
         match [method, *path.split("/")[1:]]:
@@ -115,6 +129,10 @@ class EagerClient(AsyncClient):
                 return Response(self._tasks.find(task_id)[0], {})
             case ["GET", "tasks", task_id, "logs"]:
                 return Response({"entries": self._tasks.find(task_id)[1]}, {})
+            case ["GET", "tasks", task_id, "values", *names]:
+                task, _logs, values = self._tasks.find(task_id)
+                entries = [{"name": x, "value": y} for x, y in values.items() if not names or x == unquote(names[0])]
+                return Response({"id": task_id, "status": task["status"], "values": entries}, {})
             case ["POST", "tasks", task_id, "cancel"]:
                 raise ConflictError(f"task {self._tasks.find(task_id)[0]['id']} has finished", "conflict")
         raise _needs_cluster(f"{method} {path}")

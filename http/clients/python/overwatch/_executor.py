@@ -20,12 +20,12 @@ from collections.abc import Awaitable, Callable, Iterator, Mapping
 from typing import Any
 
 from . import _channel
-from ._app import App, Handler, _FunctionHandler, import_app
+from ._app import App, Handler, Rollback, _FunctionHandler, import_app
 from ._async_client import AsyncClient
 from ._attempt import key_of
 from ._bridge import call_any, run_inline, wait_at_most
 from ._context import Context, current_context
-from ._errors import ConversionError, NonRetryableError, describe
+from ._errors import ConversionError, NonRetryableError, TaskCancelledError, TaskFailedError, describe, traceback_of
 from ._kept_handlers import KeptHandlers, Stay
 from ._log_capture import capture_logging as capture_logging
 from ._outcomes import outcome_of, suspension
@@ -71,18 +71,41 @@ async def with_handler(app: App, ctx: Context, action: Callable[[Handler, Contex
 
 
 async def _undo_steps(handler: Handler, ctx: Context) -> bytes:
+    if (owed := ctx._steps.history.hook) and owed["status"] == "started":
+        await _call_owed_hook(_hook_of(handler), ctx, owed)
     return encode(await roll_back(ctx._steps, functools.partial(handler.execute, ctx)))
 
 
+async def _call_owed_hook(hook: Rollback | None, ctx: Context, owed: Mapping[str, Any]) -> None:
+    """For a task that has ended without an attempt, which would have called the hook."""
+    label, reason = f"task {ctx.id}", f": {owed['error']}" if owed.get("error") else ""
+    error = TaskFailedError(f"{label} failed{reason}", ctx.id)
+    if owed["result"] == "cancelled":
+        error = TaskCancelledError(f"{label} was cancelled{reason}", ctx.id, "cancelled")
+    report = {"kind": "rollback", "name": "rollback"}
+    try:
+        if not hook:
+            raise NonRetryableError("the handler no longer has a rollback hook")
+        await ctx._steps.execution().run(functools.partial(hook, ctx, error))
+    except Exception as cause:
+        ctx._steps.history.raise_if_stopped()  # the next attempt repeats it
+        ctx.log(traceback_of(cause), level="error")
+        report["error"] = shorten(describe(cause))
+    await ctx._steps.history.write("rollback", [report])
+
+
 async def _run_handler(handler: Handler, ctx: Context) -> bytes:
+    ctx._steps.has_hook = _hook_of(handler) is not None
     try:
         result = await ctx._steps.run_handler(functools.partial(handler.execute, ctx))
         if ctx.stopping.is_set():  # the result may be partial
             raise asyncio.CancelledError
         try:
-            return to_result(result, ctx._steps.in_mode(handler._result_type), "the result")
+            encoded = to_result(result, ctx._steps.in_mode(handler._result_type), "the result")
         except (ConversionError, NonRetryableError) as error:
             raise ctx._steps.rules.refusal(str(error)) from None
+        await ctx._steps.run_defers()
+        return encoded
     except BaseException as error:
         if await ctx._steps.hold_after(error):
             raise
@@ -91,9 +114,13 @@ async def _run_handler(handler: Handler, ctx: Context) -> bytes:
         raise
 
 
-async def _call_rollback_hook(handler: Handler, ctx: Context, error: BaseException) -> None:
+def _hook_of(handler: Handler) -> Rollback | None:
     hook = handler._rollback if isinstance(handler, _FunctionHandler) else handler.rollback
-    if hook is None or getattr(hook, "__func__", None) is Handler.rollback:
+    return None if getattr(hook, "__func__", None) is Handler.rollback else hook
+
+
+async def _call_rollback_hook(handler: Handler, ctx: Context, error: BaseException) -> None:
+    if (hook := _hook_of(handler)) is None:
         return
     history, report = ctx._steps.history, {"kind": "rollback", "name": "rollback"}
     try:

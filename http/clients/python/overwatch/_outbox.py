@@ -23,7 +23,7 @@ from typing import Any
 
 from ._async_client import AsyncClient
 from ._errors import ApiError, InvalidRequestError, OverwatchError, UnavailableError
-from ._spec import TaskSpec, parse_duration
+from ._spec import TaskSpec, check_signal, parse_duration
 from ._submitter import Submission
 from ._text import encode, shorten
 
@@ -73,10 +73,12 @@ def new_row(client: AsyncClient, spec: TaskSpec) -> Row:
     """Runs the submit hooks and fixes the task's id and times. It sends no request."""
     if not isinstance(spec, TaskSpec):
         raise TypeError(f"expected a TaskSpec, such as send_mail.spec(...), not {spec!r}")
-    fields = client._fields(spec)
-    if (size := len(encode(fields["payload"]))) > _PAYLOAD_BYTES:
-        message = f"/payload: expected at most {_PAYLOAD_BYTES} bytes of JSON, got {size}"
-        raise InvalidRequestError(message, "invalid")
+    fields = client._submit_fields(spec)
+    for name, data in ("payload", fields["payload"]), ("signal/data", fields.get("signal", {}).get("data")):
+        if (size := len(encode(data))) > _PAYLOAD_BYTES:
+            message = f"/{name}: expected at most {_PAYLOAD_BYTES} bytes of JSON, got {size}"
+            raise InvalidRequestError(message, "invalid")
+    check_signal(fields)
     fields.setdefault("id", client._io.submitter.new_id())
     for name in ("scheduled_at", "deadline"):
         is_relative = isinstance(when := fields.get(name), str) and when.startswith("+")

@@ -23,6 +23,15 @@ class _TaskError(TypedDict):
     message: str
 
 
+class Unsettled(TypedDict):
+    """Something that an ended task still owes. `count` is for signals, and `task` is the id of a child."""
+
+    kind: Literal["undo", "defer", "hook", "child", "signal"]
+    name: str
+    count: int
+    task: str | None
+
+
 class _TaskBody(TypedDict, total=False):
     payload: dict[str, Any]
     result: Any
@@ -36,6 +45,10 @@ class _TaskBody(TypedDict, total=False):
     on_exhausted: Literal["fail", "hold"]
     skipped_undos: list[str]
     unreached_steps: list[str]
+    unsettled: list[Unsettled]
+    settling: bool
+    successor: str | None
+    replaced_by: str | None
 
 
 class TaskInfo(_TaskBody):
@@ -84,13 +97,14 @@ class _StepDetails(TypedDict, total=False):
     message_id: str
     undo_skipped: bool
     unreached: bool
+    defer: bool
 
 
 class Step(_StepDetails):
     """A durable step, or a signal that the task has received. `number` counts from 1."""
 
     number: int
-    kind: Literal["run", "sleep", "wait", "child", "signal", "mark"]
+    kind: Literal["run", "sleep", "wait", "child", "signal", "mark", "value", "rollback"]
     name: str
     status: Literal["started", "waiting", "completed", "failed", "timed_out", "cancelled"]
     attempt: int

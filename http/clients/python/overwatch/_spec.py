@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import copy
 import enum
 import json
 import re
@@ -10,6 +11,7 @@ from collections.abc import Collection, Mapping, Sequence
 from datetime import datetime, timedelta, timezone
 from typing import TYPE_CHECKING, Any, Literal, TypedDict, cast
 
+from ._errors import InvalidRequestError
 from ._unset_nulls import Path, add_entry
 from ._values import plain_text, to_json
 
@@ -91,6 +93,7 @@ class TaskOptions(TypedDict, total=False):
     depends_on: Sequence[str]
     on_dependency_failure: Literal["fail", "cancel", "run"]
     resources: Mapping[str, Any]
+    keep_locks: bool
     cpu_requirement: float
     memory_requirement: int
     io_requirement: float
@@ -116,6 +119,7 @@ class TaskSpec:
         self.options: TaskOptions = options
         self._declares_type = False  # the type has a handler in this program, so it is not a typo
         self._result_type: Any = Any
+        self._signal: dict[str, Any] | None = None
         self._annotations: Mapping[str, Any] = {}  # of the arguments that the handler converts
         self._unset: Collection[Path] = ()  # the null members of the payload that are unset fields of a model
 
@@ -130,8 +134,31 @@ class TaskSpec:
     def payload(self, payload: dict[str, Any]) -> None:
         self._payload = payload
 
+    def with_signal(self, name: str, data: object = None, *, message_id: str | None = None) -> TaskSpec:
+        """Returns a copy whose submit also sends a signal, atomically. It needs the option `unique_key`.
+
+        If a task holds the key, that task gets the signal, and the handle refers to it. Signals that it ends without
+        taking start a successor. A repeat with the same `message_id` is ignored for 24 hours.
+        """
+        spec = copy.copy(self)
+        spec._signal = signal_field(name, data, message_id)
+        return spec
+
     def __repr__(self) -> str:
         return f"TaskSpec({self.task_type!r}, {self.payload!r}, **{self.options!r})"
+
+
+def signal_field(name: str, data: object, message_id: str | None) -> dict[str, Any]:
+    return {"name": name, "data": to_json(data, f"signal {name!r}"), **api_fields({"message_id": message_id})}
+
+
+def check_signal(fields: Mapping[str, Any]) -> None:
+    """Raises what a node would, for a submit that reaches none or reaches it only later."""
+    if "signal" in fields:
+        if not fields.get("unique_key"):
+            raise InvalidRequestError("/signal: needs a unique_key, which finds the task to signal", "invalid")
+        if fields.keys() & {"unique_for", "cache"} or fields.get("on_conflict", "keep") != "keep":
+            raise InvalidRequestError("/signal: not with unique_for, cache, or on_conflict other than keep", "invalid")
 
 
 def check_options(options: Mapping[str, object]) -> None:
@@ -149,6 +176,10 @@ def task_fields(spec: TaskSpec, parses_payload: bool = True) -> dict[str, Any]:
         fields["retry"] = {**fields.get("retry", {}), "max_attempts": fields.pop("max_attempts")}
     if fields.get("on_exhausted") == "fail":  # the default, which nodes before 0.4.0 would refuse
         del fields["on_exhausted"]
+    if fields.get("keep_locks") is False:  # likewise before 0.5.0
+        del fields["keep_locks"]
+    if spec._signal:
+        fields["signal"] = dict(spec._signal)
     if fields.pop("prefix_keys", True):
         if fields.get("unique_key"):
             fields["unique_key"] = f"{spec.task_type}:{fields['unique_key']}"

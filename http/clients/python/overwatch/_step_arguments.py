@@ -1,25 +1,31 @@
 """Gives a child the payload that an earlier attempt stored, where the same arguments can be encoded in several ways.
 
 A codec that encrypts never repeats its output. And versions differ in whether they encode a model's unset fields.
+A deploy may have added a field with a default.
 """
 
 from __future__ import annotations
 
 import copy
+import itertools
 import threading
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from typing import Any
 
+from ._added_fields import Field, default_members, likely_additions, without_members
 from ._errors import ConversionError
 from ._spec import TaskSpec
 from ._step_history import History, Record, note_of
 from ._step_names import child_fingerprint
-from ._text import digest
+from ._text import digest, encode
 from ._unset_nulls import without
 from ._values import from_json, has_custom_codecs, to_json
 
 _MARK = "arguments "
+_SEARCH_BYTES = 20_000_000  # of payloads to digest in one search for added fields
+_TRIES = (8, 1000)  # of a search, at least and at most
+_LONG_SEARCHES = 20  # that may find nothing; later ones have the fewest tries
 
 
 class Arguments:
@@ -30,6 +36,9 @@ class Arguments:
         self._stores = stores and history.has_journal
         self._lock = threading.Lock()
         self._fingerprints: set[str] = set()
+        self._unmatched: set[str] = set()  # those for which this run has had no call yet
+        self._additions: dict[str, Collection[Field]] = {}  # that were last found, by task type
+        self._failed_searches = 0
         self._unclaimed: defaultdict[str, dict[str, Record]] = defaultdict(dict)  # by the rest of the payload
         self.learn(list(history.records.values()))
 
@@ -37,11 +46,17 @@ class Arguments:
         for record in records:
             if record["kind"] == "child" and "args" in note_of(record):
                 self._fingerprints.add(note_of(record)["args"])
+                self._unmatched.add(note_of(record)["args"])
             elif record["kind"] == "mark" and record["name"].startswith(_MARK):
                 self._unclaimed[record["result"]["rest"]][record["name"]] = record["result"]["values"]
 
     def settle(self, name: str, spec: TaskSpec) -> tuple[TaskSpec, str]:
         """Returns the spec to submit, and its fingerprint."""
+        settled = self._settle(name, spec)
+        self._unmatched.discard(settled[1])
+        return settled
+
+    def _settle(self, name: str, spec: TaskSpec) -> tuple[TaskSpec, str]:
         fingerprint = child_fingerprint(name, spec)
         if not spec._annotations or fingerprint in self._fingerprints:
             return spec, fingerprint
@@ -62,10 +77,27 @@ class Arguments:
             for older in (_with_arguments(name, form, {}), _with_arguments(name, form, encoded)):
                 if older[1] in self._fingerprints:
                     return older
+        if self._unmatched and (earlier := self._before_added_fields(name, spec)):
+            return earlier
         if varying and self._stores:
             result = {"rest": _rest(spec, varying), "values": varying}
             self._history.defer({"kind": "mark", "name": _MARK + fingerprint, "result": result})
         return spec, fingerprint
+
+    def _before_added_fields(self, name: str, spec: TaskSpec) -> tuple[TaskSpec, str] | None:
+        """Returns the stored child whose payload lacks only fields that now have their default."""
+        values = _decode(spec, spec.payload)
+        members = [member for x in values for member in default_members(values[x], spec.payload[x], (x,))]
+        tries = _SEARCH_BYTES // len(encode(spec.payload)) if self._failed_searches < _LONG_SEARCHES else 0
+        selections = likely_additions(dict.fromkeys(x for x, _ in members), min(max(tries, _TRIES[0]), _TRIES[1]))
+        for added in itertools.chain([self._additions.get(spec.task_type, ())], selections):
+            if paths := [path for field, path in members if field in added]:
+                older = _with_arguments(name, spec, without_members(spec.payload, paths))
+                if older[1] in self._fingerprints:
+                    self._additions[spec.task_type] = added
+                    return older
+        self._failed_searches += bool(members)
+        return None
 
     def _claim(self, spec: TaskSpec, values: Record) -> Record | None:
         """Returns the stored encoding of these arguments, at most once."""

@@ -46,9 +46,9 @@ class Backoffs:
                 self._awaited.pop(key, None)
             return key not in self._shared
 
-    @staticmethod
-    def _write(backoff: Record, seconds: float) -> Record:
-        return {"kind": "sleep", "name": backoff["name"], "duration": seconds, "note": {"backoff": True}}
+    def _write(self, backoff: Record, seconds: float) -> Record:
+        write = {"kind": "sleep", "name": backoff["name"], "duration": seconds, "note": {"backoff": True}}
+        return {**write, "keep_locks": True} if self._history.can_settle else write
 
 
 def _seconds(time: str | None) -> float:

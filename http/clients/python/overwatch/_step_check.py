@@ -24,7 +24,7 @@ def check_replay(app: App, export: Mapping[str, Any]) -> list[str]:
     task = export["task"]
     if task["task_type"] not in app._types:
         return [f"the app has no task type {task['task_type']!r}"]
-    store = MemorySteps(task["id"], lambda _: None)
+    store = MemorySteps(task["id"], lambda *_: None)
     store.add_records(export["steps"])
     fields = {**task, "attempt": 1, "token": "0.0", "parents": [], "limit": 0, "resumed": True, "steps_protocol": 2}
     ctx = Context({"context": {}, "tags": [], **fields, "rollback_of": None}, lambda *_: None, store)

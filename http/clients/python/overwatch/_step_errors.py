@@ -57,13 +57,13 @@ def is_retryable(error: BaseException, retry_on: RetryOn | None) -> bool:
     return all(issubclass(x, wanted) and not issubclass(x, NonRetryableError) for x in classes)
 
 
-def causes(error: BaseException) -> set[int]:
-    """Returns the `id` of the error, of the members of its groups, and of what they were raised `from`."""
-    found: set[int] = set()
+def causes(error: BaseException) -> dict[int, BaseException]:
+    """Returns the error, the members of its groups, and what they were raised `from`, by their `id`."""
+    found: dict[int, BaseException] = {}
     pending = [error]
     while pending:
         if id(current := pending.pop()) not in found:
-            found.add(id(current))
+            found[id(current)] = current
             pending += [*leaves(current), *filter(None, [current.__cause__])]
     return found
 

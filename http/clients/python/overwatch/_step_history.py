@@ -84,10 +84,13 @@ class History:
         self.scope: str = attempt["id"]
         self.has_journal: bool = attempt.get("steps_protocol", 1) >= 2
         self.can_hold: bool = attempt.get("can_hold", False)  # also for reports of skipped and unreached steps
+        self.can_settle: bool = attempt.get("can_settle", False)  # the cluster has 0.5.0 on every node
         self.newest_time = ""  # at which a known record ended
         self.may_be_stale = False  # another attempt has run since the records were read
         self.records: dict[Key, Record] = {}
         self.signals: dict[tuple[str, int], Record] = {}  # by name and position
+        self.values: dict[str, Record] = {}  # as they were read or last deferred, by name
+        self.hook: Record | None = None  # the registration of the rollback hook
         self.entries: dict[str, Entry] = {}  # of earlier attempts, by the label of the call
         self.left_open: dict[str, int] = {}  # the `since` of calls that earlier attempts made and did not deliver
         self._attempt = attempt
@@ -125,9 +128,11 @@ class History:
         """
         is_next, scope, known = self.precedes(attempt), self.scope, len(self.records)
         self._attempt, self.can_hold = attempt, attempt.get("can_hold", False)
+        self.can_settle = attempt.get("can_settle", False)
         if is_next:
             return [], {}
         self.may_be_stale = True
+        self.values = {name: {"note": note_of(x)} for name, x in self.values.items()}  # they may have been replaced
         await self.read_on()
         added = list(itertools.islice(reversed(self.records.values()), len(self.records) - known))[::-1]
         entries = self._journal_in(added)
@@ -176,6 +181,7 @@ class History:
             page = await self._reply(self._send(b'"after":%d' % after))
             payload = page.get("payload") or payload
             self.scope, after = page["scope"], page["next"]
+            self.values |= {x["name"]: x for x in page["steps"] if x["kind"] == "value" and x["status"] == "completed"}
             self._read_up_to = max([self._read_up_to, *(step["number"] for step in page["steps"])])
         return payload
 
@@ -223,12 +229,12 @@ class History:
             self._unsent.append(encode(write))
             self._required_count = self._stored_count + len(self._unsent)
 
-    async def flush(self) -> None:
+    async def flush(self, name: str = "") -> None:
         """Returns when everything that must precede an effect is durable."""
         with self._lock:
             if not (self._required or self._new_finals or self._required_count > self._stored_count):
                 return
-        await self.write("", [])
+        await self.write(name, [])
 
     def _seal(self) -> None:
         required = bool(self._required or self._new_finals)
@@ -336,6 +342,9 @@ class History:
     def _remember(self, records: Iterable[Record]) -> None:
         for record in records:
             self.newest_time = max(self.newest_time, record.get("finished_at") or "")
+            if record["kind"] in ("value", "rollback"):  # they are no steps
+                self.hook = record if record["kind"] == "rollback" else self.hook
+                continue
             if record["kind"] == "signal":
                 is_news = (place := (record["name"], record.get("position", 1))) not in self.signals
                 self.signals[place] = record
@@ -378,6 +387,11 @@ class History:
             idle: Future[None] = new_future()
             self._idle_waiters.append(idle)
         await wait_for(idle)
+
+
+def is_refusal(error: BaseException) -> bool:
+    """Whether it is the error for a write that the node has refused."""
+    return type(error) is NonRetryableError and isinstance(error.__cause__, InvalidRequestError)
 
 
 def _is_older(record: Record, known: Record | None) -> bool:

@@ -8,12 +8,13 @@ from __future__ import annotations
 
 import asyncio
 import bisect
+import contextlib
 import heapq
 import itertools
 import math
 import threading
 import time
-from collections.abc import Awaitable, Callable, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
 from typing import Any
 
 from ._bridge import Signal, let_others_run, new_signal, on_event_loop
@@ -82,6 +83,7 @@ class Order:
         self._expect_cancel: set[Call] = set()
         self._waiting: dict[Call, None] = {}
         self._leader: Call | None = None
+        self._interludes = 0
         self._sequence = itertools.count()
         # Not yet delivered in this attempt. A cancellation is owed only once its call is made: the loser of a race is
         # recorded after the handler's next call, which a reordered loop makes before the race.
@@ -100,6 +102,12 @@ class Order:
     def open_calls(self) -> list[Call]:
         with self._lock:
             return list(self._open)
+
+    @property
+    def owes_deliveries(self) -> bool:
+        """Whether an earlier attempt got further than the newest delivery."""
+        with self._lock:
+            return self._owes(self._delivered, math.inf)
 
     def is_open(self, call: Call) -> bool:
         return call in self._open
@@ -131,15 +139,36 @@ class Order:
             for call in self._waiting:
                 self._wake(call)
 
+    def _admit(self) -> None:
+        if self.stay:  # a branch has come back from something other than a step
+            self.halt()
+        if self.suspicion:
+            self.diverge(self.suspicion)
+        self.raise_if_ended()
+
+    @contextlib.contextmanager
+    def interlude(self) -> Iterator[None]:
+        """For a write that has no place in the journal. Meanwhile nothing is delivered, and the task does not suspend.
+
+        So the other branches see the same as in a replay, in which the write takes no time.
+        """
+        with self._lock:
+            self._admit()
+            self._interludes += 1
+        try:
+            yield
+        finally:
+            with self._lock:
+                self._interludes -= 1
+                self._reacting, self._reacting_since = current_branch(), time.monotonic()
+                self._note_change()
+                self._wake(self._leader)
+
     # The life of a call: `open`, then `wait_for_turn`, then `deliver`, `abandon` or `resume`, and always `close`.
 
     def open(self, call: Call) -> None:
         with self._lock:
-            if self.stay:  # a branch has come back from something other than a step
-                self.halt()
-            if self.suspicion:
-                self.diverge(self.suspicion)
-            self.raise_if_ended()
+            self._admit()
             call.entry = self._history.entries.get(call.label)
             if call.entry and (early := self._skipped.get(call.entry.order)) and early.branch != call.branch:
                 raise self.diverge(
@@ -184,7 +213,7 @@ class Order:
             elif not self._has_outcome(call):
                 self._blocked.add(call)
                 self._poll_at = self._poll_at or time.monotonic() + self._poll_seconds
-            elif at_once and len(self._open) == 1 and not call.comes_last and not self._is_held(call):
+            elif at_once and len(self._open) == 1 and not (call.comes_last or self._interludes or self._is_held(call)):
                 return
             else:
                 self._make_ready(call)
@@ -254,7 +283,7 @@ class Order:
         """Calls `keep` if every call is still blocked, and halts the handler if it is not kept."""
         with self._lock:
             self.raise_if_ended()
-            if self._busy or self._ready or self._expect_cancel:
+            if self._busy or self._ready or self._expect_cancel or self._interludes:
                 return None
             if not (stay := keep()):
                 raise self.halt()
@@ -295,7 +324,9 @@ class Order:
                 return
             now, is_stuck = time.monotonic(), False
             deadline, chosen = self._reacting_since + self._thread_seconds(_SETTLE_SECONDS), None
-            if now >= deadline and not (chosen := self._choose()):
+            if self._interludes:
+                deadline = math.inf
+            elif now >= deadline and not (chosen := self._choose()):
                 deadline = math.inf if self._busy else self._changed_at + self._patience()
                 is_stuck = now >= deadline and not (self._ready or self._expect_cancel)
                 chosen = self._give_up_waiting() if now >= deadline and not (is_stuck and keep) else None

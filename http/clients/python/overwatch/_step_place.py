@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import contextlib
+import hashlib
+import threading
 import uuid
 from collections import Counter
 from collections.abc import Iterator
 from contextvars import ContextVar
 from typing import NamedTuple
 
+from ._submitter import task_id as format_task_id
 from ._text import digest
 
 
@@ -16,10 +19,11 @@ class Place(NamedTuple):
     owner: object  # the history of the attempt
     description: str
     key: str | None
-    signals: Counter[str]  # that it has sent, by digest
+    sends: Counter[str]  # of signals and tasks, by digest
 
 
 _place: ContextVar[Place | None] = ContextVar("overwatch_place", default=None)
+_counting = threading.Lock()
 
 
 @contextlib.contextmanager
@@ -53,6 +57,18 @@ def new_message_id(task_id: str, signal: str, data: object) -> str:
     place = _place.get()
     if place is None or place.key is None:
         return uuid.uuid4().hex
-    send = digest([place.key, place.description, task_id, signal, data])
-    place.signals[send] += 1
-    return f"{send}-{place.signals[send]}"
+    return _next_send(place, task_id, signal, data)
+
+
+def new_task_id(place: Place, content: object) -> str:
+    """Likewise for the tasks that it submits. Their ids have the time of the step's scope."""
+    scope = uuid.UUID(str(place.key).partition(":")[0])
+    noise = hashlib.sha256(_next_send(place, content).encode()).digest()
+    return format_task_id(scope.int >> 80 << 12 | int.from_bytes(noise[-2:], "big") >> 4, 0, noise)
+
+
+def _next_send(place: Place, *content: object) -> str:
+    send = digest([place.key, place.description, *content])
+    with _counting:
+        place.sends[send] += 1
+        return f"{send}-{place.sends[send]}"

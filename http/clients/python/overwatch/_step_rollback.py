@@ -7,6 +7,7 @@ from collections.abc import Callable
 from typing import Any
 
 from ._errors import NonRetryableError, OverwatchError, describe
+from ._step_defers import undo_place
 from ._step_errors import ReplayError
 from ._step_place import inside
 from ._step_undos import DryRun, is_undo_owed
@@ -39,7 +40,7 @@ async def roll_back(steps: Steps, handler: Callable[[], object]) -> dict[str, An
         else:
             write = {"kind": "undo", "name": name}
             try:
-                with inside(history, f"the undo of step {name!r}", f"{history.scope}:{name}"):
+                with inside(history, undo_place(step), f"{history.scope}:{name}"):
                     await steps.execution().run(undo)
             except Exception as error:
                 has_result = step["status"] == "completed"
@@ -77,6 +78,7 @@ async def _find_undos(
                 how = await steps.replay(handler, run := DryRun(missing, truth, skips_unfinished=skips_unfinished))
                 ending = ending if skips_unfinished else how
                 undos |= {name: found.bind() if found else None for name, found in run.undos.items()}
+                undos |= {name: steps.defers.bind(name) for name in run.defers}
                 if not run.guessed:
                     break
     return undos, ending

@@ -43,6 +43,8 @@ class Rules(ABC):
     lends_event_loop = False  # to the thread of a `def` step
     converts_strictly = True  # see `in_mode`
     is_replayed_in_tests = True
+    allows_strict_calls = True  # such as `defer` and `publish`
+    derives_task_ids = True  # for the submits inside a step, from its idempotency key
 
     names: Names
 

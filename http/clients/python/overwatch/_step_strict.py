@@ -40,7 +40,7 @@ class StrictRules(Rules):
         name = given if item is None else _with_item(given, item)
         with self._lock:
             self.check_items(kind, given, item is not None)
-            if item is None and kind in ("sleep", "wait"):
+            if item is None and kind in ("sleep", "wait", "now"):
                 return self.names.take(kind, given), {}
             if (kind, name) in self._taken:
                 raise ReplayError(

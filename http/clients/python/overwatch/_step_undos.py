@@ -56,6 +56,7 @@ class DryRun:
         self.ends_early = ends_early  # the code after the last stored step does not run
         self.skips_unfinished = skips_unfinished  # a call without a result or a final error also gets a placeholder
         self.undos: dict[str, FoundUndo | None] = {}  # None: the step is in doubt and lacks `undo_by_key`
+        self.defers: list[str] = []  # of the wanted ones; they see the variables at the end of the replay
         self.guessed: list[str] = []  # the calls that got a placeholder
         self.added: list[str] = []  # those of them that came before a call with a record
         self.error: BaseException | None = None  # that ended the handler
@@ -158,6 +159,11 @@ def takes_result(name: str, undo: Callable[..., object]) -> bool:
 def check_undo_by_key(name: str, undo: Callable[..., object]) -> None:
     if not _accepts(undo):
         raise TypeError(f"undo_by_key of step {name!r} must be a function without arguments, not {undo!r}")
+
+
+def check_deferred(name: str, function: Callable[..., object]) -> None:
+    if not _accepts(function):
+        raise TypeError(f"defer {name!r} needs a function without arguments, such as a lambda, not {function!r}")
 
 
 def _accepts(function: Callable[..., object], *arguments: object) -> bool:

@@ -12,14 +12,17 @@ import copy
 import functools
 import inspect
 import itertools
+import json
 import logging
+import math
+import sys
 import threading
 import time
 import weakref
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import Future
 from dataclasses import dataclass, field
-from datetime import timedelta
+from datetime import datetime, timedelta, timezone
 from typing import Any, Literal, NamedTuple
 
 from ._bridge import call_any, on_event_loop, pause, run_inline
@@ -32,15 +35,17 @@ from ._errors import (
     Suspended,
     describe,
     encode_result,
+    traceback_of,
 )
 from ._kept_handlers import FEWEST_RECORDS, Keeper
 from ._spec import Duration, TaskSpec
 from ._step_arguments import Arguments
 from ._step_backoffs import Backoffs
 from ._step_defaults import Defaults
+from ._step_defers import Defers
 from ._step_errors import ReplayError, causes, leaves
 from ._step_function import Execution, Policy
-from ._step_history import ABANDONED, History, Key, Record, StepStore, key_of, note_of
+from ._step_history import ABANDONED, History, Key, Record, StepStore, is_refusal, key_of, note_of
 from ._step_mode import choose_rules
 from ._step_names import Item, check_name, derived_name
 from ._step_order import Call, Order, current_branch
@@ -48,12 +53,24 @@ from ._step_place import inside, place_in
 from ._step_rules import Branch, Rules, warn_once
 from ._step_run import StepRun
 from ._step_signals import Signals
-from ._step_undos import DryRun, FoundUndo, check_undo_by_key, is_undo_owed, takes_result, unset_variable
+from ._step_undos import (
+    DryRun,
+    FoundUndo,
+    Unknown,
+    check_deferred,
+    check_undo_by_key,
+    is_undo_owed,
+    takes_result,
+    unset_variable,
+)
+from ._step_values import Publications
 from ._text import digest
-from ._values import Reading, in_mode
+from ._values import Reading, in_mode, to_result
 
 _DRY_RUN_GRACE_SECONDS = 1.0  # for branches that await something other than a step before they reach their undo
 _LISTED_NAMES = 10
+_EFFECTS = ("run", "submit", "child", "map")  # the kinds of calls that start something
+_HOOK_REGISTRATION = {"kind": "rollback", "name": "rollback", "op": "begin"}
 
 _logger = logging.getLogger("overwatch.worker")
 
@@ -97,7 +114,7 @@ class _Failure:
 
 
 class Steps:
-    """Thread-safe. `stop` is called when the node reports that the attempt has ended."""
+    """Thread-safe. `stop` is called when the node reports that the attempt has ended, and `warn` with a topic."""
 
     def __init__(
         self,
@@ -105,17 +122,21 @@ class Steps:
         store: StepStore,
         stopping: threading.Event,
         stop: weakref.WeakMethod[Callable[[str], None]],
+        warn: weakref.WeakMethod[Callable[[str, str], None]],
     ) -> None:
         self.history = History(attempt, store, stopping, stop)
         self.threads: set[int] = set()  # that run the function of a step
         self.undoable_runs: dict[str, Future[None]] = {}  # by step; each ends with the current try
         self.keeper: Keeper | None = None
         self.in_transaction: Callable[[], bool] = bool  # middleware may set it
+        self.has_hook = False  # the handler has a rollback hook
+        self.clock: Callable[[], float] = time.time
         self.rules: Rules  # `choose_rules` sets it
         self.unreached: list[Key] = []  # the stored steps that the handler has ended without
         self._owed_marks: list[Record] = []  # they are stored only if the handler makes a call
         self._defaults = Defaults(self.history, self._owed_marks)
         self._attempt = attempt
+        self._warn_method = warn
         self._lock = threading.Lock()
         self._start(None)
 
@@ -125,6 +146,11 @@ class Steps:
         self.order = Order(self.history, _DRY_RUN_GRACE_SECONDS if dry_run else 0, is_dry=bool(dry_run))
         self.uncalled = {key: x["number"] for key, x in records.items() if _is_of_a_call(x)}  # in ascending order
         self._backoffs = Backoffs(self.history)
+        self.defers = Defers()
+        self._publications = Publications(self.history)
+        self._reached = 0  # the highest number of a stored record whose call was made
+        self._loose_submit = ""  # the type of a task that the handler has submitted before its first call
+        self._has_abandoned = False
         self._arguments: Arguments | None = None
         self._dry_run = dry_run
         self._main_branch: object = None
@@ -153,6 +179,13 @@ class Steps:
         if place_in(self.history):
             return False
         return bool(self._dry_run or self._repeats) and self._main_branch is not None and not self.order.closed
+
+    @property
+    def _is_behind(self) -> bool:
+        """Whether an earlier attempt has got further. Unlike `replaying`, it errs towards true."""
+        with self._lock:
+            newest = next(reversed(self.uncalled.values()), 0)
+        return newest > (self._reached if self.order.is_sequential else 0) or self.order.owes_deliveries
 
     # For the executor
 
@@ -200,14 +233,29 @@ class Steps:
         return Execution(self.history.stopping, self.threads, self.rules)
 
     async def hold_after(self, error: BaseException) -> bool:
-        """Asks the node to hold the task if the error is a mistake in strict code, which must not start the undos."""
+        """Asks the node to hold the task if the error is a mistake in the code, which must not start the undos."""
         history = self.history
-        if not (self.rules.holds_on_refusal and history.can_hold) or self.suspended or history.stopping.is_set():
+        if not history.can_hold or self.suspended or history.stopping.is_set():
             return False
-        if not any(isinstance(x, ReplayError) for x in leaves(error)) or all(x == "mark" for x, _ in history.records):
+        is_mistake = self.rules.holds_on_refusal and any(isinstance(x, ReplayError) for x in leaves(error))
+        is_covered = self._attempt.get("on_exhausted") == "hold" and any(map(is_refusal, causes(error).values()))
+        if not (is_covered or (is_mistake and self._has_steps())):
             return False
-        await history.write_alone("hold", [{"kind": "hold", "name": "hold"}])
+        await history.write_alone("hold", [*self._hook_writes(), {"kind": "hold", "name": "hold"}])
         return True
+
+    def _has_steps(self) -> bool:
+        return any(kind != "mark" for kind, _ in list(self.history.records))
+
+    def _hook_writes(self) -> list[Record]:
+        """A task that ends while it waits or is held has no attempt that could call the hook."""
+        return [_HOOK_REGISTRATION] if self.has_hook and self.history.can_settle and not self.history.hook else []
+
+    async def run_defers(self) -> None:
+        """For a handler that has returned. The cluster gives what is left after an error to a rollback task."""
+        if failure := await self.defers.run(self.history, self.execution):
+            name, error = failure
+            _logger.error("the deferred function %r failed; a rollback task repeats it\n%s", name, traceback_of(error))
 
     def on_stop(self) -> None:
         for name, ended in list(self.undoable_runs.items()):
@@ -260,6 +308,7 @@ class Steps:
 
     async def _end(self, error: BaseException | None) -> None:
         order, history = self.order, self.history
+        undelivered = [key for call in order.open_calls if not call.entry for key in call.keys if key[0] == "wait"]
         order.closed = True
         order.wake_all()
         await history.until_idle()
@@ -270,26 +319,43 @@ class Steps:
             raise order.divergence
         if order.halted:  # whatever the handler has made of it
             try:
-                if self._continuation:
-                    await self._report_unreached()
-                await (history.write("continue", [self._continuation]) if self._continuation else history.flush())
+                await self._prepare_suspension()
             except Exception as refusal:
-                raise order.diverge(refusal) from None
+                raise order.diverge(refusal) from refusal.__cause__
             raise Suspended from None
-        if error and not history.stopping.is_set():
+        if history.stopping.is_set():
+            return
+        if error:
             self._reopen(failures, error)
+            if not self._is_behind:
+                self._publications.release()
             await history.flush()
+        elif history.can_settle:
+            self._abandon_waits(undelivered)  # so that the node lists their signals
+            if self._publications.release() or self._has_abandoned:
+                await history.flush()
+
+    async def _prepare_suspension(self) -> None:
+        history = self.history
+        self._publications.release()
+        if self._continuation:
+            await self._report_unreached()
+            if failure := await self.defers.run(history, self.execution):
+                raise failure[1]
+            await history.write("continue", [self._continuation])
+        else:
+            await (history.write("", writes) if (writes := self._hook_writes()) else history.flush())
 
     def _reopen(self, failures: Iterable[_Failure], error: BaseException) -> None:
         """A failure is final only if the handler went on from it, and it is not what has ended the attempt.
 
         In a strict task, going on is enough.
         """
-        culprits = causes(error) if self.rules.repeats_rethrown else set()
+        culprits = causes(error) if self.rules.repeats_rethrown else {}
         for failure in failures:
             call, outcome = failure.call, failure.outcome
             went_on = failure.calls_before < self._calls or failure.was_final
-            is_culprit = not culprits.isdisjoint(map(id, [outcome.error, *outcome.listed]))
+            is_culprit = any(id(x) in culprits for x in (outcome.error, *outcome.listed))
             if went_on and is_culprit and call.kind == "run" and outcome.failed:
                 self.rules.tolerate(f"step {call.name!r} runs again, although the handler went on from its error")
             if not went_on or is_culprit:
@@ -337,8 +403,7 @@ class Steps:
         if self.rules.pins_variables and (variable := unset_variable(undo) or unset_variable(undo_by_key)):
             fix = "assign it before the step, or let `undo` take the step's result as its argument"
             raise self._refuse(f"the undo of step {name!r} reads {variable!r}, which has no value yet; {fix}")
-        with self._checked():
-            name, note = self.rules.name_step(name, item, function, self._branch())
+        name, note = self._name_step(name, item, function, is_defer=False)
         call, records, key = self._new_call("run", name, [("run", name)]), self.history.records, ("run", name)
         error: Exception | None = None
 
@@ -355,6 +420,7 @@ class Steps:
                 call.is_stuck = bool(step and (step["status"] == "started" or note_of(step).get("tries")))
             elif not step or not (step["status"] == "completed" or step.get("final")):
                 self.order.forget_entry(call)
+                self._before_effect()
                 shared = self.history, self.order, self.rules, self._backoffs, self.threads, self.undoable_runs
                 error = await StepRun(*shared, call, function, undo or undo_by_key, policy, annotation, note).run()
 
@@ -376,9 +442,84 @@ class Steps:
         if (undo or undo_by_key) and self._dry_run and self._dry_run.wanted and name in self._dry_run.wanted:
             self._dry_run.undos[name] = found_undo()
             self._dry_run.wanted.remove(name)
-            if not self._dry_run.wanted:
+            if not (self._dry_run.wanted or self._dry_run.defers):
                 self.order.halt()  # the code after the last undo does not run
         return self._perform(call, prepare, outcome)
+
+    def defer(self, name: str, function: Callable[[], object], item: Item) -> Any:
+        self._check_strict(name, "ctx.defer")
+        check_deferred(name, function)
+        if variable := unset_variable(function):
+            fix = "assign it first, or call `defer` after the step that returns it"
+            raise self._refuse(f"the deferred function {name!r} reads {variable!r}, which has no value yet; {fix}")
+        name, note = self._name_step(name, item, function, is_defer=True)
+        call, dry_run = self._new_call("run", name, [("run", name)]), self._dry_run
+        self.defers.add(name, function, item is not None)
+        if dry_run and dry_run.wanted and name in dry_run.wanted:
+            dry_run.wanted.remove(name)
+            dry_run.defers.append(name)
+
+        async def prepare() -> None:
+            if ("run", name) not in self.history.records:
+                self.order.forget_entry(call)
+                write = {"kind": "run", "name": name, "undo": "defer", "defer": True}
+                await self.history.write(name, [{**write, **({"note": note} if note else {})}])
+
+        return self._perform(call, prepare, _Outcome)
+
+    def publish(self, name: str, value: object) -> Any:
+        self._check_strict(name, "ctx.publish")
+        try:
+            check_name(name)
+            data = None if self._dry_run else json.loads(to_result(value, Any, f"the published value {name!r}"))
+        except (ConversionError, NonRetryableError) as error:
+            raise self._refuse(str(error)) from None
+
+        async def store() -> None:
+            if not self._dry_run:
+                self._publications.add(name, data, self._is_behind)
+                await self.history.flush(name)
+
+        return self._aside(name, store, is_a_call=False)
+
+    def now(self, given: str, item: Item) -> Any:
+        self._check_strict(given, "ctx.now", needs_0_5=False)
+        key = "mark", derived_name("now:", self._name("now", given, item)[0])
+
+        async def read() -> datetime:
+            if key not in self.history.records:
+                if self._dry_run:
+                    return datetime.fromtimestamp(self.clock(), timezone.utc)
+                await self.history.write(given, [{"kind": "mark", "name": key[1]}])
+            return datetime.fromisoformat(self.history.records[key]["started_at"].replace("Z", "+00:00"))
+
+        return self._aside(given, read, is_a_call=True)
+
+    def cancel_child(self, child: Child) -> Any:
+        if not (self._dry_run or isinstance(child, Child)):
+            raise TypeError(f"cancel_child needs what `ctx.submit` has returned, not {child!r}")
+        self._check_strict("cancel_child", "ctx.cancel_child")
+
+        async def cancel() -> None:
+            if not (self._dry_run or self.history.has_ended(("child", child.name))):
+                write = {"kind": "child", "name": child.name, "op": "cancel", "final": True}
+                await self.history.write(child.name, [write])
+
+        return self._aside("cancel_child", cancel, is_a_call=True)
+
+    def sleep_until(self, name: str, when: datetime, item: Item) -> Any:
+        self._check_strict(name, "ctx.sleep_until", needs_0_5=False)
+        if isinstance(when, datetime) and when.utcoffset() is not None:
+            return self.sleep(name, math.ceil((when.timestamp() - self.clock()) * 1000) / 1000, item)
+        if isinstance(when, Unknown):
+            return self.sleep(name, 0, item)
+        raise self._refuse(f"sleep_until {name!r} has the time {when!r}; give a datetime with a time zone")
+
+    def note_submit(self, task_type: str) -> None:
+        """The handler submits a task through a client, outside its steps."""
+        self._loose_submit = task_type
+        if self._calls or self._has_steps():
+            self._warn_of_submit()
 
     def sleep(self, name: str, duration: Duration, item: Item) -> Any:
         name, note = self._name("sleep", name, item)
@@ -429,14 +570,15 @@ class Steps:
 
         return self._wait(call, writes, outcome)
 
-    def submit(self, name: str, spec: TaskSpec, item: Item) -> Any:
-        write, spec = self._new_child(name, spec, item)
+    def submit(self, name: str, spec: TaskSpec, item: Item, undo_with_parent: bool) -> Any:
+        write, spec = self._new_child(name, spec, item, undo_with_parent)
         call = self._new_call("submit", write["name"], [key := ("child", write["name"])])
 
         async def prepare() -> None:
             call.keys = []  # it does not wait for the child
             if key not in self.history.records:
                 self.order.forget_entry(call)
+                self._before_effect()
                 await self.history.write(call.name, [self._with_task(write, spec)], {0: spec})
 
         def outcome() -> _Outcome:
@@ -444,13 +586,16 @@ class Steps:
 
         return self._perform(call, prepare, outcome)
 
-    def call(self, name: str, spec: TaskSpec, item: Item) -> Any:
-        write, spec = self._new_child(name, spec, item)
+    def call(self, name: str, spec: TaskSpec, item: Item, undo_with_parent: bool) -> Any:
+        write, spec = self._new_child(name, spec, item, undo_with_parent)
         child = Child("", write["name"], spec._result_type)
         write |= self._child_wait(child.name, next(self._groups))
         return self._wait(self._new_call("child", child.name, []), [write], lambda: self._result(child), specs=[spec])
 
-    def map(self, name: str, given: Iterable[TaskSpec], return_exceptions: bool, item: Item) -> Any:
+    def map(
+        self, name: str, given: Iterable[TaskSpec], return_exceptions: bool, item: Item, undo_with_parent: bool
+    ) -> Any:
+        undo = self._child_undo(name, undo_with_parent)
         (name, note), group = self._name("child", name, item), next(self._groups)
         settled = [self._settle(f"{name}[{i}]", spec) for i, spec in enumerate(given)]
         specs, fingerprints = [spec for spec, _ in settled], [fingerprint for _, fingerprint in settled]
@@ -458,7 +603,7 @@ class Steps:
         with self._checked():
             names = self.rules.name_children(name, fingerprints, bool(entry and entry.detail != ABANDONED))
         notes = ({**note, "args": fingerprint} for fingerprint in fingerprints)
-        writes = [{**self._child_wait(x, group), "note": y} for x, y in zip(names, notes, strict=True)]
+        writes = [{**self._child_wait(x, group), **undo, "note": y} for x, y in zip(names, notes, strict=True)]
         children = [Child("", x, spec._result_type) for x, spec in zip(names, specs, strict=True)]
         call = self._new_call("map", name, [])
         return self._wait(call, writes, lambda: self._results(children, return_exceptions), specs=specs)
@@ -500,7 +645,8 @@ class Steps:
 
         def outcome() -> _Outcome:
             self._abandon_waits(key for other in self.order.open_calls for key in other.keys)
-            if any(map(is_undo_owed, list(self.history.records.values()))) and not self._dry_run:
+            records = list(self.history.records.values())
+            if any(is_undo_owed(x) and not x.get("defer") for x in records) and not self._dry_run:
                 problem = "`continue_as_new` drops the undos of earlier steps; pass on what a later undo has to revert"
                 warn_once(self.rules.task_type, "dropped undos", problem)
             self._continuation = b'{"kind":"continue","name":"continue","result":%s}' % encoded
@@ -531,6 +677,28 @@ class Steps:
             while self._owed_marks:
                 self.history.defer(self._owed_marks.pop(0))
 
+    def _check_strict(self, name: str, feature: str, needs_0_5: bool = True) -> None:
+        if not self.rules.allows_strict_calls:
+            raise self._refuse(f"{feature} needs strict mode; set `strict=True` on the task or app")
+        self._check_place(name)
+        if needs_0_5 and not (self.history.can_settle or self._dry_run):
+            raise self._refuse(f"{feature} needs Overwatch 0.5.0 on all nodes; upgrade the cluster")
+
+    def _warn(self, topic: str, message: str) -> None:
+        if warn := self._warn_method():
+            warn(topic, message)
+
+    def _warn_of_submit(self) -> None:
+        self._warn(
+            "submit",
+            f"the handler submits a task of the type {self._loose_submit!r} outside a step, so every replay submits "
+            "it again; use `ctx.submit(name, task.spec(...))`, or submit it inside a step",
+        )
+
+    def _before_effect(self) -> None:
+        if not self._is_behind:
+            self._publications.release()
+
     def _refuse(self, message: str) -> Exception:
         error = self.rules.refusal(message)
         return self.order.diverge(error) if self.rules.holds_on_refusal else error
@@ -556,7 +724,22 @@ class Steps:
         with self._checked():
             return self.rules.name(kind, given, item)
 
+    def _name_step(self, given: str, item: Item, function: Callable[[], object], is_defer: bool) -> tuple[str, Record]:
+        with self._checked():
+            name, note = self.rules.name_step(given, item, function, self._branch())
+            if (step := self.history.records.get(("run", name))) and bool(step.get("defer")) != is_defer:
+                raise ReplayError(f"{name!r} is stored as a {'step' if is_defer else 'defer'}; use another name")
+        return name, note
+
     def _new_call(self, kind: str, name: str, keys: list[Key]) -> Call:
+        if self._loose_submit:
+            self._warn_of_submit()
+        if self.order.halted and kind in _EFFECTS and not self._dry_run and _is_unwinding():
+            self._warn(
+                "finally",
+                f"step {name!r} is in a `finally` or `except` block that a suspension has cut off, so it does not run "
+                "if the task is cancelled or misses its deadline while it waits; use `ctx.defer` in strict mode",
+            )
         call = Call(kind, name)
         self._claim(call, keys)
         self._calls += 1
@@ -568,6 +751,7 @@ class Steps:
         call.keys = keys
         with self._lock:
             call.number = max((self.uncalled.pop(key, 0) for key in keys), default=0)
+            self._reached = max(self._reached, call.number)
         if self._dry_run and call.number:
             self._dry_run.added += self._dry_run.guessed[len(self._dry_run.added) :]
             is_last = self.order.is_sequential and call.number > next(reversed(self.uncalled.values()), 0)
@@ -577,6 +761,26 @@ class Steps:
     def _perform(self, call: Call, prepare: Callable[[], Awaitable[None]], outcome: Callable[[], _Outcome]) -> Any:
         coroutine = self._complete(call, prepare, outcome)
         return coroutine if on_event_loop() else run_inline(coroutine)
+
+    def _aside(self, name: str, action: Callable[[], Awaitable[Any]], is_a_call: bool) -> Any:
+        """Performs what is not delivered in order. With `is_a_call`, it makes the errors before it final."""
+        call = Call("aside", name)
+        self._unawaited[call] = None
+        if is_a_call:
+            self._calls, self._last_failure = self._calls + 1, None
+
+        async def perform() -> Any:
+            del self._unawaited[call]
+            self.order.is_sequential = self.order.is_sequential and self._branch() == "main"
+            with self.order.interlude():
+                if on_event_loop():
+                    await asyncio.sleep(0)  # other branches start now, whether or not it has to write
+                try:
+                    return await action()
+                except NonRetryableError as error:  # the node has refused the write
+                    raise self._refuse(str(error)) from error.__cause__
+
+        return perform() if on_event_loop() else run_inline(perform())
 
     async def _complete(
         self, call: Call, prepare: Callable[[], Awaitable[None]], read_outcome: Callable[[], _Outcome]
@@ -626,7 +830,8 @@ class Steps:
         history, order, keeper = self.history, self.order, self.keeper
         if not (keeper and history.has_journal) or self.in_transaction():
             raise order.halt()
-        await history.write("", [])
+        self._publications.release()
+        await history.write("", self._hook_writes())
         await history.until_idle()
         if not (stay := order.suspend(functools.partial(keeper.keep, len(history.records), history.size()))):
             return
@@ -707,6 +912,8 @@ class Steps:
         call.awaited = {key: write for key, write in writes.items() if not history.has_ended(key)}
         new = {key: spec for key, spec in zip(writes, specs, strict=False) if key not in history.records}
         items = [self._with_task(write, new[key]) if key in new else write for key, write in call.awaited.items()]
+        if specs and new:
+            self._before_effect()
         if items:
             await history.write(call.name, items, {i: new[key] for i, key in enumerate(call.awaited) if key in new})
 
@@ -725,6 +932,7 @@ class Steps:
             if key[0] in ("sleep", "wait") and key in self.history.records and not self._is_abandoned(key):
                 if self._backoffs.release(key):
                     self.history.defer({"kind": key[0], "name": key[1], "op": "abandon"})
+                    self._has_abandoned |= key[0] == "wait"
 
     @staticmethod
     def _timer(kind: str, name: str, duration: Duration | None, note: Record) -> Record:
@@ -757,11 +965,20 @@ class Steps:
             return _Outcome(None, error)  # the handler may catch it and wait for the next signal
 
     def _settle(self, name: str, spec: TaskSpec) -> tuple[TaskSpec, str]:
+        if isinstance(spec, TaskSpec) and spec._signal:
+            raise self._refuse(f"child {name!r} has `with_signal`, which a child cannot have; submit it inside a step")
         with self._lock:
             self._arguments = self._arguments or Arguments(self.history, stores=not self._dry_run)
         return self._arguments.settle(name, spec)
 
-    def _new_child(self, given: str, spec: TaskSpec, item: Item) -> tuple[Record, TaskSpec]:
+    def _child_undo(self, name: str, undo_with_parent: bool) -> Record:
+        if not undo_with_parent:
+            return {}
+        self._check_strict(name, "undo_with_parent")
+        return {"undo": "child"}
+
+    def _new_child(self, given: str, spec: TaskSpec, item: Item, undo_with_parent: bool) -> tuple[Record, TaskSpec]:
+        undo = self._child_undo(given, undo_with_parent)
         self._check_place(given)
         spec, fingerprint = self._settle(given, spec)
         with self._checked():
@@ -774,7 +991,7 @@ class Steps:
                     "compute values that change, such as times and random ids, in a step"
                 )
             )
-        return {"kind": "child", "name": name, "wait": False, "note": {**note, "args": fingerprint}}, spec
+        return {"kind": "child", "name": name, "wait": False, **undo, "note": {**note, "args": fingerprint}}, spec
 
     def _with_task(self, write: Record, spec: TaskSpec) -> Record:
         return {**write, "task": {"subsystem": self._attempt["subsystem"], **self.history.store.task_fields(spec)}}
@@ -809,6 +1026,12 @@ class Steps:
             results.append(errors[key])
         listed = list(errors.values())
         return _Outcome(results, listed[0] if listed and not return_exceptions else None, list(errors), listed)
+
+
+def _is_unwinding() -> bool:
+    """Whether the caller handles `Suspended`, or the cancellation of a branch that it has caused."""
+    error = sys.exc_info()[1]
+    return error is not None and any(isinstance(x, Suspended | asyncio.CancelledError) for x in leaves(error))
 
 
 def _is_of_a_call(record: Record) -> bool:

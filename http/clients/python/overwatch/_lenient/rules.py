@@ -34,9 +34,10 @@ class LenientRules(Rules):
     repeats_rethrown = True
     lends_event_loop = True
     is_replayed_in_tests = False
+    derives_task_ids = False
 
     def __init__(self, history: History, task_type: str, owed_marks: list[Record], wants_strict: bool) -> None:
-        self.reports_unreached = self.converts_strictly = self._ignores_items = wants_strict
+        self.reports_unreached = self.converts_strictly = self.allows_strict_calls = self._ignores_items = wants_strict
         self._lock = threading.Lock()
         self._values = ValueStyle(history, owed_marks)
         super().__init__(history, task_type)
