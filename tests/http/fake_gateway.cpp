@@ -213,6 +213,7 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
   return system.spawn(
     [](pointer self, std::shared_ptr<fake_node> node) -> fake_gateway_actor::behavior_type {
       self->state.node = std::move(node);
+      // Keep the order of the interface: CAF's check recurses once for each place that a handler is too early.
       return {
         [self](submit_request& x) { return submit(self, x); },
         [self](get_request& x) { return answer<task_record>(self, [&](fake_node& node) { return find(node, x.id); }); },
@@ -328,10 +329,6 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
             return submit_reply{{store_task(self, node, {spec, std::make_shared<std::string>("{}")})}};
           });
         },
-        [self](event_request& x) { return poll_events(self, x); },
-        [self](metrics_request&) {
-          return answer<metrics_reply>(self, [](fake_node&) -> caf::result<metrics_reply> { return some_metrics(); });
-        },
         by(self, fake::patch),
         by(self, fake::approve),
         by(self, fake::rollback),
@@ -375,14 +372,6 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
         by(self, fake::remove_node),
         by(self, fake::drain_node),
         by(self, fake::transfer),
-        by(self, fake::register_worker),
-        by(self, fake::register_for_subsystems),
-        by(self, fake::claim),
-        by(self, fake::heartbeat),
-        by(self, fake::finish),
-        by(self, fake::leave),
-        by(self, fake::attach),
-        by(self, fake::sync_worker),
         by(self, fake::monitors),
         by(self, fake::put_monitor),
         by(self, fake::remove_monitor),
@@ -415,6 +404,18 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
         by(self, fake::rollouts),
         by(self, fake::find_rollout<control_rollout_request>),
         by(self, fake::series),
+        by(self, fake::claim),
+        by(self, fake::heartbeat),
+        by(self, fake::finish),
+        by(self, fake::leave),
+        by(self, fake::sync_worker),
+        [self](event_request& x) { return poll_events(self, x); },
+        [self](metrics_request&) {
+          return answer<metrics_reply>(self, [](fake_node&) -> caf::result<metrics_reply> { return some_metrics(); });
+        },
+        by(self, fake::register_worker),
+        by(self, fake::register_for_subsystems),
+        by(self, fake::attach),
         by(self, fake::try_monitor),
         by(self, fake::try_receiver),
         [self](caf::tick_atom) {
