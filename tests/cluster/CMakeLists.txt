@@ -127,6 +127,9 @@ set_tests_properties(cluster.definitions cluster.conditional_requests PROPERTIES
 add_test(NAME cluster.monitoring
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/monitoring_test.py $<TARGET_FILE:overwatch>)
 set_tests_properties(cluster.monitoring PROPERTIES LABELS process TIMEOUT 600)
+add_test(NAME cluster.notifications
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/notifications_test.py $<TARGET_FILE:overwatch>)
+set_tests_properties(cluster.notifications PROPERTIES LABELS process TIMEOUT 600)
 
 # Retries, failure groups and compensating tasks.
 add_test(NAME cluster.resume

@@ -14,6 +14,7 @@ overwatch_test(health_actors
     checks/expected_nodes_test.cpp
     alert_trust_test.cpp
     lasting_failures_test.cpp
+    delivery/current_state_test.cpp
     delivery/message_plan_test.cpp
     alerts/schedule_alerts_test.cpp
     delivery_rule_test.cpp

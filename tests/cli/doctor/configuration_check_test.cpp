@@ -32,6 +32,17 @@ TEST(DoctorConfigurationTest, ANodeMayRunWithAnEarlierFile) {
                                     ", but the node runs with 8765: restart the node")));
 }
 
+TEST(DoctorConfigurationTest, PointsOutAReceiverWhoseOutagesAreNotCritical) {
+  const support::written_file file{R"(receivers {
+    old { kind = "alertmanager", url = "https://example.org" }
+    new { kind = "webhook", url = "https://example.org", standard-severities = true }
+    chat { kind = "slack", url = "https://example.org" }
+  })"};
+  EXPECT_THAT(found_by(check_configuration, with_file(file.path())),
+              ElementsAre(testing::AllOf(StartsWith("note: receiver old "), HasSubstr("standard-severities = true")),
+                          StartsWith("good: ")));
+}
+
 TEST(DoctorConfigurationTest, NamesAGoodFile) {
   const support::written_file file{"http {\n  port = 9000\n}\n"};
   EXPECT_THAT(found_by(check_configuration, with_file(file.path())), ElementsAre("good: " + file.path() + " is valid"));

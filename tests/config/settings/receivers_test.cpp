@@ -106,3 +106,41 @@ TEST(ReceiversTest, SelectAlertsByNameOrTag) {
   EXPECT_THAT(problems(R"(receivers { log { kind = "syslog", tags = [""] } })"), ElementsAre(HasSubstr("empty")));
   EXPECT_THAT(problems(R"(notify { public-url = "example.org" })"), ElementsAre(HasSubstr("must begin with https://")));
 }
+
+TEST(ReceiversTest, HeadersAreWrittenWithADotOrAsAMap) {
+  const auto result = load(R"(receivers {
+    a { kind = "webhook", header.X-Key = "1", url = "https://example.org", body = "{\"a\": \" header.b \"}"
+        header.Accept = "2" }
+    b { kind = "webhook", url = "https://example.org", header { X-Key = "1" }, header.Accept = "2" }
+  })");
+  ASSERT_TRUE(result.ok()) << result.problems.front().to_string();
+  for (const auto* name : {"a", "b"})
+    EXPECT_THAT(result.values.receivers.at(name).headers,
+                ElementsAre(testing::Pair("Accept", "2"), testing::Pair("X-Key", "1")));
+  EXPECT_EQ(result.values.receivers.at("a").body, R"({"a": " header.b "})");
+}
+
+TEST(ReceiversTest, WrongHeadersAndTemplatesAreRefusedWithoutTheirSecrets) {
+  for (const auto& [options, reason] : std::initializer_list<std::pair<const char*, const char*>>{
+         {R"(header.A = "hunter2\r\nB: c")", "without line breaks"},
+         {R"(header.A = "hunter2", header.a = "b")", "is set twice"},
+         {R"(header.Content-Length = "1")", "is set by the node"},
+         {R"(header.Authorization = "hunter2", token = "t")", "conflicts with `token`"},
+         {R"(header.Content-Type = "text/xml", body = "<a>{{text}}</a>")", "Content-Type must be"},
+         {R"(header.Content-Type = "text/plain")", "Content-Type must be"},
+         {R"(body = "{\"hunter2\": {{text}}}")", "is not valid JSON"},
+         {R"(body = "{\"hunter2\": \"{{msg}}\"}")", "unknown placeholder {{msg}}: use {{title}}"},
+         {R"(body = "{\"a\": \"{{text\"}")", "has {{ without }}"},
+         {R"(body = "{\"a\": \"{{token}}\"}")", "token` is required"}})
+    EXPECT_THAT(problems(std::string{R"(receivers { a { kind = "webhook", url = "https://x", )"} + options + " } }"),
+                ElementsAre(testing::AllOf(HasSubstr(reason), Not(HasSubstr(secret)))));
+}
+
+TEST(ReceiversTest, AppriseTakesExactlyOneUrl) {
+  auto of_url = [](const std::string& url) {
+    return problems("receivers { a { kind = \"apprise\", url = \"" + url + "\" } }");
+  };
+  EXPECT_THAT(of_url("pover://user@hunter2/phone,tablet"), testing::IsEmpty());
+  for (const auto* url : {"hunter2", "include json://hunter2", "json://hunter2 xml://b", "json://hunter2,xml://b"})
+    EXPECT_THAT(of_url(url), ElementsAre(testing::AllOf(HasSubstr("url` must"), Not(HasSubstr(secret))))) << url;
+}

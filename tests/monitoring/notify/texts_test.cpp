@@ -1,5 +1,6 @@
 #include "runtime/monitoring/notify/alertmanager_json.hpp"
 #include "runtime/monitoring/notify/chat_json.hpp"
+#include "runtime/monitoring/notify/local_delivery.hpp"
 #include "runtime/monitoring/notify/mail_text.hpp"
 #include "runtime/monitoring/notify/secrets.hpp"
 #include "runtime/monitoring/notify/sentences.hpp"
@@ -298,4 +299,60 @@ TEST(ResolutionTextTest, NamesWhyThereWasNoGoodMeasurement) {
   };
   EXPECT_THAT(details("the monitor was removed", ""), HasSubstr("Resolution: the monitor was removed\n"));
   EXPECT_THAT(details("it is known", "ann"), HasSubstr("Resolved by ann, not by a check: it is known\n"));
+}
+
+TEST(UrgencyTest, OutageIsAsUrgentAsACriticalValueInEveryFormat) {
+  auto signals = [](health_status severity) {
+    auto alert = full_disk();
+    alert.severity = severity;
+    const auto x = message_of({alert});
+    return json::array{
+      json::parse(ntfy_body(x, "ops")).at("priority"),
+      json::parse(discord_body(x)).at_pointer("/embeds/0/color"),
+      json::parse(teams_body(x)).at_pointer("/attachments/0/content/body/0/inlines/0/color"),
+      json::parse(webhook_body(x, "", label_style::standard)).at_pointer("/alerts/0/labels/severity"),
+      json::parse(alertmanager_body(x, x.time, "", label_style::standard)).at_pointer("/0/labels/severity"),
+      mail_text(x, "o@example.org", {"a@example.org"}).find("\r\nImportance: high\r\n") != std::string::npos,
+      syslog_line(alert).substr(0, 4),
+      is_severe_enough(severity, {"pager", health_status::critical})};
+  };
+  const json::array critical{5, 0xD92D20, "Attention", "critical", "critical", true, "<26>", true};
+  EXPECT_EQ(signals(health_status::critical), critical);
+  EXPECT_EQ(signals(health_status::unhealthy), critical);
+  EXPECT_EQ(signals(health_status::degraded),
+            (json::array{4, 0xF79009, "Warning", "warning", "warning", false, "<28>", false}));
+}
+
+TEST(AlertmanagerTest, OnlyStandardSeveritiesChangeLabelsAndNothingChangesAWebhooksFingerprint) {
+  auto x = message_of({full_disk()});
+  x.alerts[0].severity = health_status::unhealthy;
+  const auto plain = json::parse(webhook_body(x, "")).at_pointer("/alerts/0");
+  x.contexts[x.alerts[0].id].tags = {"db", "team:eu"};
+  const auto released = json::parse(webhook_body(x, "")).at_pointer("/alerts/0");
+  const auto standard = json::parse(webhook_body(x, "", label_style::standard)).at_pointer("/alerts/0");
+  EXPECT_EQ(released.at("labels"), plain.at("labels"));
+  EXPECT_EQ(text_at(released, "/labels/severity"), "unhealthy");
+  EXPECT_EQ(text_at(released, "/annotations/tags"), "db,team:eu");
+  EXPECT_EQ(text_at(standard, "/labels/state"), "unhealthy");
+  EXPECT_EQ(text_at(standard, "/labels/tag_team_eu"), "true");
+  EXPECT_EQ(standard.at("fingerprint"), plain.at("fingerprint"));
+}
+
+TEST(SentencesTest, CauseComesFirstAndThenTheDescriptionAndTheTags) {
+  auto alert = full_disk();
+  alert.reading.value.reset();
+  auto text = [&](const char* reason) {
+    alert_message read;
+    const alert_context context{"See\nthe runbook", {"db", "eu"}};
+    EXPECT_EQ(read_notification(write_notification({"ops", "db1", {alert}, reason, {}, {{alert.id, context}}}), read),
+              "");
+    return text_of(read, 4'000);
+  };
+  EXPECT_THAT(text("new"),
+              testing::StartsWith("The disk is nearly full.\nDescription: See the runbook\nTags: db, eu\n"));
+  EXPECT_THAT(text("still open"), testing::EndsWith("\n\nStatus: still open"));
+  alert.no_data = true;
+  alert.story = {{time_of(night), alert_step::lost_data, "no data for disk /srv: I/O error", {}, {}}};
+  EXPECT_THAT(text("new"),
+              testing::StartsWith("no data for disk /srv: I/O error\nLast known problem: The disk is nearly full.\n"));
 }

@@ -45,6 +45,15 @@ TEST_F(NodeViewTest, ReportsWhatChanged) {
   EXPECT_EQ(all.resources[1].readings[0].value, 12);
 }
 
+TEST_F(NodeViewTest, AnotherCauseOfAFailureIsReportedAtOnce) {
+  auto x = disk("sda", 10, health_status::unhealthy);
+  x.problem = "read-only";
+  view.put(x);
+  EXPECT_FALSE(view.put(x));
+  x.problem = "input/output error";
+  EXPECT_TRUE(view.put(x));
+}
+
 TEST_F(NodeViewTest, SaysWhatIsGone) {
   view.put_all("disks", {disk("sda", 10), disk("sdb", 10)});
   report();
