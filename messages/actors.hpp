@@ -45,6 +45,9 @@ using front_requests = caf::typed_actor<
   caf::replies_to<series_request>::with<series_reply>,
   // Stops and resumes dispatch.
   caf::replies_to<dispatch_request>::with<dispatch_reply>,
+  // Tests a receiver from every server; what their configurations set for receivers.
+  caf::replies_to<test_receiver_request>::with<test_receiver_reply>,
+  caf::replies_to<receiver_files_request>::with<receiver_files_reply>,
   // The nodes; who leads a partition.
   caf::replies_to<cluster_request>::with<cluster_status>, caf::replies_to<transfer_request>::with<group_status>>;
 
@@ -133,6 +136,10 @@ using health_requests = caf::typed_actor<
   caf::replies_to<deliveries_request>::with<deliveries_reply>,
   caf::replies_to<report_repetition_request>::with<deliveries_reply>,
   caf::replies_to<retry_deliveries_request>::with<deliveries_reply>,
+  // Managed receivers.
+  caf::replies_to<receivers_request>::with<receivers_reply>,
+  caf::replies_to<put_receiver_request>::with<put_receiver_reply>,
+  caf::replies_to<remove_receiver_request>::with<receiver_record>,
   // Silences.
   caf::replies_to<silences_request>::with<silences_reply>, caf::replies_to<put_silence_request>::with<silence_record>,
   caf::replies_to<remove_silence_request>::with<silence_record>>;

@@ -18,6 +18,7 @@
 #include "messages/message_type.hpp"
 #include "messages/metric.hpp"
 #include "messages/monitor.hpp"
+#include "messages/receiver.hpp"
 #include "messages/requests.hpp"
 #include "messages/retry.hpp"
 #include "messages/rollout.hpp"
@@ -213,6 +214,16 @@ OVERWATCH_MESSAGE(overwatch, overwatch::pause_tenant_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::paused_tenants_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::paused_tenants_reply)
 OVERWATCH_MESSAGE(overwatch, overwatch::retry_deliveries_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::receivers_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::receivers_reply)
+OVERWATCH_MESSAGE(overwatch, overwatch::receiver_record)
+OVERWATCH_MESSAGE(overwatch, overwatch::put_receiver_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::put_receiver_reply)
+OVERWATCH_MESSAGE(overwatch, overwatch::remove_receiver_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::test_receiver_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::test_receiver_reply)
+OVERWATCH_MESSAGE(overwatch, overwatch::receiver_files_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::receiver_files_reply)
 CAF_END_TYPE_ID_BLOCK(overwatch)
 
 namespace caf {

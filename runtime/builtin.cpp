@@ -17,7 +17,8 @@ std::string address_of_api(const settings& config) {
 
 } // namespace
 
-void add_builtin_handlers(handler_registry& registry, const settings& config) {
+void add_builtin_handlers(handler_registry& registry, const settings& config,
+                          std::shared_ptr<const receiver_view> receivers) {
   handler_options immediate;
   immediate.description = "Completes immediately; measures the overhead of a task.";
   immediate.blocking = false;
@@ -39,7 +40,7 @@ void add_builtin_handlers(handler_registry& registry, const settings& config) {
         return run_named_command(ctx, name, commands.at(name), api, commands);
       },
       {"Solves problems from Task Executor clients with the command " + solver->first + "."});
-  add_notification_handler(registry, config);
+  add_notification_handler(registry, config, std::move(receivers));
 }
 
 } // namespace overwatch

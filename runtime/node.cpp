@@ -138,7 +138,8 @@ new_setup make_new_setup(const node_setup& x, const reread_settings& reread) {
                               is_in_section) != reread.changed.end();
   };
   return {std::make_shared<const node_setup>(x), concerns({"commands", "monitors"}),
-          concerns({"commands", "receivers", "notify"}), concerns({"receivers", "rules", "tasks.generation-interval"})};
+          concerns({"commands", "receivers", "notify"}),
+          concerns({"receivers", "notify", "rules", "tasks.generation-interval"})};
 }
 
 // What stays the same until the process ends.
@@ -148,6 +149,7 @@ node_setup make_fixed_setup(const settings& config, const handler_registry& own,
   x.db = &parts.db;
   x.files = parts.files;
   x.access = parts.access;
+  x.receivers = parts.receivers;
   x.make_log = make_raft_log;
   x.is_alone = [directory = config.node.data_dir] { return has_no_old_programs(directory); };
   x.give_up = give_up;
@@ -295,8 +297,12 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
   const auto scrubber = start_scrubber(**db);
   auto system = std::make_unique<system_config>(config);
   caf::actor_system actors{*system};
-  const node_parts parts{**db, std::make_shared<obd2::buses>(actors), make_snapshots(config),
-                         std::make_shared<access_view>(), std::make_shared<check_memory>(config)};
+  const node_parts parts{**db,
+                         std::make_shared<obd2::buses>(actors),
+                         make_snapshots(config),
+                         std::make_shared<access_view>(),
+                         std::make_shared<check_memory>(config),
+                         std::make_shared<receiver_view>()};
   auto identity = open_identity(**db, config.cluster.nodes.empty(), config.cluster.partitions, random_seed);
   if (auto refusal = identity ? check_name(**db, *identity, node_name(config)) : identity.error())
     return fail_start(describe(refusal));
@@ -369,6 +375,7 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
                            }};
   // Only now: a node that cannot serve leaves its data as they are, also for the version before. Other nodes come last.
   if (!fault) {
+    parts.receivers->set_api_port(server->port());
     options.series = open_series(**db, {random_seed(), config.node.data_dir + "/node.series",
                                         [](const std::string& x) { log_line(severity::warning, "series", x); }});
     top = start_root(actors, options);

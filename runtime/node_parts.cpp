@@ -166,7 +166,7 @@ std::shared_ptr<file_snapshots> make_snapshots(const settings& config) {
 
 handler_registry make_handlers(const settings& config, const node_parts& parts) {
   handler_registry x;
-  add_builtin_handlers(x, config);
+  add_builtin_handlers(x, config, parts.receivers);
   security::add_security_scan(x, config, [access = parts.access] { return access->mode() == access_mode::closed; });
   auto* db = parts.db.waits_for_space() ? nullptr : &parts.db;
   add_backup_handler(x, config, db);

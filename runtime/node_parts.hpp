@@ -53,6 +53,7 @@ struct node_parts {
   std::shared_ptr<file_snapshots> files;
   std::shared_ptr<access_view> access;
   std::shared_ptr<check_memory> checks;
+  std::shared_ptr<receiver_view> receivers{}; ///< null on an edge node
 };
 
 std::shared_ptr<file_snapshots> make_snapshots(const settings& config);

@@ -45,6 +45,7 @@ void configure_singletons(node_setup& x, const settings& config) {
   generating.snapshot_roots = health.snapshot_roots = config.snapshots.roots;
   generating.interval = config.tasks.generation_interval;
   health.receivers = receiver_rules(config);
+  health.managed = receiver_terms_of(config);
   health.write = write_notification;
   if (x.watcher->probes)
     health.check_monitor = [node = x.node, probes = x.watcher->probes](const monitor_definition& definition) {
@@ -53,15 +54,16 @@ void configure_singletons(node_setup& x, const settings& config) {
 }
 
 std::vector<caf::actor> start_notifying(supervisor& role, const gateway_actor& front, const settings& config,
-                                        const std::string& node) {
-  const auto receivers = make_notifier_options(config, node, random_seed());
+                                        const std::string& node, std::shared_ptr<const receiver_view> managed) {
+  auto receivers = make_notifier_options(config, node, random_seed());
+  receivers.managed.view = std::move(managed);
   const auto sender = role.start("notifier", notifier, receivers);
   const auto watch = role.start("node_watch", node_watch, make_node_watch_options(config, node), front, sender);
-  std::vector<caf::actor> all{caf::actor_cast<caf::actor>(sender), caf::actor_cast<caf::actor>(watch)};
-  if (has_alertmanager(config))
-    all.push_back(caf::actor_cast<caf::actor>(
-      role.start("alert_reminder", alert_reminder, alert_reminder_options{receivers.receivers, node}, front)));
-  return all;
+  alert_reminder_options reminding{receivers.receivers, node};
+  reminding.managed = receivers.managed;
+  const auto reminder = role.start("alert_reminder", alert_reminder, reminding, front);
+  return {caf::actor_cast<caf::actor>(sender), caf::actor_cast<caf::actor>(watch),
+          caf::actor_cast<caf::actor>(reminder)};
 }
 
 } // namespace
@@ -98,8 +100,8 @@ void configure_executor(node_setup& x, const settings& config, const handler_reg
 void configure_server(node_setup& x, const settings& config) {
   x.events.node = x.replica.node = x.scheduler.node = x.node;
   x.events.max_events = config.storage.event_history;
-  x.start_notifier = [config, node = x.node](supervisor& role, const gateway_actor& front) {
-    return start_notifying(role, front, config, node);
+  x.start_notifier = [config, node = x.node, managed = x.receivers](supervisor& role, const gateway_actor& front) {
+    return start_notifying(role, front, config, node, managed);
   };
   auto store_problem = x.membership.value_or(membership_options{}).store_problem;
   x.membership = make_membership_options(config, x.identity, x.gateway.status.instance, 0);

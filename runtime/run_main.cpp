@@ -1,6 +1,7 @@
 #include "runtime/main.hpp"
 
 #include "actors/cluster/refounding.hpp"
+#include "actors/state/receiver_document.hpp"
 #include "actors/health/checks/expected_nodes.hpp"
 #include "runtime/cli/client/cli.hpp"
 #include "runtime/monitoring/health_monitor/health_monitor.hpp"
@@ -33,7 +34,12 @@ caf::expected<node_backup> restore_backup(const std::string& from, std::optional
   options.of_member = new_cluster;
   options.time = now();
   options.random = random_seed;
-  options.forget_more = forget_expected_nodes;
+  options.forget_more = [](const document_table& documents, timestamp time) {
+    auto commands = forget_expected_nodes(documents, time);
+    for (auto& x : pause_restored_receivers(documents, time))
+      commands.push_back(std::move(x));
+    return commands;
+  };
   auto found = [&](store& db) {
     auto made = refound(db, options);
     return made ? caf::error{} : std::move(made.error());

@@ -14,6 +14,7 @@ overwatch_library(actors_front
     router_imports.cpp
     router_operations.cpp
     router_output.cpp
+    router_receivers.cpp
     router_submits.cpp
     setting_answers.cpp
     task_import.cpp

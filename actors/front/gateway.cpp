@@ -110,6 +110,12 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       [&state](const subsystems_request&) { return state.node.subsystems(); },
       [&context](const series_request& x) { return context.forward<series_reply>(context.links.watcher, x); },
       [&state](const dispatch_request& x) { return state.settings.dispatch(x); },
+      [&context](const test_receiver_request& x) {
+        return context.forward<test_receiver_reply>(context.links.notifier, x);
+      },
+      [&context](const receiver_files_request& x) {
+        return context.forward<receiver_files_reply>(context.links.notifier, x);
+      },
       [&state](const cluster_request& x) { return state.cluster.status(x); },
       [&context](const transfer_request& x) { return context.forward<group_status>(context.links.replica, x); },
       // task_requests

@@ -57,6 +57,8 @@ failure check_request(const watch_report& x);
 failure check_request(const alerts_request& x);
 failure check_request(const change_alert_request& x);
 failure check_request(const resolve_alert_request& x);
+failure check_request(const put_receiver_request& x);
+failure check_request(const test_receiver_request& x);
 failure check_request(const put_silence_request& x);
 failure check_request(const remove_silence_request& x);
 failure check_request(const create_access_key_request& x);
@@ -86,8 +88,8 @@ inline constexpr bool has_only_lookups =
             gates_request, remove_gate_request, schedules_request, schedule_request, remove_schedule_request,
             schedule_nodes_request, rules_request, rule_request, remove_rule_request, monitors_request, pings_request,
             alert_request, silences_request, access_request, edges_request, join_tokens_request, rollout_request,
-            rollouts_request, leave_request, metrics_request, try_receiver_request, run_now_request,
-            paused_tenants_request>;
+            rollouts_request, leave_request, metrics_request, try_receiver_request, receivers_request,
+            remove_receiver_request, receiver_files_request, run_now_request, paused_tenants_request>;
 
 /// Requests without enums, times or JSON, whose handler compares them with limits that it owns. A `finish_request` is
 /// never refused for its content, because the work has been done and the worker would send it again for ever.

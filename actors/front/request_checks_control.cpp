@@ -51,6 +51,17 @@ failure check_pushed_metric(const pushed_metric& x) {
     .part("/limits", x.limits ? check_metric_limits(*x.limits) : failure{});
 }
 
+failure check_receiver_size(const std::string& kind, const std::map<std::string, std::string>& options) {
+  size_t bytes = 0;
+  for (const auto& [name, value] : options)
+    bytes += name.size() + value.size();
+  return field_checker{}
+    .text("/kind", kind, max_receiver_name_bytes)
+    .require(options.size() <= max_receiver_options && bytes <= max_receiver_option_bytes, "/options",
+             "may have at most " + std::to_string(max_receiver_options) + " entries and " +
+               std::to_string(max_receiver_option_bytes) + " bytes");
+}
+
 // A node reports what it measured, so only what would be unreadable is refused.
 failure check_reported_resource(const resource_state& x) {
   auto check = [](const metric_reading& reading) -> failure {
@@ -145,6 +156,12 @@ failure check_request(const change_alert_request& x) {
 failure check_request(const resolve_alert_request& x) {
   return made_by(x.by).text("/reason", x.reason, task_limits::message_bytes);
 }
+
+failure check_request(const put_receiver_request& x) {
+  return made_by(x.by).part({}, check_receiver_size(x.kind, x.options));
+}
+
+failure check_request(const test_receiver_request& x) { return check_receiver_size(x.kind, x.options); }
 
 failure check_request(const put_silence_request& x) {
   return made_by(x.what.by).time("/starts_at", x.what.starts_at).time("/ends_at", x.what.ends_at);

@@ -72,6 +72,13 @@ router_state::interface::behavior_type router(router_state::pointer self, router
       },
       [&state](series_request& x) { return state.series(x); },
       [&state](dispatch_request& x) { return state.dispatch(x); },
+      [&state](test_receiver_request& x) { return state.test_receiver(x); },
+      [&state](receiver_files_request& x) {
+        auto merge = [](receiver_files_reply& all, receiver_files_reply&& one) {
+          all.servers.insert(all.servers.end(), one.servers.begin(), one.servers.end());
+        };
+        return state.from_all<receiver_files_reply>(x, merge, receiver_protocol);
+      },
       [&state](cluster_request& x) {
         return x.confirmed ? state.to_leader<cluster_status>(*x.confirmed, x, effect::none)
                            : state.here<cluster_status>(x);

@@ -98,6 +98,7 @@ public:
   caf::result<task_statuses_reply> statuses(const task_statuses_request& x);
   caf::result<node_status> status(status_request& x);
   caf::result<dispatch_reply> dispatch(dispatch_request& x);
+  caf::result<test_receiver_reply> test_receiver(const test_receiver_request& x);
   caf::result<series_reply> series(const series_request& x);
 
 private:

@@ -41,6 +41,9 @@ overwatch_library(actors_health
     alerts/unreadable_documents.cpp
     delivery/alert_routing.cpp
     delivery/receiver_health.cpp
+    delivery/receiver_book.cpp
+    delivery/receiver_follower.cpp
+    health_manager_receivers.cpp
     delivery/receiver_memory.cpp
     delivery/reconcile.cpp
     checks/edge_book.cpp

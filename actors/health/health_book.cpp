@@ -21,7 +21,8 @@ constexpr milliseconds longest_pass_pause{900};
 alert_book::options alert_options(const std::vector<receiver_rule>& receivers) {
   alert_book::options x;
   for (const auto& one : receivers)
-    x.receivers.insert(one.name);
+    if (!one.is_paused)
+      x.receivers.insert(one.name);
   return x;
 }
 
@@ -51,6 +52,12 @@ health_book::health_book(options x)
                                                                                                   options_.started} {}
 
 // -- loading ---------------------------------------------------------------------
+
+void health_book::set_receivers(std::vector<receiver_rule> receivers, timestamp now) {
+  options_.receivers = std::move(receivers);
+  alerts_.set_receivers(alert_options(options_.receivers).receivers);
+  messages_.receivers_changed(now);
+}
 
 bool health_book::load_alert(std::string_view value, timestamp now) {
   kept_alert x;
@@ -465,13 +472,17 @@ health_book::entry health_book::take_entry(timestamp now) {
   auto tasks = std::exchange(again_, {});
   tasks.insert(tasks.end(), repaired.tasks.begin(), repaired.tasks.end());
   auto say_so = std::move(repaired.alerts);
+  entry result;
+  for (const auto& id : messages_.take_obsolete(alerts_, now)) {
+    tasks_.ended(id);
+    result.commands.emplace_back(cancel_command{id, "the receiver was removed or paused, or has a new destination"});
+  }
   for (const auto& message : messages_.take_due(alerts_, now, most_notified)) {
     tasks.push_back(tasks_.make(message, alerts_, now));
     for (const auto& word : message.words)
       say_so.insert(word.first);
   }
   show_open_alerts();
-  entry result;
   result.rollbacks = std::move(repaired.rollbacks);
   result.unwanted = std::move(repaired.unwanted);
   for (auto& task : tasks)

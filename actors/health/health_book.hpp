@@ -48,6 +48,9 @@ public:
   watch_plan& plan() { return plan_; }
   schedule_alerts& schedules() { return schedules_; }
 
+  /// Replaces the receivers of the options. Set them before the alerts are loaded.
+  void set_receivers(std::vector<receiver_rule> receivers, timestamp now);
+
   /// A stored alert. False: it cannot be read.
   bool load_alert(std::string_view value, timestamp now);
 

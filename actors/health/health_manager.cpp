@@ -72,6 +72,7 @@ void health_manager_state::set_up(pointer self, health_manager_options options, 
     options_.receivers.clear();
   monitor_changes_.emplace(make_changes(document_kind::monitor));
   silence_changes_.emplace(make_changes(document_kind::silence));
+  receiver_changes_.emplace(make_changes(document_kind::receiver));
   self_->send(replica_, caf::monitor_atom::value, caf::actor_cast<caf::strong_actor_ptr>(self_));
   load();
 }
@@ -97,10 +98,11 @@ void health_manager_state::load() {
   x.board = options_.board;
   x.started = options_.clock();
   book_.emplace(std::move(x));
+  receivers_.emplace(options_.managed);
   auto take_settings = [this](const auto& settings) {
     learn(settings);
-    std::vector kinds{document_kind::node,    document_kind::schedule, document_kind::alert,
-                      document_kind::silence, document_kind::monitor,  document_kind::edge};
+    std::vector kinds{document_kind::node,    document_kind::schedule, document_kind::alert,   document_kind::silence,
+                      document_kind::monitor, document_kind::edge,     document_kind::receiver};
     kinds.insert(kinds.end(), unreadable_documents::checked_kinds.begin(), unreadable_documents::checked_kinds.end());
     load_kinds(std::move(kinds));
   };
@@ -159,6 +161,8 @@ void health_manager_state::take(document_kind kind, const std::string& name, con
       removed_servers_.insert(name);
       book_->forget_node(name, options_.clock());
     }
+  } else if (kind == document_kind::receiver) {
+    readable = take_receiver(name, value);
   } else if (kind == document_kind::silence) {
     silence what;
     if (value == nullptr)
@@ -294,6 +298,7 @@ void health_manager_state::applied(const applied_entry& entry) {
       set_readable(x.kind, x.name, !x.value || unreadable_documents::can_decode(x.kind, x.name, *x.value));
     monitor_changes_->applied(x);
     silence_changes_->applied(x);
+    receiver_changes_->applied(x);
     if (x.kind == document_kind::schedule) {
       take(x.kind, x.name, x.value.get());
       if (loaded_)
@@ -915,6 +920,9 @@ health_manager_interface::behavior_type health_manager(health_manager_state::poi
     [=](const deliveries_request& x) { return self->state.deliveries(x); },
     [=](const report_repetition_request& x) { return self->state.repeated(x); },
     [=](const retry_deliveries_request& x) { return self->state.retry_deliveries(x); },
+    [=](const receivers_request& x) { return self->state.receivers(x); },
+    [=](const put_receiver_request& x) { return self->state.put(x); },
+    [=](const remove_receiver_request& x) { return self->state.remove(x); },
     [=](const silences_request&) { return self->state.silences(); },
     [=](const put_silence_request& x) { return self->state.put(x); },
     [=](const remove_silence_request& x) { return self->state.remove(x); },

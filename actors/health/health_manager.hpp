@@ -19,10 +19,10 @@ namespace overwatch {
 
 using health_manager_interface = health_manager_actor::extend<caf::reacts_to<pushed_resources::report>>;
 
-/// Owns monitors, pushed resources, alerts and silences. `health_book` decides; this actor brings in what nodes, people
-/// and the log say, and brings what was decided into the log: one entry at a time, again until it is there. An entry
-/// has the tasks that tell people and repair together with the alerts that say so, so a crash loses neither and doubles
-/// nothing.
+/// Owns monitors, pushed resources, alerts, silences and managed receivers. `health_book` decides; this actor brings in
+/// what nodes, people and the log say, and brings what was decided into the log: one entry at a time, again until it is
+/// there. An entry has the tasks that tell people and repair together with the alerts that say so, so a crash loses
+/// neither and doubles nothing.
 ///
 /// Supervises one actor for each pushed resource, which evaluates its thresholds and its deadline.
 ///
@@ -51,6 +51,9 @@ public:
   caf::result<deliveries_reply> deliveries(const deliveries_request& x);
   caf::result<deliveries_reply> repeated(const report_repetition_request& x);
   caf::result<deliveries_reply> retry_deliveries(const retry_deliveries_request& x);
+  caf::result<receivers_reply> receivers(const receivers_request& x);
+  caf::result<put_receiver_reply> put(const put_receiver_request& x);
+  caf::result<receiver_record> remove(const remove_receiver_request& x);
   caf::result<silences_reply> silences();
   caf::result<silence_record> put(put_silence_request request);
   caf::result<silence_record> remove(const remove_silence_request& request);
@@ -98,6 +101,15 @@ private:
   void answer_edges(const caf::error& fault = {});
   void wake_in(milliseconds delay);
 
+  // In health_manager_receivers.cpp.
+  /// Calls `change(promise)` when the receiver is idle.
+  template <class Reply, class Change>
+  caf::result<Reply> change_receiver(const std::string& name, Change change);
+  template <class Reply>
+  void store_receiver(const std::string& name, std::optional<std::string> value, Reply reply,
+                      caf::typed_response_promise<Reply> promise);
+  bool take_receiver(const std::string& name, const std::string* value);
+
   pointer self_ = nullptr;
   health_manager_options options_;
   scheduler_actor scheduler_;
@@ -107,6 +119,8 @@ private:
   std::optional<health_book> book_;
   std::optional<document_changes> monitor_changes_;
   std::optional<document_changes> silence_changes_;
+  std::optional<document_changes> receiver_changes_;
+  std::optional<receiver_book> receivers_;
   node_records servers_;
   std::set<std::string> stored_nodes_;
   std::set<std::string> removed_servers_;

@@ -2,6 +2,7 @@
 
 #include "actors/health/checks/metric_board.hpp"
 #include "actors/health/checks/ping_tokens.hpp"
+#include "actors/health/delivery/receiver_book.hpp"
 #include "actors/interfaces/actors.hpp"
 #include "actors/seams/notification.hpp"
 
@@ -11,7 +12,8 @@ namespace overwatch {
 
 struct health_manager_options {
   std::string node;                     ///< where it runs
-  std::vector<receiver_rule> receivers; ///< none: nobody is told
+  std::vector<receiver_rule> receivers; ///< of the configuration
+  receiver_terms managed;               ///< for managed receivers
   notification_writer write;            ///< of their messages
   watcher_actor watcher;                ///< of this node: records and exports pushed values; may be null
   std::function<timestamp()> clock = now;

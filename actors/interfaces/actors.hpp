@@ -297,7 +297,9 @@ struct urgent_alert {
 
 /// Speaks with the receivers of messages on a thread of its own, for what is no task.
 using notifier_actor =
-  caf::typed_actor<caf::replies_to<try_receiver_request>::with<try_receiver_reply>, caf::reacts_to<urgent_alert>>;
+  caf::typed_actor<caf::replies_to<try_receiver_request>::with<try_receiver_reply>,
+                   caf::replies_to<test_receiver_request>::with<test_receiver_reply>,
+                   caf::replies_to<receiver_files_request>::with<receiver_files_reply>, caf::reacts_to<urgent_alert>>;
 
 /// Looks at the resources of its node, keeps the history of their metrics, and reports what changed.
 using watcher_actor =

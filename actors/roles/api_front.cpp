@@ -1,5 +1,6 @@
 #include "actors/access/access_follower.hpp"
 #include "actors/events/metrics.hpp"
+#include "actors/health/delivery/receiver_follower.hpp"
 #include "actors/roles/supervisor.hpp"
 #include "config/log/log.hpp"
 
@@ -33,6 +34,9 @@ class api_front_role final : public supervisor {
       follower_ = watch("access_follower",
                         spawn_access_follower(system(), access_follower_options{log_access_mode}, setup_->access,
                                               entries_.host.replicas.front(), setup_->front()));
+    if (setup_->receivers && !runs(receiver_follower_))
+      receiver_follower_ = watch("receiver_follower",
+                                 spawn_receiver_follower(system(), setup_->receivers, entries_.host.replicas.front()));
     if (setup_->edge_host && !runs(edge_host_))
       start_edge_host();
   }
@@ -77,7 +81,7 @@ class api_front_role final : public supervisor {
 
   void take_entries(const role_entries& before) override {
     if (entries_.host.replicas != before.host.replicas)
-      dismiss(follower_, edge_host_);
+      dismiss(follower_, receiver_follower_, edge_host_);
     if (entries_.executor.history != before.executor.history)
       dismiss(edge_host_);
     if (setup_->router && entries_.host.journal != before.host.journal)
@@ -137,6 +141,7 @@ class api_front_role final : public supervisor {
   front_entry own_;
   std::vector<caf::actor> notifying_;
   access_follower_actor follower_;
+  receiver_follower_actor receiver_follower_;
   caf::actor edge_host_;
   std::map<partition_id, leader_in_sight> schedulers_;
   std::shared_ptr<const std::map<std::string, std::string>> configured_; // null until the first reload

@@ -14,6 +14,7 @@
 #include "actors/health/health_manager_options.hpp"
 #include "actors/health/checks/slot_scaler.hpp"
 #include "actors/health/checks/watcher_options.hpp"
+#include "actors/health/delivery/receiver_view.hpp"
 #include "actors/log/journal.hpp"
 #include "actors/log/replica_options.hpp"
 #include "actors/log/state_shipper.hpp"
@@ -53,6 +54,7 @@ struct node_setup {
   gateway_options gateway;
   event_hub_options events;
   std::shared_ptr<access_view> access; ///< null: no access follower
+  std::shared_ptr<receiver_view> receivers; ///< null: no receiver follower
   std::optional<edge_host_options> edge_host;
   /// Starts the notifier and the actors that use it, and returns them in that order. May be empty.
   std::function<std::vector<caf::actor>(supervisor&, const gateway_actor& front)> start_notifier;

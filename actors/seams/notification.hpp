@@ -25,6 +25,8 @@ struct receiver_rule {
   std::vector<std::string> tags{};
   bool tracks_groups = false;    ///< it expects an alert to be resolved in the group in which it fired
   size_t most_alerts = SIZE_MAX; ///< of one notification; the others follow in the next
+  task_id destination{};         ///< of a managed receiver: differs once its notifications go elsewhere; else nil
+  bool is_paused = false;        ///< it is sent nothing, and what it has accepted is kept
 };
 
 inline bool is_severe_enough(health_status severity, const receiver_rule& to) {
@@ -51,6 +53,7 @@ struct notification {
   std::string reason;               ///< for people: why now (raised, worse, resolved, still open, repair failed)
   std::map<task_id, health_status> earlier_severity{}; ///< of alerts last sent to this receiver with another one
   std::map<task_id, alert_context> contexts{};
+  task_id destination{}; ///< of the receiver when the notification was made
 };
 
 /// Makes the payload of the task (JSON) that the handler of the type reads again.

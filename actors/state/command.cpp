@@ -328,10 +328,11 @@ uint32_t needed_format(const command& x) {
   if (needs_retry_format(x))
     return retry_format;
   if (const auto* document = std::get_if<put_command>(&x))
-    return document->kind == document_kind::rollout  ? rollout_format
-           : document->kind == document_kind::access ? access_format
-           : of_health(*document)                    ? health_format
-                                                     : first_format;
+    return document->kind == document_kind::receiver  ? receiver_format
+           : document->kind == document_kind::rollout ? rollout_format
+           : document->kind == document_kind::access  ? access_format
+           : of_health(*document)                     ? health_format
+                                                      : first_format;
   if (std::holds_alternative<drive_command>(x) || std::holds_alternative<import_command>(x))
     return drive_format;
   if (std::holds_alternative<output_command>(x))

@@ -101,10 +101,24 @@ struct lead_command {
 
 /// Small durable values by kind and name; `key` is the users' own space, `node` what commands said of nodes.
 /// Those from `monitor` on need `health_format`, `access` needs `access_format`, `edge` needs `edge_format`,
-/// `rollout` needs `rollout_format`.
-enum class document_kind : uint8_t { key, gate, schedule, rule, node, monitor, alert, silence, access, edge, rollout };
-inline constexpr std::array<std::string_view, 11> document_kind_names{
-  "key", "gate", "schedule", "rule", "node", "monitor", "alert", "silence", "access key", "edge document", "rollout"};
+/// `rollout` needs `rollout_format`, `receiver` needs `receiver_format`.
+enum class document_kind : uint8_t {
+  key,
+  gate,
+  schedule,
+  rule,
+  node,
+  monitor,
+  alert,
+  silence,
+  access,
+  edge,
+  rollout,
+  receiver
+};
+inline constexpr std::array<std::string_view, 12> document_kind_names{
+  "key",   "gate",    "schedule",   "rule",          "node",    "monitor",
+  "alert", "silence", "access key", "edge document", "rollout", "receiver"};
 inline std::string describe(document_kind kind, const std::string& name) {
   return std::string{document_kind_names[static_cast<size_t>(kind)]} + " \"" + name + '"';
 }

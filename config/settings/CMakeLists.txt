@@ -1,6 +1,6 @@
 overwatch_library(settings
   SOURCES
-    body_template.cpp
+    body_template.cpp managed_receiver.cpp
     checks.cpp cluster_checks.cpp cluster_nodes.cpp config_directory.cpp default_directory.cpp document.cpp env_file.cpp
     heady_options.cpp http_addresses.cpp loader.cpp maintenance_options.cpp mcp_checks.cpp mcp_options.cpp options.cpp
     place_checks.cpp pool_subsystems.cpp receiver_checks.cpp receiver_options.cpp reference.cpp replaced_variables.cpp

@@ -31,6 +31,9 @@ void check_places(const settings& values, std::vector<check_finding>& findings);
 /// The part of them that is about who is told of alerts.
 void check_receivers(const settings& values, std::vector<check_finding>& findings);
 
+/// Whether an option of `receiver_options()` applies to a receiver of this kind.
+bool receiver_uses(std::string_view option, std::string_view kind);
+
 /// The part of them that is about servers of the Model Context Protocol.
 void check_mcp_servers(const settings& values, std::vector<check_finding>& findings);
 

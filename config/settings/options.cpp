@@ -318,6 +318,16 @@ std::vector<option> notifications() {
      "", "", false, "file that contains the URL, instead of notify.heartbeat-url", ""},
     {"notify.public-url", "", [](settings& s) -> value_ref { return &s.notify.public_url; }, any_text, "", "", false,
      "address of the web UI for links in notifications; empty: this node's HTTP address", ""},
+    {"notify.managed-receivers", "", [](settings& s) -> value_ref { return &s.notify.managed_receivers; },
+     one_of({"yes", "no", "true", "false"}), "", "", false,
+     "whether admins may define receivers through the API; with no, those that exist are not notified", ""},
+    {"notify.allowed-hosts", "", [](settings& s) -> value_ref { return &s.notify.allowed_hosts; }, any_text, "", "",
+     false, "host names and addresses that managed receivers may use, with * and ?; empty: any", ""},
+    {"notify.apprise-schemes", "", [](settings& s) -> value_ref { return &s.notify.apprise_schemes; }, any_text, "", "",
+     false, "URL schemes that managed receivers of kind apprise may use",
+     "a scheme whose URL names a host lets admins reach any address"},
+    {"notify.secrets-dir", "", [](settings& s) -> value_ref { return &s.notify.secrets_dir; }, any_text, "", "", false,
+     "directory of the files that managed receivers refer to as secret:NAME; empty: none", ""},
   };
 }
 

@@ -233,6 +233,8 @@ struct receiver_check {
 
 } // namespace
 
+bool receiver_uses(std::string_view option, std::string_view kind) { return is_used(option, kind); }
+
 void check_receivers(const settings& values, std::vector<check_finding>& findings) {
   for (const auto& [name, receiver] : values.receivers)
     receiver_check{name, receiver, findings}.run(values);

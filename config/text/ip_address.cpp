@@ -60,4 +60,12 @@ std::optional<ip_range> parse_ip_range(std::string_view text) {
   return out;
 }
 
+bool is_link_local_or_metadata(const ip_address& x) {
+  // The last three are those of Alibaba Cloud, AWS and Google Cloud.
+  constexpr std::array ranges{"169.254.0.0/16",  "64:ff9b::a9fe:0/112", "fe80::/10",
+                              "100.100.100.200", "fd00:ec2::254",       "fd20:ce::254"};
+  return std::any_of(ranges.begin(), ranges.end(),
+                     [&x](const char* text) { return parse_ip_range(text)->contains(x); });
+}
+
 } // namespace overwatch

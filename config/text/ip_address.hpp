@@ -16,6 +16,9 @@ std::optional<ip_address> parse_ip(std::string_view text);
 /// 127.0.0.0/8 and ::1.
 bool is_loopback(const ip_address& x);
 
+/// True for 169.254.0.0/16, also through NAT64, for fe80::/10, and for the other addresses of cloud metadata services.
+bool is_link_local_or_metadata(const ip_address& x);
+
 /// The addresses that share their first bits.
 struct ip_range {
   ip_address first{};

@@ -69,6 +69,12 @@ protected:
       x.definition.repair.task_json.clear();
     } else if constexpr (std::is_same_v<Request, set_gate_request>) {
       x.name += std::to_string(++serial_);
+    } else if constexpr (std::is_same_v<Request, put_receiver_request>) {
+      x.name += std::to_string(++serial_);
+      x.kind = "syslog";
+      x.paused = true;
+    } else if constexpr (std::is_same_v<Request, test_receiver_request>) {
+      x.revision = {};
     } else if constexpr (std::is_same_v<Request, import_request>) {
       for (auto& one : x.tasks)
         if (auto spec = one.task.spec ? std::make_shared<task_spec>(*one.task.spec) : nullptr) {

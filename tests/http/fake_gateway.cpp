@@ -418,6 +418,11 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
         by(self, fake::attach),
         by(self, fake::try_monitor),
         by(self, fake::try_receiver),
+        by(self, fake::empty_reply<receivers_reply, receivers_request>),
+        by(self, fake::empty_reply<put_receiver_reply, put_receiver_request>),
+        by(self, fake::empty_reply<receiver_record, remove_receiver_request>),
+        by(self, fake::empty_reply<test_receiver_reply, test_receiver_request>),
+        by(self, fake::empty_reply<receiver_files_reply, receiver_files_request>),
         [self](caf::tick_atom) {
           auto held = std::move(self->state.held);
           self->state.held.clear();

@@ -48,9 +48,10 @@ bool alert_book::load(std::string_view value) {
   if (!decode_alert(value, x))
     return false;
   auto& receivers = x.memory.receivers;
-  receivers.erase(std::remove_if(receivers.begin(), receivers.end(),
-                                 [&](const auto& to) { return options_.receivers.count(to.receiver) == 0; }),
-                  receivers.end());
+  auto is_gone = [&](const auto& to) { // of a managed receiver, `message_plan` cancels the tasks first
+    return to.destination.is_nil() && options_.receivers.count(to.receiver) == 0;
+  };
+  receivers.erase(std::remove_if(receivers.begin(), receivers.end(), is_gone), receivers.end());
   if (x.memory.dismissed)
     dismissed_.insert(x.record.id);
   if (x.memory.on_edge && x.is_open()) { // its node may be offline for days

@@ -118,6 +118,8 @@ public:
   /// The alert that an edge node knows by this id; null: none.
   const kept_alert* find_by_edge_id(const task_id& id) const;
 
+  void set_receivers(std::set<std::string> names) { options_.receivers = std::move(names); }
+
   /// Every receiver that selects the alert is notified of it, even if it is over by then.
   void owe_notification(const task_id& id);
 

@@ -67,7 +67,8 @@ bool alert_routing::hears_of_receivers(const receiver_rule& to) const {
     return selects_monitor(x, std::string{name_of(monitor_kind::node)});
   };
   return selects_node(to) || std::none_of(receivers_->begin(), receivers_->end(), [&](const auto& other) {
-           return selects_node(other) && !alerts_->has_open(std::string{receiver_resource_type}, other.name);
+           return selects_node(other) && !other.is_paused &&
+                  !alerts_->has_open(std::string{receiver_resource_type}, other.name);
          });
 }
 

@@ -40,6 +40,11 @@ void end_backoff(receiver_memory& x, timestamp now) {
   x.last_rejected_at = now - first_resend_pause;
 }
 
+const receiver_rule* find_receiver_rule(const std::vector<receiver_rule>& all, const std::string& name) {
+  const auto found = std::find_if(all.begin(), all.end(), [&](const auto& x) { return x.name == name; });
+  return found == all.end() ? nullptr : &*found;
+}
+
 bool has_undelivered(const alert_book& alerts, const std::string& receiver) {
   for (const auto& id : alerts.active())
     if (const auto* to = alerts.find(id)->memory_of(receiver);
@@ -68,6 +73,36 @@ delivery_facts message_plan::facts(const alert_book& alerts, timestamp now) cons
   return {&receivers_, &alerts, &last_, mutes_of, is_selected, started_, now};
 }
 
+void message_plan::receivers_changed(timestamp now) {
+  health_.set_receivers(receivers_, now);
+  for (auto i = last_.begin(); i != last_.end();)
+    i = find_receiver_rule(receivers_, i->first.first) == nullptr ? last_.erase(i) : std::next(i);
+}
+
+std::set<task_id> message_plan::take_obsolete(alert_book& alerts, timestamp now) {
+  std::set<task_id> result;
+  for (const auto& id : alerts.active())
+    for (size_t i = alerts.find(id)->memory.receivers.size(); i-- > 0;) {
+      const auto& memory = alerts.find(id)->memory.receivers[i];
+      const auto* to = find_receiver_rule(receivers_, memory.receiver);
+      const auto has_sent = memory.expected() != nullptr || memory.rejections > 0;
+      const auto is_obsolete = to == nullptr || (has_sent && to->destination != memory.destination);
+      if (!is_obsolete && (!to->is_paused || memory.pending.empty()))
+        continue;
+      auto& all = alerts.edit(id).memory.receivers;
+      while (!all[i].pending.empty()) {
+        const auto task = all[i].pending.front().task;
+        result.insert(task);
+        all[i].finish(task, false, "the receiver was paused", now);
+      }
+      if (is_obsolete) {
+        last_.erase({memory.receiver, alerts.find(id)->memory.group});
+        all.erase(all.begin() + static_cast<std::ptrdiff_t>(i));
+      }
+    }
+  return result;
+}
+
 std::vector<message_plan::message> message_plan::take_due(alert_book& alerts, timestamp now, size_t most_alerts) {
   forget_old_calls(now);
   health_.look(alerts, now);
@@ -94,6 +129,7 @@ message_plan::message message_plan::make_message(const planned_notification& x, 
   next.what.receiver = to.name;
   next.what.group = x.group;
   next.what.reason = x.reason;
+  next.what.destination = to.destination;
   for (const auto& id : x.alerts) {
     auto& alert = alerts.edit(id);
     const auto& record = alert.record;
@@ -101,6 +137,7 @@ message_plan::message message_plan::make_message(const planned_notification& x, 
     next.what.contexts[id] = routing_.context_of(record);
     next.words.emplace_back(id, alert_word{to.name, alert.is_open() ? record.severity : health_status::healthy,
                                            record.flapping, alert.memory.gave_up, now});
+    alert.edit_memory_of(to.name).destination = to.destination;
     auto& owed = alert.memory.owed;
     owed.erase(std::remove(owed.begin(), owed.end(), to.name), owed.end());
     auto& merged = alert.memory.merged_for;

@@ -26,6 +26,13 @@ public:
   /// A stored alert.
   void load(const kept_alert& x);
 
+  /// Call it after the receivers have changed.
+  void receivers_changed(timestamp now);
+
+  /// Forgets what receivers have accepted that were removed or have a new destination. Returns their unfinished tasks
+  /// and those of paused receivers, which are to be cancelled no later than the changes of `alerts` are stored.
+  std::set<task_id> take_obsolete(alert_book& alerts, timestamp now);
+
   /// The notifications that are due, about at most `most_alerts` alerts. Pass each to `notification_tasks::make`.
   std::vector<message> take_due(alert_book& alerts, timestamp now, size_t most_alerts);
 

@@ -38,9 +38,19 @@ void report_receiver(alert_book& alerts, const std::string& receiver, const std:
 
 } // namespace
 
-receiver_health::receiver_health(const std::vector<receiver_rule>& receivers, timestamp started) {
-  for (const auto& x : receivers)
-    receivers_[x.name].working_at = started;
+void receiver_health::set_receivers(const std::vector<receiver_rule>& receivers, timestamp now) {
+  const auto before = std::exchange(receivers_, {});
+  for (const auto& x : receivers) {
+    if (x.is_paused)
+      continue;
+    const auto known = before.find(x.name);
+    auto& one = receivers_[x.name];
+    if (known != before.end() && known->second.destination == x.destination)
+      one = known->second;
+    else
+      one.working_at = now;
+    one.destination = x.destination;
+  }
 }
 
 void receiver_health::accepted(alert_book& alerts, const std::string& receiver, timestamp now) {
@@ -60,7 +70,7 @@ void receiver_health::failed(alert_book& alerts, const std::string& receiver, co
 
 void receiver_health::reset(const std::string& receiver, timestamp now) {
   if (const auto found = receivers_.find(receiver); found != receivers_.end())
-    found->second = {0, {}, now};
+    found->second = {0, {}, now, found->second.destination};
 }
 
 void receiver_health::look(alert_book& alerts, timestamp now) {
@@ -77,7 +87,7 @@ void receiver_health::look(alert_book& alerts, timestamp now) {
         stalled.emplace(to.receiver, to.pending.front().task);
   }
   for (const auto& name : removed)
-    alerts.forget(std::string{receiver_resource_type}, name, "the receiver is no longer configured", now);
+    alerts.forget(std::string{receiver_resource_type}, name, "the receiver is no longer configured, or is paused", now);
   for (const auto& [name, task] : stalled)
     report_receiver(alerts, name,
                     "no notification was delivered for " + std::to_string(failing_receiver_delay.count()) +

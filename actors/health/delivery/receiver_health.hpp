@@ -22,7 +22,10 @@ inline constexpr auto failing_receiver_delay = std::chrono::minutes{15};
 /// the only durable state: a new leader counts the attempts again. Without actors, clock and I/O.
 class receiver_health {
 public:
-  receiver_health(const std::vector<receiver_rule>& receivers, timestamp started);
+  receiver_health(const std::vector<receiver_rule>& receivers, timestamp started) { set_receivers(receivers, started); }
+
+  /// Paused receivers count as removed. The attempts of one with a new destination are counted anew.
+  void set_receivers(const std::vector<receiver_rule>& receivers, timestamp now);
 
   /// The outcome of one attempt. Receivers that are not configured are ignored.
   void accepted(alert_book& alerts, const std::string& receiver, timestamp now);
@@ -47,6 +50,7 @@ private:
     uint32_t failures = 0; ///< in a row
     std::string error{};
     timestamp working_at{}; ///< its last success, or the start of this leader
+    task_id destination{};
   };
 
   std::map<std::string, entry> receivers_;

@@ -48,6 +48,7 @@ struct receiver_memory {
   bool is_muted = false;     ///< at the last pass
   timestamp free_since;      ///< the end of the last mute; the epoch: there was none
   bool is_inherited = false; ///< `accepted` comes from a release that did not notify of a lower severity
+  task_id destination;       ///< of the receiver, to which all of this applies
 
   /// The receiver's state once the pending tasks have completed; null: it has none.
   const alert_word* expected() const;
@@ -66,7 +67,7 @@ struct receiver_memory {
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, receiver_memory& x) {
   return f(x.receiver, x.accepted, x.accepted_at, x.pending, x.rejections, x.first_rejected_at, x.last_rejected_at,
-           x.error, x.is_muted, x.free_since, x.is_inherited);
+           x.error, x.is_muted, x.free_since, x.is_inherited, x.destination);
 }
 
 } // namespace overwatch

@@ -196,6 +196,8 @@ private:
     const auto knows =
       word != nullptr && word->severity >= std::min(out.alert->record.severity, health_status::unhealthy);
     out.is_covered = knows || !out.muted_by.empty() || (out.state == delivery_state::waiting && mutes.silence.empty());
+    if (to_->is_paused)
+      out.muted_by = "pause of receiver " + to_->name;
     if (out.muted_by.empty())
       out.muted_by = mutes.silence.empty() ? mutes.repair : mutes.silence;
     if (!out.muted_by.empty() || mutes.is_replaying)

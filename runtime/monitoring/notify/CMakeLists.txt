@@ -12,12 +12,14 @@ overwatch_library(notify
     node_alarms.cpp
     node_watch.cpp
     notifier.cpp
+    receiver_directory.cpp
     receivers.cpp
     reload_retry.cpp
     replies.cpp
     secrets.cpp
     sentences.cpp
     transfer.cpp
+    transfer_guard.cpp
   LINK overwatch::system overwatch::handlers overwatch::user_task overwatch::actors_interfaces overwatch::actors_seams
        overwatch::actors_health
        overwatch::config overwatch::messages overwatch::text dep::json overwatch::curl_setup)

@@ -225,6 +225,8 @@ std::string write_notification(const notification& x) {
       told.emplace_back(std::move(object));
     }
   json::object result{{"receiver", x.receiver}, {"group", x.group}, {"reason", x.reason}};
+  if (!x.destination.is_nil())
+    result["destination"] = to_string(x.destination);
   if (told.size() < alerts.size())
     result["left_out"] = alerts.size() - told.size();
   result["alerts"] = std::move(told);
@@ -245,6 +247,7 @@ std::string read_notification(std::string_view payload, alert_message& x) {
   x.receiver = text_at(content, "receiver");
   x.group = text_at(content, "group");
   x.reason = text_at(content, "reason");
+  x.destination = parse_task_id(text_at(content, "destination")).value_or(task_id{});
   x.left_out = static_cast<uint64_t>(std::max(0.0, number_at(content, "left_out").value_or(0)));
   for (const auto& alert : array_at(content, "alerts"))
     if (const auto* object = alert.if_object(); object != nullptr && x.alerts.size() < max_told_alerts) {

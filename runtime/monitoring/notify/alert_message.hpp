@@ -23,6 +23,7 @@ struct alert_message {
   std::map<task_id, health_status> earlier_severity; ///< see `notification`
   std::vector<std::string> only_to; ///< mail goes only to these of the receiver's addresses; empty: to all
   std::string web_ui;               ///< base of links; empty: no links
+  task_id destination;              ///< see `notification`
   std::map<task_id, alert_context> contexts;
 
   /// Empty if the alert has none.

@@ -17,11 +17,6 @@ constexpr const char* kind = "alertmanager";
 
 } // namespace
 
-bool has_alertmanager(const settings& config) {
-  return std::any_of(config.receivers.begin(), config.receivers.end(),
-                     [](const auto& one) { return one.second.kind == kind; });
-}
-
 bool needs_reminder(const alert_record& x, const receiver_delivery& delivery, timestamp now) {
   if (!delivery.accepted)
     return false;
@@ -34,11 +29,17 @@ void alert_reminder_state::set_up(pointer self, alert_reminder_options options, 
   self_ = self;
   options_ = std::move(options);
   front_ = std::move(front);
-  courier_ = std::make_shared<const courier>(options_.receivers);
+  receivers_ = std::make_shared<const receiver_directory>(options_.receivers, options_.managed);
 }
 
 void alert_reminder_state::look() {
   self_->delayed_send(self_, options_.interval, caf::tick_atom::value);
+  alertmanagers_.clear();
+  for (const auto& [receiver, x] : receivers_->in_force())
+    if (x.kind == kind)
+      alertmanagers_.insert(receiver);
+  if (alertmanagers_.empty())
+    return;
   self_->request(front_, gather_limit, cluster_request{})
     .then(
       [this](const cluster_status& cluster) {
@@ -70,9 +71,8 @@ void alert_reminder_state::select(alerts_request x, alert_page page, due_alerts 
         for (const auto& one : reply.alerts) {
           alert = std::find_if(alert, page.alerts.end(), [&](const auto& y) { return y.id == one.alert; });
           for (const auto& to : one.receivers)
-            if (const auto known = options_.receivers.receivers.find(to.receiver);
-                alert != page.alerts.end() && known != options_.receivers.receivers.end() &&
-                known->second.kind == kind && needs_reminder(*alert, to, options_.clock())) {
+            if (alert != page.alerts.end() && alertmanagers_.count(to.receiver) > 0 &&
+                needs_reminder(*alert, to, options_.clock())) {
               due[to.receiver].alerts.push_back(*alert);
               due[to.receiver].contexts[one.alert] = {one.description, one.tags};
             }
@@ -97,8 +97,8 @@ void alert_reminder_state::remind(const due_alerts& all) {
   for (auto [name, message] : all) {
     message.id = "reminder";
     message.receiver = name;
-    auto run = [courier = courier_, due = std::move(message)](const stop_signal& stop) {
-      return courier->deliver(due, stop);
+    auto run = [receivers = receivers_, due = std::move(message)](const stop_signal& stop) {
+      return receivers->deliver(due, stop);
     };
     ++under_way_;
     self_->request(errands_.runner_for(self_), remind_limit, errand_request{run})

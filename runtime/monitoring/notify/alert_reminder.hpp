@@ -3,12 +3,14 @@
 #include "actors/interfaces/actors.hpp"
 #include "messages/delivery.hpp"
 #include "runtime/monitoring/notify/errands.hpp"
+#include "runtime/monitoring/notify/receiver_directory.hpp"
 
 #include <caf/stateful_actor.hpp>
 
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,6 +21,7 @@ struct alert_reminder_options {
   std::string node;
   milliseconds interval{60'000};
   std::function<timestamp()> clock = now;
+  managed_delivery_options managed{};
 };
 
 /// True if the receiver has accepted the alert and must get it again: while it is open, and for five minutes after.
@@ -50,15 +53,13 @@ private:
   pointer self_ = nullptr;
   alert_reminder_options options_;
   gateway_actor front_;
-  std::shared_ptr<const courier> courier_;
+  std::shared_ptr<const receiver_directory> receivers_;
+  std::set<std::string> alertmanagers_; ///< as of the last look
   errand_desk errands_;
   size_t under_way_ = 0; ///< receivers that did not answer yet
 };
 
 alert_reminder_actor::behavior_type alert_reminder(alert_reminder_state::pointer self, alert_reminder_options options,
                                                    gateway_actor front);
-
-/// True when there is somebody to remind.
-bool has_alertmanager(const settings& config);
 
 } // namespace overwatch

@@ -75,9 +75,10 @@ struct errand {
   const receiver_secrets& secrets;
   const alert_message& message;
   const std::string& api;
+  const std::shared_ptr<transfer_guard>& guard;
 
   server_access server() const {
-    return {secrets.url, receiver.user, secrets.password, receiver.ca_file, message.trial};
+    return {secrets.url, receiver.user, secrets.password, receiver.ca_file, message.trial, guard};
   }
 
   web_request request(std::string url, std::string body) const {
@@ -181,7 +182,7 @@ delivery courier::deliver(alert_message x, const stop_signal& stop) const {
     return delivery::failed(secrets.problem, true);
   if (receiver.kind == "apprise")
     return run_apprise(secrets, x, stop);
-  errand one{receiver, secrets, x, options_.api};
+  errand one{receiver, secrets, x, options_.api, options_.guard};
   if (receiver.kind == "email")
     return one.mail(options_.node, stop.asked);
   return classify_reply(receiver.kind, ask_web(one.web(), stop.asked), secrets);

@@ -2,6 +2,7 @@
 
 #include "config/text/json.hpp"
 #include "runtime/monitoring/notify/courier.hpp"
+#include "runtime/monitoring/notify/receiver_directory.hpp"
 
 #include <boost/json.hpp>
 
@@ -11,8 +12,6 @@
 namespace overwatch {
 
 namespace {
-
-constexpr size_t least_delivery_slots = 4;
 
 health_status severity_of(const std::string& name) {
   auto found = std::find(health_status_names.begin(), health_status_names.end(), name);
@@ -36,14 +35,16 @@ caf::expected<submit_receipt> submit_for_deferred(const attempt_context& ctx,
   return ctx.node().submit(ctx, std::move(spec), restrict_notification(ctx.payload(), addresses));
 }
 
-outcome run_notification(const attempt_context& ctx, const courier& postman) {
+outcome run_notification(const attempt_context& ctx, const receiver_directory& receivers) {
   alert_message message;
   if (auto wrong = read_notification(ctx.payload(), message); !wrong.empty())
     return outcome::failed_for_good(wrong);
   message.id = to_string(ctx.task().id);
   message.time = ctx.task().created_at;
-  if (auto unknown = postman.why_unknown(message.receiver); !unknown.empty())
-    return outcome::failed(unknown); // another node may know it, or this one after a restart
+  const auto found = receivers.courier_for(message.receiver, message.destination);
+  if (!found) // another node may be able to use it, or this one later
+    return outcome::failed(describe(found.error()).message);
+  const auto& postman = *found;
   auto result = postman.deliver(message, {[&ctx] { return ctx.stopping(); }, ctx.stop_fd()});
   boost::json::object said{{"receiver", message.receiver},
                            {"kind", postman.options().receivers.at(message.receiver).kind},
@@ -94,6 +95,13 @@ std::vector<receiver_rule> receiver_rules(const settings& config) {
   return result;
 }
 
+receiver_terms receiver_terms_of(const settings& config) {
+  receiver_terms result{receiver_policy_of(config), {}, rule_of};
+  for (const auto& [name, x] : config.receivers)
+    result.configured.push_back({name, x.kind, routing_options_of(x)});
+  return result;
+}
+
 std::map<std::string, std::string> receiver_kinds(const settings& config) {
   std::map<std::string, std::string> result;
   for (const auto& [name, x] : config.receivers)
@@ -101,17 +109,17 @@ std::map<std::string, std::string> receiver_kinds(const settings& config) {
   return result;
 }
 
-void add_notification_handler(handler_registry& registry, const settings& config) {
+void add_notification_handler(handler_registry& registry, const settings& config,
+                              std::shared_ptr<const receiver_view> managed) {
   handler_options options;
-  options.description = "Sends alerts to a receiver that is configured on this node.";
-  // Each receiver has one delivery at a time, so one that hangs delays no other.
-  options.slots = static_cast<uint32_t>(std::max(least_delivery_slots, config.receivers.size() + 1));
+  options.description = "Sends alerts to a receiver.";
+  // Each receiver has one delivery at a time, so one that hangs delays no other. An unused slot has no thread.
+  options.slots = static_cast<uint32_t>(config.receivers.size() + max_managed_receivers + 1);
+  auto receivers = std::make_shared<const receiver_directory>(
+    make_courier_options(config), make_managed_delivery_options(config, std::move(managed)));
   registry.add(
     std::string{notification_type},
-    [postman = std::make_shared<const courier>(make_courier_options(config))](const attempt_context& ctx) {
-      return run_notification(ctx, *postman);
-    },
-    options);
+    [receivers](const attempt_context& ctx) { return run_notification(ctx, *receivers); }, options);
 }
 
 } // namespace overwatch

@@ -1,5 +1,6 @@
 #include "runtime/monitoring/notify/transfer.hpp"
 
+#include "runtime/monitoring/notify/transfer_guard.hpp"
 #include "runtime/platform/system/curl_setup.hpp"
 
 #include <algorithm>
@@ -27,6 +28,8 @@ curl_ptr open(const server_access& server, const char* protocols, milliseconds c
   curl_options options{server.url, connect_limit, server.is_awaited ? awaited_limit : limit, server.ca_file};
   options.protocols = protocols;
   configure_curl(handle, options);
+  if (server.guard)
+    server.guard->apply(handle, server.url);
   set_progress_callback(handle, watch_progress, &stop);
   if (!server.user.empty()) {
     curl_easy_setopt(handle, CURLOPT_USERNAME, server.user.c_str());
@@ -36,8 +39,11 @@ curl_ptr open(const server_access& server, const char* protocols, milliseconds c
 }
 
 /// Names the host alone: the rest of an address may be a secret.
-std::string explain(CURLcode code, const std::string& url) {
-  auto host = parsed_url{url}.host();
+std::string explain(CURLcode code, const server_access& server) {
+  if (code == CURLE_COULDNT_CONNECT && server.guard && !server.guard->refusal().empty())
+    return server.guard->refusal();
+  auto host = parsed_url{server.url}.host();
+  const std::string ca = server.guard ? "ca" : "ca-file";
   switch (code) {
   case CURLE_URL_MALFORMAT:
   case CURLE_UNSUPPORTED_PROTOCOL:
@@ -50,10 +56,10 @@ std::string explain(CURLcode code, const std::string& url) {
     return host + " did not respond in time";
   case CURLE_PEER_FAILED_VERIFICATION:
     return "the certificate of " + host +
-           " failed verification: it has expired, is for another host name, or has an untrusted CA (set ca-file to "
-           "trust it)";
+           " failed verification: it has expired, is for another host name, or has an untrusted CA (set " + ca +
+           " to trust it)";
   case CURLE_SSL_CACERT_BADFILE:
-    return "ca-file is unreadable or contains no certificate";
+    return ca + " is unreadable or contains no certificate";
   case CURLE_USE_SSL_FAILED:
     return host + " does not offer STARTTLS; use a port with TLS, or set encryption = none for a local server";
   case CURLE_LOGIN_DENIED:
@@ -133,6 +139,8 @@ web_reply ask_web(const web_request& x, const stop_check& stop) {
   web_sink into;
   auto headers = x.headers;
   headers.emplace_back("Expect:"); // else larger bodies wait for the server's 100-continue
+  if (x.server.guard)              // a node never treats such a request as a local client's
+    headers.emplace_back("Via: 1.1 overwatch");
   auto list = make_curl_list(headers);
   auto opened = open(x.server, "http,https", web_connect_limit, web_limit, stop);
   if (!opened)
@@ -148,7 +156,7 @@ web_reply ask_web(const web_request& x, const stop_check& stop) {
   curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
   // An answer that is too long is one all the same.
   if (code != CURLE_OK && code != CURLE_WRITE_ERROR)
-    return {0, {}, {}, explain(code, x.server.url)};
+    return {0, {}, {}, explain(code, x.server)};
   web_reply reply{static_cast<int>(status), std::move(into.body), {}, {}};
   const char* target = nullptr;
   if (curl_easy_getinfo(handle, CURLINFO_REDIRECT_URL, &target) == CURLE_OK && target != nullptr)
@@ -211,7 +219,7 @@ mail_reply send_mail(const mail_request& x, const stop_check& stop) {
     return reply;
   }
   reply.problem = refused && code != CURLE_LOGIN_DENIED ? parsed_url{x.server.url}.host() + " rejected the email"
-                                                        : explain(code, x.server.url);
+                                                        : explain(code, x.server);
   return reply;
 }
 

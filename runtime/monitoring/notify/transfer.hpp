@@ -3,12 +3,15 @@
 #include "messages/time.hpp"
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 /// One request to a server outside, by libcurl: with limits, certificates that are checked, and no redirects.
 namespace overwatch {
+
+class transfer_guard;
 
 /// Asked at least each second by whatever blocks; true: give up now.
 using stop_check = std::function<bool()>;
@@ -19,6 +22,7 @@ struct server_access {
   std::string password;
   std::string ca_file;     ///< empty: who the machine trusts
   bool is_awaited = false; ///< a client waits for the result, so `awaited_limit` applies
+  std::shared_ptr<transfer_guard> guard{}; ///< of a managed receiver; else null
 };
 
 struct web_request {
