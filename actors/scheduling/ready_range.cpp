@@ -69,11 +69,18 @@ void ready_range::insert(const ready_key& key, uint64_t log_index) {
   auto drop = [this](const ready_key& x) {
     shared_.caught_up = false;
     unindex(x);
-    hides_class_ |= classes_.count(x.constraints) == 0;
+    note_hidden(x.constraints);
   };
   shared_.tasks.insert(
     key, log_index, [this](const ready_key& x) { index(x); }, drop);
-  hides_class_ |= shared_.tasks.incomplete() && classes_.count(key.constraints) == 0;
+  if (shared_.tasks.incomplete())
+    note_hidden(key.constraints);
+}
+
+// A task of the class is behind the shared window.
+void ready_range::note_hidden(uint64_t constraints) {
+  if (classes_.count(constraints) == 0)
+    may_hide_class_ = splits_next_ = true;
 }
 
 void ready_range::erase(const ready_key& key) {
@@ -200,7 +207,7 @@ void ready_range::split_large_classes() {
 
 void ready_range::want_pages(ready_request request, std::vector<ready_request>& to) {
   const auto is_stuck = std::exchange(is_stuck_, false);
-  if ((std::exchange(hides_class_, false) || is_stuck) && is_crowded())
+  if ((std::exchange(splits_next_, false) || is_stuck) && is_crowded())
     split_large_classes();
   if (is_stuck && is_crowded())
     shared_.tasks.set_limit(2 * std::max(shared_.tasks.limit(), shared_.tasks.size()));
@@ -242,6 +249,8 @@ void ready_range::add_page(const ready_page& page, std::vector<ready_key> keys) 
              keys.end());
   shared_.tasks.add_page(keys, page.exhausted, page.applied, reached);
   shared_.caught_up = page.exhausted;
+  may_hide_class_ = may_hide_class_ && shared_.tasks.incomplete();
+  splits_next_ = may_hide_class_;
   reindex();
 }
 

@@ -17,6 +17,7 @@ namespace overwatch {
 /// All classes begin in one shared window. When that is full and none of its tasks fits a free worker, its large
 /// classes get windows of their own, and it reads on past them. If there are only small classes, it grows instead.
 /// Large classes also move out when they hide another one, because each class counts its own turns (see `turn_table`).
+/// A new leader assumes that they do, until the shared window has reached the end of the range.
 ///
 /// Invariant: each class is in exactly one window, which shows the class's first tasks without a gap.
 class ready_range {
@@ -24,7 +25,7 @@ public:
   using fits = std::function<bool(const ready_key&)>;
 
   /// `limit`: the usual size of a window. `complete`: the store has no task in this range.
-  ready_range(size_t limit, bool complete) : limit_{limit}, shared_{{limit, complete}} {}
+  ready_range(size_t limit, bool complete) : limit_{limit}, shared_{{limit, complete}}, may_hide_class_{!complete} {}
   ready_range(const ready_range&) = delete; // the index points into the window
   ready_range& operator=(const ready_range&) = delete;
 
@@ -90,6 +91,7 @@ private:
   void unindex(const ready_key& key);
   void reindex();
   void add_rivals(choice& to, const fits& has_room) const;
+  void note_hidden(uint64_t constraints);
   void split_large_classes();
   void drop_if_idle(std::map<uint64_t, lane>::iterator own);
 
@@ -99,7 +101,8 @@ private:
   std::set<const ready_key*, by_position> heads_;    // their first tasks
   std::map<uint64_t, lane> own_;                     // by class
   mutable bool is_stuck_ = false;                    // `choose` found nothing in the crowded shared window
-  bool hides_class_ = false;                         // a class has tasks only behind the shared window
+  bool may_hide_class_;                              // a class may have tasks only behind the shared window
+  bool splits_next_ = false;                         // so `want_pages` looks for large classes again
 
   struct round_progress {
     uint64_t round = 0;
