@@ -59,8 +59,11 @@ void partition_state::cancel_members(const workflow_record& record, const std::s
   auto members = record.tasks; // which change under way
   for (const auto& member : members)
     if (auto* task = is_terminal(member.status) ? nullptr : tasks_.lookup(member.id))
-      if (!is_terminal(task->state.status))
+      if (!is_terminal(task->state.status)) {
+        if (task->spec->further.get(replaced_by)) // it is still stopping, and the workflow no longer wants its work
+          tasks_.edit_spec(*task).further.take(replaced_by);
         lifecycle_.cancel(*task, reason, out);
+      }
 }
 
 // Idempotent: a new leader proposes it again to learn whether the task has ended.

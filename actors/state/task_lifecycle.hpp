@@ -82,6 +82,9 @@ private:
                              task_state initial = {});
   bool displaces(const task_spec& x, const task_entry* holder) const;
   submission with_current_links(const submission& x);
+  void follow_replaced(std::vector<task_id>& parents);
+  void inherit_dependencies(const task_spec& member, task_spec& next);
+  const task_spec* continued_member(const task_entry* holder, const task_id& started, const task_id& next);
   command_result take_key(const submission& x, task_entry* holder, bool waits, applied_entry& out);
   bool may_continue(const task_entry& replaced, const task_spec& next);
   void return_key(const task_spec& x);

@@ -1,6 +1,7 @@
 #include "actors/state/task_lifecycle.hpp"
 
 #include "actors/state/worker_children.hpp"
+#include "messages/compensation.hpp"
 
 #include <algorithm>
 
@@ -28,18 +29,36 @@ submission task_lifecycle::with_current_links(const submission& x) {
   spec->further.take(first_replaced);
   if (!spec->unique_key.empty())
     keys_.versions().add(*spec);
-  for (auto& id : spec->depends_on)
-    if (const auto* parent = context_.is_remote(id) ? nullptr : tasks_.lookup(id))
-      if (const auto next = tasks_.continuation_of(*parent))
-        id = next->spec->id;
+  follow_replaced(spec->depends_on);
   return {std::move(spec), x.payload};
 }
 
-// A workflow accounts for its own members. A further dependency may itself wait for the replaced task, and then all
-// three would wait forever. Children in other partitions must see their parent's own end, which cancels them.
+void task_lifecycle::follow_replaced(std::vector<task_id>& parents) {
+  for (auto& id : parents)
+    if (const auto* parent = context_.is_remote(id) ? nullptr : tasks_.lookup(id))
+      if (const auto next = tasks_.continuation_of(*parent))
+        id = next->spec->id;
+}
+
+// The replacement of a workflow's task keeps the order of the workflow. As in every member, the parents in the workflow
+// come last.
+void task_lifecycle::inherit_dependencies(const task_spec& member, task_spec& next) {
+  auto inherited = member.depends_on;
+  follow_replaced(inherited);
+  auto& own = next.depends_on;
+  auto is_inherited = [&](const task_id& id) { return std::count(inherited.begin(), inherited.end(), id) > 0; };
+  own.erase(std::remove_if(own.begin(), own.end(), is_inherited), own.end());
+  own.insert(own.end(), inherited.begin(), inherited.end());
+  next.on_dependency_failure = member.on_dependency_failure;
+}
+
+// A task has a place in one workflow at most, and a compensation accounts for its own tasks. A further dependency may
+// itself wait for the replaced task, and then all three would wait forever. Children in other partitions must see their
+// parent's own end, which cancels them.
 bool task_lifecycle::may_continue(const task_entry& replaced, const task_spec& next) {
   const auto& old = *replaced.spec;
-  if (context_.format < replacement_format || !old.workflow.is_nil())
+  if (context_.format < replacement_format || old.further.get(compensates) ||
+      (!old.workflow.is_nil() && !next.workflow.is_nil()))
     return false;
   if (const auto* all = steps_.summary(old.id); all != nullptr && all->open_children > 0 && context_.partitions > 1)
     return false;
@@ -48,6 +67,21 @@ bool task_lifecycle::may_continue(const task_entry& replaced, const task_spec& n
     return (parent != nullptr && is_terminal(parent->state.status)) ||
            std::find(old.depends_on.begin(), old.depends_on.end(), id) != old.depends_on.end();
   });
+}
+
+// The task of a workflow that `next` continues: the key's holder, or the started task that both are waiting for.
+const task_spec* task_lifecycle::continued_member(const task_entry* holder, const task_id& started,
+                                                  const task_id& next) {
+  auto continues_holder = false;
+  for (const auto* x : {holder, static_cast<const task_entry*>(started.is_nil() ? nullptr : tasks_.lookup(started))}) {
+    const auto successor = x != nullptr ? x->spec->further.get(replaced_by) : std::nullopt;
+    if (!successor || (*successor != next && !continues_holder) || (x != holder && is_terminal(x->state.status)))
+      continue;
+    if (!x->spec->workflow.is_nil())
+      return x->spec.get();
+    continues_holder = true;
+  }
+  return nullptr;
 }
 
 command_result task_lifecycle::take_key(const submission& x, task_entry* holder, bool waits, applied_entry& out) {
@@ -78,6 +112,8 @@ command_result task_lifecycle::take_key(const submission& x, task_entry* holder,
       tasks_.edit_spec(*started).further.set(replaced_by, spec->id);
     cancel(*started, why, out);
   }
+  if (const auto* member = continued_member(holder, own.after, spec->id))
+    inherit_dependencies(*member, *spec);
   if (rule.max_delay && spec->scheduled_at)
     spec->scheduled_at = std::min<timestamp>(*spec->scheduled_at, own.first_created + *rule.max_delay);
   if (!own.after.is_nil())
@@ -97,6 +133,7 @@ bool task_lifecycle::is_kept_for_key(const task_entry& x) {
 void task_lifecycle::forget_key(const task_spec& x) {
   if (context_.format < replacement_format || x.unique_key.empty())
     return;
+  keys_.release(x); // a later duplicate would get the id of a task that does not exist
   keys_.versions().remove(x);
   tasks_.replacements().forget(x);
 }

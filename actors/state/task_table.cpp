@@ -499,7 +499,8 @@ void task_table::write_entry(task_entry& x, write_batch& batch) {
     batch.put(key_space::state, keys::state(partition, id),
               whole ? encode_task(x.state, spec, payload) : encode_state(x.state));
     x.spec_stored |= !whole;
-    if (!old_spec || (old.spec != x.spec && (old_spec->tags != spec.tags || is_held(spec))))
+    if (!old_spec ||
+        (old.spec != x.spec && (old_spec->tags != spec.tags || old_spec->workflow != spec.workflow || is_held(spec))))
       outlines_.add(spec);
     if (x.result)
       batch.put(key_space::state, keys::result(partition, id), *x.result);

@@ -64,7 +64,7 @@ workflow_table::member_end workflow_table::member_ended(const task_entry& task, 
   const auto& spec = *task.spec;
   auto* workflow = lookup(spec.workflow);
   auto* member = workflow ? member_of(workflow->record, spec.id) : nullptr;
-  if (!member || is_terminal(member->status))
+  if (!member || is_terminal(member->status) || !is_terminal(status))
     return {};
   auto& record = workflow->record;
   member->status = status;
@@ -75,6 +75,26 @@ workflow_table::member_end workflow_table::member_ended(const task_entry& task, 
     return {workflow, false};
   record.failed_task = member->name;
   return {workflow, record.compensation == compensation_status::ready};
+}
+
+const task_entry& workflow_table::follow_replacement(const task_entry& ended) {
+  const auto& old = *ended.spec;
+  auto* workflow = lookup(old.workflow);
+  auto* member = workflow != nullptr ? member_of(workflow->record, old.id) : nullptr;
+  const auto found = member != nullptr && !is_terminal(member->status) ? tasks_.continuation_of(ended) : std::nullopt;
+  if (!found || !found->spec->workflow.is_nil() || found->spec->depends_on.size() < member->depends_on.size())
+    return ended;
+  auto& next = *tasks_.lookup(found->spec->id);
+  auto& spec = tasks_.edit_spec(next);
+  spec.workflow = old.workflow;
+  if (!spec.snapshot.keys.empty() || !spec.snapshot.files.empty())
+    spec.keep_snapshot = std::max(spec.keep_snapshot, old.keep_snapshot);
+  if (const auto undo = old.further.get(compensating_task))
+    spec.further.set(compensating_task, *undo);
+  member->id = spec.id;
+  ++workflow->stored;
+  touch(old.workflow);
+  return next;
 }
 
 void workflow_table::finish_if_done(workflow_state& workflow, applied_entry& out) {

@@ -3,6 +3,7 @@
 #include "messages/client/remote_service.hpp"
 #include "messages/client/submit_in_pieces.hpp"
 #include "messages/network.hpp"
+#include "messages/replacement.hpp"
 #include "messages/task_spread.hpp"
 
 #include <caf/actor_system.hpp>
@@ -13,6 +14,7 @@
 #include <algorithm>
 #include <atomic>
 #include <random>
+#include <set>
 #include <thread>
 #include <unistd.h>
 
@@ -256,6 +258,18 @@ task_record client::wait(const task_id& id, milliseconds limit) {
     auto task = request(wait_request{id, part});
     if (is_terminal(task.state.status) || left <= part)
       return task;
+  }
+}
+
+task_record client::wait_following(const task_id& id, milliseconds limit) {
+  const auto until = std::chrono::steady_clock::now() + bounded_wait(limit);
+  std::set<task_id> seen; // reused ids could form a cycle
+  for (auto next = id;;) {
+    auto task = wait(next, std::chrono::duration_cast<milliseconds>(until - std::chrono::steady_clock::now()));
+    const auto replacement = task.spec.further.get(replaced_by);
+    if (task.state.status != task_status::cancelled || !replacement || !seen.insert(next).second)
+      return task;
+    next = *replacement;
   }
 }
 

@@ -114,6 +114,11 @@ public:
   /// The task once it has ended, or as it is after `limit`, which may be `milliseconds::max()`.
   task_record wait(const task_id& id, milliseconds limit);
 
+  /// Like `wait`, but continues with the replacement of a task that was cancelled through its unique key
+  /// (`messages/replacement.hpp`). `limit` applies to all of them together. The result is the last task that it
+  /// reached.
+  task_record wait_following(const task_id& id, milliseconds limit);
+
   task_record cancel(const task_id& id, std::string reason);
 
   /// Submits a finished task again.

@@ -174,6 +174,7 @@ void add_control_facts(fact_list& facts, const boost::json::value& task) {
   facts.add("retry of", text_of(task, "retry_of"));
   if (const auto* retry = find_field(task, "retried_by"); retry != nullptr && retry->is_object())
     facts.add("retried by", text_of(*retry, "id") + " (" + text_of(*retry, "status") + ")");
+  facts.add("replaced by", text_of(task, "replaced_by"));
   facts.add("compensates", text_of(task, "compensates"));
   facts.add("undone by", text_of(task, "compensated_by"));
   facts.add("depends on", joined(task, "depends_on"));

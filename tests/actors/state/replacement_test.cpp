@@ -42,6 +42,24 @@ protected:
     return ids.empty();
   }
 
+  // Tasks 10, 11 and 12, each after the one before. Task 11 has the key.
+  void submit_chain() {
+    workflow_command x;
+    x.record.id = id_of(1000);
+    for (uint64_t n = 10; n <= 12; ++n) {
+      const auto before = n > 10 ? std::vector{std::to_string(n - 1)} : std::vector<std::string>{};
+      x.record.tasks.push_back({std::to_string(n), id_of(n), task_status::pending, rollback_status::none, before});
+      x.tasks.push_back(test::task(n, [&](task_spec& y) {
+        y.workflow = x.record.id;
+        y.unique_key = n == 11 ? "document" : "";
+        if (n > 10)
+          y.depends_on = {id_of(n - 1)};
+      }));
+    }
+    apply({x});
+  }
+  workflow_record chain() const { return state->workflows().find(id_of(1000)).value(); }
+
   size_t rows() {
     flush();
     return count_keys(keys::prefix(0, 'U'));
@@ -156,6 +174,58 @@ TEST_F(ReplacementTest, TasksOfTheEarlierFormatKeepTheirOrderInFrontOfNewOnes) {
     ASSERT_TRUE(starts(n)) << n;
     finish(n);
   }
+}
+
+TEST_F(ReplacementTest, ReplacementTakesThePlaceOfAWorkflowsTask) {
+  submit_chain();
+  apply({submit(20, version())});
+  restart();
+  apply({submit(21, version())});
+  EXPECT_EQ(chain().tasks[1].id, id_of(21));
+  EXPECT_EQ(waits_for(21), "parents");
+  complete(10);
+  complete(21, "42");
+  EXPECT_EQ(*start(12).changes.at(0).parents.at(0).result, "42");
+  finish(12);
+  EXPECT_EQ(chain().status, workflow_status::completed);
+  for (const uint64_t n : {10, 11, 12, 20, 21}) {
+    ASSERT_TRUE(state->workflows().find(id_of(1000))) << n;
+    EXPECT_FALSE(result(remove_command{id_of(n)}).error) << n;
+  }
+  EXPECT_FALSE(state->workflows().find(id_of(1000)));
+}
+
+TEST_F(ReplacementTest, WorkflowFailsAndIsRetriedWithTheReplacementOfARunningTask) {
+  submit_chain();
+  complete(10);
+  start(11);
+  apply({submit(20, version(conflict_policy::cancel)), submit(21, version())});
+  finish(11, violation::exception);
+  EXPECT_EQ(chain().tasks[1].id, id_of(21));
+  start(21);
+  finish(21, violation::exception);
+  EXPECT_EQ(chain().failed_task, "11");
+  ASSERT_FALSE(result(retry_workflow_command{id_of(1000), id_of(2000)}).error);
+  EXPECT_THAT(state->find(chain().tasks[1].id)->spec.depends_on, testing::ElementsAre(id_of(10)));
+}
+
+TEST_F(ReplacementTest, CancelledWorkflowDoesNotWaitForAReplacement) {
+  submit_chain();
+  complete(10);
+  start(11);
+  apply({submit(20, version(conflict_policy::cancel)), cancel_workflow_command{id_of(1000), {}}});
+  finish(11, violation::exception);
+  EXPECT_EQ(chain().status, workflow_status::cancelled);
+  EXPECT_TRUE(starts(20));
+}
+
+TEST_F(ReplacementTest, DeletingAHolderByHandFreesItsKey) {
+  apply({submit(2, unique_for_a_day)});
+  complete(2);
+  ASSERT_EQ(result(submit(3, unique_for_a_day)).id, id_of(2));
+  apply({remove_command{id_of(2)}});
+  restart();
+  EXPECT_EQ(result(submit(3, unique_for_a_day)).id, id_of(3));
 }
 
 } // namespace overwatch::test

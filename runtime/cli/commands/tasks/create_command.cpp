@@ -25,6 +25,7 @@ struct create_options {
   task_options task;
   std::string wait;
   bool follow = false;
+  bool follow_replacements = false;
 };
 
 // A named command finds the id of its task in its environment: what it creates is that task's child.
@@ -32,6 +33,22 @@ void add_origin(json::object& task) {
   const char* parent = std::getenv("OVERWATCH_TASK_ID");
   if (parent != nullptr && *parent != '\0')
     task["origin"] = json::object{{"kind", "task"}, {"id", parent}};
+}
+
+// `limit` applies to the task and its replacements together.
+rest_reply await_created(const command_context& context, const rest_client& client, const create_options& options,
+                         std::string id, std::optional<milliseconds> limit) {
+  for (;;) {
+    const auto began = std::chrono::steady_clock::now();
+    auto reply = options.follow ? follow_task(context, client, id, limit) : wait_for_task(client, id, limit);
+    const auto task = content_of(reply);
+    id = text_of(task, "replaced_by");
+    if (!options.follow_replacements || id.empty() || text_of(task, "status") != "cancelled")
+      return reply;
+    context.console.err << "replaced by task " << printable(id) << '\n';
+    if (limit)
+      limit = bounded_wait(*limit - std::chrono::duration_cast<milliseconds>(std::chrono::steady_clock::now() - began));
+  }
 }
 
 exit_code create_task(const command_context& context, create_options options, bool wait) {
@@ -52,22 +69,23 @@ exit_code create_task(const command_context& context, create_options options, bo
                         << (reply.headers.count("overwatch-existing") > 0 ? "  (it holds this unique key)" : "") << '\n'
                         << std::flush;
   warn_of_unknown_names(context.console, client, json::array(1, task));
-  if (!wait && !options.follow) {
+  if (!wait && !options.follow && !options.follow_replacements) {
     if (context.options.json)
       context.print_raw(reply.body);
     return exit_code::good;
   }
-  reply = options.follow ? follow_task(context, client, id, limit) : wait_for_task(client, id, limit);
+  reply = await_created(context, client, options, id, limit);
   const auto ended = content_of(reply);
+  const auto last = printable(text_of(ended, "id"));
   if (context.options.json)
     context.print_raw(reply.body);
   else
     print_task(context.console, ended);
   if (is_true(ended, "held"))
-    throw command_failure{exit_code::failed, "the task is held; `overwatch retry " + printable(id) + "` resumes it"};
+    throw command_failure{exit_code::failed, "the task is held; `overwatch retry " + last + "` resumes it"};
   if (!is_ended(ended))
-    throw command_failure{exit_code::server, "the wait timed out and the task continues; `overwatch why " +
-                                               printable(id) + "` shows what it is waiting for"};
+    throw command_failure{exit_code::server, "the wait timed out and the task continues; `overwatch why " + last +
+                                               "` shows what it is waiting for"};
   return outcome_of(ended);
 }
 
@@ -86,6 +104,8 @@ void add_create_command(CLI::App& app, command_context& context) {
       ->type_name("[DURATION]")
       ->expected(0, 1);
   command->add_flag("--follow", options->follow, "Stream the task's log and progress, then print its result");
+  command->add_flag("--follow-replacements", options->follow_replacements,
+                    "Wait, and if another submit replaces the task, wait for that task instead");
   command->footer("Inside a named command (OVERWATCH_TASK_ID is set), the running task becomes the new task's origin.\n"
                   "Examples:\n"
                   "  overwatch create-task \"Check this machine\" --type system_health --priority high --wait\n"
