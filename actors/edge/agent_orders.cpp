@@ -56,7 +56,7 @@ void edge_agent_state::enforce_orders() {
     else if (is_in_pool && x.own && is_past_drain)
       interrupt(x, cancellation::cause::shutdown);
     else if (is_in_pool && x.own &&
-             (standing_.refused || charter_.holds_back(x.what.task.spec->task_type) ||
+             (standing_.refused || charter_.holds_back(*x.what.task.spec) ||
               !why_not_to_start(*x.what.task.spec).empty()))
       interrupt(x, cancellation::cause::gate); // takes it back only if it still waits for a slot
   }
@@ -78,7 +78,7 @@ bool edge_agent_state::follows_schedules() const {
 }
 
 bool edge_agent_state::holds_back(const task_spec& x) const {
-  return !follows_schedules() || charter_.holds_back(x.task_type) ||
+  return !follows_schedules() || charter_.holds_back(x) ||
          (outbox_->is_disk_full() && x.origin.kind == origin_kind::schedule);
 }
 

@@ -157,7 +157,7 @@ edge_briefing edge_host_state::briefing_of(const edge_node_document& node) const
   for (const auto& [schedule, record] : schedules_)
     if (fires_on_edge(record.definition, x.node, x.terms.labels)) {
       auto& definition = charter->schedules.emplace_back(record).definition;
-      definition.paused |= node.incarnation == 0 && charter->holds_back(definition.task.spec->task_type);
+      definition.paused |= node.incarnation == 0 && charter->holds_back(*definition.task.spec);
     }
   return {x.terms, std::move(charter)};
 }

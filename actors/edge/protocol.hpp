@@ -203,16 +203,18 @@ struct edge_charter {
   bool removed = false;                    ///< it ends all of its work
   bool knows_full_disk = false; ///< the cluster has recorded it, so the node may run attempts without storing them
   bool cancels = false;         ///< the pause also cancels its own running tasks
+  std::vector<std::string> paused_tenants{}; ///< sorted; its own tasks with these fairness keys wait
 
-  /// True if the node starts no task of this type for its schedules and repairs.
-  bool holds_back(const std::string& task_type) const {
-    return held || removed || std::find(paused_types.begin(), paused_types.end(), task_type) != paused_types.end();
+  /// True if the node does not start such a task for its schedules and repairs.
+  bool holds_back(const task_spec& x) const {
+    return held || removed || std::find(paused_types.begin(), paused_types.end(), x.task_type) != paused_types.end() ||
+           std::binary_search(paused_tenants.begin(), paused_tenants.end(), x.fairness_key);
   }
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, edge_charter& x) {
   return f(x.offline, x.addresses, x.schedules, x.held, x.paused_types, x.stop_at, x.removed, x.knows_full_disk,
-           x.cancels);
+           x.cancels, x.paused_tenants);
 }
 
 struct edge_orders {

@@ -4,6 +4,7 @@
 #include "actors/state/drain_setting.hpp"
 #include "actors/state/edge_documents.hpp"
 #include "actors/state/paused_types.hpp"
+#include "actors/state/tenant_setting.hpp"
 
 #include <cstdlib>
 #include <utility>
@@ -18,7 +19,7 @@ constexpr const char* stopped_dispatch_setting = "dispatch";
 
 bool stop_controls::set(const std::string& key, const std::string& value) {
   if (key != stopped_dispatch_setting && key != cancel_running_setting && !paused_type(key) && !drained_node(key) &&
-      !removed_edge(key))
+      !removed_edge(key) && !tenant_of_setting(key))
     return false;
   if (value.empty())
     return settings_.erase(key) > 0;
@@ -41,6 +42,9 @@ void stop_controls::add_to(edge_charter& charter, const std::string& node) const
       break;
     charter.paused_types.push_back(std::move(*task_type));
   }
+  for (auto i = settings_.lower_bound(std::string{paused_tenants_setting});
+       i != settings_.end() && tenant_of_setting(i->first); ++i)
+    charter.paused_tenants.push_back(i->first.substr(paused_tenants_setting.size()));
   const auto drain = settings_.find(drain_setting(node));
   if (drain == settings_.end())
     return;

@@ -8,6 +8,7 @@ overwatch_library(actors_scheduling LOOPS
     fleet.cpp
     leadership.cpp
     parked_tasks.cpp
+    paused_tenants.cpp
     pool_talk.cpp
     proposals.cpp
     ready_queue.cpp

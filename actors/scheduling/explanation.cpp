@@ -368,6 +368,21 @@ why_reply explain_limit(task_record record, const scheduler_view& by) {
   return reply;
 }
 
+why_reply explain_tenant(const task_record& record, const scheduler_view& by) {
+  const auto& key = record.spec.fairness_key;
+  if (!by.waiting.paused().has(key))
+    return {record.spec.id,
+            record.state.status,
+            wait_kind::turn,
+            "The tenant " + key + " has been resumed, and its tasks are being queued in order.",
+            {}};
+  return {record.spec.id,
+          record.state.status,
+          wait_kind::pause,
+          "The tenant " + key + " is paused: resume it with `overwatch resume --fairness-key " + key + "`.",
+          {{"fairness_key", key}}};
+}
+
 why_reply explain_run(const task_record& record, const scheduler_view& by) {
   const auto& state = record.state;
   why_reply reply{record.spec.id, state.status, wait_kind::nothing, {}, {}};
@@ -449,6 +464,9 @@ why_reply explain(const task_record& record, const scheduler_view& by) {
             wait_kind::dependency,
             "The task is held after a failure (" + state.error.message + "). Retry it to resume, or cancel it.",
             {{"waits_for", state.waits_for}}};
+  if (reason.cause == wait_cause::tenant ||
+      (state.status == task_status::queued && by.waiting.paused().has(record.spec.fairness_key)))
+    return explain_tenant(record, by);
   if (reason.suspends())
     return explain_suspension(record, by);
   if (reason.is_limit())

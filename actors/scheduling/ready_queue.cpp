@@ -223,6 +223,22 @@ std::vector<ready_key> ready_queue::take_stranded(const std::function<bool(const
   return result;
 }
 
+std::vector<ready_key> ready_queue::take_of_tenants(const std::set<uint64_t>& tenants, size_t limit) {
+  std::vector<std::tuple<std::string, range_key, ready_key>> found;
+  for (const auto& of_type : queues_)
+    for (const auto& range : of_type.second)
+      range.second.for_each_task([&](const ready_key& key) {
+        if (found.size() < limit && tenants.count(key.tenant) > 0)
+          found.emplace_back(of_type.first, range.first, key);
+      });
+  std::vector<ready_key> result;
+  for (auto& [task_type, which, key] : found) {
+    result.push_back(std::move(key));
+    change_range(task_type, which, [&](ready_range& range) { range.erase(result.back()); });
+  }
+  return result;
+}
+
 bool ready_queue::idle(const task_spec& spec) const {
   const auto& all = ranges_of(spec.task_type);
   return std::all_of(all.begin(), all.end(), [&](const auto& x) {

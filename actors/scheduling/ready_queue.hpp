@@ -84,6 +84,9 @@ public:
   /// Returns at most `limit`.
   std::vector<ready_key> take_stranded(const std::function<bool(const std::string& node)>& is_absent, size_t limit);
 
+  /// Takes the tasks in memory whose `ready_key::tenant` is one of `tenants`. Returns at most `limit`.
+  std::vector<ready_key> take_of_tenants(const std::set<uint64_t>& tenants, size_t limit);
+
   /// The first of those that ask for a share of a node, whether it fits now or not, as far as `possible` says that it
   /// may.
   std::optional<candidate> first_with_demand(const std::string& task_type, timestamp now, const fits& possible) const;

@@ -7,6 +7,7 @@
 #include "actors/state/edge_documents.hpp"
 #include "actors/state/gate_setting.hpp"
 #include "actors/state/paused_types.hpp"
+#include "actors/state/tenant_setting.hpp"
 #include "actors/state/wait_reason.hpp"
 #include "config/log/log.hpp"
 #include "messages/task_rank.hpp"
@@ -324,6 +325,9 @@ void scheduler_state::use_setting(const std::string& key, const std::string& val
       lead_->waiting.hand_over_limits();
   } else if (auto task_type = paused_type(key)) {
     fleet_.set_paused(*task_type, !value.empty());
+  } else if (auto tenant = tenant_of_setting(key)) {
+    if (lead_)
+      lead_->waiting.paused().set(*tenant, !value.empty());
   } else if (auto gate = gate_of_setting(key)) {
     auto nodes = decode_gate_nodes(value);
     fleet_.close_gate_on(key, nodes);
@@ -384,6 +388,7 @@ void scheduler_state::send_gathered() {
       lead_->starts.add_to(entry, 2 * options_.entries.max_commands, options_.clock(), still());
   };
   park_stranded();
+  park_paused();
   while (auto next = lead_->entries.next(last_proposal_ + 1, add_starts)) {
     ++last_proposal_;
     next->batch.time = options_.clock();
@@ -505,6 +510,15 @@ void scheduler_state::load_pages() {
 void scheduler_state::let_go() {
   for (const auto& id : lead_->waiting.let_go(options_.clock()))
     lead_->entries.add(promote_command{id});
+}
+
+// Each applied entry calls it again, so a backlog of any size passes through a short queue.
+void scheduler_state::park_paused() {
+  constexpr size_t at_once = 1'000;
+  if (lead_->entries.background_size() >= at_once)
+    return;
+  for (const auto& task : lead_->waiting.paused().take_from(lead_->waiting.ready(), at_once))
+    lead_->entries.add_background(promote_command{task.id});
 }
 
 void scheduler_state::set_alarm() {

@@ -117,6 +117,7 @@ private:
   void apply_delivery(edge_delivery& x, caf::typed_response_promise<edge_receipt> promise);
   void set_removed(const std::string& node, bool removed);
   void park_stranded();
+  void park_paused();
   void release_parked(const std::string& node);
 
   // The clock.

@@ -58,6 +58,7 @@ void waiting_tasks::place(const task_change& change, uint64_t index) {
     ready_.erase(spec, state.order);
   } else if (state.status == task_status::queued) {
     ready_.insert(spec, state, index);
+    paused_.note(spec);
   }
   if (state.due)
     timers_.insert({spec.id, *state.due, keys::timer_kind::eligible}, index);
@@ -78,6 +79,7 @@ void waiting_tasks::move(const task_change& change, uint64_t index) {
     parked_.move(state.waits_for, {parked_rank(spec, state), spec.id}, index);
   } else if (state.status == task_status::queued && state.waits_for.empty()) {
     ready_.insert(spec, state, index);
+    paused_.note(spec);
   }
   if (old.scheduled_at)
     timers_.erase({spec.id, *old.scheduled_at, keys::timer_kind::eligible});
@@ -176,6 +178,12 @@ std::optional<timestamp> waiting_tasks::next_time() const {
 std::optional<timestamp> waiting_tasks::next_token(const std::string& reason) const {
   auto wait = rates_.find(reason);
   return wait == rates_.end() ? std::nullopt : std::optional{wait->second.next};
+}
+
+void waiting_tasks::add_page(const ready_page& x) {
+  ready_.add_page(x);
+  for (const auto& item : x.items)
+    paused_.note(*item.task.spec);
 }
 
 waiting_tasks::pages waiting_tasks::wanted_pages() {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/scheduling/parked_tasks.hpp"
+#include "actors/scheduling/paused_tenants.hpp"
 #include "actors/scheduling/ready_queue.hpp"
 #include "actors/scheduling/timer_queue.hpp"
 
@@ -66,6 +67,9 @@ public:
   ready_queue& ready() { return ready_; }
   const ready_queue& ready() const { return ready_; }
 
+  paused_tenants& paused() { return paused_; }
+  const paused_tenants& paused() const { return paused_; }
+
   /// Pages that should be read now; each is told once until it is added or has failed.
   struct pages {
     std::vector<ready_request> ready;
@@ -73,7 +77,7 @@ public:
     std::optional<timer_request> timers;
   };
   pages wanted_pages();
-  void add_page(const ready_page& x) { ready_.add_page(x); }
+  void add_page(const ready_page& x);
   void add_page(const parked_page& x) { parked_.add_page(x); }
   void add_page(const timer_page& x) { timers_.pages().add_page(x.keys, x.exhausted, x.applied); }
   void page_failed(const ready_request& x) { ready_.page_failed(x); }
@@ -89,6 +93,7 @@ private:
   ready_queue ready_;
   timer_queue timers_;
   parked_tasks parked_;
+  paused_tenants paused_;
   std::unordered_map<task_id, std::string> let_go_; // by what they waited for
   std::map<std::string, rate_wait> rates_;          // without tokens
   std::map<timestamp, std::set<std::string>> rates_by_time_;

@@ -26,8 +26,8 @@ constexpr size_t max_named = 1'000;             // ids
 constexpr size_t shown_failures = 100;          // the others are counted
 constexpr std::chrono::seconds longest_work{5}; // then the client asks for the rest
 
-enum class bulk_action : uint8_t { cancel, retry, remove, set_priority };
-constexpr std::array<std::string_view, 4> action_names{"cancel", "retry", "delete", "priority"};
+enum class bulk_action : uint8_t { cancel, retry, remove, set_priority, run_now };
+constexpr std::array<std::string_view, 5> action_names{"cancel", "retry", "delete", "priority", "run_now"};
 
 struct bulk_request {
   std::optional<bulk_action> action;
@@ -113,6 +113,8 @@ void check_together(const bulk_request& x, error_list& errors) {
 bool allows(bulk_action action, task_status status, bool held) {
   if (held && action == bulk_action::retry)
     return status == task_status::pending;
+  if (action == bulk_action::run_now)
+    return status == task_status::pending || status == task_status::retrying;
   auto wants_ended = action == bulk_action::retry || action == bulk_action::remove;
   return is_terminal(status) == wants_ended;
 }
@@ -201,6 +203,9 @@ std::vector<verdict> act(service& s, const request& x, const bulk_request& what,
   if (what.action == bulk_action::remove)
     return ask_each<task_record>(
       s, tasks, [](const bulk_task& task) { return remove_request{task.id}; }, accept);
+  if (what.action == bulk_action::run_now)
+    return ask_each<task_record>(
+      s, tasks, [](const bulk_task& task) { return run_now_request{task.id}; }, accept);
   auto patch = [&](const bulk_task& task) {
     patch_request change;
     change.id = task.id;
@@ -267,6 +272,9 @@ void act_on_named(service& s, const request& x, const bulk_request& what, bulk_o
   auto judge = [action = *what.action, who = x.who](const task_record& task) -> std::variant<problem, spec_ptr> {
     if (auto refused = refuse_spec(who, task.spec))
       return std::move(*refused);
+    if (action == bulk_action::run_now && !is_delayed(task.state))
+      return problem{
+        409, "conflict", "task " + to_string(task.spec.id) + " is not waiting for its start time or a backoff", {}};
     if (allows(action, task.state.status, is_held(task.spec)))
       return std::make_shared<const task_spec>(task.spec);
     return problem{409,
@@ -287,6 +295,8 @@ void act_on_named(service& s, const request& x, const bulk_request& what, bulk_o
       plan.add(*std::get<spec_ptr>(verdicts[i]));
     else
       allowed.emplace_back(*std::get<spec_ptr>(verdicts[i]));
+  if (what.action == bulk_action::run_now) // the order of the requests is the order of the starts
+    std::sort(allowed.begin(), allowed.end(), [](const auto& a, const auto& b) { return a.position < b.position; });
   if (retries)
     retry_all(s, x, what, plan, out);
   else
@@ -347,8 +357,14 @@ caf::error add_to_plan(service& s, const bulk_request& what, list_request list, 
     auto page = s.ask<task_page>(list);
     if (!page)
       return page.error();
-    for (const auto& task : page->tasks)
-      plan.add(task.spec, what.group.empty() || is_in_group(task, what.group));
+    for (auto& task : page->tasks) {
+      if (what.action == bulk_action::retry) {
+        plan.add(task.spec, what.group.empty() || is_in_group(task, what.group));
+      } else if (is_delayed(task.state)) {
+        task.spec.unique_key.clear(); // running a task now supersedes none
+        plan.add(task.spec);
+      }
+    }
     if (plan.is_overfull())
       return make_error(ec::invalid,
                         "matches too many unique keys to find the newest task of each: narrow it with task_type, or "
@@ -359,9 +375,9 @@ caf::error add_to_plan(service& s, const bulk_request& what, list_request list, 
   return {};
 }
 
-// A failure group has failed and held tasks, which no single filter selects.
-caf::error retry_matching(service& s, const request& x, const bulk_request& what, list_request list,
-                          bulk_outcome& out) {
+// For the actions that queue tasks. A failure group has failed and held tasks, which no single filter selects.
+caf::error act_oldest_first(service& s, const request& x, const bulk_request& what, list_request list,
+                            bulk_outcome& out) {
   auto cursor = what.resume_at;
   if (what.before) { // if its task is gone, the retry starts over and skips what has been retried
     if (auto last = s.ask<task_record>(get_request{inverted(*what.before)})) {
@@ -381,7 +397,13 @@ caf::error retry_matching(service& s, const request& x, const bulk_request& what
     if (auto error = add_to_plan(s, what, list, plan))
       return error;
   }
-  retry_all(s, x, what, plan, out);
+  if (what.action == bulk_action::retry) {
+    retry_all(s, x, what, plan, out);
+    return {};
+  }
+  const auto batch = plan.take(true, milliseconds{0});
+  out.next = batch.next ? to_string(*batch.next) : std::string{};
+  act_on(s, x, what, batch.tasks, out);
   return {};
 }
 
@@ -391,6 +413,8 @@ caf::error act_on_filter(service& s, const request& x, const bulk_request& what,
   list.before = what.before;
   if (!narrow(list.filter, *what.action, x.who))
     return {};
+  if (what.action == bulk_action::run_now) // no counter tells which tasks are delayed
+    return act_oldest_first(s, x, what, std::move(list), out);
   const auto retries = what.action == bulk_action::retry;
   if (what.dry_run && !what.before && !what.resume_at && what.group.empty()) // only the tasks show what a retry skips
     if (auto count = count_at_once(s, list.filter); count && (!retries || what.force || *count > max_acted_on)) {
@@ -399,7 +423,8 @@ caf::error act_on_filter(service& s, const request& x, const bulk_request& what,
         out.skipped.reset();
       return {};
     }
-  return retries ? retry_matching(s, x, what, std::move(list), out) : act_on_matching(s, x, what, std::move(list), out);
+  return retries ? act_oldest_first(s, x, what, std::move(list), out)
+                 : act_on_matching(s, x, what, std::move(list), out);
 }
 
 std::string audit_details(const bulk_request& what, const bulk_outcome& x) {

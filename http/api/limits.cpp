@@ -12,6 +12,13 @@ namespace {
 
 std::string limit_name(limit_kind kind, const std::string& key) { return std::string{name_of(kind)} + ':' + key; }
 
+void append_period(object_writer& json, milliseconds per) {
+  if (per.count() > 0)
+    json.seconds("per", per);
+  else
+    json.null("per");
+}
+
 void append_limit_record(std::string& out, const limit_record& x) {
   object_writer json{out};
   json.text("name", limit_name(x.kind, x.key)).text("kind", name_of(x.kind)).text("key", x.key);
@@ -19,16 +26,19 @@ void append_limit_record(std::string& out, const limit_record& x) {
     json.integer("limit", x.limit);
   else
     json.null("limit");
-  if (x.per.count() > 0)
-    json.seconds("per", x.per);
-  else
-    json.null("per");
+  append_period(json, x.per);
   json.boolean("overridden", x.overridden)
     .boolean("paused", x.paused)
     .time("held_until", x.held_until)
     .integer("waiting", x.waiting)
-    .integer("running", x.running)
-    .close();
+    .integer("running", x.running);
+  auto& stated = json.member("stated");
+  append_array(stated, x.stated, [&](const stated_limit& one) {
+    object_writer number{stated};
+    append_period(number.integer("limit", one.limit), one.per);
+    number.integer("waiting", one.waiting).integer("running", one.running).close();
+  });
+  json.close();
 }
 
 response list_limits(service& s, const request& x) {

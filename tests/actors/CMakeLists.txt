@@ -158,6 +158,7 @@ overwatch_test(actors
     state/retry_links_test.cpp
     state/state_tables_test.cpp
     state/replacement_test.cpp
+    scheduling/incident_actions_test.cpp
     scheduling/start_bounds_test.cpp
   LINK overwatch::actors overwatch_test_support overwatch::replication dep::rapidcheck)
 target_compile_definitions(test_actors PRIVATE PROJECT_DIRECTORY="${PROJECT_SOURCE_DIR}")

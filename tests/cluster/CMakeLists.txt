@@ -141,6 +141,11 @@ add_test(NAME cluster.selection
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/selection_test.py $<TARGET_FILE:overwatch>)
 set_tests_properties(cluster.selection PROPERTIES LABELS process TIMEOUT 600)
 
+# Running tasks now, pausing a tenant and following a replacement, through REST and the command line.
+add_test(NAME cluster.incidents
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/incidents_test.py $<TARGET_FILE:overwatch>)
+set_tests_properties(cluster.incidents PROPERTIES LABELS process TIMEOUT 600)
+
 # Durable steps in named commands, the command line and MCP.
 add_test(NAME cluster.command_steps
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/command_steps_test.py $<TARGET_FILE:overwatch>)

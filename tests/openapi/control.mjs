@@ -179,6 +179,20 @@ export function controlChecks({ api, call, create, ended }) {
     await ended(running.id);
   }
 
+  async function checkIncidentActions() {
+    const tenant = root + "/paused-tenants/{key}";
+    const runNow = root + "/tasks/{id}/run-now";
+    await call("PUT", tenant, { values: ["org/7"] });
+    await call("PUT", tenant, { values: ["x".repeat(257)], expect: 422, valid: true });
+    await call("GET", root + "/paused-tenants", { query: "prefix=org" });
+    const delayed = await create({ name: "d", task_type: "noop", fairness_key: "org/7", scheduled_at: "+1h" });
+    await call("POST", runNow, { values: [delayed.id] });
+    await call("POST", runNow, { values: [delayed.id], expect: 409 });
+    await call("POST", runNow, { values: [nobody], expect: 404 });
+    await call("DELETE", tenant, { values: ["org/7"] });
+    await ended(delayed.id);
+  }
+
   async function checkKeys() {
     const one = root + "/keys/{key}";
     const path = root + "/keys";
@@ -300,7 +314,8 @@ export function controlChecks({ api, call, create, ended }) {
       await call(method, path, { values: ["fixed"], expect: 404 });
   }
 
-  return [checkTaskControl, checkWorkflows, checkGates, checkKeys, checkLimits, checkSchedules, checkRules];
+  const flowControl = [checkLimits, checkIncidentActions];
+  return [checkTaskControl, checkWorkflows, checkGates, checkKeys, ...flowControl, checkSchedules, checkRules];
 }
 
 const ifMatch = (version) => ({ "Content-Type": "application/json", "If-Match": `"${version}"` });

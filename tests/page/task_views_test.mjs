@@ -37,6 +37,28 @@ test("list: unticking a row of all matches keeps the others selected", async () 
   ok(!(await page.getByLabel("Select row 24").isChecked()));
 });
 
+test("incident: a tenant is paused and resumed, and delayed tasks are run now", async () => {
+  await look(page, site, "#/plans/limits");
+  await button("Pause tenant…").click();
+  await page.getByLabel("Fairness key").fill("org/7");
+  await button("Pause", page.getByRole("dialog")).click();
+  await page.getByRole("link", { name: "org/7" }).waitFor();
+  const delayed = { name: "delayed", task_type: "noop", fairness_key: "org/7", scheduled_at: "+1h" };
+  const [one, other] = [await site.create(delayed), await site.create(delayed)];
+  await look(page, site, `#/tasks/${one.id}`);
+  await button("Run now").click();
+  await button("Resume tenant").waitFor();
+  await look(page, site, "#/tasks?fairness_key=org%2F7");
+  await page.getByText("Tenant org/7 is paused").waitFor();
+  await button("Select all matching").click();
+  await button("Run now").click();
+  await page.getByText("End the delay or backoff of 1 task?").waitFor();
+  await button("Run now", page.getByRole("dialog")).click();
+  await look(page, site, "#/");
+  await button("Resume tenant").click();
+  await until(async () => (await site.call("GET", `tasks/${other.id}`)).status === "completed");
+});
+
 test("list: a global pause is shown in every view", async () => {
   await site.call("POST", "stop");
   for (const hash of ["#/tasks", "#/health"]) {

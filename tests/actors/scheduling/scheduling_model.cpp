@@ -66,6 +66,8 @@ std::string scheduling_model::obstacle(const task& x, milliseconds margin) const
   for (const auto& gate : spec.required_gates)
     if (closed_gates.count(gate) > 0)
       return "gate:" + gate;
+  if (paused_tenants.count(spec.fairness_key) > 0)
+    return "tenant:" + spec.fairness_key;
   auto change_of = [this](const std::string& name) {
     const auto i = changed.find(name);
     return i != changed.end() ? i->second : changed_limit{};

@@ -15,7 +15,7 @@ struct scheduling_model {
   struct task {
     task_spec spec;
     task_state state;   ///< only its status, backoff and time of queueing count
-    bool moved = false; ///< a patch or a replacement changed its position
+    bool moved = false; ///< a patch, a replacement or a pause of its tenant changed its position
   };
 
   struct worker {
@@ -58,6 +58,7 @@ struct scheduling_model {
   std::map<task_id, task> tasks;
   std::map<std::string, worker> workers; ///< by node
   std::set<std::string> closed_gates;
+  std::set<std::string> paused_tenants;
   std::map<std::string, changed_limit> changed;         ///< by `KIND:KEY`
   std::map<std::string, std::vector<timestamp>> starts; ///< by rate key
 };

@@ -185,7 +185,7 @@ protected:
   }
 
   void act() {
-    const auto kind = dice.below(uniform ? 80 : 100);
+    const auto kind = dice.below(uniform ? 80 : 112);
     note("action " + std::to_string(kind));
     if (kind < 20)
       submit_some();
@@ -201,8 +201,12 @@ protected:
       change_task();
     else if (kind < 94)
       switch_gate(dice.name("gate", 2), dice.below(2) == 0);
-    else
+    else if (kind < 100)
       change_limit();
+    else if (kind < 106)
+      switch_tenant(dice.name("tenant", 3), dice.below(2) == 0);
+    else
+      run_now();
     wait(5ms);
     is_recovering = false;
     EXPECT_EQ(model.stalled(), "");
@@ -337,6 +341,29 @@ protected:
     observe();
   }
 
+  void switch_tenant(const std::string& key, bool paused) {
+    if (paused)
+      model.paused_tenants.insert(key);
+    else
+      model.paused_tenants.erase(key);
+    EXPECT_EQ(ask<paused_tenants_reply>(gateway_handle, pause_tenant_request{key, paused}).tenants.size(),
+              model.paused_tenants.size());
+    observe();
+  }
+
+  void run_now() {
+    std::vector<task_id> delayed;
+    for (const auto& [id, task] : model.tasks)
+      if (!is_terminal(task.state.status) && model.obstacle(task, -5ms) == "its time")
+        delayed.push_back(id);
+    if (delayed.empty())
+      return;
+    const auto id = delayed[dice.below(delayed.size())];
+    EXPECT_FALSE(propose(run_now_request{id}).error);
+    observe();
+    EXPECT_NE(model.obstacle(model.tasks.at(id), 0ms), "its time");
+  }
+
   void change_limit() {
     change_limit_request x;
     x.kind = static_cast<limit_kind>(dice.below(3));
@@ -370,6 +397,8 @@ protected:
     SCOPED_TRACE("drain");
     for (const auto& gate : std::set{model.closed_gates})
       switch_gate(gate, true);
+    for (const auto& tenant : std::set{model.paused_tenants})
+      switch_tenant(tenant, false);
     for (const auto& [name, change] : std::map{model.changed})
       change_limit({record_of_limit(name).kind, record_of_limit(name).key, true});
     for (int step = 0; step < 40 && !HasFailure(); ++step) {
@@ -421,7 +450,9 @@ protected:
     model.now = time();
     for (auto& [id, task] : model.tasks)
       if (const auto stored = is_terminal(task.state.status) ? std::nullopt : tasks.peek(id))
-        update(task, {*stored->spec, stored->state, task.moved || stored->spec->further.get(succession_of_key)});
+        update(task, {*stored->spec, stored->state,
+                      task.moved || stored->spec->further.get(succession_of_key) ||
+                        model.paused_tenants.count(stored->spec->fairness_key) > 0});
     std::vector<std::pair<std::string, assignment>> started;
     for (const auto& [node, worker] : played)
       for (auto& x : worker.pool ? take_assigned(worker.pool) : std::vector<assignment>{})

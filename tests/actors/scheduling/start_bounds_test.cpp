@@ -132,6 +132,8 @@ protected:
       change.paused = blocked;
     if (how == 2)
       set_gate("tenant", !blocked);
+    else if (how == 3)
+      ask<paused_tenants_reply>(gateway_handle, pause_tenant_request{x.spec.fairness_key, blocked});
     else
       ask<limit_page>(gateway_handle, change);
   }
@@ -200,7 +202,7 @@ TEST_F(StartBoundsTest, AgedTasksDoNotKeepAKeyFromAHigherPriority) {
 
 TEST_F(StartBoundsTest, TenantThatWasBlockedNeitherCatchesUpNorFallsBehind) {
   for_each_seed([this] {
-    const auto how = below(3);
+    const auto how = below(4);
     const auto shares_key = below(2) == 0;
     const auto own_limit = below(2) == 0 ? 5U : 100U;
     constexpr size_t bound = 8; // two for each tenant
@@ -221,7 +223,7 @@ TEST_F(StartBoundsTest, TenantThatWasBlockedNeitherCatchesUpNorFallsBehind) {
     for (int i = 0; i < 90; ++i) {
       if (i == 3 || i == 60)
         block(sources[0], i == 3, how);
-      if (i == 10 || i == 61)
+      if ((i == 10 && how != 3) || i == 61) // a paused tenant has no free task
         arrive(sources[i == 10 ? 4 : 3], 1);
       step();
     }
@@ -253,6 +255,34 @@ TEST_F(StartBoundsTest, ClassThatRunsElsewhereMovesNobodysTurn) {
     for (int i = 0; i < 20; ++i)
       step();
   });
+}
+
+TEST_F(StartBoundsTest, LaggingClassesHideNoOtherFromANewLeader) {
+  begin(1);
+  const auto backlog = 3 * scheduling.waiting.ready.window;
+  for (const std::string name : {"slow", "slower", "fast"}) {
+    auto& x = add("class " + name, name, 0, 4);
+    x.spec.subsystem = name;
+    x.is_steady = false;
+  }
+  arrive(sources[0], backlog);
+  for (const size_t i : {1, 2}) { // its own worker moves the class's positions behind all tasks of the one before
+    const auto ahead = (i + 1) * backlog;
+    arrive(sources[i], ahead + backlog);
+    const auto own = play(pool_offer{"noop", "here", 1, true}, {sources[i].spec.subsystem});
+    for (size_t n = 0; n < ahead; ++n)
+      finish(take_assigned(own).at(0));
+    caf::anon_send_exit(own, caf::exit_reason::remote_link_unreachable);
+    settle();
+    advance(10s);
+  }
+  crash(memory_store::survival::all);
+  start();
+  advance(10s);
+  pool = offer("noop", 1);
+  for (int i = 0; i < 20; ++i)
+    step();
+  EXPECT_LT(sources[0].waiting, backlog);
 }
 
 TEST_F(StartBoundsTest, KeyThatIsReplacedAllTheTimeStartsWhenItsFirstTaskWould) {

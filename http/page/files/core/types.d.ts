@@ -33,6 +33,7 @@ export interface Task {
   approvals: {gate: string; by: string; reason: string; time: string}[];
   retry_of: string | null;
   retried_by: {id: string; status: string} | null;
+  replaced_by: string | null;
   compensates: string | null;
   rollback_of: string | null;
   /** Absent in lists, like `changes`. */

@@ -1,5 +1,5 @@
 // Gates, and the buttons that unblock a waiting task.
-import {get, getTagged, patch, post, put} from '../core/api.js';
+import {get, getTagged, post, put} from '../core/api.js';
 import {count} from '../core/format.js';
 import {Empty, PageHeader, Panel} from '../core/layout.js';
 import {useMay, useMe} from '../core/me.js';
@@ -10,6 +10,7 @@ import {apiPath, breadcrumb, Delete, Editor} from './editor.js';
 import {Select, useForm} from './form.js';
 import {exactDuration} from './inputs.js';
 import {matches, Named, Search, Submit, windowsText} from './parts.js';
+import {ResumeTenant} from './tenants.js';
 
 const kind = {noun: 'gate', title: 'Gates', list: ['plans', 'gates']};
 const path = (name) => apiPath(kind, name);
@@ -86,7 +87,10 @@ export function Help({id, task, why, done}) {
   };
   if (gate?.kind === 'approval') return html`<${Approve} id=${id} task=${task} gate=${name} done=${done} class="main" />`;
   if (gate) return gate.open ? null : html`<${Switch} gate=${gate} done=${done} named class="main" />`;
-  if (why.kind === 'time') return html`<${Action} class="main" act=${act(() => patch(`tasks/${id}`, {scheduled_at: '+0s'}), 'Scheduled for now')}>Run now</${Action}>`;
+  if (why.kind === 'time' || why.kind === 'backoff') return html`<${Action} class="main" act=${act(() => post(`tasks/${id}/run-now`), 'Queued')}>Run now</${Action}>`;
+  if (why.kind === 'pause' && why.data.fairness_key) return html`<${ResumeTenant} class="main" tenant=${why.data.fairness_key} done=${done} />`;
+  if (why.kind === 'pause' && why.data.task_type)
+    return html`<${Action} class="main" act=${act(() => post(`task-types/${encodeURIComponent(why.data.task_type)}/resume`), 'Task type resumed')}>Resume task type</${Action}>`;
   if (why.kind === 'pause') return html`<${Action} class="main" act=${act(() => post('start'), 'Dispatch resumed')}>Resume dispatch</${Action}>`;
   return null;
 }

@@ -6,10 +6,11 @@ import {useMay} from '../core/me.js';
 import {go, link} from '../core/route.js';
 import {Action, html, Loaded, Status, Table, Time, useData} from '../core/ui.js';
 import {Ask} from './parts.js';
+import {PausedTenants} from './tenants.js';
 
 /**
  * @typedef {{name: string, kind: string, limit: number | null, per: number | null, overridden: boolean, paused: boolean,
- *   held_until: string | null, waiting: number, running: number}} Limit
+ *   held_until: string | null, waiting: number, running: number, stated: {limit: number, per: number | null, waiting: number}[]}} Limit
  */
 
 const here = ['plans', 'limits'];
@@ -17,8 +18,15 @@ const here = ['plans', 'limits'];
 /** @param {Limit} x */
 const pathOf = (x) => `limits/${encodeURIComponent(x.name)}`;
 
+/** @param {{limit: number | null, per: number | null}} x */
+const numberOf = (x) => `${x.limit}${x.per ? ` per ${x.per} s` : ' at once'}`;
+
 /** @param {Limit} x */
-const amount = (x) => (x.limit === null ? '–' : `${x.limit}${x.per ? ` per ${x.per} s` : ' at once'}${x.overridden ? ' (override)' : ''}`);
+function amount(x) {
+  if (x.overridden) return `${numberOf(x)} (override)`;
+  if (x.stated.length > 1) return x.stated.map((y) => `${numberOf(y)} (${y.waiting} waiting)`).join(', ');
+  return x.limit === null ? '–' : numberOf(x);
+}
 
 /** @param {Limit} x */
 function state(x) {
@@ -62,5 +70,6 @@ export function Limits({query}) {
       onInput=${(/** @type {{target: HTMLInputElement}} */ e) => go(link(here, {prefix: e.target.value}), {replace: true})} /></div>
     <${Loaded} of=${found}><${Table} label="Limits" columns=${columns} none=${none} rows=${(found.data?.limits || []).map((/** @type {Limit} */ x) => ({...x, id: x.name}))} />
       <p class="row">${after && html`<a class="button" href=${link(here, {prefix})}>First page</a>`}
-        ${found.data?.next && html`<a class="button" href=${link(here, {prefix, after: found.data.next})}>Next page</a>`}</p></${Loaded}>`;
+        ${found.data?.next && html`<a class="button" href=${link(here, {prefix, after: found.data.next})}>Next page</a>`}</p></${Loaded}>
+    <${PausedTenants} />`;
 }

@@ -8,6 +8,7 @@ import {link} from '../core/route.js';
 import {Action, html, Status, Time, useData} from '../core/ui.js';
 import {exactDuration} from './inputs.js';
 import {ResumeWorkflow, RetryGroup} from './task_actions.js';
+import {loadPausedTenants, ResumeTenant} from './tenants.js';
 import {useStill, worstFirst} from './values.js';
 
 /** @import {Child} from '../lib/preact.js' */
@@ -101,7 +102,12 @@ async function schedules(signal) {
   return firstOf(problems, link(['plans', 'schedules']), 'failing schedule', page.alerts.length);
 }
 
-const sources = {nodes, edges, alerts, failures, workflows, schedules};
+/** @type {Source} */
+const tenants = async (signal) => firstOf((await loadPausedTenants(signal)).map(({fairness_key: key, since}) => ({
+  id: `tenant ${key}`, status: 'paused', kind: 'Paused', title: `Tenant ${key}`, href: link(['tasks'], {fairness_key: key, status: 'queued'}), time: since,
+  action: (done) => html`<${ResumeTenant} class="small" tenant=${key} done=${done} />`})), link(['plans', 'limits']), 'paused tenant');
+
+const sources = {nodes, edges, alerts, failures, workflows, schedules, tenants};
 
 /**
  * A source that cannot be read is a problem itself, so the list never claims that all is well without knowing.

@@ -120,6 +120,7 @@ function Facts({task: x}) {
     ['Workflow', x.workflow && html`<a href=${link(['workflows', x.workflow])}>View workflow</a>`],
     ['Parent', x.parent && task(x.parent, 'View task')], ['Retry of', x.retry_of && task(x.retry_of, 'View task')],
     ['Rollback of', (x.rollback_of || x.compensates) && task(x.rollback_of || x.compensates, 'View task')],
+    ['Replaced by', x.replaced_by && task(x.replaced_by, 'View task')],
     ['Compensation', x.compensated_by && task(x.compensated_by, 'View task')],
     ['Created', html`<${Time} value=${x.created_at} />`],
     ['Scheduled', x.scheduled_at && html`<${Time} value=${x.scheduled_at} />`],

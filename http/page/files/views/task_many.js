@@ -6,7 +6,7 @@ import {priorities} from './task_parts.js';
 
 const actions = {
   cancel: ['Cancel', 'cancelled', 'Cancel tasks'], retry: ['Retry', 'retried', 'Retry'], delete: ['Delete', 'deleted', 'Delete'],
-  priority: ['Change the priority of', 'changed', 'Change priority'],
+  priority: ['Change the priority of', 'changed', 'Change priority'], run_now: ['End the delay or backoff of', 'queued', 'Run now'],
 };
 
 export function Chosen({rows, chosen, choose, all: every, setAll, filter, clear, done}) {
@@ -41,7 +41,7 @@ export function Chosen({rows, chosen, choose, all: every, setAll, filter, clear,
   return html`<label><input type="checkbox" checked=${whole || every} onChange=${toggle} /> Select page</label>
     <button class="chip" aria-pressed=${String(every)} onClick=${() => setAll(!every)}>Select all matching</button>
     ${(every || chosen.size > 0) && html`<b role="status">${every ? 'All matching tasks' : count(chosen.size)} selected</b>
-      <${Action} class="small" act=${act('retry')}>Retry</${Action}>
+      <${Action} class="small" act=${act('retry')}>Retry</${Action}><${Action} class="small" act=${act('run_now')}>Run now</${Action}>
       <select aria-label="Change priority" onChange=${priority}><option value="">Priority…</option>${priorities.map((x) => html`<option value=${x}>${x}</option>`)}</select>
       <${Action} class="small danger" act=${act('cancel')}>Cancel</${Action}><${Action} class="small danger" act=${act('delete')}>Delete</${Action}>
       <button class="plain small" onClick=${clear}>Clear selection</button>`}

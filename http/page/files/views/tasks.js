@@ -196,6 +196,7 @@ function Subject({task}) {
 const isHeld = (x) => x.held && x.status === 'pending';
 
 function detailOf(x) {
+  if (x.status === 'queued' && x.waits_for?.startsWith('tenant:')) return html`<small class="quiet">Tenant ${x.fairness_key} is paused</small>`;
   if (x.error && !isSuspended(x)) return html`<small class="clip ${x.status === 'failed' || x.held ? 'problem' : 'quiet'}" title=${x.error.message.slice(0, 1000)}>${x.error.message.slice(0, 300)}</small>`;
   if (x.status !== 'pending') return html`<${Progress} task=${x} />`;
   if (x.waits_for) return html`<small class="quiet">Waiting for ${awaited(x)}</small>`;

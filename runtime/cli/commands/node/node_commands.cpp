@@ -1,6 +1,7 @@
 #include "runtime/cli/client/command.hpp"
 #include "runtime/cli/commands/command_tree.hpp"
 
+#include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/client/node_directory.hpp"
 #include "runtime/cli/client/node_process.hpp"
 #include "runtime/cli/client/setting_options.hpp"
@@ -11,6 +12,7 @@
 #include "runtime/cli/render/text.hpp"
 #include "config/text/json.hpp"
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <memory>
 #include <ostream>
@@ -62,7 +64,8 @@ void add_receiver_facts(fact_list& facts, const command_context& context) {
 }
 
 // One line. An older node knows of none; without a leader nobody knows them, and the status must not wait for that.
-void add_alert_fact(fact_list& facts, const command_context& context) {
+// Returns whether the leader has responded.
+bool add_alert_fact(fact_list& facts, const command_context& context) {
   constexpr milliseconds longest_wait{2'000};
   constexpr long not_found = 404;
   rest_reply reply;
@@ -72,15 +75,32 @@ void add_alert_fact(fact_list& facts, const command_context& context) {
     reply.status = 0;
   }
   if (reply.status == not_found)
-    return;
+    return false;
   if (!reply.good()) {
     facts.add("alerts", "unknown: the leader is not responding", colour::yellow);
-    return;
+    return false;
   }
   const auto page = content_of(reply);
   facts.add("alerts", open_alerts_text(page), count_of(page, "open") > 0 ? colour::red : colour::green);
   if (count_of(page, "open") > 0) // a failing receiver has an alert
     add_receiver_facts(facts, context);
+  return true;
+}
+
+void add_tenant_facts(fact_list& facts, const command_context& context) {
+  constexpr size_t most_shown = 10;
+  const auto reply = context.client().send("GET", "/paused-tenants");
+  if (!reply.good()) // a cluster with an older node has none
+    return;
+  const auto content = content_of(reply);
+  const auto& tenants = list_of(content, "tenants");
+  for (size_t i = 0; i < std::min(tenants.size(), most_shown); ++i)
+    facts.add("paused tenant",
+              text_of(tenants[i], "fairness_key") + ", since " + short_time(text_of(tenants[i], "since")),
+              colour::yellow);
+  if (tenants.size() > most_shown)
+    facts.add("paused tenants", format_count(tenants.size() - most_shown) + " more: see `overwatch limits tenants`",
+              colour::yellow);
 }
 
 exit_code show_readiness(const command_context& context) {
@@ -104,9 +124,11 @@ exit_code show_status(const command_context& context) {
             health == "healthy"    ? colour::green
             : health == "degraded" ? colour::yellow
                                    : colour::red);
-  add_alert_fact(facts, context);
+  const auto has_leader = add_alert_fact(facts, context);
   facts.add("dispatch", running ? "running" : "paused: run `overwatch resume` to continue",
             running ? colour::green : colour::yellow);
+  if (has_leader)
+    add_tenant_facts(facts, context);
   facts.add("address", context.options.url);
   if (text_of(status, "access") == "open")
     facts.add("access", "open: authentication is disabled; create an access key or run `overwatch access close`",
@@ -223,6 +245,22 @@ exit_code switch_task_type(const command_context& context, const std::string& ta
   });
 }
 
+exit_code switch_fairness_key(const command_context& context, const std::string& key, bool pause) {
+  if (key.empty())
+    throw usage_failure("--fairness-key is empty: name the fairness key of the tenant's tasks");
+  const auto path = "/paused-tenants/" + percent_encode(key);
+  const auto client = context.client();
+  const auto reply = pause ? client.request("PUT", path, "{}") : client.request("DELETE", path);
+  return answer(context, reply, [&](const boost::json::value&) {
+    const auto name = printable(key);
+    context.console.out
+      << "tenant " << name
+      << (pause ? " is paused: running tasks finish, and no others start until `overwatch resume --fairness-key " +
+                    name + "`\n"
+                : " is resumed\n");
+  });
+}
+
 exit_code generate_tasks(const command_context& context) {
   const auto reply = context.client().request("POST", "/tasks/generate", "{}");
   return answer(context, reply, [&](const boost::json::value& content) {
@@ -261,15 +299,26 @@ void add_node_commands(CLI::App& app, command_context& context) {
   auto* now_flag = pause->add_flag("--now", *now_too, "Also cancel running tasks");
   auto* paused =
     pause->add_option("--type", *task_type, "Pause only this task type")->type_name("TYPE")->excludes(now_flag);
+  auto tenant = std::make_shared<std::string>();
+  auto* paused_key = pause->add_option("--fairness-key", *tenant, "Pause only the tasks of this tenant")
+                       ->type_name("KEY")
+                       ->excludes(now_flag)
+                       ->excludes(paused);
   pause->footer("The pause persists across restarts until `overwatch resume`.\nExample:\n  overwatch pause --now");
-  runs(pause, context, [&context, now_too, task_type, paused] {
+  runs(pause, context, [&context, now_too, task_type, paused, tenant, paused_key] {
+    if (paused_key->count() > 0)
+      return switch_fairness_key(context, *tenant, true);
     return paused->count() > 0 ? switch_task_type(context, *task_type, true) : pause_dispatch(context, *now_too);
   });
 
   auto* resume = app.add_subcommand("resume", "Resume starting tasks after a pause");
   auto* resumed = resume->add_option("--type", *task_type, "Resume only this task type")->type_name("TYPE");
+  auto* resumed_key =
+    resume->add_option("--fairness-key", *tenant, "Resume only this tenant")->type_name("KEY")->excludes(resumed);
   resume->footer("Example:\n  overwatch resume");
-  runs(resume, context, [&context, task_type, resumed] {
+  runs(resume, context, [&context, task_type, resumed, tenant, resumed_key] {
+    if (resumed_key->count() > 0)
+      return switch_fairness_key(context, *tenant, false);
     return resumed->count() > 0 ? switch_task_type(context, *task_type, false) : resume_dispatch(context);
   });
 

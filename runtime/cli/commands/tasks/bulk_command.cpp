@@ -36,7 +36,7 @@ boost::json::object bulk_body(const command_context& context, const std::string&
   if (filter.empty() != options.all)
     throw usage_failure("give either filters, such as --fairness-key KEY, or --all");
   auto body = options.retry.body();
-  body["action"] = action;
+  body["action"] = action == "run-now" ? "run_now" : action;
   body["filter"] = std::move(filter);
   body["dry_run"] = options.dry_run;
   if (!options.reason.empty())
@@ -77,6 +77,8 @@ void add_bulk_command(CLI::App& app, command_context& context) {
                            "--status failed --type mail");
   options->retry.add_to(retry, "Also retry tasks whose retry is in progress");
   retry->add_option("--spread", options->spread, "Start the retries evenly over this time")->type_name("DURATION");
+  add_action("run-now", "End the delay or backoff of the tasks that match, oldest first", {"queue", "queued"},
+             "--status retrying --type mail");
   add_action("delete", "Delete the finished tasks that match", {"delete", "deleted"}, "--status cancelled --tag test");
   add_action("priority", "Change the priority of the unfinished tasks that match", {"change", "changed"},
              "low --tag import")

@@ -13,7 +13,7 @@
 #include <memory>
 #include <ostream>
 
-/// Commands that steer one task: approve, rollback, snapshot, patch.
+/// Commands that steer one task: approve, rollback, snapshot, patch, run-now.
 namespace overwatch::cli {
 
 namespace {
@@ -152,6 +152,16 @@ exit_code patch_task(const command_context& context, const patch_options& option
   });
 }
 
+exit_code run_task_now(const command_context& context, const std::string& given) {
+  const auto client = context.client();
+  const auto id = whole_id(client, given);
+  return answer(context, client.request("POST", path_of_task(id) + "/run-now", "{}"), [&](const json::value& task) {
+    const auto waits_for = text_of(task, "waits_for");
+    context.console.out << printable(id) << "  " << printable(text_of(task, "status"))
+                        << (waits_for.empty() ? "" : ", waits for " + printable(waits_for)) << '\n';
+  });
+}
+
 void add_patch_command(CLI::App& app, command_context& context) {
   auto options = std::make_shared<patch_options>();
   auto* command = app.add_subcommand("patch", "Change the priority, times or tags of an unfinished task");
@@ -191,6 +201,12 @@ void add_control_commands(CLI::App& app, command_context& context) {
   runs(rollback, context, [&context, undo] { return roll_back_task(context, *undo); });
 
   auto id = std::make_shared<std::string>();
+  auto* run_now = app.add_subcommand("run-now", "End the delay or backoff of a task");
+  run_now->add_option("TASK", *id, "Task id")->required()->type_name("ID");
+  run_now->footer("Dependencies, gates, limits and pauses still apply. For many tasks, use `overwatch bulk run-now`.\n"
+                  "Example:\n  overwatch run-now 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64");
+  runs(run_now, context, [&context, id] { return run_task_now(context, *id); });
+
   auto* snapshot = app.add_subcommand("snapshot", "Show the snapshot captured before a task's latest attempt");
   snapshot->add_option("TASK", *id, "Task id")->required()->type_name("ID");
   snapshot->footer("Example:\n  overwatch snapshot 019ab3d2-8f41-7c05-a3e1-5d0c9f2b7a64");

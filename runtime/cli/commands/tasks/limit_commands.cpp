@@ -28,10 +28,22 @@ struct limit_change_options {
   uint32_t limit = 0;
 };
 
-std::string limit_amount(const boost::json::value& x) {
+std::string limit_number(const boost::json::value& x) {
   const auto per = number_of(x, "per");
-  return text_of(x, "limit") + (per ? " in " + format_duration(*per) : "") +
-         (is_true(x, "overridden") ? " (override)" : "");
+  return text_of(x, "limit") + (per ? " in " + format_duration(*per) : "");
+}
+
+std::string limit_amount(const boost::json::value& x) {
+  if (is_true(x, "overridden"))
+    return limit_number(x) + " (override)";
+  const auto& stated = list_of(x, "stated");
+  if (stated.size() < 2)
+    return limit_number(x);
+  std::string text;
+  for (const auto& one : stated)
+    text +=
+      (text.empty() ? "" : ", ") + limit_number(one) + " (" + format_count(count_of(one, "waiting")) + " waiting)";
+  return text;
 }
 
 std::string limit_state(const boost::json::value& x) {
@@ -81,6 +93,18 @@ exit_code change_limit(const command_context& context, const std::string& name, 
   });
 }
 
+exit_code print_paused_tenants(const command_context& context) {
+  return answer(context, context.client().request("GET", "/paused-tenants"), [&](const boost::json::value& content) {
+    table result{{{"FAIRNESS KEY"}, {"PAUSED SINCE"}}};
+    for (const auto& x : list_of(content, "tenants"))
+      result.add({text_of(x, "fairness_key"), short_time(text_of(x, "since"))});
+    if (result.empty())
+      context.console.out << "no tenant is paused\n";
+    else
+      result.print(context.console);
+  });
+}
+
 void add_limit_list_command(CLI::App* group, command_context& context) {
   auto options = std::make_shared<limit_list_options>();
   auto* list = group->add_subcommand("list", "List the limits that have tasks or were changed, in name order");
@@ -104,6 +128,9 @@ void add_limit_commands(CLI::App& app, command_context& context) {
                 "  overwatch limits set rate:mail 100 --per 1m\n"
                 "  overwatch limits pause concurrency:tenant-7");
   add_limit_list_command(group, context);
+  auto* tenants = group->add_subcommand("tenants", "List the tenants that `overwatch pause --fairness-key` has paused");
+  tenants->footer("Example:\n  overwatch limits tenants");
+  runs(tenants, context, [&context] { return print_paused_tenants(context); });
 
   auto options = std::make_shared<limit_change_options>();
   auto add = [&](const std::string& name, const char* description, const std::string& example) {

@@ -1,0 +1,67 @@
+#include "messages/incident_actions.hpp"
+
+#include "http/api/door_limits.hpp"
+#include "http/api/service.hpp"
+#include "http/json/json_text.hpp"
+
+#include <algorithm>
+
+/// Running a delayed task now, and pausing a tenant.
+namespace overwatch::http {
+
+namespace {
+
+response run_task_now(service& s, const request& x) {
+  const auto id = id_of(x);
+  if (!id)
+    return no_such_task(x);
+  if (auto refused = refuse_task(s, x.who, *id))
+    return std::move(*refused);
+  return task_response(s.ask<task_record>(run_now_request{*id}));
+}
+
+void append_tenant(std::string& out, const std::string& fairness_key, const std::optional<timestamp>& since) {
+  object_writer json{out};
+  json.text("fairness_key", fairness_key).boolean("paused", since.has_value()).time("since", since).close();
+}
+
+response list_tenant_pauses(service& s, const request& x) {
+  const auto reply = s.ask<paused_tenants_reply>(paused_tenants_request{std::string{x.parameters.text("prefix")}});
+  if (!reply)
+    return error_response(reply.error());
+  response out;
+  object_writer json{out.body};
+  auto& list = json.member("tenants");
+  append_array(list, reply->tenants, [&](const paused_tenant& y) { append_tenant(list, y.fairness_key, y.since); });
+  json.close();
+  return out;
+}
+
+response switch_tenant(service& s, const std::string& key, bool paused) {
+  const auto reply = s.ask<paused_tenants_reply>(pause_tenant_request{key, paused});
+  if (!reply)
+    return error_response(reply.error());
+  const auto& all = reply->tenants;
+  const auto own = std::find_if(all.begin(), all.end(), [&](const paused_tenant& y) { return y.fairness_key == key; });
+  response out;
+  append_tenant(out.body, key, own != all.end() ? std::optional{own->since} : std::nullopt);
+  return out;
+}
+
+response put_tenant_pause(service& s, const request& x) { return switch_tenant(s, x.values.front(), true); }
+response remove_tenant_pause(service& s, const request& x) { return switch_tenant(s, x.values.front(), false); }
+
+} // namespace
+
+// A tenant has tasks of any type and subsystem, so only unlimited keys pause it.
+std::vector<route> incident_routes() {
+  constexpr auto tenant = "/api/overwatch/paused-tenants/{key}";
+  return {
+    {"POST", "/api/overwatch/tasks/{id}/run-now", needs::task_operator, "", run_task_now},
+    {"GET", "/api/overwatch/paused-tenants", needs::viewer, "prefix", list_tenant_pauses},
+    {"PUT", tenant, needs::operator_, "", put_tenant_pause, body_size::usual, last_segment::rest},
+    {"DELETE", tenant, needs::operator_, "", remove_tenant_pause, body_size::usual, last_segment::rest},
+  };
+}
+
+} // namespace overwatch::http
