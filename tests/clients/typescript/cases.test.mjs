@@ -10,6 +10,15 @@ import * as z from 'zod';
 import { collect, defer, serve } from './support.mjs';
 
 const CASES = JSON.parse(readFileSync(new URL('step_cases.json', import.meta.url), 'utf8'));
+const TYPES = [false, true].flatMap((strict) => [false, true].map((hook) => ({ strict, hook })));
+const UNIT_SECONDS = { ms: 0.001, s: 1, h: 3600 };
+
+const typeOf = ({ strict, hook }) => `${strict ? 'strict' : 'lenient'}${hook ? '-hook' : ''}`;
+
+function secondsOf(duration) {
+  const [, amount, unit] = /^(\d+)(ms|s|h)$/.exec(duration) ?? [];
+  return unit ? amount * UNIT_SECONDS[unit] : duration;
+}
 
 /** One attempt of a case, as the simulated node and the handler see it. */
 class Attempt {
@@ -17,6 +26,7 @@ class Attempt {
   effects = [];
   values = [];
   writes = [];
+  #children = new Map();
 
   constructor(definition) {
     this.definition = definition;
@@ -27,25 +37,26 @@ class Attempt {
   }
 
   get claim() {
-    const { strict, rollback } = this.definition;
-    const task = { id: this.id, task_type: strict ? 'strict' : 'lenient', tags: [], context: {}, payload: {}, parents: [] };
+    const { rollback, can_settle = true, on_exhausted } = this.definition;
+    const task = { id: this.id, task_type: typeOf(this.definition), tags: [], context: {}, payload: {}, parents: [], can_settle, on_exhausted };
     return { ...task, token: '1.2', attempt: 2, limit: 60, resumed: true, rollback_of: rollback ? this.id : null, steps_protocol: 2, can_hold: true };
   }
 
   /** Returns the records for a write. */
   apply(write) {
     const { kind, name, op = 'put', ...fields } = write;
-    this.writes.push({ in_doubt: false, base: write.note?.base, op, ...write });
+    const seconds = secondsOf(write.duration);
+    this.writes.push({ in_doubt: false, keep_locks: false, base: write.note?.base, op, seconds, failed: 'error' in write, ...write });
     const known = this.records.find((each) => each.name === name && each.kind === (kind === 'undo' ? 'run' : kind));
-    if (kind === 'hold') return [];
+    if (kind === 'hold' || (kind === 'rollback' && op !== 'begin')) return [];
     if (kind === 'undo') return [Object.assign(known, { undone_at: new Date().toISOString() })];
     if (op === 'update') return [Object.assign(known, fields)];
-    if (op === 'abandon') return [Object.assign(known, { status: 'cancelled' })];
-    if (known && (kind !== 'run' || known.status === 'completed')) return [known];
+    if (op === 'abandon' || op === 'cancel') return [Object.assign(known, { status: 'cancelled' })];
+    if (known && kind !== 'value' && (kind !== 'run' || known.status === 'completed')) return [known];
     const ended = op === 'begin' ? 'started' : write.error ? 'failed' : 'completed';
-    const status = ['sleep', 'wait', 'child'].includes(kind) ? 'waiting' : ended;
+    const status = ['sleep', 'wait', 'child'].includes(kind) && !(kind === 'sleep' && seconds === 0) ? 'waiting' : ended;
     const number = known?.number ?? this.records.length + 1;
-    this.records[number - 1] = { number, kind, name, status, in_doubt: op === 'begin', ...fields };
+    this.records[number - 1] = { number, kind, name, status, started_at: '2026-01-01T00:00:00.000Z', in_doubt: op === 'begin', ...fields };
     return [this.records[number - 1]];
   }
 
@@ -64,17 +75,25 @@ class Attempt {
   }
 
   #call(ctx, { item, ...call }) {
-    if (call.sleep) return ctx.sleep(call.sleep, '1h', { item });
+    if (call.sleep) return ctx.sleep(call.sleep, call.refused ? '1 month' : '1h', { item });
+    if (call.sleep_until) return ctx.sleepUntil(call.sleep_until, new Date(Date.now() + call.seconds * 1000), { item });
+    if (call.now) return ctx.now(undefined, { item }).then((time) => time.toISOString());
+    if (call.publish) return ctx.publish(call.publish, call.value);
     if (call.signal) return ctx.waitForSignal(call.signal, { item, schema: call.integer ? z.int() : undefined });
-    if (call.call) return ctx.call(call.call, { taskType: 'child', payload: call.payload }, { item });
+    const child = [{ taskType: 'child', payload: call.payload }, { item, undoWithParent: call.undo_with_parent }];
+    if (call.call) return ctx.call(call.call, ...child);
+    if (call.submit) return ctx.submit(call.submit, ...child).then((submitted) => void this.#children.set(call.submit, submitted));
+    if (call.cancel) return ctx.cancelChild(this.#children.get(call.cancel));
     const note = (prefix, { key }) => this.effects.push(prefix + key.slice(this.id.length + 1));
     const action = (step) => {
-      note('', step);
+      note(call.defer ? 'defer ' : '', step);
       if (call.error) throw new (call.error === 'refused' ? Refused : Error)('down');
       return call.result;
     };
+    if (call.defer) return ctx.defer(call.defer, action, { item });
+    const retry = call.backoff ? { maxAttempts: 2, base: '1h', jitter: 0 } : undefined;
     const undo = call.undo ? (_, step) => note('undo ', step) : undefined;
-    return ctx.step(call.step, action, { item, undo, undoByKey: call.undo_by_key ? (step) => note('undo_by_key ', step) : undefined });
+    return ctx.step(call.step, action, { item, retry, undo, undoByKey: call.undo_by_key ? (step) => note('undo_by_key ', step) : undefined });
   }
 }
 
@@ -85,6 +104,7 @@ function simulatedNode(t, attempts) {
     steps: (body) => ({
       attempts: body.attempts.map(({ id, steps }) => {
         const attempt = attempts.get(id);
+        if (steps?.some(({ duration }) => duration === '1 month')) return { error: { code: 'invalid', message: '"1 month" is no duration' } };
         return { error: null, scope: id, steps: steps ? steps.flatMap((write) => attempt.apply(write)) : attempt.records };
       }),
     }),
@@ -110,7 +130,10 @@ async function check(attempt) {
   assert.equal(end, expected.end, message);
   if (expected.message) assert.ok(message.includes(expected.message), message);
   assert.deepEqual(attempt.effects, expected.effects);
-  const isListed = ({ kind, name, op }) => kind !== 'hold' && (kind !== 'mark' || name === 'strict') && !['update', 'unreached'].includes(op);
+  const registersHook = ({ kind, op }) => kind === 'rollback' && op === 'begin';
+  const isListed = ({ kind, name, op }) =>
+    kind !== 'hold' && (kind !== 'mark' || name === 'strict') && !['update', 'unreached'].includes(op) && !registersHook({ kind, op });
+  assert.equal(attempt.writes.some(registersHook), expected.hook_registered ?? false);
   const listedFields = (write, index) => Object.fromEntries(Object.keys(expected.writes[index] ?? write).map((key) => [key, write[key]]));
   assert.deepEqual(attempt.writes.filter(isListed).map(listedFields), expected.writes);
   const names = (list) => list.map(({ name }) => name);
@@ -129,7 +152,10 @@ test('the table of step cases', async (t) => {
       throw error;
     }),
   );
-  for (const strict of [false, true]) app.task(strict ? 'strict' : 'lenient', { strict }, (ctx) => attempts.get(ctx.id).handle(ctx));
+  for (const { strict, hook } of TYPES) {
+    const rollback = hook ? (ctx) => attempts.get(ctx.id).effects.push('hook') : undefined;
+    app.task(typeOf({ strict, hook }), { strict, rollback }, (ctx) => attempts.get(ctx.id).handle(ctx));
+  }
   const worker = new Worker(app);
   defer(t, () => worker.stop({ now: true }));
   await worker.start();

@@ -6,7 +6,7 @@ import { type Fields, mergeOptions, milliseconds } from './fields';
 import { TaskHandle } from './handle';
 import { type TaskHandler, withConversion } from './handlers';
 import { childId } from './ids';
-import { checkSchema, OUTPUT, prepareValue, type Schema } from './schemas';
+import { checkSchema, OUTPUT, prepareValue, type Schema, withInput } from './schemas';
 import type { ClientOptions, Duration, TaskOptions, TaskSpec, Timing } from './types';
 
 /** Runs one attempt. The payload is a JSON object; the result is any JSON value of up to 1 MiB. */
@@ -14,7 +14,8 @@ export type Handler<Payload, Result> = (ctx: Context, payload: Payload) => Resul
 
 /**
  * Undoes the effects of an attempt that failed with `error` or was stopped. It is skipped if the worker has lost the
- * attempt, because the next one may be running. If it throws, the task is not retried.
+ * attempt, because the next one may be running. If it throws, the task is not retried. For a task that ends while it
+ * waits, it runs on any worker, and `error` is a `TaskCancelledError` or `TaskFailedError`.
  */
 export type Rollback = (ctx: Context, error: unknown) => unknown;
 
@@ -38,7 +39,7 @@ export interface AppOptions extends ClientOptions {
  * How workers run a task type, and the default options of its submits. With `cron` or `interval` it also declares a
  * schedule with an empty payload, as `App.schedule` does.
  */
-export interface TaskDefinition extends Omit<TaskOptions, 'id'>, Partial<Pick<Timing, keyof Timing>> {
+export interface TaskDefinition extends Omit<TaskOptions, 'id' | 'withSignal'>, Partial<Pick<Timing, keyof Timing>> {
   /** Concurrent attempts per worker, 1 to 10,000. Default: the worker's `slots`. */
   slots?: number;
   /** Runs each attempt in a reusable child process, which is killed if it does not stop. */
@@ -207,7 +208,7 @@ export class App {
       spec: (payload, options) => {
         const { json, checked } = prepare(payload);
         if (checked) checked.catch(() => {}); // this call cannot await an asynchronous schema, but the worker does
-        return { ...mergeOptions(defaults, options), taskType, payload: json as object };
+        return withInput({ ...mergeOptions(defaults, options), taskType, payload: json as object }, input);
       },
       handle: (taskId) => new TaskHandle(this.#client.connection, this.#client.handle(taskId).id, output),
     };

@@ -22,6 +22,9 @@ export type Assignment = Omit<Context, 'signal' | 'progress' | 'log' | 'rollingB
   stepsProtocol: number;
   /** Whether the cluster accepts the writes that hold a task and report skipped undos and unreached steps. */
   canHold?: boolean;
+  /** Whether the cluster has defers, published values, the undo of children and kept locks. */
+  canSettle?: boolean;
+  onExhausted?: 'fail' | 'hold';
 };
 
 /** `result` is JSON text. */
@@ -41,9 +44,13 @@ export type Report =
 
 export type Named = { id: string; token: string };
 
+type Renamed = 'key' | 'taskType' | 'timeoutMs' | 'rollbackOf' | 'stepsProtocol' | 'canHold' | 'canSettle' | 'onExhausted';
+
 /** An attempt in the response to a claim. */
-export type Claimed = Omit<Assignment, 'key' | 'taskType' | 'timeoutMs' | 'rollbackOf' | 'stepsProtocol' | 'canHold'> & {
+export type Claimed = Omit<Assignment, Renamed> & {
   can_hold?: boolean;
+  can_settle?: boolean;
+  on_exhausted?: Assignment['onExhausted'];
   steps_protocol?: number;
   rollback_of?: string | null;
   task_type: string;
@@ -71,6 +78,8 @@ export function assignmentOf(claimed: Claimed): Assignment {
     rollbackOf: claimed.rollback_of ?? undefined,
     stepsProtocol: claimed.steps_protocol ?? 1,
     canHold: claimed.can_hold,
+    canSettle: claimed.can_settle,
+    onExhausted: claimed.on_exhausted,
     id,
     token,
     attempt,
@@ -95,7 +104,7 @@ export function packAssignments(assignments: readonly Assignment[]): unknown[] {
   for (const x of assignments) {
     values.push(x.id, x.token, x.attempt, x.taskType, x.name, x.subsystem, x.priority, x.timeoutMs, x.resumed);
     values.push(x.rollbackOf, x.payload, x.tags.length ? x.tags : undefined, x.parents.length ? x.parents : undefined);
-    values.push(Object.keys(x.context).length ? x.context : undefined, x.stepsProtocol, x.canHold);
+    values.push(Object.keys(x.context).length ? x.context : undefined, x.stepsProtocol, x.canHold, x.canSettle, x.onExhausted);
   }
   return values;
 }
@@ -124,6 +133,8 @@ export function unpackAssignments(values: readonly unknown[]): Assignment[] {
       context: next() ?? {},
       stepsProtocol: next(),
       canHold: next(),
+      canSettle: next(),
+      onExhausted: next(),
     });
   }
   return assignments;

@@ -3,6 +3,7 @@ import { openEvents } from './events';
 import { checkDuration, type Fields, fromApi, pathOf, taskFields, toApi } from './fields';
 import { cancel, TaskHandle } from './handle';
 import { newId } from './ids';
+import { idOfOwnSubmit } from './own-submits';
 import { outputOf } from './schemas';
 import type * as api from './types';
 
@@ -48,7 +49,7 @@ export class Client {
 
   /**
    * Submits a task and resolves when it is durable. Concurrent calls share requests, but succeed or fail alone. They
-   * are stored in the order of the calls.
+   * are stored in the order of the calls. Inside a strict step, a repeat of the step does not submit it again.
    */
   async submit<Result = unknown>(
     taskType: string,
@@ -57,7 +58,10 @@ export class Client {
   ): Promise<TaskHandle<Result>> {
     const spec = Object.assign({}, options, { taskType, payload }); // several times faster than a spread
     const { connection } = this;
-    return new TaskHandle(connection, await connection.submitter.submit(connection.taskFields(spec)), outputOf(spec));
+    const fields = connection.taskFields(spec);
+    const id = fields.id === undefined && fields.origin ? idOfOwnSubmit(taskType, [fields]) : undefined;
+    if (id) fields.id = id;
+    return new TaskHandle(connection, await connection.submitter.submit(fields), outputOf(spec));
   }
 
   /** Returns a handle for an existing task. It sends no request. */
@@ -113,7 +117,7 @@ export class Client {
       const compensation = undo && this.connection.taskFields({ ...undo, name: undo.name ?? `undo ${step}` });
       return { ...this.connection.taskFields({ ...spec, name: step }), compensation };
     });
-    const body = { ...options, id: options.id ?? newId(), name, tasks: steps };
+    const body = { ...options, id: options.id ?? idOfOwnSubmit(name, steps.map(({ compensation: _, ...task }) => task)) ?? newId(), name, tasks: steps };
     const send = () => this.connection.send<api.WorkflowInfo>('POST', '/workflows', { body });
     const stored = (await this.connection.withTypes([...Object.values(tasks), ...undos.values()], send)).body;
     const handles = Object.fromEntries(

@@ -20,6 +20,12 @@ export interface Call {
   idempotent?: boolean;
 }
 
+/** Returns the error, or a clearer one if the node lacks the route. */
+export function explainMissingRoute(error: unknown, method: string, path: string): unknown {
+  if (!(error instanceof NotFoundError && NO_ROUTE.test(error.message))) return error;
+  return new ApiError(`the node is too old for ${method} ${path}; upgrade Overwatch`, 'unsupported');
+}
+
 export class Connection {
   readonly transport: Transport;
   readonly submitter: Submitter;
@@ -96,8 +102,7 @@ export class Connection {
     try {
       return (await this.send<T>(method, path, call)).body;
     } catch (error) {
-      if (!(error instanceof NotFoundError && NO_ROUTE.test(error.message))) throw error;
-      throw new ApiError(`the node is too old for ${method} ${path}; upgrade Overwatch`, 'unsupported');
+      throw explainMissingRoute(error, method, path);
     }
   }
 

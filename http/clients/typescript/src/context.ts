@@ -112,6 +112,14 @@ export interface SignalOptions<Data = unknown> extends ItemOption {
   schema?: Schema<unknown, Data>;
 }
 
+export interface ChildOptions extends ItemOption {
+  /**
+   * Runs the undos of the completed child if this task fails or is cancelled, in reverse order with its own. Otherwise the
+   * child's effects stand, and this task lists it in `unsettled`. Needs strict steps.
+   */
+  undoWithParent?: boolean;
+}
+
 /** A task that the running one has submitted. */
 export interface Child<Result = unknown> {
   readonly id: string;
@@ -165,6 +173,20 @@ export interface DurableSteps {
   step<T>(name: string, action: (step: StepInfo) => T, options?: StepOptions<T>): Promise<Json<Awaited<T>>>;
   /** Waits for up to 10 years, counted from the first call. A negative duration, like a negative `timeout`, does not wait. */
   sleep(name: string, duration: Duration, options?: ItemOption): Promise<void>;
+  /** Waits until `time`, by the worker's clock. A string needs a UTC offset. A past time does not wait. Needs strict steps. */
+  sleepUntil(name: string, time: Date | string, options?: ItemOption): Promise<void>;
+  /** Returns the cluster's time at the first call, and the same in every replay. `name` defaults to `now`. Needs strict steps. */
+  now(name?: string, options?: ItemOption): Promise<Date>;
+  /**
+   * Registers a cleanup that runs when the task ends in any way or continues as new, newest first. It may run twice, and on
+   * any worker. It sees the handler's variables as the stored steps have left them. Needs strict steps.
+   */
+  defer(name: string, cleanup: (step: StepInfo) => unknown, options?: ItemOption): Promise<void>;
+  /**
+   * Stores a JSON value for `TaskHandle.published`, in place of the last one with this name. A task has up to 1,000 names
+   * with 1 MiB in all. A replay does not bring back older values. Needs strict steps.
+   */
+  publish(name: string, value: unknown): Promise<void>;
   /**
    * Returns the data of the next signal with this name, which may have come earlier. A strict task refuses a second open
    * wait for it; in a lenient one they share the signal. Throws `SignalTimeoutError` after `timeout`.
@@ -182,18 +204,20 @@ export interface DurableSteps {
   version(name: string, latest?: number): number;
   /**
    * Starts the handler again with `payload` and without stored steps, once the running steps have ended. The task keeps
-   * its id and its queued signals. Its undos are dropped, as on completion.
+   * its id and its queued signals. Its defers run and its undos are dropped, as on completion.
    */
   continueAsNew(payload?: object): Promise<never>;
   /** Submits a child, once. It inherits `context` and `subsystem`, and is cancelled if this task does not complete. */
-  submit<Result>(name: string, spec: TaskSpec<Result>, options?: ItemOption): Promise<Child<Result>>;
+  submit<Result>(name: string, spec: TaskSpec<Result>, options?: ChildOptions): Promise<Child<Result>>;
+  /** Cancels a child from `submit` unless it has ended. It does not wait, and the child may still complete. Needs strict steps. */
+  cancelChild(child: Child): Promise<void>;
   /** Submits a child and returns its result. Throws `ChildFailedError` if it has none. */
-  call<Result>(name: string, spec: TaskSpec<Result>, options?: ItemOption): Promise<Result>;
+  call<Result>(name: string, spec: TaskSpec<Result>, options?: ChildOptions): Promise<Result>;
   /**
    * Like `call` for many children, named `NAME[0]` and so on. It waits for all, then throws for the first failure. A
    * replay pairs each spec with the child that has the same type and payload.
    */
-  map<Result>(name: string, specs: Iterable<TaskSpec<Result>>, options?: ItemOption): Promise<Result[]>;
+  map<Result>(name: string, specs: Iterable<TaskSpec<Result>>, options?: ChildOptions): Promise<Result[]>;
 }
 
 /** One attempt of a task. */

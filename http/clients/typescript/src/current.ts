@@ -14,7 +14,10 @@ export interface Scope {
     readonly ctx: { readonly id: string };
     readonly ended: boolean;
     holdsLimit: boolean;
-    readonly steps: InputKeeper & { readonly records: { readonly rules: { readonly isLike02: boolean } } };
+    readonly steps: InputKeeper & {
+      readonly records: { readonly rules: { readonly isLike02: boolean; readonly derivesTaskIds: boolean } };
+      noteSubmit(name: string): void;
+    };
   };
   /** Names the surroundings if they are not the handler itself, such as a step. */
   readonly place: string | undefined;

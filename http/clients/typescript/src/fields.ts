@@ -31,11 +31,17 @@ export function checkDuration(name: string, duration: Duration): Duration {
   return duration;
 }
 
-/** Parses a duration that the library itself times. */
-export function milliseconds(name: string, duration: Duration): number {
+/** Returns a duration of any length in milliseconds. */
+export function lengthOf(name: string, duration: Duration): number {
   if (typeof duration !== 'string' || !duration || duration.replace(DURATION_PART, '')) throw invalidDuration(name, duration);
   let ms = 0;
   for (const [, amount, unit = ''] of duration.matchAll(DURATION_PART)) ms += Number(amount) * Number(UNIT_MS[unit]);
+  return ms;
+}
+
+/** Parses a duration that the library itself times. */
+export function milliseconds(name: string, duration: Duration): number {
+  const ms = lengthOf(name, duration);
   if (ms > MAX_TIMER_MS) throw new RangeError(`${name} is '${duration}'; the maximum is '24d'`);
   return ms;
 }
@@ -102,18 +108,26 @@ function fitTracing(context: Record<string, string>): Record<string, string> {
   return fitted;
 }
 
+function signalFields(signal: NonNullable<TaskOptions['withSignal']>): Fields {
+  const { name, data = null, messageId } = signal;
+  if (typeof name !== 'string') throw new TypeError(`withSignal is ${inspect(signal)}; give { name, data }`);
+  return { name, data: toJson(data, 'withSignal.data'), message_id: messageId };
+}
+
 /** Returns the body of `POST /tasks`. */
-export function taskFields({ taskType, payload, name, maxAttempts, prefixKeys = true, ...options }: TaskSpec): Fields {
+export function taskFields({ taskType, payload, name, maxAttempts, prefixKeys = true, withSignal, ...options }: TaskSpec): Fields {
   if (options.id === null) options.id = undefined; // it would override the id that the submitter adds
   if (maxAttempts !== undefined) options.retry = { ...options.retry, maxAttempts };
   if (prefixKeys && options.uniqueKey) options.uniqueKey = `${taskType}:${options.uniqueKey}`;
   if (prefixKeys && options.cache?.key) options.cache = { ...options.cache, key: `${taskType}:${options.cache.key}` };
   if (options.onExhausted === 'fail') options.onExhausted = undefined; // the default, which older nodes do not know
+  if (options.keepLocks === false) options.keepLocks = undefined;
   if (options.context) options.context = fitTracing(options.context);
   const fields = toApi(options);
   fields.name = name ?? taskType;
   fields.task_type = taskType;
   fields.payload = toJson(payload, 'payload');
+  if (withSignal) fields.signal = signalFields(withSignal);
   return fields;
 }
 

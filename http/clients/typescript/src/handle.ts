@@ -1,14 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection } from './connection';
 import { scopes } from './current';
-import { ConflictError, TaskCancelledError, TaskFailedError, TaskHeldError } from './errors';
+import { ConflictError, NotFoundError, TaskCancelledError, TaskFailedError, TaskHeldError } from './errors';
 import { type Fields, fromApi, milliseconds, pathOf, toApi } from './fields';
 import { newMessageId } from './message-ids';
-import { readValue, type Schema } from './schemas';
+import { awaitValue, readValueNow, readValues } from './published-values';
+import { checkSchema, readValue, type Schema } from './schemas';
 import { forwardAbort } from './sync';
 import { isSettled } from './task-waits';
 import type { Duration, LogEntry, RetryOptions, RollbackStatus, Step, TaskInfo } from './types';
-import { toJson } from './values';
+import { fromJson, toJson } from './values';
 
 let hasWarnedOfRepeat = false;
 
@@ -19,6 +20,16 @@ const LEGACY_LOG_PAGE = 1000; // the maximum of nodes without `oldest`
 interface WaitOptions {
   timeout?: Duration;
   signal?: AbortSignal;
+}
+
+interface ResultOptions extends WaitOptions {
+  /** If another task has replaced this one through `onConflict`, waits for that one instead of throwing. Default: false. */
+  follow?: boolean;
+}
+
+interface PublishedOptions<Value> extends WaitOptions {
+  /** Validates the value, and restores the types in it that JSON lacks. */
+  schema?: Schema<unknown, Value>;
 }
 
 type SendOptions = { messageId?: string };
@@ -53,24 +64,46 @@ export class TaskHandle<Result = unknown> {
    * Waits for the task's result. Throws `TaskFailedError`, `TaskCancelledError` or `TaskHeldError` if it has none. After
    * `timeout` it throws an error named `TimeoutError`, and after an abort the signal's reason. Neither cancels the task.
    */
-  async result(options: WaitOptions = {}): Promise<Result> {
-    const task = await this.#waitUntil(`task ${this.id}`, options, () => true);
-    const label = `task ${task.name} (${this.id})`;
-    if (task.status === 'completed') return readValue(task.result, 'result', this.#output) as Result;
-    if (task.status === 'failed') {
-      throw new TaskFailedError(`${label} failed: ${task.error?.message}`, this.id, task.error?.kind ?? '');
-    }
-    if (task.held) {
-      const message = `${label} is held: ${task.error?.message}; retry it to resume it, or cancel it to undo it`;
-      throw new TaskHeldError(message, this.id, task.error?.kind ?? '');
-    }
-    const reason = task.cancelReason ? `: ${task.cancelReason}` : '';
-    throw new TaskCancelledError(`${label} was cancelled${reason}`, this.id, 'cancelled');
+  async result(options: ResultOptions = {}): Promise<Result> {
+    const replacementOf = (x: TaskInfo) => (options.follow && x.status === 'cancelled' && x.replacedBy) || undefined;
+    const task = await this.#waitUntil(`task ${this.id}`, options, (x) => !replacementOf(x), replacementOf);
+    if (task.status !== 'completed') throw errorOf(task, options.follow ? task.id : this.id);
+    return readValue(task.result, 'result', this.#output) as Result;
   }
 
-  /** Waits until the task and its undos have ended. `none` means that nothing was to undo. Options as for `result`. */
+  /**
+   * Returns the value that the task has last stored with `ctx.publish`, and waits for the first. Options and errors are as
+   * for `result`. Throws `NotFoundError` if the task has completed without it. Needs version 0.5.0.
+   */
+  async published<Value = unknown>(name: string, { schema, ...options }: PublishedOptions<Value> = {}): Promise<Value> {
+    checkSchema('schema', schema);
+    const connection = this.#connection;
+    const wait = async (stop: AbortSignal) => {
+      for (;;) {
+        stop.throwIfAborted();
+        const { id, status, values } = await awaitValue(connection, this.id, name, stop);
+        if (values[0]) return values[0];
+        if (status === 'completed') throw new NotFoundError(`task ${id} has completed without publishing '${name}'`, 'not_found');
+        const task = await connection.call<TaskInfo>('GET', pathOf('tasks', id));
+        if (task.held || status === 'failed' || status === 'cancelled') throw errorOf(task, id);
+      }
+    };
+    const lastRead = async () => (await readValueNow(connection, this.id, name)).values[0];
+    const problem = `task ${this.id} has not published '${name}'`;
+    const { value } = await withinTimeout(problem, options, wait, () => lastRead().catch(() => undefined));
+    return readValue(value, 'value', schema) as Value;
+  }
+
+  /** Returns the values that the task has published so far, by name. Needs version 0.5.0. */
+  async publishedValues(): Promise<Record<string, unknown>> {
+    const { values } = await readValues(this.#connection, this.id);
+    return Object.fromEntries(values.map(({ name, value }) => [name, fromJson(value, name)]));
+  }
+
+  /** Waits until the task, its undos and its defers have ended. `none` means that nothing was to undo. Options as for `result`. */
   async waitForRollback(options: WaitOptions = {}): Promise<Exclude<RollbackStatus, 'running'>> {
-    const task = await this.#waitUntil(`task ${this.id} or its rollback`, options, (x) => !x.held && x.rollback !== 'running');
+    const isAtRest = (x: TaskInfo) => !x.held && !x.settling && x.rollback !== 'running';
+    const task = await this.#waitUntil(`task ${this.id} or its rollback`, options, isAtRest);
     return task.rollback as Exclude<RollbackStatus, 'running'>;
   }
 
@@ -162,28 +195,60 @@ export class TaskHandle<Result = unknown> {
     if (unfinished) yield unfinished;
   }
 
-  /** Returns the task when it is settled and meets the condition. */
-  async #waitUntil(what: string, { timeout, signal }: WaitOptions, condition: (task: TaskInfo) => boolean) {
+  /** Returns the task when it is settled and meets the condition. `next` names the task to wait for in its place. */
+  #waitUntil(what: string, options: WaitOptions, condition: (task: TaskInfo) => boolean, next?: (task: TaskInfo) => string | undefined) {
     const { waits } = this.#connection;
-    const stop = new AbortController();
-    const timer = timeout === undefined ? undefined : setTimeout(() => stop.abort(), milliseconds('timeout', timeout));
-    const unlink = forwardAbort(signal, stop);
-    try {
+    let { id } = this;
+    const wait = async (stop: AbortSignal) => {
       for (;;) {
-        const task = await waits.settled(this.id, stop.signal);
+        const task = await waits.settled(id, stop);
         if (condition(task)) return task;
-        await sleep(ROLLBACK_POLL_MS);
+        const other = next?.(task);
+        if (other) id = other;
+        else await sleep(ROLLBACK_POLL_MS);
       }
-    } catch (error) {
-      if (!stop.signal.aborted || signal?.aborted) throw error;
-      const task = await waits.lastRead(this.id);
-      if (task && isSettled(task) && condition(task)) return task;
-      throw Object.assign(new Error(`${what} has not finished after ${timeout}`), { name: 'TimeoutError' });
-    } finally {
-      clearTimeout(timer);
-      unlink();
-    }
+    };
+    const lastRead = async () => {
+      const task = await waits.lastRead(id);
+      return task && isSettled(task) && condition(task) ? task : undefined;
+    };
+    return withinTimeout(`${what} has not finished`, options, wait, lastRead);
   }
+}
+
+/** Runs `wait` with a signal that aborts at the timeout. After that, `lastRead` may still find what it was waiting for. */
+async function withinTimeout<T>(
+  problem: string,
+  { timeout, signal }: WaitOptions,
+  wait: (stop: AbortSignal) => Promise<T>,
+  lastRead: () => Promise<T | undefined>,
+): Promise<T> {
+  const stop = new AbortController();
+  const timer = timeout === undefined ? undefined : setTimeout(() => stop.abort(), milliseconds('timeout', timeout));
+  const unlink = forwardAbort(signal, stop);
+  try {
+    return await wait(stop.signal);
+  } catch (error) {
+    if (!stop.signal.aborted || signal?.aborted) throw error;
+    const found = await lastRead();
+    if (found) return found;
+    throw Object.assign(new Error(`${problem} after ${timeout}`), { name: 'TimeoutError' });
+  } finally {
+    clearTimeout(timer);
+    unlink();
+  }
+}
+
+/** Returns the error for a task that has failed, is held or was cancelled. */
+function errorOf(task: TaskInfo, id: string): TaskFailedError {
+  const label = `task ${task.name} (${id})`;
+  if (task.status === 'failed') return new TaskFailedError(`${label} failed: ${task.error?.message}`, id, task.error?.kind ?? '');
+  if (task.held) {
+    const message = `${label} is held: ${task.error?.message}; retry it to resume it, or cancel it to undo it`;
+    return new TaskHeldError(message, id, task.error?.kind ?? '');
+  }
+  const reason = task.cancelReason ? `: ${task.cancelReason}` : '';
+  return new TaskCancelledError(`${label} was cancelled${reason}`, id, 'cancelled');
 }
 
 /** @internal Cancels a task or a workflow. */

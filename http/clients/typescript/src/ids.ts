@@ -46,6 +46,13 @@ export function newId(partition = 0): string {
   return format(lastTime, sequence, partition, entropy, entropyUsed - RANDOM_BYTES);
 }
 
+/** Returns the same id for the same seed. It has no time. */
+export function derivedId(seed: string): string {
+  const digest = createHash('sha256').update(seed).digest();
+  const time = Buffer.from(`${digest.toString('hex', 8, 12)}-${digest.toString('hex', 12, 14)}`);
+  return format(time, digest.readUInt16BE(6), 0, digest, 0);
+}
+
 /** Derives an id from the parent's, so that a repeated attempt submits nothing twice. */
 export function childId(parentId: string, index: number): string {
   const digest = createHash('sha256').update(`${parentId}/${index}`).digest();

@@ -15,6 +15,7 @@ export { Client, type Subscription, type Workflow } from './client';
 export {
   AttemptStoppedError,
   type Child,
+  type ChildOptions,
   type Context,
   type DurableSteps,
   type ErrorClass,

@@ -56,6 +56,6 @@ export async function replayTask(app: App, source: TaskHandle | ExportedTask): P
   const { id, name, task_type: taskType, subsystem, priority, tags, context, payload } = task;
   const fields = { id, name, taskType, subsystem, priority, tags, context, payload, parents: [] };
   const attempt = { key: id, attempt: 1, token: '', timeoutMs: 1_800_000, resumed: true, rollbackOf: undefined };
-  const run = new Run({ ...fields, ...attempt, stepsProtocol: 2 }, () => {}, store);
+  const run = new Run({ ...fields, ...attempt, stepsProtocol: 2, canSettle: true }, () => {}, store);
   return run.findDifferences(app, task.status === 'failed' ? 'failed' : 'open');
 }

@@ -109,6 +109,26 @@ class RunContext implements Context {
     return this.#bound('sleep');
   }
 
+  get sleepUntil(): Context['sleepUntil'] {
+    return this.#bound('sleepUntil');
+  }
+
+  get now(): Context['now'] {
+    return this.#bound('now');
+  }
+
+  get defer(): Context['defer'] {
+    return this.#bound('defer');
+  }
+
+  get publish(): Context['publish'] {
+    return this.#bound('publish');
+  }
+
+  get cancelChild(): Context['cancelChild'] {
+    return this.#bound('cancelChild');
+  }
+
   get waitForSignal(): Context['waitForSignal'] {
     return this.#bound('waitForSignal');
   }
@@ -235,12 +255,14 @@ export class Run implements StepHost {
         const result = await this.#call(app, 0);
         if (this.steps.suspended) throw new SuspendedError(); // middleware has caught it
         if (this.steps.refusal) throw this.steps.refusal;
-        return encodeResult(result);
+        const json = encodeResult(result);
+        const cleanup = this.steps.runDefers();
+        if (cleanup) await cleanup;
+        return json;
       } catch (error) {
         if (this.steps.suspended) throw new SuspendedError();
         const { refusal } = this.steps;
-        if (refusal) await this.steps.hold();
-        await this.#undo(refusal ?? error);
+        if (!(await this.steps.holdIfMistaken(error))) await this.#undo(refusal ?? error);
         throw refusal ?? error;
       } finally {
         this.ended = true;
@@ -279,8 +301,13 @@ export class Run implements StepHost {
       if (handler.canHandle && !(await handler.canHandle(ctx, ctx.payload))) continue;
       const execute = () => handler.execute(ctx, ctx.payload);
       if (this.#rehearse) return this.#rehearse(execute);
-      if (ctx.rollingBack) return this.steps.rollBack(execute);
-      this.#rollback = handler.rollback?.bind(handler) ?? registration.rollback;
+      const rollback = handler.rollback?.bind(handler) ?? registration.rollback;
+      if (ctx.rollingBack) {
+        await this.steps.runOwedHook(rollback && ((error) => rollback(ctx, error)));
+        return this.steps.rollBack(execute);
+      }
+      this.#rollback = rollback;
+      this.steps.hasHook = rollback !== undefined;
       this.#started = { execute, at: performance.now() };
       return this.#runHandler(execute);
     }

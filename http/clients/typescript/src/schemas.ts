@@ -131,5 +131,14 @@ function flatten(value: unknown): unknown {
 /** @internal The member of a `TaskSpec` that holds the schema of its result. */
 export const OUTPUT = Symbol('output');
 
+const INPUT = Symbol('input');
+
+/** @internal Attaches the schema of its payload to a spec. A comparison of specs does not see it. */
+export const withInput = <Spec extends object>(spec: Spec, input: Schema | undefined): Spec =>
+  input ? Object.defineProperty(spec, INPUT, { value: input }) : spec;
+
+/** @internal */
+export const inputOf = (spec: object): Schema | undefined => (spec as { [INPUT]?: Schema })[INPUT];
+
 /** @internal */
 export const outputOf = (spec: object | undefined) => (spec as { [OUTPUT]?: Schema } | undefined)?.[OUTPUT];

@@ -2,18 +2,20 @@
 // `catch` can swallow a suspension and no `finally` mistakes it for the end of the task.
 
 import { inspect } from 'node:util';
-import type { Child, FirstOptions, ItemOption, SignalOptions, StepInfo, StepOptions } from './context';
+import type { Child, ChildOptions, FirstOptions, ItemOption, SignalOptions, StepInfo, StepOptions } from './context';
 import { NonRetryableError } from './errors';
 import { encode } from './json';
 import { digest } from './step-arguments';
 import { Backoffs } from './step-backoffs';
 import { type ChildRef, Children, childResult } from './step-children';
+import { Defers } from './step-defers';
 import { ReplayError } from './step-errors';
 import { checkName } from './step-names';
 import { derivedName, type StepRecords, type StoredStep } from './step-records';
 import type { Naming } from './step-rules';
 import { StepRunner } from './step-runner';
 import { type Call, type Condition, endOf, forever, type Outcome, Scheduler, type SchedulerListener } from './step-scheduler';
+import { Values } from './step-values';
 import { Waits } from './step-waits';
 import type { Duration, TaskSpec } from './types';
 import { isPlain, toJson } from './values';
@@ -29,6 +31,7 @@ export interface CallListener extends SchedulerListener {
 export interface DryRun {
   /** Whether a failure that is not final counts as unknown, and in a strict task also a wait that has not ended. */
   readonly skipsFailures?: boolean;
+  /** A defer counts as a step with `undoByKey`. */
   onStep(name: string, options: StepOptions<unknown>): void;
   /** Returns the outcome for a call that has none stored, or nothing to block it. */
   onUnknown(call: Call): Outcome | undefined;
@@ -40,8 +43,10 @@ type Body = (call: Call) => Promise<Outcome | undefined>;
 export class StepCalls {
   readonly scheduler: Scheduler;
   readonly waits: Waits;
+  readonly defers: Defers;
   readonly #children: Children;
   readonly #backoffs: Backoffs;
+  readonly #values: Values;
   readonly #naming: Naming;
   readonly #refs = new WeakMap<Child, ChildRef>();
   readonly #versions = new Map<string, number>();
@@ -52,9 +57,11 @@ export class StepCalls {
     private readonly dryRun?: DryRun,
   ) {
     this.scheduler = new Scheduler(records, dryRun !== undefined, listener);
-    this.#children = new Children(records);
+    this.#children = new Children(records, () => records.passedDefaults());
+    this.defers = new Defers(records, this.scheduler.journal);
     this.waits = new Waits(records, this.scheduler, this.#children, (...values) => this.#until(...values));
     this.#backoffs = new Backoffs(records, this.scheduler);
+    this.#values = new Values(records, this.scheduler);
     this.#naming = records.rules.naming(this.scheduler);
     this.#learn(records.all());
   }
@@ -65,6 +72,7 @@ export class StepCalls {
     if (!added || !this.scheduler.canContinue || !this.scheduler.catchUp()) return false;
     this.#learn(added);
     this.#children.forgetGroups();
+    this.#values.isCurrent = false;
     return true;
   }
 
@@ -77,11 +85,51 @@ export class StepCalls {
   step(name: string, action: (step: StepInfo) => unknown, options: StepOptions<unknown> = {}): Promise<unknown> {
     return this.#call('run', name, options, true, async (call) => {
       const runner = new StepRunner(this.records, this.scheduler, this.#backoffs, call, action, options ?? {});
-      const record = this.scheduler.claim(call, 'run', call.name);
+      const record = this.#claimStep(call, false);
       if (!this.dryRun) return runner.run();
       this.dryRun.onStep(call.name, options ?? {});
       const throws = record?.status === 'failed' && (record.final || (!record.note?.tries && !this.dryRun.skipsFailures));
       return record?.status === 'completed' || throws ? runner.outcomeOf(record) : undefined;
+    });
+  }
+
+  defer(name: string, cleanup: (step: StepInfo) => unknown, options?: ItemOption): Promise<unknown> {
+    return this.#call('run', name, options, true, async (call) => {
+      this.#requireSettling('ctx.defer');
+      if (typeof cleanup !== 'function') throw new TypeError(`the defer '${call.name}' must be a function, such as () => close(session)`);
+      this.#claimStep(call, true);
+      if (this.dryRun) this.dryRun.onStep(call.name, { undoByKey: cleanup });
+      else await this.defers.register(call, cleanup);
+      const record = this.records.get('run', call.name);
+      return record && { record, read: () => {} };
+    });
+  }
+
+  publish(name: string, value: unknown): Promise<void> {
+    return this.#enter(name, () => {
+      this.#requireSettling('ctx.publish');
+      checkName(name);
+      return this.scheduler.interlude(this.dryRun ? Promise.resolve() : this.#values.publish(name, value));
+    });
+  }
+
+  now(name = 'now', options?: ItemOption): Promise<unknown> {
+    return this.#call('now', name, options, true, async (call) => {
+      const { records } = this;
+      records.rules.admit('ctx.now');
+      this.#requireProtocol('now');
+      const mark = derivedName('now:', call.name);
+      call.stored = records.get('mark', mark) !== undefined;
+      if (!call.stored && !this.dryRun) await records.write(call.name, [encode({ kind: 'mark', name: mark })]);
+      const record = records.get('mark', mark);
+      return record && { record, read: () => new Date(record.started_at ?? '') };
+    });
+  }
+
+  sleepUntil(name: string, time: Date | string, options?: ItemOption): Promise<unknown> {
+    return this.#call('sleep', name, options, false, async (call) => {
+      this.records.rules.admit('ctx.sleepUntil');
+      return this.waits.sleepUntil(call, time);
     });
   }
 
@@ -94,20 +142,15 @@ export class StepCalls {
   }
 
   waitForFirst(name: string, options: FirstOptions = {}): Promise<unknown> {
-    const refOf = (child: Child) => {
-      const ref = this.#refs.get(child);
-      if (ref) return ref;
-      throw new TypeError(`a child of '${name}' is ${inspect(child)}; give the value of await ctx.submit(...)`);
-    };
     return this.#call('first', name, options, false, async (call) => {
       this.#requireProtocol('waitForFirst');
-      return this.waits.first(call, options, refOf);
+      return this.waits.first(call, options, (child) => this.#refOf(child, `'${name}'`));
     });
   }
 
-  submit(name: string, spec: TaskSpec, options?: ItemOption): Promise<unknown> {
+  submit(name: string, spec: TaskSpec, options?: ChildOptions): Promise<unknown> {
     return this.#call('child', name, options, true, async (call) => {
-      const ref = this.#children.single(call, spec);
+      const ref = this.#children.single(call, spec, this.#undoesChild(options));
       if (!this.scheduler.claim(call, 'child', ref.name) && !this.dryRun) await this.#children.write([ref]);
       const record = this.records.get('child', ref.name);
       if (!record) return undefined;
@@ -118,13 +161,26 @@ export class StepCalls {
     });
   }
 
-  call(name: string, spec: TaskSpec, options?: ItemOption): Promise<unknown> {
-    return this.#call('child', name, options, false, async (call) => this.#result(call, this.#children.single(call, spec)));
+  cancelChild(child: Child): Promise<unknown> {
+    return this.#call('cancel', this.#refs.get(child)?.name ?? 'cancelChild', undefined, true, async (call) => {
+      this.#requireSettling('ctx.cancelChild');
+      // A dry run may have given the handler a placeholder.
+      const cancelling = this.dryRun ? undefined : this.#children.cancel(this.#refOf(child, 'cancelChild'));
+      call.stored = !cancelling;
+      await cancelling;
+      return { read: () => {} };
+    });
   }
 
-  map(name: string, specs: Iterable<TaskSpec>, options?: ItemOption): Promise<unknown> {
+  call(name: string, spec: TaskSpec, options?: ChildOptions): Promise<unknown> {
+    return this.#call('child', name, options, false, async (call) =>
+      this.#result(call, this.#children.single(call, spec, this.#undoesChild(options))),
+    );
+  }
+
+  map(name: string, specs: Iterable<TaskSpec>, options?: ChildOptions): Promise<unknown> {
     return this.#call('child', name, options, false, async (call) => {
-      const children = this.#children.many(call, specs);
+      const children = this.#children.many(call, specs, this.#undoesChild(options));
       const detail = digest(String(children.map(({ args }) => args).sort()));
       if ((call.entry.detail ?? detail) !== detail) {
         const fix = 'compute its list from the payload or inside a step';
@@ -167,6 +223,24 @@ export class StepCalls {
     if (!isPlain(json)) throw new TypeError(`the payload of continueAsNew is ${inspect(payload)}; give an object`);
     this.listener.onContinue(encode(json));
     return forever();
+  }
+
+  #refOf(child: Child, user: string): ChildRef {
+    const ref = this.#refs.get(child);
+    if (ref) return ref;
+    throw new TypeError(`a child of ${user} is ${inspect(child)}; give the value of await ctx.submit(...)`);
+  }
+
+  #undoesChild(options: ChildOptions | undefined): boolean {
+    if (options?.undoWithParent) this.#requireSettling('undoWithParent');
+    return Boolean(options?.undoWithParent);
+  }
+
+  /** Steps and defers share their names, and neither may pass for the other. */
+  #claimStep(call: Call, isDefer: boolean): StoredStep | undefined {
+    const record = this.scheduler.claim(call, 'run', call.name);
+    if (!record || record.supplied || Boolean(record.defer) === isDefer) return record;
+    throw new ReplayError(`'${call.name}' is stored as a ${isDefer ? 'step' : 'defer'}; give the ${isDefer ? 'defer' : 'step'} another name`);
   }
 
   #result(call: Call, child: ChildRef): Promise<Outcome | undefined> {
@@ -218,18 +292,30 @@ export class StepCalls {
     throw new NonRetryableError(`ctx.${method} needs version 0.3.0 on every node of the cluster; upgrade Overwatch`);
   }
 
+  #requireSettling(feature: string): void {
+    const { rules, assignment } = this.records;
+    rules.admit(feature);
+    if (!assignment.canSettle) throw new ReplayError(`${feature} needs Overwatch 0.5.0 on all nodes; upgrade them, then retry the task`);
+  }
+
   #call(kind: string, given: string, options: ItemOption | undefined, plain: boolean, body: Body): Promise<unknown> {
     const { records, scheduler } = this;
     const complete = async (call: Call) => {
       if (!records.loaded) await records.load();
       return (await body(call)) ?? this.dryRun?.onUnknown(call) ?? scheduler.block<Outcome>(call);
     };
+    return this.#enter(given, () => scheduler.call(kind, this.#naming.take(kind, given, options?.item), plain, complete));
+  }
+
+  /** Runs `start` if the handler may go on. Any error becomes a rejection. */
+  #enter<T>(given: string, start: () => Promise<T>): Promise<T> {
+    const { records, scheduler } = this;
     try {
       this.#admit(given);
       if (scheduler.closed) return forever();
       records.host.throwIfStopped();
       if (scheduler.refusal) throw scheduler.refusal;
-      return scheduler.call(kind, this.#naming.take(kind, given, options?.item), plain, complete);
+      return start();
     } catch (error) {
       if (error instanceof ReplayError) this.listener.onMismatch(error);
       this.listener.onFailure();

@@ -1,12 +1,14 @@
 // A task's children: submitting them, pairing them with their stored records, and waiting for them.
 
 import { inspect } from 'node:util';
+import { earlierForms } from './added-fields';
 import { ChildFailedError } from './errors';
+import type { Default } from './input-defaults';
 import { encode } from './json';
 import { outputOf, readValue } from './schemas';
 import { type Arguments, areSame, argumentsOf } from './step-arguments';
 import { batches } from './step-batches';
-import { ReplayError } from './step-errors';
+import { ReplayError, refusedCall } from './step-errors';
 import type { StepRecords, StoredStep } from './step-records';
 import type { Call, Condition } from './step-scheduler';
 import type { TaskSpec } from './types';
@@ -16,13 +18,15 @@ export interface ChildRef extends Arguments {
   readonly spec: TaskSpec;
   /** The name of its call without the item, if that has one. */
   readonly base: string | undefined;
+  readonly undoWithParent: boolean;
 }
 
 const FIX = 'compute the arguments of children from the payload or inside a step';
 
-function childRef(name: string, spec: TaskSpec, base: string | undefined): ChildRef {
+function childRef(name: string, spec: TaskSpec, base: string | undefined, undoWithParent: boolean): ChildRef {
   if (!spec?.taskType) throw new TypeError(`child '${name}' is ${inspect(spec)}; use task.spec(payload)`);
-  return { name, spec, base, ...argumentsOf(spec) };
+  if (spec.withSignal) throw refusedCall(`child '${name}' has withSignal; submit it with task.submit inside a step`);
+  return { name, spec, base, undoWithParent, ...argumentsOf(spec) };
 }
 
 /** Makes the child stand for a stored one. */
@@ -40,7 +44,11 @@ export class Children {
   /** The node wakes the task when the awaited children of one group have all ended. */
   readonly #groups = new Map<string, number>();
 
-  constructor(private readonly records: StepRecords) {}
+  /** `passedDefaults` returns what the input schema has added to the parent's payload. */
+  constructor(
+    private readonly records: StepRecords,
+    private readonly passedDefaults: () => readonly Default[],
+  ) {}
 
   /** Notes a record that another attempt has stored. */
   learn(record: StoredStep): void {
@@ -54,15 +62,17 @@ export class Children {
   }
 
   /** Throws `ReplayError` if the stored child has other arguments. */
-  single({ name, base }: Call, spec: TaskSpec): ChildRef {
-    const child = childRef(name, spec, base);
-    if (areSame(this.records.get('child', name)?.note, child)) return child;
+  single({ name, base }: Call, spec: TaskSpec, undoWithParent: boolean): ChildRef {
+    const child = childRef(name, spec, base, undoWithParent);
+    const note = this.records.get('child', name)?.note;
+    if (areSame(note, child)) return child;
+    for (const earlier of earlierForms(spec, this.passedDefaults())) if (areSame(note, argumentsOf(earlier))) return child;
     throw new ReplayError(`child '${name}' now has another task type or payload than when it was submitted; ${FIX}`);
   }
 
   /** Gives each spec the stored child with the same arguments, or a free name. */
-  many({ name, base }: Call, specs: Iterable<TaskSpec>): ChildRef[] {
-    const wanted = Array.from(specs, (spec, index) => childRef(`${name}[${index}]`, spec, base));
+  many({ name, base }: Call, specs: Iterable<TaskSpec>, undoWithParent: boolean): ChildRef[] {
+    const wanted = Array.from(specs, (spec, index) => childRef(`${name}[${index}]`, spec, base, undoWithParent));
     const unpaired = new Map(this.#maps.get(name)?.map((record) => [record.name, record]));
     const paired = wanted.map((child) => {
       const record = unpaired.get(child.name);
@@ -70,11 +80,17 @@ export class Children {
     });
     const byArgs = new Map<string | undefined, StoredStep[]>();
     for (const record of unpaired.values()) append(byArgs, record.note?.varying?.rest ?? record.note?.args, record);
-    for (const [index, child] of wanted.entries()) {
-      const candidates = (!paired[index] && byArgs.get(child.varying?.rest ?? child.args)) || [];
-      const found = candidates.findIndex(({ note }) => areSame(note, child));
+    const pair = (index: number, form: Arguments) => {
+      const candidates = byArgs.get(form.varying?.rest ?? form.args) ?? [];
+      const found = candidates.findIndex(({ note }) => areSame(note, form));
       const [moved] = found < 0 ? [] : candidates.splice(found, 1);
-      if (moved && unpaired.delete(moved.name)) paired[index] = pairedWith(child, moved);
+      if (moved && unpaired.delete(moved.name)) paired[index] = pairedWith(wanted[index] as ChildRef, moved);
+      return moved !== undefined;
+    };
+    for (const [index, child] of wanted.entries()) if (!paired[index]) pair(index, child);
+    for (const [index, { spec }] of wanted.entries()) {
+      if (paired[index] || !unpaired.size) continue;
+      for (const earlier of earlierForms(spec, this.passedDefaults())) if (pair(index, argumentsOf(earlier))) break;
     }
     const added = paired.indexOf(undefined);
     if (added >= 0 && unpaired.size) {
@@ -101,17 +117,24 @@ export class Children {
     return { met: () => !waiting().length, announce, poll };
   }
 
+  /** Asks the node to cancel the child, unless that has ended or is being cancelled. Returns nothing in these cases. */
+  cancel({ name }: ChildRef): Promise<void> | undefined {
+    const record = this.records.get('child', name);
+    if (record?.status !== 'waiting' || record.final) return undefined;
+    return this.records.write(name, [encode({ kind: 'child', name, op: 'cancel', final: true })]);
+  }
+
   /** Submits those that are not stored. With `group`, the attempt waits for them. */
   async write(children: readonly ChildRef[], group?: string): Promise<void> {
     const { records } = this;
     const { store, extended } = records;
     if (group !== undefined && !this.#groups.has(group)) this.#groups.set(group, this.#groups.size + 1);
     const waits = `"wait":${group !== undefined}${extended && group ? `,"group":${this.#groups.get(group)}` : ''}`;
-    const writes = children.map(({ name, spec, args, varying, base }) => {
+    const writes = children.map(({ name, spec, args, varying, base, undoWithParent }) => {
       const start = `{"kind":"child","name":${encode(name)},${waits}`;
       if (records.get('child', name)) return `${start}}`;
       const task = store.encodeTask({ ...spec, subsystem: spec.subsystem ?? records.assignment.subsystem });
-      return `${start},"task":${task}${extended ? `,"note":${encode({ args, varying, base })}` : ''}}`;
+      return `${start},"task":${task}${undoWithParent ? ',"undo":"child"' : ''}${extended ? `,"note":${encode({ args, varying, base })}` : ''}}`;
     });
     let done = 0;
     for (const batch of batches(writes)) {

@@ -81,29 +81,39 @@ class Rehearsal {
 /** Makes the handler's calls go to `calls`. */
 export type Attach = (calls: StepCalls) => void;
 
-/** Replays the handler until it has called every owed step. Returns their options, and how the replay ended. */
-async function findUndos(records: StepRecords, owed: Set<string>, handler: () => unknown, attach: Attach) {
+/**
+ * Replays the handler until it has called all of `steps`. Returns their options, and how the replay ended. For defers it
+ * goes on through the stored steps, because their results may be what a defer cleans up.
+ */
+async function findUndos(records: StepRecords, steps: readonly StoredStep[], handler: () => unknown, attach: Attach) {
+  const owed = new Set(steps.map(({ name }) => name));
+  const goesOn = steps.some(({ defer }) => defer);
+  const hasAll = () => found.size === owed.size;
   const found = new Map<string, StepOptions<unknown>>();
   const { allowsReordering } = records.rules;
   const limit = allowsReordering ? MAX_REORDERED_PLACEHOLDERS : MAX_PLACEHOLDERS;
   let how = '';
   // An added step may be what failed the task, and the handler may branch on its result.
   for (const round of ['as stored', 'past failures', 'with falsy results']) {
+    if (hasAll()) break;
     const answer = round === 'with falsy results' ? () => undefined : placeholder;
     let answered = 0;
     const rehearsal: Rehearsal = new Rehearsal(records, {
       skipsFailures: round !== 'as stored',
       onStep(name, options) {
         if ((options.undo || options.undoByKey) && owed.has(name) && !found.has(name)) found.set(name, options);
-        if (found.size === owed.size) rehearsal.finish();
+        if (hasAll() && !goesOn) rehearsal.finish();
       },
-      onUnknown: (call) => (++answered > limit ? undefined : { read: () => answer(call.name) }),
+      onUnknown: (call) => {
+        const isInFront = !hasAll() || (rehearsal.calls.scheduler.isBehind && !call.stored && (!call.contested || call.inserted));
+        return isInFront && ++answered <= limit ? { read: () => answer(call.name) } : undefined;
+      },
     });
     attach(rehearsal.calls);
-    const ending = await rehearsal.run(handler);
+    const ending = await rehearsal.run(handler, () => hasAll() && !rehearsal.calls.scheduler.isBehind);
     how ||= ending.how;
     const mayDiffer = allowsReordering || answered || rehearsal.calls.scheduler.deliveredErrors.length;
-    if (found.size === owed.size || !mayDiffer) break;
+    if (!mayDiffer) break;
   }
   return { found, how };
 }
@@ -117,17 +127,20 @@ export async function rollBack(records: StepRecords, handler: () => unknown, att
   const isOwed = (x: StoredStep) => x.undo && !x.undone_at && (x.status === 'completed' || x.in_doubt);
   const owed = records.all().filter(isOwed);
   if (!owed.length) return { undone: 0 };
-  const { found, how } = await findUndos(records, new Set(owed.map(({ name }) => name)), handler, attach);
+  const undos = await findUndos(records, owed.filter(({ defer }) => !defer), handler, attach);
+  const defers = await findUndos(records, owed.filter(({ defer }) => defer), handler, attach);
   const problems: string[] = [];
   const doubts: string[] = [];
   const skipped: string[] = [];
   for (const step of owed.sort((a, b) => b.number - a.number)) {
-    const { name, status, result = null, undo: undoName, until } = step;
+    const { name, status, result = null, undo: undoName, until, defer } = step;
+    const { found, how } = defer ? defers : undos;
     const { undo, undoByKey, schema } = found.get(name) ?? {};
     host.throwIfStopped();
     if (!undo && !undoByKey) {
-      const fix = 'deploy a handler that calls this step with its undo, then retry this task';
-      problems.push(`cannot find the undo '${undoName}' of step '${name}': the replay ${how}; ${fix}`);
+      const missing = defer ? `the defer '${name}'` : `the undo '${undoName}' of step '${name}'`;
+      const fix = `deploy a handler that calls ${defer ? 'it' : 'this step with its undo'}, then retry this task`;
+      problems.push(`cannot find ${missing}: the replay ${how}; ${fix}`);
       continue;
     }
     if (until) {
@@ -144,7 +157,8 @@ export async function rollBack(records: StepRecords, handler: () => unknown, att
       const info = stepInfo(name, records);
       const byKey = undo && status === 'completed' ? undefined : undoByKey;
       const value = status === 'completed' && !byKey ? await readValue(structuredClone(result), 'result', schema) : undefined;
-      await host.within(`the undo of step '${name}'`, () => (byKey ? byKey(info) : undo?.(value, info)), info.key);
+      const place = defer ? `the defer '${name}'` : `the undo of step '${name}'`;
+      await host.within(place, () => (byKey ? byKey(info) : undo?.(value, info)), info.key);
     } catch (error) {
       if (status === 'completed') throw error; // the earlier steps may be what it depends on
       if (undoByKey || !rules.skipsUndo(step, error)) {

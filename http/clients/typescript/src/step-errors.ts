@@ -23,6 +23,18 @@ export class StepTimeoutError extends OverwatchError {
 
 const MAX_CAUSES = 1000;
 
+const refusedCalls = new WeakSet<object>();
+
+/** Returns the error for a call that the node does not accept. With `onExhausted: 'hold'`, it holds the task. */
+export function refusedCall(message: string, options?: { cause: unknown }): NonRetryableError {
+  const error = new NonRetryableError(message, options);
+  refusedCalls.add(error);
+  return error;
+}
+
+export const stemsFromRefusedCall = (error: unknown): boolean =>
+  [...causesOf(error)].some((each) => refusedCalls.has(originalError(each) as object));
+
 const originals = new WeakMap<object, unknown>();
 
 /** Notes that a handler gets `error` in place of the one that its step threw. */

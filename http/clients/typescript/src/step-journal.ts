@@ -50,6 +50,8 @@ export class Journal {
   /** Those of these entries that have `interrupts`. */
   readonly #interruptions = new Set<Entry>();
   readonly #changed = new Set<Entry>();
+  /** By name: the writes of the values that a replay has published, and that differ from the stored ones. */
+  readonly values = new Map<string, string>();
   #writes: string[] = [];
   #marks = 0;
 
@@ -80,7 +82,7 @@ export class Journal {
 
   /** Whether it has changes that no write has taken. */
   get isUnsaved(): boolean {
-    return this.#changed.size + this.#writes.length > 0;
+    return this.#changed.size + this.#writes.length + this.values.size > 0;
   }
 
   /** Whether the replay has not yet made all recorded calls and deliveries. */
@@ -117,7 +119,7 @@ export class Journal {
 
   /** Returns what to await before an effect, or nothing if all that the handler has observed is durable. */
   barrier(name: string): Promise<void> | undefined {
-    return this.urgent || this.records.writingPreamble ? this.records.write(name, []) : undefined;
+    return this.urgent || this.values.size || this.records.writingPreamble ? this.records.write(name, []) : undefined;
   }
 
   /** Returns the first recorded delivery after `order` that has not been repeated. */
@@ -150,6 +152,7 @@ export class Journal {
   discard(): void {
     this.#changed.clear();
     this.#writes = [];
+    this.values.clear();
     this.urgent = false;
   }
 
@@ -166,7 +169,7 @@ export class Journal {
   /** Returns the writes that store the changes. */
   takeWrites(): string[] {
     if (!this.isUnsaved) return [];
-    const writes = this.#writes;
+    const writes = [...this.#writes, ...this.values.values()];
     for (const batch of batches([...this.#changed].map(encode))) {
       writes.push(`{"kind":"mark","name":"order ${++this.#marks}","result":[${batch}]}`);
     }

@@ -1,7 +1,7 @@
 // Chooses between strict and lenient steps. A task keeps the mode of its first write.
 
 import { LenientRules, TransitionalRules } from './lenient/rules';
-import type { StepRecords } from './step-records';
+import { isCall, type StepRecords } from './step-records';
 import type { Rules } from './step-rules';
 import { STRICT_MARK, StrictRules } from './step-strict';
 
@@ -21,7 +21,7 @@ export class StepMode {
   #choose(records: StepRecords): Rules {
     if (records.loaded && records.get('mark', STRICT_MARK)) return new StrictRules();
     if (!this.wantsStrict) return new LenientRules(records);
-    const isNew = records.loaded && records.all().every(({ kind, supplied }) => kind === 'signal' || supplied);
+    const isNew = records.loaded && !records.all().some((x) => isCall(x) || (x.kind === 'mark' && !x.supplied));
     return isNew && records.extended ? new StrictRules() : new TransitionalRules(records);
   }
 }

@@ -2,14 +2,14 @@
 // calls, so the numbers are stable. The journal covers the two cases in which the order of calls can differ.
 
 import { inspect } from 'node:util';
-import { NonRetryableError } from './errors';
+import { refusedCall } from './step-errors';
 import type { Entry, Journal } from './step-journal';
 import { NAME_BYTES } from './step-records';
 import type { Branches } from './step-rules';
 
 export function checkName(given: string, name = given): void {
   if (typeof given === 'string' && given && Buffer.byteLength(name) <= NAME_BYTES) return;
-  throw new NonRetryableError(`a step's name is ${inspect(name)}; give a string of 1 to ${NAME_BYTES} bytes`);
+  throw refusedCall(`a step's name is ${inspect(name)}; give a string of 1 to ${NAME_BYTES} bytes`);
 }
 
 export class StepNames {

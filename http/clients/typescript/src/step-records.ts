@@ -3,9 +3,11 @@
 
 import type { Assignment } from './attempt';
 import type { Context } from './context';
-import { ConflictError, InvalidRequestError, NonRetryableError, NotFoundError } from './errors';
+import { ConflictError, InvalidRequestError, NotFoundError } from './errors';
+import type { Default } from './input-defaults';
 import { encode } from './json';
 import { batches, WRITE_BYTES, WRITE_STEPS } from './step-batches';
+import { refusedCall } from './step-errors';
 import type { Rules } from './step-rules';
 import type { Note, RecordKind, StoredStep } from './stored-step';
 import type { TaskSpec } from './types';
@@ -29,6 +31,8 @@ export interface StepPage {
 export interface StepStore {
   /** Whether its sleeps end at once. */
   readonly skipsTime?: boolean;
+  /** Its time in milliseconds, if that is not the time of this process. */
+  readonly now?: number;
   /** Sends one item of `POST /workers/steps`, as JSON. It retries through an outage until the attempt is stopped. */
   send(item: string, attempt: { readonly stopped: boolean }): Promise<StepPage>;
   /** Returns the body of `POST /tasks`, as JSON. */
@@ -61,8 +65,10 @@ interface Part {
 
 export const labelOf = ({ kind, name }: { kind: string; name: string }): string => `${kind}:${name}`;
 
+const KINDS_OF_CALLS: readonly RecordKind[] = ['run', 'sleep', 'wait', 'child'];
+
 /** Whether an attempt has stored the record for a call of the handler. */
-export const isCall = ({ kind, supplied }: StoredStep): boolean => kind !== 'signal' && kind !== 'mark' && !supplied;
+export const isCall = ({ kind, supplied }: StoredStep): boolean => KINDS_OF_CALLS.includes(kind) && !supplied;
 
 /** Returns `name` with `suffix`, shortened in the middle so that it stays a valid name. */
 export function derivedName(name: string, suffix: string): string {
@@ -79,6 +85,8 @@ export class StepRecords {
   loaded: boolean;
   /** Returns the writes that must precede the next one. */
   takePreamble: () => string[] = () => [];
+  /** Returns what the input schema has added to the task's payload. */
+  passedDefaults: () => readonly Default[] = () => [];
   readonly #stored = new Map<string, StoredStep>();
   readonly #queue: Part[] = [];
   /** The results that `#resultBytes` lacks. Only a handler that is kept alive needs their size. */
@@ -187,6 +195,12 @@ export class StepRecords {
     await this.#writing;
   }
 
+  /** Like `write`, but without the preamble, which the node may have refused. */
+  async writeLast(name: string, writes: readonly string[]): Promise<void> {
+    await this.settled();
+    await this.#send(`"steps":[${writes}]`, name);
+  }
+
   /** For what the node accepts even after the attempt has ended. Resolves with whether it was stored. */
   writeAlone(write: string): Promise<boolean> {
     return this.store.send(this.#item(`"steps":[${write}]`), { stopped: true }).then(
@@ -266,7 +280,7 @@ export class StepRecords {
       this.host.throwIfStopped();
       if (!(cause instanceof InvalidRequestError) || cause.code === 'unknown_type') throw cause;
       const subject = name ? `step '${name}'` : "the task's steps";
-      throw new NonRetryableError(`the node refused ${subject}: ${cause.message}`, { cause });
+      throw refusedCall(`the node refused ${subject}: ${cause.message}`, { cause });
     }
   }
 }

@@ -69,6 +69,11 @@ export interface Rules {
   readonly reportsUnreached: boolean;
   /** Whether `undo` also runs for a step that has no result. */
   readonly undoesWithoutResult: boolean;
+  /** Whether a task that a step submits with a client gets its id from the step's key. */
+  readonly derivesTaskIds: boolean;
+
+  /** Throws if the mode lacks this call, which only a strict handler may make. */
+  admit(call: string): void;
 
   naming(replay: Replay): Naming;
   /** Returns what tells apart the concurrent branches that share a name, if they may. */

@@ -8,8 +8,8 @@ import { milliseconds } from './fields';
 import { encode } from './json';
 import { checkSchema, readValue, writeValue } from './schemas';
 import type { Backoffs } from './step-backoffs';
-import { StepTimeoutError, stepErrorText } from './step-errors';
-import { derivedName, NAME_BYTES, type Note, type StepRecords, type StoredStep } from './step-records';
+import { refusedCall, StepTimeoutError, stepErrorText } from './step-errors';
+import { derivedName, isCall, NAME_BYTES, type Note, type StepRecords, type StoredStep } from './step-records';
 import { type Call, endOf, type Outcome, type Scheduler } from './step-scheduler';
 import { wasRefused } from './stored-step';
 import { shorten } from './text';
@@ -51,12 +51,12 @@ async function encodeResult(name: string, result: unknown, { schema }: Options):
   try {
     json = encode(await writeValue(result, 'result', schema));
   } catch (cause) {
-    throw new NonRetryableError(`the result of step '${name}' is not JSON: ${describe(cause)}`, { cause });
+    throw refusedCall(`the result of step '${name}' is not JSON: ${describe(cause)}`, { cause });
   }
   const bytes = Buffer.byteLength(json);
   if (bytes <= RESULT_BYTES) return json;
   const fix = 'store it and return its location';
-  throw new NonRetryableError(`the result of step '${name}' has ${bytes} bytes and the limit is ${RESULT_BYTES}; ${fix}`);
+  throw refusedCall(`the result of step '${name}' has ${bytes} bytes and the limit is ${RESULT_BYTES}; ${fix}`);
 }
 
 /** What one try, or the undo, is told. The signal is created on demand, because most steps never read it. */
@@ -150,7 +150,7 @@ export class StepRunner {
     const end = endOf(record);
     return this.records.all().some((other) => {
       const start = Date.parse(other.started_at ?? '');
-      if (other.kind === 'signal' || other.kind === 'mark' || other === record) return false;
+      if (!isCall(other) || other === record) return false;
       return start > end || (start === end && other.number > record.number && endOf(other) !== end);
     });
   }
@@ -253,7 +253,7 @@ export class StepRunner {
     try {
       if (!host.stopped || doubt) await this.#put(members, startedAt);
     } catch (refusal) {
-      if (!host.stopped) throw new NonRetryableError(`${describe(error)}; ${describe(refusal)}`, { cause: error });
+      if (!host.stopped) throw refusedCall(`${describe(error)}; ${describe(refusal)}`, { cause: error });
     }
     if (host.stopped) throw error;
   }

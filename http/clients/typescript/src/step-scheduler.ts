@@ -77,6 +77,9 @@ type Blocked = { condition: Condition; resume(): void; fail(error: unknown): voi
 /** `calls` counts the calls before its delivery. It is 0 if an earlier attempt has moved past the failure. */
 type Failure = { entry: Entry; error: unknown; failed: readonly StoredStep[]; calls: number };
 
+/** A write that is no call. `resume` is set when it has ended. */
+type Interlude = { write: Promise<void>; resume?(): void };
+
 /** The calls that a later attempt can take over, because their records hold their whole state. */
 const CONTINUABLE = ['child', 'first', 'result', 'sleep', 'wait'];
 
@@ -112,6 +115,7 @@ export class Scheduler implements Replay {
   readonly #recorded: Call[] = [];
   readonly #fresh: Call[] = [];
   readonly #failures: Failure[] = [];
+  readonly #interludes: Interlude[] = [];
   /** The labels of recorded deliveries that the replay has stopped waiting for. */
   readonly #skipped = new Set<string>();
   /** How many of the failures were delivered in earlier attempts of a handler that was kept alive. */
@@ -189,7 +193,7 @@ export class Scheduler implements Replay {
 
   /** Whether an open call waits for the node, and nothing else can happen. */
   get blocked(): boolean {
-    const busy = this.#running.size || this.#requests || this.#delivering || this.#scheduled;
+    const busy = this.#running.size || this.#requests || this.#delivering || this.#scheduled || this.#interludes.length;
     return !busy && !this.holdsOutcomes && this.#open.size > 0;
   }
 
@@ -259,6 +263,39 @@ export class Scheduler implements Replay {
       if (!announced && !this.dry) this.#unannounced.add(call);
       this.#setRunning(call, false);
     });
+  }
+
+  /**
+   * Returns the handler's promise for a write that is no call. Until it has settled, nothing is delivered and the task does
+   * not suspend, so the write seems to take no time, and a replay without it makes its calls in the same order.
+   */
+  interlude(write: Promise<void>): Promise<void> {
+    const interlude: Interlude = { write };
+    this.#interludes.push(interlude);
+    return new Promise((resolve, reject) => {
+      const end = (resume: () => void) => {
+        interlude.resume = resume;
+        this.#schedule();
+      };
+      const fail = (error: unknown) => {
+        this.listener.onFailure();
+        reject(error);
+      };
+      write.then(
+        () => end(resolve),
+        (error) => end(() => fail(error)),
+      );
+    });
+  }
+
+  /** Resolves when the writes that the handler has not awaited are durable. */
+  finishInterludes(): Promise<unknown> | undefined {
+    return this.#interludes.length ? Promise.all(this.#interludes.splice(0).map(({ write }) => write)) : undefined;
+  }
+
+  /** Whether earlier attempts have come further than this replay. */
+  get isBehind(): boolean {
+    return this.uncalled.size > 0 || this.journal.isAhead;
   }
 
   /** The call gets no outcome in this attempt. */
@@ -385,6 +422,13 @@ export class Scheduler implements Replay {
   #advance(): void {
     this.#scheduled = false;
     if (this.closed || this.#delivering) return;
+    const [interlude] = this.#interludes;
+    if (interlude?.resume) {
+      this.#interludes.shift();
+      interlude.resume();
+      this.#schedule();
+    }
+    if (interlude) return;
     this.#restedAt ??= performance.now();
     this.#openAtRest = this.#open.size > 0;
     clearTimeout(this.#timer);

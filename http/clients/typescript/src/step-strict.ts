@@ -18,6 +18,9 @@ export class StrictRules implements Rules {
   readonly holdsOnRefusal = true;
   readonly reportsUnreached = true;
   readonly undoesWithoutResult = false;
+  readonly derivesTaskIds = true;
+
+  admit(): void {}
 
   naming(replay: Replay): Naming {
     return new Identities(replay);

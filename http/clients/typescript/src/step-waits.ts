@@ -1,6 +1,6 @@
 // Sleeps, waits for signals, and the wait for the first of several.
 
-import { inspect } from 'node:util';
+import { inspect, types } from 'node:util';
 import { type Child, describe, type First, type FirstOptions, type SignalOptions } from './context';
 import { NonRetryableError, SignalTimeoutError } from './errors';
 import { checkDuration } from './fields';
@@ -29,6 +29,7 @@ interface WaitWrite {
 export type Await = (call: Call, condition: Condition, isNew: boolean) => Promise<boolean>;
 
 const NEGATIVE = /^-\d*\.?\d+(e[-+]?\d+)?(ms|s|min|m|h|d|w)$/;
+const WITH_OFFSET = /T.*(Z|[+-]\d\d:\d\d)$/i;
 const NEVER: Condition = { met: () => false, announce: async () => {} };
 const ONE_PLACE = 'wait for it in one place, with a timeout or ctx.waitForFirst';
 
@@ -52,6 +53,8 @@ export class Waits implements SignalWaits {
   readonly #undelivered = new Map<Call, readonly WaitWrite[]>();
   /** Those of them that this attempt has announced to the node. */
   readonly #announced = new Set<Call>();
+  /** Whether the handler has waited for a signal. */
+  #hasWaited = false;
   /** The last signal that the handler has received, and the position in its queue before that. */
   #last: { call: Call; signal: string; before: number; position: number } | undefined;
 
@@ -95,10 +98,19 @@ export class Waits implements SignalWaits {
     return this.#single(call, write, (record) => ({ record, read: () => {} }));
   }
 
+  async sleepUntil(call: Call, time: Date | string): Promise<Outcome | undefined> {
+    const isTime = types.isDate(time) || (typeof time === 'string' && WITH_OFFSET.test(time));
+    const endMs = isTime ? new Date(time).getTime() : Number.NaN;
+    if (Number.isNaN(endMs)) {
+      throw new TypeError(`the time of '${call.name}' is ${inspect(time)}; give a Date, or an RFC 3339 string with a UTC offset`);
+    }
+    return this.sleep(call, `${endMs - (this.records.store.now ?? Date.now())}ms`);
+  }
+
   async signal(call: Call, signal: string, { timeout, schema }: SignalOptions): Promise<Outcome | undefined> {
     checkSchema('schema', schema);
     const duration = timeout === undefined ? undefined : timerOf('timeout', timeout);
-    return this.#single(call, { ...this.#waitWrite(call, call.name, signal), duration }, (record) => {
+    return this.#single(call, { ...this.#waitWrite(call, this.#currentName(call), signal), duration }, (record) => {
       if (record.status === 'completed') return { record, read: () => this.#receive(call, signal, record, schema) };
       return { record, failed: [record], read: () => Promise.reject(new SignalTimeoutError(signal)) };
     });
@@ -144,7 +156,38 @@ export class Waits implements SignalWaits {
 
   /** Returns the writes that leave the signals of all undelivered waits in their queues. */
   abandonAll(): string[] {
-    return [...this.#undelivered.values()].flat().map(({ kind, name }) => encode({ kind, name, op: 'abandon' }));
+    const open = [...this.#undelivered.values()].flat().map(({ kind, name }) => encode({ kind, name, op: 'abandon' }));
+    return [...this.releaseSignals(true), ...open];
+  }
+
+  /**
+   * For the node, a wait that has completed has taken its signal. Returns the writes that leave the signals which the
+   * handler has not received in their queues. Unless it `isDone`, a wait that it still listens to keeps its timeout.
+   */
+  releaseSignals(isDone: boolean): string[] {
+    const { records, scheduler } = this;
+    if (!this.#hasWaited || !records.assignment.canSettle) return [];
+    const unheard = [...this.#announced].filter((call) => isDone || call.setAsideAt !== undefined);
+    const mayComplete = new Set(unheard.flatMap((call) => this.#undelivered.get(call) ?? []).map(labelOf));
+    const takesSignal = (x: StoredStep) => x.status === 'completed' || (x.status === 'waiting' && mayComplete.has(labelOf(x)));
+    const isReceived = ({ signal = '', position = 1 }: StoredStep) => position <= (this.#received.get(signal) ?? 0);
+    return records
+      .all()
+      .filter((x) => x.kind === 'wait' && takesSignal(x) && !isReceived(x) && !scheduler.uncalled.has(labelOf(x)))
+      .map(({ kind, name, note }) => encode({ kind, name, op: 'abandon', note: { ...note, released: true } }));
+  }
+
+  /** A wait whose signal was released needs a new record. */
+  #currentName(call: Call): string {
+    const { records, scheduler } = this;
+    let { name } = call;
+    for (let round = 2; records.get('wait', name)?.note?.released; round++) {
+      const next = derivedName(call.name, ` (again ${round})`);
+      if (scheduler.dry && !records.get('wait', next)) break;
+      scheduler.claim(call, 'wait', name);
+      name = next;
+    }
+    return name;
   }
 
   /** `stored` has the records of every round: a retry of the task repeats a race whose losers were abandoned. */
@@ -184,6 +227,7 @@ export class Waits implements SignalWaits {
 
   #waitWrite(call: Call, name: string, signal: string): WaitWrite {
     const { records } = this;
+    this.#hasWaited = true;
     const position = records.extended ? (records.get('wait', name)?.position ?? this.#nextPosition(signal)) : undefined;
     return { kind: 'wait', name, signal, position, note: noteOf(call) };
   }

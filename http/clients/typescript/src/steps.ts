@@ -1,13 +1,13 @@
 // The durable steps of one attempt: how its handler starts, suspends, fails or continues as a new task.
 
 import type { Assignment } from './attempt';
-import { describe, SuspendedError } from './context';
-import { InvalidRequestError, NonRetryableError } from './errors';
+import { describe, describeFully, SuspendedError } from './context';
+import { InvalidRequestError, NonRetryableError, TaskCancelledError, TaskFailedError } from './errors';
 import { type Default, findDefaults, withDefaults } from './input-defaults';
 import { encode } from './json';
 import { type CallListener, StepCalls } from './step-calls';
 import { findDifferences, rollBack, type StoredRun, type Undone } from './step-dry-runs';
-import { originalError, ReplayError } from './step-errors';
+import { originalError, ReplayError, stemsFromRefusedCall } from './step-errors';
 import { StepMode } from './step-mode';
 import { isCall, labelOf, type StepHost, StepRecords, type StepStore, type StoredStep } from './step-records';
 import { containRejections, type Unhandled } from './step-rejections';
@@ -16,6 +16,7 @@ import { shorten } from './text';
 const DEFAULTS_MARK = 'input defaults';
 const DEFAULTS_BYTES = 256 << 10;
 const SHOWN_NAMES = 10;
+const HOOK = { kind: 'rollback', name: 'rollback' } as const;
 
 /** Where one start of the handler reports its end. An attempt that continues the handler replaces the functions. */
 interface Ending {
@@ -33,6 +34,8 @@ export class Steps implements CallListener {
   refusal: ReplayError | undefined;
   /** From how many records on a suspended handler can be continued. */
   continuesFrom = Number.POSITIVE_INFINITY;
+  /** Whether the handler has a `rollback` hook. */
+  hasHook = false;
   readonly mode = new StepMode();
   readonly records: StepRecords;
   /** Created on demand, so that a handler without steps pays nothing. */
@@ -46,6 +49,9 @@ export class Steps implements CallListener {
   #waiting = false;
   /** What the input schema has added to the payload, until the first call stores it. */
   #defaults: Default[] = [];
+  #hasCalled = false;
+  /** What the handler has submitted with a client, outside of its steps. */
+  #submitted: string | undefined;
 
   constructor(
     private readonly host: StepHost,
@@ -91,10 +97,15 @@ export class Steps implements CallListener {
       return result;
     } catch (error) {
       this.#ended = true;
-      if (error instanceof ReplayError && records.rules.holdsOnRefusal) this.refusal = error;
-      if (this.#calls) await this.#endEarly(this.#calls, error);
+      this.#noteRefusal(error);
+      if (this.#calls) await this.#endEarly(this.#calls, error).catch((later) => Promise.reject(this.#noteRefusal(later)));
       throw originalError(error);
     }
+  }
+
+  #noteRefusal(error: unknown): unknown {
+    if (error instanceof ReplayError && this.records.rules.holdsOnRefusal) this.refusal = error;
+    return error;
   }
 
   #begin(handler: () => unknown, ending: Ending): void {
@@ -120,6 +131,11 @@ export class Steps implements CallListener {
   /** Returns the output of the input schema, with the defaults that the task's first run got. */
   keepDefaults(given: unknown, parsed: unknown): unknown {
     const stored = this.records.get('mark', DEFAULTS_MARK)?.result as Default[] | undefined;
+    let all: Default[] | undefined;
+    this.records.passedDefaults = () => {
+      all ??= findDefaults(given, parsed);
+      return all;
+    };
     if (stored) return withDefaults(parsed, stored);
     if (this.records.extended) this.#defaults = findDefaults(given, parsed);
     return parsed;
@@ -130,11 +146,67 @@ export class Steps implements CallListener {
     return this.records.rules.holdsOnRefusal && this.records.all().some(isCall);
   }
 
-  /** Asks the node to hold the task when this attempt fails. */
-  async hold(): Promise<void> {
+  /**
+   * Asks the node to hold the task if the error that ends this attempt is a mistake in the code. Returns whether the
+   * `rollback` hook waits for the end of the task, which an older node cannot arrange.
+   */
+  async holdIfMistaken(error: unknown): Promise<boolean> {
     const { records, host } = this;
-    if (!records.assignment.canHold || host.stopped || !this.isWorthHolding) return;
-    await records.write('hold', [encode({ kind: 'hold', name: 'hold' })]);
+    const { canHold, canSettle = false, onExhausted } = records.assignment;
+    const isMistake = (this.refusal && this.isWorthHolding) || (onExhausted === 'hold' && stemsFromRefusedCall(error));
+    if (host.stopped || !isMistake) return false;
+    if (canHold) await records.writeLast('hold', [...this.#hookWrites(), { kind: 'hold', name: 'hold' }].map(encode));
+    return canSettle;
+  }
+
+  /** Runs the defers of a handler that has returned. It never fails the task: the node gives the rest to a rollback task. */
+  runDefers(): Promise<void> | undefined {
+    const { host } = this;
+    if (this.#calls?.defers.isEmpty !== false) return undefined;
+    return this.#calls.defers.runOwed().catch((error) => {
+      if (!host.stopped) host.ctx.log(`a defer failed, so a rollback task runs it again: ${describeFully(error)}`, { level: 'error' });
+    });
+  }
+
+  /** In a rollback task, runs the hook of a task that has ended between two attempts. */
+  async runOwedHook(hook: ((error: unknown) => unknown) | undefined): Promise<void> {
+    const { records, host } = this;
+    const record = records.get(HOOK.kind, HOOK.name);
+    if (record?.status !== 'started') return;
+    const id = records.assignment.rollbackOf ?? '';
+    const why = record.error ? `: ${record.error}` : '';
+    const ending =
+      record.result === 'cancelled'
+        ? new TaskCancelledError(`task ${id} was cancelled${why}`, id, 'cancelled')
+        : new TaskFailedError(`task ${id} failed${why}`, id, '');
+    let failure: { error: unknown } | undefined;
+    try {
+      if (!hook) throw new NonRetryableError('the deployed handler has no rollback hook');
+      await hook(ending);
+    } catch (error) {
+      host.throwIfStopped();
+      host.ctx.log(`the rollback hook failed: ${describeFully(error)}`, { level: 'error' });
+      failure = { error };
+    }
+    await records.writeLast(HOOK.name, [hookReport(failure)]);
+    record.status = 'completed'; // middleware may run the handler again
+  }
+
+  /** The handler has submitted a task or workflow outside of its steps. */
+  noteSubmit(name: string): void {
+    this.#submitted = name;
+    if (this.#hasCalled) this.#warnOfSubmit();
+  }
+
+  #warnOfSubmit(): void {
+    const problem = `'${this.#submitted}' is submitted outside a step, so every replay submits it again`;
+    this.host.advise('submit', `${problem}; use ctx.submit, or submit it inside ctx.step`);
+  }
+
+  /** The node has to know of the hook before the task can end without an attempt. */
+  #hookWrites(): object[] {
+    const { records } = this;
+    return this.hasHook && records.assignment.canSettle && !records.get(HOOK.kind, HOOK.name) ? [{ ...HOOK, op: 'begin' }] : [];
   }
 
   /** Replays the handler to find the undos, and runs them. */
@@ -150,8 +222,7 @@ export class Steps implements CallListener {
 
   /** Shows the outcome of the task's `rollback` callback in its `rollback` field. */
   async reportRollback(failure?: { error: unknown }): Promise<void> {
-    const error = failure && (shorten(describe(failure.error)) || 'no message');
-    if (this.records.extended) await this.records.writeAlone(encode({ kind: 'rollback', name: 'rollback', error }));
+    if (this.records.extended) await this.records.writeAlone(hookReport(failure));
   }
 
   onBlocked(): void {
@@ -178,6 +249,8 @@ export class Steps implements CallListener {
 
   onCall(): object[] {
     this.#waiting = false; // a call between two attempts is lost
+    if (!this.#hasCalled && this.#submitted !== undefined) this.#warnOfSubmit();
+    this.#hasCalled = true;
     if (!this.#defaults.length) return [];
     const result = this.#defaults.splice(0);
     if (Buffer.byteLength(encode(result)) <= DEFAULTS_BYTES) return [{ kind: 'mark', name: DEFAULTS_MARK, result }];
@@ -208,6 +281,9 @@ export class Steps implements CallListener {
     await calls.scheduler.close();
     if (this.#unhandled) await new Promise((resolve) => setImmediate(resolve)); // Node.js reports rejections after the microtasks
     for (const reason of this.#unhandled?.values() ?? []) throw reason;
+    await calls.scheduler.finishInterludes();
+    const released = calls.waits.releaseSignals(true);
+    if (released.length || calls.scheduler.journal.values.size) await this.records.write('', released);
     await this.#reportUnreached(calls);
   }
 
@@ -234,21 +310,32 @@ export class Steps implements CallListener {
     if (error instanceof ReplayError) scheduler.journal.discard();
     else if (!suspends && !host.stopped) scheduler.reopenFailures(error);
     await drained;
-    if (!suspends) {
-      // If this write is lost, the next attempt replays the failure and reopens it then.
-      if (!host.stopped) await scheduler.journal.barrier('')?.catch(() => {});
-      return;
-    }
+    if (!suspends) return this.#storeFailure(calls, error);
     host.throwIfStopped(); // a step may have been cut short
+    if (this.#continuation === undefined) for (const write of this.#hookWrites()) scheduler.journal.add(write);
     if (this.#continuation !== undefined) await this.#continueAsNew(calls, this.#continuation);
     else if (this.#waiting && scheduler.journal.isUnsaved) await records.write('', []); // other attempts go on from this journal
     else await scheduler.journal.barrier('');
     this.suspended = true;
   }
 
+  async #storeFailure({ scheduler, waits }: StepCalls, error: unknown): Promise<void> {
+    const { host, records } = this;
+    await records.settled();
+    if (scheduler.isBehind) scheduler.journal.values.clear(); // they are older than the stored ones
+    // If these writes are lost, the next attempt replays the failure and reopens it then.
+    if (!host.stopped) await scheduler.journal.barrier('')?.catch(() => {});
+    const released = scheduler.isBehind || error instanceof ReplayError ? [] : waits.releaseSignals(false);
+    if (released.length) await records.writeAlone(String(released));
+  }
+
   async #continueAsNew(calls: StepCalls, payload: string): Promise<void> {
+    await calls.scheduler.finishInterludes();
     await this.#reportUnreached(calls);
-    const owed = this.records.all().find(({ undo, status, in_doubt }) => undo && (status === 'completed' || in_doubt));
+    await calls.defers.runOwed();
+    const left = this.records.all().find(({ defer, undone_at }) => defer && !undone_at);
+    if (left) throw new ReplayError(`continueAsNew would drop the defer '${left.name}', which the handler no longer calls; keep it behind ctx.version`);
+    const owed = this.records.all().find(({ undo, defer, status, in_doubt }) => undo && !defer && (status === 'completed' || in_doubt));
     if (owed) {
       const fix = 'pass what a later failure must revert in the new payload';
       this.host.advise('continue', `continueAsNew drops the undo of step '${owed.name}', as completing would; ${fix}`);
@@ -256,5 +343,8 @@ export class Steps implements CallListener {
     await this.records.write('continueAsNew', [...calls.waits.abandonAll(), continueWrite(payload)]);
   }
 }
+
+const hookReport = (failure?: { error: unknown }) =>
+  encode({ ...HOOK, error: failure && (shorten(describe(failure.error)) || 'no message') });
 
 const continueWrite = (payload: string) => `{"kind":"continue","name":"continue","result":${payload}}`;

@@ -3,7 +3,7 @@
 import type { ErrorDetails } from './step-failures';
 import type { StepKind, StepStatus } from './types';
 
-export type RecordKind = StepKind | 'mark';
+export type RecordKind = StepKind | 'mark' | 'value' | 'rollback';
 
 /** What this library keeps with a record. */
 export interface Note {
@@ -14,9 +14,14 @@ export interface Note {
   /** Of a step that will be tried again: its failed tries, and the sleep in front of the next. */
   tries?: number;
   pause?: { name: string; seconds: number; endsAt?: number };
+  /** Of a wait: an attempt ended without receiving its signal, so a replay has to wait again. */
+  released?: boolean;
   error?: ErrorDetails;
   /** Of a step with an undo: every try threw an error that does not suggest a lost response. */
   refused?: boolean;
+  /** Of a published value: the prefix of the idempotency keys at that time, and how often the handler had published it. */
+  scope?: string;
+  count?: number;
   /** The fingerprint of a child's type and payload. */
   args?: string;
   /** The codec values in that payload whose form varies, and the fingerprint of the rest. */
@@ -40,6 +45,8 @@ export interface StoredStep {
   final?: boolean;
   note?: Note;
   undo?: string;
+  /** Its undo is a defer, which is owed at every ending. */
+  defer?: boolean;
   in_doubt?: boolean;
   /** Of a step: its function may be running until then. */
   until?: string | null;

@@ -11,14 +11,14 @@ import type { Assignment, Report } from './attempt';
 import type { Parent } from './context';
 import { NonRetryableError, OverwatchError } from './errors';
 import { decode, encode } from './json';
-import { MemorySteps, type Surroundings } from './memory-steps';
+import { type Completed, type Ending, MemorySteps, type Surroundings } from './memory-steps';
 import { Run } from './run';
 import { outputOf, readValue } from './schemas';
-import { ReplayError } from './step-errors';
+import { ReplayError, stemsFromRefusedCall } from './step-errors';
 import { STRICT_MARK } from './step-strict';
 import { forwardAbort } from './sync';
 import { Transport } from './transport';
-import type { LogLevel, Progress, TaskSpec } from './types';
+import type { LogLevel, Progress, TaskSpec, Unsettled } from './types';
 import { fromJson, toJson } from './values';
 
 export { type ExportedTask, exportTask, replayTask } from './replay-testing';
@@ -46,25 +46,32 @@ export interface RunOptions {
   versions?: Record<string, number>;
   /** Stand-ins for the handlers of children, by task type. Other children run the app's handlers. */
   children?: Record<string, (payload: never) => unknown>;
-  /** Called when a step, sleep, wait, child or undo has ended. */
+  /** Called when a step, sleep, wait, child or undo has ended. A defer is reported as a step, and when it has run as an undo. */
   onStep?: Surroundings['onStep'];
+  /** Called for each `ctx.publish`. */
+  onPublish?: Surroundings['onPublish'];
+  /** Called with what a node would list in `unsettled`, unless that is empty. */
+  onUnsettled?: (unsettled: Unsettled[]) => void;
+  /** Lets a strict task complete although it leaves something unsettled, such as a signal from the pairs in `signals`. */
+  allowUnsettled?: boolean;
 }
 
 /**
  * Runs one attempt in this process, without a node. Resolves with its result or rejects with the handler's error. As in
  * a worker, middleware, `canHandle` and rollback run, and the payload and the result pass through JSON.
  * Sleeps and backoffs end at once, a child runs when it is submitted, and `continueAsNew` starts the handler again.
- * After a failure, the undos run unless a node would hold the task. A strict handler that has stored steps and
- * completes is replayed once, and the call
- * rejects with `ReplayError` if the replay makes other calls.
+ * So do the signals that a task with `withSignal` leaves untaken; the result is that of the first task.
+ * After a failure, the undos and defers run unless a node would hold the task. A strict handler that has stored steps and
+ * completes is replayed once. The call rejects with `ReplayError` if the replay makes other calls, or if the task leaves
+ * something unsettled. After a failure, the `stack` of the error names what is unsettled.
  */
 export async function runTask<Result>(app: App, spec: TaskSpec<Result>, options: RunOptions = {}): Promise<Result> {
-  return (await readValue(await runToJson(app, spec, options), 'result', outputOf(spec))) as Result;
+  return (await readValue((await runToJson(app, spec, options)).result, 'result', outputOf(spec))) as Result;
 }
 
-async function runToJson(app: App, spec: TaskSpec, options: RunOptions): Promise<unknown> {
+async function runToJson(app: App, spec: TaskSpec, options: RunOptions): Promise<Completed> {
   const { attempt = 1, parents = [], signal, onProgress, onLog } = options;
-  const { steps = {}, signals = {}, versions = {}, children = {}, onStep = () => {} } = options;
+  const { steps = {}, signals = {}, versions = {}, children = {}, onStep = () => {}, onPublish = () => {}, allowUnsettled } = options;
   const { taskType, id = randomUUID(), name = taskType, subsystem = 'core', priority = 'normal' } = spec;
   const { tags = [], context = {} } = spec;
   const fields = { id, attempt, taskType, name, subsystem, priority, tags, context, parents };
@@ -72,22 +79,37 @@ async function runToJson(app: App, spec: TaskSpec, options: RunOptions): Promise
     if (message.kind === 'progress') onProgress?.({ percent: message.percent, message: message.message });
     if (message.kind === 'log') for (const entry of message.entries) onLog?.(decode(entry) as never);
   };
-  const runChild = (child: TaskSpec) =>
+  const runChild = async (child: TaskSpec) =>
     Object.hasOwn(children, child.taskType)
-      ? children[child.taskType]?.(fromJson(child.payload ?? {}, 'payload') as never)
-      : runToJson(app, { ...child, context: { ...context, ...child.context } }, { children });
+      ? { result: await children[child.taskType]?.(fromJson(child.payload ?? {}, 'payload') as never) }
+      : runToJson(app, { ...child, context: { ...context, ...child.context } }, { children, allowUnsettled });
+  const first = spec.withSignal ? [[spec.withSignal.name, spec.withSignal.data ?? null] as const] : [];
+  const queued = [...first, ...(Array.isArray(signals) ? signals : Object.entries(signals))];
   let surroundings: Surroundings = {
-    ...{ scope: id, steps, versions, runChild, onStep },
+    ...{ scope: id, steps, versions, runChild, onStep, onPublish, startMs: 0 },
     payload: decode(encode(toJson(spec.payload ?? {}, 'payload'))) as Record<string, unknown>,
-    signals: Array.isArray(signals) ? signals : Object.entries(signals),
-    repeatsSignals: !Array.isArray(signals),
+    signals: queued,
+    repeatsSignals: !Array.isArray(signals) && !first.length,
   };
   for (let generation = 0; ; generation++) {
     const store = new MemorySteps(surroundings);
-    const claim = { key: id, token: `1.${attempt}`, timeoutMs: 1_800_000, resumed: true, stepsProtocol: 2 };
+    const claim = { key: id, token: `1.${attempt}`, timeoutMs: 1_800_000, resumed: true, stepsProtocol: 2, canSettle: true, onExhausted: spec.onExhausted };
     const assignment = { ...fields, ...claim, payload: structuredClone(surroundings.payload) };
     const run = new Run({ ...assignment, rollbackOf: undefined }, report, store);
     const unlink = forwardAbort(signal, { abort: () => run.stop('cancelled') });
+    const rollBack = () => new Run({ ...assignment, rollbackOf: id }, report, store).execute(app);
+    const handsOver = () => first.length > 0 && !signal?.aborted && store.untakenSignals.length < queued.length;
+    const runSuccessor = async () => {
+      const [next, ...others] = handsOver() ? store.untakenSignals : [];
+      if (!next) return;
+      const successor = { ...spec, id: undefined, withSignal: { name: next[0], data: next[1] } };
+      await runToJson(app, successor, { ...options, steps: {}, signals: others });
+    };
+    const describeUnsettled = (ending: Ending) => {
+      const unsettled = store.unsettled(ending).filter(({ kind }) => kind !== 'signal' || !handsOver());
+      if (unsettled.length) options.onUnsettled?.(unsettled);
+      return unsettled.map(({ kind, name, count }) => `${kind} '${name}'${count > 1 ? ` (${count} times)` : ''}`).join(', ');
+    };
     let result: string;
     try {
       result = await run.execute(app).finally(unlink);
@@ -98,17 +120,35 @@ async function runToJson(app: App, spec: TaskSpec, options: RunOptions): Promise
         continue;
       }
       if (next) throw new NonRetryableError(`the task has continued as new ${MAX_GENERATIONS} times; let it end in a test`);
-      const isHeld = run.steps.refusal !== undefined || (spec.onExhausted === 'hold' && !(error instanceof NonRetryableError));
-      if (store.hasUndos && (!isHeld || signal?.aborted)) await new Run({ ...assignment, rollbackOf: id }, report, store).execute(app);
+      const isFinal = error instanceof NonRetryableError && !stemsFromRefusedCall(error);
+      const isHeld = run.steps.refusal !== undefined || (spec.onExhausted === 'hold' && !isFinal);
+      if (!isHeld || signal?.aborted) {
+        const ending = signal?.aborted ? 'cancelled' : 'failed';
+        const note = (failure: unknown) => noteUnsettled(failure, describeUnsettled(ending));
+        await store.settle(ending, rollBack).catch((failure) => Promise.reject(note(failure)));
+        note(error);
+        await runSuccessor();
+      }
       if (!run.steps.suspended) throw error;
       const missing = store.missingSignals.map((each) => `'${each}'`).join(' or ');
       throw new NonRetryableError(`the task would wait for the signal ${missing} forever; add it to signals`);
     }
-    if (run.steps.records.get('mark', STRICT_MARK)) {
-      await checkReplay(app, { ...assignment, payload: structuredClone(surroundings.payload), rollbackOf: undefined }, store);
+    const isStrict = run.steps.records.get('mark', STRICT_MARK) !== undefined;
+    if (isStrict) await checkReplay(app, { ...assignment, payload: structuredClone(surroundings.payload), rollbackOf: undefined }, store);
+    const cause = await store.settle('completed', rollBack).catch((failure) => failure);
+    const unsettled = describeUnsettled('completed');
+    if (unsettled && isStrict && !allowUnsettled) {
+      throw new ReplayError(`the task has completed, but leaves unsettled: ${unsettled}; set allowUnsettled if that is intended`, { cause });
     }
-    return decode(result);
+    await runSuccessor();
+    return { result: decode(result), undo: store.hasUndos ? () => store.settle('failed', rollBack) : undefined };
   }
+}
+
+/** The error keeps its message, with which a test may compare it. */
+function noteUnsettled(error: unknown, unsettled: string): unknown {
+  if (unsettled && error instanceof Error) Reflect.set(error, 'stack', `${error.stack}\nThe task leaves unsettled: ${unsettled}`);
+  return error;
 }
 
 async function checkReplay(app: App, assignment: Assignment, store: MemorySteps): Promise<void> {

@@ -34,7 +34,7 @@ export interface ClientOptions {
 
 /** The options of a task, with the meanings and defaults of `POST /tasks`. */
 export interface TaskOptions {
-  /** A UUID. Submits with the same id store one task. */
+  /** A UUID. Submits with the same id store one task. If that has another type, the submit throws `ConflictError`. */
   id?: string;
   /** Default: the task type. */
   name?: string;
@@ -60,6 +60,11 @@ export interface TaskOptions {
   uniqueFor?: Duration;
   /** What happens if another task holds `uniqueKey`. `replace` with `scheduledAt` is a debounce. */
   onConflict?: 'keep' | 'replace' | 'cancel';
+  /**
+   * Sends a signal to the task that holds `uniqueKey`, or submits the task with it, in one atomic request. The signals that
+   * this task leaves untaken start a successor. `messageId` defaults to the id of the submit. Needs version 0.5.0.
+   */
+  withSignal?: { name: string; data?: unknown; messageId?: string };
   /** How long replacements can postpone the start in total. */
   maxDelay?: Duration;
   /** A submit completes at once if the key has a result younger than `ttl`. */
@@ -75,6 +80,8 @@ export interface TaskOptions {
   resources?: { cpu?: number; memoryMb?: number; io?: number; exclusive?: readonly string[] };
   /** At most `limit` tasks with this key run at once in the cluster. */
   concurrency?: Limits<{ key: string; limit?: number }>;
+  /** Keeps its exclusive names, and its concurrency keys with the limit 1, through every wait. Needs version 0.5.0. */
+  keepLocks?: boolean;
   /** At most `limit` tasks with this key start in any `per`. */
   rate?: Limits<{ key: string; limit?: number; per?: Duration }>;
   fairnessKey?: string;
@@ -116,6 +123,18 @@ export interface TaskSummary {
   context: Record<string, string>;
 }
 
+/** Something that an ended task still owes. */
+export interface Unsettled {
+  /** A `child` has completed, and its undos have not run. */
+  kind: 'undo' | 'defer' | 'hook' | 'child' | 'signal';
+  /** Of the step or signal, or `rollback` for the hook. */
+  name: string;
+  /** Of a signal: how many were not taken. Otherwise 1. */
+  count: number;
+  /** The id of the child. */
+  task: string | null;
+}
+
 export interface TaskInfo<Result = unknown> extends TaskSummary {
   description: string;
   status: TaskStatus;
@@ -133,6 +152,14 @@ export interface TaskInfo<Result = unknown> extends TaskSummary {
   skippedUndos?: string[];
   /** The first 10 stored steps that its strict handler ended without reaching. */
   unreachedSteps?: string[];
+  /** Up to 10 of each kind, once the task has ended. Nodes before version 0.5.0 lack this field and the next three. */
+  unsettled?: Unsettled[];
+  /** Whether the cluster is still working on `unsettled`. */
+  settling?: boolean;
+  /** The task that got its untaken signals. */
+  successor?: string | null;
+  /** The task that took its unique key through `onConflict`. It continues the work if this one is `cancelled`. */
+  replacedBy?: string | null;
   createdAt: string;
   startedAt: string | null;
   finishedAt: string | null;
@@ -208,6 +235,8 @@ export interface Step {
   child?: string;
   error?: string;
   undo?: string;
+  /** Whether it is a defer. It has `undoneAt` once it has run. */
+  defer?: boolean;
   undoneAt?: string;
   /** Its place in the order in which the task's steps ended. */
   position?: number;

@@ -18,6 +18,7 @@ export class LenientRules implements Rules {
   readonly holdsOnRefusal = false;
   readonly reportsUnreached: boolean = false;
   readonly undoesWithoutResult = true;
+  readonly derivesTaskIds = false;
   readonly #errors: StoredErrors;
 
   constructor(private readonly records: StepRecords) {
@@ -26,6 +27,10 @@ export class LenientRules implements Rules {
 
   get isLike02(): boolean {
     return selectsVersion02();
+  }
+
+  admit(call: string): void {
+    throw this.refusal(`${call} needs strict steps; set strict: true on its task or app`);
   }
 
   naming(): Naming {
@@ -107,6 +112,8 @@ export class LenientRules implements Rules {
 export class TransitionalRules extends LenientRules {
   override readonly needsExtendedProtocol = true;
   override readonly reportsUnreached = true;
+
+  override admit(): void {}
 
   override naming(): Naming {
     return { learn() {}, take: (_kind, name) => ({ name }) };
