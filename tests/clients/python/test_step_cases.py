@@ -135,7 +135,8 @@ class StepCasesTest(TestCase):
     def check(self, case):
         app, node = overwatch.App(strict=case.get("strict", False)), SimulatedNode(case["history"])
         handler = Handler(case["calls"])
-        app.task("case", rollback=(lambda *_: handler.effects.append("hook")) if case.get("hook") else None)(handler.run)
+        hook = (lambda *_: handler.effects.append("hook")) if case.get("hook") else None
+        app.task("case", rollback=hook)(handler.run)
         attempt = {"id": TASK_ID, "attempt": 1, "token": "1.1", "task_type": "case", "name": "case", "payload": {}}
         attempt |= {"subsystem": "core", "priority": "normal", "tags": [], "context": {}, "parents": [], "limit": 60}
         attempt |= {"resumed": True, "steps_protocol": 2, "can_hold": True}

@@ -134,6 +134,21 @@ class OutboxCases:
         self.assertEqual(self.notes(), ["first", "second"])
         self.assertTrue(self.client.handle(later).cancel())
 
+    def test_signals_reach_one_task_once_and_only_after_a_commit(self):
+        entity = "record.options(unique_key='ann', scheduled_at='+1h')"
+        self.transaction(f"submit({entity}.with_signal('message', 'rolled back').spec('ann')); sys.exit(0)")
+        body = f"for text in 'aab': print(submit({entity}.with_signal('message', text).spec('ann')))"
+        first, *_ = self.transaction(body, url=self.dead_url())
+        rows = [json.loads(x) for x in self.database.query("SELECT task FROM overwatch_outbox ORDER BY id")]
+        self.client.declare_task_type("record")
+        self.client.request("POST", "/tasks", rows[0])  # by a relay that died before it deleted the row
+        self.worker()
+        eventually(lambda: not self.outbox())
+        self.assertEqual([x["result"] for x in self.client.handle(first).steps()], ["a", "a", "b"])
+        self.assertTrue(self.client.handle(first).cancel())
+        errors = self.transaction("submit(record.with_signal('message').spec('no key'))", code=1)
+        self.assertIn("/signal: needs a unique_key", " ".join(errors))
+
     def test_an_oversized_payload_is_refused_in_the_transaction(self):
         errors = self.transaction("submit(record.spec('x' * 2**20))", code=1)
         self.assertIn("/payload: expected at most 1048576 bytes", " ".join(errors))
