@@ -72,7 +72,7 @@ using task_requests = caf::typed_actor<
   caf::replies_to<drive_request>::with<task_record>,
   // Durable steps and signals.
   caf::replies_to<write_steps_request>::with<step_page>, caf::replies_to<steps_request>::with<step_page>,
-  caf::replies_to<signal_request>::with<signal_receipt>>;
+  caf::replies_to<signal_request>::with<signal_receipt>, caf::replies_to<values_request>::with<values_reply>>;
 
 // The next groups are answered where the control partition is led.
 

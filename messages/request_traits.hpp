@@ -52,6 +52,7 @@ milliseconds patience_of(const Request&) {
   return milliseconds{0};
 }
 inline milliseconds patience_of(const wait_request& x) { return bounded_wait(x.limit); }
+inline milliseconds patience_of(const values_request& x) { return bounded_wait(x.wait); }
 inline milliseconds patience_of(const claim_request& x) { return bounded_wait(x.wait); }
 inline milliseconds patience_of(const sync_request& x) { return bounded_wait(x.wait); }
 inline milliseconds patience_of(const event_request& x) { return bounded_wait(x.wait); }

@@ -32,7 +32,9 @@ inline constexpr size_t note_bytes = 4'096;
 inline constexpr size_t total_bytes = size_t{64} << 20; ///< of one task's results, notes and signal data
 inline constexpr size_t writes = 1'000;                 ///< in one request
 inline constexpr size_t waits = 100;                    ///< sleeps and signals that one attempt waits for at once
-inline constexpr size_t reported_names = 10;            ///< in `skipped_undos` and in `unreached_steps`
+inline constexpr size_t reported_names = 10;            ///< in each list of steps that a task reports
+inline constexpr size_t values = 1'000;                 ///< that one task publishes
+inline constexpr size_t value_bytes = size_t{1} << 20;  ///< of all values of one task
 inline constexpr size_t message_ids = 10'000;           ///< of delivered signals, kept when a task starts over
 inline constexpr size_t page_steps = 1'000;
 inline constexpr size_t page_bytes = size_t{4} << 20; ///< a page ends with the step that exceeds this
@@ -51,14 +53,15 @@ enum class step_kind : uint8_t {
   wait,         ///< for a signal, with an optional timeout
   child,        ///< a task that this one submitted
   signal,       ///< data that a client sent; attempts cannot write it
-  undo,         ///< only in a write of a rollback task: the undo of the `run` step with this name has finished
+  undo,         ///< only in a write: the undo of the `run` step with this name has finished
   mark,         ///< a value that a worker library stores for its replay
   continuation, ///< the payload with which the task starts over, without steps, when this attempt suspends
-  rollback,     ///< only in a write: the attempt's own rollback callback has ended, with `error` if it failed
-  hold          ///< only in a write: if this attempt fails and is not retried, the task is held
+  rollback,     ///< the rollback callback has ended, with `error` if it failed; only `begin` stores a record
+  hold,         ///< only in a write: if this attempt fails and is not retried, the task is held
+  value         ///< published for clients; the last write wins, and `position` counts the changes
 };
-inline constexpr std::array<std::string_view, 10> step_kind_names{"run",  "sleep", "wait",     "child",    "signal",
-                                                                  "undo", "mark",  "continue", "rollback", "hold"};
+inline constexpr std::array<std::string_view, 11> step_kind_names{
+  "run", "sleep", "wait", "child", "signal", "undo", "mark", "continue", "rollback", "hold", "value"};
 inline std::string_view name_of(step_kind x) { return step_kind_names.at(static_cast<size_t>(x)); }
 
 /// `started`: a `run` step with an undo has begun, and has not reported its end.
@@ -125,6 +128,7 @@ struct step_record {
   std::string message_id{};  ///< extension: of a signal
   bool undo_skipped = false; ///< extension: it has `undone_at`, but its undo did not run
   bool unreached = false;    ///< extension: a handler ended without reaching it
+  bool deferred = false;     ///< extension: its undo is a cleanup, which is owed at every ending
 };
 
 /// Whether a rollback has to undo the step.
@@ -153,15 +157,16 @@ typename Inspector::result_type inspect(Inspector& f, step_record& x) {
 }
 
 enum class step_operation : uint8_t {
-  put,      ///< creates the step, or ends a `run` step
-  begin,    ///< registers the undo of a `run` step before its effect
-  update,   ///< changes only `note`, `is_final` and the hold of an existing step
-  abandon,  ///< cancels a sleep or a wait, even one that has ended; its signal counts as not delivered
-  skip,     ///< of an `undo`: the rollback goes on without running it
-  unreached ///< the handler is about to end without having reached this step
+  put,       ///< creates the step, or ends a `run` step
+  begin,     ///< registers the undo of a `run` step before its effect, or the `rollback` callback
+  update,    ///< changes only `note`, `is_final` and the hold of an existing step
+  abandon,   ///< cancels a sleep or a wait, even one that has ended; its signal counts as not delivered
+  skip,      ///< of an `undo`: the rollback goes on without running it
+  unreached, ///< the handler is about to end without having reached this step
+  cancel     ///< of a child: cancels its task
 };
-inline constexpr std::array<std::string_view, 6> step_operation_names{"put",     "begin", "update",
-                                                                      "abandon", "skip",  "unreached"};
+inline constexpr std::array<std::string_view, 7> step_operation_names{"put",  "begin",     "update", "abandon",
+                                                                      "skip", "unreached", "cancel"};
 
 /// Creates a step unless it exists: the first write wins, except over a `run` step that has only started, or has failed
 /// and is not final.
@@ -172,9 +177,9 @@ inline constexpr std::array<std::string_view, 6> step_operation_names{"put",    
 struct step_write {
   step_kind kind = step_kind::run;
   std::string name{};                             ///< 1 to 256 bytes
-  std::string result{};                           ///< run, mark, continuation: JSON as text, at most 1 MiB
+  std::string result{};                           ///< run, mark, continuation, value: JSON as text, at most 1 MiB
   std::string error{};                            ///< run: if not empty, it failed; cut at 4,096 bytes
-  std::string undo{};                             ///< run: names its undo, for the worker that runs the rollback task
+  std::string undo{};                             ///< run: names its undo; child: if set, it is undone with its parent
   std::chrono::microseconds execution{0};         ///< run: how long it took
   std::optional<milliseconds> duration{};         ///< sleep: required; wait: the timeout; run: the hold; 0 to 10 years
   std::string signal{};                           ///< wait: the signal's name; empty: `name`
@@ -186,7 +191,9 @@ struct step_write {
   std::optional<bool> is_final{}; ///< extension: if set, replaces that of the step
   bool in_doubt = false;          ///< extension, with `error`: the effect may have happened, so the undo is owed
   uint32_t position = 0;          ///< extension, wait: which signal of that name it takes, from 1; 0: the node chooses
-  uint32_t group = 0; ///< extension, child: the task wakes when all awaited children of one group have ended
+  uint32_t group = 0;      ///< extension, child: the task wakes when all awaited children of one group have ended
+  bool deferred = false;   ///< extension, run with `undo`: the undo is owed even if the task completes
+  bool keep_locks = false; ///< extension, sleep: the task keeps its exclusive names and keys with a limit of 1
 };
 
 /// Whether the write has an extension or a kind that needs `has_step_extensions`.
@@ -194,6 +201,9 @@ bool is_extended(const step_write& x);
 
 /// Whether the write is a `hold`, `skip` or `unreached`, which need `accepts_step_reports`.
 bool is_step_report(const step_write& x);
+
+/// Whether the write needs `accepts_settlement`; see `messages/settlement.hpp`.
+bool needs_settlement(const step_write& x);
 
 /// Returns `kind` and `signal` as they are sent and stored. `unpack_extensions` reverses that.
 std::pair<step_kind, std::string> packed_kind_and_signal(const step_write& x);

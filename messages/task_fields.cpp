@@ -5,7 +5,7 @@
 #include "messages/flow_control.hpp"
 #include "messages/held_tasks.hpp"
 #include "messages/retry.hpp"
-#include "messages/steps.hpp"
+#include "messages/settlement.hpp"
 #include "messages/task_history.hpp"
 #include "messages/task_rank.hpp"
 
@@ -113,9 +113,13 @@ std::vector<task_field> make_task_fields() {
                  "What to do if another task holds the unique key.", conflict_policy_names),
     {"max_delay", 0, type::duration, once | templates, "How long replacements can postpone the start in total.", 0,
      month},
+    {"signal", submit_signal.number, type::object, submits | clients,
+     "A signal (name, data, message_id) for the holder of the unique key, or else for the new task."},
     {"resources", 0, type::object, option,
      "What an attempt reserves: cpu and io (0 to 1), memory_mb, and exclusive names."},
     {"concurrency", more_concurrency.number, type::object, option, "At most limit running tasks share key."},
+    plain_extension<keep_locks>({"keep_locks", 0, type::boolean, option,
+                                 "Keep exclusive names and concurrency keys with limit 1 while the task waits."}),
     {"rate", more_rates.number, type::object, option, "At most limit tasks with key start in each period per."},
     plain_member<&task_spec::fairness_key>({"fairness_key", 0, type::string, option | filters,
                                             "The tenant. Tenants take turns within a priority.", 0, label}),
@@ -150,6 +154,11 @@ std::vector<task_field> make_task_fields() {
     {"held_task", held_task.number},
     {"accepts_step_reports", accepts_step_reports.number},
     {"succession_of_key", succession_of_key.number},
+    {"unsettled", unsettled.number},
+    {"accepts_settlement", accepts_settlement.number},
+    {"may_owe", may_owe.number, type::binary, retries},
+    {"signal_successor", signal_successor.number},
+    {"has_kept_locks", has_kept_locks.number},
 
     // The state machine removes these itself, from storage format 13 on.
     {"replaced_by", 120, type::binary, carried},

@@ -7,6 +7,9 @@ namespace overwatch {
 
 void add_type_health(type_health_reply& all, type_health_reply&& one) {
   auto added = std::move(one);
+  for (const auto& [task_type, task] : added.unsettled)
+    if (auto& newest = all.unsettled[task_type]; task.time > newest.time)
+      newest = task;
   const auto is_before = [](const type_health& a, const type_health& b) { return a.task_type < b.task_type; };
   for (auto& from : added.types) {
     const auto to = std::lower_bound(all.types.begin(), all.types.end(), from, is_before);

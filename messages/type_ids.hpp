@@ -19,6 +19,7 @@
 #include "messages/metric.hpp"
 #include "messages/monitor.hpp"
 #include "messages/receiver.hpp"
+#include "messages/published_values.hpp"
 #include "messages/requests.hpp"
 #include "messages/retry.hpp"
 #include "messages/rollout.hpp"
@@ -224,6 +225,8 @@ OVERWATCH_MESSAGE(overwatch, overwatch::test_receiver_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::test_receiver_reply)
 OVERWATCH_MESSAGE(overwatch, overwatch::receiver_files_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::receiver_files_reply)
+OVERWATCH_MESSAGE(overwatch, overwatch::values_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::values_reply)
 CAF_END_TYPE_ID_BLOCK(overwatch)
 
 namespace caf {

@@ -137,6 +137,9 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       [&state](write_steps_request& x) { return state.steps.write(x); },
       [&context](const steps_request& x) { return context.read<step_page>(context.links.replica, x); },
       [&state](signal_request& x) { return state.steps.signal(x); },
+      [&context](const values_request& x) {
+        return context.read<values_reply>(context.links.replica, x, consistency::current, x.wait);
+      },
       // cluster_requests
       [&state](submit_workflow_request& x) { return state.workflows.submit(x); },
       [&context](const get_workflow_request& x) {

@@ -32,6 +32,7 @@ failure check_request(const rollback_request& x);
 failure check_request(const drive_request& x);
 failure check_request(const write_steps_request& x);
 failure check_request(const signal_request& x);
+failure check_request(const values_request& x);
 failure check_request(const submit_workflow_request& x);
 failure check_request(const get_workflow_request& x);
 failure check_request(const cancel_workflow_request& x);

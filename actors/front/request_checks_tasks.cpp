@@ -5,6 +5,7 @@
 #include "actors/state/submission_rules.hpp"
 #include "messages/compensation.hpp"
 #include "messages/front_bytes.hpp"
+#include "messages/settlement.hpp"
 
 #include <cmath>
 
@@ -37,7 +38,11 @@ failure check_forwardable(const submission& x) {
 }
 
 failure check_embedded_task(const submission& x) {
-  return field_checker{}.part({}, check_forwardable(x)).part({}, check_new_task(x));
+  return field_checker{}
+    .require(!x.spec || !x.spec->further.get(submit_signal), "/signal",
+             "is valid only in a submit, not in a child, a workflow or a template: omit it")
+    .part({}, check_forwardable(x))
+    .part({}, check_new_task(x));
 }
 
 // Any bounds of the creation time are valid: the search saturates them.
@@ -68,14 +73,24 @@ failure check_step_name(const std::string& name) {
 
 failure check_step_extensions(const step_write& x) {
   const auto is_timed = x.kind == step_kind::sleep || x.kind == step_kind::wait;
-  if (x.operation > step_operation::unreached)
-    return {ec::invalid, "/op", "is not one of put, begin, update, abandon, skip, unreached"};
+  if (failure fault = field_checker{}.named("/op", x.operation, step_operation_names))
+    return fault;
+  if (x.operation == step_operation::cancel && x.kind != step_kind::child)
+    return {ec::invalid, "/op", "cancel is valid only for a step of kind child"};
+  if (x.kind == step_kind::value && x.operation != step_operation::put)
+    return {ec::invalid, "/op", "only put is valid for a step of kind value"};
+  if (x.deferred && (x.kind != step_kind::run || x.undo.empty()))
+    return {ec::invalid, "/defer", "is valid only for a step of kind run that has an undo"};
+  if (x.keep_locks && x.kind != step_kind::sleep)
+    return {ec::invalid, "/keep_locks", "is valid only for a step of kind sleep"};
   if (x.operation == step_operation::skip && x.kind != step_kind::undo)
     return {ec::invalid, "/op", "skip is valid only for a step of kind undo"};
   if (x.operation == step_operation::unreached && x.kind > step_kind::child)
     return {ec::invalid, "/op", "unreached is valid only for a step of kind run, sleep, wait or child"};
-  if (x.operation == step_operation::begin && (x.kind != step_kind::run || x.undo.empty()))
-    return {ec::invalid, "/op", "begin is valid only for a step of kind run that has an undo"};
+  const auto is_hook = x.kind == step_kind::rollback && x.name == name_of(x.kind);
+  if (x.operation == step_operation::begin && !is_hook && (x.kind != step_kind::run || x.undo.empty()))
+    return {ec::invalid, "/op",
+            "begin is valid only for a step of kind run that has an undo, or of kind and name rollback"};
   if (x.operation == step_operation::abandon && !is_timed)
     return {ec::invalid, "/op", "abandon is valid only for a step of kind sleep or wait"};
   if (x.kind == step_kind::continuation && (x.name != name_of(x.kind) || x.result.rfind('{', 0) != 0))
@@ -88,8 +103,8 @@ failure check_step_extensions(const step_write& x) {
 }
 
 failure check_step_write(const step_write& x) {
-  if (x.kind == step_kind::signal || x.kind > step_kind::hold)
-    return {ec::invalid, "/kind", "is not one of run, sleep, wait, child, undo, mark, continue, rollback, hold"};
+  if (x.kind == step_kind::signal || x.kind > step_kind::value)
+    return {ec::invalid, "/kind", "is not one of run, sleep, wait, child, undo, mark, continue, rollback, hold, value"};
   if (auto fault = check_step_extensions(x))
     return fault;
   if (x.kind == step_kind::sleep && x.operation == step_operation::put && !x.duration)
@@ -265,6 +280,10 @@ failure check_request(const signal_request& x) {
     .text("/data", x.data, task_limits::result_bytes)
     .json("/data", x.data)
     .text("/message_id", x.message_id, step_limits::name_bytes);
+}
+
+failure check_request(const values_request& x) {
+  return field_checker{}.text("/name", x.name, step_limits::name_bytes).duration("/wait", x.wait, {}, max_wait);
 }
 
 // A refusal would cost the worker all its leases, so the session clamps or drops any other bad value.

@@ -1,4 +1,5 @@
 #include "actors/front/router_requests.hpp"
+#include "messages/settlement.hpp"
 #include "messages/task_spread.hpp"
 
 /// The requests that the router does more with than pass them on.
@@ -12,25 +13,32 @@ partition_id first_of(const std::vector<partition_id>& places) {
 
 bool has_parents(const submission& x) { return x.spec && !x.spec->depends_on.empty(); }
 
-bool asks_for_hold(const submission& x) { return x.spec && holds_when_exhausted(*x.spec); }
-
-std::vector<std::string> nodes_without_holds(const std::map<std::string, peer_report>& peers) {
-  std::vector<std::string> names;
-  for (const auto& [name, peer] : peers)
-    if (peer.protocol < held_protocol)
-      names.push_back(name);
-  return names;
+// An older leader would ignore these options.
+failure check_peers_know(const submission& x, uint32_t format, const std::map<std::string, peer_report>& peers) {
+  const auto needs = [&](uint32_t protocol, const char* field) {
+    std::vector<std::string> older;
+    for (const auto& [name, peer] : peers)
+      if (peer.protocol < protocol)
+        older.push_back(name);
+    return older.empty() ? failure{} : failure{ec::unavailable, field, upgrade_first(older)};
+  };
+  if (x.spec && format < settlement_format && uses_settlement(*x.spec))
+    return needs(settlement_protocol, keeps_locks(*x.spec) ? "/keep_locks" : "/signal");
+  if (x.spec && format < held_format && holds_when_exhausted(*x.spec))
+    return needs(held_protocol, "/on_exhausted");
+  return {};
 }
 
 // One request can carry the tasks of many clients, so the other tasks are submitted without those that are refused.
-caf::result<submit_reply> submit_without_holds(router_state::pointer self, submit_request& x, const failure& refusal,
-                                               milliseconds limit) {
+template <class Check>
+caf::result<submit_reply> submit_without_refused(router_state::pointer self, submit_request& x, Check check,
+                                                 milliseconds limit) {
   std::map<partition_id, request_part<submit_request>> others;
   submit_reply all;
   all.receipts.resize(x.tasks.size());
   for (size_t i = 0; i < x.tasks.size(); ++i)
-    if (asks_for_hold(x.tasks[i]))
-      all.receipts[i].error = refusal;
+    if (auto fault = check(x.tasks[i]))
+      all.receipts[i].error = std::move(fault);
     else
       others[control_partition].add(std::move(x.tasks[i]), i);
   auto promise = self->make_response_promise<submit_reply>();
@@ -86,10 +94,9 @@ void router_state::submit_to(partition_id partition, std::shared_ptr<submit_requ
 }
 
 caf::result<submit_reply> router_state::submit(submit_request& x) {
-  if (format_ < held_format && std::any_of(x.tasks.begin(), x.tasks.end(), asks_for_hold))
-    if (const auto older = nodes_without_holds(peers_); !older.empty())
-      return submit_without_holds(self_, x, {ec::unavailable, "/on_exhausted", upgrade_first(older)},
-                                  2 * options_.request_timeout);
+  const auto check = [this](const submission& task) { return check_peers_know(task, format_, peers_); };
+  if (std::any_of(x.tasks.begin(), x.tasks.end(), [&](const auto& task) { return static_cast<bool>(check(task)); }))
+    return submit_without_refused(self_, x, check, 2 * options_.request_timeout);
   std::vector<partition_id> places;
   places.reserve(x.tasks.size());
   auto spread = partitions_ > 1 ? next_spread() : control_partition;

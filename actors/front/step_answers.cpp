@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <random>
+#include <set>
 #include <utility>
 
 namespace overwatch {
@@ -69,25 +70,66 @@ std::shared_ptr<task_spec> child_spec(const task_spec& x, const task_spec& paren
 
 } // namespace
 
-template <class Reply, class Convert>
-void step_answers::propose(command x, size_t tasks, caf::typed_response_promise<Reply> promise, Convert convert) {
+template <class Reply, class Then>
+void step_answers::propose(command x, size_t tasks, caf::typed_response_promise<Reply> promise, Then then) {
   std::vector<command> commands;
   commands.push_back(std::move(x));
   intake_.propose(
     std::move(commands), tasks,
-    [promise, convert](propose_reply& done) mutable {
+    [promise, then](propose_reply& done) mutable {
       if (auto& result = done.results.front(); result.error)
         promise.deliver(make_error(result.error));
       else
-        promise.deliver(convert(result));
+        then(result);
     },
     [promise](caf::error why) mutable { promise.deliver(std::move(why)); });
 }
 
 void step_answers::store(write_steps_request x, page_promise promise) {
   const auto count = x.steps.size();
-  propose(std::move(x), count, std::move(promise),
-          [](command_result& done) { return step_page{std::move(done.steps)}; });
+  std::set<std::string> cancelled;
+  for (const auto& step : x.steps)
+    if (step.operation == step_operation::cancel && gateway_.options.partition != control_partition)
+      cancelled.insert(step.name);
+  propose(std::move(x), count, promise, [this, promise, cancelled](command_result& done) {
+    std::vector<task_id> children;
+    for (const auto& step : done.steps)
+      if (step.kind == step_kind::child && step.status == step_status::waiting && cancelled.count(step.name) > 0 &&
+          step.child.partition() != gateway_.options.partition)
+        children.push_back(step.child);
+    cancel_remote_children(done.id, std::move(children), {std::move(done.steps)}, promise);
+  });
+}
+
+// Then delivers the page. After a failure the worker repeats its write, which cancels the rest.
+void step_answers::cancel_remote_children(const task_id& parent, std::vector<task_id> children, step_page page,
+                                          page_promise promise) {
+  if (children.empty()) {
+    promise.deliver(std::move(page));
+    return;
+  }
+  const auto child = children.back();
+  children.pop_back();
+  const auto next = [this, parent, children, page, promise] {
+    cancel_remote_children(parent, children, page, promise);
+  };
+  const auto failed = [next, promise](caf::error& why) mutable {
+    if (const auto code = describe(why).code; code == ec::conflict || code == ec::not_found) // it has ended
+      next();
+    else
+      promise.deliver(std::move(why));
+  };
+  const auto request = [this, failed](auto x, auto then) {
+    on_reply(gateway_.self->request(gateway_.links.front, gateway_.options.request_timeout, std::move(x)), then,
+             failed);
+  };
+  request(get_request{child}, [parent, next, request](const task_record& task) {
+    if (task.spec.further.get(parent_task) != parent)
+      next();
+    else
+      request(cancel_request{task.spec.id, "its parent task " + to_string(parent) + " cancelled it"},
+              [next](const task_record&) { next(); });
+  });
 }
 
 caf::result<step_page> step_answers::write(write_steps_request& x) {
@@ -178,8 +220,8 @@ void step_answers::prepare_children(const request_ptr& x, const task_record& par
 
 caf::result<signal_receipt> step_answers::signal(signal_request& x) {
   auto promise = gateway_.self->make_response_promise<signal_receipt>();
-  propose(std::move(x), 1, promise, [](const command_result& done) {
-    return signal_receipt{done.existing, done.status};
+  propose(std::move(x), 1, promise, [promise](const command_result& done) mutable {
+    promise.deliver(signal_receipt{done.existing, done.status});
   });
   return promise;
 }

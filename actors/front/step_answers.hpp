@@ -22,9 +22,11 @@ private:
 
   void prepare_children(const request_ptr& x, const task_record& parent, page_promise promise);
   void store(write_steps_request x, page_promise promise);
+  void cancel_remote_children(const task_id& parent, std::vector<task_id> children, step_page page,
+                              page_promise promise);
 
-  template <class Reply, class Convert>
-  void propose(command x, size_t tasks, caf::typed_response_promise<Reply> promise, Convert convert);
+  template <class Reply, class Then>
+  void propose(command x, size_t tasks, caf::typed_response_promise<Reply> promise, Then then);
 
   gateway_context& gateway_;
   task_intake& intake_;

@@ -5,6 +5,7 @@
 #include "actors/state/submission_rules.hpp"
 #include "actors/state/task_memory.hpp"
 #include "actors/state/wrong_clock.hpp"
+#include "messages/settlement.hpp"
 
 #include <algorithm>
 
@@ -103,7 +104,7 @@ void task_intake::admit(submit_request& x, submit_promise promise) {
 }
 
 // Of the tasks that are `known` to be elsewhere only the receipts are passed on.
-void task_intake::store(submit_request& x, submit_promise promise, const receipts_by_id& known) {
+void task_intake::store(submit_request& x, submit_promise promise, const tasks_by_id& known) {
   size_t bytes = 0;
   for (const auto& task : x.tasks)
     bytes += task.spec && task.payload ? memory_bytes(*task.spec) + task.payload->size() : 0;
@@ -121,7 +122,12 @@ void task_intake::store(submit_request& x, submit_promise promise, const receipt
   for (size_t i = 0; i < x.tasks.size(); ++i) {
     auto& task = x.tasks[i];
     if (auto there = task.spec ? known.find(task.spec->id) : known.end(); there != known.end()) {
-      reply.receipts[i] = there->second;
+      const auto& other = there->second;
+      auto fault = check_same_type(*task.spec, other.spec);
+      if (!fault && task.spec->further.get(submit_signal)) // its unique key would have put that task here
+        fault = {ec::conflict, "/id",
+                 "another task has the id " + to_string(other.spec.id) + ": give each submit its own"};
+      reply.receipts[i] = {other.spec.id, other.state.status, !fault, fault};
       continue;
     }
     auto fault = check_submission(task, gateway_.types, gateway_.options.snapshot_roots);
@@ -198,16 +204,27 @@ void task_intake::take_any_ids(std::shared_ptr<submit_request> x, submit_promise
     store(*x, promise);
     return;
   }
-  auto found = std::make_shared<receipts_by_id>();
+  auto found = std::make_shared<tasks_by_id>();
   auto missing = std::make_shared<size_t>(others.size());
   for (auto& [partition, ids] : others)
     gateway_.ask(
       gateway_.links.front, receipts_request{partition, std::move(ids)},
       [this, x, promise, found, missing](const submit_reply& there) {
-        for (const auto& receipt : there.receipts)
-          found->emplace(receipt.id, receipt);
-        if (--*missing == 0)
-          store(*x, promise, *found);
+        const auto count_down = [this, x, promise, found, missing] {
+          if (--*missing == 0)
+            store(*x, promise, *found);
+        };
+        *missing += there.receipts.size();
+        for (const auto& receipt : there.receipts) // for its type
+          gateway_.ask(
+            gateway_.links.front, get_request{receipt.id},
+            [found, count_down](task_record& task) {
+              const auto id = task.spec.id;
+              found->emplace(id, task_record{std::move(task.spec), std::move(task.state), {}, {}});
+              count_down();
+            },
+            promise);
+        count_down();
       },
       promise);
 }

@@ -25,7 +25,7 @@ public:
   void end_overdue();
 
 private:
-  using receipts_by_id = std::map<task_id, submit_receipt>;
+  using tasks_by_id = std::map<task_id, task_record>;
   using submit_promise = caf::typed_response_promise<submit_reply>;
 
   /// Tasks of one request on their way into the log.
@@ -50,7 +50,7 @@ private:
   void admit(submit_request& x, submit_promise promise);
   void take_any_ids(std::shared_ptr<submit_request> x, submit_promise promise);
   void allow_any_ids(std::function<void()> then, submit_promise promise);
-  void store(submit_request& x, submit_promise promise, const receipts_by_id& known = {});
+  void store(submit_request& x, submit_promise promise, const tasks_by_id& known = {});
 
   gateway_context& gateway_;
   bool any_ids_ = false; // tasks may be here whose ids name another partition

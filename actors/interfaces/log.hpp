@@ -316,6 +316,7 @@ using replica_actor = caf::typed_actor<
   // What other partitions need to know, and what is needed of them.
   caf::replies_to<control_state_request>::with<control_state>, caf::replies_to<statuses_request>::with<statuses_reply>,
   caf::replies_to<receipts_request>::with<submit_reply>, caf::replies_to<steps_request>::with<step_page>,
+  caf::replies_to<values_request>::with<values_reply>,
   caf::replies_to<remote_parents_request>::with<remote_parents_page>,
   // Who wants every applied entry, beside those that were told when it started.
   caf::reacts_to<caf::subscribe_atom, caf::strong_actor_ptr>,

@@ -10,6 +10,7 @@ overwatch_library(actors_log LOOPS
     replica.cpp
     replica_group.cpp
     replica_store.cpp
+    replica_values.cpp
     snapshot_changes.cpp
     snapshot_failures.cpp
     state_receiver.cpp

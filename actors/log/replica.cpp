@@ -2,6 +2,7 @@
 
 #include "actors/log/replica_group.hpp"
 #include "actors/log/replica_store.hpp"
+#include "actors/log/replica_values.hpp"
 #include "actors/log/snapshot_changes.hpp"
 #include "actors/state/access_setting.hpp"
 #include "actors/state/drain_setting.hpp"
@@ -79,6 +80,7 @@ void apply_entry(replica_pointer self, committed_entry& x) {
   if (!entry->settings.empty())
     follow_settings(self);
   answer_waits(self, *entry);
+  answer_value_waits(self, *entry);
   auto has_nodes = std::any_of(entry->documents.begin(), entry->documents.end(),
                                [](const auto& change) { return change.kind == document_kind::node; });
   auto is_for_all = [](const auto& change) { return drained_node(change.first) || change.first == format_setting; };
@@ -285,8 +287,11 @@ void replica_group::restart_machine(replica_pointer self) {
   for (const auto* watchers : {&state.watchers, &state.control_watchers})
     for (const auto& watcher : *watchers)
       self->send(watcher, shared);
+  const auto fell_behind = make_error(ec::not_leader, "this node fell behind and installed a Raft snapshot; try again");
   for (auto& [id, wait] : std::exchange(state.waits, {}))
-    wait.promise.deliver(make_error(ec::not_leader, "this node fell behind and installed a Raft snapshot; try again"));
+    wait.promise.deliver(fell_behind);
+  for (auto& [id, wait] : std::exchange(state.value_waits, {}))
+    wait.promise.deliver(fell_behind);
   state.log->installed();
   follow_settings(self);
   tell_position(self);
@@ -429,6 +434,7 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
     [=](const statuses_request& x) { return self->state.machine->tasks().statuses(x.ids); },
     [=](const receipts_request& x) { return submit_reply{self->state.machine->tasks().statuses_of(x.ids).tasks}; },
     [=](const steps_request& x) -> caf::result<step_page> { return self->state.machine->steps(x); },
+    [=](const values_request& x) { return wait_for_value(self, x); },
     [=](const remote_parents_request& x) { return read_remote_parents(*self->state.machine, x); },
     [=](caf::subscribe_atom, const caf::strong_actor_ptr& who) {
       self->state.watchers.push_back(caf::actor_cast<entry_watcher>(who));
@@ -440,12 +446,13 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
       auto& state = self->state;
       state.ticking = false;
       expire_waits(self);
+      expire_value_waits(self);
       if (state.machine->local_tasks().extend_failure_index())
         keep_ticking(self);
       if (state.machine->dirty())
         flush(self);
       add_missing_outlines(self);
-      if (!state.waits.empty())
+      if (!state.waits.empty() || !state.value_waits.empty())
         keep_ticking(self);
     },
     [=](const disk_report& x) { replica_group::disk_changed(self, x.state); },

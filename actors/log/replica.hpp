@@ -37,8 +37,15 @@ struct replica_state {
     caf::actor_clock::time_point until;
   };
   std::multimap<task_id, wait> waits;
-  std::vector<entry_watcher> watchers;         ///< get every applied entry, beside those in `links`
-  std::vector<entry_watcher> control_watchers; ///< get those that change a setting, a document or a task of an alert
+
+  struct value_wait {
+    values_request request;
+    caf::typed_response_promise<values_reply> promise;
+    caf::actor_clock::time_point until;
+  };
+  std::multimap<task_id, value_wait> value_waits; ///< by the task that will have the value
+  std::vector<entry_watcher> watchers;            ///< get every applied entry, beside those in `links`
+  std::vector<entry_watcher> control_watchers;    ///< get those that change a setting, a document or a task of an alert
 
   struct flush_on_its_way {
     uint64_t number = 0;

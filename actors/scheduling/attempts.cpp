@@ -6,6 +6,7 @@
 #include "actors/state/stored_gate.hpp"
 #include "messages/codec.hpp"
 #include "messages/gate.hpp"
+#include "messages/settlement.hpp"
 #include "messages/worker.hpp"
 
 #include <algorithm>
@@ -84,6 +85,8 @@ std::shared_ptr<const task_spec> attempts::spec_for_attempt(std::shared_ptr<cons
   copy->further.set(has_step_extensions, true);
   if (format >= held_format)
     copy->further.set(accepts_step_reports, true);
+  if (format >= settlement_format)
+    copy->further.set(accepts_settlement, true);
   return copy;
 }
 

@@ -316,7 +316,7 @@ why_reply explain_wait(const task_record& record, const scheduler_view& by) {
   static constexpr form forms[] = {
     {wait_cause::gate, wait_kind::gate, "Waiting for gate ", ", which is closed."},
     {wait_cause::concurrency, wait_kind::concurrency, "The concurrency limit is reached for key ", "."},
-    {wait_cause::exclusive, wait_kind::exclusive, "Another running task holds ", "."},
+    {wait_cause::exclusive, wait_kind::exclusive, "Another task holds ", "."},
     {wait_cause::rate, wait_kind::rate, "The rate limit is reached for key ", "."},
     {wait_cause::node, wait_kind::placement, "The task can run only on node ", ", which is unavailable."},
     {wait_cause::snapshot, wait_kind::snapshot,

@@ -34,10 +34,14 @@ overwatch_library(actors_state LOOPS
     series_table.cpp
     shared_limit.cpp
     step_commands.cpp
+    step_commands_entities.cpp
+    step_commands_settlement.cpp
     step_commands_undo.cpp
     step_table.cpp
     step_table_retries.cpp
+    step_table_settlement.cpp
     step_table_signals.cpp
+    step_table_values.cpp
     submission_rules.cpp
     task_codec.cpp
     task_filter.cpp

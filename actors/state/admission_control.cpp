@@ -4,6 +4,7 @@
 #include "actors/state/keys.hpp"
 #include "actors/state/stored_gate.hpp"
 #include "messages/codec.hpp"
+#include "messages/settlement.hpp"
 #include "messages/task_rank.hpp"
 
 #include <algorithm>
@@ -17,6 +18,9 @@ bool has_scope(const task_spec& spec) { return !spec.snapshot.keys.empty() || !s
 
 bool is_in_ready_queue(const task_state& x) { return x.status == task_status::queued && x.waits_for.empty(); }
 
+// The ids of the tasks with `has_kept_locks` follow.
+std::string lock_keepers_prefix(partition_id partition) { return keys::prefix(partition, 'S') + 'k'; }
+
 } // namespace
 
 admission_control::admission_control(partition_context& context, task_table& tasks) : context_{context}, tasks_{tasks} {
@@ -27,6 +31,10 @@ admission_control::admission_control(partition_context& context, task_table& tas
   for (const auto& id : context.ids_with(keys::prefix(context.partition, 'x')))
     if (auto task = tasks.peek(id))
       scopes_.hold(scopes_of(task->spec->snapshot));
+  for (const auto& id : context.ids_with(lock_keepers_prefix(context.partition)))
+    if (const auto task = tasks.peek(id))
+      for (const auto& reason : locks_of(*task->spec))
+        usage_.hold(*kept_locks_.insert(reason));
 }
 
 limit_waits& admission_control::limits() {
@@ -328,6 +336,27 @@ void admission_control::release(const task_spec& spec, applied_entry& out) {
     release_scopes(scopes_of(spec.snapshot), out);
 }
 
+void admission_control::begin_keeping(task_entry& x) {
+  const auto locks = x.spec->further.get(has_kept_locks) ? std::vector<std::string>{} : locks_of(*x.spec);
+  if (locks.empty())
+    return;
+  kept_locks_.insert(locks.begin(), locks.end());
+  tasks_.edit_spec(x).further.set(has_kept_locks, true);
+  context_.unwritten.put(key_space::state, lock_keepers_prefix(context_.partition) + row_name(x.spec->id), {});
+}
+
+void admission_control::end_keeping(task_entry& x) {
+  if (!x.spec->further.get(has_kept_locks))
+    return;
+  for (const auto& reason : locks_of(*x.spec)) {
+    kept_locks_.erase(kept_locks_.find(reason));
+    usage_.release(reason);
+    queues_.wake(reason);
+  }
+  tasks_.edit_spec(x).further.take(has_kept_locks);
+  context_.unwritten.erase(key_space::state, lock_keepers_prefix(context_.partition) + row_name(x.spec->id));
+}
+
 void admission_control::release_scopes(const std::vector<std::string>& scopes, applied_entry& out) {
   scopes_.release(scopes);
   for (const auto& scope : scopes)
@@ -402,6 +431,8 @@ limit_page admission_control::list_limits(const limits_request& x) const {
         continue;
       add_stated_number(record_of(limit.reason), {limit.limit, limit.per, 0, 1});
     }
+  for (auto i = kept_locks_.lower_bound(first); i != kept_locks_.end() && i->rfind(x.prefix, 0) == 0; ++i)
+    add_stated_number(record_of(*i), {1, {}, 0, 1});
   limit_page page;
   page.more = found.size() > x.limit;
   for (auto i = found.begin(); i != found.end() && page.limits.size() < x.limit; ++i) {

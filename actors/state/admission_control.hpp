@@ -61,6 +61,11 @@ public:
   void start(const task_entry& x);
   void release(const task_spec& spec, applied_entry& out);
 
+  /// From `begin_keeping` to `end_keeping`, the task's locks outlast `release`, and its starts do not need them. Call
+  /// the first only while an attempt holds them, and the second only while the task is not queued. Both are idempotent.
+  void begin_keeping(task_entry& x);
+  void end_keeping(task_entry& x);
+
   /// Frees those reasons of a task that have capacity: it may have been woken for one that it does not use.
   void wake_others(const task_spec& spec, applied_entry& out) { limits().pass_on(spec, out); }
 
@@ -112,6 +117,7 @@ private:
   std::set<std::string> paused_tenants_;
   std::set<std::string> resuming_tenants_; // a task had to wait behind their parked ones; empty between log entries
   scope_set scopes_;
+  std::multiset<std::string> kept_locks_;
 };
 
 } // namespace overwatch

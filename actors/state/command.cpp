@@ -7,6 +7,7 @@
 #include "messages/codec.hpp"
 #include "messages/edge.hpp"
 #include "messages/schedule.hpp"
+#include "messages/settlement.hpp"
 #include "messages/compensation.hpp"
 #include "messages/rule.hpp"
 
@@ -308,6 +309,12 @@ bool needs_held_format(const command& x) {
          carries_task(x, holds_when_exhausted);
 }
 
+bool needs_settlement_format(const command& x) {
+  const auto* write = std::get_if<write_steps_request>(&x);
+  return (write != nullptr && std::any_of(write->steps.begin(), write->steps.end(), needs_settlement)) ||
+         carries_task(x, uses_settlement);
+}
+
 bool uses_flow_control(const command& x) {
   return std::holds_alternative<change_limit_request>(x) || carries_task(x, needs_queue_format);
 }
@@ -319,6 +326,8 @@ uint32_t needed_format(const command& x) {
     return run_now_format;
   if (const auto* setting = std::get_if<setting_command>(&x); setting && tenant_of_setting(setting->key))
     return tenant_pause_format;
+  if (needs_settlement_format(x))
+    return settlement_format;
   if (needs_held_format(x))
     return held_format;
   if (uses_flow_control(x))

@@ -69,8 +69,12 @@ void limit_usage::hold(const task_spec& spec) {
 
 void limit_usage::release(const task_spec& spec) {
   for (const auto& x : shared_limits_of(spec))
-    if (auto i = held_.find(x.reason); i != held_.end() && --i->second == 0)
-      held_.erase(i);
+    release(x.reason);
+}
+
+void limit_usage::release(const std::string& reason) {
+  if (auto i = held_.find(reason); i != held_.end() && --i->second == 0)
+    held_.erase(i);
 }
 
 void limit_usage::change(const change_limit_request& x) {

@@ -39,6 +39,10 @@ public:
   void hold(const task_spec& spec);
   void release(const task_spec& spec);
 
+  /// The same for one lock that a task keeps between its attempts.
+  void hold(const std::string& reason) { ++held_[reason]; }
+  void release(const std::string& reason);
+
   void change(const change_limit_request& x);
   void expire_rate(const std::string& key); ///< removes its bucket if that has expired
 
@@ -54,7 +58,7 @@ private:
   void store(const std::string& reason, const limit_override& x);
 
   partition_context& context_;
-  std::unordered_map<std::string, uint32_t> held_; // the number of running tasks, by reason; never 0
+  std::unordered_map<std::string, uint32_t> held_; // the number of holders, by reason; never 0
   std::string not_overridden_;                     // the last reason that had none: saves reading the store
   stored_table<rate_bucket> rates_{context_, keys::expiring(context_.partition, keys::expiring_kind::rate)};
   stored_table<limit_override> overrides_{context_, keys::limits(context_.partition, keys::limit_table::overrides)};

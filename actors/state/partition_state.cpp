@@ -156,7 +156,7 @@ command_result partition_state::run(const promote_command& x, task_entry& task, 
 command_result partition_state::run(const remove_command& x, task_entry& task, applied_entry& out) {
   if (!is_terminal(task.state.status))
     return refused(x.id, wrong_status(x.id, task.state.status, "cancel it before you delete it"));
-  if (task.state.rollback == rollback_status::running)
+  if (task.state.rollback == rollback_status::running || is_settling(*task.spec))
     return refused(x.id, wrong_status(x.id, task.state.status, "it is being rolled back: delete it afterwards"));
   if (auto fault = check_not_needed(task))
     return refused(x.id, std::move(fault));

@@ -48,6 +48,7 @@ public:
   const workflow_table& workflows() const { return workflows_; }
   std::optional<task_record> find(const task_id& id) const { return tasks_.find(id); }
   caf::expected<step_page> steps(const steps_request& x) const { return step_commands_.page(x); }
+  caf::expected<values_reply> values(const values_request& x) const { return step_commands_.values(x); }
   stats_reply stats() const;
   type_health_reply type_health() const { return lifecycle_.health().all(); }
 

@@ -1,5 +1,7 @@
 #include "actors/state/shared_limit.hpp"
 
+#include "messages/settlement.hpp"
+
 #include <algorithm>
 #include <tuple>
 #include <utility>
@@ -34,13 +36,15 @@ void add_stated_number(limit_record& record, const stated_limit& x) {
     all.pop_back();
 }
 
-bool has_ordered_name(const task_spec& spec) {
+namespace {
+
+bool states_a_limit(const task_spec& spec) {
   return !spec.concurrency.key.empty() || !spec.resources.exclusive.empty() || !spec.rate.key.empty();
 }
 
-std::vector<shared_limit> shared_limits_of(const task_spec& spec) {
+std::vector<shared_limit> stated_limits_of(const task_spec& spec) {
   std::vector<shared_limit> result;
-  if (!has_ordered_name(spec))
+  if (!states_a_limit(spec))
     return result;
   auto add = [&](shared_limit x) {
     if (std::none_of(result.begin(), result.end(), [&](const auto& y) { return y.reason == x.reason; }))
@@ -52,6 +56,28 @@ std::vector<shared_limit> shared_limits_of(const task_spec& spec) {
     add({reason_of_limit(limit_kind::concurrency, x.key), x.limit});
   for (const auto& x : rate_limits_of(spec))
     add({reason_of_limit(limit_kind::rate, x.key), x.limit, x.per});
+  return result;
+}
+
+} // namespace
+
+bool has_ordered_name(const task_spec& spec) {
+  return states_a_limit(spec) && (!spec.further.get(has_kept_locks) || !shared_limits_of(spec).empty());
+}
+
+std::vector<shared_limit> shared_limits_of(const task_spec& spec) {
+  auto result = stated_limits_of(spec);
+  if (!result.empty() && spec.further.get(has_kept_locks))
+    result.erase(std::remove_if(result.begin(), result.end(), [](const auto& x) { return x.is_serial(); }),
+                 result.end());
+  return result;
+}
+
+std::vector<std::string> locks_of(const task_spec& spec) {
+  std::vector<std::string> result;
+  for (auto& x : stated_limits_of(spec))
+    if (x.is_serial())
+      result.push_back(std::move(x.reason));
   return result;
 }
 

@@ -27,11 +27,15 @@ limit_record record_of_limit(std::string_view reason);
 /// Counts tasks that state a number for the record's key.
 void add_stated_number(limit_record& record, const stated_limit& x);
 
-/// True for a task with a concurrency key, an exclusive name or a rate.
+/// True for a task that has `shared_limits_of`.
 bool has_ordered_name(const task_spec& spec);
 
-/// Exclusive names, then concurrency keys, then rates; each once.
+/// What a start has to take: exclusive names, then concurrency keys, then rates; each once. Locks that the task has
+/// kept since its last attempt are left out.
 std::vector<shared_limit> shared_limits_of(const task_spec& spec);
+
+/// The reasons of the task's locks, which are its serial limits, whether or not it has kept them.
+std::vector<std::string> locks_of(const task_spec& spec);
 
 /// True if a node of an earlier release would ignore one of the task's limits, or its `on_conflict`.
 bool needs_queue_format(const task_spec& spec);

@@ -1,6 +1,7 @@
 #include "actors/state/step_commands.hpp"
 
 #include "actors/state/command_replies.hpp"
+#include "actors/state/shared_limit.hpp"
 #include "actors/state/submission_rules.hpp"
 
 #include <algorithm>
@@ -47,16 +48,18 @@ command_result step_commands::run(const write_steps_request& x, task_entry& task
   for (size_t i = 0; i < x.steps.size(); ++i) {
     const auto& step = x.steps[i];
     auto fault = check_undo_permission(x, *spec, step);
+    const auto has_record =
+      step.kind != step_kind::hold && (step.kind != step_kind::rollback || step.operation == step_operation::begin);
     if (!fault && undone)
       fault = write_undo(owner, step);
-    else if (!fault && step.kind == step_kind::rollback)
+    else if (!fault && step.kind == step_kind::rollback && !has_record)
       record_callback(task, x.fence.attempt, step.error, out);
     else if (!fault && step.kind == step_kind::hold)
       steps_.request_task_hold(x.id, x.fence.attempt);
     else if (!fault)
       fault = no_access ? write_late(task, x.fence.attempt, step, out) : write_step(task, step, out);
-    if (!fault && step.kind != step_kind::rollback && step.kind != step_kind::hold) {
-      const auto& stored = *steps_.find(owner, undone ? step_kind::run : step.kind, step.name);
+    if (!fault && has_record) {
+      const auto& stored = *steps_.find(owner, step.kind == step_kind::undo ? step_kind::run : step.kind, step.name);
       bytes += result.steps.emplace_back(steps_.view(owner, stored)).result.size();
       if (bytes > step_limits::total_bytes)
         fault = {ec::too_large, "", "the results of the steps up to here are too large for one response: send fewer"};
@@ -71,10 +74,17 @@ command_result step_commands::run(const write_steps_request& x, task_entry& task
 failure step_commands::write_step(task_entry& task, const step_write& x, applied_entry& out) {
   const auto id = task.spec->id;
   if (x.kind == step_kind::undo)
-    return {ec::invalid, "/kind", "only a rollback task records an undo"};
+    return write_cleanup(id, x);
+  if (x.kind == step_kind::value)
+    return steps_.publish(id, task.state.fence.attempt, x);
   const auto* known = steps_.find(id, x.kind, x.name);
-  if (known == nullptr && (x.operation == step_operation::update || x.operation == step_operation::unreached))
+  if (known == nullptr && (x.operation == step_operation::update || x.operation >= step_operation::unreached))
     return {ec::invalid, "/name", "there is no such step to update: write it first"};
+  if (auto fault = check_locks(task, x, known))
+    return fault;
+  if (auto* child = x.operation == step_operation::cancel ? tasks_.lookup(known->record.child) : nullptr;
+      child != nullptr && !is_terminal(child->state.status) && is_own_child(*task.spec, *child->spec))
+    lifecycle_.cancel(*child, "its parent task " + to_string(id) + " cancelled it", out);
   if (x.operation == step_operation::unreached) {
     steps_.mark_unreached(id, known->record.number);
     report_step(task, unreached_steps, x.name);
@@ -100,10 +110,18 @@ failure step_commands::write_step(task_entry& task, const step_write& x, applied
 failure step_commands::store_step(task_entry& task, const step_write& x, const stored_step* known, applied_entry& out) {
   const auto id = task.spec->id;
   const auto has_started = known != nullptr && known->record.status == step_status::started;
-  if (x.kind != step_kind::continuation)
+  if (x.kind == step_kind::continuation) {
+    if (const auto* all = steps_.summary(id); all != nullptr && task.spec->further.get(may_owe))
+      for (uint32_t number = 1; all->open_undos > 0 && number <= all->count; ++number)
+        if (const auto& step = steps_.at(id, number).record; step.deferred && owes_undo(step))
+          return {ec::invalid, "/kind", "the cleanup \"" + step.name + "\" has not run: run it before starting over"};
+  } else if (x.kind != step_kind::rollback) {
     if (auto fault =
           has_started ? steps_.check_bytes(id, x.result.size()) : steps_.check_room(id, x.kind, x.result.size()))
       return fault;
+  }
+  if (x.deferred)
+    mark_as_owing(task);
   if (x.kind != step_kind::child)
     steps_.write(id, task.state.fence.attempt, x);
   else if (auto fault = add_child(task, x, out))
@@ -111,6 +129,11 @@ failure step_commands::store_step(task_entry& task, const step_write& x, const s
   if (x.error.empty() && x.operation == step_operation::put && x.kind <= step_kind::child)
     forget_losses(task, out);
   return {};
+}
+
+void step_commands::mark_as_owing(task_entry& task) {
+  if (context_.format >= settlement_format && !task.spec->further.get(may_owe))
+    tasks_.edit_spec(task).further.set(may_owe, true);
 }
 
 void step_commands::report_step(task_entry& task, further_field<std::vector<std::string>> list,
@@ -158,6 +181,7 @@ command_result step_commands::run(const signal_request& sent, task_entry& addres
   if (auto fault = steps_.check_room(x.id, step_kind::signal, x.data.size()))
     return refused(x.id, std::move(fault));
   steps_.add_signal(x);
+  mark_as_owing(task);
   lifecycle_.update_suspension(task, out);
   return accepted(x.id, status);
 }
@@ -175,18 +199,44 @@ caf::expected<step_page> step_commands::page(const steps_request& x) const {
   auto page = steps_.page(owner->spec->id, x.after);
   if (undone && x.after == 0)
     page.payload = *tasks_.payload_of(*owner);
-  for (auto& step : page.steps)
-    if (is_terminal(owner->state.status) && step.status == step_status::waiting && step.kind != step_kind::child) {
+  if (!is_terminal(owner->state.status) || page.steps.empty())
+    return page;
+  const auto all = steps_.peek_summary(owner->spec->id);
+  for (auto& step : page.steps) {
+    show_settlement(*owner, all, undone.has_value(), step);
+    if (step.status == step_status::waiting && step.kind != step_kind::child) {
       step.status = step_status::cancelled;
       step.finished_at = owner->state.finished_at;
     }
+  }
   return page;
+}
+
+caf::expected<values_reply> step_commands::values(const values_request& x) const {
+  auto task = tasks_.peek(x.id);
+  if (!task)
+    return make_error(no_such_task(x.id));
+  while (task->state.status != task_status::completed) {
+    const auto link = task->spec->further.get(retried_by);
+    auto retry = link ? tasks_.peek(link->id) : std::nullopt;
+    if (!retry)
+      break;
+    task = std::move(retry);
+  }
+  return values_reply{task->spec->id, task->state.status, steps_.values(task->spec->id, x)};
 }
 
 // -- children --------------------------------------------------------------------
 
 command_result step_commands::run(const submit_command& x, applied_entry& out) {
   const auto& fields = x.task.spec->further;
+  if (context_.format >= settlement_format) {
+    if (const auto* same_id = x.check_id ? tasks_.lookup(x.task.spec->id) : nullptr)
+      if (auto fault = check_same_type(*x.task.spec, *same_id->spec))
+        return refused(x.task.spec->id, std::move(fault));
+    if (auto signal = fields.get(submit_signal))
+      return submit_or_signal(x, std::move(*signal), out);
+  }
   const auto earlier =
     context_.format >= replay_format && !fields.empty() ? fields.get(earlier_children) : std::nullopt;
   if (!earlier || tasks_.lookup(x.task.spec->id) != nullptr)
@@ -194,6 +244,38 @@ command_result step_commands::run(const submit_command& x, applied_entry& out) {
   auto spec = std::make_shared<task_spec>(*x.task.spec);
   spec->further.take(earlier_children);
   return resumption_.add_child({std::move(spec), x.task.payload}, *earlier, out);
+}
+
+// The child of an earlier run may be resumed, or repaired by a retry of its own.
+bool step_commands::is_own_child(const task_spec& parent, const task_spec& child) {
+  const auto earlier = parent.further.get(resumed_from).value_or(earlier_runs{}).ids;
+  const auto submitter = child.further.get(parent_task);
+  if (!submitter)
+    return !earlier.empty() && child.further.get(retry_of);
+  return *submitter == parent.id || std::find(earlier.begin(), earlier.end(), *submitter) != earlier.end();
+}
+
+// An ancestor that does not wait for its child yet may do so later, when nothing could refuse that.
+failure step_commands::check_locks(const task_entry& parent, const step_write& x, const stored_step* known) {
+  if (x.kind != step_kind::child || !x.await || context_.format < settlement_format ||
+      (known != nullptr && known->record.status != step_status::waiting))
+    return {};
+  const auto* existing = known != nullptr ? tasks_.lookup(known->record.child) : nullptr;
+  const auto& child = existing != nullptr ? existing->spec : x.task.spec;
+  const auto needed = child ? locks_of(*child) : std::vector<std::string>{};
+  for (const auto* holder = &parent; holder != nullptr && !needed.empty() && !is_terminal(holder->state.status);) {
+    const auto& spec = *holder->spec;
+    const auto kept = keeps_locks(spec) ? locks_of(spec) : std::vector<std::string>{};
+    if (const auto both = std::find_first_of(needed.begin(), needed.end(), kept.begin(), kept.end());
+        both != needed.end())
+      return {
+        ec::invalid, "/wait",
+        "the child needs " + *both + ", which task " + to_string(spec.id) +
+          " keeps until it ends, so both would wait forever: remove it from the child, or do not wait for the child"};
+    const auto next = spec.further.get(parent_task);
+    holder = next && !context_.is_remote(*next) ? tasks_.lookup(*next) : nullptr;
+  }
+  return {};
 }
 
 // A unique key can make an existing task the child. That one is awaited, but not cancelled with this parent.
@@ -245,13 +327,13 @@ void step_commands::observe_end(const task_id& watcher, const task_id& ended, ap
     steps_.end_child(watcher, *remote, "see the error of task " + to_string(ended));
   else
     steps_.end_child(watcher, {{}, ended, task_status::failed, nullptr}, "task " + to_string(ended) + " was deleted");
-  lifecycle_.update_suspension(*task, out);
+  notice_child(*task, ended, out);
 }
 
 void step_commands::end_child(task_entry& watcher, const task_id& child, const task_entry& ended, applied_entry& out) {
   steps_.end_child(watcher.spec->id, {{}, child, ended.state.status, tasks_.result_of(ended)},
-                   why_child_ended(ended.state));
-  lifecycle_.update_suspension(watcher, out);
+                   why_child_ended(ended.state), ended.spec->id);
+  notice_child(watcher, child, out);
 }
 
 void step_commands::cancel_child(task_entry& child, const task_id& parent, applied_entry& out) {
@@ -259,10 +341,18 @@ void step_commands::cancel_child(task_entry& child, const task_id& parent, appli
     lifecycle_.cancel(child, "its parent task " + to_string(parent) + " did not complete", out);
 }
 
+void step_commands::cancel_children(const task_id& id, applied_entry& out) {
+  for (const auto& child : steps_.open_children(id))
+    if (auto* task = tasks_.lookup(child))
+      cancel_child(*task, id, out);
+}
+
 void step_commands::settle_steps(task_entry& x, applied_entry& out) {
   if (context_.format < steps_format)
     return;
   const auto id = x.spec->id;
+  if (context_.format >= settlement_format) // first, so that its parent sees whether it is settled
+    begin_settlement(x, out);
   if (auto parent = x.spec->further.get(parent_task)) {
     if (context_.is_remote(*parent))
       dependencies_.stop_watching(*parent, id, out);
@@ -273,13 +363,8 @@ void step_commands::settle_steps(task_entry& x, applied_entry& out) {
     end_undo(*undone, x, out);
     resumption_.release_retry_of(*undone, out);
   }
-  if (const auto* all = x.state.status != task_status::completed ? steps_.summary(id) : nullptr) {
-    for (const auto& child : steps_.open_children(id))
-      if (auto* task = tasks_.lookup(child))
-        cancel_child(*task, id, out);
-    if (all->open_undos > 0)
-      start_rollback(x, out);
-  }
+  if (context_.format < settlement_format)
+    begin_settlement(x, out);
   if (!x.spec->further.empty()) // a child, or a retry of one
     resumption_.release_retry_of(id, out);
 }

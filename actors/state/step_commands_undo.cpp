@@ -13,16 +13,6 @@ namespace {
 
 constexpr retry_policy undo_retry{10, backoff_kind::exponential};
 
-std::string finished_rollback_message(const task_entry* task) {
-  const auto skipped = task != nullptr ? task->spec->further.get(skipped_undos) : std::nullopt;
-  if (!skipped)
-    return "all steps with an undo were undone";
-  std::string names;
-  for (const auto& name : *skipped)
-    names += (names.empty() ? "\"" : ", \"") + name + '"';
-  return "the rollback skipped the undo of " + names + ": check that these steps had no effect";
-}
-
 } // namespace
 
 // -- steps that outlive their attempt --------------------------------------------
@@ -31,7 +21,7 @@ bool step_commands::outlasts_attempt(const task_entry& task, uint32_t attempt, c
   if (context_.format < replay_format || attempt == 0 || attempt > task.state.fence.attempt)
     return false;
   if (x.kind != step_kind::run)
-    return x.kind == step_kind::rollback;
+    return x.kind == step_kind::rollback && x.operation != step_operation::begin;
   const auto* step = steps_.find(task.spec->id, x.kind, x.name);
   if (step == nullptr)
     return false;
@@ -55,14 +45,14 @@ failure step_commands::write_late(task_entry& task, uint32_t attempt, const step
   if (x.duration)
     steps_.hold(id, before.number, *x.duration);
   const auto& all = *steps_.summary(id);
-  if (task.state.rollback == rollback_status::running) {
+  if (task.state.rollback == rollback_status::running || is_settling(*task.spec)) {
     if (auto* rollback_task = all.rollback_task.is_nil() ? nullptr : tasks_.lookup(all.rollback_task))
       lifecycle_.reschedule(*rollback_task, rollback_start_of(task), out);
   } else if (ends && before.undone_at && all.retried) {
     lifecycle_.set_undo_status(id, rollback_status::failed,
                                "step \"" + x.name + "\" ended after its undo and after a retry: check its effect", out);
   } else if (ends && before.undone_at) {
-    start_rollback(task, out);
+    settle(id, out);
   }
   return {};
 }
@@ -73,6 +63,8 @@ void step_commands::record_callback(task_entry& task, uint32_t attempt, const st
   const auto status = task.state.status;
   if (status != task_status::running && status != task_status::completed && lifecycle_.apply_rollback_callback(task))
     tasks_.touch_and_report(change_kind::rollback, task, status, out);
+  if (is_terminal(status) && context_.format >= settlement_format)
+    list_owed(task, is_settling(*task.spec));
 }
 
 // -- rollback tasks --------------------------------------------------------------
@@ -122,50 +114,68 @@ submission step_commands::rollback_task_of(const task_spec& x, std::optional<tim
 }
 
 failure step_commands::write_undo(const task_id& owner, const step_write& x) {
+  auto* task = tasks_.lookup(owner);
+  if (x.kind == step_kind::rollback && x.operation == step_operation::put && task != nullptr &&
+      steps_.find(owner, x.kind, x.name) != nullptr) {
+    steps_.set_callback(owner, task->state.fence.attempt, x.error);
+    return {};
+  }
   if (x.kind != step_kind::undo)
     return {ec::invalid, "/kind", "a rollback task can only record undos"};
-  const auto* step = steps_.find(owner, step_kind::run, x.name);
-  if (step == nullptr || (!owes_undo(step->record) && !step->record.undone_at))
+  const auto* step = task != nullptr ? steps_.find(owner, step_kind::run, x.name) : nullptr;
+  if (step == nullptr || (!is_due(*task, *steps_.summary(owner), step->record) && !step->record.undone_at))
     return {ec::invalid, "/name", "task " + to_string(owner) + " has no step with this name whose undo is owed"};
   const auto skips = x.operation == step_operation::skip && !step->record.undone_at;
   steps_.mark_undone(owner, step->record.number, skips);
-  if (auto* task = skips ? tasks_.lookup(owner) : nullptr) {
+  if (skips) {
     report_step(*task, skipped_undos, x.name);
     lifecycle_.health().add_skipped_undo(task->spec->task_type, owner);
   }
   return {};
 }
 
+failure step_commands::write_cleanup(const task_id& id, const step_write& x) {
+  const auto* step = steps_.find(id, step_kind::run, x.name);
+  if (step == nullptr || !step->record.deferred || x.operation != step_operation::put)
+    return {ec::invalid, "/kind", "only a rollback task records an undo, unless its step has `defer`"};
+  steps_.mark_undone(id, step->record.number);
+  return {};
+}
+
 // The stored undos decide, not the outcome: a worker without steps may have completed the rollback task.
 void step_commands::end_undo(const task_id& owner, const task_entry& rollback_task, applied_entry& out) {
   const auto* all = steps_.summary(owner);
-  if (all == nullptr || all->rollback_task != rollback_task.spec->id)
+  auto* task = tasks_.lookup(owner);
+  if (all == nullptr || task == nullptr || all->rollback_task != rollback_task.spec->id)
     return;
-  if (all->open_undos == 0) {
-    lifecycle_.set_undo_status(owner, rollback_status::done, finished_rollback_message(tasks_.lookup(owner)), out);
+  if (!has_due_work(*task)) {
+    settle(owner, out);
     return;
   }
   const auto cause = rollback_task.state.status == task_status::completed ? "its worker does not run undos"
                                                                           : why_child_ended(rollback_task.state);
   const auto names = context_.format >= replay_format ? ": " + steps_.owed_names(owner) : std::string{};
-  lifecycle_.set_undo_status(owner, rollback_status::failed,
-                             "steps left to undo: " + std::to_string(all->open_undos) + " (" + cause + ")" + names +
-                               "; retry task " + to_string(all->rollback_task) + " to continue",
-                             out);
+  auto left = "steps left to undo: " + std::to_string(all->open_undos) + " (" + cause + ")" + names;
+  if (!rolls_back(*task, *all) || owes_hook(*task))
+    left = std::string{owes_hook(*task) ? "the rollback callback" : "a cleanup"} + " has not run (" + cause + ")";
+  end_settlement(*task, rollback_status::failed,
+                 left + "; retry task " + to_string(all->rollback_task) + " to continue", out);
 }
 
-failure step_commands::check_undos_allow_retry(const task_entry& x, bool fresh) {
+failure step_commands::check_undos_allow_retry(const task_entry& x, const retry_options& options) {
   const auto undone = x.spec->further.get(rollback_of);
   const auto* owner = undone ? tasks_.lookup(*undone) : &x;
   const auto subject = "task " + to_string(undone.value_or(x.spec->id));
   const auto* all = owner != nullptr ? steps_.summary(owner->spec->id) : nullptr;
-  if (all != nullptr && owner->state.rollback == rollback_status::running && !all->rollback_task.is_nil())
+  if (all != nullptr && ((owner->state.rollback == rollback_status::running && !all->rollback_task.is_nil()) ||
+                         is_settling(*owner->spec)))
     return {ec::conflict, "/status", "the steps of " + subject + " are being undone; try again when that has ended"};
   if (!undone && resumption_.is_linked(x.spec->id))
     return {ec::conflict, "/status", subject + " is being resumed by a retry of its parent; try again in a moment"};
-  if (!undone && !fresh && steps_.is_partly_undone(x.spec->id))
-    return {ec::conflict, "/status", why_partly_undone(steps_, x.spec->id)};
-  if (undone && (all == nullptr || all->open_undos == 0))
+  if (!undone && !options.fresh)
+    if (auto obstacle = why_not_resumable(steps_, x.spec->id, options.mode == retry_mode::force); !obstacle.empty())
+      return {ec::conflict, "/status", std::move(obstacle)};
+  if (undone && (all == nullptr || !has_due_work(*owner)))
     return {ec::conflict, "/status", subject + " has no steps left to undo"};
   if (undone && all->retried)
     return {ec::conflict, "/status", "a retry of " + subject + " has taken over the steps that were not undone"};
@@ -177,9 +187,17 @@ bool step_commands::outlives_retention(const task_id& id) {
   if (!task)
     return false;
   const auto undone = task->spec->further.get(rollback_of);
-  const auto* all =
-    undone || task->state.status != task_status::completed ? steps_.summary(undone.value_or(id)) : nullptr;
-  if (all != nullptr && all->open_undos > 0 && !all->retried && (!undone || all->rollback_task == id))
+  const auto& fields = task->spec->further;
+  const auto* all = undone || task->state.status != task_status::completed || fields.get(unsettled)
+                      ? steps_.summary(undone.value_or(id))
+                      : nullptr;
+  if (all != nullptr && !all->retried && (!undone || all->rollback_task == id)) {
+    const auto owner = undone ? tasks_.peek(*undone) : task;
+    if (owner &&
+        (is_settling(*owner->spec) || all->settlement.failed || (rolls_back(*owner, *all) && all->open_undos > 0)))
+      return true;
+  }
+  if ((fields.get(parent_task) || fields.get(retry_of)) && is_kept_for_parent(id))
     return true;
   return resumption_.may_be_resumed(*task) || lifecycle_.is_kept_for_key(*task);
 }

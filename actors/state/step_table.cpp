@@ -1,5 +1,6 @@
 #include "actors/state/step_table.hpp"
 
+#include "actors/state/format.hpp"
 #include "actors/state/keys.hpp"
 #include "actors/state/wait_reason.hpp"
 
@@ -28,6 +29,7 @@ void end_step(step_record& x, step_status status, timestamp time) {
 void set_run_outcome(stored_step& step, const step_write& x, const stored_step* earlier, timestamp time) {
   auto& record = step.record;
   record.undo = x.undo;
+  record.deferred = x.deferred;
   if (earlier != nullptr) {
     const auto& before = earlier->record;
     const auto is_same_try = before.status == step_status::started && before.attempt == record.attempt;
@@ -89,6 +91,7 @@ const stored_step* step_table::find(const task_id& id, step_kind kind, const std
 
 void step_table::count_result(step_summary& all, const step_record& x) {
   all.bytes += x.result.size() + x.note.size();
+  all.value_bytes += x.kind == step_kind::value ? x.result.size() : 0;
   all.open_undos += owes_undo(x) ? 1 : 0;
   all.annotated = all.annotated || !x.note.empty() || x.is_final.has_value() || x.kind == step_kind::mark;
   context_.dirty_bytes += x.result.size() + x.error.size() + x.note.size() + step_overhead;
@@ -98,6 +101,7 @@ void step_table::replace(const task_id& id, uint32_t number, stored_step x) {
   auto& all = edit_summary(id);
   const auto& old = at(id, number).record;
   all.bytes -= old.result.size() + old.note.size();
+  all.value_bytes -= old.kind == step_kind::value ? old.result.size() : 0;
   all.open_undos -= owes_undo(old) ? 1 : 0;
   x.record.number = number;
   count_result(all, x.record);
@@ -117,6 +121,10 @@ void step_table::append(const task_id& id, stored_step x) {
     indexes_.edit(step_child_key(id, record.child)).values.push_back(number);
     ++all.open_children;
   }
+  if (record.kind == step_kind::value)
+    indexes_.edit(value_list_key(id)).values.push_back(number);
+  if (x.stands)
+    link_standing_child(id, number, record.child);
   steps_.put(step_key(id, number), std::move(x));
 }
 
@@ -156,6 +164,11 @@ void step_table::write(const task_id& id, uint32_t attempt, const step_write& x,
   record.attempt = attempt;
   record.started_at = context_.now() - x.execution;
   record.child = child;
+  step.keeps_locks = x.keep_locks;
+  if (x.kind == step_kind::child && context_.format >= settlement_format)
+    record.undo = x.undo;
+  if (x.kind == step_kind::rollback)
+    record.status = step_status::started;
   if (x.kind == step_kind::wait) {
     record.signal = x.signal.empty() ? x.name : x.signal;
     record.position = x.position != 0 ? x.position : choose_position(id, attempt, record.signal);
@@ -219,7 +232,11 @@ void step_table::end_due_waits(const task_id& id) {
 }
 
 failure step_table::await(const task_id& id, uint32_t attempt, uint32_t number, uint32_t group) {
-  if (end_if_due(id, number))
+  const auto has_ended = end_if_due(id, number);
+  if (const auto& step = at(id, number); step.record.kind == step_kind::wait && context_.format >= settlement_format)
+    if (const auto unaware = has_ended ? 0 : attempt; step.awaited_in != unaware)
+      edit(id, number).awaited_in = unaware;
+  if (has_ended)
     return {};
   auto& all = edit_summary(id);
   if (std::exchange(all.attempt, attempt) != attempt) {
@@ -232,6 +249,8 @@ failure step_table::await(const task_id& id, uint32_t attempt, uint32_t number, 
     await_child(id, attempt, number, group);
     return {};
   }
+  if (at(id, number).keeps_locks)
+    all.locking_attempt = attempt;
   end_due_waits(id);
   if (std::find(all.waits.begin(), all.waits.end(), number) != all.waits.end())
     return {};
@@ -256,8 +275,11 @@ std::optional<suspension> step_table::suspension_of(const task_id& id, uint32_t 
   const auto* all = summary(id);
   if (all == nullptr || all->attempt != attempt || attempt == 0)
     return std::nullopt;
-  end_due_waits(id);
   suspension result;
+  end_due_waits(id);
+  const auto is_locking = [&](uint32_t number) { return at(id, number).keeps_locks; };
+  result.keeps_locks =
+    all->locking_attempt == attempt && (all->woken || std::any_of(all->waits.begin(), all->waits.end(), is_locking));
   if (all->woken)
     return result;
   if (all->awaited_children > 0 || !all->groups.empty())
@@ -295,16 +317,25 @@ void step_table::await_child(const task_id& id, uint32_t attempt, uint32_t numbe
   ++all.groups[group];
 }
 
-void step_table::end_child(const task_id& id, const parent_result& child, const std::string& error) {
+void step_table::end_child(const task_id& id, const parent_result& child, const std::string& error,
+                           const task_id& ended) {
   const auto* waiting = indexes_.find(step_child_key(id, child.id));
   if (waiting == nullptr)
     return;
   auto& all = edit_summary(id);
   const auto bytes = child.result ? child.result->size() : 0;
+  const auto completed = child.status == task_status::completed;
+  const auto is_known = context_.format >= settlement_format && !ended.is_nil();
+  const auto stands = is_known && completed && leaves_undos(ended);
   for (auto number : waiting->values) {
     auto& step = edit(id, number);
     auto& record = step.record;
-    if (child.status != task_status::completed) {
+    step.stands = stands || (step.stands && completed);
+    if (stands)
+      link_standing_child(id, number, ended);
+    else if (is_known && completed)
+      record.undo.clear();
+    if (!completed) {
       end_step(record, child.status == task_status::failed ? step_status::failed : step_status::cancelled,
                context_.now());
       record.error = error;
@@ -344,9 +375,9 @@ void step_table::mark_undone(const task_id& id, uint32_t number, bool skipped) {
   if (at(id, number).record.undone_at)
     return;
   auto& record = edit(id, number).record;
+  edit_summary(id).open_undos -= owes_undo(record) ? 1 : 0;
   record.undone_at = context_.now();
   record.undo_skipped = skipped;
-  --edit_summary(id).open_undos;
 }
 
 void step_table::set_rollback_task(const task_id& id, const task_id& rollback_task) {
@@ -400,6 +431,8 @@ std::string step_table::owed_names(const task_id& id) {
 }
 
 void step_table::erase(const task_id& id) {
+  if (context_.format >= settlement_format && summary(id) != nullptr && successor_payload(id) != nullptr)
+    successor_payloads_.erase(row_name(id));
   erase_messages(id);
   erase_steps(id);
 }
@@ -414,6 +447,8 @@ void step_table::erase_steps(const task_id& id) {
     erase_signal_indexes(id, x);
     if (x.kind == step_kind::child && x.status == step_status::waiting)
       indexes_.erase(step_child_key(id, x.child));
+    if (x.kind == step_kind::value)
+      indexes_.erase(value_list_key(id));
     steps_.erase(step_key(id, number));
   }
   summaries_.erase(row_name(id));

@@ -2,12 +2,14 @@
 
 #include "actors/state/stored_table.hpp"
 #include "actors/state/wait_reason.hpp"
-#include "messages/steps.hpp"
+#include "messages/published_values.hpp"
+#include "messages/settlement.hpp"
 #include "messages/worker.hpp"
 
 #include <map>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 namespace overwatch {
@@ -15,15 +17,20 @@ namespace overwatch {
 struct stored_step {
   step_record record;
   std::optional<timestamp> due; ///< steady time: when a sleep, wait or hold ends, or when a signal arrived
-  uint32_t awaited_in = 0;      ///< of a child: the newest attempt that waited for it in group 0
-  uint32_t grouped_in = 0;      ///< of a child: the newest attempt that waited for it in `groups`
+  uint32_t awaited_in =
+    0; ///< the newest attempt that waited for a child in group 0, or did not get the signal of a wait
+  uint32_t grouped_in = 0; ///< of a child: the newest attempt that waited for it in `groups`
   std::vector<uint32_t> groups;
   bool earlier_doubt = false; ///< of a `run` step: an earlier try may have had its effect
+  bool keeps_locks = false;   ///< of a sleep
+  bool stands = false;        ///< of a child: it has undos that only its parent can have run
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, stored_step& x) {
-  // A row without the members of `replay_format` has the bytes that older replicas store, so digests agree.
-  if (!Inspector::writes_state && x.grouped_in == 0 && x.groups.empty() && !x.earlier_doubt)
+  // A row without the members of a later format has the bytes that older replicas store, so digests agree.
+  if (Inspector::writes_state || x.keeps_locks || x.stands)
+    return f(x.record, x.due, x.awaited_in, x.grouped_in, x.groups, x.earlier_doubt, x.keeps_locks, x.stands);
+  if (x.grouped_in == 0 && x.groups.empty() && !x.earlier_doubt)
     return f(x.record, x.due, x.awaited_in);
   return f(x.record, x.due, x.awaited_in, x.grouped_in, x.groups, x.earlier_doubt);
 }
@@ -34,6 +41,25 @@ struct step_numbers {
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, step_numbers& x) {
   return f(x.values);
+}
+
+/// How far a finished task has got with what it owes. It works through its steps from the newest to the oldest.
+struct settlement_state {
+  uint32_t floor = 0;                 ///< the undos of the steps up to this number wait for a child's
+  task_id awaited_child;              ///< whose end or rollback it waits for
+  bool failed = false;                ///< a rollback task has ended with work left
+  bool has_standing_children = false; ///< a step has or had `stands`
+  bool undone_with_parent = false;    ///< it has completed, and owes its undos nevertheless
+  task_id parent;                     ///< the newest task that has it as a standing child, or waits for its rollback
+  uint32_t parent_step = 0;
+
+  auto members() {
+    return std::tie(floor, awaited_child, failed, has_standing_children, undone_with_parent, parent, parent_step);
+  }
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, settlement_state& x) {
+  return std::apply(f, x.members());
 }
 
 /// What is known about all steps of one task.
@@ -62,10 +88,21 @@ struct step_summary {
 
   uint32_t hold_attempt = 0; ///< the newest attempt that asked for the task to be held
   uint64_t message_ids = 0;  ///< how many were ever remembered; the newest `step_limits::message_ids` are stored
+
+  settlement_state settlement;
+  uint32_t seeded_signals = 0; ///< that the task was created with; 0 once it has got another one
+  uint64_t value_bytes = 0;
+  uint32_t locking_attempt = 0; ///< the newest that waited for a sleep with `keeps_locks`
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, step_summary& x) {
-  if (Inspector::writes_state || x.hold_attempt != 0 || x.message_ids != 0)
+  if (Inspector::writes_state || x.settlement.members() != settlement_state{}.members() || x.seeded_signals != 0 ||
+      x.value_bytes != 0 || x.locking_attempt != 0)
+    return f(x.scope, x.count, x.signals, x.bytes, x.open_children, x.open_undos, x.rollback_task, x.retried, x.attempt,
+             x.waits, x.awaited_children, x.woken, x.groups, x.marks, x.annotated, x.callback_attempt, x.callback_error,
+             x.waits_to_resume, x.resumed_by, x.hold_attempt, x.message_ids, x.settlement, x.seeded_signals,
+             x.value_bytes, x.locking_attempt);
+  if (x.hold_attempt != 0 || x.message_ids != 0)
     return f(x.scope, x.count, x.signals, x.bytes, x.open_children, x.open_undos, x.rollback_task, x.retried, x.attempt,
              x.waits, x.awaited_children, x.woken, x.groups, x.marks, x.annotated, x.callback_attempt, x.callback_error,
              x.waits_to_resume, x.resumed_by, x.hold_attempt, x.message_ids);
@@ -88,10 +125,19 @@ typename Inspector::result_type inspect(Inspector& f, delivered_message& x) {
   return f(x.name, x.message_id);
 }
 
+struct stored_payload {
+  std::string json;
+};
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, stored_payload& x) {
+  return f(x.json);
+}
+
 /// What an attempt has asked to wait for.
 struct suspension {
   wait_reason reason; ///< none: the wait is over
   std::optional<timestamp> due;
+  bool keeps_locks = false; ///< a sleep that it waits for has asked for that
 };
 
 /// The steps of a partition's tasks, by number, with indexes by name and by child. Knows nothing of the tasks' states.
@@ -103,7 +149,9 @@ public:
 
   /// Null if the task has no steps.
   const step_summary* summary(const task_id& id);
+  step_summary peek_summary(const task_id& id) const { return summaries_.peek(row_name(id)).value_or(step_summary{}); }
   const stored_step* find(const task_id& id, step_kind kind, const std::string& name);
+  const stored_step& at(const task_id& id, uint32_t number);
 
   /// Whether the limits leave room for one more step with a result of this size.
   failure check_room(const task_id& id, step_kind kind, size_t result_bytes);
@@ -123,16 +171,45 @@ public:
   bool has_signal(const signal_request& x);
   void add_signal(const signal_request& x);
 
-  /// If the attempt wrote a continuation: erases all steps but the undelivered signals, and returns the new payload.
-  /// The message ids of the delivered signals are remembered.
+  /// The numbers of the signals that no wait has delivered to the handler, whose newest attempt is `attempt`.
+  std::vector<uint32_t> untaken_signals(const task_id& id, uint32_t attempt);
+
+  /// The task has passed these signals to a successor, so that neither it nor its retry owes them.
+  void give_up_signals(const task_id& id, uint32_t attempt, const std::vector<uint32_t>& numbers);
+
+  /// The task has just been created with the signals that it has.
+  void seed_signals(const task_id& id) { edit_summary(id).seeded_signals = summary(id)->signals; }
+
+  /// Null unless the task got a signal through a submit.
+  const std::string* successor_payload(const task_id& id);
+  void set_successor_payload(const task_id& id, const std::string& payload);
+
+  /// Stores a write of `step_kind::value`, within the limits.
+  failure publish(const task_id& id, uint32_t attempt, const step_write& x);
+  std::vector<published_value> values(const task_id& id, const values_request& x) const;
+
+  /// If the attempt wrote a continuation: erases all steps but the values and the undelivered signals, and returns the
+  /// new payload. The message ids of the delivered signals are remembered.
   std::optional<std::string> start_over(const task_id& id, uint32_t attempt);
 
   /// Ends the attempt's waits that are due. Nothing if the attempt has not waited.
   std::optional<suspension> suspension_of(const task_id& id, uint32_t attempt);
 
-  /// Copies the outcome of a child into the steps that wait for it.
-  void end_child(const task_id& id, const parent_result& child, const std::string& error);
+  /// Copies the outcome of a child into the steps that wait for it. `ended` is the task in this partition that
+  /// had that outcome, or nil.
+  void end_child(const task_id& id, const parent_result& child, const std::string& error, const task_id& ended = {});
   std::vector<task_id> open_children(const task_id& id);
+
+  settlement_state& edit_settlement(const task_id& id) { return edit_summary(id).settlement; }
+
+  /// Whether the task or a child of it has an undo that has not run, other than a cleanup.
+  bool leaves_undos(const task_id& id);
+
+  /// Ends what a parent owes for a child that it was to undo. `undone`: the child's undos have run.
+  void settle_child(const task_id& id, uint32_t number, bool undone, bool stands);
+
+  /// Whether a cleanup has run that may have destroyed the effect of a step which a retry would keep.
+  bool has_cleaned_up_kept_step(const task_id& id);
 
   void mark_undone(const task_id& id, uint32_t number, bool skipped = false);
   void mark_unreached(const task_id& id, uint32_t number) { edit(id, number).record.unreached = true; }
@@ -175,7 +252,6 @@ private:
 
   step_summary& edit_summary(const task_id& id);
   stored_step& edit(const task_id& id, uint32_t number);
-  const stored_step& at(const task_id& id, uint32_t number);
   void append(const task_id& id, stored_step x);
   void replace(const task_id& id, uint32_t number, stored_step x);
   void count_result(step_summary& all, const step_record& x);
@@ -188,6 +264,8 @@ private:
   void copy_messages(const task_id& from, const task_id& to);
   void erase_messages(const task_id& id);
   void erase_steps(const task_id& id);
+  void link_standing_child(const task_id& id, uint32_t number, const task_id& child);
+  static std::string value_list_key(const task_id& id) { return row_name(id) + 'v'; }
   bool end_if_due(const task_id& id, uint32_t number);
   void end_due_waits(const task_id& id);
 
@@ -196,6 +274,7 @@ private:
   stored_table<stored_step> steps_{context_, keys::prefix(context_.partition, 'S') + 'r'};
   stored_table<step_numbers> indexes_{context_, keys::prefix(context_.partition, 'S') + 'i'};
   stored_table<delivered_message> messages_{context_, keys::prefix(context_.partition, 'S') + 'm'}; // a ring per task
+  stored_table<stored_payload> successor_payloads_{context_, keys::prefix(context_.partition, 'S') + 'p'};
 };
 
 } // namespace overwatch

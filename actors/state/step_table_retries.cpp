@@ -38,6 +38,21 @@ bool step_table::is_partly_undone(const task_id& id) {
   return false;
 }
 
+bool step_table::has_cleaned_up_kept_step(const task_id& id) {
+  const auto* all = context_.format >= settlement_format ? summary(id) : nullptr;
+  auto keeps_effect = false;
+  auto undone = false;
+  for (uint32_t number = 1; all != nullptr && number <= all->count && (keeps_effect || !undone); ++number) {
+    const auto& x = at(id, number).record;
+    if (keeps_effect && x.deferred && x.undone_at)
+      return true;
+    undone = undone || x.undone_at.has_value();
+    const auto has_effect = (x.kind == step_kind::run && !x.deferred) || x.kind == step_kind::child;
+    keeps_effect = keeps_effect || (!undone && has_effect && x.status == step_status::completed);
+  }
+  return false;
+}
+
 // What follows an undone step may depend on it, so it runs again, with new idempotency keys. A timeout is kept only
 // if the handler went on from it: otherwise it is what failed the task.
 bool step_table::copy_finished(const task_id& from, const task_id& to, bool with_signals) {
@@ -50,7 +65,7 @@ bool step_table::copy_finished(const task_id& from, const task_id& to, bool with
     const auto& x = at(from, number).record;
     if (x.undone_at) {
       first_undone = number;
-    } else if (x.kind != step_kind::signal && x.status == step_status::completed) {
+    } else if (x.kind != step_kind::signal && x.kind != step_kind::value && x.status == step_status::completed) {
       last_completed = number;
       latest_start = std::max(latest_start, x.started_at);
     }
@@ -65,8 +80,16 @@ bool step_table::copy_finished(const task_id& from, const task_id& to, bool with
     const auto& x = step.record;
     const auto seems_passed = !original->annotated && number < last_completed &&
                               (context_.format < replay_format || x.finished_at <= latest_start);
-    if (x.kind == step_kind::signal ? !with_signals : number >= first_undone || !retry_keeps_step(x, seems_passed))
+    if (x.kind == step_kind::value) {
+      if (undone) { // it may describe an undone step; only its version stays
+        step.record.status = step_status::waiting;
+        step.record.result.clear();
+        step.record.note.clear();
+      }
+    } else if (x.kind == step_kind::signal ? !with_signals || x.status != step_status::completed
+                                           : number >= first_undone || !retry_keeps_step(x, seems_passed)) {
       continue;
+    }
     step.record.attempt = 0;
     step.record.unreached = false;
     step.awaited_in = 0;
@@ -75,13 +98,17 @@ bool step_table::copy_finished(const task_id& from, const task_id& to, bool with
   }
   if (with_signals)
     copy_messages(from, to);
+  if (const auto* payload = context_.format >= settlement_format && count > 0 ? successor_payload(from) : nullptr;
+      payload != nullptr && successor_payload(to) == nullptr)
+    set_successor_payload(to, *payload);
   return undone;
 }
 
 void step_table::copy_signals(const task_id& from, const task_id& to) {
   const auto* original = summary(from);
   for (uint32_t number = 1; original != nullptr && number <= original->count; ++number)
-    if (const auto& step = at(from, number); step.record.kind == step_kind::signal)
+    if (const auto& step = at(from, number);
+        step.record.kind == step_kind::signal && step.record.status == step_status::completed)
       append(to, step);
   copy_messages(from, to);
 }

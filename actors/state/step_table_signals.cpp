@@ -36,6 +36,12 @@ uint32_t message_slot(uint64_t count) { return static_cast<uint32_t>(count % ste
 
 uint64_t oldest_message(uint64_t count) { return count - std::min<uint64_t>(count, step_limits::message_ids); }
 
+// The signal arrived after the newest attempt had asked for it.
+bool has_undelivered_signal(const stored_step& x, uint32_t attempt) {
+  return x.record.kind == step_kind::wait && x.record.status == step_status::completed && attempt != 0 &&
+         x.awaited_in == attempt;
+}
+
 } // namespace
 
 const stored_step* step_table::find_signal(const task_id& id, const std::string& name, uint32_t position) {
@@ -76,6 +82,49 @@ void step_table::add_signal(const signal_request& x) {
   if (const auto* queue = indexes_.find(step_name_key(x.id, step_kind::signal, x.name)))
     record.position = static_cast<uint32_t>(queue->values.size()) + 1;
   append(x.id, std::move(step));
+  edit_summary(x.id).seeded_signals = 0;
+}
+
+std::vector<uint32_t> step_table::untaken_signals(const task_id& id, uint32_t attempt) {
+  const auto* all = summary(id);
+  std::vector<uint32_t> result;
+  std::map<std::string, uint32_t> delivered;
+  for (uint32_t number = 1; all != nullptr && all->signals > 0 && number <= all->count; ++number) {
+    const auto& step = at(id, number);
+    const auto& x = step.record;
+    if (x.status != step_status::completed)
+      continue;
+    if (x.kind == step_kind::signal)
+      result.push_back(number);
+    else if (x.kind == step_kind::wait && !has_undelivered_signal(step, attempt))
+      delivered[x.signal] = std::max(delivered[x.signal], x.position);
+  }
+  const auto is_delivered = [&](uint32_t number) {
+    const auto& x = at(id, number).record;
+    return x.position <= delivered[x.name];
+  };
+  result.erase(std::remove_if(result.begin(), result.end(), is_delivered), result.end());
+  return result;
+}
+
+void step_table::give_up_signals(const task_id& id, uint32_t attempt, const std::vector<uint32_t>& numbers) {
+  for (const auto number : numbers)
+    edit(id, number).record.status = step_status::cancelled;
+  for (uint32_t number = summary(id)->count; number > 0; --number)
+    if (has_undelivered_signal(at(id, number), attempt))
+      edit(id, number).record.status = step_status::cancelled;
+}
+
+const std::string* step_table::successor_payload(const task_id& id) {
+  const auto* found = successor_payloads_.find(row_name(id));
+  return found != nullptr ? &found->json : nullptr;
+}
+
+void step_table::set_successor_payload(const task_id& id, const std::string& payload) {
+  if (const auto* known = successor_payload(id); known != nullptr && *known == payload)
+    return;
+  successor_payloads_.put(row_name(id), {payload});
+  context_.dirty_bytes += payload.size();
 }
 
 void step_table::index_signals(const task_id& id, const step_record& x) {
@@ -149,16 +198,24 @@ std::optional<std::string> step_table::start_over(const task_id& id, uint32_t at
   const auto old_scope = summary(id)->scope;
   std::map<std::string, uint32_t> delivered;
   std::vector<stored_step> signals;
+  std::vector<stored_step> published;
   for (uint32_t number = 1; number <= summary(id)->count; ++number) {
     const auto& step = at(id, number);
     if (step.record.kind == step_kind::signal)
       signals.push_back(step);
-    else if (step.record.kind == step_kind::wait && step.record.status == step_status::completed)
+    else if (step.record.kind == step_kind::value)
+      published.push_back(step);
+    else if (step.record.kind == step_kind::wait && step.record.status == step_status::completed &&
+             !has_undelivered_signal(step, attempt))
       delivered[step.record.signal] = std::max(delivered[step.record.signal], step.record.position);
   }
   const auto message_ids = summary(id)->message_ids;
+  const auto seeded_signals = summary(id)->seeded_signals;
   erase_steps(id);
   edit_summary(id).message_ids = message_ids;
+  edit_summary(id).seeded_signals = seeded_signals;
+  for (auto& value : published)
+    append(id, std::move(value));
   edit_summary(id).scope =
     task_id_generator{old_scope.high ^ old_scope.low ^ attempt}.next(context_.now(), context_.partition);
   for (auto& signal : signals)

@@ -3,6 +3,7 @@
 #include "actors/state/key_versions.hpp"
 #include "actors/state/partition_context.hpp"
 #include "actors/state/stored_table.hpp"
+#include "messages/settlement.hpp"
 
 #include <optional>
 #include <string>
@@ -58,6 +59,14 @@ public:
       unique_.erase(x.unique_key);
   }
 
+  /// The task that got this signal through a submit with the unique key, unless that was too long ago.
+  std::optional<task_id> receiver_of(const std::string& key, const submitted_signal& x) {
+    return holder_of(signal_key(key, x));
+  }
+  void remember_receiver(const std::string& key, const submitted_signal& x, const task_id& receiver) {
+    unique_.put(signal_key(key, x), {receiver, context_.steady_now() + submit_signal_memory});
+  }
+
   /// Null unless a result is within both its own time to live and that of `x`.
   const cached_result* find_result(const task_spec& x) {
     const auto* found = x.cache.key.empty() ? nullptr : cached_.find(x.cache.key);
@@ -87,6 +96,13 @@ public:
   }
 
 private:
+  // It expires like a unique key, none of which contains a NUL byte.
+  static std::string signal_key(const std::string& key, const submitted_signal& x) {
+    auto name = key + '\0';
+    encoder{name}(x.name, x.message_id);
+    return name;
+  }
+
   bool has_expired(const unique_holder& x) const { return x.until && *x.until <= context_.steady_now(); }
 
   const partition_context& context_;

@@ -1,7 +1,9 @@
 #include "actors/state/submission_rules.hpp"
 
 #include "actors/state/field_checker.hpp"
+#include "actors/state/shared_limit.hpp"
 #include "messages/held_tasks.hpp"
+#include "messages/settlement.hpp"
 #include "messages/task_fields.hpp"
 #include "messages/worker.hpp"
 
@@ -41,7 +43,8 @@ failure check_context(const task_spec& spec) {
     if (further_fields::is_reserved(key))
       return {ec::invalid, "/context/" + key.substr(0, 64), std::string{further_fields::refusal}};
   }
-  if (spec.further.size_bytes() > limits::further_bytes)
+  const auto signal = spec.further.get(submit_signal); // `check_submit_signal` limits its data
+  if (spec.further.size_bytes() > limits::further_bytes + (signal ? signal->data.size() : 0))
     return {ec::invalid,
             {},
             "fields of a newer version have " + std::to_string(spec.further.size_bytes()) + " bytes; at most " +
@@ -164,6 +167,31 @@ failure check_plain_options(const task_spec& spec) {
   return {};
 }
 
+failure check_submit_signal(const task_spec& spec) {
+  const auto signal = spec.further.get(submit_signal);
+  if (!signal)
+    return {};
+  const auto policy = spec.further.get(on_conflict).value_or(conflict_rule{}).policy;
+  return field_checker{}
+    .require(!signal->name.empty(), "/signal/name", "is empty: use a name of 1 to 256 bytes")
+    .text("/signal/name", signal->name, step_limits::name_bytes)
+    .text("/signal/message_id", signal->message_id, step_limits::name_bytes)
+    .text("/signal/data", signal->data, limits::result_bytes)
+    .json("/signal/data", signal->data)
+    .require(!spec.unique_key.empty(), "/signal", "needs a unique_key, which names the task that gets it: set one")
+    .require(!spec.unique_for, "/unique_for", "a finished task could not take a signal: omit it, or omit signal")
+    .require(spec.cache.key.empty(), "/cache", "a cached result would not take the signal: omit it, or omit signal")
+    .require(policy == conflict_policy::keep, "/on_conflict",
+             "the holder of the key gets the signal: omit it, or omit signal");
+}
+
+failure check_kept_locks(const task_spec& spec) {
+  if (!keeps_locks(spec) || !locks_of(spec).empty())
+    return {};
+  return {ec::invalid, "/keep_locks",
+          "the task has no lock to keep: give it an exclusive name, or a concurrency key with the limit 1"};
+}
+
 failure check_control(const task_spec& spec) {
   if (spec.snapshot.files.size() > limits::list_entries)
     return {ec::invalid, "/snapshot/files", "at most " + std::to_string(limits::list_entries) + " are allowed"};
@@ -183,8 +211,8 @@ failure check_control(const task_spec& spec) {
     if (auto fault = check_key("/snapshot/keys/" + std::to_string(i), spec.snapshot.keys[i]))
       return fault;
   for (const auto& fault : {check_key("/fairness_key", spec.fairness_key), check_conflict_rule(spec),
-                            check_key("/cache/key", spec.cache.key), check_key("/unique_key", spec.unique_key),
-                            check_placement(spec.placement)})
+                            check_submit_signal(spec), check_kept_locks(spec), check_key("/cache/key", spec.cache.key),
+                            check_key("/unique_key", spec.unique_key), check_placement(spec.placement)})
     if (fault)
       return fault;
   return {};
@@ -269,6 +297,15 @@ failure check_new_task(const submission& x) {
     .time("/imported_at", spec.further.get(imported_at))
     .duration("/unique_for", spec.unique_for.value_or(shortest), shortest, limits::max_timeout)
     .text("/origin/id", spec.origin.id, limits::label_bytes);
+}
+
+// An alert, a rule or a schedule derives its ids, and may have changed its task since.
+failure check_same_type(const task_spec& x, const task_spec& existing) {
+  if (x.task_type == existing.task_type || (x.origin.kind != origin_kind::api && x.origin.kind != origin_kind::task))
+    return {};
+  return {ec::conflict, "/id",
+          "task " + to_string(x.id) + " exists and does not have the type " + x.task_type +
+            ": give each task its own id, or use unique_key"};
 }
 
 failure check_tags(const std::vector<std::string>& tags) { return check_list("/tags", tags); }

@@ -24,6 +24,9 @@ failure check_submission(const submission& x, const std::set<std::string>& types
 /// are exempt, because an earlier release accepted them. A missing spec or payload is left to `check_submission`.
 failure check_new_task(const submission& x);
 
+/// The id of a client's submit `x` belongs to `existing`. Fails with `conflict` if that has another type.
+failure check_same_type(const task_spec& x, const task_spec& existing);
+
 failure check_tags(const std::vector<std::string>& tags);
 
 /// Why the caller may not use the steps of this task as the attempt with this token.

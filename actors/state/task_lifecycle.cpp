@@ -265,7 +265,12 @@ command_result task_lifecycle::run(const finish_command& x, task_entry& task, ap
   else
     remember_attempt(task, status_after(x, state.cancel_requested), {x.kind, x.message}, x.log_lines);
   settle_rollback(task, x, out);
+  const auto keeps = context_.format >= settlement_format && (keeps_locks(*task.spec) || (wait && wait->keeps_locks));
+  if (keeps)
+    admission_.begin_keeping(task);
   admission_.release(*task.spec, out);
+  if (!keeps)
+    admission_.end_keeping(task);
   if (wait) {
     state.percent = x.percent;
     state.message = x.progress;
@@ -386,8 +391,9 @@ void task_lifecycle::end(task_entry& x, task_status status, applied_entry& out) 
   if (shows_health_of_type(x, status))
     health_.add_outcome(x.spec->task_type, status == task_status::failed);
   end_hold(x);
-  const auto& spec = *x.spec;
   admission_.leave_queue(x);
+  admission_.end_keeping(x);
+  const auto& spec = *x.spec;
   tasks_.set_status(x, status);
   auto& state = x.state;
   state.finished_at = finished_at;
@@ -422,7 +428,7 @@ void task_lifecycle::fail(task_entry& x, violation kind, std::string message, ap
 
 command_result task_lifecycle::cancel(task_entry& x, const std::string& reason, applied_entry& out) {
   auto& state = x.state;
-  const auto& id = x.spec->id;
+  const auto id = x.spec->id;
   if (state.status == task_status::cancelled || (state.status == task_status::running && state.cancel_requested))
     return accepted(id, state.status, true);
   if (is_terminal(state.status))
@@ -540,6 +546,16 @@ void task_lifecycle::set_undo_status(const task_id& id, rollback_status status, 
   auto* task = tasks_.lookup(id);
   if (task == nullptr)
     return;
+  if (context_.format >= settlement_format && status == rollback_status::running && !is_settling(*task->spec))
+    tasks_.edit_spec(*task).further.set(unsettled, {unsettled_of(*task->spec).items, true});
+  // On a completed task, `running` means that its snapshot is being restored, and a cleanup is no rollback.
+  if (task->state.status == task_status::completed && context_.format >= settlement_format &&
+      (status == rollback_status::running || !steps_.summary(id)->settlement.undone_with_parent)) {
+    if (task->state.rollback == rollback_status::none)
+      task->state.rollback_message = status == rollback_status::failed ? std::move(message) : std::string{};
+    tasks_.touch(*task);
+    return;
+  }
   task->state.rollback = status;
   task->state.rollback_message = std::move(message);
   apply_rollback_callback(*task);

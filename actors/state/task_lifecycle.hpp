@@ -48,6 +48,10 @@ public:
   void complete_with(task_entry& x, const task_id& other, std::shared_ptr<const std::string> result,
                      applied_entry& out);
   void release_unique_key(const task_spec& x) { keys_.release(x); }
+  submission_keys& unique_keys() { return keys_; }
+
+  /// Adds a task that takes the unique key of one that has just ended. It waits for `admit_successor`.
+  command_result add_successor(const task_spec& ended, task_spec spec, std::string payload, applied_entry& out);
 
   /// Changes the start time of a task that still waits for it. Nothing: it starts now.
   void reschedule(task_entry& x, std::optional<timestamp> due, applied_entry& out);

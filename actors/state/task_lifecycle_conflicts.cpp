@@ -123,6 +123,15 @@ command_result task_lifecycle::take_key(const submission& x, task_entry* holder,
                      std::move(initial));
 }
 
+command_result task_lifecycle::add_successor(const task_spec& ended, task_spec spec, std::string payload,
+                                             applied_entry& out) {
+  spec.further.set(succession_of_key, {ended.id, context_.now()});
+  successions_.link(ended.id, spec.id);
+  return add_task(
+    {std::make_shared<const task_spec>(std::move(spec)), std::make_shared<const std::string>(std::move(payload))},
+    false, out, true);
+}
+
 bool task_lifecycle::is_kept_for_key(const task_entry& x) {
   if (x.spec->unique_for && keys_.holder_of(x.spec->unique_key) == x.spec->id)
     return true;
@@ -153,7 +162,7 @@ void task_lifecycle::admit_successor(const task_entry& ended, applied_entry& out
   const auto undone = ended.spec->further.get(rollback_of);
   const auto* predecessor = undone ? tasks_.lookup(*undone) : &ended;
   if (predecessor == nullptr || predecessor->spec->unique_key.empty() ||
-      predecessor->state.rollback == rollback_status::running)
+      predecessor->state.rollback == rollback_status::running || is_settling(*predecessor->spec))
     return;
   const auto id = predecessor->spec->id;
   const auto successor = successions_.take_successor(id);

@@ -29,9 +29,17 @@ bool is_same_child(const task_table& tasks, const task_entry& earlier, const sub
 
 } // namespace
 
-std::string why_partly_undone(step_table& steps, const task_id& id) {
-  return "the rollback of task " + to_string(id) + " has not undone " + steps.owed_names(id) + ": retry task " +
-         to_string(steps.summary(id)->rollback_task) + " first, or retry with `fresh` to start over";
+std::string why_not_resumable(step_table& steps, const task_id& id, bool force) {
+  if (!force && steps.has_cleaned_up_kept_step(id))
+    return "a cleanup of task " + to_string(id) + " has run, and may have removed what its earlier steps created: " +
+           "retry that task with `fresh` to start over, or with `force` to keep those steps";
+  if (!steps.is_partly_undone(id))
+    return {};
+  const auto& all = *steps.summary(id);
+  const auto& child = all.settlement.awaited_child;
+  return "the rollback of task " + to_string(id) + " has not undone " + steps.owed_names(id) + ": retry " +
+         (child.is_nil() ? "task " + to_string(all.rollback_task) : "the rollback of task " + to_string(child)) +
+         " first, or retry with `fresh` to start over";
 }
 
 // Until a task is settled, its steps can still change.
@@ -39,7 +47,8 @@ bool task_resumption::is_settled(const task_entry& x) {
   const auto* all = steps_.summary(x.spec->id);
   if (!is_terminal(x.state.status) || all == nullptr)
     return is_terminal(x.state.status);
-  return all->waits_to_resume.is_nil() && (x.state.rollback != rollback_status::running || all->rollback_task.is_nil());
+  return all->waits_to_resume.is_nil() && !is_settling(*x.spec) &&
+         (x.state.rollback != rollback_status::running || all->rollback_task.is_nil());
 }
 
 command_result task_resumption::add_retry(task_entry& source, task_spec spec, bool keep_steps, applied_entry& out) {
@@ -71,10 +80,12 @@ command_result task_resumption::add_retry(task_entry& source, task_spec spec, bo
   return result;
 }
 
-void task_resumption::take_over(const task_entry& source, task_entry& retry, bool with_signals) {
+void task_resumption::take_over(task_entry& source, task_entry& retry, bool with_signals) {
   const auto source_id = source.spec->id;
   const auto has_steps = steps_.summary(source_id) != nullptr;
   const auto undone = steps_.copy_finished(source_id, retry.spec->id, with_signals);
+  if (source.spec->further.get(unsettled))
+    tasks_.edit_spec(source).further.take(unsettled);
   if (context_.format < replay_format || !has_steps || source.state.status == task_status::completed)
     return;
   auto runs = source.spec->further.get(resumed_from).value_or(earlier_runs{});
@@ -91,7 +102,8 @@ void task_resumption::release_retry_of(const task_id& id, applied_entry& out) {
     if (retry == nullptr)
       return;
     steps_.link_resumption(source_id, retry->spec->id, false);
-    const auto can_resume = !steps_.is_partly_undone(source_id);
+    auto obstacle = why_not_resumable(steps_, source_id, source->state.status == task_status::completed);
+    const auto can_resume = obstacle.empty();
     if (can_resume)
       take_over(*source, *retry, false);
     if (is_terminal(retry->state.status)) { // it was cancelled meanwhile, and its own retry may wait for it
@@ -103,7 +115,7 @@ void task_resumption::release_retry_of(const task_id& id, applied_entry& out) {
     else if (can_resume)
       lifecycle_.settle_parent_of(*retry, source_id, task_status::completed, out);
     else
-      lifecycle_.fail(*retry, violation::dependency, why_partly_undone(steps_, source_id), out);
+      lifecycle_.fail(*retry, violation::dependency, std::move(obstacle), out);
     return;
   }
 }
@@ -122,8 +134,7 @@ command_result task_resumption::add_child(const submission& child, const earlier
   const auto newest = std::find_if(earlier.ids.begin(), earlier.ids.end(),
                                    [this](const task_id& id) { return tasks_.lookup(id) != nullptr; });
   auto* const first = newest != earlier.ids.end() ? tasks_.lookup(*newest) : nullptr;
-  if (first == nullptr || !is_same_child(tasks_, *first, child) ||
-      (first->state.status == task_status::completed && earlier.rolled_back))
+  if (first == nullptr || !is_same_child(tasks_, *first, child))
     return lifecycle_.add_task(child, false, out);
   auto* source = first;
   while (source->state.status != task_status::completed) {
@@ -135,14 +146,24 @@ command_result task_resumption::add_child(const submission& child, const earlier
   }
   const auto id = source->spec->id;
   const auto status = source->state.status;
+  const auto* all = context_.format >= settlement_format ? steps_.summary(id) : nullptr;
+  if (all != nullptr && all->settlement.undone_with_parent) { // it runs again, and reuses its own standing children
+    auto spec = std::make_shared<task_spec>(*child.spec);
+    spec->further.set(resumed_from, {{id}, true});
+    lifecycle_.release_unique_key(*source->spec);
+    return lifecycle_.add_task({std::move(spec), child.payload}, false, out);
+  }
+  if (first->state.status == task_status::completed && earlier.rolled_back &&
+      (all == nullptr || !steps_.leaves_undos(id)))
+    return lifecycle_.add_task(child, false, out);
   // A parent in another partition cancels its children with a delay.
   const auto parent = source->spec->further.get(parent_task);
   const auto goes_on =
     !is_terminal(status) && !source->state.cancel_requested && !(parent && context_.is_remote(*parent));
   if (status == task_status::completed || goes_on)
     return accepted(id, status, true);
-  if (is_settled(*source) && steps_.is_partly_undone(id))
-    return refused(id, {ec::invalid, "", why_partly_undone(steps_, id)});
+  if (auto obstacle = is_settled(*source) ? why_not_resumable(steps_, id) : std::string{}; !obstacle.empty())
+    return refused(id, {ec::invalid, "", std::move(obstacle)});
   lifecycle_.release_unique_key(*source->spec);
   return add_retry(*source, *child.spec, true, out);
 }

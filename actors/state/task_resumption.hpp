@@ -31,7 +31,7 @@ public:
 
 private:
   bool is_settled(const task_entry& x);
-  void take_over(const task_entry& source, task_entry& retry, bool with_signals);
+  void take_over(task_entry& source, task_entry& retry, bool with_signals);
 
   partition_context& context_;
   task_table& tasks_;
@@ -39,7 +39,7 @@ private:
   task_lifecycle& lifecycle_;
 };
 
-/// Why a task for which `step_table::is_partly_undone` holds cannot be resumed.
-std::string why_partly_undone(step_table& steps, const task_id& id);
+/// Why a retry cannot keep the steps of a settled task; empty if it can. With `force`, a cleanup is no reason.
+std::string why_not_resumable(step_table& steps, const task_id& id, bool force = false);
 
 } // namespace overwatch

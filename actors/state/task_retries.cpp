@@ -140,7 +140,7 @@ command_result task_retries::retry_alone(task_entry& source, const retry_command
   }
   if (auto undone = source.spec->further.get(rollback_of))
     spec.further.set(rollback_of, *undone);
-  for (auto fault : {dependencies_.check_parents(spec), undos_.check_undos_allow_retry(source, x.options.fresh)})
+  for (auto fault : {dependencies_.check_parents(spec), undos_.check_undos_allow_retry(source, x.options)})
     if (fault)
       return refused(x.id, std::move(fault));
   if (source.state.status != task_status::completed) // with `unique_for`, the original would keep out its own retry
@@ -243,7 +243,7 @@ failure task_retries::rerun(workflow_state& workflow, const task_id& only, const
       return fault;
     if (const auto newer = newer_version(spec, options.mode))
       return cannot_rerun(record, why_outdated(spec, *newer));
-    if (auto fault = undos_.check_undos_allow_retry(*tasks_.lookup(member.id), options.fresh))
+    if (auto fault = undos_.check_undos_allow_retry(*tasks_.lookup(member.id), options))
       return cannot_rerun(record, fault.message);
     if (!permits_task(options.limits, spec))
       return cannot_rerun(record, "task " + member.name + " is outside the limits of the access key",

@@ -41,10 +41,17 @@ void type_health_table::add_skipped_undo(const std::string& task_type, const tas
   store(task_type);
 }
 
+void type_health_table::add_unsettled(const std::string& task_type, const task_id& task) {
+  auto& x = rows_[task_type];
+  x.unsettled_at = context_.steady_now();
+  x.unsettled_in = task;
+  store(task_type);
+}
+
 void type_health_table::store(const std::string& task_type) {
   const auto& x = rows_.at(task_type);
   auto key = type_health_prefix(context_.partition) + task_type;
-  if (x.outcomes != 0 || x.held != 0 || x.undo_skipped_at) {
+  if (x.outcomes != 0 || x.held != 0 || x.undo_skipped_at || x.unsettled_at) {
     context_.unwritten.put(key_space::state, std::move(key), encode(x));
     return;
   }
@@ -58,9 +65,12 @@ type_health_reply type_health_table::all() const {
   };
   type_health_reply reply;
   reply.types.reserve(rows_.size());
-  for (const auto& [task_type, x] : rows_)
+  for (const auto& [task_type, x] : rows_) {
     reply.types.push_back({task_type, x.held, static_cast<uint32_t>(std::bitset<recent_outcomes>{x.outcomes}.count()),
                            on_clock(x.failed_at), on_clock(x.undo_skipped_at), x.undo_skipped_in});
+    if (const auto time = on_clock(x.unsettled_at))
+      reply.unsettled[task_type] = {x.unsettled_in, *time};
+  }
   return reply;
 }
 

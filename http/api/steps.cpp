@@ -1,9 +1,12 @@
 #include "http/api/door_limits.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/service.hpp"
+#include "http/api/task_wait.hpp"
 #include "http/json/task_json.hpp"
 #include "http/json/task_reader.hpp"
+#include "http/json/time_text.hpp"
 #include "http/api/worker_reports.hpp"
+#include "messages/published_values.hpp"
 #include "messages/steps.hpp"
 
 #include <algorithm>
@@ -39,9 +42,11 @@ void append_step(std::string& out, const step_record& x) {
     json.text("error", x.error);
   if (!x.undo.empty())
     json.text("undo", x.undo);
+  if (x.deferred)
+    json.boolean("defer", true);
   if (x.undone_at)
     json.time("undone_at", x.undone_at);
-  if (x.kind == step_kind::signal || x.kind == step_kind::wait)
+  if (x.kind == step_kind::signal || x.kind == step_kind::wait || x.kind == step_kind::value)
     json.integer("position", x.position);
   if (!x.message_id.empty())
     json.text("message_id", x.message_id);
@@ -84,7 +89,7 @@ void read_step_duration(const input& in, step_write& x) {
     x.duration = duration;
 }
 
-constexpr std::array<field_rule<step_write>, 16> step_rules{{
+constexpr std::array<field_rule<step_write>, 18> step_rules{{
   {"kind", [](const input& in, step_write& x) { read_name(in, step_kind_names, x.kind); }},
   {"name", [](const input& in, step_write& x) { read_text(in, 1, step_limits::name_bytes, x.name); }},
   {"result", [](const input& in, step_write& x) { append_json(x.result, in.value); }},
@@ -105,6 +110,8 @@ constexpr std::array<field_rule<step_write>, 16> step_rules{{
   {"in_doubt", [](const input& in, step_write& x) { read_boolean(in, x.in_doubt); }},
   {"position", [](const input& in, step_write& x) { read_unsigned(in, 1, UINT32_MAX, x.position); }},
   {"group", [](const input& in, step_write& x) { read_unsigned(in, 0, UINT32_MAX, x.group); }},
+  {"defer", [](const input& in, step_write& x) { read_boolean(in, x.deferred); }},
+  {"keep_locks", [](const input& in, step_write& x) { read_boolean(in, x.keep_locks); }},
 }};
 
 // One attempt's writes, or without any, its read.
@@ -280,11 +287,54 @@ response send_signal(service& s, const request& x) {
   return out;
 }
 
+response values_response(const caf::expected<values_reply>& reply) {
+  if (!reply)
+    return error_response(reply.error());
+  response out;
+  object_writer json{out.body};
+  auto& list = json.text("id", to_string(reply->id)).text("status", name_of(reply->status)).member("values");
+  append_array(list, reply->values, [&](const published_value& x) {
+    object_writer{list}
+      .text("name", x.name)
+      .raw("value", checked_json(x.value))
+      .integer("version", x.version)
+      .time("published_at", x.published_at)
+      .close();
+  });
+  json.close();
+  return out;
+}
+
+response read_values(service& s, const request& x) {
+  auto id = id_of(x);
+  if (!id)
+    return no_such_task(x);
+  error_list errors;
+  int64_t after = 0;
+  milliseconds wait{0};
+  x.parameters.read_integer("after", 0, UINT32_MAX, after, errors);
+  if (const auto* text = x.parameters.find("wait")) {
+    if (const auto duration = parse_duration(*text); duration && *duration <= max_task_wait)
+      wait = *duration;
+    else
+      errors.add(place{place::document::query}.child("wait"), "value_error",
+                 "expected seconds from 0 to 60, got \"" + *text + '"');
+  }
+  if (!errors.empty())
+    return error_response(errors);
+  values_request message{*id, x.values.size() > 1 ? x.values.back() : "", static_cast<uint32_t>(after), wait};
+  if (wait.count() == 0)
+    return values_response(s.ask<values_reply>(std::move(message)));
+  return wait_for<values_reply>(s, std::move(message), wait, values_response);
+}
+
 } // namespace
 
 std::vector<route> step_routes() {
   return {
     {"GET", "/api/overwatch/tasks/{id}/steps", needs::viewer, "after marks", list_steps},
+    {"GET", "/api/overwatch/tasks/{id}/values", needs::viewer, "", read_values},
+    {"GET", "/api/overwatch/tasks/{id}/values/{name}", needs::viewer, "wait after", read_values},
     {"POST", "/api/overwatch/tasks/{id}/signals/{name}", needs::task_operator, "message_id", send_signal},
     {"POST", "/api/overwatch/workers/steps", needs::worker, "", exchange_steps, body_size::usual, last_segment::one,
      audited::no, exchange_steps},

@@ -4,6 +4,7 @@
 #include "http/auth/sessions.hpp"
 #include "http/json/task_json.hpp"
 #include "http/api/worker_reports.hpp"
+#include "messages/settlement.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -110,6 +111,7 @@ response create_worker(service& s, const request& x) {
     .text("id", id)
     .seconds("lease", reply->lease)
     .boolean("sync", true)
+    .boolean("sync_total", true)
     .integer("prefetch", prefetch_of(reply->worker))
     .close();
   return out.header("Location", std::string{api_root} + "/workers/" + id);
@@ -168,7 +170,10 @@ void append_claimed(std::string& out, const claimed_attempt& x) {
   json.boolean("resumed", x.fence.attempt > 1 || undone || spec.further.get(retry_of))
     .text_or_null("rollback_of", text_of(undone.value_or(task_id{})))
     .integer("steps_protocol", spec.further.get(has_step_extensions) ? 2 : 1)
-    .boolean("can_hold", spec.further.get(accepts_step_reports).has_value());
+    .boolean("can_hold", spec.further.get(accepts_step_reports).has_value())
+    .boolean("can_settle", spec.further.get(accepts_settlement).has_value());
+  if (holds_when_exhausted(spec))
+    json.text("on_exhausted", name_of(exhaustion_policy::hold));
   json.close();
 }
 
@@ -435,11 +440,14 @@ void read_claims(const input& in, worker_report_body& x) {
   }
 }
 
-constexpr std::array<field_rule<worker_report_body>, 6> sync_rules{{
+constexpr uint32_t max_sync_total = worker_limits::claim * worker_limits::task_types;
+
+constexpr std::array<field_rule<worker_report_body>, 7> sync_rules{{
   {"worker", [](const input& in, worker_report_body& x) { read_text(in, 1, 2 * task_limits::label_bytes, x.worker); }},
   {"finish", read_listed_outcomes},
   {"heartbeat", read_listed_beats},
   {"claim", read_claims},
+  {"total", [](const input& in, worker_report_body& x) { read_unsigned(in, 1, max_sync_total, x.rest.total); }},
   {"wait", [](const input& in,
               worker_report_body& x) { read_duration(in, milliseconds{0}, worker_limits::wait, x.rest.wait); }},
   {"withdraw", [](const input& in, worker_report_body& x) { read_boolean(in, x.rest.withdraw); }},

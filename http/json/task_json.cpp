@@ -7,7 +7,7 @@
 #include "messages/front_bytes.hpp"
 #include "messages/replacement.hpp"
 #include "messages/retry.hpp"
-#include "messages/steps.hpp"
+#include "messages/settlement.hpp"
 #include "messages/task_fields.hpp"
 #include "messages/task_history.hpp"
 
@@ -204,6 +204,19 @@ void append_state(object_writer& json, const task_state& state) {
     .text_or_null("cancel_reason", state.cancel_reason);
 }
 
+void append_unsettled(object_writer& json, const unsettled_work& x) {
+  auto& list = json.member("unsettled");
+  append_array(list, x.items, [&](const owed_item& item) {
+    object_writer{list}
+      .text("kind", name_of(item.kind))
+      .text("name", item.name)
+      .integer("count", item.count)
+      .text_or_null("task", text_of(item.child))
+      .close();
+  });
+  json.boolean("settling", x.settling);
+}
+
 void append_links(object_writer& json, const further_fields& fields) {
   json.text_or_null("retry_of", text_of(fields.get(retry_of).value_or(retry_source{}).id));
   if (auto link = fields.get(retried_by)) {
@@ -222,6 +235,8 @@ void append_links(object_writer& json, const further_fields& fields) {
   json.boolean("held", fields.get(held_task).has_value())
     .texts("skipped_undos", fields.get(skipped_undos).value_or(std::vector<std::string>{}))
     .texts("unreached_steps", fields.get(unreached_steps).value_or(std::vector<std::string>{}));
+  append_unsettled(json, fields.get(unsettled).value_or(unsettled_work{}));
+  json.text_or_null("successor", text_of(fields.get(signal_successor).value_or(task_id{})));
   if (auto generation = fields.get(task_generation))
     json.integer("generation", *generation);
 }

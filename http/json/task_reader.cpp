@@ -2,6 +2,7 @@
 
 #include "http/json/vehicle_task.hpp"
 #include "messages/flow_control.hpp"
+#include "messages/settlement.hpp"
 #include "messages/task_fields.hpp"
 
 #include <functional>
@@ -192,6 +193,25 @@ void read_cache(const input& in, result_cache& out) {
     refuse_missing(in.at, in.errors, "ttl");
 }
 
+constexpr std::array<field_rule<submitted_signal>, 3> submitted_signal_rules{{
+  {"name", [](const input& in, submitted_signal& x) { read_text(in, 1, step_limits::name_bytes, x.name); }},
+  {"data", [](const input& in, submitted_signal& x) { append_json(x.data, in.value); }},
+  {"message_id",
+   [](const input& in, submitted_signal& x) {
+     if (!in.value.is_null())
+       read_text(in, 0, step_limits::name_bytes, x.message_id);
+   }},
+}};
+
+void read_submitted_signal(const input& in, draft& x) {
+  submitted_signal signal;
+  if (in.value.is_null() || !read_object(in, submitted_signal_rules, signal))
+    return;
+  if (!in.value.get_object().contains("name"))
+    refuse_missing(in.at, in.errors, "name");
+  x.spec.further.set(submit_signal, signal);
+}
+
 void read_parents(const input& in, draft& x) {
   if (x.in_workflow)
     read_texts(in, limits::workflow_tasks, limits::type_bytes, x.parents);
@@ -308,6 +328,7 @@ std::vector<task_rule> special_rules() {
      }},
     {"on_conflict", read_conflict_policy},
     {"max_delay", read_max_delay},
+    {"signal", read_submitted_signal},
     {"concurrency", [](const input& in,
                        draft& x) { read_limits(in, concurrency_rules, x.spec.concurrency, x.spec, more_concurrency); }},
     {"snapshot",

@@ -89,6 +89,8 @@ protected:
         if (step.kind != step_kind::child)
           step.task = {};
       }
+    } else if constexpr (std::is_same_v<Request, values_request>) {
+      x.wait = std::min(x.wait, milliseconds{1});
     } else if constexpr (is_any_of<Request, signal_request, steps_request>) {
       x.limits = {};
     }

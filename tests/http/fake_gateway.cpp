@@ -336,6 +336,7 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
         by(self, without_steps<step_page, write_steps_request>),
         by(self, without_steps<step_page, steps_request>),
         by(self, without_steps<signal_receipt, signal_request>),
+        by(self, without_steps<values_reply, values_request>),
         by(self, fake::import),
         by(self, fake::snapshot),
         by(self, fake::submit_workflow),

@@ -101,6 +101,8 @@ inline constexpr metric all_metrics[]{
   {monitor_kind::task_queue, "held_tasks", "", "held tasks of a type", above, 1},
   {monitor_kind::task_queue, "undo_skipped", "bool", "1 if a rollback of the type skipped an undo in the last hour",
    above, 1},
+  {monitor_kind::task_queue, "unsettled", "bool", "1 if a task of the type left something unsettled in the last hour",
+   above, 1},
 
   {monitor_kind::vehicle, "coolant_temp", "C", "coolant temperature", above, 110, 120},
   {monitor_kind::vehicle, "battery_voltage", "V", "battery voltage at the diagnostic socket", below, 12, 11.5,

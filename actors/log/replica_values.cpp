@@ -1,0 +1,75 @@
+#include "actors/log/replica_values.hpp"
+
+#include <algorithm>
+
+namespace overwatch::replica_store {
+
+namespace {
+
+bool ends_value_wait(const caf::expected<values_reply>& x) {
+  return !x || !x->values.empty() || is_terminal(x->status);
+}
+
+void deliver_values(replica_state::value_wait& to, caf::expected<values_reply> x) {
+  if (x)
+    to.promise.deliver(std::move(*x));
+  else
+    to.promise.deliver(std::move(x.error()));
+}
+
+void check_value_waits(replica_state& state, const task_id& id) {
+  for (auto [i, last] = state.value_waits.equal_range(id); i != last;) {
+    auto request = i->second.request;
+    request.id = id;
+    auto reply = state.machine->values(request);
+    if (!ends_value_wait(reply) && reply->id == id) { // else its retry has begun, and the client asks again
+      ++i;
+      continue;
+    }
+    deliver_values(i->second, std::move(reply));
+    i = state.value_waits.erase(i);
+  }
+}
+
+} // namespace
+
+caf::result<values_reply> wait_for_value(replica_pointer self, const values_request& x) {
+  auto& state = self->state;
+  auto reply = state.machine->values(x);
+  if (ends_value_wait(reply) || x.wait.count() <= 0)
+    return reply;
+  if (state.value_waits.size() >= state.options.max_waits)
+    return make_error(ec::overloaded, "too many clients are waiting for published values; try again in a second");
+  auto promise = self->make_response_promise<values_reply>();
+  state.value_waits.emplace(reply->id, replica_state::value_wait{x, promise, self->clock().now() + x.wait});
+  keep_ticking(self);
+  return promise;
+}
+
+void answer_value_waits(replica_pointer self, const applied_entry& entry) {
+  auto& state = self->state;
+  if (state.value_waits.empty())
+    return;
+  const auto is_value = [](const step_record& x) { return x.kind == step_kind::value; };
+  for (const auto& result : entry.results)
+    if (std::any_of(result.steps.begin(), result.steps.end(), is_value))
+      check_value_waits(state, result.id);
+  for (const auto& change : entry.changes)
+    if (change.kind == change_kind::ended)
+      check_value_waits(state, change.spec->id);
+}
+
+void expire_value_waits(replica_pointer self) {
+  auto& state = self->state;
+  const auto time = self->clock().now();
+  for (auto i = state.value_waits.begin(); i != state.value_waits.end();) {
+    if (i->second.until > time) {
+      ++i;
+      continue;
+    }
+    deliver_values(i->second, state.machine->values(i->second.request));
+    i = state.value_waits.erase(i);
+  }
+}
+
+} // namespace overwatch::replica_store
