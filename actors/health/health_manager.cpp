@@ -8,6 +8,7 @@
 #include "actors/state/declared_types.hpp"
 #include "actors/state/edge_documents.hpp"
 #include "actors/state/node_history_document.hpp"
+#include "actors/health/checks/newer_checks.hpp"
 #include "actors/state/format.hpp"
 #include "actors/state/node_document.hpp"
 #include "actors/state/rollout_alert.hpp"
@@ -367,6 +368,10 @@ caf::expected<monitor_document> health_manager_state::document_of(put_monitor_re
       return make_error(ec::unavailable,
                         std::string{"the option "} + option + " needs a newer Overwatch on all nodes of the cluster",
                         std::string{"/options/"} + option);
+  if (auto fault = document ? check_monitor_format(book_->monitors(), x, format_) : failure{})
+    return make_error(fault);
+  if (document)
+    book_->monitors().note_proposal(x.name, *document);
   if (!document || format_ < pushed_format || !has_ping_url(x.name, x.definition))
     return document;
   return with_ping_token(std::move(*document), token.empty() ? options_.make_ping_token() : token);

@@ -28,6 +28,9 @@ struct probe_finding {
   std::string problem;      ///< one sentence: what is wrong beside the values; empty: nothing
   bool unreachable = false; ///< `problem` says why nothing could be collected: no data. Else it answers wrongly
   bool unchanged = false;   ///< it could not be asked now, for a good reason: what was found before still holds
+  /// The values count, but the previous verdict stays. If there is none, the resource is healthy, or unknown for the
+  /// reason in `problem`.
+  bool undecided = false;
 };
 
 /// Lets a probe report its other resources while one is slow.

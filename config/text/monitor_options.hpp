@@ -20,6 +20,15 @@ inline constexpr const char* resource_suffix_option = "resource-suffix";
 /// Selects every node that has these labels: `role=web,zone=a`.
 inline constexpr const char* node_labels_option = "node-labels";
 
+/// The heading under which the status page lists a monitor.
+inline constexpr const char* public_group_option = "public-group";
+
+/// The URL of the proxy of a `service` monitor. It is a secret.
+inline constexpr const char* proxy_option = "proxy";
+
+/// What the target of a `service` monitor of a Unix socket begins with.
+inline constexpr std::string_view unix_socket_scheme = "unix:";
+
 /// The text that follows each resource id of a monitor with these options; usually empty.
 inline std::string resource_suffix(const std::map<std::string, std::string>& options) {
   auto found = options.find(resource_suffix_option);

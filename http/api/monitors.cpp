@@ -5,6 +5,7 @@
 #include "http/json/json_text.hpp"
 #include "http/json/monitor_json.hpp"
 #include "http/json/monitor_limits.hpp"
+#include "http/api/monitor_privileges.hpp"
 #include "http/api/monitor_uptime.hpp"
 #include "http/api/service.hpp"
 #include "http/json/task_json.hpp"
@@ -224,6 +225,7 @@ std::optional<response> read_monitor(service& s, const request& x, std::string n
     if (*stored) {
       out.definition = **stored;
       out.definition.options = shown_options(**stored);
+      out.definition.target = with_hidden_secrets((*stored)->target);
     } else
       errors.add(root.child("kind"), "missing",
                  name.empty() ? "a monitor requires a kind"
@@ -244,6 +246,9 @@ std::optional<response> read_monitor(service& s, const request& x, std::string n
     return error_response(errors);
   if (auto& target = out.definition.target; *stored && target == with_hidden_secrets((*stored)->target))
     target = (*stored)->target; // as it was shown
+  const auto is_admin = x.who.role && permits(*x.who.role, needs::admin);
+  if (auto part = is_admin ? std::string{} : part_for_admins(out.definition, *stored); !part.empty())
+    return error_response(403, "forbidden", "defining or changing a check with " + part + " requires the role admin");
   return std::nullopt;
 }
 

@@ -48,15 +48,25 @@ bool is_secret_header_option(const std::string& name) {
 }
 
 std::string shown_option(const std::string& name, const std::string& value) {
-  if (is_secret_header_option(name) || (name == "body" && names_a_secret(value)))
+  if (is_secret_header_option(name) || name == proxy_option ||
+      ((name == "body" || name == "send") && names_a_secret(value)))
     return hidden_option_value;
   return name == "database" ? with_hidden_secrets(value) : value;
 }
 
-// Scheme, host and port.
+// Scheme, host and port, or the whole target if it is no URL.
 std::string origin_of_target(const monitor_definition& x) {
   auto url = without_secrets(x.target);
-  return url.substr(0, url.find_first_of("/?#", url.find("://") + 3));
+  const auto scheme = url.find("://");
+  return scheme == std::string::npos ? url : url.substr(0, url.find_first_of("/?#", scheme + 3));
+}
+
+// A proxy can read the secrets of the requests that pass through it.
+bool has_new_proxy(const monitor_definition& stored, const monitor_definition& x) {
+  const auto proxy = x.options.find(proxy_option);
+  const auto before = stored.options.find(proxy_option);
+  return proxy != x.options.end() && proxy->second != hidden_option_value &&
+         (before == stored.options.end() || before->second != proxy->second);
 }
 
 } // namespace
@@ -73,14 +83,20 @@ void restore_hidden_options(const std::optional<monitor_definition>& stored, mon
                             error_list& errors) {
   const place root;
   const auto options = root.child("options");
+  const auto is_rerouted = stored && has_new_proxy(*stored, x);
+  const auto is_same_destination = stored && !is_rerouted && origin_of_target(*stored) == origin_of_target(x);
+  if (is_rerouted && x.target != stored->target && x.target == with_hidden_secrets(stored->target))
+    errors.add(root.child("target"), "value_error",
+               "the stored secret is not sent to a different proxy; enter the target again");
   for (auto& [name, value] : x.options) {
     auto is_stored = stored && stored->options.count(name) > 0 && value == shown_option(name, stored->options.at(name));
-    auto is_hidden = value == hidden_option_value && (name == "body" || is_secret_header_option(name));
-    if (is_stored && (!is_hidden || origin_of_target(*stored) == origin_of_target(x)))
+    auto is_hidden = value == hidden_option_value &&
+                     (name == "body" || name == "send" || name == proxy_option || is_secret_header_option(name));
+    if (is_stored && (!is_hidden || is_same_destination))
       value = stored->options.at(name);
     else if (is_hidden)
       errors.add(options.child(name), "value_error",
-                 is_stored ? "the stored secret is not sent to a different server; enter the secret again"
+                 is_stored ? "the stored secret is not sent to a different server or proxy; enter the secret again"
                            : "*** stands for a stored secret, but this monitor has none; enter the secret");
   }
 }

@@ -10,12 +10,12 @@
 /// What monitors see, in JSON: the same in answers about monitors, pushes and alerts.
 namespace overwatch::http {
 
-/// A monitor's options as clients see them: `***` replaces secret request headers, a body that names a secret, and the
-/// credentials in a database address. Options that the node has set are left out.
+/// A monitor's options as clients see them: `***` replaces secret request headers, a proxy, a body or text to send that
+/// names a secret, and the credentials in a database address. Options that the node has set are left out.
 std::map<std::string, std::string> shown_options(const monitor_definition& x);
 
 /// Replaces the options of `x` that are as `shown_options` shows them with their values in `stored`, which may be
-/// empty. Adds an error for a `***` that has no stored value, or whose value would go to another server.
+/// empty. Adds an error for a `***` that has no stored value, or whose value would go to another server or proxy.
 void restore_hidden_options(const std::optional<monitor_definition>& stored, monitor_definition& x, error_list& errors);
 
 void append_reading(std::string& out, const metric_reading& x);

@@ -1,6 +1,7 @@
 #include "http/status/public_status.hpp"
 
 #include "config/text/glob.hpp"
+#include "config/text/monitor_options.hpp"
 #include "messages/alert.hpp"
 #include "messages/availability.hpp"
 #include "messages/monitor.hpp"
@@ -22,6 +23,11 @@ using public_days = std::chrono::duration<int64_t, std::ratio<86'400>>;
 
 std::string_view display_name_of(const monitor_record& x) {
   const auto found = x.definition.options.find("public-name");
+  return found == x.definition.options.end() ? std::string_view{} : found->second;
+}
+
+std::string_view display_group_of(const monitor_record& x) {
+  const auto found = x.definition.options.find(public_group_option);
   return found == x.definition.options.end() ? std::string_view{} : found->second;
 }
 
@@ -65,6 +71,7 @@ public_service public_service_of(const monitor_record& monitor, const std::vecto
                                  timestamp now) {
   public_service out;
   out.name = display_name_of(monitor);
+  out.group = display_group_of(monitor);
   if (monitor.definition.paused)
     return out;
   out.state = public_state_of_checks(monitor, now);
@@ -131,8 +138,9 @@ private:
 std::vector<monitor_record> published_monitors(std::vector<monitor_record> all) {
   all.erase(std::remove_if(all.begin(), all.end(), [](const auto& x) { return display_name_of(x).empty(); }),
             all.end());
-  std::stable_sort(all.begin(), all.end(),
-                   [](const auto& x, const auto& y) { return display_name_of(x) < display_name_of(y); });
+  std::stable_sort(all.begin(), all.end(), [](const auto& x, const auto& y) {
+    return std::pair{display_group_of(x), display_name_of(x)} < std::pair{display_group_of(y), display_name_of(y)};
+  });
   return all;
 }
 

@@ -33,6 +33,7 @@ struct public_service {
   std::optional<timestamp> since; ///< the start of its oldest open alert
   std::optional<double> uptime;   ///< percent over `days`; none: no samples
   std::vector<public_day> days;   ///< oldest first; empty: the history was not read
+  std::string group{};            ///< empty: none
 };
 
 inline bool has_incident(const public_service& x) { return x.state >= public_state::degraded; }
@@ -49,11 +50,11 @@ struct public_maintenance {
 
 struct public_status {
   timestamp updated_at;
-  std::vector<public_service> services;        ///< by display name; empty: nothing is published
+  std::vector<public_service> services;        ///< by group and display name; empty: nothing is published
   std::vector<public_maintenance> maintenance; ///< by start
 };
 
-/// The monitors that have a display name, in the order of those names.
+/// The monitors that have a display name, ordered by group and then by that name.
 std::vector<monitor_record> published_monitors(std::vector<monitor_record> all);
 
 /// The status of the `published` monitors, with one service for each in the same order, and without uptime.

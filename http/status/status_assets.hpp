@@ -24,7 +24,8 @@ strong { display: block; padding: 16px; border-color: currentColor; border-left-
 li { padding: 14px 16px; list-style: none; }
 li + li { border-top: 1px solid var(--line); }
 li > div { display: flex; justify-content: space-between; gap: 16px; }
-li span { flex: none; font-weight: 600; }
+header { display: flex; align-items: baseline; justify-content: space-between; gap: 16px; }
+li span, header span { flex: none; font-weight: 600; }
 li > .bars { gap: 3px; margin-top: 8px; }
 i { flex: 1; height: 32px; border-radius: 2px; background: currentColor; }
 .operational { color: var(--green); }

@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -85,7 +86,7 @@ std::string recurring_hours_text(const time_window& x) {
 }
 
 std::string incident_item(const public_service& x) {
-  return "<li><div><h3>" + markup_text(x.name) + "</h3>" +
+  return "<li><div><h3>" + markup_text(x.group.empty() ? x.name : x.group + ": " + x.name) + "</h3>" +
          state_element("span", x.state, look_of_state(x.state).label) + "</div>" +
          (x.since ? "<p>Since " + time_element(*x.since) + "</p>" : "") + "</li>";
 }
@@ -126,6 +127,25 @@ std::string status_section(const std::string& id, const char* title, const std::
   return items.empty() ? "" : "<section id=\"" + id + "\"><h2>" + title + "</h2><ul>" + items + "</ul></section>";
 }
 
+// The services without a group come first. A group's heading has the highest state of its services.
+std::string service_sections(const std::vector<public_service>& services) {
+  std::map<std::string_view, std::pair<public_state, std::string>> groups;
+  for (const auto& one : services) {
+    auto& [state, items] = groups[one.group];
+    state = std::max(state, one.state);
+    items += service_item(one);
+  }
+  std::string out;
+  for (const auto& [name, group] : groups) {
+    const auto& [state, items] = group;
+    out += name.empty()
+             ? status_section("services", "Services", items)
+             : "<section class=\"group\"><header><h2>" + markup_text(name) + "</h2>" +
+                 state_element("span", state, look_of_state(state).label) + "</header><ul>" + items + "</ul></section>";
+  }
+  return out;
+}
+
 void add_uptime_member(object_writer& json, std::optional<double> percent) {
   if (percent)
     json.number("uptime", *percent);
@@ -135,7 +155,7 @@ void add_uptime_member(object_writer& json, std::optional<double> percent) {
 
 void append_public_service(std::string& out, const public_service& x) {
   object_writer json{out};
-  json.text("name", x.name).text("status", name_of(x.state));
+  json.text("name", x.name).text_or_null("group", x.group).text("status", name_of(x.state));
   add_uptime_member(json, x.uptime);
   append_array(json.member("days"), x.days, [&out](const public_day& day) {
     object_writer entry{out};
@@ -168,12 +188,9 @@ std::string badge_part(size_t left, size_t width, const char* color, const std::
 std::string status_html(const public_status& x, std::string_view title) {
   std::string incidents;
   std::string maintenance;
-  std::string services;
-  for (const auto& one : x.services) {
-    services += service_item(one);
+  for (const auto& one : x.services)
     if (has_incident(one))
       incidents += incident_item(one);
-  }
   for (const auto& one : x.maintenance)
     maintenance += maintenance_item(one);
   const auto state = public_state_of(x).value_or(public_state::unknown);
@@ -186,7 +203,7 @@ std::string status_html(const public_status& x, std::string_view title) {
          (x.services.empty() ? "<p>The current status cannot be read. This page retries automatically.</p>"
                              : "<p>Updated " + time_element(x.updated_at) + "</p>") +
          status_section("incidents", "Current incidents", incidents) +
-         status_section("maintenance", "Maintenance", maintenance) + status_section("services", "Services", services) +
+         status_section("maintenance", "Maintenance", maintenance) + service_sections(x.services) +
          "</main></body></html>";
 }
 

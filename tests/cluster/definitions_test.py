@@ -262,9 +262,10 @@ class ApplyTest(unittest.TestCase):
         web = {"name": "web", "kind": "service", "target": f"http://127.0.0.1:{self.node.port}/", "paused": True}
         self.node.apply({"monitors": [web]})
         renamed = {"monitors": [{**web, "name": "site"}]}
-        self.assertIn("has the same target", self.node.apply(renamed, code=2).stderr)
         self.node.apply(renamed, "--prune")
-        self.assertIn("site", self.node.names("monitors"))
+        self.assertNotIn("web", self.node.names("monitors"))
+        self.node.apply({"monitors": [web]})
+        self.assertLessEqual({"site", "web"}, set(self.node.names("monitors")))
 
     def test_an_unknown_command_gets_a_warning_at_once(self):
         warning = 'command "nope" is not configured on this node'

@@ -188,9 +188,9 @@ monitors() {
 
   check "another user's service has a memory estimate" reports estimated --kind process --option by=unit --target nginx.service
   check "a slice has the processes of its units" healthy --kind process --option by=unit --target system.slice
-  check "a unit without processes has no data" reports '"status":"no_data"' --kind process --option by=unit \
+  check "an active unit without processes is healthy" healthy --kind process --option by=unit \
     --target systemd-sysctl.service
-  check "or is healthy with least=0" healthy --kind process --option by=unit --option least=0 --target systemd-sysctl.service
+  check "also with least=0" healthy --kind process --option by=unit --option least=0 --target systemd-sysctl.service
 }
 
 repaired() { overwatch alerts history | grep http://127.0.0.1/ | grep -q resolved; }

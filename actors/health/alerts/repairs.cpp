@@ -1,6 +1,7 @@
 #include "actors/health/alerts/repairs.hpp"
 
 #include "actors/health/alerts/alert_text.hpp"
+#include "actors/health/checks/confirmation.hpp"
 #include "actors/health/checks/edge_rules.hpp"
 #include "actors/state/unwanted_run.hpp"
 
@@ -26,7 +27,8 @@ submission repair_task(const submission& plan, const kept_alert& alert, const mo
   if (spec->placement.empty())
     spec->placement.node = monitor.node.empty() ? record.node : monitor.node;
   if (!spec->snapshot.keys.empty() || !spec->snapshot.files.empty())
-    spec->keep_snapshot = std::max(spec->keep_snapshot, monitor.repair.check_after + keep_to_undo);
+    spec->keep_snapshot =
+      std::max(spec->keep_snapshot, monitor.repair.check_after + recovery_delay(monitor) + keep_to_undo);
   return {std::move(spec), plan.payload};
 }
 
@@ -50,7 +52,7 @@ repairs::actions repairs::take_due(alert_book& alerts, timestamp now, const aler
     if (!x->is_open() || !monitor || !monitor->repair.task.spec || (is_left_alone && is_left_alone(*x)))
       continue;
     if (!x->memory.repairs.empty() && !x->memory.repairs.back().judged)
-      judge(alerts, id, monitor->repair, now, result);
+      judge(alerts, id, *monitor, now, result);
     if (is_known && may_begin(alerts, *x, now))
       begin(alerts, id, *monitor, now, result);
   }
@@ -86,10 +88,12 @@ void repairs::take_from_edge(alert_book& alerts, const std::string& node, const 
   alerts.settle(id, time);
 }
 
-void repairs::judge(alert_book& alerts, const task_id& id, const repair_plan& plan, timestamp now, actions& out) const {
+void repairs::judge(alert_book& alerts, const task_id& id, const monitor_definition& monitor, timestamp now,
+                    actions& out) const {
+  const auto& plan = monitor.repair;
   const auto& x = *alerts.find(id);
   const auto last = x.memory.repairs.back();
-  if (!last.ended_at || now - *last.ended_at < plan.check_after)
+  if (!last.ended_at || now - *last.ended_at < plan.check_after + recovery_delay(monitor))
     return;
   // A heartbeat has no check to wait for, and a failed repair gives no reason to wait for the next report.
   auto awaits_news = last.completed || x.record.resource_type != name_of(monitor_kind::heartbeat);

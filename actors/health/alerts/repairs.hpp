@@ -39,7 +39,8 @@ public:
 
 private:
   bool is_wanted(const kept_alert& x, timestamp now) const;
-  void judge(alert_book& alerts, const task_id& id, const repair_plan& plan, timestamp now, actions& out) const;
+  void judge(alert_book& alerts, const task_id& id, const monitor_definition& monitor, timestamp now,
+             actions& out) const;
   bool may_begin(const alert_book& alerts, const kept_alert& x, timestamp now) const;
   void begin(alert_book& alerts, const task_id& id, const monitor_definition& monitor, timestamp now,
              actions& out) const;

@@ -18,8 +18,9 @@ public:
     probe_finding finding;
     std::shared_ptr<const limit_rules> rules;
     look_time at;
-    uint32_t checks = 1; ///< see `confirmation`
-    bool hangs = false;  ///< the probe has not returned; `finding` has only a problem
+    uint32_t checks = 1;    ///< see `confirmation`
+    bool hangs = false;     ///< the probe has not returned; `finding` has only a problem
+    uint32_t successes = 1; ///< see `confirmation`
   };
 
   struct outcome {};
@@ -28,7 +29,7 @@ public:
     if (x.hangs)
       miss(x.finding.problem, true, x.at, confirmation_of(*x.rules, x.checks, x.at.now));
     else
-      take(x.finding, *x.rules, x.at, x.checks);
+      take(x.finding, *x.rules, x.at, x.checks, x.successes);
     return {};
   }
 };

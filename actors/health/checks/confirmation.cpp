@@ -11,8 +11,8 @@ namespace {
 constexpr uint32_t max_failures_option = 100;
 
 /// None: the option is missing or invalid.
-std::optional<uint32_t> configured_failures(const monitor_definition& x) {
-  auto option = x.options.find(failures_option);
+std::optional<uint32_t> configured_count(const monitor_definition& x, const std::string& name) {
+  auto option = x.options.find(name);
   if (option == x.options.end())
     return std::nullopt;
   const auto& text = option->second;
@@ -26,20 +26,26 @@ std::optional<uint32_t> configured_failures(const monitor_definition& x) {
 } // namespace
 
 uint32_t failures_needed(const monitor_definition& x) {
-  return configured_failures(x).value_or(rechecks_early(x) ? 2 : 1);
+  return configured_count(x, failures_option).value_or(rechecks_early(x) ? 2 : 1);
+}
+
+uint32_t successes_needed(const monitor_definition& x) { return configured_count(x, successes_option).value_or(1); }
+
+milliseconds recovery_delay(const monitor_definition& x) {
+  return successes_needed(x) > 1 ? x.interval * successes_needed(x) : milliseconds{0};
 }
 
 bool rechecks_early(const monitor_definition& x) {
   return x.repair.task.spec && !is_pushed(x) && x.options.count(failures_option) == 0;
 }
 
-failure check_failures_option(const monitor_definition& x) {
-  auto option = x.options.find(failures_option);
-  if (option == x.options.end() || configured_failures(x))
-    return {};
-  return {ec::invalid, "/options/failures",
-          "option failures: \"" + option->second + "\" must be an integer from 1 to " +
-            std::to_string(max_failures_option)};
+failure check_confirmation_options(const monitor_definition& x) {
+  for (const std::string name : {failures_option, successes_option})
+    if (x.options.count(name) > 0 && !configured_count(x, name))
+      return {ec::invalid, "/options/" + name,
+              "option " + name + ": \"" + x.options.at(name) + "\" must be an integer from 1 to " +
+                std::to_string(max_failures_option)};
+  return {};
 }
 
 } // namespace overwatch

@@ -1,8 +1,10 @@
 #include "actors/health/checks/edge_book.hpp"
 
 #include "actors/health/checks/edge_rules.hpp"
+#include "actors/health/checks/newer_checks.hpp"
 #include "actors/health/checks/text_digest.hpp"
 #include "config/text/glob.hpp"
+#include "config/text/monitor_options.hpp"
 #include "messages/codec.hpp"
 
 #include <algorithm>
@@ -28,6 +30,7 @@ monitor_record edge_order(const std::string& name, const monitor_definition& x, 
   monitor_record result;
   result.name = name;
   result.definition = x;
+  result.definition.options.erase(public_group_option); // only servers use it, and older nodes would refuse it
   auto& repair = result.definition.repair;
   repair.task_json.clear();
   if (repair.task.spec && !repairs_on_edge(x, node)) {
@@ -81,7 +84,7 @@ watch_orders edge_book::orders_for(const node& x, uint64_t known) const {
       if (!runs_on_edge(x.record, entry))
         continue;
       kinds |= edge_kind_bit(entry.what.definition->kind); // a paused one may have samples in the outbox
-      if (entry.what.definition->paused)
+      if (entry.what.definition->paused || !why_edge_is_too_old(*entry.what.definition, x.record.version).empty())
         continue;
       given.push_back(&monitor);
       encoder{digests}(entry.digest);
@@ -99,6 +102,31 @@ watch_orders edge_book::orders_for(const node& x, uint64_t known) const {
   if (!silences.definition.options.empty())
     result.monitors.push_back(std::move(silences));
   return result;
+}
+
+std::vector<resource_state> edge_book::withheld_from(const node& x, timestamp now) const {
+  const auto& name = x.record.node;
+  std::vector<resource_state> result;
+  for (const auto* names : {&monitors_.on_many_nodes(), &monitors_.on_node(name)})
+    for (const auto& monitor : *names) {
+      const auto& entry = monitors_.all().at(monitor);
+      auto why = why_edge_is_too_old(*entry.what.definition, x.record.version);
+      if (why.empty() || !runs_on_edge(x.record, entry))
+        continue;
+      const auto record = monitors_.record_of(monitor);
+      auto& state = result.emplace_back(unseen_resource(record, name));
+      state.resource_id = node_mark(record.definition, name, true) + default_id(record, name, true);
+      state.checked_at = now;
+      state.problem = std::move(why);
+    }
+  return result;
+}
+
+bool edge_book::is_withheld(const node& x, const std::string& resource_type, const std::string& resource_id) const {
+  const auto all = withheld_from(x, {});
+  return std::any_of(all.begin(), all.end(), [&](const resource_state& one) {
+    return one.resource_type == resource_type && one.resource_id == resource_id;
+  });
 }
 
 // Only those that can stop one of its repairs, and without their names and texts.

@@ -35,7 +35,7 @@ bool belongs_to_edge(const std::string& node, const std::string& resource_type, 
   if (resource_type == name_of(monitor_kind::system) && (rest.empty() || begins_with_text(rest, " (")))
     return true;
   if (resource_type == name_of(monitor_kind::service)) {
-    constexpr std::array schemes{":http://", ":https://", ":tcp://", ":tls://", ":dns:", ":ping:"};
+    constexpr std::array schemes{":http://", ":https://", ":tcp://", ":tls://", ":dns:", ":ping:", ":unix:"};
     return std::any_of(schemes.begin(), schemes.end(), [rest](const char* x) { return begins_with_text(rest, x); });
   }
   return begins_with_text(rest, ":") && !begins_with_text(rest, "://");

@@ -6,6 +6,14 @@
 
 namespace overwatch {
 
+namespace {
+
+std::string recovery_text(uint32_t good, uint32_t needed) {
+  return "recovering: " + std::to_string(good) + " of " + std::to_string(needed) + " consecutive good checks";
+}
+
+} // namespace
+
 confirmation confirmation_of(const limit_rules& rules, uint32_t checks, timestamp now) {
   confirmation result{checks};
   for (const auto* metric : {"up", "reachable", "exists", "running"})
@@ -48,7 +56,8 @@ bool judged_resource::has(const std::string& metric) const {
   return std::any_of(metrics_.begin(), metrics_.end(), [&](const auto& x) { return x.reading.metric == metric; });
 }
 
-void judged_resource::take(const probe_finding& x, const limit_rules& rules, const look_time& at, uint32_t checks) {
+void judged_resource::take(const probe_finding& x, const limit_rules& rules, const look_time& at, uint32_t checks,
+                           uint32_t successes) {
   if (x.unchanged) {
     identity_.checked_at = at.now;
     return;
@@ -67,14 +76,30 @@ void judged_resource::take(const probe_finding& x, const limit_rules& rules, con
   for (auto& one : metrics_)
     if (!is_named(one))
       lack(one, x.problem, at);
-  answer(x.problem, at, confirmation_of(rules, checks, at.now));
+  auto needed = confirmation_of(rules, checks, at.now);
+  needed.successes = successes;
+  if (x.undecided)
+    keep_answer(x.problem, at);
+  else
+    answer(x.problem, at, needed);
   for (const auto& value : x.values)
     if (metrics_.size() < max_metrics_of_resource || has(value.metric))
-      read(value, rules.find(value.metric, at.now).value_or(metric_limits{}), at, checks);
+      read(value, rules.find(value.metric, at.now).value_or(metric_limits{}), at, checks, successes);
+}
+
+// An undecided check neither confirms a failure nor ends one.
+void judged_resource::keep_answer(const std::string& why_unknown, const look_time& at) {
+  identity_.checked_at = at.now;
+  if (failures_ > 0 || answers_.reached() != health_status::healthy)
+    return;
+  if (why_unknown.empty() || (answers_.known() && !is_wrong()))
+    answer({}, at);
+  else
+    identity_.problem = why_unknown;
 }
 
 bool judged_resource::read(const probe_finding::value& x, const metric_limits& limits, const look_time& at,
-                           uint32_t checks) {
+                           uint32_t checks, uint32_t successes) {
   auto& one = find(x.metric);
   const auto before = one.judged;
   one.reading.limits = limits;
@@ -88,7 +113,9 @@ bool judged_resource::read(const probe_finding::value& x, const metric_limits& l
   one.reading.unit = x.unit;
   one.reading.note = x.note;
   one.reading.time = at.now;
-  one.reading.status = one.judged.judge(*x.number, x.unit, limits, at.steady, checks);
+  one.reading.status = one.judged.judge(*x.number, x.unit, limits, at.steady, checks, successes);
+  if (one.judged.good_checks() > 0)
+    one.reading.note = recovery_text(one.judged.good_checks(), successes);
   return !one.judged.is_equivalent(before);
 }
 
@@ -99,6 +126,7 @@ void judged_resource::lack(metric& x, const std::string& why, const look_time& a
 }
 
 void judged_resource::miss(const std::string& problem, bool hangs, const look_time& at, const confirmation& needed) {
+  successes_ = 0;
   for (auto& x : metrics_) {
     lack(x, problem, at);
     if (!hangs)
@@ -118,8 +146,11 @@ bool judged_resource::answer(const std::string& problem, const look_time& at, co
     failing_since_ = at.steady;
   failures_ = problem.empty() ? 0 : std::min(failures_ + 1, needed.checks);
   auto is_confirmed = is_wrong() || (failures_ >= needed.checks && at.steady - failing_since_ >= needed.lasting);
-  answers_.decide(failures_ > 0 && is_confirmed ? health_status::unhealthy : health_status::healthy);
-  identity_.problem = problem;
+  const auto recovers = problem.empty() && answers_.reached() != health_status::healthy;
+  successes_ = recovers && successes_ + 1 < needed.successes ? successes_ + 1 : 0;
+  answers_.decide(successes_ > 0 || (failures_ > 0 && is_confirmed) ? health_status::unhealthy
+                                                                    : health_status::healthy);
+  identity_.problem = successes_ > 0 ? recovery_text(successes_, needed.successes) : problem;
   identity_.checked_at = at.now;
   return before != std::tuple{true, answers_.status(), failures_};
 }

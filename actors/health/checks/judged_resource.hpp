@@ -17,11 +17,13 @@ public:
   explicit judged_resource(resource_state x);
 
   /// After a look. Metrics that it does not name any more are forgotten, unless something was wrong.
-  /// `checks`: see `confirmation`.
-  void take(const probe_finding& x, const limit_rules& rules, const look_time& at, uint32_t checks = 1);
+  /// `checks` and `successes`: see `confirmation`.
+  void take(const probe_finding& x, const limit_rules& rules, const look_time& at, uint32_t checks = 1,
+            uint32_t successes = 1);
 
   /// One value; others stay as they are. Without a number it was missed. True: more than the value changed.
-  bool read(const probe_finding::value& x, const metric_limits& limits, const look_time& at, uint32_t checks = 1);
+  bool read(const probe_finding::value& x, const metric_limits& limits, const look_time& at, uint32_t checks = 1,
+            uint32_t successes = 1);
 
   /// Goes on from a reading that was evaluated elsewhere.
   void assume(metric_reading x);
@@ -68,12 +70,14 @@ private:
 
   bool is_unconfirmed() const { return failures_ > 0 && !is_wrong(); }
   bool is_wrong() const { return answers_.known() && answers_.status() != health_status::healthy; }
+  void keep_answer(const std::string& why_unknown, const look_time& at);
   static void lack(metric& x, const std::string& why, const look_time& at);
   metric& find(const std::string& name);
 
   resource_state identity_; // without readings
   metric_judgement answers_;
-  uint32_t failures_ = 0; // consecutive, up to the number that it takes
+  uint32_t failures_ = 0;  // consecutive, up to the number that it takes
+  uint32_t successes_ = 0; // consecutive, while it is still unhealthy; not stored
   metric_judgement::time_point failing_since_;
   std::vector<metric> metrics_;
 };

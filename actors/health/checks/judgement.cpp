@@ -85,7 +85,7 @@ std::optional<metric_limits> limit_rules::find(const std::string& metric, timest
 // -- one metric ----------------------------------------------------------------
 
 health_status metric_judgement::judge(double value, const std::string& unit, const metric_limits& limits, time_point at,
-                                      uint32_t checks) {
+                                      uint32_t checks, uint32_t successes) {
   auto anew = limits_ && !same_limits(*limits_, limits);
   if (anew) {
     beyond_warning_.reset();
@@ -104,7 +104,11 @@ health_status metric_judgement::judge(double value, const std::string& unit, con
   else if (reached_ == health_status::healthy && bad_checks_ < checks)
     reached = health_status::healthy;
   // With other limits, what it was before is kept only as far as the value is still that bad: it has lasted already.
-  reached_ = worse(reached, anew ? milder(reached_, bad_as) : held_back(value, unit));
+  reached = worse(reached, anew ? milder(reached_, bad_as) : held_back(value, unit));
+  const auto recovers = !anew && reached == health_status::healthy && reached_ != health_status::healthy;
+  good_checks_ = recovers && good_checks_ + 1 < successes ? good_checks_ + 1 : 0;
+  if (good_checks_ == 0)
+    reached_ = reached;
   known_ = true;
   missed_ = 0;
   return reached_;
@@ -148,6 +152,7 @@ void metric_judgement::move_times(std::chrono::microseconds by) {
 }
 
 health_status metric_judgement::miss() {
+  good_checks_ = 0;
   missed_ = std::min(missed_ + 1, most_missed);
   return status();
 }

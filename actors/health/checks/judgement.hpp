@@ -44,9 +44,9 @@ public:
   /// Goes on from what was known elsewhere.
   explicit metric_judgement(health_status before) { decide(before); }
 
-  /// `checks`: how many consecutive bad values it takes to leave `healthy`.
+  /// `checks`: how many consecutive bad values it takes to leave `healthy`; `successes`: good ones to return.
   health_status judge(double value, const std::string& unit, const metric_limits& limits, time_point at,
-                      uint32_t checks = 1);
+                      uint32_t checks = 1, uint32_t successes = 1);
 
   /// Nothing could be collected. The third time in a row, the very first look not counted, makes it `no_data`.
   health_status miss();
@@ -55,6 +55,12 @@ public:
   void decide(health_status x);
 
   health_status status() const { return missed_ >= most_missed ? health_status::no_data : reached_; }
+
+  /// The status before any missed checks.
+  health_status reached() const { return reached_; }
+
+  /// Consecutive good values of a metric that is not yet healthy again.
+  uint32_t good_checks() const { return good_checks_; }
 
   /// False: not looked at often enough to say anything.
   bool known() const { return known_ || missed_ >= most_missed; }
@@ -84,6 +90,7 @@ private:
   std::optional<time_point> beyond_warning_; // since when
   std::optional<time_point> beyond_critical_;
   uint32_t bad_checks_ = 0;
+  uint32_t good_checks_ = 0; // not stored: counting again only delays a recovery
   int missed_ = -1;
   bool known_ = false;
 };

@@ -98,11 +98,12 @@ void monitor_state::take(look_result& x) {
     x.findings.resize(max_resources_of_monitor);
   }
   const auto needed = checks();
+  const auto successes = successes_needed(terms_.record.definition);
   std::unordered_set<std::string> found;
   for (auto& finding : x.findings)
     if (found.insert(finding.resource_id).second) { // else it is named twice
       auto& resource = open(finding.resource_id);
-      resources_.send(self_, resource, {std::move(finding), rules_, at, needed});
+      resources_.send(self_, resource, {std::move(finding), rules_, at, needed, false, successes});
     }
   if (!x.is_early)
     resources_.remove_if([&found](const std::string& id) { return found.count(id) == 0; });

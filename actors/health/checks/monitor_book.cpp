@@ -70,7 +70,7 @@ failure check_options(const monitor_definition& x) {
   for (const auto& [name, value] : x.options)
     if (name.size() > max_health_name_bytes || value.size() > max_target_bytes)
       return wrong_field("/options/" + name.substr(0, max_health_name_bytes), "is too long");
-  if (auto fault = check_failures_option(x))
+  if (auto fault = check_confirmation_options(x))
     return fault;
   if (auto fault = check_node_labels(x))
     return fault;
@@ -123,8 +123,8 @@ bool is_pushed(const monitor_definition& x) {
 }
 
 bool is_part_of_node(const std::string& resource_type) {
-  static const std::set<std::string> types{"system", "disk",      "filesystem", "process",
-                                           "agent",  "workspace", "node",       "vehicle"};
+  static const std::set<std::string> types{"system",    "disk", "filesystem", "process", "agent",
+                                           "workspace", "node", "vehicle",    "file"};
   return types.count(resource_type) > 0;
 }
 
@@ -167,7 +167,7 @@ caf::expected<monitor_document> monitor_book::check(const put_monitor_request& x
   if (auto other = same_thing(x); !other.empty())
     return make_error(ec::invalid,
                       "monitor \"" + other +
-                        "\" already checks this target, and a resource can have only one monitor: edit that monitor",
+                        "\" already has this target, which monitors of this kind cannot share: edit that monitor",
                       "/target");
   if (auto fault = checks_.definition ? checks_.definition(definition) : failure{})
     return make_error(fault);
@@ -181,7 +181,7 @@ caf::expected<monitor_document> monitor_book::check(const put_monitor_request& x
   return monitor_document{std::make_shared<const monitor_definition>(std::move(stored)), x.by, created};
 }
 
-// Another monitor of the same resources.
+// Another monitor of resources that cannot exist twice: a push, a node and a vehicle are addressed by their ids.
 std::string monitor_book::same_thing(const put_monitor_request& x) const {
   const auto& definition = x.definition;
   if (is_pushed(definition)) {
@@ -200,6 +200,9 @@ std::string monitor_book::same_thing(const put_monitor_request& x) const {
   if (definition.target.empty() && !is_of_all_vehicles(definition) &&
       shipped.count(std::string{name_of(definition.kind)}) == 0)
     return {};
+  if (!definition.target.empty() && definition.kind != monitor_kind::node &&
+      definition.kind != monitor_kind::task_queue && definition.kind != monitor_kind::vehicle)
+    return {}; // `with_resource_suffix` keeps their resources apart
   const auto labels = node_labels_of(definition);
   for (const auto& [name, entry] : monitors_) {
     const auto& other = *entry.what.definition;
@@ -235,10 +238,17 @@ caf::expected<std::optional<monitor_document>> monitor_book::check_removal(const
   return std::optional{monitor_document{nullptr, x.by, now}};
 }
 
+void monitor_book::note_proposal(const std::string& name, const monitor_document& x) {
+  for (auto i = proposed_.begin(); i != proposed_.end();)
+    i = i->second.expired() ? proposed_.erase(i) : std::next(i);
+  proposed_[name] = x.definition;
+}
+
 // -- what is stored ----------------------------------------------------------------
 
 void monitor_book::set(const std::string& name, const std::optional<monitor_document>& x) {
   ++revision_;
+  proposed_.erase(name);
   if (const auto* before = find(name))
     if (auto i = on_node_.find(before->node); i != on_node_.end() && i->second.erase(name) > 0 && i->second.empty())
       on_node_.erase(i);

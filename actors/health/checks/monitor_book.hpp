@@ -47,6 +47,10 @@ public:
   /// What is stored in place of one that is removed; none: nothing. `not_found` when there is none.
   caf::expected<std::optional<monitor_document>> check_removal(const remove_monitor_request& x, timestamp now) const;
 
+  /// Lets `check` consider a document that is not stored yet, for as long as a copy of it exists.
+  void note_proposal(const std::string& name, const monitor_document& x);
+  const std::map<std::string, std::weak_ptr<const monitor_definition>>& proposals() const { return proposed_; }
+
   /// As it is stored; none: it is not.
   void set(const std::string& name, const std::optional<monitor_document>& x);
 
@@ -72,6 +76,7 @@ private:
   checks checks_;
   std::map<std::string, entry> monitors_;
   std::map<std::string, std::set<std::string>> on_node_;
+  std::map<std::string, std::weak_ptr<const monitor_definition>> proposed_;
   std::set<std::string> on_many_nodes_;
   uint64_t revision_ = 0;
 };

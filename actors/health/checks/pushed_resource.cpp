@@ -225,7 +225,8 @@ void pushed_resource::take_ping(const ping_request& ping, std::optional<double> 
     problem = overdue_run_text(now);
   // The first report after a downtime is stored at once, because it makes the next downtime count.
   const auto follows_downtime = metrics_.erase(downtime_marker) > 0;
-  if (judged_.answer(problem, on_wall_clock(now), {failures_needed(definition)}) || follows_downtime)
+  if (judged_.answer(problem, on_wall_clock(now), {failures_needed(definition), {}, successes_needed(definition)}) ||
+      follows_downtime)
     out.essential = true;
   take_measured("duration_s", "s", duration_s, now, out);
   take_measured("latency_ms", "ms", ping.latency_ms, now, out);
@@ -252,7 +253,7 @@ void pushed_resource::take_value(pushed_metric pushed, timestamp now, outcome& o
   auto limits = pushed.limits ? pushed.limits : terms_->rules.find(pushed.metric, now);
   if (judged_.read({std::move(pushed.metric), pushed.value, std::move(pushed.unit), {}},
                    limits ? *limits : known.limits.value_or(metric_limits{}), {time, on_wall_clock(now).steady},
-                   failures_needed(terms_->record.definition)))
+                   failures_needed(terms_->record.definition), successes_needed(terms_->record.definition)))
     out.essential = true;
 }
 

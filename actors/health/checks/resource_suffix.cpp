@@ -34,6 +34,18 @@ bool covers_resource_path(const monitor_definition& x, const std::string& path) 
   return x.kind == monitor_kind::disk ? target.matches_name(path) : target.matches_path(path);
 }
 
+bool is_unit_pattern(const monitor_definition& x) {
+  const auto by = x.options.find("by");
+  return by != x.options.end() && by->second == "unit" && x.target.find_first_of("*?[") != std::string::npos;
+}
+
+// For two patterns, only the text in front of the wildcards is compared.
+bool covers_unit(const monitor_definition& x, const monitor_definition& y) {
+  return is_unit_pattern(x) &&
+         (is_unit_pattern(y) ? y.target.rfind(x.target.substr(0, x.target.find_first_of("*?[")), 0) == 0
+                             : fits(x.target, y.target));
+}
+
 // A monitor that any one node checks has ids without a node's name, which only others of its sort share.
 bool may_share_a_node(const monitor_definition& x, const monitor_definition& y) {
   if (!is_on_many_nodes(x) && !is_on_many_nodes(y))
@@ -55,6 +67,9 @@ bool shares_resource_ids(const monitor_definition& x, const monitor_definition& 
   case monitor_kind::service:
   case monitor_kind::custom:
     return resource_id_pattern(x) == resource_id_pattern(y);
+  case monitor_kind::process:
+    return x.target == y.target || covers_unit(x, y) || covers_unit(y, x);
+  case monitor_kind::file:
   case monitor_kind::system:
   case monitor_kind::disk:
   case monitor_kind::filesystem:
@@ -73,15 +88,21 @@ bool shares_resource_ids(const monitor_definition& x, const monitor_definition& 
 monitor_definition with_resource_suffix(const monitor_book& book, const std::string& name,
                                         monitor_definition definition) {
   auto has_suffix = [](const monitor_definition& x) { return x.options.count(resource_suffix_option) > 0; };
-  auto collides = [&](const auto& entry) {
-    const auto& other = *entry.second.what.definition;
-    return entry.first != name && !has_suffix(other) && shares_resource_ids(definition, other);
+  auto collides_with = [&](const std::string& other_name, const std::shared_ptr<const monitor_definition>& other) {
+    return other && other_name != name && !has_suffix(*other) && shares_resource_ids(definition, *other);
+  };
+  auto collides = [&] {
+    return std::any_of(book.all().begin(), book.all().end(),
+                       [&](const auto& x) { return collides_with(x.first, x.second.what.definition); }) ||
+           std::any_of(book.proposals().begin(), book.proposals().end(),
+                       [&](const auto& x) { return collides_with(x.first, x.second.lock()); });
   };
   const auto* before = book.find(name);
   auto same_target = before != nullptr && before->kind == definition.kind && before->node == definition.node &&
                      resource_id_pattern(*before) == resource_id_pattern(definition) &&
                      (has_suffix(*before) || node_labels_of(*before) == node_labels_of(definition));
-  if (same_target ? has_suffix(*before) : std::any_of(book.all().begin(), book.all().end(), collides))
+  // An earlier release stored a pattern of units as one resource, which overlapped with nothing.
+  if (same_target ? has_suffix(*before) || (is_unit_pattern(definition) && collides()) : collides())
     definition.options[resource_suffix_option] = name;
   else
     definition.options.erase(resource_suffix_option);

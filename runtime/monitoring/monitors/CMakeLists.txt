@@ -35,6 +35,11 @@ overwatch_library(monitors
     dns_query.cpp
     known_mounts.cpp
     own_certificates.cpp
+    file_content.cpp
+    file_probe.cpp
+    process_meter.cpp
+    unit_probe.cpp
+    unit_verdict.cpp
   LINK overwatch::obd2 overwatch::system overwatch::user_task overwatch::actors_seams overwatch::config overwatch::text
        dep::json dep::sqlite overwatch::curl_setup OpenSSL::SSL)
 target_link_libraries(overwatch_monitors PRIVATE dep::cares)

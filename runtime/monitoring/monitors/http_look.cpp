@@ -2,15 +2,20 @@
 
 #include "config/text/monitor_options.hpp"
 #include "runtime/handlers/output_lines.hpp"
+#include "runtime/monitoring/monitors/paths.hpp"
 #include "runtime/platform/system/curl_setup.hpp"
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <poll.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <charconv>
 #include <chrono>
+#include <cstring>
 #include <sstream>
 
 namespace overwatch::monitors {
@@ -36,16 +41,32 @@ std::string common_name_of(const X509* certificate) {
   return valid_utf8(name.data(), name.size());
 }
 
+// In quotes, with the escapes of the options `send` and `expect`.
+std::string quoted_bytes(std::string_view bytes) {
+  constexpr size_t max_quoted_bytes = 100;
+  constexpr std::string_view digits = "0123456789abcdef";
+  std::string result = "\"";
+  for (const unsigned char c : bytes.substr(0, max_quoted_bytes))
+    if (c == '\r' || c == '\n')
+      result += c == '\r' ? "\\r" : "\\n";
+    else if (c < ' ' || c > '~')
+      result.append("\\x").append({digits[c / 16], digits[c % 16]});
+    else
+      result.append(c == '\\' ? 2 : 1, static_cast<char>(c));
+  return result + (bytes.size() > max_quoted_bytes ? "...\"" : "\"");
+}
+
 /// The transfers of one check. They share one time limit and their cookies, and add their results to one `http_look`.
 class check_session {
 public:
-  check_session(tls_trust trust, milliseconds limit)
-    : trust_{std::move(trust)}, limit_{limit}, deadline_{std::chrono::steady_clock::now() + limit} {
+  check_session(tls_trust trust, std::string proxy, milliseconds limit)
+    : trust_{std::move(trust)}, proxy_{std::move(proxy)}, limit_{limit}, deadline_{std::chrono::steady_clock::now() +
+                                                                                   limit} {
     set(CURLOPT_ERRORBUFFER, error_.data());
     set(CURLOPT_COOKIEFILE, "");
     set(CURLOPT_ACCEPT_ENCODING, "");
     set(CURLOPT_WRITEFUNCTION, take_body);
-    set(CURLOPT_WRITEDATA, &result);
+    set(CURLOPT_WRITEDATA, this);
     set(CURLOPT_SSL_VERIFYPEER, trust_.verify ? 1L : 0L);
     set(CURLOPT_SSL_VERIFYHOST, trust_.verify ? 2L : 0L);
     set(CURLOPT_SSL_CTX_FUNCTION, prepare_tls);
@@ -65,15 +86,18 @@ public:
     auto left =
       std::max(milliseconds{1}, std::chrono::ceil<milliseconds>(deadline_ - std::chrono::steady_clock::now()));
     configure_curl(handle_.get(), {url, left, left, trust_.ca_file, use_proxy});
+    if (!proxy_.empty()) {
+      set(CURLOPT_PROXY, proxy_.c_str());
+      set(CURLOPT_NOPROXY, ""); // the environment must not exempt a host
+    }
     result.body.clear();
     result.truncated = false;
-    if (auto code = perform_transfer(handle_.get()); code != CURLE_OK && !result.truncated) {
+    result.body_bytes = 0;
+    if (auto code = perform_transfer(handle_.get()); code != CURLE_OK && result.body_bytes) {
       result.latency_ms.reset();
       result.status.reset();
       result.unreachable = !handle_ || code == CURLE_SSL_CACERT_BADFILE;
-      result.problem = code == CURLE_OPERATION_TIMEDOUT ? "timed out after " + std::to_string(limit_.count()) + " ms"
-                       : error_.front() != '\0'         ? error_.data()
-                                                        : curl_easy_strerror(code);
+      result.problem = reason_of(code);
       return false;
     }
     curl_off_t us = 0;
@@ -82,8 +106,25 @@ public:
     return true;
   }
 
+  /// Connects without sending a request, and runs the exchange. Its time counts as latency.
+  void converse(const std::string& url, CURLINFO timer, const socket_exchange& x) {
+    set(CURLOPT_CONNECT_ONLY, 1L);
+    set(CURLOPT_HTTPPROXYTUNNEL, 1L);
+    if (!transfer(url, proxy_.empty() ? timer : CURLINFO_TOTAL_TIME_T) || (x.send.empty() && x.expect.empty()))
+      return;
+    const auto began = std::chrono::steady_clock::now();
+    result.problem = send(x.send);
+    if (result.problem.empty())
+      result.problem = receive(x.expect);
+    if (result.problem.empty())
+      *result.latency_ms += std::chrono::duration<double, std::milli>(std::chrono::steady_clock::now() - began).count();
+    else
+      result.latency_ms.reset();
+  }
+
   /// Sends `x` without following a redirect.
   bool request(const http_question& x) {
+    measures_whole_body_ = x.measures_whole_body;
     std::vector<std::string> lines;
     if (x.sends_via)
       lines.emplace_back("Via: 1.1 overwatch");
@@ -115,12 +156,71 @@ public:
   http_look result;
 
 private:
+  std::string reason_of(CURLcode code) const {
+    if (code == CURLE_OPERATION_TIMEDOUT)
+      return "timed out after " + std::to_string(limit_.count()) + " ms";
+    std::string detail = error_.data();
+    if (proxy_.empty())
+      return detail.empty() ? curl_easy_strerror(code) : detail;
+    if (code == CURLE_COULDNT_CONNECT || code == CURLE_COULDNT_RESOLVE_PROXY)
+      return "cannot connect to the proxy";
+    const auto names_proxy =
+      detail.find(parsed_url{"http" + proxy_.substr(proxy_.find(':'))}.host()) != std::string::npos;
+    return (detail.empty() || names_proxy ? curl_easy_strerror(code) : detail) + " (through the proxy)";
+  }
+
+  // False: the time is up.
+  bool wait_for(short event) const {
+    curl_socket_t socket = CURL_SOCKET_BAD;
+    curl_easy_getinfo(handle_.get(), CURLINFO_ACTIVESOCKET, &socket);
+    const auto left = std::chrono::ceil<milliseconds>(deadline_ - std::chrono::steady_clock::now());
+    pollfd wanted{socket, event, 0};
+    return left.count() > 0 && ::poll(&wanted, 1, static_cast<int>(left.count())) != 0;
+  }
+
+  // Empty, or the problem.
+  std::string send(std::string_view bytes) {
+    while (!bytes.empty()) {
+      size_t sent = 0;
+      auto code = curl_easy_send(handle_.get(), bytes.data(), bytes.size(), &sent);
+      if (code == CURLE_AGAIN && !wait_for(POLLOUT))
+        code = CURLE_OPERATION_TIMEDOUT;
+      if (code != CURLE_OK && code != CURLE_AGAIN)
+        return "cannot send: " + reason_of(code);
+      bytes.remove_prefix(sent);
+    }
+    return {};
+  }
+
+  // Empty, or the problem.
+  std::string receive(const std::string& expected) {
+    std::string response;
+    for (std::array<char, 4096> chunk{}; response.find(expected) == std::string::npos;) {
+      const auto capacity = std::min(chunk.size(), max_exchange_bytes - response.size());
+      size_t size = 0;
+      auto code = capacity == 0 ? CURLE_OK : curl_easy_recv(handle_.get(), chunk.data(), capacity, &size);
+      response.append(chunk.data(), size);
+      if (size > 0 || (code == CURLE_AGAIN && wait_for(POLLIN)))
+        continue;
+      return "expected " + quoted_bytes(expected) + ", but received " +
+             (response.empty() ? "nothing" : quoted_bytes(response)) +
+             (capacity == 0         ? " in the first 64 KiB"
+              : code == CURLE_AGAIN ? " within " + std::to_string(limit_.count()) + " ms"
+                                    : " before the connection was closed");
+    }
+    return {};
+  }
+
   static size_t take_body(char* data, size_t size, size_t count, void* context) {
-    auto& into = *static_cast<http_look*>(context);
-    auto capacity = max_http_body - into.body.size();
-    into.body.append(data, std::min(size * count, capacity));
-    into.truncated = size * count > capacity;
-    return into.truncated ? 0 : size * count; // 0 ends the transfer
+    auto& session = *static_cast<check_session*>(context);
+    auto& into = session.result;
+    into.body.append(data, std::min(size * count, max_http_body - into.body.size()));
+    into.body_bytes = into.body_bytes.value_or(0) + size * count;
+    into.truncated = *into.body_bytes > max_http_body;
+    if (!into.truncated || session.measures_whole_body_)
+      return size * count;
+    into.body_bytes.reset();
+    return 0; // ends the transfer
   }
 
   static CURLcode prepare_tls(CURL* handle, void* tls, void* session) {
@@ -156,8 +256,10 @@ private:
   }
 
   const tls_trust trust_;
+  const std::string proxy_;
   const milliseconds limit_;
   const std::chrono::steady_clock::time_point deadline_;
+  bool measures_whole_body_ = false;
   std::array<char, CURL_ERROR_SIZE> error_{};
   const curl_ptr handle_ = make_curl_handle(); // if null, every transfer fails
 };
@@ -214,7 +316,7 @@ std::optional<status_ranges> parse_statuses(const std::string& text) {
 
 // libcurl can follow redirects, but it would send secret headers such as X-Api-Key to every host.
 http_look look_at_http(const http_question& x, milliseconds limit) {
-  check_session session{x.trust, limit};
+  check_session session{x.trust, x.proxy, limit};
   auto& result = session.result;
   auto next = x;
   parsed_url url{x.address};
@@ -237,23 +339,37 @@ http_look look_at_http(const http_question& x, milliseconds limit) {
   return std::move(result);
 }
 
-http_look look_at_port(const std::string& address, milliseconds limit) {
-  check_session session{{}, limit};
-  session.set(CURLOPT_CONNECT_ONLY, 1L);
-  session.transfer("http://" + address, CURLINFO_CONNECT_TIME_T);
+http_look look_at_port(const std::string& address, const std::string& proxy, const socket_exchange& exchange,
+                       milliseconds limit) {
+  check_session session{{}, proxy, limit};
+  session.converse("http://" + address, CURLINFO_CONNECT_TIME_T, exchange);
   return std::move(session.result);
 }
 
 http_look look_at_tls_port(const std::string& address, const std::string& server_name, const tls_trust& trust,
-                           milliseconds limit) {
+                           const std::string& proxy, const socket_exchange& exchange, milliseconds limit) {
   const auto destination = make_curl_list({"::" + address}); // for every host and port
-  check_session session{trust, limit};
-  session.set(CURLOPT_CONNECT_ONLY, 1L);
+  check_session session{trust, proxy, limit};
   session.set(CURLOPT_SSL_ENABLE_ALPN, 0L); // servers of other protocols refuse a client that offers only HTTP
   session.set(CURLOPT_CONNECT_TO, destination.get());
   auto authority = server_name.empty() ? address : server_name + address.substr(address.rfind(':'));
-  session.transfer("https://" + authority, CURLINFO_APPCONNECT_TIME_T);
+  session.converse("https://" + authority, CURLINFO_APPCONNECT_TIME_T, exchange);
   return std::move(session.result);
+}
+
+http_look look_at_unix_socket(const std::string& path, const socket_exchange& exchange, milliseconds limit) {
+  check_session session{{}, {}, limit};
+  auto& result = session.result;
+  if (const auto error = access_error(path, W_OK); error == EACCES || error == ENOENT) {
+    result.unreachable = error == EACCES;
+    result.problem = result.unreachable ? "the node's user has no permission to connect" : std::strerror(error);
+    return std::move(result);
+  }
+  session.set(CURLOPT_UNIX_SOCKET_PATH, path.c_str());
+  session.converse("http://localhost", CURLINFO_CONNECT_TIME_T, exchange);
+  if (result.problem.find("localhost port") != std::string::npos) // libcurl names the host of the URL
+    result.problem = "no program accepts connections on this socket";
+  return std::move(result);
 }
 
 } // namespace overwatch::monitors

@@ -33,7 +33,17 @@ struct http_question {
   long redirects = 5;
   tls_trust trust;
   bool sends_via = false; ///< adds a `Via` header, so that a node does not treat the request as a local client's
+  std::string proxy;      ///< a URL, which no problem quotes; empty: the proxy of the environment
+  bool measures_whole_body = false; ///< reads past `max_http_body`, only to count the bytes
 };
+
+/// What follows a connection. Empty members are skipped.
+struct socket_exchange {
+  std::string send;
+  std::string expect; ///< must occur in the first `max_exchange_bytes` that arrive
+};
+
+inline constexpr size_t max_exchange_bytes = 64 * 1024;
 
 struct certificate_expiry {
   double days = 0;     ///< negative: it has expired
@@ -50,7 +60,8 @@ struct http_look {
   std::optional<long> status;
   header_fields headers;
   std::string body;
-  bool truncated = false; ///< the body is longer than `max_http_body`
+  bool truncated = false;             ///< the body is longer than `max_http_body`
+  std::optional<uint64_t> body_bytes; ///< none: the body was not read to its end
 };
 
 /// Bytes of a response body that are read.
@@ -60,11 +71,15 @@ inline constexpr size_t max_http_body = 1024 * 1024;
 /// headers go only to the origin of `x.address`.
 http_look look_at_http(const http_question& x, milliseconds limit);
 
-/// Opens a connection to `host:port` and closes it.
-http_look look_at_port(const std::string& address, milliseconds limit);
+/// Connects to `host:port`, through `proxy` unless that is empty, and runs the exchange.
+http_look look_at_port(const std::string& address, const std::string& proxy, const socket_exchange& exchange,
+                       milliseconds limit);
 
-/// Completes a TLS handshake with `host:port`. A `server_name` replaces the host for SNI and verification.
+/// Likewise with TLS. A `server_name` replaces the host for SNI and verification.
 http_look look_at_tls_port(const std::string& address, const std::string& server_name, const tls_trust& trust,
-                           milliseconds limit);
+                           const std::string& proxy, const socket_exchange& exchange, milliseconds limit);
+
+/// Likewise with a stream socket in the file system.
+http_look look_at_unix_socket(const std::string& path, const socket_exchange& exchange, milliseconds limit);
 
 } // namespace overwatch::monitors

@@ -129,13 +129,15 @@ std::string wrong_json_field(const boost::json::value& root, const std::map<std:
 }
 
 probe_finding::value json_metric(const boost::json::value& root, const std::string& name, const std::string& path) {
-  const auto* field = json_field_at(root, path);
+  const auto* field = path == "." ? &root : json_field_at(root, path);
   if (field == nullptr)
     return {name, std::nullopt, {}, "the response has no JSON field " + path};
   if (field->is_bool())
     return {name, field->get_bool() ? 1 : 0, "bool", {}};
+  if (field->is_array())
+    return {name, static_cast<double>(field->get_array().size()), {}, {}};
   auto number = number_of(*field);
-  return {name, number, {}, number ? "" : "JSON field " + path + " is not a number"};
+  return {name, number, {}, number ? "" : "JSON field " + path + " is not a number or an array"};
 }
 
 std::string wrong_status_or_header(const http_expectations& expected, const http_look& response) {

@@ -26,6 +26,11 @@ made_probe make_filesystem_probe(const monitor_definition& x, std::shared_ptr<kn
 /// `table` is shared by all monitors of processes.
 made_probe make_process_probe(const monitor_definition& x, std::shared_ptr<process_table> table);
 
+/// For a monitor of processes with `by=unit`.
+std::unique_ptr<probe> make_unit_probe(const monitor_definition& x, std::shared_ptr<process_table> table);
+
+made_probe make_file_probe(const monitor_definition& x);
+
 /// Of kinds `agent` and `workspace`.
 made_probe make_workspace_probe(const monitor_definition& x);
 

@@ -17,6 +17,12 @@ probe_finding::value measured(monitor_kind kind, std::string_view name, std::opt
   return {std::string{name}, number, std::string{known == nullptr ? std::string_view{} : known->unit}, std::move(note)};
 }
 
+bool has_threshold_for(const monitor_definition& x, std::string_view metric) {
+  return std::any_of(x.limits.begin(), x.limits.end(), [metric](const auto& rule) {
+    return rule.metric == metric && (rule.limits.warning || rule.limits.critical);
+  });
+}
+
 std::vector<metric_rule> default_limits(monitor_kind kind) {
   std::vector<metric_rule> result;
   for (const auto& x : all_metrics) {

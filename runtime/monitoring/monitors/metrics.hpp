@@ -43,6 +43,10 @@ inline constexpr metric all_metrics[]{
   {monitor_kind::filesystem, "free_mb", "MB", "space available to unprivileged programs"},
   {monitor_kind::filesystem, "inodes_percent", "%", "inode usage", above, 90, 95},
 
+  {monitor_kind::file, "exists", "bool", "1 if the file exists"},
+  {monitor_kind::file, "age_s", "s", "time since the last modification"},
+  {monitor_kind::file, "size_mb", "MB", "size of the file"},
+
   {monitor_kind::process, "running", "", "processes"},
   {monitor_kind::process, "cpu_percent", "%", "total CPU usage; 100 is one core"},
   {monitor_kind::process, "memory_mb", "MB", "total memory; shared pages count once (PSS)", above, 500},
@@ -74,6 +78,7 @@ inline constexpr metric all_metrics[]{
   {monitor_kind::service, "up", "bool", "1 if the service responds as expected"},
   {monitor_kind::service, "latency_ms", "ms", "response time"},
   {monitor_kind::service, "status_code", "", "HTTP status code after all redirects"},
+  {monitor_kind::service, "body_bytes", "B", "HTTP: length of the response body after decompression"},
   {monitor_kind::service, "certificate_days", "days", "time until the first certificate in the chain expires", below,
    21, 7},
   {monitor_kind::service, "addresses", "", "number of addresses or other records that the name resolves to"},
@@ -120,6 +125,9 @@ const metric* find_metric(monitor_kind kind, std::string_view name);
 /// A value with its unit. None: `note` says why there is none.
 probe_finding::value measured(monitor_kind kind, std::string_view name, std::optional<double> number,
                               std::string note = {});
+
+/// True if the monitor sets a warning or critical threshold for this metric.
+bool has_threshold_for(const monitor_definition& x, std::string_view metric);
 
 /// What is bad unless a monitor says otherwise.
 std::vector<metric_rule> default_limits(monitor_kind kind);

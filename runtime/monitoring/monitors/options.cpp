@@ -17,8 +17,8 @@ namespace {
 
 // The health manager and the status page use these; every kind accepts them.
 bool is_option_of_every_kind(const std::string& name) {
-  return name == "tags" || name == "failures" || name == "public-name" || name == resource_suffix_option ||
-         name == node_labels_option;
+  return name == "tags" || name == "failures" || name == "successes" || name == "public-name" ||
+         name == public_group_option || name == resource_suffix_option || name == node_labels_option;
 }
 
 std::string names_of_options(monitor_kind kind) {

@@ -30,6 +30,12 @@ inline constexpr option all_options[]{
   {monitor_kind::filesystem, "require-mount", option_type::yes_or_no, "yes", "",
    "whether the mount that held the path must stay mounted"},
 
+  {monitor_kind::file, "mode", option_type::text, "", "", "the permissions that the file must have, in octal"},
+  {monitor_kind::file, "owner", option_type::text, "", "", "the name or id of the user who must own the file"},
+  {monitor_kind::file, "group", option_type::text, "", "", "the name or id of the group that must own the file"},
+  {monitor_kind::file, "sha256", option_type::text, "", "", "the checksum that the file must have, in hexadecimal"},
+  {monitor_kind::file, "absent-text", option_type::text, "", "", "text that new lines must not contain"},
+
   {monitor_kind::process, "by", option_type::choice, "name", "name command-line pid-file unit",
    "the type of target: a program name, a pattern for the whole command line, a PID file or a systemd unit"},
   {monitor_kind::process, "least", option_type::whole_number, "1", "0 100000", "minimum number of processes"},
@@ -66,7 +72,7 @@ inline constexpr option all_options[]{
   {monitor_kind::service, "json.", option_type::text, "", "",
    "HTTP: the path of a JSON field, and the value that it must have; empty: anything but null"},
   {monitor_kind::service, "metric.", option_type::text, "", "",
-   "HTTP: a metric, and the path of the JSON field that has its value"},
+   "HTTP: a metric, and the path of the JSON field that has its value; an array gives its length"},
   {monitor_kind::service, "redirects", option_type::whole_number, "5", "0 20",
    "HTTP: maximum number of redirects to follow"},
   {monitor_kind::service, "verify", option_type::yes_or_no, "yes", "",
@@ -81,6 +87,10 @@ inline constexpr option all_options[]{
    "DNS: the name server's IP address, with optional port"},
   {monitor_kind::service, "server-name", option_type::text, "", "",
    "TLS: the name to request and verify; empty: the target's host"},
+  {monitor_kind::service, "send", option_type::text, "", "", "TCP, TLS, Unix socket: text to send after connecting"},
+  {monitor_kind::service, "expect", option_type::text, "", "",
+   "TCP, TLS, Unix socket: text that the response must contain"},
+  {monitor_kind::service, "proxy", option_type::text, "", "", "HTTP, TCP, TLS: the URL of an HTTP or SOCKS proxy"},
   {monitor_kind::service, "count", option_type::whole_number, "3", "1 20", "ping: echo requests per check"},
 
   {monitor_kind::vehicle, "values", option_type::text, "", "",

@@ -65,6 +65,7 @@ probe_registry make_probes(const probe_options& options) {
   add(monitor_kind::process, [table = std::make_shared<monitors::process_table>()](const auto& x, const auto&) {
     return monitors::make_process_probe(x, table);
   });
+  without_services(monitor_kind::file, monitors::make_file_probe);
   without_services(monitor_kind::agent, monitors::make_workspace_probe);
   without_services(monitor_kind::workspace, monitors::make_workspace_probe);
   without_services(monitor_kind::database, monitors::make_database_probe);

@@ -1,13 +1,12 @@
 #include "runtime/monitoring/monitors/process_choice.hpp"
 
 #include "config/text/glob.hpp"
-#include "config/text/strings.hpp"
-#include "runtime/platform/system/system_program.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <charconv>
 #include <ctime>
@@ -23,7 +22,6 @@ namespace {
 
 constexpr size_t kept_name_bytes = 15; // by the kernel
 constexpr size_t command_line_bytes = 16 * 1024;
-constexpr milliseconds systemctl_limit{3000};
 constexpr double pid_file_tolerance_s = 3;  // file systems round times by up to 2 s
 constexpr size_t max_control_groups = 1000; // below one unit
 
@@ -58,6 +56,15 @@ bool begins_with_program(const std::string& command_line, const std::string& nam
     if (argument.substr(argument.rfind('/') + 1) == name)
       return true;
   return false;
+}
+
+// A client that defines or tests the monitor has the pattern or the monitor's name in its arguments, and so has the
+// shell that started it.
+bool is_about_a_monitor(const std::string& line, const std::string& pattern) {
+  constexpr std::array commands{" monitors test ", " monitors add ", " monitors set ", " monitors show "};
+  return (pattern.front() == '*' && line.find(pattern, line.find("target")) != std::string::npos) ||
+         std::any_of(commands.begin(), commands.end(),
+                     [&](const char* x) { return line.find(x) != std::string::npos; });
 }
 
 std::optional<pid_t> parse_pid(std::string_view text) {
@@ -145,43 +152,6 @@ private:
   std::tuple<pid_t, uint64_t, time_t> confirmed_{}; // not compared again, so a change of the clock has no effect
 };
 
-class unit_choice {
-public:
-  explicit unit_choice(std::string unit) : unit_{std::move(unit)} {}
-
-  chosen_processes operator()(const process_list& list) {
-    auto answer =
-      ask_program(-1,
-                  {"systemctl", "show", "--property",
-                   "MainPID,ControlGroup,ActiveState,SubState,Result,LoadState,Type,ConsistsOf", "--", unit_},
-                  systemctl_limit);
-    if (!answer.problem.empty() || answer.exit_status != 0)
-      return unknown_processes(answer.problem.empty() ? "systemctl: " + answer.complaint() : answer.problem);
-    const auto state = parse_unit(answer.output);
-    if (!state.loaded && state.state != "active" && state.state != "failed") // a unit outlives its file
-      return none("unit " + unit_ + " does not exist");
-    const auto has_main = list.processes.count(state.main) > 0;
-    auto all = state.control_group.empty() ? std::set<pid_t>{} : members_of(state.control_group, list);
-    if (has_main)
-      all.insert(state.main);
-    if (all.empty() || is_down(state))
-      return unit_without_processes(unit_, state, had_processes_);
-    had_processes_ = had_processes_ || state.state == "active";
-    auto result = chosen(std::move(all), list);
-    if (has_main)
-      result.first = {state.main};
-    return result;
-  }
-
-private:
-  std::string unit_;
-  bool had_processes_ = false; // while it was active
-};
-
-bool awaits_restart(const unit_state& state) {
-  return state.step.rfind("auto-restart", 0) == 0 || state.step.find("before-auto-restart") != std::string::npos;
-}
-
 } // namespace
 
 std::set<pid_t> without_children(const std::set<pid_t>& some, const process_list& list) {
@@ -211,7 +181,7 @@ process_choice processes_with_command_line(std::string pattern) {
       while (!text.empty() && text.back() == '\0')
         text.pop_back();
       std::replace(text.begin(), text.end(), '\0', ' ');
-      if (!text.empty() && fits(pattern, text))
+      if (!text.empty() && fits(pattern, text) && !is_about_a_monitor(text, pattern))
         all.insert(entry.first);
     }
     return all.empty() ? none("no process has a command line that matches " + pattern) : chosen(std::move(all), list);
@@ -220,53 +190,12 @@ process_choice processes_with_command_line(std::string pattern) {
 
 process_choice processes_of_pid_file(std::string path) { return pid_file_choice{std::move(path)}; }
 
-process_choice processes_of_unit(std::string unit) { return unit_choice{std::move(unit)}; }
-
-bool is_down(const unit_state& state) {
-  return state.state == "failed" || state.state == "inactive" || state.state == "deactivating" || awaits_restart(state);
-}
-
-chosen_processes unit_without_processes(const std::string& unit, const unit_state& state, bool had_processes) {
-  if (state.state != "active") {
-    const auto has_failed = !state.result.empty() && state.result != "success";
-    auto result = none("unit " + unit + " is " + (awaits_restart(state) ? "waiting for a restart" : state.state) +
-                       (has_failed ? " (" + state.result + ")" : ""));
-    result.failed = state.state == "failed" || (has_failed && awaits_restart(state));
-    return result;
-  }
-  if (had_processes || (!state.type.empty() && state.type != "oneshot"))
-    return none("unit " + unit + " is active, but all its processes have exited");
-  auto result = none("unit " + unit + " is active but runs no process of its own; monitor " +
-                     (state.parts.empty() ? "the unit that does" : "its parts (" + state.parts + ")") +
-                     ", or set least=0 to alert only when it fails");
-  result.expects_none = true;
-  return result;
-}
-
-unit_state parse_unit(std::string_view text) {
-  unit_state result;
-  for (const auto& line : strings::split(text, "\n")) {
-    auto equals = std::min(line.find('='), line.size());
-    auto name = line.substr(0, equals);
-    auto value = line.substr(std::min(equals + 1, line.size()));
-    if (name == "MainPID")
-      result.main = parse_pid(value).value_or(0);
-    else if (name == "ControlGroup")
-      result.control_group = value;
-    else if (name == "ActiveState")
-      result.state = value;
-    else if (name == "SubState")
-      result.step = value;
-    else if (name == "Result")
-      result.result = value;
-    else if (name == "Type")
-      result.type = value;
-    else if (name == "ConsistsOf")
-      result.parts = value;
-    else if (name == "LoadState")
-      result.loaded = value == "loaded";
-  }
-  return result;
+chosen_processes processes_of_group(const std::string& control_group, pid_t main, const process_list& list) {
+  auto all = control_group.empty() ? std::set<pid_t>{} : members_of(control_group, list);
+  if (list.processes.count(main) == 0)
+    return chosen(std::move(all), list);
+  all.insert(main);
+  return {std::move(all), {main}, {}};
 }
 
 } // namespace overwatch::monitors

@@ -6,6 +6,9 @@
 #include "runtime/monitoring/monitors/dns_look.hpp"
 #include "runtime/monitoring/monitors/metrics.hpp"
 #include "runtime/monitoring/monitors/options.hpp"
+#include "runtime/platform/system/curl_setup.hpp"
+
+#include <sys/un.h>
 
 #include <algorithm>
 #include <array>
@@ -21,10 +24,11 @@ struct service_scheme {
   service_protocol protocol;
 };
 
-constexpr std::array<service_scheme, 6> service_schemes{{{"http://", service_protocol::http},
+constexpr std::array<service_scheme, 7> service_schemes{{{"http://", service_protocol::http},
                                                          {"https://", service_protocol::http},
                                                          {"tcp://", service_protocol::tcp},
                                                          {"tls://", service_protocol::tls},
+                                                         {unix_socket_scheme, service_protocol::unix_socket},
                                                          {"dns:", service_protocol::dns},
                                                          {"ping:", service_protocol::ping}}};
 
@@ -55,6 +59,9 @@ bool is_service_endpoint(service_protocol protocol, const std::string& text) {
     return is_host_and_port(text);
   case service_protocol::ping:
     return is_alphanumeric_or(text, ".-_") || !plain_address(text).empty();
+  case service_protocol::unix_socket:
+    return text.rfind('/', 0) == 0 && text.size() < sizeof(sockaddr_un::sun_path) &&
+           text.find('\0') == std::string::npos;
   case service_protocol::dns:
     break;
   }
@@ -75,6 +82,11 @@ std::string targets_of_option(const std::string& name, service_protocol protocol
     return protocol == service_protocol::ping ? "" : "ping:HOST";
   if (name == "server-name")
     return protocol == service_protocol::tls ? "" : "tls://HOST:PORT";
+  const auto is_port = protocol == service_protocol::tcp || protocol == service_protocol::tls;
+  if (name == "send" || name == "expect")
+    return is_port || protocol == service_protocol::unix_socket ? "" : "tcp://, tls:// and unix:";
+  if (name == proxy_option)
+    return is_port || protocol == service_protocol::http ? "" : "http://, https://, tcp:// and tls://";
   if (protocol == service_protocol::http)
     return {};
   if (name == "verify" || name == "ca-file")
@@ -126,7 +138,8 @@ caf::error read_http_expectations(const monitor_definition& x, http_expectations
     if (auto error = check_header_option("response-header." + name, name, text))
       return error;
   for (const auto& [name, path] : expected.json_metrics) {
-    if (!is_alphanumeric_or(name, "_") || find_metric(x.kind, name) != nullptr)
+    // Monitors of earlier releases may have a metric of their own named `body_bytes`.
+    if (!is_alphanumeric_or(name, "_") || (find_metric(x.kind, name) != nullptr && name != "body_bytes"))
       return service_option_error("metric." + name, "must end in a new metric name of letters, digits and _");
     if (path.empty())
       return wrong_option(x, "metric." + name, "the path of a JSON field, such as queue.depth");
@@ -135,6 +148,48 @@ caf::error read_http_expectations(const monitor_definition& x, http_expectations
     return {};
   return expected.text.empty() ? wrong_option(x, "method", "one whose response has a body, such as GET")
                                : wrong_option(x, "text", "omitted: a response to HEAD has no body");
+}
+
+// Decodes `\r`, `\n`, `\t`, `\\` and `\xNN`.
+caf::error read_escaped_option(const monitor_definition& x, const std::string& name, std::string& out) {
+  constexpr std::string_view letters = "rnt\\";
+  constexpr std::string_view meanings = "\r\n\t\\";
+  const auto text = text_option(x, name);
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (text[i] != '\\') {
+      out += text[i];
+      continue;
+    }
+    const auto rest = std::string_view{text}.substr(i + 1, 3);
+    const auto* end = rest.data() + rest.size();
+    uint8_t byte = 0;
+    if (!rest.empty() && letters.find(rest.front()) != std::string_view::npos) {
+      out += meanings[letters.find(rest.front())];
+      ++i;
+    } else if (rest.size() == 3 && rest.front() == 'x' && std::from_chars(rest.data() + 1, end, byte, 16).ptr == end) {
+      out += static_cast<char>(byte);
+      i += rest.size();
+    } else {
+      return service_option_error(name, "has an invalid escape at byte " + std::to_string(i + 1) +
+                                          R"(; use \r, \n, \t, \\ or \xNN)");
+    }
+  }
+  return {};
+}
+
+caf::error read_socket_options(const monitor_definition& x, service_check& check) {
+  if (auto error = read_escaped_option(x, "send", check.exchange.send))
+    return error;
+  if (auto error = read_escaped_option(x, "expect", check.exchange.expect))
+    return error;
+  const auto& proxy = check.request.proxy = text_option(x, proxy_option);
+  constexpr std::array schemes{"http://", "https://", "socks4://", "socks4a://", "socks5://", "socks5h://"};
+  const auto has_scheme = std::any_of(schemes.begin(), schemes.end(), [&](auto y) { return proxy.rfind(y, 0) == 0; });
+  if (proxy.empty() || (has_scheme && proxy.find_first_of(std::string_view{" \0", 2}) == std::string::npos &&
+                        !parsed_url{"http" + proxy.substr(proxy.find(':'))}.host().empty()))
+    return {};
+  return service_option_error(proxy_option, "must be SCHEME://[USER:PASSWORD@]HOST:PORT with the scheme http, https, "
+                                            "socks4, socks4a, socks5 or socks5h; percent-encode the password");
 }
 
 // A monitor from before the option `lookup` has none of these options.
@@ -164,8 +219,8 @@ caf::expected<service_check> read_service_check(const monitor_definition& x) {
   const auto* scheme = std::find_if(service_schemes.begin(), service_schemes.end(),
                                     [&x](const auto& one) { return x.target.rfind(one.prefix, 0) == 0; });
   if (scheme == service_schemes.end() || !is_service_endpoint(scheme->protocol, x.target.substr(scheme->prefix.size())))
-    return wrong_target(
-      x, "https://host/path, http://host:port/path, tcp://host:port, tls://host:port, ping:HOST or dns:NAME");
+    return wrong_target(x, "https://host/path, http://host:port/path, tcp://host:port, tls://host:port, unix:/PATH (up "
+                           "to 107 bytes), ping:HOST or dns:NAME");
   service_check result;
   result.protocol = scheme->protocol;
   result.endpoint = x.target.substr(scheme->prefix.size());
@@ -177,7 +232,13 @@ caf::expected<service_check> read_service_check(const monitor_definition& x) {
     return error;
   if (auto error = read_http_expectations(x, result.expected))
     return error;
+  if (auto error = read_socket_options(x, result))
+    return error;
   auto& request = result.request;
+  request.measures_whole_body = has_threshold_for(x, "body_bytes") && x.options.count("metric.body_bytes") == 0;
+  if (request.measures_whole_body && (result.protocol != service_protocol::http || request.method == "HEAD"))
+    return make_error(ec::invalid, "body_bytes needs an HTTP response with a body; remove this threshold",
+                      "/limits/body_bytes");
   request.trust = {flag_option(x, "verify"), text_option(x, "ca-file")};
   // Otherwise an operator could change or read admin data through a node's loopback address.
   request.sends_via = (request.method != "GET" && request.method != "HEAD") || !request.headers.empty() ||

@@ -12,7 +12,7 @@ namespace overwatch::monitors {
 
 namespace {
 
-/// Checks an HTTP URL, a TCP or TLS port, a name in DNS, or a host's echo replies.
+/// Checks an HTTP URL, a TCP or TLS port, a Unix socket, a name in DNS, or a host's echo replies.
 class service_probe : public probe {
 public:
   service_probe(const monitor_definition& x, service_check check)
@@ -27,10 +27,14 @@ public:
       take(result, look_at_http(check_.request, limit));
       break;
     case service_protocol::tcp:
-      take(result, look_at_port(check_.endpoint, limit));
+      take(result, look_at_port(check_.endpoint, check_.request.proxy, check_.exchange, limit));
       break;
     case service_protocol::tls:
-      take(result, look_at_tls_port(check_.endpoint, check_.server_name, check_.request.trust, limit));
+      take(result, look_at_tls_port(check_.endpoint, check_.server_name, check_.request.trust, check_.request.proxy,
+                                    check_.exchange, limit));
+      break;
+    case service_protocol::unix_socket:
+      take(result, look_at_unix_socket(check_.endpoint, check_.exchange, limit));
       break;
     case service_protocol::dns:
       resolve(result, limit);
@@ -60,6 +64,9 @@ private:
       add(result, "latency_ms", *seen.latency_ms);
     if (seen.status)
       add(result, "status_code", static_cast<double>(*seen.status));
+    if (seen.status && seen.body_bytes && check_.request.method != "HEAD" &&
+        check_.expected.json_metrics.count("body_bytes") == 0)
+      add(result, "body_bytes", static_cast<double>(*seen.body_bytes));
     if (seen.certificate)
       add(result, "certificate_days", seen.certificate->days, seen.certificate->subject);
     else if (check_.protocol == service_protocol::tls || shown_.rfind("https://", 0) == 0)

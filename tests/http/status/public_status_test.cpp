@@ -51,6 +51,18 @@ TEST_F(PublicStatusTest, OnlyMonitorsWithADisplayNameArePublished) {
   EXPECT_EQ(published_monitors({monitor_record{}, monitor, withdrawn}).size(), 1U);
 }
 
+TEST_F(PublicStatusTest, AGroupHasTheHighestStateOfItsServices) {
+  auto good = monitor;
+  good.definition.options = {{"public-name", "A"}, {"public-group", "<Mail>"}};
+  auto bad = good;
+  bad.definition.options["public-name"] = "B";
+  bad.resources.front().status = health_status::unhealthy;
+  const auto all = public_status_of(published_monitors({bad, good, monitor}), {}, {}, time);
+  EXPECT_EQ(all.services.front().name, "Shop") << "services without a group come first";
+  EXPECT_THAT(status_html(all, "t"), testing::HasSubstr(R"(<h2>&#60;Mail&#62;</h2><span class="state outage">)"));
+  EXPECT_THAT(status_json(all, "t"), testing::HasSubstr(R"("name":"Shop","group":null)"));
+}
+
 TEST_F(PublicStatusTest, MissingOrPausedChecksAreUnknown) {
   EXPECT_EQ(state(), public_state::operational);
   monitor.definition.paused = true;

@@ -22,4 +22,6 @@ overwatch_test(monitors
     dns_query_test.cpp
     known_mounts_test.cpp
     own_certificates_test.cpp
+    file_probe_test.cpp
+    unit_verdict_test.cpp
   LINK overwatch::monitors overwatch_process_support)

@@ -171,6 +171,25 @@ TEST_F(ProcessProbeTest, CommandLinesFitPatterns) {
   look_for(*make(definition_of(monitor_kind::process, here.path() + "/worker*", {{"by", "command-line"}})), 2);
 }
 
+TEST_F(ProcessProbeTest, AClientThatTestsTheMonitorIsNoMatch) {
+  const auto name = own_name("daemon");
+  const auto pattern = '*' + name + '*';
+  const auto wait = "import time; time.sleep(1000) # " + own_name("client");
+  auto by_target = run({"python3", "-c", wait, R"({"target": ")" + pattern + "\"}"});
+  auto by_name = run({"python3", "-c", wait, "monitors", "test", name});
+  EXPECT_TRUE(support::eventually([&] {
+    const auto shows = [&name](pid_t pid) {
+      return procfs::read_file("/proc/" + std::to_string(pid) + "/cmdline").value_or("").find(name) !=
+             std::string::npos;
+    };
+    return shows(by_target->pid()) && shows(by_name->pid());
+  }));
+  auto probe = make(definition_of(monitor_kind::process, pattern, {{"by", "command-line"}}));
+  EXPECT_EQ(number(only(probe->look(usual_limit)), "running"), 0);
+  auto daemon = run({program(name), "1000"});
+  look_for(*probe, 1);
+}
+
 TEST_F(ProcessProbeTest, CpuIsThatOfOneCore) {
   auto busy = run({"sh", "-c", "while :; do :; done # " + own_name("busy")});
   auto definition = definition_of(monitor_kind::process, "*" + own_name("busy"), {{"by", "command-line"}});
@@ -194,33 +213,6 @@ TEST_F(ProcessProbeTest, ShortIntervalsHaveTheirCpu) {
   }));
 }
 
-TEST(ProcessChoiceTest, ReadsWhatSystemdSaysOfAUnit) {
-  auto unit = monitors::parse_unit("MainPID=812\nControlGroup=/system.slice/cron.service\nActiveState=active\n"
-                                   "Result=success\nLoadState=loaded\n");
-  EXPECT_EQ(unit.main, 812);
-  EXPECT_EQ(unit.control_group, "/system.slice/cron.service");
-  EXPECT_EQ(unit.state, "active");
-  EXPECT_TRUE(unit.loaded);
-  EXPECT_FALSE(monitors::parse_unit("MainPID=0\nControlGroup=\nLoadState=not-found\n").loaded);
-}
-
-TEST(ProcessChoiceTest, AUnitWithoutProcessesIsDownOnlyIfItShouldHaveSome) {
-  auto explain = [](const std::string& properties, bool had_processes = false) {
-    return monitors::unit_without_processes("db.service", monitors::parse_unit(properties), had_processes);
-  };
-  auto umbrella = explain("ActiveState=active\nType=oneshot\nConsistsOf=db@main.service\n");
-  EXPECT_TRUE(umbrella.expects_none);
-  EXPECT_THAT(umbrella.problem, HasSubstr("monitor its parts (db@main.service)"));
-  for (const auto& dead : {explain("ActiveState=active\nType=forking\n"), explain("ActiveState=active\n", true)}) {
-    EXPECT_FALSE(dead.expects_none);
-    EXPECT_THAT(dead.problem, HasSubstr("its processes have exited"));
-  }
-  auto failed = explain("ActiveState=failed\nType=oneshot\nResult=exit-code\n");
-  EXPECT_TRUE(failed.failed);
-  EXPECT_EQ(failed.problem, "unit db.service is failed (exit-code)");
-  EXPECT_FALSE(explain("ActiveState=inactive\n").failed);
-}
-
 TEST(ProcessChoiceTest, ChildrenAreNotCountedAsFirst) {
   monitors::process_list list;
   for (auto [pid, parent] : {std::pair{10, 1}, std::pair{11, 10}, std::pair{12, 1}}) {
@@ -228,13 +220,4 @@ TEST(ProcessChoiceTest, ChildrenAreNotCountedAsFirst) {
     list.processes[pid].parent = parent;
   }
   EXPECT_EQ(monitors::without_children({10, 11, 12}, list), (std::set<pid_t>{10, 12}));
-}
-
-TEST(ProcessChoiceTest, SystemdDecidesWhetherAUnitIsDown) {
-  for (const auto* down : {"failed", "inactive", "deactivating", "activating\nSubState=auto-restart"})
-    EXPECT_TRUE(monitors::is_down(monitors::parse_unit(std::string{"ActiveState="} + down))) << down;
-  for (const auto* up : {"active", "reloading", "activating\nSubState=start"})
-    EXPECT_FALSE(monitors::is_down(monitors::parse_unit(std::string{"ActiveState="} + up))) << up;
-  const auto crashed = monitors::parse_unit("ActiveState=activating\nSubState=auto-restart\nResult=signal\n");
-  EXPECT_TRUE(monitors::unit_without_processes("db.service", crashed, true).failed);
 }

@@ -23,9 +23,10 @@ import {amount, word} from './values.js';
 
 /** For each kind: its title, what its target is, and examples of options. @type {Record<string, [string, string?, string?]>} */
 export const monitorKinds = {
-  service: ['Service', 'http://…, https://…, tcp://HOST:PORT, tls://HOST:PORT, ping:HOST or dns:NAME', 'status = 200-299,401; text = Welcome; json.status = ok'],
+  service: ['Service', 'http://…, https://…, tcp://HOST:PORT, tls://HOST:PORT, unix:/PATH, ping:HOST or dns:NAME', 'status = 200-299,401; text = Welcome; json.status = ok; send = PING\\r\\n; expect = +PONG; proxy = socks5h://HOST:PORT'],
   heartbeat: ['Heartbeat', 'Optional: the name that pushes use. The ping URL appears after saving.', 'failures = 2'],
-  process: ['Process', 'A process name, or whatever the option "by" selects', 'by = command-line; least = 2'],
+  process: ['Process', 'A process name, or whatever the option "by" selects', 'by = unit; by = command-line; least = 2'],
+  file: ['File', 'A path or pattern', 'mode = 0640; owner = root; group = adm; sha256 = …; absent-text = ERROR'],
   filesystem: ['File system', 'A path or pattern', 'writable = no'],
   database: ['Database', 'An SQLite file, or postgresql://…'],
   custom: ['Custom metrics', 'The name under which values are pushed or printed by a command', 'command = NAME; format = nagios'],
@@ -36,7 +37,7 @@ export const monitorKinds = {
 };
 
 /** The options that have a field of their own. @type {(kind: string | undefined) => string[]} */
-const ownOptions = (kind) => ['public-name', ...kind === 'heartbeat' ? ['cron', 'grace', 'max-runtime'] : []];
+const ownOptions = (kind) => ['public-name', 'public-group', 'successes', ...kind === 'heartbeat' ? ['cron', 'grace', 'max-runtime'] : []];
 
 const keepRepair = '/keep'; // not a command name
 
@@ -116,11 +117,13 @@ export function MonitorForm({old, save, back}) {
         <${ZoneField} value=${old?.time_zone ?? 'UTC'} error=${form.wrong('time_zone')} />
         ${option('grace', 'Grace period', 'How late a report may be. Default: 1h with a cron expression, otherwise none')}
         ${option('max-runtime', 'Maximum run time', 'Alerts if a run has not ended this long after its /start ping')}</div>`}
-      ${option('public-name', 'Name on the status page', 'Publishes this monitor to visitors without an access key. Empty: it stays private')}
+      <div class="pair two">${option('public-name', 'Name on the status page', 'Publishes this monitor to visitors without an access key. Empty: it stays private')}
+        ${option('public-group', 'Group on the status page', 'The heading under which it is listed')}</div>
       <${Field} name="Description" error=${form.wrong('description')}><textarea name="description" rows="1" defaultValue=${old?.description} /></${Field}>
       <${Pairs} of=${options} legend="Options" noun="option" hint=${optionsHint && `Such as ${optionsHint}`} error=${form.wrong('options')} />
       <details><summary>Advanced</summary><div class="pair two">
         <${Field} name="Check timeout" error=${form.wrong('timeout')}><input name="timeout" placeholder="5s" defaultValue=${durationText(old?.timeout)} /></${Field}>
+        ${option('successes', 'Good checks before resolving', 'How many in a row. Default: 1')}
         <${Field} name="Run on node" error=${form.wrong('node')}><input name="node" placeholder="Automatic" defaultValue=${old?.node} /></${Field}>
         <${Field} name="Run on every node with these labels" hint="One per line, such as role=web" error=${form.wrong('node_labels')}>
           <textarea name="node_labels" rows="1" defaultValue=${labelLines(old?.node_labels).join('\n')} /></${Field}>

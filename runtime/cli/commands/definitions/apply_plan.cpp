@@ -30,7 +30,7 @@ std::string monitor_option(const boost::json::value& monitor, const char* name) 
   return options == nullptr ? std::string{} : text_of(*options, name);
 }
 
-// The node allows one monitor for each of these. Empty: this monitor is exempt, or its target is partly hidden.
+// Monitors for which this is equal compete for a resource id. Empty: it is exempt, or its target is partly hidden.
 std::string monitored_target(const std::string& name, const boost::json::value& monitor) {
   const auto kind = text_of(monitor, "kind");
   const auto target = text_of(monitor, "target");
@@ -39,6 +39,11 @@ std::string monitored_target(const std::string& name, const boost::json::value& 
   if (kind == "custom" || target.empty() || target.find(hidden_secret) != std::string::npos)
     return {};
   return kind + '\n' + text_of(monitor, "node") + '\n' + target;
+}
+
+bool can_share_target(const boost::json::value& monitor) {
+  const auto kind = text_of(monitor, "kind");
+  return kind != "heartbeat" && kind != "custom" && kind != "vehicle" && kind != "node" && kind != "task_queue";
 }
 
 class apply_planner {
@@ -189,7 +194,7 @@ private:
             monitors_.count(parent) == 0 && (is_pruned(parent) || stored_.count(name) == 0 || changes.count(name) > 0))
           fail(name, "/depends_on: there would be no monitor \"" + parent + '"');
       for (auto [i, end] = by_target.equal_range(monitored_target(name, monitor)); i != end; ++i)
-        if (i->second != name && changes.count(name) > 0)
+        if (i->second != name && changes.count(name) > 0 && !can_share_target(monitor))
           fail(name, "/target: monitor \"" + i->second + "\" has the same target: keep one of them");
     }
     // A renamed monitor has to release its target first.

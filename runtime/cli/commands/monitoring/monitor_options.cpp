@@ -79,6 +79,8 @@ void add_monitor_options(CLI::App* command, monitor_options& place, bool kind_ne
   add_list_option(command, "--option", place.options, "Option of the monitor kind; repeatable", "KEY=VALUE");
   add_list_option(command, "--tag", place.tags, "Tag by which receivers select alerts; repeatable", "TAG");
   command->add_option("--failures", place.failures, "Consecutive failed checks before an alert [1]")->type_name("N");
+  command->add_option("--successes", place.successes, "Consecutive good checks before an alert is resolved [1]")
+    ->type_name("N");
   add_threshold_options(command, place.thresholds);
   add_list_option(command, "--hours", place.thresholds.hours, "Apply the given thresholds only in this time window",
                   "[DAYS] FROM-TO");
@@ -163,6 +165,8 @@ boost::json::object body_of(const monitor_options& options, std::istream& standa
     of_kind["tags"] = tags;
   if (options.failures)
     of_kind["failures"] = std::to_string(*options.failures);
+  if (options.successes)
+    of_kind["successes"] = std::to_string(*options.successes);
   if (!of_kind.empty())
     body["options"] = std::move(of_kind);
   auto thresholds = thresholds_of(options.thresholds);

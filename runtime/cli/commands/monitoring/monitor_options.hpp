@@ -23,6 +23,7 @@ struct monitor_options {
   std::string kind, target, every, timeout, node, time_zone, description;
   std::vector<std::string> options, tags, labels;
   std::optional<uint32_t> failures;
+  std::optional<uint32_t> successes;
   threshold_options thresholds;
   std::vector<std::string> usual; ///< metrics that get the thresholds of their kind again
   std::vector<std::string> depends_on;

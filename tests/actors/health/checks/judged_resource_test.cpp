@@ -20,7 +20,7 @@ protected:
   void take(const probe_finding& x) {
     time.now += 10s;
     time.steady += 10s;
-    resource.take(x, rules, time, checks);
+    resource.take(x, rules, time, checks, successes);
   }
 
   static probe_finding refused() {
@@ -35,6 +35,7 @@ protected:
   limit_rules rules{{metric_rule{"used_percent", {comparison::above, 90, 95, std::nullopt, 0ms}, {}}}, {}, "UTC"};
   look_time time{timestamp{1'800'000'000s}, std::chrono::steady_clock::time_point{1h}};
   uint32_t checks = 1;
+  uint32_t successes = 1;
   judged_resource resource;
 };
 
@@ -52,6 +53,49 @@ TEST_F(JudgedResourceTest, OnlyConsecutiveFailuresCount) {
     take(bad);
     EXPECT_EQ(resource.state().status, bad.problem.empty() ? health_status::critical : health_status::unhealthy);
   }
+}
+
+TEST_F(JudgedResourceTest, OnlyConsecutiveSuccessesEndAFailure) {
+  successes = 3;
+  take(used(10));
+  EXPECT_EQ(resource.state().status, health_status::healthy) << "a new resource has nothing to recover from";
+  for (const auto& bad : {refused(), used(99)}) {
+    for (const auto& interruption : {bad, unreadable(), bad}) {
+      take(interruption);
+      for (int i = 0; i < 2; ++i) {
+        take(used(10));
+        EXPECT_EQ(resource.state().status, bad.problem.empty() ? health_status::critical : health_status::unhealthy);
+      }
+    }
+    EXPECT_EQ(bad.problem.empty() ? resource.state().readings.front().note : resource.state().problem,
+              "recovering: 2 of 3 consecutive good checks");
+    take(used(10));
+    EXPECT_EQ(resource.state().status, health_status::healthy);
+  }
+}
+
+TEST_F(JudgedResourceTest, AnUndecidedCheckKeepsTheVerdict) {
+  auto starting = used(20);
+  starting.undecided = true;
+  starting.problem = "it is starting";
+  take(starting);
+  EXPECT_FALSE(resource.known());
+  EXPECT_EQ(resource.state(true).problem, "it is starting");
+  take(used(10));
+  take(starting);
+  EXPECT_EQ(resource.state().status, health_status::healthy);
+  EXPECT_EQ(resource.state().readings.front().value, 20);
+  checks = 2;
+  for (const auto& x : {refused(), starting, refused(), starting})
+    take(x);
+  EXPECT_EQ(resource.state().problem, "connection refused");
+  resource = judged_resource{resource.state()}; // as after a restart
+  starting.problem.clear();
+  take(starting);
+  EXPECT_EQ(resource.state().status, health_status::unhealthy);
+  resource = {};
+  take(starting);
+  EXPECT_EQ(resource.state().status, health_status::healthy);
 }
 
 TEST_F(JudgedResourceTest, FailedCheckHasToLastAsLongAsUp) {

@@ -1,5 +1,8 @@
 #include "actors/health/checks/monitor_book.hpp"
 
+#include "actors/health/checks/newer_checks.hpp"
+#include "actors/state/format.hpp"
+
 #include <gtest/gtest.h>
 
 using namespace std::chrono_literals;
@@ -75,6 +78,7 @@ TEST_F(MonitorBookTest, ErrorsNameTheField) {
   EXPECT_EQ(with([&](auto& x) { x.limits = {{"free", limits, {}}}; }), "");
   limits.clear = 85;
   EXPECT_EQ(with([&](auto& x) { x.limits = {{"free", limits, {}}}; }), "/limits/0/clear");
+  EXPECT_EQ(with([](auto& x) { x.options = {{"successes", "0"}}; }), "/options/successes");
   EXPECT_EQ(with([](auto& x) { x.options = {{"colour", "red"}}; }), "/options/colour");
   EXPECT_EQ(with([](auto& x) { x.repair.task = {std::make_shared<task_spec>(), nullptr}; }), "/repair/task/name");
 }
@@ -89,10 +93,45 @@ TEST_F(MonitorBookTest, OnlyWhatHasToReportMayBeSilentForMoreThanADay) {
   EXPECT_EQ(put("backup", x), "/interval");
 }
 
-TEST_F(MonitorBookTest, ResourceHasOneMonitor) {
+TEST_F(MonitorBookTest, TwoMonitorsMayShareATargetAndTheFirstKeepsItsId) {
+  for (const auto kind : {monitor_kind::service, monitor_kind::process, monitor_kind::file, monitor_kind::database}) {
+    auto x = service();
+    x.kind = kind;
+    const std::string name{name_of(kind)};
+    for (const auto& one : {name, name + "2", name, name + "2"})
+      EXPECT_EQ(put(one, x), "");
+    EXPECT_EQ(default_id(book.record_of(name)), "http://web/");
+    EXPECT_EQ(default_id(book.record_of(name + "2")), "http://web/ (" + name + "2)");
+  }
+}
+
+TEST_F(MonitorBookTest, AMonitorThatIsBeingStoredAlreadyHasItsId) {
+  const auto has_suffix = [this] {
+    return book.check({"second", service(), {}}, now)->definition->options.count("resource-suffix") > 0;
+  };
+  {
+    const auto first = book.check({"first", service(), {}}, now);
+    book.note_proposal("first", *first);
+    EXPECT_TRUE(has_suffix());
+  }
+  EXPECT_FALSE(has_suffix()) << "the proposal has failed";
+}
+
+TEST_F(MonitorBookTest, AnOlderClusterRefusesWhatItWouldIgnore) {
   EXPECT_EQ(put("web", service()), "");
-  EXPECT_EQ(put("web", service()), "") << "it is the same one";
-  EXPECT_EQ(put("other", service()), "/target");
+  const auto refused = [this](const std::function<void(monitor_definition&)>& change, const char* name = "web") {
+    put_monitor_request x{name, service(), {}};
+    change(x.definition);
+    EXPECT_FALSE(check_monitor_format(book, x, checks_format));
+    return check_monitor_format(book, x, checks_format - 1).field;
+  };
+  EXPECT_EQ(refused([](auto&) {}), "");
+  EXPECT_EQ(refused([](auto&) {}, "second"), "/target");
+  EXPECT_EQ(refused([](auto& x) { x.kind = monitor_kind::file; }), "/kind");
+  EXPECT_EQ(refused([](auto& x) { x.target = "unix:/run/a"; }), "/target");
+  EXPECT_EQ(refused([](auto& x) { x.limits = {{"body_bytes", {}, {}}}; }), "/limits/body_bytes");
+  for (const std::string name : {"successes", "send", "expect", "proxy", "public-group"})
+    EXPECT_EQ(refused([&name](auto& x) { x.options[name] = "2"; }), "/options/" + name);
 }
 
 TEST_F(MonitorBookTest, TargetsThatDifferOnlyInASecretHaveDistinctStableIds) {
@@ -130,6 +169,10 @@ TEST_F(MonitorBookTest, OverlappingMonitorsHaveDistinctIds) {
   EXPECT_TRUE(gets_suffix("db-bob", monitor_kind::database, "postgresql://bob@db/shop"));
   EXPECT_FALSE(gets_suffix("load", monitor_kind::custom, "", {{"command", "load"}}));
   EXPECT_TRUE(gets_suffix("load-2", monitor_kind::custom, "", {{"command", "load"}}));
+  EXPECT_FALSE(gets_suffix("workers", monitor_kind::process, "worker@*.service", {{"by", "unit"}}));
+  EXPECT_TRUE(gets_suffix("worker", monitor_kind::process, "worker@1.service", {{"by", "unit"}}));
+  EXPECT_FALSE(gets_suffix("mails", monitor_kind::process, "mail@*.service", {{"by", "unit"}}));
+  EXPECT_TRUE(gets_suffix("units", monitor_kind::process, "*.service", {{"by", "unit"}}));
   EXPECT_FALSE(gets_suffix("pushed", monitor_kind::custom, "load"));
 }
 

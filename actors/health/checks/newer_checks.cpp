@@ -1,0 +1,71 @@
+#include "actors/health/checks/newer_checks.hpp"
+
+#include "actors/health/checks/confirmation.hpp"
+#include "actors/state/format.hpp"
+#include "config/text/monitor_options.hpp"
+
+#include <algorithm>
+#include <sstream>
+
+namespace overwatch {
+
+namespace {
+
+// The field, and as the message the name of the feature. None: every release can run the check.
+failure newer_check_feature(const monitor_definition& x) {
+  if (x.kind == monitor_kind::file)
+    return {ec::unavailable, "/kind", "the kind file"};
+  for (const std::string option : {successes_option, "send", "expect", proxy_option})
+    if (x.options.count(option) > 0)
+      return {ec::unavailable, "/options/" + option, "the option " + option};
+  if (x.kind != monitor_kind::service)
+    return {};
+  if (x.target.rfind(unix_socket_scheme, 0) == 0)
+    return {ec::unavailable, "/target", "a check of a Unix socket"};
+  if (x.options.count("metric.body_bytes") == 0 &&
+      std::any_of(x.limits.begin(), x.limits.end(), [](const auto& rule) { return rule.metric == "body_bytes"; }))
+    return {ec::unavailable, "/limits/body_bytes", "the metric body_bytes"};
+  for (const auto& [name, path] : x.options)
+    if (name.rfind("metric.", 0) == 0 && path == ".")
+      return {ec::unavailable, "/options/" + name, "the length of an array"};
+  return {};
+}
+
+bool has_target_of_another(const monitor_book& book, const put_monitor_request& x) {
+  const auto& own = x.definition;
+  const auto labels = node_labels_of(own);
+  return !own.target.empty() && !is_pushed(own) &&
+         std::any_of(book.all().begin(), book.all().end(), [&](const auto& entry) {
+           const auto& other = *entry.second.what.definition;
+           return entry.first != x.name && other.kind == own.kind && other.node == own.node &&
+                  other.target == own.target && entry.second.labels == labels;
+         });
+}
+
+} // namespace
+
+failure check_monitor_format(const monitor_book& book, const put_monitor_request& x, uint32_t format) {
+  if (format >= checks_format)
+    return {};
+  auto feature = newer_check_feature(x.definition);
+  if (!feature && x.definition.options.count(public_group_option) > 0)
+    feature = {ec::unavailable, "/options/public-group", "the option public-group"};
+  if (!feature && has_target_of_another(book, x)) // an older leader would refuse every change to both
+    feature = {ec::unavailable, "/target", "a second monitor of this target"};
+  if (feature)
+    feature.message += " needs a newer Overwatch on all nodes of the cluster";
+  return feature;
+}
+
+std::string why_edge_is_too_old(const monitor_definition& x, const std::string& version) {
+  const auto feature = newer_check_feature(x);
+  if (!feature)
+    return {};
+  std::pair<unsigned, unsigned> release{};
+  char dot = 0;
+  std::istringstream{version} >> release.first >> dot >> release.second;
+  return release >= std::pair{0U, 5U} ? std::string{}
+                                      : feature.message + " needs Overwatch 0.5 or later; upgrade this edge node";
+}
+
+} // namespace overwatch

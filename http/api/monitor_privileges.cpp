@@ -1,0 +1,33 @@
+#include "http/api/monitor_privileges.hpp"
+
+#include "config/text/monitor_options.hpp"
+
+#include <tuple>
+
+namespace overwatch::http {
+
+namespace {
+
+auto check_of_monitor(const monitor_definition& x) {
+  auto options = x.options;
+  for (const auto* name : {"tags", "failures", "successes", "public-name", public_group_option, resource_suffix_option})
+    options.erase(name);
+  return std::tuple{x.kind, x.target, x.node, std::move(options)};
+}
+
+} // namespace
+
+std::string part_for_admins(const monitor_definition& x, const std::optional<monitor_definition>& stored) {
+  if (stored && check_of_monitor(*stored) == check_of_monitor(x))
+    return {};
+  if (x.kind == monitor_kind::service && x.target.rfind(unix_socket_scheme, 0) == 0)
+    return "a Unix socket";
+  if (x.kind == monitor_kind::service && x.options.count("send") > 0)
+    return "the option send";
+  for (const std::string name : {"sha256", "absent-text"})
+    if (x.kind == monitor_kind::file && x.options.count(name) > 0)
+      return "the option " + name;
+  return {};
+}
+
+} // namespace overwatch::http

@@ -1,0 +1,133 @@
+#include "runtime/monitoring/monitors/unit_verdict.hpp"
+
+#include "config/text/strings.hpp"
+
+#include <charconv>
+#include <map>
+
+namespace overwatch::monitors {
+
+const char* const unit_properties =
+  "Id,LoadState,ActiveState,SubState,Result,Type,RemainAfterExit,TimeoutStartUSec,TriggeredBy,ConsistsOf,NRestarts,"
+  "InactiveExitTimestampMonotonic,ActiveEnterTimestampMonotonic,MainPID,ControlGroup";
+
+namespace {
+
+unit_state unit_of_properties(std::map<std::string, std::string>& x) {
+  auto number = [&x](const char* name) {
+    int64_t value = 0;
+    const auto& text = x[name];
+    std::from_chars(text.data(), text.data() + text.size(), value);
+    return value;
+  };
+  unit_state result;
+  result.id = x["Id"];
+  result.load = x["LoadState"];
+  result.state = x["ActiveState"];
+  result.step = x["SubState"];
+  result.result = x["Result"];
+  result.type = x["Type"];
+  result.remains_after_exit = x["RemainAfterExit"] == "yes";
+  result.has_start_timeout = !x["TimeoutStartUSec"].empty() && x["TimeoutStartUSec"] != "infinity";
+  result.triggers = x["TriggeredBy"];
+  const auto stem = result.id.substr(0, result.id.rfind('.'));
+  for (auto& part : strings::words(x["ConsistsOf"], " "))
+    if (part.rfind(stem + '@', 0) == 0 || part.rfind(stem + '-', 0) == 0)
+      result.parts.push_back(std::move(part));
+  result.restarts = static_cast<uint64_t>(number("NRestarts"));
+  result.started_at = std::chrono::microseconds{number("InactiveExitTimestampMonotonic")};
+  result.active_at = std::chrono::microseconds{number("ActiveEnterTimestampMonotonic")};
+  result.main = static_cast<pid_t>(number("MainPID"));
+  result.control_group = x["ControlGroup"];
+  return result;
+}
+
+bool is_unit_active(const unit_state& x) {
+  return x.state == "active" || x.state == "reloading" || x.state == "refreshing";
+}
+
+bool unit_awaits_restart(const unit_state& x) { return x.step.find("auto-restart") != std::string::npos; }
+
+bool has_unit_failed(const unit_state& x) { return !x.result.empty() && x.result != "success"; }
+
+// A job is meant to end. A timer can also start a daemon, so only `least=0` makes a job of another type.
+bool is_unit_a_job(const unit_state& x, const unit_context& context) {
+  return !x.remains_after_exit &&
+         (x.type == "oneshot" || (context.may_be_idle && x.triggers.find(".timer") != std::string::npos));
+}
+
+unit_verdict bad_unit(const unit_state& x, const std::string& what) {
+  return {unit_health::bad, "unit " + x.id + ' ' + what + (has_unit_failed(x) ? " (" + x.result + ")" : "")};
+}
+
+unit_verdict restarted_unit(const unit_state& x) {
+  return bad_unit(x, "exited, and systemd has restarted it " +
+                       (x.restarts == 1 ? "once" : std::to_string(x.restarts) + " times"));
+}
+
+unit_verdict evaluate_job_unit(const unit_state& x, const unit_context& context) {
+  if (has_unit_failed(x))
+    return bad_unit(x, "has failed");
+  if (x.state == "inactive") // systemd forgets the times of a job that nothing triggers
+    return {x.started_at.count() == 0 && !x.triggers.empty() ? unit_health::undecided : unit_health::good};
+  if (x.restarts > 0)
+    return restarted_unit(x);
+  if (context.now - x.started_at > longest_unit_job && !(x.type == "oneshot" && x.has_start_timeout))
+    return bad_unit(x, "has been running for more than " + std::to_string(longest_unit_job.count()) + " hours");
+  return {unit_health::undecided};
+}
+
+unit_verdict evaluate_active_unit(const unit_state& x, const unit_context& context) {
+  if (x.restarts > context.restarts_before.value_or(x.restarts) ||
+      (x.restarts > 0 && context.now - x.active_at < stable_unit_after))
+    return restarted_unit(x);
+  if (x.step == "exited" && x.type != "oneshot" && !context.may_be_idle) // such as the daemon of an init script
+    return bad_unit(x, "is active, but all its processes have exited");
+  return {};
+}
+
+} // namespace
+
+std::vector<unit_state> parse_units(std::string_view text) {
+  std::vector<unit_state> result;
+  std::map<std::string, std::string> properties;
+  for (const auto& line : strings::split(std::string{text} + '\n', "\n")) {
+    if (const auto equals = line.find('='); equals != std::string::npos) {
+      properties[line.substr(0, equals)] = line.substr(equals + 1);
+    } else if (!properties.empty()) {
+      result.push_back(unit_of_properties(properties));
+      properties.clear();
+    }
+  }
+  return result;
+}
+
+unit_verdict evaluate_unit(const unit_state& unit, const unit_context& context) {
+  if (unit.state == "failed")
+    return bad_unit(unit, "has failed");
+  if (unit.load != "loaded" && !is_unit_active(unit)) // a running unit outlives its file
+    return bad_unit(unit, unit.load == "not-found" ? "does not exist" : "cannot be loaded: " + unit.load);
+  if (unit_awaits_restart(unit))
+    return bad_unit(unit, "is waiting for a restart");
+  if (is_unit_a_job(unit, context))
+    return evaluate_job_unit(unit, context);
+  if (is_unit_active(unit))
+    return evaluate_active_unit(unit, context);
+  if (unit.state == "activating") {
+    if (unit.restarts > 0)
+      return restarted_unit(unit);
+    if (context.now - unit.started_at > longest_unit_start)
+      return bad_unit(unit, "has been starting for more than " + std::to_string(longest_unit_start.count()) + " s");
+    return {unit_health::undecided, "unit " + unit.id + " is starting"};
+  }
+  if (has_unit_failed(unit) || (unit.triggers.empty() && unit.type != "dbus"))
+    return bad_unit(unit, "is " + unit.state);
+  return context.may_be_idle ? unit_verdict{}
+                             : bad_unit(unit, "is " + unit.state + "; set least=0 if it only runs on demand");
+}
+
+bool is_unit_running(const unit_state& unit) {
+  return (is_unit_active(unit) || unit.state == "activating") && !unit_awaits_restart(unit);
+}
+
+} // namespace overwatch::monitors

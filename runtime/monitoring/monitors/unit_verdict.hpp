@@ -1,0 +1,69 @@
+#pragma once
+
+#include <sys/types.h>
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+/// Whether a systemd unit works. These functions use no clock and no I/O.
+namespace overwatch::monitors {
+
+/// The properties to request from `systemctl show`, separated by commas.
+extern const char* const unit_properties;
+
+/// What systemd reports about a unit. Times are on the monotonic clock; 0: never.
+struct unit_state {
+  std::string id;
+  std::string load;   ///< loaded, not-found, masked, ...
+  std::string state;  ///< active, failed, inactive, ...
+  std::string step;   ///< its SubState: running, auto-restart, ...
+  std::string result; ///< success, exit-code, timeout, ...
+  std::string type;   ///< of a service: simple, forking, oneshot, ...
+  bool remains_after_exit = false;
+  bool has_start_timeout = false;
+  std::string triggers;           ///< the timers, sockets and paths that start it, separated by blanks
+  std::vector<std::string> parts; ///< units that are stopped with it and whose names begin like its own
+  uint64_t restarts = 0;          ///< automatic ones, since it was last started by other means
+  std::chrono::microseconds started_at{0};
+  std::chrono::microseconds active_at{0};
+  pid_t main = 0;
+  std::string control_group;
+};
+
+/// Reads the output of `systemctl show`, which has one block for each unit.
+std::vector<unit_state> parse_units(std::string_view text);
+
+/// A service that has not started after this time is bad. It is systemd's default timeout.
+inline constexpr std::chrono::seconds longest_unit_start{90};
+
+/// A job that runs for longer is bad, unless systemd enforces a timeout.
+inline constexpr std::chrono::hours longest_unit_job{24};
+
+/// After an automatic restart, a service is bad until it has run for this time.
+inline constexpr std::chrono::seconds stable_unit_after{60};
+
+struct unit_context {
+  std::chrono::microseconds now{0};          ///< on the monotonic clock
+  std::optional<uint64_t> restarts_before{}; ///< at the previous check
+  bool may_be_idle = false;                  ///< the monitor has `least=0`
+};
+
+enum class unit_health : uint8_t { good, bad, undecided };
+
+struct unit_verdict {
+  unit_health health = unit_health::good;
+  /// The cause of `bad`. For `undecided`, it is empty if the unit may count as good until more is known.
+  std::string reason{};
+};
+
+/// Good is an active unit, or a job whose last run succeeded. A start or a run in progress is undecided.
+unit_verdict evaluate_unit(const unit_state& unit, const unit_context& context);
+
+/// False if the unit has stopped or failed, or waits for a restart. What it left behind is not measured.
+bool is_unit_running(const unit_state& unit);
+
+} // namespace overwatch::monitors
