@@ -23,6 +23,7 @@ overwatch_library(cli_commands
     import/log_shelf.cpp
     crontab/crontab.cpp crontab/crontab_files.cpp crontab/crontab_import.cpp crontab/crontab_machine.cpp
     crontab/crontab_names.cpp crontab/crontab_shell.cpp crontab/crontab_times.cpp
+    kuma/kuma_checks.cpp kuma/kuma_command.cpp kuma/kuma_database.cpp kuma/kuma_import.cpp kuma/kuma_receivers.cpp
     vehicles/clear_command.cpp vehicles/decode.cpp vehicles/decode_command.cpp vehicles/decode_lines.cpp
     vehicles/diagnose_command.cpp vehicles/live_command.cpp vehicles/live_view.cpp vehicles/play_command.cpp
     vehicles/raw_command.cpp vehicles/record_command.cpp vehicles/values_command.cpp vehicles/vehicle_choice.cpp
@@ -32,7 +33,7 @@ overwatch_library(cli_commands
     node/store_commands.cpp tasks/submit_warnings.cpp
   LINK overwatch::cli_views overwatch::cli_client overwatch::init_system overwatch::security overwatch::system
        overwatch::vehicles)
-target_link_libraries(overwatch_cli_commands PRIVATE dep::date)
+target_link_libraries(overwatch_cli_commands PRIVATE dep::date dep::sqlite OpenSSL::Crypto)
 
 # Each unit compiles CLI11 again, so these units take a quarter more files than those of other libraries.
 if(CMAKE_UNITY_BUILD_BATCH_SIZE)

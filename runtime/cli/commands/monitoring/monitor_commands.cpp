@@ -3,6 +3,7 @@
 
 #include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/commands/monitoring/graph_command.hpp"
+#include "runtime/cli/commands/kuma/kuma_command.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/commands/monitoring/monitor_options.hpp"
 #include "runtime/cli/views/monitor_view.hpp"
@@ -139,6 +140,8 @@ void add_define_command(CLI::App* monitors, command_context& context, bool is_ne
              "    --warning latency_ms=500 --critical latency_ms=2000 --repair restart-web\n"
              "  overwatch monitors add api --kind service --target https://example.org/health --option json.status=ok\n"
              "  overwatch monitors add router --kind service --target ping:192.168.1.1\n"
+             "  overwatch monitors add ssh --kind service --target tcp://192.168.1.2:22 --option expect=SSH-2.0\n"
+             "  overwatch monitors add dump --kind file --target /var/backups/db.sql --warning age_s=90000\n"
              "  overwatch monitors add agents --kind agent --target \"/tmp/agent_*\"\n"
              "  overwatch monitors add nightly --kind heartbeat --target backup --every 25h"
            : "Examples:\n"
@@ -257,6 +260,7 @@ void add_monitor_commands(CLI::App& app, command_context& context) {
   add_one_monitor_command(monitors, context, "remove", "Delete a monitor and resolve its alerts", remove_monitor);
   add_look_command(monitors, context);
   add_push_command(monitors, context);
+  add_monitor_import(*monitors, context);
   add_monitor_graph(*monitors, context);
 }
 
