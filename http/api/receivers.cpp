@@ -1,39 +1,153 @@
-#include "http/json/json_text.hpp"
+#include "http/api/preconditions.hpp"
 #include "http/api/service.hpp"
+#include "http/json/json_text.hpp"
+#include "http/json/receiver_json.hpp"
 #include "messages/delivery.hpp"
+#include "messages/receiver.hpp"
 
 #include <algorithm>
 
-/// Who is told of alerts: their names and kinds, and whether a message arrives. They are named in the configuration
-/// alone, and their addresses are nobody's business.
+/// Receivers of notifications: list, get, put, patch, delete and test.
 namespace overwatch::http {
 
 namespace {
 
 constexpr milliseconds receiver_status_timeout{1'500}; // the list is also wanted while there is no leader
 
-response list_receivers(service& s, const request&) {
-  auto reply = s.gateway.ask<deliveries_reply>(deliveries_request{}, receiver_status_timeout);
-  const auto known = reply ? std::move(reply->receivers) : std::vector<receiver_status>{};
+shown_receiver_part receiver_part_for(const caller& x) {
+  return x.role == access_role::admin && !is_limited(x) ? shown_receiver_part::all_options
+                                                        : shown_receiver_part::routing;
+}
+
+std::string receiver_tag(const receiver_record& x) { return '"' + to_string(x.revision) + '"'; }
+
+// A leader of an earlier release has no managed receivers, and reports only the health of its own.
+std::optional<std::vector<receiver_record>> receivers_of_leader(service& s) {
+  auto reply = s.gateway.ask<receivers_reply>(receivers_request{}, receiver_status_timeout);
+  if (reply)
+    return std::move(reply->receivers);
+  if (describe(reply.error()).message.find(leader_too_old) == std::string::npos)
+    return std::nullopt;
+  const auto earlier = s.gateway.ask<deliveries_reply>(deliveries_request{}, receiver_status_timeout);
+  if (!earlier)
+    return std::nullopt;
+  std::vector<receiver_record> result;
+  for (const auto& x : earlier->receivers) {
+    auto& one = result.emplace_back(receiver_record{x.name});
+    one.failing_since = x.failing_since;
+    one.error = x.error;
+  }
+  return result;
+}
+
+response list_receivers(service& s, const request& x) {
+  const auto known = receivers_of_leader(s);
+  std::map<std::string, std::pair<receiver_record, bool>> all; // with whether the leader knows it
+  for (const auto& one : known.value_or(std::vector<receiver_record>{}))
+    all[one.name] = {one, true};
+  const auto configuration = s.options.configuration();
+  for (const auto& [name, kind] : configuration->receivers)
+    if (auto& one = all.try_emplace(name, receiver_record{name}, false).first->second.first; !one.managed)
+      one.kind = kind;
+  const auto part = receiver_part_for(x.who);
   response out;
   object_writer json{out.body};
   auto& list = json.member("receivers");
-  append_array(list, s.options.configuration()->receivers, [&](const auto& receiver) {
+  append_array(list, all, [&](const auto& entry) {
     object_writer one{list};
-    const auto found =
-      std::find_if(known.begin(), known.end(), [&](const auto& x) { return x.name == receiver.first; });
-    const auto status = found == known.end() ? receiver_status{} : *found;
-    one.text("name", receiver.first)
-      .text("kind", receiver.second)
-      .text("status", found == known.end()   ? "unknown"
-                      : status.failing_since ? "failing"
-                                             : "ok")
-      .time("failing_since", status.failing_since)
-      .text_or_null("error", status.error)
-      .close();
+    add_receiver(one, entry.second.first, part, entry.second.second);
+    one.close();
   });
-  json.close();
+  auto is_active = [](const receiver_record& one) { return one.pause == receiver_pause::none; };
+  if (known)
+    json.boolean("notifies", std::any_of(known->begin(), known->end(), is_active));
+  else
+    json.null("notifies");
+  json.boolean("routing_only", part == shown_receiver_part::routing).close();
   return out;
+}
+
+response receiver_response(const request& x, const receiver_record& receiver,
+                           const put_receiver_reply* change = nullptr) {
+  response out;
+  object_writer json{out.body};
+  add_receiver(json, receiver, receiver_part_for(x.who));
+  if (change != nullptr)
+    json.texts("changed", change->changed).texts("warnings", change->warnings);
+  json.close();
+  if (receiver.managed)
+    out.header("ETag", receiver_tag(receiver));
+  return out;
+}
+
+/// A record without a name if there is none.
+caf::expected<receiver_record> current_receiver(service& s, const request& x) {
+  auto reply = s.ask<receivers_reply>(receivers_request{x.values.front()});
+  if (!reply)
+    return std::move(reply.error());
+  return reply->receivers.empty() ? receiver_record{} : std::move(reply->receivers.front());
+}
+
+response get_receiver(service& s, const request& x) {
+  const auto found = current_receiver(s, x);
+  if (!found)
+    return error_response(found.error());
+  if (found->name.empty())
+    return error_response(404, "not_found", "there is no receiver \"" + x.values.front() + '"');
+  return receiver_response(x, *found);
+}
+
+// The leader applies the change only to the revision for which the preconditions hold. It refuses a missing receiver
+// with 404 first (RFC 9110, section 13.2.1).
+caf::error expect_receiver(service& s, const request& x, bool may_create, std::optional<task_id>& expected) {
+  if (!has_preconditions(x))
+    return {};
+  const auto found = current_receiver(s, x);
+  if (!found)
+    return found.error();
+  expected = found->revision;
+  if (!found->managed && !may_create)
+    return {};
+  const auto fault = evaluate_preconditions(x, found->managed ? std::optional{receiver_tag(*found)} : std::nullopt,
+                                            '"' + x.values.front().substr(0, max_receiver_name_bytes) + '"');
+  return fault ? make_error(fault) : caf::error{};
+}
+
+std::optional<response> read_receiver_request(const request& x, put_receiver_request& put) {
+  json::value body;
+  if (auto error = parse_bounded_json(x.body, {}, body))
+    return error_response(to_problem(*error));
+  error_list errors;
+  x.parameters.read_boolean("dry_run", put.dry_run, errors);
+  read_receiver(body, put, errors);
+  return errors.empty() ? std::nullopt : std::optional{error_response(errors)};
+}
+
+response store_receiver(service& s, const request& x, bool is_partial) {
+  put_receiver_request put{x.values.front()};
+  put.is_partial = is_partial;
+  put.by = author(x.who, {});
+  if (auto refusal = read_receiver_request(x, put))
+    return std::move(*refusal);
+  if (auto error = expect_receiver(s, x, !is_partial, put.expected))
+    return error_response(error);
+  const auto reply = s.ask<put_receiver_reply>(put);
+  if (!reply)
+    return error_response(reply.error());
+  auto out = receiver_response(x, reply->receiver, &*reply);
+  object_writer{out.audit}.texts("changed", reply->changed).boolean("dry_run", put.dry_run).close();
+  return out;
+}
+
+response put_receiver(service& s, const request& x) { return store_receiver(s, x, false); }
+response patch_receiver(service& s, const request& x) { return store_receiver(s, x, true); }
+
+response remove_receiver(service& s, const request& x) {
+  remove_receiver_request removal{x.values.front()};
+  if (auto error = expect_receiver(s, x, false, removal.expected))
+    return error_response(error);
+  const auto removed = s.ask<receiver_record>(removal);
+  return removed ? receiver_response(x, *removed) : error_response(removed.error());
 }
 
 // Also ends the receiver's pause. If this fails, the next notification that the receiver accepts resolves the alert.
@@ -51,7 +165,7 @@ void resolve_receiver_alert(service& s, const request& x) {
 }
 
 // That a receiver refused is the answer to the question, not a failure of the request.
-response test_receiver(service& s, const request& x) {
+response test_receiver_here(service& s, const request& x) {
   auto reply = s.ask<try_receiver_reply>(try_receiver_request{x.values.front()});
   if (!reply)
     return error_response(reply.error());
@@ -63,12 +177,76 @@ response test_receiver(service& s, const request& x) {
   return out;
 }
 
+// Without a leader, each server tests the definition that it has.
+task_id revision_to_test(service& s, const std::string& name) {
+  const auto reply = s.gateway.ask<receivers_reply>(receivers_request{name}, receiver_status_timeout);
+  return reply && !reply->receivers.empty() ? reply->receivers.front().revision : task_id{};
+}
+
+response test_receiver_everywhere(service& s, const request& x, const test_receiver_request& test) {
+  const auto reply = s.ask<test_receiver_reply>(test);
+  if (!reply)
+    return error_response(reply.error());
+  receiver_test verdict; // the first failure, or else a success
+  for (const auto& one : reply->servers)
+    if (one.tested && (!verdict.tested || (verdict.taken && !one.taken)))
+      verdict = one;
+  if (verdict.taken && test.kind.empty())
+    resolve_receiver_alert(s, x);
+  response out;
+  object_writer json{out.body};
+  json.text("receiver", test.name).boolean("taken", verdict.taken).text("answer", verdict.answer);
+  auto& list = json.member("servers");
+  append_array(list, reply->servers, [&list](const receiver_test& one) {
+    object_writer result{list};
+    result.text("node", one.node).boolean("tested", one.tested).boolean("taken", one.taken);
+    result.text("answer", one.answer).close();
+  });
+  json.close();
+  return out;
+}
+
+response test_receiver(service& s, const request& x) {
+  bool everywhere = false;
+  error_list errors;
+  x.parameters.read_boolean("all_servers", everywhere, errors);
+  if (!errors.empty())
+    return error_response(errors);
+  const auto& name = x.values.front();
+  if (!everywhere && s.options.configuration()->receivers.count(name) > 0)
+    return test_receiver_here(s, x);
+  const auto revision = revision_to_test(s, name);
+  return everywhere || !revision.is_nil() ? test_receiver_everywhere(s, x, {name, revision}) : test_receiver_here(s, x);
+}
+
+response test_draft_receiver(service& s, const request& x) {
+  put_receiver_request draft{x.values.front()};
+  if (auto refusal = read_receiver_request(x, draft))
+    return std::move(*refusal);
+  return test_receiver_everywhere(s, x, {draft.name, revision_to_test(s, draft.name), draft.kind, draft.options});
+}
+
+response list_receiver_options(service&, const request&) { return json_response(receiver_options_json()); }
+
+response list_receiver_differences(service& s, const request&) {
+  const auto reply = s.ask<receiver_files_reply>(receiver_files_request{});
+  return reply ? json_response(receiver_differences_json(*reply)) : error_response(reply.error());
+}
+
 } // namespace
 
+// Whoever changes a receiver can divert every alert, and a draft can be sent anywhere, so both need the role admin.
 std::vector<route> receiver_routes() {
   return {
     {"GET", "/api/overwatch/receivers", needs::viewer, "", list_receivers},
-    {"POST", "/api/overwatch/receivers/{name}/test", needs::operator_, "", test_receiver},
+    {"GET", "/api/overwatch/receivers/{name}", needs::viewer, "", get_receiver},
+    {"PUT", "/api/overwatch/receivers/{name}", needs::admin, "dry_run", put_receiver},
+    {"PATCH", "/api/overwatch/receivers/{name}", needs::admin, "dry_run", patch_receiver},
+    {"DELETE", "/api/overwatch/receivers/{name}", needs::admin, "", remove_receiver},
+    {"POST", "/api/overwatch/receivers/{name}/test", needs::operator_, "all_servers", test_receiver},
+    {"POST", "/api/overwatch/receivers/{name}/test-draft", needs::admin, "", test_draft_receiver},
+    {"GET", "/api/overwatch/receiver-options", needs::viewer, "", list_receiver_options},
+    {"GET", "/api/overwatch/receiver-differences", needs::viewer, "", list_receiver_differences},
   };
 }
 

@@ -133,6 +133,7 @@ void add_commands(CLI::App& app, command_context& context) {
   add_apply_command(app, context);
   add_security_commands(app, context);
   add_notify_commands(app, context);
+  add_receiver_commands(app, context);
   add_watch_command(app, context);
   add_events_command(app, context);
   add_mcp_command(app, context);
@@ -158,7 +159,7 @@ const char* help_topic(const std::string& command) {
     {"Automation", {"workflow", "gates", "keys", "limits", "schedules", "rules", "mcp"}},
     {"Administration",
      {"access", "cluster", "backup", "maintenance", "restore", "store", "import", "export", "apply", "security"}},
-    {"Monitoring", {"monitors", "alerts", "silence", "notify", "vehicles", "health-monitor"}},
+    {"Monitoring", {"monitors", "alerts", "silence", "receivers", "notify", "vehicles", "health-monitor"}},
     {"Workers and capacity", {"pools", "workers", "resources", "set-slots"}}};
   for (const auto& [topic, commands] : topics)
     if (commands.count(command) > 0)

@@ -45,6 +45,8 @@ BODIES = {
     "putRule": {"condition": "false", "task": JOB},
     "putMonitor": {"kind": "heartbeat", "target": "job", "interval": "1d"},
     "testMonitor": {"kind": "heartbeat", "target": "job"},
+    "putReceiver": {"kind": "syslog", "paused": True},
+    "testDraftReceiver": {"kind": "command"},
     "executorCreate": {"name": "job"},
     "orchestratorSubmit": {"task_type": "noop"},
     "waitForTasks": {"ids": ["01a201dd-1ea5-7000-8000-3530ffd7c7f1"]},

@@ -12,10 +12,11 @@ protected:
 
 // Routes that answer whatever the gateway's state is, or with a stream.
 bool stands_alone(std::string_view pattern) {
-  for (auto path : {"/", "/health", "/api/overwatch/openapi.json", "/api/overwatch/health",
-                    "/api/overwatch/health/live", "/api/overwatch/events", "/api/overwatch/receivers",
-                    "/api/overwatch/access/session", "/api/overwatch/access/log", "/api/monitoring/metrics/latest",
-                    "/api/monitoring/metrics/history", "/api/overwatch/mcp", "/mcp", "/status/badge.svg"})
+  for (auto path :
+       {"/", "/health", "/api/overwatch/openapi.json", "/api/overwatch/health", "/api/overwatch/health/live",
+        "/api/overwatch/events", "/api/overwatch/receivers", "/api/overwatch/receiver-options",
+        "/api/overwatch/access/session", "/api/overwatch/access/log", "/api/monitoring/metrics/latest",
+        "/api/monitoring/metrics/history", "/api/overwatch/mcp", "/mcp", "/status/badge.svg"})
     if (pattern == path)
       return true;
   return false;
@@ -44,6 +45,9 @@ std::string body_of(const http::route& x) {
     {"POST /api/overwatch/monitors/values", R"({"resource_id":"x","name":"n","value":1})"},
     {"POST /api/overwatch/silences", R"({"reason":"r","ends_at":"+1h"})"},
     {"PUT /api/overwatch/silences/{name}", R"({"reason":"r","ends_at":"+1h"})"},
+    {"PUT /api/overwatch/receivers/{name}", R"({"kind":"syslog"})"},
+    {"PATCH /api/overwatch/receivers/{name}", R"({"paused":true})"},
+    {"POST /api/overwatch/receivers/{name}/test-draft", R"({"kind":"syslog"})"},
     {"PUT /api/overwatch/access", R"({"mode":"closed"})"},
     {"POST /api/overwatch/access/keys", R"({"name":"ci","role":"operator"})"},
     {"PATCH /api/overwatch/edges/{name}", R"({"any_work":true})"},

@@ -159,6 +159,28 @@ export function monitorChecks({ api, call }) {
     await call("GET", path);
     await call("POST", path + "/{name}/test", { values: ["ops"] });
     await call("POST", path + "/{name}/test", { values: ["nobody"], expect: 404 });
+    const one = path + "/{name}";
+    const values = ["script"];
+    const content = { kind: "command", options: { command: "hello", tags: ["none"], after: 60, "standard-severities": false } };
+    await call("POST", one + "/test-draft", { values, content });
+    await call("PUT", one, { values, content });
+    await call("PATCH", one, { values, content: { paused: true, options: { after: null } } });
+    await call("POST", one + "/test", { values });
+    for (const other of [path, root + "/receiver-options", root + "/receiver-differences"]) await call("GET", other);
+    for (const name of ["script", "ops"]) await call("GET", one, { values: [name] });
+    for (const [method, target] of [
+      ["PUT", one],
+      ["PATCH", one],
+      ["POST", one + "/test-draft"],
+    ]) {
+      await call(method, target, { values, content: { ...content, options: [] }, expect: 422 });
+      await call(method, target, { values, content: { ...content, options: { "url-file": "/x" } }, expect: 422, valid: true });
+    }
+    for (const method of ["PUT", "PATCH"]) await call(method, one, { values: ["ops"], content, expect: 409, valid: true });
+    await call("DELETE", one, { values: ["ops"], expect: 409 });
+    await call("DELETE", one, { values });
+    await call("PATCH", one, { values, content, expect: 404, valid: true });
+    for (const method of ["GET", "DELETE"]) await call(method, one, { values, expect: 404 });
   }
 
   // The monitor stays published, because later checks expect 200 from every path without a placeholder.

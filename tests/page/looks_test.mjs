@@ -55,6 +55,7 @@ const views = {
     backups: "#/admin/backups",
     security: "#/admin/security",
     receivers: "#/admin/receivers",
+    "new-receiver": "#/admin/new-receiver",
     space: "#/admin/space",
   }),
 };

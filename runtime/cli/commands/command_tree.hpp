@@ -39,6 +39,7 @@ void add_store_commands(CLI::App& app, command_context& context);
 void add_maintenance_commands(CLI::App& app, command_context& context);
 void add_security_commands(CLI::App& app, command_context& context);
 void add_notify_commands(CLI::App& app, command_context& context);
+void add_receiver_commands(CLI::App& app, command_context& context);
 void add_import_command(CLI::App& app, command_context& context);
 void add_export_command(CLI::App& app, command_context& context);
 void add_apply_command(CLI::App& app, command_context& context);

@@ -17,12 +17,15 @@ struct message_config : caf::actor_system_config {
   message_config() { add_messages(*this); }
 };
 
-/// Knows one receiver, which fails.
+/// A leader of an earlier release. It knows one receiver, which fails.
 caf::behavior played_gateway(caf::event_based_actor*) {
   return {[](const try_receiver_request& x) -> caf::result<try_receiver_reply> {
             if (x.receiver != "my pager")
               return make_error(ec::not_found, "it is no receiver");
             return try_receiver_reply{false, "it answered 403"};
+          },
+          [](const receivers_request&) -> caf::result<receivers_reply> {
+            return make_error(ec::unavailable, std::string{"node b"} + leader_too_old);
           },
           [](const deliveries_request&) {
             return deliveries_reply{{{"my pager", timestamp{}, "HTTP 403"}}, {}};
@@ -47,10 +50,13 @@ TEST(ReceiverRoutesTest, ShowNamesAndKindsAndTryThem) {
     http_server::start(system, caf::actor_cast<gateway_actor>(self->spawn<caf::linked>(played_gateway)), options);
   ASSERT_TRUE(server);
   support::http_client client{(*server)->port()};
+  const std::string from_file = R"("managed":false,"hides_managed":false,"paused":false,"paused_by":null,)"
+                                R"("changed_at":null,"by":null,"options":{}})";
   EXPECT_EQ(client.get("/api/overwatch/receivers").body,
             R"({"receivers":[{"name":"my pager","kind":"ntfy","status":"failing",)"
-            R"("failing_since":"1970-01-01T00:00:00.000000Z","error":"HTTP 403"},)"
-            R"({"name":"ops","kind":"email","status":"unknown","failing_since":null,"error":null}]})");
+            R"("failing_since":"1970-01-01T00:00:00.000000Z","error":"HTTP 403",)" +
+              from_file + R"(,{"name":"ops","kind":"email","status":"unknown","failing_since":null,"error":null,)" +
+              from_file + R"(],"notifies":true,"routing_only":false})");
   auto tried = client.post("/api/overwatch/receivers/my%20pager/test");
   EXPECT_EQ(tried.status, 200);
   EXPECT_EQ(tried.body, R"({"receiver":"my pager","taken":false,"answer":"it answered 403"})");

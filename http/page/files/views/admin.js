@@ -1,13 +1,14 @@
 // Admin: access keys, the audit log, settings, backups, security scans, receivers and the KV store.
-import {get, getTagged, post} from '../core/api.js';
-import {Empty, Panel} from '../core/layout.js';
+import {getTagged} from '../core/api.js';
+import {Panel} from '../core/layout.js';
 import {useMay} from '../core/me.js';
 import {link} from '../core/route.js';
-import {Action, html, Loaded, Status, Table, useData, useState} from '../core/ui.js';
+import {Action, html, Loaded, Table, useData} from '../core/ui.js';
 import Backups from './backups.js';
 import {durationText} from './inputs.js';
 import {Keys, Log} from './keys.js';
 import {Ask, matches, Parts, Search} from './parts.js';
+import {ReceiverEditor, Receivers} from './receivers.js';
 import {saveSetting} from './save_setting.js';
 import Security from './security.js';
 import Space from './space.js';
@@ -42,26 +43,6 @@ function Settings({path, query}) {
         columns=${[setting, {name: 'Value', class: 'bare', of: (x) => x.value || '–'}]} /></${Panel}></${Loaded}>`;
 }
 
-function Receivers() {
-  const may = useMay('operator');
-  const receivers = useData((signal) => get('receivers', {}, signal), [], {wants: (x) => x.kind.startsWith('alert_'), every: 30000});
-  const [results, set] = useState({});
-  const test = (id) => async () => {
-    set((old) => ({...old, [id]: null}));
-    const x = await post(`receivers/${encodeURIComponent(id)}/test`);
-    set((old) => ({...old, [id]: x}));
-  };
-  const columns = [{name: 'Receiver', of: (x) => html`<strong>${x.id}</strong>`}, {name: 'Kind', of: (x) => x.kind},
-    {name: 'Status', class: 'bare', of: (x) => html`<${Status} plain value=${{ok: 'healthy', failing: 'failed'}[x.status] ?? 'no_data'} word=${x.status} /> ${x.error}`}];
-  if (may) columns.push(
-    {name: 'Test result', class: 'wide bare', of: ({id}) => html`<span role="status">${results[id] && html`
-      <${Status} value=${results[id].taken ? 'completed' : 'failed'} word=${results[id].taken ? 'delivered' : 'failed'} /> ${results[id].answer.slice(0, 500)}`}</span>`},
-    {name: 'Actions', class: 'actions', of: ({id}) => html`<${Action} act=${test(id)}>Send test notification</${Action}>`});
-  return html`<${Loaded} of=${receivers}><${Table} label="Receivers" columns=${columns} rows=${(receivers.data?.receivers || []).map((x) => ({...x, id: x.name}))}
-      none=${html`<${Empty} title="No receivers">Alerts send no notifications.</${Empty}>`} /></${Loaded}>
-    <p class="quiet small">Receivers are defined under <code>receivers</code> in the configuration file.</p>`;
-}
-
 const parts = [
   ['keys', 'Access keys', Keys, 'admin'], ['log', 'Audit log', Log, 'admin'], ['settings', 'Settings', Settings],
   ['backups', 'Backups', Backups], ['security', 'Security', Security], ['receivers', 'Receivers', Receivers], ['space', 'KV store', Space],
@@ -69,6 +50,7 @@ const parts = [
 
 export default function Admin({path, query}) {
   const all = useMay('admin');
+  if (path[0] === 'new-receiver' || (path[0] === 'receivers' && path[1])) return html`<${ReceiverEditor} key=${path[1]} name=${path[1]} />`;
   const mine = parts.filter((x) => all || x[3] !== 'admin');
   const at = mine.find((x) => x[0] === path[0]) || mine[0];
   return html`<${Parts} view="admin" label="Admin" parts=${mine} at=${at[0]} /><${at[2]} path=${['admin', at[0]]} query=${query} />`;

@@ -12,6 +12,7 @@ import {fieldError} from './inputs.js';
  * @property {string} noun such as `schedule`; its plural is the collection in the API
  * @property {string} title of the list
  * @property {string[]} list the route of the list
+ * @property {string} [role] that may change it; default: operator
  * @property {boolean} [listOnly] its definitions have no page of their own
  */
 
@@ -47,7 +48,7 @@ export async function create(kind, name, body) {
  * @param {{kind: Kind, name?: string | null, form: Function}} props
  */
 export function Editor({kind, name, form}) {
-  const may = useMay('operator');
+  const may = useMay(kind.role ?? 'operator');
   const found = useData(async (signal) => (name ? getTagged(apiPath(kind, name), signal) : {value: null, tag: null}), [name]);
   const pageOf = (/** @type {string | null | undefined} */ x) => link(x && !kind.listOnly ? [...kind.list, x] : kind.list);
   const replace = (/** @type {string} */ target, /** @type {object} */ body) => putIf(apiPath(kind, target), body, found.data?.tag).catch((error) => {

@@ -7,6 +7,7 @@ import {Select, useForm} from './form.js';
 import {durationText, labelLines, readLabels, readLines, readNumber} from './inputs.js';
 import {Pairs, usePairs} from './pairs.js';
 import {Submit, ZoneField} from './parts.js';
+import {ReceiverNotice} from './receiver_notice.js';
 import {useCommandNames} from './template.js';
 import {amount, word} from './values.js';
 
@@ -105,7 +106,7 @@ export function MonitorForm({old, save, back}) {
   const option = (/** @type {string} */ name, /** @type {string} */ title, /** @type {string} */ hint) => html`<${Field} key=${name} name=${title} hint=${hint}
     error=${form.wrong(`options/${name}`)}><input name=${name} autocomplete="off" defaultValue=${old?.options[name]} /></${Field}>`;
   const repairs = [['', 'None'], ...(old?.repair ? [[keepRepair, `Current: ${old.repair.task.name ?? 'a task'}`]] : []), ...commands];
-  return html`<form class="editor stack" onSubmit=${form.submit}>
+  return html`<form class="editor stack" onSubmit=${form.submit}><${ReceiverNotice} />
     <${Panel} title="Monitor"><div class="pair">
       ${!old && html`<${Field} name="Name" error=${form.wrong('name')}><input name="name" required maxlength="256" autocomplete="off" /></${Field}>`}
       <${Field} name="Kind" error=${form.wrong('kind')}><${Select} name="kind" value=${kind} onChange=${changeKind} disabled=${Boolean(old)}

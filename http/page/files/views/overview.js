@@ -11,6 +11,7 @@ import {length} from '../core/time.js';
 import {Action, Copy, html, Loaded, Status, Table, useData} from '../core/ui.js';
 import {Attention} from './overview_attention.js';
 import {QueueCharts} from './overview_charts.js';
+import {ReceiverNotice} from './receiver_notice.js';
 import {amount, useStill} from './values.js';
 
 /** @import {Column} from '../core/table.js' */
@@ -142,7 +143,7 @@ export default function Overview({query}) {
   const summary = stats && [plural(stats.total_submitted, 'task'), `${count(stats.currently_running)} running`,
     ended > 0 && `success rate ${percent(100 * stats.total_completed / ended)}`].filter(Boolean).join(' · ');
   return html`<${PageHeader} title="Overview" badge=${html`<span class="quiet">${summary}</span>`} />
-    <div class="stack"><${Attention} types=${types} reloadTypes=${found.reload} />
+    <div class="stack"><${ReceiverNotice} /><${Attention} types=${types} reloadTypes=${found.reload} />
       <${Loaded} of=${found}>${fresh && html`<${FirstTask} />`}${Boolean(stats?.total_submitted) && html`<${QueueCharts} range=${query.get('range')} />`}
         <div class="with-aside"><${TaskTypes} types=${types} reload=${found.reload} /><${Resources} /></div></${Loaded}></div>`;
 }

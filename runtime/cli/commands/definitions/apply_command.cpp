@@ -9,6 +9,7 @@
 
 #include <boost/json.hpp>
 
+#include <algorithm>
 #include <memory>
 #include <ostream>
 #include <set>
@@ -24,6 +25,7 @@ struct apply_options {
   std::vector<std::string> files;
   bool dry_run = false;
   bool prune = false;
+  bool prune_last_receiver = false;
 };
 
 const char* action_of(const definition_change& x) {
@@ -49,8 +51,8 @@ void print_definition_diff(const console& console, const definition_change& chan
   std::map<std::string, std::string> after;
   flatten_definition(change.before.value_or(boost::json::object{}), "", before);
   flatten_definition(change.after.value_or(boost::json::object{}), "", after);
-  if (change.section == "gates" && change.body.contains("open"))
-    after["open"] = json_of(change.body.at("open"));
+  if (const auto field = change.state_field(); !field.empty())
+    after[field] = json_of(change.body.at(field));
   auto paths = before;
   paths.insert(after.begin(), after.end());
   for (const auto& [path, unused] : paths) {
@@ -127,6 +129,20 @@ void send_changes(const rest_client& client, const std::vector<definition_change
   }
 }
 
+bool removes_last_receiver(const rest_client& client, const apply_plan& plan) {
+  auto is_removal = [](const definition_change& x) { return x.section == "receivers" && !x.after; };
+  if (std::none_of(plan.changes.begin(), plan.changes.end(), is_removal))
+    return false;
+  std::map<std::string, bool> active;
+  const auto stored = content_of(client.request("GET", "/receivers"));
+  for (const auto& x : list_of(stored, "receivers"))
+    active[text_of(x, "name")] = !is_true(x, "paused");
+  for (const auto& x : plan.changes)
+    if (x.section == "receivers" && (!x.before || !x.after || !x.state_field().empty()))
+      active[x.name] = x.after && !is_true(x.body, "paused");
+  return std::none_of(active.begin(), active.end(), [](const auto& x) { return x.second; });
+}
+
 exit_code apply_definitions(const command_context& context, const apply_options& options) {
   const auto& console = context.console;
   definition_files files;
@@ -138,6 +154,9 @@ exit_code apply_definitions(const command_context& context, const apply_options&
   plan.errors = files.errors;
   if (!files.sections.empty())
     plan = plan_apply(client, files, options.prune);
+  if (!options.prune_last_receiver && removes_last_receiver(client, plan))
+    plan.errors.emplace_back("--prune would leave no active receiver, so nobody would be notified of alerts: keep one, "
+                             "or add --prune-last-receiver");
   for (const auto& warning : plan.warnings)
     console.err << paint(console, colour::yellow, "warning") << ": " << printable(warning) << '\n';
   for (const auto& error : plan.errors)
@@ -160,6 +179,7 @@ void add_apply_command(CLI::App& app, command_context& context) {
     ->type_name("FILE");
   command->add_flag("--dry-run", options->dry_run, "Validate the files and show a diff, without changing anything");
   command->add_flag("--prune", options->prune, "Also delete what the files' sections do not list, except built-ins");
+  command->add_flag("--prune-last-receiver", options->prune_last_receiver, "Let --prune leave no active receiver");
   command->footer("If any definition is invalid, nothing is changed and the exit code is 2.\n"
                   "Examples:\n"
                   "  overwatch apply --dry-run definitions.json\n"

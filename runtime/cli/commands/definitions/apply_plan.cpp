@@ -96,7 +96,7 @@ private:
       return std::nullopt;
     if (change.before != change.body && !validate(change))
       return std::nullopt;
-    if (!change.after || (change.before == change.after && !change.sends_secret && !switches_gate(change))) {
+    if (!change.after || (change.before == change.after && !change.sends_secret && !switches_state(change))) {
       ++plan_.unchanged;
       return std::nullopt;
     }
@@ -116,10 +116,10 @@ private:
     return true;
   }
 
-  // A gate's state is not exported, but a file may set it.
-  bool switches_gate(const definition_change& change) const {
-    return section_ == "gates" && change.body.contains("open") &&
-           is_true(content_of(client_.request("GET", change.path())), "open") != is_true(change.body, "open");
+  bool switches_state(const definition_change& change) const {
+    const auto field = change.state_field();
+    return !field.empty() &&
+           is_true(content_of(client_.request("GET", change.path())), field) != is_true(change.body, field);
   }
 
   // Sets `after` and what follows from it. False if the definition is invalid.
@@ -133,6 +133,12 @@ private:
     for (const auto& warning : list_of(record, "warnings"))
       plan_.warnings.push_back(definition_label(section_, change.name) + ": " + text_of(warning));
     change.after = node_.body_of(section_, record);
+    if (section_ == "receivers") {
+      const auto hidden = count_hidden_secrets(*change.after);
+      const auto hidden_before = change.before ? count_hidden_secrets(*change.before) : 0;
+      change.sends_secret = hidden > count_hidden_secrets(change.body);
+      change.can_undo = hidden_before == 0 || (!change.sends_secret && hidden == hidden_before);
+    }
     if (section_ != "monitors")
       return true;
     const auto target = text_of(change.body, "target");
@@ -241,6 +247,11 @@ private:
 } // namespace
 
 std::string definition_change::path() const { return '/' + std::string{section} + '/' + percent_encode(name); }
+
+std::string definition_change::state_field() const {
+  const std::string field = section == "gates" ? "open" : section == "receivers" ? "paused" : "";
+  return body.contains(field) ? field : std::string{};
+}
 
 apply_plan plan_apply(const rest_client& client, const definition_files& files, bool prune) {
   return apply_planner{client, prune}.run(files);

@@ -18,6 +18,10 @@ struct definition_change {
   bool can_undo = true;                      ///< false if `before` lacks a secret that the change replaces
 
   std::string path() const;
+
+  /// The field of `body` that sets a state which `before` and `after` may lack: whether a gate is open, or a receiver
+  /// is paused. Empty: none.
+  std::string state_field() const;
 };
 
 struct apply_plan {

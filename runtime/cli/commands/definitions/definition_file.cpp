@@ -61,7 +61,7 @@ void definition_files::add(const std::string& file, std::string_view text) {
   for (const auto& member : document.get_object()) {
     const std::string section{member.key().data(), member.key().size()};
     if (std::find(definition_sections.begin(), definition_sections.end(), section) == definition_sections.end()) {
-      fail('"' + section + "\" is not a section: expected schedules, monitors, rules, gates or silences");
+      fail('"' + section + "\" is not a section: expected schedules, monitors, rules, gates, silences or receivers");
       continue;
     }
     if (!member.value().is_array()) {

@@ -12,8 +12,8 @@ namespace overwatch::cli {
 
 /// The sections of a definition file, which are also the REST collections, in the order in which they are applied.
 /// Gates and silences come before what they hold back.
-inline constexpr std::array<std::string_view, 5> definition_sections{"gates", "silences", "monitors", "schedules",
-                                                                     "rules"};
+inline constexpr std::array<std::string_view, 6> definition_sections{"gates",    "silences",  "receivers",
+                                                                     "monitors", "schedules", "rules"};
 
 /// `schedule nightly`, for messages.
 std::string definition_label(std::string_view section, const std::string& name);

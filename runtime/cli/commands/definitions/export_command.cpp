@@ -44,6 +44,18 @@ void export_ping_tokens(const command_context& context, boost::json::array& moni
                         << " are secret and were left out; pass --ping-tokens to keep them on another cluster\n";
 }
 
+// An empty section would make the file unreadable for an earlier release, and `--prune` would remove all receivers.
+bool exports_receivers(const command_context& context, const node_definitions& node, bool is_named) {
+  if (node.list("receivers").empty())
+    return is_named;
+  if (!is_true(content_of(context.client().request("GET", "/receivers")), "routing_only"))
+    return true;
+  if (is_named)
+    throw command_failure{exit_code::refused, "exporting receivers needs the role admin"};
+  context.console.err << "note: the receivers were left out, because exporting them needs the role admin\n";
+  return false;
+}
+
 exit_code export_definitions(const command_context& context, const std::vector<std::string>& wanted,
                              bool with_ping_tokens) {
   const auto client = context.client();
@@ -51,6 +63,8 @@ exit_code export_definitions(const command_context& context, const std::vector<s
   boost::json::object document;
   for (const auto section : definition_sections) {
     if (!wanted.empty() && std::find(wanted.begin(), wanted.end(), section) == wanted.end())
+      continue;
+    if (section == "receivers" && !exports_receivers(context, node, !wanted.empty()))
       continue;
     auto& list = document[std::string{section}].emplace_array();
     for (const auto& [name, stored] : node.list(section)) {
@@ -72,13 +86,14 @@ exit_code export_definitions(const command_context& context, const std::vector<s
 
 void add_export_command(CLI::App& app, command_context& context) {
   auto sections = std::make_shared<std::vector<std::string>>();
-  auto* command = app.add_subcommand("export", "Print schedules, monitors, rules, gates and silences as JSON");
+  auto* command =
+    app.add_subcommand("export", "Print schedules, monitors, rules, gates, silences and receivers as JSON");
   command->add_option("SECTION", *sections, "Export only these sections [all]")
     ->check(CLI::IsMember(texts_of(definition_sections)));
   auto ping_tokens = std::make_shared<bool>(false);
   command->add_flag("--ping-tokens", *ping_tokens,
                     "Include the secret tokens of ping URLs, so that `apply` keeps them");
-  command->footer("`overwatch apply` reads the output. Secrets in monitors are replaced by ***.\n"
+  command->footer("`overwatch apply` reads the output. Secrets in monitors and receivers are replaced by ***.\n"
                   "Examples:\n"
                   "  overwatch export > definitions.json\n"
                   "  overwatch export schedules gates");

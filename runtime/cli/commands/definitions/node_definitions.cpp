@@ -40,6 +40,8 @@ bool is_part_of_definition(std::string_view section, const boost::json::value& r
     return false;
   if (field == "each_node") // without the default, the file also suits a release that lacks the field
     return is_true(record, field);
+  if (section == "receivers" && field == "paused") // a file must not end or carry the pause of a restore
+    return text_of(record, "paused_by") == "user";
   if (section == "rules" && is_true(record, "built_in"))
     return field == "enabled" || field == "for" || field == "cooldown";
   if (section == "gates" && (field == "windows" || field == "time_zone"))
@@ -66,7 +68,7 @@ node_definitions::node_definitions(const rest_client& client) : client_{client} 
     add_schema_properties(
       api, find_nested(api, {"paths", path, "put", "requestBody", "content", "application/json", "schema"}),
       writable_[section]);
-    if (writable_[section].empty())
+    if (writable_[section].empty() && section != "receivers") // an earlier release has no managed ones
       throw command_failure{exit_code::server, "the node's OpenAPI document does not describe PUT " + path};
   }
 }
@@ -74,8 +76,10 @@ node_definitions::node_definitions(const rest_client& client) : client_{client} 
 std::map<std::string, stored_definition> node_definitions::list(std::string_view section) const {
   const auto content = content_of(client_.request("GET", '/' + std::string{section}));
   std::map<std::string, stored_definition> result;
+  if (const auto* notifies = find_field(content, "notifies"); notifies != nullptr && notifies->is_null())
+    throw command_failure{exit_code::server, "the leader is not responding, so the managed receivers are unknown"};
   for (const auto& record : list_of(content, section))
-    if (section != "silences" || !silence_has_ended(record))
+    if (section == "receivers" ? is_true(record, "managed") : section != "silences" || !silence_has_ended(record))
       result[text_of(record, "name")] = {body_of(section, record), is_built_in_definition(section, record)};
   return result;
 }

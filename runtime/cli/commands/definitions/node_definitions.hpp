@@ -22,7 +22,7 @@ public:
   /// Reads the writable fields from the node's OpenAPI document. `client` must outlive this object.
   explicit node_definitions(const rest_client& client);
 
-  /// By name. Silences that have ended are left out.
+  /// By name. Silences that have ended and the receivers of configuration files are left out.
   std::map<std::string, stored_definition> list(std::string_view section) const;
 
   /// A record of the API without its name and state.

@@ -1,5 +1,7 @@
 #include "runtime/cli/views/alert_view.hpp"
+#include "runtime/cli/views/receiver_view.hpp"
 #include "runtime/cli/commands/doctor/checks.hpp"
+#include "config/text/strings.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/text.hpp"
 
@@ -53,6 +55,25 @@ void judge_receivers(const json::value& receivers, report& out) {
     if (const auto failure = receiver_failure_text(receiver); !failure.empty())
       out.add(grade::problem, "receiver " + text_of(receiver, "name") + " is " + failure +
                                 "; after fixing it, run `overwatch notify test " + text_of(receiver, "name") + "`");
+  for (const auto& receiver : list_of(receivers, "receivers"))
+    if (is_true(receiver, "hides_managed"))
+      out.warn("receiver " + text_of(receiver, "name") +
+               " of the configuration file hides the managed receiver with that name: remove one of them");
+  for (auto& notice : receiver_notices(receivers))
+    out.note(std::move(notice));
+}
+
+// The leader routes by its own file, and any server delivers by its own.
+void judge_receiver_files(const json::value& comparison, report& out) {
+  auto names = [](const json::array& x) { return strings::join(x, ", ", [](const auto& y) { return text_of(y); }); };
+  for (const auto& x : list_of(comparison, "differences")) {
+    const auto missing = names(list_of(x, "missing_on"));
+    const auto groups = strings::join(list_of(x, "groups"), " and ",
+                                      [&](const auto& group) { return '(' + names(list_of(group, {})) + ')'; });
+    out.warn(text_of(x, "setting") + (missing.empty() ? " differs between " + groups : " is missing on " + missing) +
+             ", so notifications depend on the server that sends them: make the configuration files equal, and run "
+             "`overwatch config reload`");
+  }
 }
 
 // What a monitor measured and found bad is an alert. Here: those that see nothing.
@@ -125,6 +146,7 @@ void check_work(const subject& x, report& out) {
   const auto& stats = x.answers.at("/stats");
   judge_alerts(x.answers.at("/alerts?limit=100"), out);
   judge_receivers(x.answers.at("/receivers"), out);
+  judge_receiver_files(x.answers.at("/receiver-differences"), out);
   if (number_of(x.answers.at("/status"), "uptime").value_or(0) > time_of_first_looks_s)
     judge_monitors(monitors, out);
   judge_rules(x.answers.at("/rules"), out);

@@ -5,6 +5,7 @@
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
 #include "runtime/cli/views/alert_view.hpp"
+#include "runtime/cli/views/receiver_view.hpp"
 
 #include <memory>
 #include <ostream>
@@ -26,29 +27,15 @@ exit_code list_receivers(const command_context& context) {
          {failure.empty() ? text_of(receiver, "status") : failure, failure.empty() ? colour::plain : colour::red}});
     }
     if (result.empty())
-      context.console.out
-        << "no receivers, so alerts send no notifications: define one in the node's configuration file, such as\n"
-           "  receivers { ops { kind = \"ntfy\", url = \"https://ntfy.sh/TOPIC\" } }\n";
+      print_receivers(context.console, content);
     else
       result.print(context.console);
   });
 }
 
 exit_code test_receiver(const command_context& context, const std::string& name) {
-  const auto reply = context.client().request("POST", "/receivers/" + percent_encode(name) + "/test");
-  const auto content = content_of(reply);
-  const bool taken = is_true(content, "taken");
-  if (context.options.json) {
-    context.print_raw(reply.body);
-  } else {
-    context.console.out << printable(name) << "  "
-                        << paint(context.console, taken ? colour::green : colour::red,
-                                 taken ? "accepted the test notification" : "did not accept the test notification")
-                        << '\n';
-    if (const auto said = text_of(content, "answer"); !said.empty())
-      context.console.out << "  " << printable(said) << '\n';
-  }
-  return taken ? exit_code::good : exit_code::failed;
+  return print_receiver_test(context, name,
+                             context.client().request("POST", "/receivers/" + percent_encode(name) + "/test"));
 }
 
 } // namespace
@@ -56,7 +43,7 @@ exit_code test_receiver(const command_context& context, const std::string& name)
 void add_notify_commands(CLI::App& app, command_context& context) {
   const auto list = [&context] { return list_receivers(context); };
   auto* notify = add_group(app, context, "notify", "List and test notification receivers (default: list)", list);
-  notify->footer("Receivers are defined in the `receivers` section of the node's configuration file.\n"
+  notify->footer("Receivers are defined with `overwatch receivers`, or in the node's configuration file.\n"
                  "Examples:\n"
                  "  overwatch notify\n"
                  "  overwatch notify test ops");

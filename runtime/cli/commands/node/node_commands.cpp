@@ -6,6 +6,7 @@
 #include "runtime/cli/client/node_process.hpp"
 #include "runtime/cli/client/setting_options.hpp"
 #include "runtime/cli/views/alert_view.hpp"
+#include "runtime/cli/views/receiver_view.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/views/task_view.hpp"
@@ -61,6 +62,8 @@ void add_receiver_facts(fact_list& facts, const command_context& context) {
   for (const auto& receiver : list_of(content, "receivers"))
     if (const auto failure = receiver_failure_text(receiver); !failure.empty())
       facts.add("receiver", text_of(receiver, "name") + " is " + failure, colour::red);
+  for (const auto& notice : receiver_notices(content))
+    facts.add("notifications", notice, colour::yellow);
 }
 
 // One line. An older node knows of none; without a leader nobody knows them, and the status must not wait for that.
@@ -82,8 +85,7 @@ bool add_alert_fact(fact_list& facts, const command_context& context) {
   }
   const auto page = content_of(reply);
   facts.add("alerts", open_alerts_text(page), count_of(page, "open") > 0 ? colour::red : colour::green);
-  if (count_of(page, "open") > 0) // a failing receiver has an alert
-    add_receiver_facts(facts, context);
+  add_receiver_facts(facts, context);
   return true;
 }
 
