@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cmath>
 #include <condition_variable>
+#include <cstdlib>
 #include <random>
 #include <thread>
 
@@ -297,6 +298,47 @@ void durable_steps::define_undo(const std::string& undo_name, undo_action undo) 
     i = i->second == undo_name ? missing_undos_.erase(i) : std::next(i);
 }
 
+void durable_steps::require_settlement(const std::string& call) const {
+  if (!host_.task.further.get(accepts_settlement))
+    throw attempt_failed{call + " needs Overwatch 0.5.0: upgrade all nodes of the cluster"};
+}
+
+void durable_steps::defer(const std::string& name, std::function<void(const std::string&)> cleanup) {
+  require_settlement("defer");
+  step_write step{step_kind::run, next_name(step_kind::run, name)};
+  if (replaying_) {
+    const std::lock_guard lock{mutex_};
+    step_undos_[step.name] = [cleanup = std::move(cleanup)](const std::string&, const std::string& key) {
+      cleanup(key);
+    };
+    missing_undos_.erase(step.name);
+  }
+  if (find_finished(step.kind, step.name) != nullptr || replaying_)
+    return;
+  step.undo = "defer";
+  step.deferred = true;
+  store({std::move(step)});
+}
+
+// The note has the number of the call that stored the value.
+void durable_steps::publish(const std::string& name, std::string value) {
+  require_settlement("publish");
+  check_step_name("value", name);
+  load();
+  step_write step{step_kind::value, name, std::move(value)};
+  {
+    const std::lock_guard lock{mutex_};
+    if (outcome_)
+      throw interrupted{};
+    const auto call = ++uses_[{step.kind, name}];
+    const auto known = stored_.find({step.kind, name});
+    if (replaying_ || (known != stored_.end() && call <= std::strtoul(known->second.note.c_str(), nullptr, 10)))
+      return;
+    step.note = std::to_string(call);
+  }
+  store({std::move(step)});
+}
+
 std::optional<milliseconds> durable_steps::time_left() {
   if (!step_deadline)
     return std::nullopt;
@@ -394,6 +436,7 @@ void durable_steps::back_off(const step_record& failed, const retry_policy& poli
     step_write sleep{step_kind::sleep, std::string{front_bytes(failed.name, step_limits::name_bytes - suffix_bytes)} +
                                          " backoff " + std::to_string(failed_at)};
     sleep.duration = delay;
+    sleep.keep_locks = host_.task.further.get(accepts_settlement).has_value();
     await_named(std::move(sleep));
   }
   if (host_.wait_for(suspends ? milliseconds{0} : delay))

@@ -2,7 +2,7 @@
 
 #include "messages/durable_steps_errors.hpp"
 #include "messages/error_code.hpp"
-#include "messages/steps.hpp"
+#include "messages/settlement.hpp"
 
 #include <caf/expected.hpp>
 
@@ -43,6 +43,10 @@ struct step_event {
 
   /// `id` is what `start_child` has returned in this attempt.
   static step_event child(const task_id& id) { return {step_kind::child, to_string(id), {}}; }
+};
+
+struct child_options {
+  bool undo_with_parent = false; ///< a rollback of this task also runs the child's undos, even if that has completed
 };
 
 struct first_event {
@@ -109,6 +113,14 @@ public:
   /// Names an undo. Call it before the first step.
   void define_undo(const std::string& undo_name, undo_action undo);
 
+  /// Registers a cleanup, which a rollback task runs after any ending, also after the task has completed. It shares its
+  /// names with steps, and is ordered and retried like an undo.
+  void defer(const std::string& name, std::function<void(const std::string& key)> cleanup);
+
+  /// Stores a value, JSON as text, that clients read with a `values_request`. A name can be published again. Call it
+  /// outside steps, from one thread per name: a replay skips as many calls with that name as have been stored.
+  void publish(const std::string& name, std::string value);
+
   /// Suspends the task, without a slot, until `duration` (0 to 10 years) after the first call.
   void sleep(const std::string& name, milliseconds duration);
 
@@ -122,10 +134,16 @@ public:
 
   /// Submits a child task once, without waiting for it. Its spec has no id.
   task_id start_child(const std::string& name, submission task);
+  task_id start_child(const std::string& name, submission task, const child_options& options);
+
+  /// Cancels a child that `start_child` has returned in this attempt, unless it has ended. It does not wait.
+  void cancel_child(const task_id& id);
 
   /// Submits child tasks once, and suspends the task until all have ended. Returns their steps in the same order, each
   /// with `status` (`completed`, `failed` or `cancelled`), `result`, `error` and the id in `child`.
   std::vector<step_record> run_children(const std::string& name, std::vector<submission> tasks);
+  std::vector<step_record> run_children(const std::string& name, std::vector<submission> tasks,
+                                        const child_options& options);
 
   /// What `with_steps` passes to `execute`.
   struct host {
@@ -157,6 +175,8 @@ private:
   step_page send(const std::function<caf::expected<step_page>(const Request&)>& through, const Request& request);
   std::vector<step_record> store(std::vector<step_write> steps);
   void load();
+  void require_settlement(const std::string& call) const;
+  void set_child_options(step_write& step, const child_options& options) const;
   std::string next_name(step_kind kind, const std::string& name);
   const step_record* find_finished(step_kind kind, const std::string& name);
   void observe(const step_record& step);

@@ -145,7 +145,18 @@ first_event durable_steps::wait_for_first(const std::string& name, const std::ve
 
 // -- children --------------------------------------------------------------------
 
+void durable_steps::set_child_options(step_write& step, const child_options& options) const {
+  if (!options.undo_with_parent)
+    return;
+  require_settlement("undo_with_parent");
+  step.undo = name_of(step_kind::child);
+}
+
 task_id durable_steps::start_child(const std::string& name, submission task) {
+  return start_child(name, std::move(task), {});
+}
+
+task_id durable_steps::start_child(const std::string& name, submission task, const child_options& options) {
   const auto unique = next_name(step_kind::child, name);
   task_id id;
   if (const auto known = stored_.find({step_kind::child, unique}); known != stored_.end()) {
@@ -153,6 +164,7 @@ task_id durable_steps::start_child(const std::string& name, submission task) {
   } else if (find_finished(step_kind::child, unique) == nullptr && !replaying_) {
     step_write step{step_kind::child, unique};
     step.task = std::move(task);
+    set_child_options(step, options);
     id = store({std::move(step)}).at(0).child;
   }
   const std::lock_guard lock{mutex_};
@@ -160,7 +172,32 @@ task_id durable_steps::start_child(const std::string& name, submission task) {
   return id;
 }
 
+void durable_steps::cancel_child(const task_id& id) {
+  require_settlement("cancel_child");
+  step_write step{step_kind::child};
+  {
+    const std::lock_guard lock{mutex_};
+    if (outcome_)
+      throw interrupted{};
+    const auto started = children_.find(to_string(id));
+    if (started == children_.end())
+      throw attempt_failed{"cancel_child got task " + to_string(id) + ", which start_child has not returned", false};
+    step.name = started->second;
+  }
+  if (replaying_ || find_finished(step.kind, step.name) != nullptr)
+    return;
+  move_past_outcomes();
+  step.operation = step_operation::cancel;
+  step.is_final = true;
+  store({std::move(step)});
+}
+
 std::vector<step_record> durable_steps::run_children(const std::string& name, std::vector<submission> tasks) {
+  return run_children(name, std::move(tasks), {});
+}
+
+std::vector<step_record> durable_steps::run_children(const std::string& name, std::vector<submission> tasks,
+                                                     const child_options& options) {
   std::vector<step_record> children(tasks.size());
   std::vector<step_write> batch;
   std::vector<size_t> positions; // of the batch in `children`
@@ -177,6 +214,7 @@ std::vector<step_record> durable_steps::run_children(const std::string& name, st
     } else {
       step.await = true;
       step.group = group;
+      set_child_options(step, options);
       if (stored_.count({step.kind, step.name}) == 0)
         step.task = std::move(tasks[i]);
       bytes += step.task.payload ? step.task.payload->size() : 0;

@@ -73,6 +73,9 @@ command_result step_commands::run(const write_steps_request& x, task_entry& task
 
 failure step_commands::write_step(task_entry& task, const step_write& x, applied_entry& out) {
   const auto id = task.spec->id;
+  if (const auto* all = steps_.summary(id);
+      all != nullptr && all->signals > 0 && context_.format >= settlement_format && x.kind != step_kind::rollback)
+    steps_.set_writing_attempt(id, task.state.fence.attempt);
   if (x.kind == step_kind::undo)
     return write_cleanup(id, x);
   if (x.kind == step_kind::value)

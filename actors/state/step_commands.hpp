@@ -75,6 +75,7 @@ private:
   static void show_settlement(const task_entry& x, const step_summary& all, bool to_rollback_task, step_record& step);
   bool owes_hook(const task_entry& x);
   bool has_due_work(const task_entry& x);
+  uint32_t last_full_replay(const task_entry& x);
   std::vector<owed_item> owed_by(const task_entry& x);
   void list_owed(task_entry& x, bool settling);
   void begin_settlement(task_entry& x, applied_entry& out);

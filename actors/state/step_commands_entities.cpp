@@ -75,7 +75,7 @@ void step_commands::start_successor(task_entry& x, applied_entry& out) {
   if (entity_payload == nullptr || (x.state.status == task_status::cancelled && !ended->further.get(replaced_by)))
     return;
   const auto payload = *entity_payload;
-  auto left = steps_.untaken_signals(id, x.state.fence.attempt);
+  auto left = steps_.untaken_signals(id, last_full_replay(x));
   auto holder = lifecycle_.unique_keys().holder_of(ended->unique_key);
   if (holder == id)
     holder.reset();
@@ -104,7 +104,7 @@ void step_commands::start_successor(task_entry& x, applied_entry& out) {
   if (passed == 0)
     return;
   left.resize(passed);
-  steps_.give_up_signals(id, x.state.fence.attempt, left);
+  steps_.give_up_signals(id, last_full_replay(x), left);
   if (!holder)
     steps_.seed_signals(next_id);
   if (steps_.successor_payload(next_id) == nullptr)

@@ -69,6 +69,16 @@ bool step_commands::has_due_work(const task_entry& x) {
   return owes_hook(x);
 }
 
+// The newest attempt that is known to have got past its stored waits. A handler may fail at once on what a signal said,
+// and released workers write nothing in between. For a task with a successor, losing a signal is the greater harm.
+uint32_t step_commands::last_full_replay(const task_entry& x) {
+  const auto& state = x.state;
+  const auto has_failed_itself = state.status == task_status::failed && state.error.kind == violation::exception;
+  if (state.status == task_status::completed || (has_failed_itself && steps_.successor_payload(x.spec->id) == nullptr))
+    return state.fence.attempt;
+  return steps_.summary(x.spec->id)->writing_attempt;
+}
+
 // Everything that a finished task still owes, whether or not something is working on it.
 std::vector<owed_item> step_commands::owed_by(const task_entry& x) {
   const auto& id = x.spec->id;
@@ -100,7 +110,7 @@ std::vector<owed_item> step_commands::owed_by(const task_entry& x) {
       add({owed_kind::child, record.name, 1, record.child});
   }
   std::map<std::string, uint32_t> signals;
-  for (const auto number : steps_.untaken_signals(id, x.state.fence.attempt))
+  for (const auto number : steps_.untaken_signals(id, last_full_replay(x)))
     ++signals[steps_.at(id, number).record.name];
   for (const auto& [name, count] : signals)
     add({owed_kind::signal, name, count});

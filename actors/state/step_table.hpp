@@ -93,15 +93,16 @@ struct step_summary {
   uint32_t seeded_signals = 0; ///< that the task was created with; 0 once it has got another one
   uint64_t value_bytes = 0;
   uint32_t locking_attempt = 0; ///< the newest that waited for a sleep with `keeps_locks`
+  uint32_t writing_attempt = 0; ///< the newest that wrote a step while the task had a signal
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, step_summary& x) {
   if (Inspector::writes_state || x.settlement.members() != settlement_state{}.members() || x.seeded_signals != 0 ||
-      x.value_bytes != 0 || x.locking_attempt != 0)
+      x.value_bytes != 0 || x.locking_attempt != 0 || x.writing_attempt != 0)
     return f(x.scope, x.count, x.signals, x.bytes, x.open_children, x.open_undos, x.rollback_task, x.retried, x.attempt,
              x.waits, x.awaited_children, x.woken, x.groups, x.marks, x.annotated, x.callback_attempt, x.callback_error,
              x.waits_to_resume, x.resumed_by, x.hold_attempt, x.message_ids, x.settlement, x.seeded_signals,
-             x.value_bytes, x.locking_attempt);
+             x.value_bytes, x.locking_attempt, x.writing_attempt);
   if (x.hold_attempt != 0 || x.message_ids != 0)
     return f(x.scope, x.count, x.signals, x.bytes, x.open_children, x.open_undos, x.rollback_task, x.retried, x.attempt,
              x.waits, x.awaited_children, x.woken, x.groups, x.marks, x.annotated, x.callback_attempt, x.callback_error,
@@ -171,7 +172,8 @@ public:
   bool has_signal(const signal_request& x);
   void add_signal(const signal_request& x);
 
-  /// The numbers of the signals that no wait has delivered to the handler, whose newest attempt is `attempt`.
+  /// The numbers of the signals that no wait has delivered to the handler. It has seen the waits that the attempts
+  /// before `attempt` left open, and no others.
   std::vector<uint32_t> untaken_signals(const task_id& id, uint32_t attempt);
 
   /// The task has passed these signals to a successor, so that neither it nor its retry owes them.
@@ -214,6 +216,7 @@ public:
   void mark_undone(const task_id& id, uint32_t number, bool skipped = false);
   void mark_unreached(const task_id& id, uint32_t number) { edit(id, number).record.unreached = true; }
   void request_task_hold(const task_id& id, uint32_t attempt) { edit_summary(id).hold_attempt = attempt; }
+  void set_writing_attempt(const task_id& id, uint32_t attempt) { edit_summary(id).writing_attempt = attempt; }
   void set_rollback_task(const task_id& id, const task_id& rollback_task);
 
   void set_callback(const task_id& id, uint32_t attempt, const std::string& error);

@@ -36,10 +36,10 @@ uint32_t message_slot(uint64_t count) { return static_cast<uint32_t>(count % ste
 
 uint64_t oldest_message(uint64_t count) { return count - std::min<uint64_t>(count, step_limits::message_ids); }
 
-// The signal arrived after the newest attempt had asked for it.
+// The signal arrived after `attempt`, or a later one, had asked for it.
 bool has_undelivered_signal(const stored_step& x, uint32_t attempt) {
-  return x.record.kind == step_kind::wait && x.record.status == step_status::completed && attempt != 0 &&
-         x.awaited_in == attempt;
+  return x.record.kind == step_kind::wait && x.record.status == step_status::completed && x.awaited_in != 0 &&
+         x.awaited_in >= attempt;
 }
 
 } // namespace

@@ -291,6 +291,15 @@ signal_receipt client::signal(const task_id& id, std::string name, std::string d
 
 step_page client::steps(const task_id& id, uint32_t after) { return request(steps_request{id, after}); }
 
+submit_receipt client::submit_or_signal(task_spec spec, std::string payload, const submitted_signal& signal) {
+  spec.further.set(submit_signal, signal);
+  return submit(std::move(spec), std::move(payload));
+}
+
+values_reply client::published(const task_id& id, std::string name, milliseconds limit) {
+  return request(values_request{id, std::move(name), 0, limit});
+}
+
 // -- keys ------------------------------------------------------------------------
 
 key_record client::get_key(const std::string& key) { return request(get_key_request{key}); }

@@ -4,6 +4,7 @@
 #include "messages/client/remote_attempt.hpp"
 #include "messages/client/sendable_numbers.hpp"
 #include "messages/request_traits.hpp"
+#include "messages/settlement.hpp"
 #include "messages/vehicle_places.hpp"
 
 #include <functional>
@@ -136,6 +137,14 @@ public:
 
   /// A page of the task's steps with numbers above `after`. More follow until a step's number is `total`.
   step_page steps(const task_id& id, uint32_t after = 0);
+
+  /// Gives the signal to the holder of the spec's unique key, or else submits the task with it; see `submit_signal`.
+  /// Needs protocol 11 at the node that this client is connected to.
+  submit_receipt submit_or_signal(task_spec spec, std::string payload, const submitted_signal& signal);
+
+  /// The value that the task has published under this name, or with an empty name all of them. Waits up to `limit` (at
+  /// most 60 s) for one, unless the task has ended. Needs protocol 11.
+  values_reply published(const task_id& id, std::string name = {}, milliseconds limit = {});
 
   // -- keys --
 

@@ -149,6 +149,8 @@ overwatch_test(actors
     ../support/played_network.cpp
     log/member_disks_test.cpp
     scheduling/task_rank_test.cpp
+    state/settlement_rule_test.cpp
+    state/settlement_test.cpp
     state/step_replay_test.cpp
     state/steps_test.cpp
     front/retry_answers_test.cpp

@@ -97,6 +97,8 @@ TEST(UsageTest, WrongCommandLinesAreRefused) {
     {"monitors", "set", "web", "--label", "role=web", "--node", "a"},
     {"cancel"},
     {"signal", "t1"},
+    {"value", "t1"},
+    {"create-task", "x", "--signal-data", "1"},
     {"signal", "t1", "go", "not JSON"},
     {"step", "s"},
     {"step", "s", "true"},

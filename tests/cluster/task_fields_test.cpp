@@ -71,7 +71,9 @@ TEST(TaskFieldsTest, OpenApiHasTheSameFields) {
   for (const auto& field : task_fields())
     if (const std::string name{field.name}; field.is(taken_by::clients)) {
       expected.insert(name);
-      EXPECT_TRUE(name == "payload" || schemas.at("Task").at("properties").as_object().contains(name)) << name;
+      EXPECT_TRUE(name == "payload" || name == "signal" ||
+                  schemas.at("Task").at("properties").as_object().contains(name))
+        << name;
     }
   EXPECT_EQ(described, expected);
 }
@@ -79,10 +81,11 @@ TEST(TaskFieldsTest, OpenApiHasTheSameFields) {
 TEST(TaskFieldsTest, TheLibrariesAndTheCommandLineTakeEveryField) {
   // A library and `create-task` set the origin themselves, inside a handler.
   expect_every_field(source_text("http/clients/python/overwatch/_spec.py"),
-                     [](std::string_view name) { return ' ' + std::string{name} + ": "; }, {{"origin", ""}});
+                     [](std::string_view name) { return ' ' + std::string{name} + ": "; },
+                     {{"origin", ""}, {"signal", "def with_signal("}});
   expect_every_field(source_text("http/clients/typescript/src/types.ts"),
                      [](std::string_view name) { return ' ' + camel_case(name) + "?: "; },
-                     {{"origin", ""}, {"task_type", " taskType: "}});
+                     {{"origin", ""}, {"task_type", " taskType: "}, {"signal", " withSignal?: "}});
   expect_every_field(support::run_program({support::built_node_binary(), "create-task", "--help"}).output,
                      [](std::string_view name) { return "--" + with_separator(name, '-'); },
                      {{"origin", ""},
@@ -108,7 +111,7 @@ TEST_F(TaskFieldsOnANodeTest, ShowMcpAndTheFiltersHaveEveryField) {
     "on_closed_gate": "wait", "cancel_on_gate_close": true, "on_dependency_failure": "run", "unique_key": "u",
     "unique_for": 5, "on_conflict": "replace", "max_delay": 9000, "resources": {"cpu": 0.1}, "concurrency": {"key": "c"},
     "rate": {"key": "r"}, "fairness_key": "f", "cache": {"key": "c", "ttl": 5}, "placement": {"labels": {"a": "b"}},
-    "snapshot": {"keys": ["k"]}, "keep_snapshot": 5})")
+    "snapshot": {"keys": ["k"]}, "keep_snapshot": 5, "keep_locks": true})")
                 .as_object();
   task["depends_on"] = boost::json::array{parent};
   task["origin"] = boost::json::object{{"kind", "task"}, {"id", parent}};
@@ -116,6 +119,7 @@ TEST_F(TaskFieldsOnANodeTest, ShowMcpAndTheFiltersHaveEveryField) {
   expect_every_field('\n' + support::run_program({options_.binary, "--url", url, "show", client_->submit(task)}).output,
                      [](std::string_view name) { return '\n' + with_separator(name, ' '); },
                      {{"task_type", "\ntype"},
+                      {"signal", ""}, // it is stored as a step
                       {"scheduled_at", "\nscheduled"},
                       {"required_gates", "\ngates"},
                       {"resources", "\nrequested"}});

@@ -57,6 +57,7 @@ export function workerChecks({ api, call, create, ended }) {
       { name: "mail", error: "no route", execution_time: 0.5 },
       { kind: "sleep", name: "nap", duration: "1h" },
       { kind: "wait", name: "paid" },
+      { kind: "value", name: "stage", result: "charged" },
       { kind: "child", name: "pack", task: { name: "pack", task_type: "by_hand", scheduled_at: "+1h" }, wait: true },
     ];
     const stale = { id: first.id, token: first.token, steps: written };
@@ -70,6 +71,12 @@ export function workerChecks({ api, call, create, ended }) {
     const { value: listed } = await call("GET", root + "/tasks/{id}/steps", { values: [second.id] });
     if (listed.steps.at(-1)?.result?.amount !== 5) api.report("steps", "the signal is not listed");
     await call("GET", root + "/tasks/{id}/steps", { values: [nobody], expect: 404 });
+    const published = root + "/tasks/{id}/values";
+    await call("GET", published, { values: [second.id] });
+    const { value: stage } = await call("GET", published + "/{name}", { values: [second.id, "stage"] });
+    if (stage.values[0]?.value !== "charged") api.report("steps", "the published value is missing");
+    await call("GET", published, { values: [nobody], expect: 404 });
+    await call("GET", published + "/{name}", { values: [nobody, "stage"], expect: 404 });
 
     await call("DELETE", worker, { values });
     await call("POST", sync, { content: claim, expect: 409, valid: true });

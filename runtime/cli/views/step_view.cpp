@@ -37,6 +37,10 @@ std::string step_details(const boost::json::value& step) {
     add("until ", short_time(text_of(step, "until")));
   if (const auto undone = text_of(step, "undone_at"); !undone.empty())
     add(is_true(step, "undo_skipped") ? "undo skipped " : "undone ", short_time(undone));
+  else if (is_true(step, "defer"))
+    add("", "cleanup");
+  else if (text_of(step, "kind") == "child")
+    add("", text_of(step, "undo").empty() ? "" : "undo with parent");
   else
     add("undo: ", text_of(step, "undo"));
   if (is_true(step, "in_doubt") && text_of(step, "status") != "started")
@@ -50,7 +54,11 @@ std::string step_details(const boost::json::value& step) {
 }
 
 void add_step_row(table& rows, const boost::json::value& step) {
-  const auto status = text_of(step, "status");
+  auto status = text_of(step, "status");
+  if (text_of(step, "kind") == "rollback" && status == "started")
+    status = "registered";
+  else if (text_of(step, "kind") == "signal" && status == "cancelled")
+    status = "passed on";
   rows.add({text_of(step, "number"),
             text_of(step, "name"),
             text_of(step, "kind"),
@@ -97,6 +105,24 @@ void print_step_table(const console& console, const rest_client& client, const s
     console.out << shown << " of " << format_count(total) << " steps; GET /api/overwatch" << path << " lists all\n";
 }
 
+// The table of a long task leaves out the records in its middle.
+void print_published_values(const console& console, const rest_client& client, const std::string& id) {
+  const auto reply = client.send("GET", "/tasks/" + percent_encode(id) + "/values");
+  if (reply.status == 404) // a node without values
+    return;
+  if (!reply.good())
+    throw failure_of(reply);
+  const auto content = content_of(reply);
+  fact_list facts;
+  for (const auto& x : list_of(content, "values")) {
+    const auto* value = find_field(x, "value");
+    const auto text = value != nullptr ? json_of(*value) : "null";
+    facts.add("published", cut(printable(text_of(x, "name") + " = " + text.substr(0, 4 * step_detail_columns)),
+                               step_detail_columns));
+  }
+  facts.print(console);
+}
+
 } // namespace
 
 void print_steps(const console& console, const rest_client& client, const std::string& id) {
@@ -110,6 +136,8 @@ void print_steps(const console& console, const rest_client& client, const std::s
     const auto page = content_of(reply);
     if (!list_of(page, "steps").empty())
       print_step_table(console, client, path, page);
+    if (count_of(page, "total") > 2 * steps_at_each_end)
+      print_published_values(console, client, id);
     fact_list facts;
     facts.add("rollback task", text_of(page, "rollback_task"));
     facts.print(console);

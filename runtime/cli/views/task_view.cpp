@@ -144,7 +144,21 @@ std::string placement_of(const boost::json::value& task) {
 std::string rollback_of(const boost::json::value& task) {
   const auto state = text_of(task, "rollback");
   const auto message = text_of(task, "rollback_message");
-  return state == "none" ? "" : state + (message.empty() ? "" : ": " + message);
+  return state == "none" ? message : state + (message.empty() ? "" : ": " + message);
+}
+
+void add_unsettled_facts(fact_list& facts, const boost::json::value& task) {
+  const auto settling = is_true(task, "settling");
+  for (const auto& item : list_of(task, "unsettled")) {
+    const auto kind = text_of(item, "kind");
+    auto text = kind + ' ' + text_of(item, "name");
+    if (kind == "signal")
+      text += " (" + text_of(item, "count") + " not taken)";
+    else if (kind == "child")
+      text += " (task " + text_of(item, "task") + ")";
+    facts.add(settling ? "settling" : "unsettled", text, settling ? colour::yellow : colour::red);
+  }
+  facts.add("successor", text_of(task, "successor"));
 }
 
 // The flags, choices and durations that differ from their defaults.
@@ -348,6 +362,7 @@ void print_task(const console& console, const boost::json::value& task) {
   facts.add("error", error_of(task), colour::red);
   facts.add("waits for", held ? "" : text_of(task, "waits_for"), colour::yellow);
   facts.add("rollback", rollback_of(task), text_of(task, "rollback") == "failed" ? colour::red : colour::plain);
+  add_unsettled_facts(facts, task);
   facts.add("skipped undos", joined(task, "skipped_undos"), colour::red);
   facts.add("unreached steps", joined(task, "unreached_steps"), colour::yellow);
   facts.add("progress", progress_of(task));

@@ -36,6 +36,7 @@ export interface Task {
   replaced_by: string | null;
   compensates: string | null;
   rollback_of: string | null;
+  settling?: boolean;
   /** Absent in lists, like `changes`. */
   attempts?: Attempt[];
   changes?: {time: string; status: string; attempt: number | null}[];
@@ -43,7 +44,7 @@ export interface Task {
 
 export interface Step {
   number: number;
-  kind: 'run' | 'sleep' | 'wait' | 'child' | 'signal';
+  kind: 'run' | 'sleep' | 'wait' | 'child' | 'signal' | 'value' | 'rollback';
   name: string;
   status: string;
   attempt: number;

@@ -1,6 +1,7 @@
 // One task: why it waits or failed, its timeline, its log, its payload and result.
 import {get, patch, post, remove} from '../core/api.js';
 import {useCommands} from '../core/commands.js';
+import {plural} from '../core/format.js';
 import {Empty, Notice, PageHeader, Panel} from '../core/layout.js';
 import {onEvents} from '../core/live.js';
 import {useMay} from '../core/me.js';
@@ -45,6 +46,31 @@ function Failure({task: x, step}) {
     ${x.skipped_undos?.length > 0 && html`<${Notice} tone="warn" label="Skipped undos"><p>The rollback skipped the undo of ${x.skipped_undos.join(', ')}. Check that these steps had no effect.</p></${Notice}>`}
     ${x.unreached_steps?.length > 0 && html`<${Notice} tone="warn" label="Unreached steps"><p>The handler ended without reaching the stored steps ${x.unreached_steps.join(', ')}. If they were renamed, their effects ran twice.</p></${Notice}>`}
     ${retry && html`<${Notice} tone=${tone}><p>${text} ${task(retry.id, 'View the retry')}</p></${Notice}>`}`;
+}
+
+const owed = {
+  undo: (x) => `The undo of step ${x.name} has not run.`,
+  defer: (x) => `The cleanup ${x.name} has not run.`,
+  hook: () => 'The rollback hook has not run, or has failed.',
+  child: (x) => html`The steps of the child ${task(x.task, x.name)} have not been undone.`,
+  signal: (x) => `${plural(x.count, 'signal')} named ${x.name} ${x.count === 1 ? 'was' : 'were'} never taken.`,
+};
+
+/** What the finished task still owes. */
+function Unsettled({task: x}) {
+  if (!x.unsettled?.length) return null;
+  return html`<${Notice} tone=${x.settling ? 'busy' : 'warn'} label=${x.settling ? 'Settling' : 'Unsettled'}>
+    <p><strong>${x.settling ? 'Cleaning up' : 'The task ended with unsettled work'}</strong></p>
+    ${x.unsettled.map((y) => html`<p>${owed[y.kind]?.(y) ?? `${y.kind} ${y.name}`}</p>`)}
+    ${!x.settling && x.rollback_message && html`<p class="quiet">${x.rollback_message}</p>`}</${Notice}>`;
+}
+
+/** Values raise no events, so they are polled. `any`: the task may have some. */
+function Published({task: x, any}) {
+  const found = useData((signal) => any ? get(`tasks/${x.id}/values`, {}, signal) : null, [x.id, x.status, any], {every: any && !ended(x) ? 3000 : 0});
+  const values = found.data?.id === x.id ? found.data.values : [];
+  return values.length > 0 && html`<${Panel} title="Published values">
+    <${Json} value=${Object.fromEntries(values.map((y) => [y.name, y.value]))} name="values" /></${Panel}>`;
 }
 
 // `steps`: its durable steps. A retry skips the finished ones unless it is fresh.
@@ -121,6 +147,7 @@ function Facts({task: x}) {
     ['Parent', x.parent && task(x.parent, 'View task')], ['Retry of', x.retry_of && task(x.retry_of, 'View task')],
     ['Rollback of', (x.rollback_of || x.compensates) && task(x.rollback_of || x.compensates, 'View task')],
     ['Replaced by', x.replaced_by && task(x.replaced_by, 'View task')],
+    ['Successor', x.successor && task(x.successor, 'View task')],
     ['Compensation', x.compensated_by && task(x.compensated_by, 'View task')],
     ['Created', html`<${Time} value=${x.created_at} />`],
     ['Scheduled', x.scheduled_at && html`<${Time} value=${x.scheduled_at} />`],
@@ -136,7 +163,7 @@ function Facts({task: x}) {
     ['Approved', x.approvals.map((y) => `${y.gate} by ${y.by}: ${y.reason}`).join('; ')],
     ['Tenant', x.fairness_key && html`<a href=${link(['tasks'], {fairness_key: x.fairness_key})}>${x.fairness_key}</a>`],
     ['Concurrency limit', limitsOf(x.concurrency, (y) => `${y.limit} at once`)], ['Rate limit', limitsOf(x.rate, (y) => `${y.limit} per ${exactDuration(y.per)}`)],
-    ['When exhausted', x.on_exhausted === 'hold' && 'Hold the task'], ['On conflict', x.on_conflict],
+    ['When exhausted', x.on_exhausted === 'hold' && 'Hold the task'], ['On conflict', x.on_conflict], ['Locks', x.keep_locks && 'Kept while the task waits'],
     ['Resources', held], ['Unique key', x.unique_key], ['Placement', x.placement && [x.placement.node, object(x.placement.labels)].filter(Boolean).join(', ')],
     ['CPU time', usage.cpu_seconds > 0 && length(usage.cpu_seconds)], ['Peak memory', size(usage.peak_memory_bytes)],
     ['Read', size(usage.read_bytes)], ['Written', size(usage.written_bytes)],
@@ -170,6 +197,10 @@ export function Task({id, line, search}) {
     if (mine.length) setLive((old) => old && mine.reduce(after, old));
   }), [id]);
   const x = live?.id === id ? live : found.data;
+  useEffect(() => { // a cleanup raises no event for its task
+    const timer = x?.settling ? setInterval(found.reload, 3000) : 0;
+    return () => clearInterval(timer);
+  }, [x?.settling]);
   const history = useHistory(id, x);
   const steps = history.data?.steps ?? [];
   const reload = () => {
@@ -195,8 +226,9 @@ export function Task({id, line, search}) {
     : html`<${Status} value=${x.status} word=${x.cancel_requested && !ended(x) ? 'cancelling' : undefined} /><${Progress} task=${x} />`;
   return html`<${PageHeader} title=${x.name} parent=${parent} badge=${badge} meta=${x.description}>${may && html`<${Actions} task=${x} steps=${steps} reload=${reload} />`}</${PageHeader}>
     <${Loaded} of=${found}><div class="stack">
-      <${Failure} task=${x} step=${failedStep(x, steps)} />${!ended(x) && html`<${Why} task=${x} reload=${reload} />`}
+      <${Failure} task=${x} step=${failedStep(x, steps)} /><${Unsettled} task=${x} />${!ended(x) && html`<${Why} task=${x} reload=${reload} />`}
       <div class="with-aside">
-        <div class="stack"><${TaskTimeline} task=${x} history=${history} reload=${reload} /><${Panel} title="Log" flush>${log}</${Panel}></div>
+        <div class="stack"><${TaskTimeline} task=${x} history=${history} reload=${reload} />
+          <${Published} task=${x} any=${steps.some((y) => y.kind === 'value') || steps.length < history.data?.total} /><${Panel} title="Log" flush>${log}</${Panel}></div>
         <div class="stack"><${Panel} title="Details"><${Facts} task=${x} /></${Panel}>${payload}${result}<${Undone} task=${x} /></div></div></div></${Loaded}>`;
 }

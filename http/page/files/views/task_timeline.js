@@ -57,7 +57,7 @@ async function loadHistory(id, pages, signal) {
  */
 export function useHistory(id, task) {
   const [pages, setPages] = useState(1);
-  const live = task && (!ended(task) || task.rollback === 'running');
+  const live = task && (!ended(task) || task.rollback === 'running' || task.settling);
   const found = useData((signal) => loadHistory(id, pages, signal), [id, pages, live, task?.rollback],
     {every: live ? 3000 : 0, wants: (event) => !live && event.task?.origin.id === id && isChange(event)});
   return {...found, more: () => setPages(pages + 2)};
@@ -98,6 +98,7 @@ function attemptSpans(task) {
 
 /** @type {(step: Step, task: Task, reload: () => void) => Span[]} */
 function stepSpans(step, task, reload) {
+  if (step.kind === 'value' || step.kind === 'rollback') return [];
   const waiting = step.status === 'waiting';
   const started = step.status === 'started';
   const interrupted = started && (task.status !== 'running' || step.attempt !== task.attempt);

@@ -2,6 +2,7 @@
 #include "runtime/cli/commands/command_tree.hpp"
 
 #include "config/text/bounded_json.hpp"
+#include "config/text/json.hpp"
 #include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/client/short_ids.hpp"
@@ -61,6 +62,40 @@ exit_code send_task_signal(const command_context& context, const signal_argument
                               ? " was already sent; to send it again, give it a new --message-id\n"
                               : " sent\n");
   });
+}
+
+// -- value -----------------------------------------------------------------------
+
+struct value_arguments {
+  std::string id;
+  std::string name;
+  std::string wait = "0";
+};
+
+exit_code print_published_value(const command_context& context, const value_arguments& arguments) {
+  constexpr milliseconds longest_request{60'000};
+  if (arguments.name.empty())
+    throw usage_failure("NAME: a value's name cannot be empty");
+  const milliseconds limit{static_cast<int64_t>(seconds_of(arguments.wait, "--wait") * 1000)};
+  const auto client = context.client();
+  const auto path =
+    "/tasks/" + percent_encode(whole_id(client, arguments.id)) + "/values/" + percent_encode(arguments.name);
+  for (const auto until = std::chrono::steady_clock::now() + limit;;) {
+    const auto left = std::chrono::ceil<milliseconds>(until - std::chrono::steady_clock::now());
+    const auto part = std::clamp(left, milliseconds{0}, longest_request);
+    const auto reply = client.request("GET", path + "?wait=" + std::to_string(part.count()) + "ms", {}, part);
+    const auto content = content_of(reply);
+    if (const auto& values = list_of(content, "values"); !values.empty()) {
+      const auto* value = find_field(values.front(), "value");
+      context.print_raw(context.options.json ? reply.body : value != nullptr ? json_of(*value) : "null");
+      return exit_code::good;
+    }
+    const auto status = text_of(content, "status");
+    if (const auto parsed = parse_name<task_status>(task_status_names, status);
+        part.count() == 0 || !parsed || is_terminal(*parsed))
+      throw command_failure{exit_code::failed, printable("task " + text_of(content, "id") + " is " + status +
+                                                         " and has not published \"" + arguments.name + '"')};
+  }
 }
 
 // -- step ------------------------------------------------------------------------
@@ -363,6 +398,15 @@ void add_step_commands(CLI::App& app, command_context& context) {
     ->type_name("ID");
   signal->footer("Example:\n  overwatch signal 019ab3d2 shipped '{\"tracking\": \"X1\"}'");
   runs(signal, context, [&context, sent] { return send_task_signal(context, *sent); });
+
+  auto asked = std::make_shared<value_arguments>();
+  auto* value = app.add_subcommand("value", "Print a value that a task has published, as JSON");
+  value->add_option("ID", asked->id, "Task id")->required();
+  value->add_option("NAME", asked->name, "Name of the value; `overwatch show` lists them")->required();
+  value->add_option("--wait", asked->wait, "Wait this long for the value, unless the task ends")->type_name("DURATION");
+  value->footer(
+    "The exit code is 1 if there is no such value.\n\nExample:\n  overwatch value 019ab3d2 payment_url --wait 30s");
+  runs(value, context, [&context, asked] { return print_published_value(context, *asked); });
 
   auto given = std::make_shared<step_arguments>();
   auto* step = app.add_subcommand("step", "Run a durable step in the script of a named command");

@@ -1,5 +1,6 @@
 #include "runtime/cli/commands/tasks/task_options.hpp"
 
+#include "config/text/bounded_json.hpp"
 #include "messages/flow_control.hpp"
 #include "messages/task.hpp"
 #include "messages/task_fields.hpp"
@@ -219,6 +220,19 @@ json::object payload_value(const std::string& argument, std::istream& standard_i
                          ", such as '{\"command\": \"hello\"}', @FILE or - for standard input");
 }
 
+json::object signal_value(const task_options& options, std::istream& standard_input) {
+  json::object signal{{"name", options.signal}};
+  if (!options.message_id.empty())
+    signal["message_id"] = options.message_id;
+  if (options.signal_data.empty())
+    return signal;
+  const auto text = text_argument(options.signal_data, "--signal-data", task_limits::result_bytes, standard_input);
+  if (const auto error = parse_bounded_json(text, {}, signal["data"], user_data::whole))
+    throw usage_failure("--signal-data: " + error->message +
+                        R"(; JSON is expected, such as '{"ok": true}' or '"text"')");
+  return signal;
+}
+
 } // namespace
 
 void add_backoff(json::object& retry, const std::string& text) {
@@ -267,6 +281,16 @@ void add_single_task_options(CLI::App* command, task_options& options) {
     ->check(CLI::IsMember(texts_of(conflict_policy_names)));
   command->add_option("--max-delay", options.max_delay, "How long replacements can postpone the start in total")
     ->type_name("DURATION");
+  auto* signal = command
+                   ->add_option("--signal", options.signal,
+                                "Send this signal to the holder of the unique key, or else to the new task")
+                   ->type_name("NAME");
+  command->add_option("--signal-data", options.signal_data, "The signal's data")
+    ->type_name("JSON|@FILE|-")
+    ->needs(signal);
+  command->add_option("--message-id", options.message_id, "Identifies the signal, so that a repeat has no effect")
+    ->type_name("ID")
+    ->needs(signal);
 }
 
 json::object task_of(const task_options& options, std::istream& standard_input) {
@@ -288,6 +312,8 @@ json::object task_of(const task_options& options, std::istream& standard_input) 
   add_text("on_conflict", options.on_conflict);
   if (!options.max_delay.empty())
     task["max_delay"] = seconds_of(options.max_delay, "--max-delay");
+  if (!options.signal.empty())
+    task["signal"] = signal_value(options, standard_input);
   add_text("fairness_key", options.fairness_key);
   for (const auto& member : options.extensions)
     task[member.key()] = member.value();

@@ -13,7 +13,7 @@ namespace overwatch::cli {
 
 struct task_options {
   std::string name, description, type, priority, payload, subsystem, assigned_to, at, deadline, timeout, backoff;
-  std::string on_conflict, max_delay;
+  std::string on_conflict, max_delay, signal, signal_data, message_id;
   std::string unique_key, unique_for, on_closed_gate, on_dependency_failure, concurrency_key, rate, fairness_key;
   std::string cache, keep_snapshot, node;
   boost::json::object extensions; ///< the plain options that are extension fields, as the API takes them
