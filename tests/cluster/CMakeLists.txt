@@ -136,6 +136,11 @@ add_test(NAME cluster.resume
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/resume_test.py $<TARGET_FILE:overwatch>)
 set_tests_properties(cluster.resume PROPERTIES LABELS process TIMEOUT 600)
 
+# What tasks owe, entities and published values.
+add_test(NAME cluster.settlement
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/settlement_test.py $<TARGET_FILE:overwatch>)
+set_tests_properties(cluster.settlement PROPERTIES LABELS process TIMEOUT 600)
+
 # Task filters, the reach of a worker's key, and changes of schedules.
 add_test(NAME cluster.selection
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/selection_test.py $<TARGET_FILE:overwatch>)

@@ -90,6 +90,34 @@ TEST_F(AttachedStepsTest, StepsRunOnceAcrossAFailureSuspensionsAndAKilledNode) {
   EXPECT_EQ(cluster_->steps(id, 3).steps.at(0).status, step_status::timed_out);
 }
 
+TEST_F(AttachedStepsTest, AnEntityPublishesAndItsCancelUndoesAChildAndRunsTheCleanup) {
+  const auto handler = [this](durable_steps& steps) -> std::string {
+    if (steps.payload() == "{}")
+      return steps.run(
+        "book", [](const auto&) { return "1"; }, [this](const auto&, const auto&) { record("unbook"); });
+    steps.defer("session", [this](const auto&) { record("close"); });
+    steps.publish("stage", "1");
+    steps.run_children("flight", {step_test_task("flow")}, {true});
+    auto later = *step_test_task("noop").spec;
+    later.scheduled_at = timestamp{std::chrono::hours{24 * 365 * 100}};
+    const auto loser = steps.start_child("loser", {std::make_shared<task_spec>(later), step_test_task("noop").payload});
+    steps.cancel_child(loser);
+    steps.publish("stage", "2");
+    steps.wait_for_first("stopped", {step_event::child(loser)});
+    steps.publish("echo", *steps.wait_for_signal("message"));
+    return *steps.wait_for_signal("never");
+  };
+  cluster_->serve("flow", 1, [handler](remote_attempt& attempt) { return attempt.with_steps(handler); });
+  auto spec = *step_test_task("flow").spec;
+  spec.unique_key = "trip";
+  const auto id = cluster_->submit_or_signal(spec, R"({"trip":7})", {"message", "5"}).id;
+  EXPECT_EQ(cluster_->published(id, "echo", std::chrono::minutes{1}).values.at(0).value, "5");
+  EXPECT_EQ(cluster_->published(id, "stage").values.at(0).version, 2U);
+  cluster_->cancel(id);
+  ASSERT_TRUE(support::eventually([&] { return cluster_->get(id).state.rollback == rollback_status::done; }));
+  EXPECT_THAT(effects(), ElementsAre("unbook", "close"));
+}
+
 TEST_F(AttachedStepsTest, AParentWithOneSlotAwaitsMoreChildrenThanARequestHolds) {
   const auto id = submit([](durable_steps& steps) -> std::string {
     if (steps.payload() == "{}")
