@@ -57,6 +57,7 @@ void health_book::set_receivers(std::vector<receiver_rule> receivers, timestamp 
   options_.receivers = std::move(receivers);
   alerts_.set_receivers(alert_options(options_.receivers).receivers);
   messages_.receivers_changed(now);
+  passed_at_ = {}; // obsolete notifications are cancelled at once
 }
 
 bool health_book::load_alert(std::string_view value, timestamp now) {

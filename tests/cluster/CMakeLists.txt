@@ -130,6 +130,9 @@ set_tests_properties(cluster.monitoring PROPERTIES LABELS process TIMEOUT 600)
 add_test(NAME cluster.notifications
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/notifications_test.py $<TARGET_FILE:overwatch>)
 set_tests_properties(cluster.notifications PROPERTIES LABELS process TIMEOUT 600)
+add_test(NAME cluster.receivers
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/receivers_test.py $<TARGET_FILE:overwatch>)
+set_tests_properties(cluster.receivers PROPERTIES LABELS process TIMEOUT 600)
 
 # Retries, failure groups and compensating tasks.
 add_test(NAME cluster.resume

@@ -16,6 +16,7 @@ overwatch_test(health_actors
     lasting_failures_test.cpp
     delivery/current_state_test.cpp
     delivery/message_plan_test.cpp
+    delivery/receiver_book_test.cpp
     alerts/schedule_alerts_test.cpp
     delivery_rule_test.cpp
     delivery_test.cpp

@@ -14,6 +14,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <cstdlib>
 #include <deque>
 #include <iterator>
 #include <map>
@@ -26,7 +27,8 @@
 
 /// Plays random histories, and checks what the receivers have accepted against what was measured and what users did:
 /// every matching receiver has the current severity of every failure, or is being retried, or a mute covers it.
-/// The checks never read the state of the health book.
+/// Nothing is later than its receiver's settings allow, and a receiver that was changed gets what it lacks once.
+/// The checks never read the state of the health book. OVERWATCH_DELIVERY_SEEDS=FIRST-LAST runs other seeds.
 namespace overwatch::test {
 
 namespace {
@@ -42,7 +44,12 @@ enum class planted_bug : uint8_t {
   repair_mutes_for_ever,
   flapping_never_ends,
   rejection_counts_as_accepted,
-  restart_sends_again
+  restart_sends_again,
+  new_destination_is_overlooked,
+  pause_is_overlooked,
+  group_wait_is_doubled,
+  repeat_is_doubled,
+  repeat_is_halved
 };
 
 constexpr auto rule_step = 10s;
@@ -50,6 +57,7 @@ constexpr auto rule_settling = 25min; // longer than flapping, repairs, `after` 
 constexpr auto rule_tail = 6min;      // in which nothing changes any more
 constexpr auto brief_mute = 3min;
 constexpr auto long_mute = 100 * 24h;
+constexpr auto rule_slack = 2 * rule_step; // one step makes the task, and the next one runs it
 
 /// A resource id and a metric, which is how a receiver tells alerts apart.
 using rule_subject = std::pair<std::string, std::string>;
@@ -78,6 +86,11 @@ struct modelled_receiver {
   size_t failures_in_a_row = 0;
   size_t accepted = 0;
   size_t attempts = 0;
+  bool is_removed = false;
+  timestamp failed_at{};                          ///< its last failed attempt
+  std::map<std::string, timestamp> group_sent_at; ///< by resource id, of its last open alert
+  std::map<rule_subject, timestamp> sent_at;      ///< when the newest accepted notification about it was made
+  std::map<rule_subject, std::pair<health_status, timestamp>> due_since; ///< the true severity, while it may be sent
 
   health_status severity_of(const rule_subject& x) const {
     const auto found = view.find(x);
@@ -87,17 +100,21 @@ struct modelled_receiver {
 
 class delivery_history : public played_health {
 public:
-  delivery_history(uint64_t seed, planted_bug bug) : random_{seed}, bug_{bug} {
+  delivery_history(uint64_t seed, planted_bug bug) : random_{seed}, admin_random_{~seed}, bug_{bug} {
     answer_messages = false;
     nodes["n2"] = 0;
-    receivers = {{"mail"}, {"pager", health_status::critical, 2min}, {"web-team"}, {"db-team"}};
-    receivers[1].tracks_groups = true;
-    receivers[2].tags = {"web"};
-    receivers[3].tags = {"db"};
-    for (auto& x : receivers) {
+    rules_ = {{"mail"}, {"pager", health_status::critical, 2min}, {"web-team"}, {"db-team"}};
+    for (auto& x : rules_) {
       x.repeat = {};
       inboxes_[x.name];
     }
+    rules_[0].repeat = 20min;
+    rules_[1].tracks_groups = true;
+    rules_[1].destination = rules_[2].destination = first_destination;
+    rules_[2].repeat = 8min;
+    rules_[2].tags = {"web"};
+    rules_[3].tags = {"db"};
+    configure();
     lead();
     for (const auto& [name, x] : services_)
       define(name);
@@ -106,20 +123,27 @@ public:
   /// The first violation; empty: none.
   std::string play(size_t rounds) {
     for (size_t round = 0; round < rounds && violation_.empty(); ++round) {
-      const auto events = 1 + pick(10);
-      for (size_t i = 0; i < events; ++i) {
+      auto events = 1 + pick(10);
+      for (size_t left = events; left > 0; --left) {
         act();
+        if (admin_random_() % 4 == 0) {
+          administer();
+          ++events;
+        }
         pass(rule_step * (1 + pick(9)));
       }
       pass(rule_settling);
       check_counts(events);
-      for (const auto& to : receivers)
-        check_receiver(to);
+      for (const auto& to : rules_)
+        if (is_active(to))
+          check_receiver(to);
     }
     return violation_;
   }
 
 private:
+  static constexpr task_id first_destination{1, 1};
+
   void TestBody() override {}
 
   size_t pick(size_t count) { return random_() % count; }
@@ -130,6 +154,27 @@ private:
   }
 
   // -- the world
+
+  const receiver_rule& rule_of(const std::string& name) const {
+    return *std::find_if(rules_.begin(), rules_.end(), [&](const auto& x) { return x.name == name; });
+  }
+
+  bool is_active(const receiver_rule& x) const { return !x.is_paused && !inboxes_.at(x.name).is_removed; }
+
+  /// Sets the receivers that a leader gets.
+  void configure() {
+    receivers.clear();
+    for (auto x : rules_) {
+      if (bug_ == planted_bug::new_destination_is_overlooked && !x.destination.is_nil())
+        x.destination = first_destination;
+      x.is_paused = x.is_paused && bug_ != planted_bug::pause_is_overlooked;
+      x.group_wait *= bug_ == planted_bug::group_wait_is_doubled ? 2 : 1;
+      x.repeat *= bug_ == planted_bug::repeat_is_doubled ? 2 : 1;
+      x.repeat /= bug_ == planted_bug::repeat_is_halved ? 2 : 1;
+      if (!inboxes_.at(x.name).is_removed)
+        receivers.push_back(x);
+    }
+  }
 
   void define(const std::string& name) {
     monitor(name, [&](monitor_definition& x) {
@@ -182,6 +227,7 @@ private:
       measure();
       plant_bug();
       run_tasks();
+      check_lateness();
       write();
     }
   }
@@ -197,10 +243,13 @@ private:
         inboxes_.at(written.at(std::stoul(*task.payload)).receiver).queue.push_back(task);
       else
         end_task(task, true);
+    for (const auto& id : std::exchange(cancelled, {}))
+      cancel(id);
     for (auto& [name, to] : inboxes_) {
       if (!to.queue.empty() && to.behaviour == modelled_receiver::mode::unreachable) {
         ++to.attempts;
         ++to.failures_in_a_row;
+        to.failed_at = now;
         book->attempt_failed(to.queue.front().spec->id, "connection refused", now);
         continue;
       }
@@ -209,27 +258,52 @@ private:
     }
   }
 
+  // The leader cannot know whether a cancelled notification has arrived, so it may send its alerts again.
+  void cancel(const task_id& id) {
+    for (auto& [name, to] : inboxes_) {
+      const auto found = std::find_if(to.queue.begin(), to.queue.end(), [&](auto& x) { return x.spec->id == id; });
+      if (found == to.queue.end())
+        continue;
+      for (const auto& x : written.at(std::stoul(*found->payload)).alerts)
+        to.rejected.emplace(x.resource_id, x.metric);
+      to.failed_at = now;
+      to.queue.erase(found);
+      ended_[id] = false;
+      book->task_ended(id, false, {}, now);
+    }
+  }
+
   void deliver(modelled_receiver& to, const submission& task) {
     const auto& message = written.at(std::stoul(*task.payload));
     const auto accepts = to.behaviour == modelled_receiver::mode::accepts;
     ++to.attempts;
     to.failures_in_a_row = accepts ? 0 : to.failures_in_a_row + 1;
+    to.failed_at = accepts ? to.failed_at : now;
+    const auto& rule = rule_of(message.receiver);
+    expect(is_active(rule), rule.name + " got a message while it is paused or removed");
+    expect(message.destination == rule.destination || bug_ == planted_bug::new_destination_is_overlooked,
+           rule.name + " got a message for its former destination");
     if (accepts)
-      accept(to, message);
+      accept(to, message, task.spec->created_at);
     else
       for (const auto& x : message.alerts)
         to.rejected.emplace(x.resource_id, x.metric);
     end_task(task, accepts || bug_ == planted_bug::rejection_counts_as_accepted);
   }
 
-  void accept(modelled_receiver& to, const notification& message) {
-    ++to.accepted;
+  void accept(modelled_receiver& to, const notification& message, timestamp made_at) {
+    const auto repeat = rule_of(message.receiver).repeat;
     auto is_news = message.reason == "needs attention";
+    auto is_repetition = false;
     for (const auto& x : message.alerts) {
       const rule_subject subject{x.resource_id, x.metric};
       const std::pair state{x.resolved_at ? health_status::healthy : x.severity, x.flapping};
       is_news = to.rejected.erase(subject) > 0 || is_news || to.view[subject] != state;
       to.view[subject] = state;
+      const auto before = std::exchange(to.sent_at[subject], made_at);
+      is_repetition = is_repetition || (!x.resolved_at && repeat > 0s && made_at >= before + repeat);
+      if (!x.resolved_at)
+        to.group_sent_at[x.resource_id] = made_at;
       const auto is_manual = std::any_of(x.story.begin(), x.story.end(), [&](const auto& line) {
         return line.step == alert_step::resolved && line.time == x.resolved_at && !line.by.empty();
       });
@@ -237,7 +311,8 @@ private:
         expect(is_manual || healthy_at_[subject] >= x.started_at,
                message.receiver + " got an all-clear for " + x.resource_id + " without a good measurement");
     }
-    expect(is_news, message.receiver + " got a duplicate (" + message.reason + ")");
+    to.accepted += is_news ? 1 : 0;
+    expect(is_news || is_repetition, message.receiver + " got a duplicate (" + message.reason + ")");
   }
 
   // -- events
@@ -335,13 +410,51 @@ private:
     story_ += lose_entries ? " crash" : " restart";
     pass(rule_step);
     lose_entries = false;
+    take_over();
+  }
+
+  void take_over() {
     lead();
+    led_since_ = now;
     for (const auto& id : book->unfinished_tasks())
       if (const auto found = ended_.find(id); found != ended_.end())
         book->task_ended(id, found->second, found->second ? "" : "HTTP 404", now);
     if (bug_ == planted_bug::restart_sends_again)
       for (const auto& x : alerts())
         book->alerts().edit(x.id).memory.receivers.clear();
+  }
+
+  // An admin changes a managed receiver. The leader may crash before it has acted on that.
+  void administer() {
+    auto& rule = rules_.at(1 + (admin_random_() % 2));
+    auto& to = inboxes_.at(rule.name);
+    const auto kind = to.is_removed ? 0 : rule.is_paused ? admin_random_() % 4 : admin_random_() % 6;
+    if (kind < 2) {
+      story_ += (to.is_removed ? " add:" : kind == 0 ? " remove:" : " redirect:") + rule.name;
+      to.is_removed = !to.is_removed && kind == 0;
+      rule.destination = ids.next(now, control_partition);
+      to.view.clear();
+      to.group_sent_at.clear();
+    } else if (kind < 4) {
+      rule.is_paused = !rule.is_paused;
+      story_ += (rule.is_paused ? " pause:" : " resume:") + rule.name;
+    } else if (rule.tags.empty()) {
+      rule.from = rule.from == health_status::critical ? health_status::degraded : health_status::critical;
+      story_ += " from:" + rule.name + "=" + std::string{name_of(rule.from)};
+    } else {
+      rule.tags = {rule.tags.front() == "web" ? "db" : "web"};
+      story_ += " tags:" + rule.name + "=" + rule.tags.front();
+    }
+    to.failures_in_a_row = 0;
+    to.due_since.clear();
+    configure();
+    if (admin_random_() % 3 == 0) {
+      story_ += " crash";
+      take_over();
+    } else {
+      book->set_receivers(receivers, now);
+    }
+    write();
   }
 
   /// Changes the stored state as faulty code would.
@@ -395,6 +508,69 @@ private:
                                services_.at(x.first).silenced_until > now || knows_cause(to, x.first));
   }
 
+  std::string describe_view(const receiver_rule& rule, const rule_subject& x, health_status severity) const {
+    return rule.name + " has " + std::string{name_of(inboxes_.at(rule.name).severity_of(x))} + " for " + x.first + "/" +
+           x.second + ", which is " + std::string{name_of(severity)};
+  }
+
+  /// True while the alert may wait for something other than the receiver's settings: a dependency, a node, flapping or
+  /// a repair. The user sees the last two in the list of alerts.
+  bool is_undecided(const rule_subject& x, const std::vector<alert_record>& open) const {
+    auto waits = [&](const std::string& name) {
+      return std::any_of(open.begin(), open.end(), [&](const auto& y) {
+        return y.resource_id == name && (y.flapping || y.held_by.rfind("repair ", 0) == 0);
+      });
+    };
+    if (x.first == "n2")
+      return waits(x.first);
+    for (auto name = x.first; !name.empty(); name = services_.at(name).depends_on)
+      if (const auto& service = services_.at(name);
+          waits(name) || down.count(service.node) > 0 || (name != x.first && service.is_down))
+        return true;
+    return false;
+  }
+
+  /// When the receiver must have been sent a state that has been true, routed to it and unmuted since `since`.
+  timestamp deadline_of(const receiver_rule& rule, const rule_subject& x, health_status severity,
+                        timestamp since) const {
+    const auto& to = inboxes_.at(rule.name);
+    const auto known = to.severity_of(x);
+    if (x.first == "n2")
+      since = std::max(since, led_since_) + away_after + rule_step;
+    timestamp due = since + std::max(rule.group_wait, known == health_status::healthy ? rule.after : 0s);
+    if (known == severity) {
+      due = std::max<timestamp>(since, to.sent_at.at(x)) + rule.repeat;
+    } else if (severity != health_status::healthy && (known == health_status::healthy || severity < known)) {
+      if (const auto last = to.group_sent_at.find(x.first); last != to.group_sent_at.end())
+        due = std::max<timestamp>(due, last->second + rule.group_interval);
+    }
+    return std::max<timestamp>({due, led_since_ + first_check_patience, to.failed_at + backlog_interval}) + rule_slack;
+  }
+
+  void check_lateness() {
+    const auto open = alerts();
+    for (const auto& [subject, severity] : truth()) {
+      const auto is_decided = !is_undecided(subject, open);
+      for (const auto& rule : rules_)
+        check_lateness(rule, subject, severity, is_decided);
+    }
+  }
+
+  void check_lateness(const receiver_rule& rule, const rule_subject& x, health_status severity, bool is_decided) {
+    auto& to = inboxes_.at(rule.name);
+    const auto known = to.severity_of(x);
+    const auto is_wanted = severity == health_status::healthy
+                             ? known != severity
+                             : matches(rule, x, severity) && (known != severity || rule.repeat > 0s);
+    auto& [last_severity, since] = to.due_since.try_emplace(x, severity, now).first->second;
+    if (std::exchange(last_severity, severity) != severity || !is_wanted || !is_decided || !is_active(rule) ||
+        to.behaviour != modelled_receiver::mode::accepts || is_muted(to, x, severity))
+      since = now;
+    else if (now > deadline_of(rule, x, severity, since))
+      expect(false, describe_view(rule, x, severity) + (known == severity ? "; not reminded" : "; too late") +
+                      " after " + std::to_string((now - since) / 1s) + " s");
+  }
+
   // A change sends at most a notification and its correction; the state left over from earlier rounds sends one more.
   void check_counts(size_t events) {
     for (auto& [name, to] : inboxes_) {
@@ -416,11 +592,12 @@ private:
     for (const auto& [subject, severity] : truth())
       if (severity == health_status::healthy || matches(rule, subject, severity))
         expect(to.severity_of(subject) == severity || is_retried || is_muted(to, subject, severity),
-               rule.name + " has " + std::string{name_of(to.severity_of(subject))} + " for " + subject.first + "/" +
-                 subject.second + ", which is " + std::string{name_of(severity)});
+               describe_view(rule, subject, severity));
     if (!is_retried || to.failures_in_a_row < failing_receiver_attempts)
       return;
-    auto works = [](const auto& x) { return x.second.behaviour == modelled_receiver::mode::accepts; };
+    auto works = [this](const auto& x) {
+      return x.second.behaviour == modelled_receiver::mode::accepts && is_active(rule_of(x.first));
+    };
     auto knows = [&](const auto& x) { return x.second.severity_of({rule.name, ""}) != health_status::healthy; };
     expect(std::none_of(inboxes_.begin(), inboxes_.end(), works) ||
              std::any_of(inboxes_.begin(), inboxes_.end(), knows),
@@ -428,7 +605,10 @@ private:
   }
 
   std::mt19937_64 random_;
+  std::mt19937_64 admin_random_;
   planted_bug bug_;
+  std::vector<receiver_rule> rules_; ///< as users have set them; the second and the third are managed
+  timestamp led_since_;
   std::map<std::string, modelled_service> services_{{"host", {"n1", "", "other"}},
                                                     {"db", {"n2", "host", "db"}},
                                                     {"web", {"n1", "db", "web"}},
@@ -445,12 +625,22 @@ private:
 constexpr size_t rule_rounds = 6;
 constexpr uint64_t rule_seeds = 16;
 
+std::pair<uint64_t, uint64_t> delivery_seeds() {
+  const char* range = std::getenv("OVERWATCH_DELIVERY_SEEDS");
+  if (range == nullptr)
+    return {1, rule_seeds};
+  char* rest = nullptr;
+  const auto first = std::strtoull(range, &rest, 10);
+  return {first, *rest == '-' ? std::strtoull(rest + 1, nullptr, 10) : first};
+}
+
 class DeliveryRuleBugTest : public testing::TestWithParam<std::pair<planted_bug, const char*>> {};
 
 } // namespace
 
 TEST(DeliveryRuleTest, HoldsInRandomHistories) {
-  for (uint64_t seed = 1; seed <= rule_seeds; ++seed)
+  const auto [first, last] = delivery_seeds();
+  for (auto seed = first; seed <= last; ++seed)
     EXPECT_EQ(delivery_history(seed, planted_bug::none).play(rule_rounds), "") << "seed " << seed;
 }
 
@@ -471,6 +661,12 @@ INSTANTIATE_TEST_SUITE_P(Planted, DeliveryRuleBugTest,
                                          std::pair{planted_bug::repair_mutes_for_ever, "for app/"},
                                          std::pair{planted_bug::flapping_never_ends, "which is healthy"},
                                          std::pair{planted_bug::rejection_counts_as_accepted, "which is"},
-                                         std::pair{planted_bug::restart_sends_again, "duplicate|which is healthy"}));
+                                         std::pair{planted_bug::restart_sends_again, "duplicate|which is healthy"},
+                                         std::pair{planted_bug::new_destination_is_overlooked,
+                                                   "^(pager|web-team) (has healthy|got a duplicate)"},
+                                         std::pair{planted_bug::pause_is_overlooked, "while it is paused"},
+                                         std::pair{planted_bug::group_wait_is_doubled, "too late"},
+                                         std::pair{planted_bug::repeat_is_doubled, "not reminded"},
+                                         std::pair{planted_bug::repeat_is_halved, "duplicate .still open"}));
 
 } // namespace overwatch::test

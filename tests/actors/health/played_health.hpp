@@ -150,6 +150,10 @@ protected:
         stored.erase(put->name);
       return;
     }
+    if (const auto* cancel = std::get_if<cancel_command>(&x)) {
+      cancelled.push_back(cancel->id);
+      return;
+    }
     const auto& task = std::get<submit_command>(x).task;
     EXPECT_TRUE(keys.insert(task.spec->unique_key).second) << task.spec->unique_key;
     tasks.push_back(task);
@@ -208,6 +212,7 @@ protected:
   std::vector<notification> written;
   std::vector<notification> told;
   std::vector<task_id> rollbacks;
+  std::vector<task_id> cancelled;
 
 private:
   bool has_changed(const std::string& node) const {
