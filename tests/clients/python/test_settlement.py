@@ -1,6 +1,7 @@
 """Defers, hooks, entities, locks and submits, beyond the table of `test_step_cases` and the property test."""
 
 import asyncio
+import contextlib
 import dataclasses
 import json
 import logging
@@ -75,6 +76,24 @@ class DeferTest(StrictNodeTest):
         may_succeed.set()
         handle.wait_for_rollback(WAIT)
         self.assertEqual((handle.info()["unsettled"], set(keys)), ([], {f"{handle.id}:clean"}))
+
+    def test_a_defer_waits_for_a_step_that_has_outlived_its_timeout(self):
+        events, may_end = {False: [], True: []}, threading.Event()
+
+        @self.app.task
+        def impatient(ctx, catches):
+            ctx.defer("delete", lambda: events[catches].append("deleted"))
+            with contextlib.suppress(*[overwatch.StepTimeoutError][:catches]):
+                ctx.step("create", lambda: (may_end.wait(WAIT), events[catches].append("created")), timeout=0.1)
+
+        self.start_worker(self.app)
+        handles = [impatient.submit(x) for x in events]
+        for handle in handles:
+            self.assertRaises(TimeoutError, handle.wait_for_rollback, 1)
+            eventually(lambda handle=handle: handle.info()["settling"])
+        may_end.set()
+        self.assertEqual([x.wait_for_rollback(WAIT) for x in handles], ["done", "none"])
+        self.assertEqual(list(events.values()), [["created", "deleted"]] * 2)
 
     def test_a_hook_learns_why_a_waiting_task_has_ended_in_both_modes(self):
         calls = []

@@ -32,13 +32,14 @@ class StepRun:
     rules: Rules
     backoffs: Backoffs
     threads: set[int]  # that run the function of a step
-    undoable_runs: dict[str, Future[None]]  # by step; each ends with the current try
+    undoable_runs: dict[Future[None], str]  # each ends with the current try, and delays the undo of that step
     call: Call
     function: Callable[[], object]
     undo: object
     policy: Policy
     annotation: Any
     note: dict[str, Any]
+    newest_defer: str  # it must not clean up while the function is still running
 
     async def run(self) -> Exception | None:
         """Returns the error of the last try, or None if the step has a result."""
@@ -158,15 +159,18 @@ class StepRun:
             if straggler := execution.straggler:
                 failure["duration"] = HOLD_SECONDS
                 history.hold(write["name"], straggler)
+        if self.newest_defer and (straggler := execution.straggler):
+            history.post({"kind": "run", "name": self.newest_defer, "op": "update", "duration": HOLD_SECONDS})
+            history.hold(self.newest_defer, straggler)
         return failure
 
     def _undo_waits(self) -> contextlib.AbstractContextManager[object]:
         """Lets `Steps.on_stop` hold back the undo until the outcome of a try is stored."""
         stack = contextlib.ExitStack()
-        if self._registers_undo:
-            ended = self.undoable_runs[self.call.name] = new_future()
+        if held := self.call.name if self._registers_undo else self.newest_defer:
+            self.undoable_runs[ended := new_future()] = held
             stack.callback(ended.set_result, None)
-            stack.callback(self.undoable_runs.pop, self.call.name)
+            stack.callback(self.undoable_runs.pop, ended)
         return stack
 
     async def _sleep(self, backoff: Record) -> None:

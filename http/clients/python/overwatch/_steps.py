@@ -126,7 +126,7 @@ class Steps:
     ) -> None:
         self.history = History(attempt, store, stopping, stop)
         self.threads: set[int] = set()  # that run the function of a step
-        self.undoable_runs: dict[str, Future[None]] = {}  # by step; each ends with the current try
+        self.undoable_runs: dict[Future[None], str] = {}  # see `StepRun`
         self.keeper: Keeper | None = None
         self.in_transaction: Callable[[], bool] = bool  # middleware may set it
         self.has_hook = False  # the handler has a rollback hook
@@ -252,13 +252,15 @@ class Steps:
         return [_HOOK_REGISTRATION] if self.has_hook and self.history.can_settle and not self.history.hook else []
 
     async def run_defers(self) -> None:
-        """For a handler that has returned. The cluster gives what is left after an error to a rollback task."""
+        """For a handler that has returned. The cluster gives what is left to a rollback task."""
+        if self.defers.are_delayed(self.history):
+            return
         if failure := await self.defers.run(self.history, self.execution):
             name, error = failure
             _logger.error("the deferred function %r failed; a rollback task repeats it\n%s", name, traceback_of(error))
 
     def on_stop(self) -> None:
-        for name, ended in list(self.undoable_runs.items()):
+        for ended, name in list(self.undoable_runs.items()):
             self.history.hold(name, ended)
         self.order.wake_all()
 
@@ -422,7 +424,8 @@ class Steps:
                 self.order.forget_entry(call)
                 self._before_effect()
                 shared = self.history, self.order, self.rules, self._backoffs, self.threads, self.undoable_runs
-                error = await StepRun(*shared, call, function, undo or undo_by_key, policy, annotation, note).run()
+                own = call, function, undo or undo_by_key, policy, annotation, note, self.defers.newest(self.history)
+                error = await StepRun(*shared, *own).run()
 
         def outcome() -> _Outcome:
             if (step := records[key])["status"] == "completed":
