@@ -112,7 +112,8 @@ async def interpret(ctx, run, number, child, program, prefix):
                 if not ctx.rolling_back:
                     run.note("deferred", path)()
             case ["signal"]:
-                run.taken.add(await resolved(ctx.wait_for_signal("message")))
+                message = await resolved(ctx.wait_for_signal("message"))
+                await resolved(ctx.step(path, functools.partial(run.taken.add, message)))
             case ["publish"]:
                 await resolved(ctx.publish("state", path))
             case ["child", asks, is_call, calls]:

@@ -34,7 +34,7 @@ class StrictNodeTest(NodeTestCase):
 
 
 class DeferTest(StrictNodeTest):
-    def test_a_defer_sees_the_same_variables_at_a_return_and_in_a_rollback(self):
+    def test_a_defer_sees_the_variables_of_the_point_that_its_task_has_reached(self):
         destroyed = []
 
         @self.app.task
@@ -46,15 +46,16 @@ class DeferTest(StrictNodeTest):
             for zone in "cd":
                 ctx.defer(f"address {zone}", lambda: destroyed.append(zone))  # noqa: B023
             server = ctx.step("create", lambda: "vm-7")
-            ctx.wait_for_signal("reviewed")
+            ctx.wait_for_first("review", signals=["reviewed"], timeout="1h")
+            server += " (reviewed)"
 
         self.start_worker(self.app)
-        for end in (lambda x: x.signal("reviewed"), lambda x: x.cancel()):
+        for end, server in (lambda x: x.cancel(), "vm-7"), (lambda x: x.signal("reviewed"), "vm-7 (reviewed)"):
             destroyed.clear()
-            end(handle := waiting(preview.submit()))
+            end(handle := waiting(preview.submit(), "s"))
             handle.wait_for_rollback(WAIT)
-            self.assertEqual(destroyed, [*"dcba", "vm-7"])
-            self.assertEqual(replay_task(self.app, handle), [])
+            self.assertEqual(destroyed, [*"dcba", server])
+        self.assertEqual(replay_task(self.app, handle), [])
 
     def test_a_defer_that_fails_is_repeated_with_its_key_and_the_task_completes(self):
         keys, may_succeed = [], threading.Event()
@@ -152,6 +153,18 @@ class EntityTest(StrictNodeTest):
             self.assertEqual(handle.info()["unsettled"], [])
             handle = self.client.handle(successor)
         self.assertEqual(answered, ["yes", "yes", "no"])
+
+    def test_a_successor_does_not_get_the_signal_that_has_made_its_predecessor_fail(self):
+        @self.app.task(unique_key="bob")
+        def divide(ctx):
+            while True:
+                _ = 1 / ctx.wait_for_signal("divisor")
+
+        self.start_worker(self.app)
+        handle = waiting(divide.with_signal("divisor", 1).submit())
+        divide.with_signal("divisor", 0).submit()
+        self.assertRaises(overwatch.TaskFailedError, handle.result, WAIT)
+        self.assertEqual((handle.info()["successor"], handle.info()["unsettled"]), (None, []))
 
     def test_the_signal_that_loses_a_race_is_listed(self):
         @self.app.task

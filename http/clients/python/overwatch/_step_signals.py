@@ -19,6 +19,10 @@ class Signals:
         self._received: set[tuple[str, int]] = set()
         self._listeners: dict[str, Call] = {}  # by signal, the newest wait
 
+    @property
+    def has_received(self) -> bool:
+        return bool(self._received)
+
     def next_position(self, signal: str, uncalled_waits: Iterable[Record]) -> int:
         """Waits that are open together have the same position. One that ends without data uses none up.
 

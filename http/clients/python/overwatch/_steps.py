@@ -12,7 +12,6 @@ import copy
 import functools
 import inspect
 import itertools
-import json
 import logging
 import math
 import sys
@@ -65,7 +64,7 @@ from ._step_undos import (
 )
 from ._step_values import Publications
 from ._text import digest
-from ._values import Reading, in_mode, to_result
+from ._values import Reading, in_mode, to_json
 
 _DRY_RUN_GRACE_SECONDS = 1.0  # for branches that await something other than a step before they reach their undo
 _LISTED_NAMES = 10
@@ -331,7 +330,8 @@ class Steps:
             self._reopen(failures, error)
             if not self._is_behind:
                 self._publications.release()
-            await history.flush()
+            # Until its delivery is stored, a signal counts as untaken, and a successor would fail on it again.
+            await (history.write("", []) if history.can_settle and self._signals.has_received else history.flush())
         elif history.can_settle:
             self._abandon_waits(undelivered)  # so that the node lists their signals
             if self._publications.release() or self._has_abandoned:
@@ -472,9 +472,10 @@ class Steps:
 
     def publish(self, name: str, value: object) -> Any:
         self._check_strict(name, "ctx.publish")
+        what = f"the published value {name!r}"
         try:
             check_name(name)
-            data = None if self._dry_run else json.loads(to_result(value, Any, f"the published value {name!r}"))
+            encode_result(data := None if self._dry_run else to_json(value, what), what)
         except (ConversionError, NonRetryableError) as error:
             raise self._refuse(str(error)) from None
 
@@ -797,12 +798,15 @@ class Steps:
         try:
             if dry_run and is_unknown:
                 is_added = call.label not in self.history.left_open
-                call.comes_last = is_added and dry_run.may_guess and bool(dry_run.wanted or self.uncalled)
+                has_goal = dry_run.wanted or (self._is_behind if dry_run.defers else self.uncalled)
+                call.comes_last = is_added and dry_run.may_guess and bool(has_goal)
             elif not (call.entry and call.entry.detail == ABANDONED):
                 await prepare()
-            if dry_run and dry_run.skips_unfinished and self._is_unfinished(call):
+            if dry_run and dry_run.wanted and dry_run.skips_unfinished and self._is_unfinished(call):
                 is_unknown, call.comes_last = True, dry_run.may_guess
                 call.is_stuck = not call.comes_last
+            elif dry_run and dry_run.defers and self._was_cut_off(call):
+                call.is_stuck = True  # the code after it must not change the variables of the deferred functions
             at_once = is_main and not (on_event_loop() and self._had_company(call))
             is_worth_keeping = self.keeper and not dry_run and len(self.history.records) >= FEWEST_RECORDS
             await order.wait_for_turn(call, at_once, self._wait_in_memory if is_worth_keeping else None)
@@ -827,6 +831,12 @@ class Steps:
         records = [self.history.records.get(key, {}) for key in call.keys]
         is_settled = [x.get("status") == "completed" or x.get("final") for x in records]
         return not (call.entry or (all(is_settled) if call.needs_all else any(is_settled)))
+
+    def _was_cut_off(self, call: Call) -> bool:
+        """Whether the call was waiting when the task ended."""
+        records = [self.history.records.get(key, {}) for key in call.keys]
+        is_cut_off = [x.get("status") in ("cancelled", "waiting") and not x.get("final") for x in records]
+        return not call.entry and (any(is_cut_off) if call.needs_all else all(is_cut_off))
 
     async def _wait_in_memory(self) -> None:
         """Suspends the task without unwinding the handler, and returns in its next attempt."""
