@@ -84,6 +84,31 @@ test('manual: durable steps run without a node', async () => {
   assert.deepEqual(result, ['X1', 640, 'string']);
 });
 
+test('manual: a saga over children, and an entity', async () => {
+  const local = new App({ strict: true });
+  const events: string[] = [];
+  const flight = local.task('flight', (ctx, { city }: { city: string }) =>
+    ctx.step('book', () => city, { undo: (booked) => events.push(`cancel ${booked}`) }),
+  );
+  const hotel = local.task('hotel', () => Promise.reject(new Refused('no room')));
+  const trip = local.task('trip', async (ctx, { city }: { city: string }) => {
+    await ctx.defer('release', () => events.push('release'));
+    await ctx.call('flight', flight.spec({ city }), { undoWithParent: true });
+    await ctx.call('hotel', hotel.spec(), { undoWithParent: true });
+  });
+  await assert.rejects(runTask(local, trip.spec({ city: 'Oslo' })), /no room/);
+  const chat = local.task('chat', async (ctx, { user }: { user: string }) => {
+    for (let round = 0; ; round++) {
+      const next = await ctx.waitForFirst('next', { signals: ['message'], timeout: '10m', item: round });
+      if (next.kind === 'timeout') return;
+      await ctx.publish('reply', await ctx.step('answer', () => `${next.value}, ${user}`, { item: round }));
+    }
+  });
+  const spec = chat.spec({ user: 'ann' }, { uniqueKey: 'ann', withSignal: { name: 'message', data: 'hello' } });
+  await runTask(local, spec, { onPublish: (name, value) => events.push(`${name}: ${value}`) });
+  assert.deepEqual(events, ['cancel Oslo', 'release', 'reply: hello, ann']);
+});
+
 test('the first handler object that can handle a task runs it', async () => {
   const extension: string = await runTask(app, convert.spec({ file: 'a.txt' }));
   assert.equal(extension, '.txt');
