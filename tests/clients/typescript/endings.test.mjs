@@ -21,7 +21,7 @@ const WAYS = {
   'cancel while waiting': { status: 'cancelled', end: (ctx) => ctx.waitForSignal('never'), isThere: (x) => x.waitsFor === 'signal:never' },
   'cancel while running': {
     status: 'cancelled',
-    end: (ctx, world) => ctx.step('last', ({ signal }) => world.block(signal)),
+    end: (ctx, world) => ctx.step('last', ({ signal }) => world.block(signal), { undoByKey: () => undefined }),
     isThere: (_, world) => world.isBlocked,
   },
   'cancel while held': { status: 'cancelled', end: (ctx) => ctx.sleep('last', '1 month'), isThere: (x) => x.held },

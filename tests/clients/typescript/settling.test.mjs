@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { App, ConflictError, NonRetryableError, NotFoundError, ReplayError, TaskCancelledError, TaskHeldError, Worker } from '@overwatch/client';
 import { LocalNode, replayTask, runTask } from '@overwatch/client/testing';
 import * as z from 'zod';
@@ -86,6 +87,21 @@ describe('defers and hooks', { concurrency: true }, () => {
     assert.deepEqual(await unsettled(handle), []);
   });
 
+  for (const ending of ['return', 'throw', 'continue']) {
+    test(`a defer waits for a step that has timed out, after a ${ending}`, async (t) => {
+      const events = [];
+      const { task } = await deploy(t, `overdue-${ending}`, async (ctx, { isOver }) => {
+        if (isOver) return;
+        await ctx.defer('destroy', () => events.push('destroyed'));
+        await ctx.step('create', () => sleep(1500).then(() => events.push('created')), { timeout: '10ms' }).catch(() => undefined);
+        if (ending === 'throw') throw new NonRetryableError('too slow');
+        if (ending === 'continue') await ctx.continueAsNew({ isOver: true });
+      });
+      await (await task.submit()).waitForRollback();
+      assert.deepEqual(events, ['created', 'destroyed']);
+    });
+  }
+
   test('a defer that is not awaited is stored before the next step runs', async (t) => {
     const { app, task } = await deploy(t, 'unawaited', (ctx) => {
       ctx.defer('close', () => undefined);
@@ -145,6 +161,21 @@ describe('defers and hooks', { concurrency: true }, () => {
     assert.deepEqual(events, ['flight', 'car', 'undo car', 'car']);
   });
 
+  test('a signal whose wait has lost a race is released once, and can be taken later', async (t) => {
+    const { app, task } = await deploy(t, 'late', async (ctx) => {
+      const answer = ctx.waitForSignal('answer');
+      await Promise.race([answer, ctx.sleep('grace', '0s')]);
+      await ctx.step('send', () => app.client.handle(ctx.id).signal('answer', 42));
+      for (let round = 0; round < 3; round++) await ctx.sleep('nap', '100ms');
+      return answer;
+    });
+    const handle = await task.submit();
+    assert.equal(await handle.result(), 42);
+    const waits = (await collect(handle.steps())).filter(({ kind }) => kind === 'wait');
+    assert.deepEqual(waits.map(({ name }) => name), ['answer', 'answer (again 2)']);
+    assert.deepEqual(await replayTask(app, handle), []);
+  });
+
   test('a replay takes the signal that a failed attempt has released', async (t) => {
     const handler = async (ctx) => {
       const answer = ctx.waitForSignal('answer');
@@ -177,6 +208,19 @@ describe('entities', { concurrency: true }, () => {
     await task.handle((await first.info()).successor).result();
     assert.deepEqual(answers, [{ userName: 'ann' }, { userName: 'ann' }]);
     assert.deepEqual(await unsettled(first), []);
+  });
+
+  test('the signal that makes an entity fail starts no successor', async (t) => {
+    const { task } = await deploy(t, 'fragile', async (ctx) => {
+      await ctx.waitForSignal('hello');
+      throw new NonRetryableError(await ctx.waitForSignal('poison'));
+    });
+    const send = (name) => task.submit({}, { uniqueKey: 'ann', withSignal: { name, data: name } });
+    const handle = await send('hello');
+    await suspended(handle, 'signal:poison');
+    await send('poison');
+    await assert.rejects(handle.result(), /poison/);
+    assert.deepEqual([(await handle.info()).successor, await unsettled(handle)], [null, []]);
   });
 
   test('a client waits for a value, and a replay writes none again', async (t) => {

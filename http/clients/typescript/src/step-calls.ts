@@ -84,7 +84,7 @@ export class StepCalls {
 
   step(name: string, action: (step: StepInfo) => unknown, options: StepOptions<unknown> = {}): Promise<unknown> {
     return this.#call('run', name, options, true, async (call) => {
-      const runner = new StepRunner(this.records, this.scheduler, this.#backoffs, call, action, options ?? {});
+      const runner = new StepRunner(this.records, this.scheduler, this.#backoffs, this.defers, call, action, options ?? {});
       const record = this.#claimStep(call, false);
       if (!this.dryRun) return runner.run();
       this.dryRun.onStep(call.name, options ?? {});

@@ -18,8 +18,8 @@ const RESULT_BYTES = 1 << 20;
 const MAX_TRIES = 10_000;
 const DEFAULT_MAX_MS = 600_000;
 const SHORT_PAUSE_MS = 1000; // up to here, a backoff costs less in the slot than as a suspension
-const HOLD_SECONDS = 15;
-const RENEW_MS = 4000;
+export const HOLD_SECONDS = 15;
+export const RENEW_MS = 4000;
 
 type Options = StepOptions<unknown>;
 /** `refused` means that the function threw an error that does not suggest a lost response. */
@@ -81,6 +81,7 @@ export class StepRunner {
     private readonly records: StepRecords,
     private readonly scheduler: Scheduler,
     private readonly backoffs: Backoffs,
+    private readonly defers: { watch(start: () => unknown, timeout?: AbortSignal): unknown },
     private readonly call: Call,
     private readonly action: (step: StepInfo) => unknown,
     private readonly options: Options,
@@ -187,9 +188,9 @@ export class StepRunner {
   #invoke(): unknown {
     const { host } = this.records;
     const name = this.#name;
-    const start = (getSignal?: () => AbortSignal) => {
-      const info = stepInfo(name, this.records, getSignal);
-      return host.within(`step '${name}'`, () => this.action(info), info.key);
+    const start = (signal?: AbortSignal) => {
+      const info = stepInfo(name, this.records, signal && (() => signal));
+      return this.defers.watch(() => host.within(`step '${name}'`, () => this.action(info), info.key), signal);
     };
     if (this.#timeoutMs === undefined) return this.#announced ? this.#holding(start) : start();
     const controller = new AbortController();
@@ -204,7 +205,7 @@ export class StepRunner {
         reject(error);
         controller.abort(error);
       }, this.#timeoutMs);
-      void this.#holding(() => start(() => controller.signal))
+      void this.#holding(() => start(controller.signal))
         .then(resolve, reject)
         .then(() => {
           clearTimeout(timer);

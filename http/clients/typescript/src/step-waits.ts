@@ -53,8 +53,8 @@ export class Waits implements SignalWaits {
   readonly #undelivered = new Map<Call, readonly WaitWrite[]>();
   /** Those of them that this attempt has announced to the node. */
   readonly #announced = new Set<Call>();
-  /** Whether the handler has waited for a signal. */
-  #hasWaited = false;
+  /** The names of the handler's waits. `releaseSignals` removes those that are settled. */
+  readonly #mayHoldSignal = new Set<string>();
   /** The last signal that the handler has received, and the position in its queue before that. */
   #last: { call: Call; signal: string; before: number; position: number } | undefined;
 
@@ -72,6 +72,11 @@ export class Waits implements SignalWaits {
     const { kind, status, signal = '', note } = record;
     if (kind !== 'wait' || note?.base === undefined || (status !== 'completed' && status !== 'waiting')) return;
     this.#reserved.set(signal, (this.#reserved.get(signal) ?? new Set()).add(record));
+  }
+
+  /** Whether the handler has received a signal. */
+  get hasReceived(): boolean {
+    return this.#received.size > 0;
   }
 
   watchOpenWaits(): (() => Receipt | undefined) | undefined {
@@ -157,24 +162,29 @@ export class Waits implements SignalWaits {
   /** Returns the writes that leave the signals of all undelivered waits in their queues. */
   abandonAll(): string[] {
     const open = [...this.#undelivered.values()].flat().map(({ kind, name }) => encode({ kind, name, op: 'abandon' }));
-    return [...this.releaseSignals(true), ...open];
+    return [...this.releaseSignals('returned'), ...open];
   }
 
   /**
    * For the node, a wait that has completed has taken its signal. Returns the writes that leave the signals which the
-   * handler has not received in their queues. Unless it `isDone`, a wait that it still listens to keeps its timeout.
+   * handler has not received in their queues. A wait without a signal is released only if the task may end before another
+   * attempt sees it complete, because its timeout then starts again.
    */
-  releaseSignals(isDone: boolean): string[] {
-    const { records, scheduler } = this;
-    if (!this.#hasWaited || !records.assignment.canSettle) return [];
-    const unheard = [...this.#announced].filter((call) => isDone || call.setAsideAt !== undefined);
-    const mayComplete = new Set(unheard.flatMap((call) => this.#undelivered.get(call) ?? []).map(labelOf));
-    const takesSignal = (x: StoredStep) => x.status === 'completed' || (x.status === 'waiting' && mayComplete.has(labelOf(x)));
-    const isReceived = ({ signal = '', position = 1 }: StoredStep) => position <= (this.#received.get(signal) ?? 0);
-    return records
-      .all()
-      .filter((x) => x.kind === 'wait' && takesSignal(x) && !isReceived(x) && !scheduler.uncalled.has(labelOf(x)))
-      .map(({ kind, name, note }) => encode({ kind, name, op: 'abandon', note: { ...note, released: true } }));
+  releaseSignals(end: 'returned' | 'failed' | 'suspended'): string[] {
+    const { records } = this;
+    if (!this.#mayHoldSignal.size || !records.assignment.canSettle) return [];
+    const isUnheard = (call: Call) => end === 'returned' || (end === 'failed' && call.setAsideAt !== undefined);
+    const unheard = new Set([...this.#announced].filter(isUnheard).flatMap((call) => this.#undelivered.get(call) ?? []).map(labelOf));
+    const writes: string[] = [];
+    for (const name of this.#mayHoldSignal) {
+      const { status, note, signal = '', position = 1 } = records.get('wait', name) ?? {};
+      if ((status !== 'completed' && status !== 'waiting') || position <= (this.#received.get(signal) ?? 0)) {
+        this.#mayHoldSignal.delete(name);
+      } else if (status === 'completed' || unheard.has(`wait:${name}`)) {
+        writes.push(encode({ kind: 'wait', name, op: 'abandon', note: { ...note, released: true } }));
+      }
+    }
+    return writes;
   }
 
   /** A wait whose signal was released needs a new record. */
@@ -227,7 +237,7 @@ export class Waits implements SignalWaits {
 
   #waitWrite(call: Call, name: string, signal: string): WaitWrite {
     const { records } = this;
-    this.#hasWaited = true;
+    this.#mayHoldSignal.add(name);
     const position = records.extended ? (records.get('wait', name)?.position ?? this.#nextPosition(signal)) : undefined;
     return { kind: 'wait', name, signal, position, note: noteOf(call) };
   }
@@ -282,7 +292,8 @@ export class Waits implements SignalWaits {
 
   async #single(call: Call, write: WaitWrite, outcomeOf: (record: StoredStep) => Outcome): Promise<Outcome | undefined> {
     const { kind, name } = write;
-    const isNew = !this.scheduler.claim(call, kind, name);
+    // A released wait gets its new record only if the handler still listens to it after the replay.
+    const isNew = !this.scheduler.claim(call, kind, name) && name === call.name;
     const met = () => this.records.ended(kind, name) !== undefined;
     this.#open(call, [write]);
     if (!(await this.until(call, { met, announce: () => this.#announce(call, [write]) }, isNew))) return this.#unknown(call);
@@ -303,6 +314,7 @@ export class Waits implements SignalWaits {
   /** The losers of races would use up the attempt's limit, so the oldest of them are abandoned. */
   #announce(call: Call, waits: readonly WaitWrite[]): Promise<void> {
     const writes = waits.map(encode);
+    for (const { kind, name } of waits) if (kind === 'wait') this.#mayHoldSignal.add(name);
     for (const each of this.#announced) if (!this.#undelivered.has(each)) this.#announced.delete(each);
     const setAside = [...this.#announced.add(call)].filter(({ setAsideAt }) => setAsideAt !== undefined);
     setAside.sort((a, b) => Number(a.setAsideAt) - Number(b.setAsideAt));

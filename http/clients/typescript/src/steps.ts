@@ -160,10 +160,12 @@ export class Steps implements CallListener {
   }
 
   /** Runs the defers of a handler that has returned. It never fails the task: the node gives the rest to a rollback task. */
-  runDefers(): Promise<void> | undefined {
+  runDefers(): Promise<unknown> | undefined {
     const { host } = this;
-    if (this.#calls?.defers.isEmpty !== false) return undefined;
-    return this.#calls.defers.runOwed().catch((error) => {
+    const defers = this.#calls?.defers;
+    if (!defers || defers.isEmpty) return undefined;
+    const run = async () => (await defers.areDelayed()) || defers.runOwed();
+    return run().catch((error) => {
       if (!host.stopped) host.ctx.log(`a defer failed, so a rollback task runs it again: ${describeFully(error)}`, { level: 'error' });
     });
   }
@@ -282,7 +284,7 @@ export class Steps implements CallListener {
     if (this.#unhandled) await new Promise((resolve) => setImmediate(resolve)); // Node.js reports rejections after the microtasks
     for (const reason of this.#unhandled?.values() ?? []) throw reason;
     await calls.scheduler.finishInterludes();
-    const released = calls.waits.releaseSignals(true);
+    const released = calls.waits.releaseSignals('returned');
     if (released.length || calls.scheduler.journal.values.size) await this.records.write('', released);
     await this.#reportUnreached(calls);
   }
@@ -303,7 +305,7 @@ export class Steps implements CallListener {
 
   async #endEarly(calls: StepCalls, error: unknown): Promise<void> {
     const { scheduler } = calls;
-    const { host, records } = this;
+    const { host } = this;
     const suspends = error instanceof SuspendedError && scheduler.closed;
     const drained = scheduler.close();
     // The order of a replay that has gone wrong is not stored, so that the old code can still resume the task.
@@ -312,26 +314,35 @@ export class Steps implements CallListener {
     await drained;
     if (!suspends) return this.#storeFailure(calls, error);
     host.throwIfStopped(); // a step may have been cut short
-    if (this.#continuation === undefined) for (const write of this.#hookWrites()) scheduler.journal.add(write);
-    if (this.#continuation !== undefined) await this.#continueAsNew(calls, this.#continuation);
-    else if (this.#waiting && scheduler.journal.isUnsaved) await records.write('', []); // other attempts go on from this journal
-    else await scheduler.journal.barrier('');
+    await (this.#continuation === undefined ? this.#storeSuspension(calls) : this.#continueAsNew(calls, this.#continuation));
     this.suspended = true;
   }
 
-  async #storeFailure({ scheduler, waits }: StepCalls, error: unknown): Promise<void> {
+  /** The task may end while it waits, so the node has to know all that it would then owe. */
+  #storeSuspension({ scheduler: { journal }, waits }: StepCalls): Promise<void> | undefined {
+    const released = waits.releaseSignals('suspended');
+    if (released.length) this.#waiting = false; // only a replay can wait for these signals again
+    const writes = [...this.#hookWrites().map(encode), ...released];
+    // Other attempts go on from the journal of a handler that is kept alive.
+    return writes.length || (this.#waiting && journal.isUnsaved) ? this.records.write('', writes) : journal.barrier('');
+  }
+
+  async #storeFailure({ scheduler, waits, defers }: StepCalls, error: unknown): Promise<void> {
     const { host, records } = this;
-    await records.settled();
+    await Promise.all([records.settled(), defers.areDelayed()]);
     if (scheduler.isBehind) scheduler.journal.values.clear(); // they are older than the stored ones
     // If these writes are lost, the next attempt replays the failure and reopens it then.
-    if (!host.stopped) await scheduler.journal.barrier('')?.catch(() => {});
-    const released = scheduler.isBehind || error instanceof ReplayError ? [] : waits.releaseSignals(false);
+    // The node takes a signal as delivered only after a write.
+    const hasNews = waits.hasReceived && scheduler.journal.isUnsaved && records.assignment.canSettle;
+    if (!host.stopped) await (hasNews ? records.write('', []) : scheduler.journal.barrier(''))?.catch(() => {});
+    const released = scheduler.isBehind || error instanceof ReplayError ? [] : waits.releaseSignals('failed');
     if (released.length) await records.writeAlone(String(released));
   }
 
   async #continueAsNew(calls: StepCalls, payload: string): Promise<void> {
     await calls.scheduler.finishInterludes();
     await this.#reportUnreached(calls);
+    await calls.defers.awaitDelay();
     await calls.defers.runOwed();
     const left = this.records.all().find(({ defer, undone_at }) => defer && !undone_at);
     if (left) throw new ReplayError(`continueAsNew would drop the defer '${left.name}', which the handler no longer calls; keep it behind ctx.version`);
