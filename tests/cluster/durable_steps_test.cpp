@@ -113,7 +113,7 @@ TEST_F(AttachedStepsTest, AnEntityPublishesAndItsCancelUndoesAChildAndRunsTheCle
   const auto id = cluster_->submit_or_signal(spec, R"({"trip":7})", {"message", "5"}).id;
   EXPECT_EQ(cluster_->published(id, "echo", std::chrono::minutes{1}).values.at(0).value, "5");
   EXPECT_EQ(cluster_->published(id, "stage").values.at(0).version, 2U);
-  cluster_->cancel(id);
+  cluster_->cancel(id, "changed plans");
   ASSERT_TRUE(support::eventually([&] { return cluster_->get(id).state.rollback == rollback_status::done; }));
   EXPECT_THAT(effects(), ElementsAre("unbook", "close"));
 }
