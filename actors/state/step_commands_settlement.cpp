@@ -191,7 +191,7 @@ void step_commands::advance_settlement(task_entry& x, applied_entry& out) {
   const auto& all = *steps_.summary(id);
   if (context_.format >= settlement_format)
     steps_.edit_settlement(id).awaited_child = {};
-  auto is_any_due = all.settlement.floor > 0 && owes_hook(x);
+  auto is_any_due = all.settlement.floor > 0 && (all.settlement.failed ? has_due_work(x) : owes_hook(x));
   while (all.settlement.floor > 0) {
     const auto number = all.settlement.floor;
     const auto step = steps_.at(id, number).record;
