@@ -53,7 +53,7 @@ class PauseTest(unittest.TestCase):
         self.configure("")
         self.node.start()
         self.node.run("monitors", "push", "orders", "waiting=9", "--critical", "waiting=1", code=None)
-        wait_for(lambda: self.node.json("list-tasks", "--type", "notification", "--status", "retrying")["tasks"])
+        wait_for(lambda: self.node.json("list-tasks", "--type", "notification", "--status", "retrying"))
         self.hook.status = 200
 
     def configure(self, more: str) -> None:
@@ -62,7 +62,7 @@ class PauseTest(unittest.TestCase):
         configure(self.node, f'receivers {{ ops {{ kind = "webhook", {options} }} }}')
 
     def expect_the_alert_once(self) -> None:
-        wait_for(lambda: self.node.json("list-tasks", "--type", "notification", "--status", "completed")["tasks"])
+        wait_for(lambda: self.node.json("list-tasks", "--type", "notification", "--status", "completed"))
         self.assertEqual([x["severity"] for x in self.hook.accepted if "orders" in x["title"]], ["critical"])
 
     def test_a_successful_test_ends_it(self) -> None:
