@@ -28,7 +28,7 @@ function Buttons({alert, reload, primary}) {
   return html`<span class="row">${alert.state === 'open' && html`
       <${Action} class=${primary ? 'main' : ''} act=${act('ack', 'Alert acknowledged')} title="Stops reminders and escalation, unless the severity rises">Acknowledge</${Action}>`}
     <${Show} button="Silence…" title="New silence">${silence}</${Show}>
-    <${Action} act=${act('resolve', 'Alert resolved')} ask=${{text: 'Resolve this alert?', detail: 'It is raised again if it gets worse, or if it still fails after 24 hours.', yes: 'Resolve'}}>Resolve</${Action}></span>`;
+    <${Action} act=${act('resolve', 'Alert resolved')} ask=${{text: 'Resolve this alert?', detail: 'It is raised again if it gets worse, if another run fails or is missed, or if it still fails after 24 hours.', yes: 'Resolve'}}>Resolve</${Action}></span>`;
 }
 
 const suppression = (x) => html`Notifications suppressed by ${x.held_by.startsWith('silence ') ? html`<a href=${link(['health', 'silences'])}>a silence</a>` : x.held_by}`;
