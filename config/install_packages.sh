@@ -40,9 +40,9 @@ readonly test_packages=("${trial_packages[@]}" "${framework_packages[@]}" libcla
 # `prometheus-alertmanager` takes alerts, `libfaketime` sets the clock of one process, `iproute2` and `nftables` make
 # and cut the links of test hosts, `chromium` shows the page, `mmdebstrap` makes a system to install into, `lintian` judges
 # packages, `monitoring-plugins-basic` has Nagios plugins. The scenario tests use `nginx`, `postgresql` and the SMTP server
-# `python3-aiosmtpd`. `apprise` delivers notifications.
+# `python3-aiosmtpd`. The test of unit monitors runs its own instance of `systemd`. `apprise` delivers notifications.
 readonly optional_test_packages=(prometheus prometheus-alertmanager libfaketime iproute2 nftables chromium
-  "${package_packages[@]}" mmdebstrap lintian monitoring-plugins-basic nginx postgresql python3-aiosmtpd apprise)
+  "${package_packages[@]}" mmdebstrap lintian monitoring-plugins-basic nginx postgresql python3-aiosmtpd systemd apprise)
 readonly tidy_packages=(clang-format shellcheck mypy)
 # Debian 12 has it among the security updates. Without it, the lint reports that clang-tidy did not run.
 readonly optional_tidy_packages=(clang-tidy-22)

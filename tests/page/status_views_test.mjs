@@ -220,6 +220,18 @@ test("a heartbeat's form has its schedule and public name, and its alert shows t
   await page.locator("pre").getByText("disk <b>full</b>").waitFor();
 });
 
+test("a file's form has its group on the status page and its good checks", async () => {
+  await visit("#/health/new-monitor");
+  await page.getByLabel("Kind").selectOption("file");
+  await page.getByLabel("Name", { exact: true }).fill("root");
+  await page.getByText("Advanced").click();
+  const typed = { Target: "/", "Name on the status page": "Files", "Group on the status page": "Storage", "Good checks before resolving": "3" };
+  for (const [label, text] of Object.entries(typed)) await page.getByLabel(new RegExp(`^${label}`)).fill(text);
+  await page.getByRole("button", { name: "Create monitor" }).click();
+  const { options } = await until(async () => (await site.call("GET", "monitors")).monitors.find((x) => x.name === "root"));
+  deepStrictEqual(options, { "public-name": "Files", "public-group": "Storage", successes: "3" });
+});
+
 test("a relative time is rounded to the nearest unit", async () => {
   const shown = await page.evaluate(async () => {
     const { ago } = await import("./page/core/time.js");
