@@ -13,8 +13,7 @@ from typing import Any
 BINARY = os.environ["OVERWATCH_BINARY"] = sys.argv.pop(1)
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "clients" / "python"))
 
-from overwatch import Client
-from support import LocalNode, TestCase, eventually
+from support import LocalNode, TestCase, eventually, overwatch
 
 
 class IncidentsTest(TestCase):
@@ -29,7 +28,8 @@ class IncidentsTest(TestCase):
         self.addCleanup(lambda: [node.stop() for node in self.nodes])
         with ThreadPoolExecutor() as starting:
             list(starting.map(LocalNode.start, self.nodes))
-        self.client = self.enter(Client([node.url for node in self.nodes]))
+        self.client = overwatch.Client([node.url for node in self.nodes])
+        self.cli("resume", "--fairness-key", "nobody")  # returns once the new cluster has the newest format
 
     def cli(self, *arguments: str, status: int = 0, node: int = 0) -> str:
         command = [BINARY, "--url", self.nodes[node].url, *arguments]
@@ -41,7 +41,7 @@ class IncidentsTest(TestCase):
         return self.client.request("POST", "/tasks", {"name": "job", "task_type": "noop", **fields})["id"]
 
     def task(self, task_id: str, wait: int = 0) -> dict[str, Any]:
-        return self.client.request("GET", f"/tasks/{task_id}?wait={wait}")
+        return self.client.request("GET", f"/tasks/{task_id}", wait=wait)
 
     def test_a_pause_holds_in_every_partition_after_its_leader_is_lost(self) -> None:
         self.start("abc")
@@ -86,7 +86,7 @@ class IncidentsTest(TestCase):
         create = ("create-task", "first", "--type", "noop", "--unique-key", "k", "--at", "+1h", "--json")
         with ThreadPoolExecutor() as pool:
             waiting = pool.submit(self.cli, *create, "--follow-replacements")
-            first = eventually(lambda: self.client.request("GET", "/tasks?unique_key=k"))[0]["id"]
+            first = eventually(lambda: self.client.request("GET", "/tasks", unique_key="k"))[0]["id"]
             second = self.submit(unique_key="k", on_conflict="replace", scheduled_at="+1h")
             third = self.submit(unique_key="k", on_conflict="replace")
             self.assertEqual(json.loads(waiting.result())["id"], third)

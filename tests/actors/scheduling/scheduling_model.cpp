@@ -1,5 +1,6 @@
 #include "tests/actors/scheduling/scheduling_model.hpp"
 
+#include "messages/replacement.hpp"
 #include "messages/task_rank.hpp"
 #include "tests/support/exhaustive.hpp"
 
@@ -58,6 +59,9 @@ std::string scheduling_model::obstacle(const task& x, milliseconds margin) const
   if (earliest && *earliest + margin > now)
     return "its time";
   auto before = spec.depends_on;
+  for (auto& id : before)
+    while (tasks.at(id).state.status == task_status::cancelled && tasks.at(id).spec.further.get(replaced_by))
+      id = *tasks.at(id).spec.further.get(replaced_by);
   if (const auto key = spec.further.get(succession_of_key); key && !key->after.is_nil())
     before.push_back(key->after);
   for (const auto& id : before)
