@@ -66,7 +66,7 @@ void append_step(std::string& out, const step_record& x) {
 void append_step_page(object_writer& json, const step_page& page, bool with_marks = true) {
   std::vector<const step_record*> shown;
   for (const auto& step : page.steps)
-    if (with_marks || step.kind != step_kind::mark)
+    if (with_marks || (step.kind != step_kind::mark && step.kind != step_kind::rollback))
       shown.push_back(&step);
   auto& list = json.member("steps");
   append_array(list, shown, [&](const step_record* step) { append_step(list, *step); });

@@ -55,9 +55,7 @@ std::string step_details(const boost::json::value& step) {
 
 void add_step_row(table& rows, const boost::json::value& step) {
   auto status = text_of(step, "status");
-  if (text_of(step, "kind") == "rollback" && status == "started")
-    status = "registered";
-  else if (text_of(step, "kind") == "signal" && status == "cancelled")
+  if (text_of(step, "kind") == "signal" && status == "cancelled")
     status = "passed on";
   rows.add({text_of(step, "number"),
             text_of(step, "name"),

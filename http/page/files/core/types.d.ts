@@ -44,7 +44,7 @@ export interface Task {
 
 export interface Step {
   number: number;
-  kind: 'run' | 'sleep' | 'wait' | 'child' | 'signal' | 'value' | 'rollback';
+  kind: 'run' | 'sleep' | 'wait' | 'child' | 'signal' | 'value';
   name: string;
   status: string;
   attempt: number;

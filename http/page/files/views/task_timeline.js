@@ -98,7 +98,7 @@ function attemptSpans(task) {
 
 /** @type {(step: Step, task: Task, reload: () => void) => Span[]} */
 function stepSpans(step, task, reload) {
-  if (step.kind === 'value' || step.kind === 'rollback') return [];
+  if (step.kind === 'value') return [];
   const waiting = step.status === 'waiting';
   const started = step.status === 'started';
   const interrupted = started && (task.status !== 'running' || step.attempt !== task.attempt);
