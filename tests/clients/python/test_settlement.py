@@ -431,6 +431,13 @@ class WithoutNodeTest(TestCase):
         keyless = self.chat.options(unique_key="").with_signal("message")
         self.assertRaisesRegex(overwatch.InvalidRequestError, "unique_key", keyless.submit)
 
+    def test_an_older_node_is_named_as_the_reason_for_an_unknown_field(self):
+        detail = {"field": "/signal", "message": "unknown field; the closest allowed fields: name"}
+        refusal = {"tasks": [{"error": {"code": "invalid", "message": "/signal: unknown field", "errors": [detail]}}]}
+        node = self.enter(Proxy(self.dead_url(), lambda *_: {"partitions": [0], **refusal}))
+        self.app.configure(node.url)
+        self.assertRaisesRegex(overwatch.InvalidRequestError, "0.5.0", self.chat.with_signal("message").submit)
+
     def test_a_defer_that_keeps_failing_is_listed(self):
         task = self.app.task("leaks")(lambda ctx: ctx.defer("close", lambda: fail(OSError("down"))))
         self.assertRaisesRegex(AssertionError, "defer 'close'", run_task, self.app, task.spec())
