@@ -3,7 +3,6 @@
 import asyncio
 import contextlib
 import dataclasses
-import json
 import logging
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -110,6 +109,7 @@ class DeferTest(StrictNodeTest):
             (handle := waiting(task.submit("home"))).cancel()
             self.assertEqual(handle.wait_for_rollback(WAIT), "done")
             self.assertEqual(calls.pop(), (handle.id, {"page": "home"}, overwatch.TaskCancelledError))
+            self.assertEqual([x["kind"] for x in handle.steps()], ["wait"])
         self.assertEqual(calls, [])
 
     def test_a_step_that_a_suspension_cuts_off_warns(self):
@@ -383,16 +383,6 @@ class SubmitTest(StrictNodeTest):
         self.assertRaisesRegex(TimeoutError, last.id, first.result, 0.1, follow=True)
         self.start_worker(self.app)
         self.assertEqual(first.result(WAIT, follow=True), 2)
-
-    def test_idle_types_together_bring_no_more_attempts_than_the_concurrency(self):
-        tasks = [self.app.task(f"burst{x}")(lambda ctx: ctx.attempt) for x in range(12)]
-        handles = [x.submit() for x in tasks]
-        proxy = self.enter(Proxy(self.node.url))
-        self.app.configure(proxy.url, timeout=WAIT)
-        self.start_worker(self.app, concurrency=2)
-        self.assertEqual([x.result(WAIT) for x in handles], [1] * 12)
-        first_claim = next(json.loads(x) for x in proxy.bodies if b'"claim"' in x)
-        self.assertEqual((len(first_claim["claim"]), first_claim["total"]), (12, 2))
 
 
 class WithoutNodeTest(TestCase):

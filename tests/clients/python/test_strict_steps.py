@@ -318,7 +318,7 @@ class HeldTest(NodeTestCase):
         self.assertEqual(cancelled.wait_for_rollback(WAIT), "done")
         self.deployed = True
         self.assertEqual(resumed.retry().id, resumed.id)
-        self.assertEqual((waiting.result(WAIT), self.effects), ("shipped", ["charge", "charge", "refund"]))
+        self.assertEqual((waiting.result(WAIT), self.effects), ("shipped", ["charge", "charge", "hook", "refund"]))
 
     def test_a_task_without_attempts_is_held_on_request(self):
         @self.app.task(on_exhausted="hold")

@@ -204,7 +204,8 @@ class AsyncTaskHandle(Generic[R]):
         while after is not None:
             page = await self._client._newer("GET", f"{self._path}/steps", query={"after": after})
             for step in page["steps"]:
-                yield step
+                if step["kind"] not in ("value", "rollback"):
+                    yield step
             after = page["next"]
 
     async def wait_for_rollback(self, timeout: float | None = None) -> RollbackStatus:

@@ -72,7 +72,6 @@ class Session:
         # The node does not know that attempts of earlier registrations occupy slots, so they rule out prefetching.
         self._inherited: set[Attempt] = set()
         self._prefetch = 0  # what the node has granted
-        self._has_total = False  # the node accepts that field of a claim
         self._id = ""
         self._registered = False
         self._leaving = False
@@ -199,7 +198,6 @@ class Session:
                 continue
             self._id, self.lease, self._registered = registration["id"], float(registration["lease"]), True
             self._prefetch = registration.get("prefetch", 0)
-            self._has_total = registration.get("sync_total", False)
             self._inherited = set(self.attempts.values())
             if self._identity.get("prefetch") and not self._prefetch:
                 self._warn(_NO_PREFETCH)
@@ -342,7 +340,6 @@ class Session:
         wait = min(_CLAIM_WAIT_SECONDS, self.lease / 3) if claim.counts and not claim.is_turn else 0
         outcomes = b',"finish":[%s]' % b",".join([report for _, report in finished]) if finished else b""
         claims = b',"claim":%s,"wait":%.3f' % (encode(claim.counts), wait) if claim.counts else b""
-        claims += b',"total":%d' % claim.total if claim.total and self._has_total else b""
         sent_at = time.monotonic()
         try:
             reply = await self._sync(outcomes + claims, wait)

@@ -104,7 +104,7 @@ class Step(_StepDetails):
     """A durable step, or a signal that the task has received. `number` counts from 1."""
 
     number: int
-    kind: Literal["run", "sleep", "wait", "child", "signal", "mark", "value", "rollback"]
+    kind: Literal["run", "sleep", "wait", "child", "signal", "mark"]
     name: str
     status: Literal["started", "waiting", "completed", "failed", "timed_out", "cancelled"]
     attempt: int

@@ -3,9 +3,9 @@
 A task type is busy from one of its attempts until its claims bring nothing, and otherwise idle. The two kinds are
 claimed in separate requests, so the work for an attempt does not grow with the number of idle types.
 
-With a `concurrency`, the busy types take turns for the free slots, and every idle type is asked for one attempt. Only
-the latter can bring more attempts than there are slots: a few, or one per type from a node that ignores `total`.
-Those wait like prefetched ones, and their types are busy from then on.
+A claim has a limit for each type, but none for their sum. With a `concurrency`, the busy types therefore take turns for
+the free slots, and every idle type is asked for one attempt. Only the latter can bring more attempts than there are
+slots. Those wait like prefetched ones, and their types are busy from then on.
 """
 
 from __future__ import annotations
@@ -40,7 +40,6 @@ class _Lane:
 class Claim:
     counts: dict[str, int] = field(default_factory=dict)  # by task type
     is_turn: bool = False  # it holds slots of the concurrency, so it must not wait
-    total: int = 0  # if not 0, the most attempts that the worker wants of all these types together
     brought: int | None = None  # the number of attempts, once a node has responded
 
 
@@ -73,7 +72,7 @@ class Slots:
         return claim
 
     def claim_idle(self, ahead: int) -> Claim:
-        claim = Claim(total=self._limit - self.unfinished if self._is_shared else 0)
+        claim = Claim()
         if self.unfinished < self._limit:
             for task_type in self._unclaimed_idle:
                 if (wanted := self._wanted(task_type, ahead)) and not self._is_shared:

@@ -424,8 +424,9 @@ class Steps:
                 self.order.forget_entry(call)
                 self._before_effect()
                 shared = self.history, self.order, self.rules, self._backoffs, self.threads, self.undoable_runs
-                own = call, function, undo or undo_by_key, policy, annotation, note, self.defers.newest(self.history)
-                error = await StepRun(*shared, *own).run()
+                defer = self.defers.newest(self.history)
+                run = StepRun(*shared, call, function, undo or undo_by_key, policy, annotation, note, defer)
+                error = await run.run()
 
         def outcome() -> _Outcome:
             if (step := records[key])["status"] == "completed":
