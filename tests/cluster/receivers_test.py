@@ -307,19 +307,21 @@ class SecrecyTest(unittest.TestCase):
         options = {"url": f"{inbox.url}/{PLANTED}-path?key={PLANTED}-query", "token": f"{PLANTED}-token"}
         options |= {"header.X-Key": f"{PLANTED}-header", "group-wait": "0s"}
         hook = {"kind": "webhook", "options": options}
-        login = {"kind": "webhook", "options": {"url": inbox.url, "user": "u", "password": PLANTED, "group-wait": 0}}
-        definitions = json.dumps({"receivers": [{"name": "hook", **hook}, {"name": "login", **login}]})
+        logins = {"login": {"url": inbox.url, "user": "u", "password": PLANTED}}
+        logins["inline"] = {"url": inbox.url.replace("//", f"//ann:{PLANTED}@")}
+        others = [{"name": x, "kind": "webhook", "options": {**y, "group-wait": 0}} for x, y in logins.items()]
+        definitions = json.dumps({"receivers": [{"name": "hook", **hook}, *others]})
         for flags in (["--dry-run"], ["--dry-run", "--json"], [], ["--json"]):
             self.assertEqual(self.command("apply", "-", *flags, text=definitions), 0)
         self.assertEqual(self.command("receivers", "set", "hook", "--secret=token", text=f"{PLANTED}-new\n"), 0)
         self.write_wrongly(options)
         for inbox.status, monitor in ((200, "accepted"), (403, "refused")):
             self.send("POST", f"{ROOT}/receivers/hook/test-draft", hook)
-            for name in ("hook", "login"):
+            for name in ("hook", *logins):
                 self.command("receivers", "test", name)
             fail_heartbeat(node, monitor)
             state = "delivered" if inbox.status == 200 else "retrying"
-            wait_for(lambda x=monitor, y=state: all(delivery_of(node, x, to)["state"] == y for to in ("hook", "login")))
+            wait_for(lambda x=monitor, y=state: all(delivery_of(node, x, to)["state"] == y for to in ("hook", *logins)))
         self.assertIn(f"{PLANTED}-new", str(inbox.received), "the receiver does get it")
         wait_for(lambda: call(node, "GET", "/receivers/hook")[1]["status"] == "failing")
 
@@ -335,8 +337,10 @@ class SecrecyTest(unittest.TestCase):
 
         self.assertIn("an alert changed", self.seen[str(node.home / "node.log")])
         self.assertIn('"changed":["token"]', self.seen[str(Path(node.data, "node.access/log.jsonl"))])
-        basic = next(x.headers["Authorization"] for x in inbox.received if x.path == "/").split()[-1]
-        self.assertEqual([place for place, text in self.seen.items() if PLANTED in text or basic in text], [])
+        encoded = {x.headers["Authorization"].split()[-1] for x in inbox.received if x.path == "/"}
+        self.assertEqual(len(encoded), 2)
+        for secret in (PLANTED, *encoded):
+            self.assertEqual([place for place, text in self.seen.items() if secret in text], [], secret)
 
 
 if __name__ == "__main__":

@@ -130,3 +130,12 @@ test("notifications go on after the leader is killed", async () => {
   assert.equal(aboutShop().length, 3);
   assert.deepEqual(context.problems, []);
 });
+
+test("the last server reports the lost quorum by its own copy of the receiver", async () => {
+  await site.call("PATCH", "receivers/phone", { options: { monitors: ["node"] } });
+  await site.call("POST", "receivers/phone/test"); // each server has applied the change by then
+  await other.end("SIGKILL");
+  await until(() => pushed.some((x) => /quorum|majority/i.test(x.title + x.message)), 180_000);
+  await page.reload();
+  await page.getByText("managed receivers are not listed").waitFor();
+});

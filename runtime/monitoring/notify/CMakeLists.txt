@@ -23,3 +23,4 @@ overwatch_library(notify
   LINK overwatch::system overwatch::handlers overwatch::user_task overwatch::actors_interfaces overwatch::actors_seams
        overwatch::actors_health
        overwatch::config overwatch::messages overwatch::text dep::json overwatch::curl_setup)
+target_link_libraries(overwatch_notify PRIVATE dep::sodium)

@@ -4,6 +4,9 @@
 #include "config/text/percent.hpp"
 #include "config/text/strings.hpp"
 #include "config/text/text_file.hpp"
+#include "runtime/platform/system/curl_setup.hpp"
+
+#include <sodium.h>
 
 #include <algorithm>
 #include <cctype>
@@ -35,6 +38,22 @@ void add_apprise_secrets(receiver_secrets& x) {
         x.others.push_back(percent_decode(part).value_or(part));
         x.others.push_back(std::move(part));
       }
+}
+
+// A server that repeats the header Authorization reveals the password in Base64. The URL may have a login too.
+void add_login_secrets(const std::string& user, receiver_secrets& x) {
+  const parsed_url url{x.url};
+  const auto password_in_url = url.get(CURLUPART_PASSWORD, CURLU_URLDECODE);
+  x.others.push_back(password_in_url);
+  for (const auto& login :
+       {user + ':' + x.password, url.get(CURLUPART_USER, CURLU_URLDECODE) + ':' + password_in_url}) {
+    if (login == ":")
+      continue;
+    std::string encoded(sodium_base64_ENCODED_LEN(login.size(), sodium_base64_VARIANT_ORIGINAL), '\0');
+    x.others.emplace_back(sodium_bin2base64(encoded.data(), encoded.size(),
+                                            reinterpret_cast<const unsigned char*>(login.data()), login.size(),
+                                            sodium_base64_VARIANT_ORIGINAL));
+  }
 }
 
 void add_header_secrets(const std::map<std::string, std::string>& headers, receiver_secrets& x) {
@@ -83,6 +102,8 @@ receiver_secrets read_secrets(const receiver_settings& x) {
   result.password = read_secret(x.password, x.password_file, result.problem);
   if (x.kind == "apprise")
     add_apprise_secrets(result);
+  else
+    add_login_secrets(x.user, result);
   add_header_secrets(x.headers, result);
   std::sort(result.others.begin(), result.others.end(), // one may contain another
             [](const auto& a, const auto& b) { return a.size() > b.size(); });

@@ -15,7 +15,7 @@ struct receiver_secrets {
   std::string password;
   std::string topic;                 ///< of ntfy: whoever knows it can read and write
   std::string problem;               ///< a file that cannot be read
-  std::vector<std::string> others{}; ///< header values, and the parts of an Apprise URL
+  std::vector<std::string> others{}; ///< header values, encoded logins, and the parts of an Apprise URL
 
   /// `text` without any of them: servers like to repeat in an error what they were asked.
   std::string hidden_in(std::string text) const;
