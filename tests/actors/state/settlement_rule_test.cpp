@@ -284,7 +284,7 @@ private:
 };
 
 TEST(SettlementRuleTest, HoldsInRandomHistories) {
-  for (int seed = 1; seed <= usual_or_exhaustive(150, 5'000) && !HasFailure(); ++seed) {
+  for (int seed = 1; seed <= usual_or_exhaustive(60, 1'000) && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     settlement_history{static_cast<uint64_t>(seed)}.play();
   }

@@ -324,7 +324,7 @@ TEST_F(SettlementTest, ABackoffKeepsTheLocksAndAnotherWaitDoesNot) {
   hand_back(2);
   restart();
   EXPECT_FALSE(starts(3));
-  time += 5s;
+  time += 6s;
   apply({promote_command{id_of(2)}});
   EXPECT_FALSE(starts(3));
   ASSERT_TRUE(starts(2));
