@@ -84,6 +84,7 @@ private:
   child_undo undo_child(const task_entry& parent, uint32_t number, applied_entry& out);
   void end_settlement(task_entry& x, rollback_status status, std::string message, applied_entry& out);
   void notice_child(task_entry& parent, const task_id& child, applied_entry& out);
+  void list_late_child(task_entry& parent);
   bool is_kept_for_parent(task_id id);
 
   // step_commands_entities.cpp

@@ -280,6 +280,7 @@ void step_commands::end_settlement(task_entry& x, rollback_status status, std::s
   lifecycle_.set_undo_status(id, status, std::move(message), out);
   resumption_.release_retry_of(id, out);
   lifecycle_.admit_successor(x, out);
+  list_late_child(x);
   if (auto* parent = state.parent.is_nil() ? nullptr : tasks_.lookup(state.parent);
       parent != nullptr && is_terminal(parent->state.status))
     notice_child(*parent, id, out);
@@ -295,9 +296,21 @@ void step_commands::notice_child(task_entry& parent, const task_id& child, appli
   } else if (all->settlement.awaited_child == child && !all->retried) {
     steps_.edit_settlement(id).awaited_child = {};
     settle(id, out);
-  } else if (rolls_back(parent, *all) && all->settlement.has_standing_children && !is_settling(*parent.spec) &&
-             (all->open_children == 0 || all->count <= step_limits::page_steps)) {
-    list_owed(parent, false);
+  } else {
+    list_late_child(parent);
+  }
+}
+
+// A child can complete after its parent has ended, and after the ancestors of that one have.
+void step_commands::list_late_child(task_entry& parent) {
+  for (auto* task = &parent; task != nullptr && is_terminal(task->state.status) && !is_settling(*task->spec);) {
+    const auto id = task->spec->id;
+    const auto& all = *steps_.summary(id);
+    if (rolls_back(*task, all) && all.settlement.has_standing_children &&
+        (all.open_children == 0 || all.count <= step_limits::page_steps))
+      list_owed(*task, false);
+    const auto next = steps_.pass_standing_up(id);
+    task = next ? tasks_.lookup(*next) : nullptr;
   }
 }
 

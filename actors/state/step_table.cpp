@@ -327,12 +327,16 @@ void step_table::end_child(const task_id& id, const parent_result& child, const 
   const auto completed = child.status == task_status::completed;
   const auto is_known = context_.format >= settlement_format && !ended.is_nil();
   const auto stands = is_known && completed && leaves_undos(ended);
+  const auto* own = is_known && completed ? summary(ended) : nullptr;
+  const auto may_come_to_stand = own != nullptr && own->open_children > 0;
   for (auto number : waiting->values) {
     auto& step = edit(id, number);
     auto& record = step.record;
     step.stands = stands || (step.stands && completed);
     if (stands)
       link_standing_child(id, number, ended);
+    else if (may_come_to_stand)
+      link_child(id, number, ended);
     else if (is_known && completed)
       record.undo.clear();
     if (!completed) {

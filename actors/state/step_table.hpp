@@ -50,7 +50,7 @@ struct settlement_state {
   bool failed = false;                ///< a rollback task has ended with work left
   bool has_standing_children = false; ///< a step has or had `stands`
   bool undone_with_parent = false;    ///< it has completed, and owes its undos nevertheless
-  task_id parent;                     ///< the newest task that has it as a standing child, or waits for its rollback
+  task_id parent; ///< the newest task that has it as a child that stands or may yet, or waits for its rollback
   uint32_t parent_step = 0;
 
   auto members() {
@@ -207,6 +207,9 @@ public:
   /// Whether the task or a child of it has an undo that has not run, other than a cleanup.
   bool leaves_undos(const task_id& id);
 
+  /// A child of the finished task has ended. If that has made the task stand in its own parent, returns that parent.
+  std::optional<task_id> pass_standing_up(const task_id& id);
+
   /// Ends what a parent owes for a child that it was to undo. `undone`: the child's undos have run.
   void settle_child(const task_id& id, uint32_t number, bool undone, bool stands);
 
@@ -267,6 +270,7 @@ private:
   void copy_messages(const task_id& from, const task_id& to);
   void erase_messages(const task_id& id);
   void erase_steps(const task_id& id);
+  void link_child(const task_id& id, uint32_t number, const task_id& child);
   void link_standing_child(const task_id& id, uint32_t number, const task_id& child);
   static std::string value_list_key(const task_id& id) { return row_name(id) + 'v'; }
   bool end_if_due(const task_id& id, uint32_t number);

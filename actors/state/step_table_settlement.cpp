@@ -17,13 +17,31 @@ bool step_table::leaves_undos(const task_id& id) {
 }
 
 // The link keeps retention from removing the child.
-void step_table::link_standing_child(const task_id& id, uint32_t number, const task_id& child) {
-  edit_settlement(id).has_standing_children = true;
+void step_table::link_child(const task_id& id, uint32_t number, const task_id& child) {
   if (summary(child) == nullptr)
     return;
   auto& link = edit_settlement(child);
   link.parent = id;
   link.parent_step = number;
+}
+
+void step_table::link_standing_child(const task_id& id, uint32_t number, const task_id& child) {
+  edit_settlement(id).has_standing_children = true;
+  link_child(id, number, child);
+}
+
+std::optional<task_id> step_table::pass_standing_up(const task_id& id) {
+  const auto link = summary(id)->settlement;
+  const auto* siblings = link.has_standing_children && !link.parent.is_nil() ? summary(link.parent) : nullptr;
+  if (siblings == nullptr || link.parent_step > siblings->count)
+    return std::nullopt;
+  const auto& step = at(link.parent, link.parent_step);
+  const auto is_yet_to_be_undone = !step.record.undo.empty() && !step.record.undone_at; // that decides what stands
+  if (step.record.child != id || step.stands || is_yet_to_be_undone || !leaves_undos(id))
+    return std::nullopt;
+  edit(link.parent, link.parent_step).stands = true;
+  edit_settlement(link.parent).has_standing_children = true;
+  return link.parent;
 }
 
 void step_table::settle_child(const task_id& id, uint32_t number, bool undone, bool stands) {

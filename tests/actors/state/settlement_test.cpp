@@ -195,6 +195,17 @@ TEST_F(SettlementTest, AChildThatIsNotUndoneIsListedAndARetryReusesIt) {
   EXPECT_EQ(reused.status, step_status::completed);
 }
 
+TEST_F(SettlementTest, AGrandchildThatCompletesAfterItsAncestorsHaveEndedIsListed) {
+  write({child(2)});
+  start(2);
+  write({child(3, [](task_spec& x) { x.further.set(parent_task, id_of(2)); })}, id_of(2));
+  finish(2);
+  finish(1, violation::exception);
+  EXPECT_THAT(owed(), IsEmpty());
+  book(3);
+  EXPECT_THAT(owed(), ElementsAre("child child 2"));
+}
+
 TEST_F(SettlementTest, ATaskThatItsUniqueKeyMadeAChildIsNeitherCancelledNorUndone) {
   const auto keyed = [](task_spec& x) { x.unique_key = "shared"; };
   apply({submit(2, keyed)});
