@@ -137,6 +137,7 @@ describe('defers and hooks', { concurrency: true }, () => {
     for (const throws of [false, true]) {
       const handle = await task.submit({ throws });
       await suspended(handle, 'sleep');
+      assert.deepEqual((await collect(handle.steps())).map(({ kind }) => kind), ['sleep']);
       await handle.cancel('withdrawn');
       assert.equal(await handle.waitForRollback(), throws ? 'failed' : 'done');
       assert.deepEqual(await unsettled(handle), throws ? ['hook rollback'] : []);

@@ -144,10 +144,10 @@ export class TaskHandle<Result = unknown> {
 
   /** Yields the task's durable steps and signals, oldest first. */
   async *steps(): AsyncGenerator<Step, void> {
-    type Page = { steps: unknown[]; next: number | null };
+    type Page = { steps: { kind: string }[]; next: number | null };
     for (let after: number | null = 0; after !== null; ) {
       const page: Page = await this.#connection.sendNew<Page>('GET', `${this.#path}/steps`, { query: { after } });
-      yield* fromApi<Step[]>(page.steps);
+      yield* fromApi<Step[]>(page.steps.filter(({ kind }) => kind !== 'value' && kind !== 'rollback'));
       after = page.next;
     }
   }
