@@ -2,6 +2,7 @@
 // OVERWATCH_SCHEDULING_SEEDS=FIRST-LAST runs other seeds.
 
 #include "actors/state/constraint_class.hpp"
+#include "actors/state/wait_reason.hpp"
 #include "messages/task_rank.hpp"
 #include "messages/worker.hpp"
 #include "tests/actors/scheduling/control_node.hpp"
@@ -428,6 +429,13 @@ protected:
     task = std::move(next);
   }
 
+  // Ranks share the rounds of their class. So a ranked task that its gate admits again can get a turn behind one that
+  // the gate had not parked yet.
+  bool may_have_moved(const task_spec& spec, const task_state& state) const {
+    return spec.further.get(succession_of_key) || model.paused_tenants.count(spec.fairness_key) > 0 ||
+           (spec.further.get(task_rank) && wait_of(state).cause == wait_cause::gate);
+  }
+
   static std::string summary_of(const model_task& x) {
     const auto& [spec, state, moved] = x;
     auto text = "task " + spec.name + ' ' + std::string{name_of(state.status)} + " '" + state.waits_for + "' " +
@@ -451,9 +459,7 @@ protected:
     model.now = time();
     for (auto& [id, task] : model.tasks)
       if (const auto stored = is_terminal(task.state.status) ? std::nullopt : tasks.peek(id))
-        update(task, {*stored->spec, stored->state,
-                      task.moved || stored->spec->further.get(succession_of_key) ||
-                        model.paused_tenants.count(stored->spec->fairness_key) > 0});
+        update(task, {*stored->spec, stored->state, task.moved || may_have_moved(*stored->spec, stored->state)});
     std::vector<std::pair<std::string, assignment>> started;
     for (const auto& [node, worker] : played)
       for (auto& x : worker.pool ? take_assigned(worker.pool) : std::vector<assignment>{})
