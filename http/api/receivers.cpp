@@ -3,6 +3,7 @@
 #include "http/json/json_text.hpp"
 #include "http/json/receiver_json.hpp"
 #include "messages/delivery.hpp"
+#include "messages/guarded_name.hpp"
 #include "messages/receiver.hpp"
 
 #include <algorithm>
@@ -19,7 +20,7 @@ shown_receiver_part receiver_part_for(const caller& x) {
                                                         : shown_receiver_part::routing;
 }
 
-std::string receiver_tag(const receiver_record& x) { return '"' + to_string(x.revision) + '"'; }
+std::string receiver_tag(const receiver_record& x) { return '"' + fingerprint_of(x.revision) + '"'; }
 
 // A leader of an earlier release has no managed receivers, and reports only the health of its own.
 std::optional<std::vector<receiver_record>> receivers_of_leader(service& s) {

@@ -48,7 +48,7 @@ function OptionField({option, stored, example, error}) {
   const name = `option ${option.name}`;
   const value = [stored ?? []].flat().join('\n');
   const placeholder = example ?? option.default;
-  const hint = option.secret ? `Never shown again${value === '***' ? '; *** keeps the stored one' : ''}. secret:NAME reads a file of the node`
+  const hint = option.secret ? `It is never shown again${value === '***' ? '; *** keeps the stored one' : ''}. To keep it in a file on each server, enter secret:NAME`
     : `${capital(option.description)}${option.type === 'list' ? '. One per line' : ''}`;
   const type = option.secret && option.name !== 'url' && !value.startsWith('secret:') ? 'password' : 'text';
   return html`<${Field} name=${titles[option.name] ?? capital(option.name.replaceAll('-', ' '))} hint=${hint} error=${error}>${
