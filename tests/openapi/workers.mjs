@@ -71,6 +71,7 @@ export function workerChecks({ api, call, create, ended }) {
     const { value: listed } = await call("GET", root + "/tasks/{id}/steps", { values: [second.id] });
     if (listed.steps.at(-1)?.result?.amount !== 5) api.report("steps", "the signal is not listed");
     await call("GET", root + "/tasks/{id}/steps", { values: [nobody], expect: 404 });
+    await call("POST", root + "/tasks", { content: { id: second.id, name: "other", task_type: "noop" }, expect: 409, valid: true });
     const published = root + "/tasks/{id}/values";
     await call("GET", published, { values: [second.id] });
     const { value: stage } = await call("GET", published + "/{name}", { values: [second.id, "stage"] });

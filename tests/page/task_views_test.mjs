@@ -171,6 +171,22 @@ test("steps: the failed one of 1,500 is shown, and the others on request", async
   await timeline.getByRole("button", { name: /^1,45\d more rows/ }).waitFor();
 });
 
+test("steps: published values and unsettled work are shown, and a cleanup leaves the list", async () => {
+  const attempt = await start({ name: "Order 10", task_type: "order" });
+  await worker.steps(attempt, { kind: "value", name: "stage", result: "packed" }, { name: "session", undo: "defer", defer: true });
+  await site.call("POST", `tasks/${attempt.id}/signals/message`, 1);
+  await worker.finish(attempt);
+  await look(page, site, `#/tasks/${attempt.id}`);
+  await page.getByText("packed").waitFor();
+  await page.getByRole("region", { name: "Settling" }).getByText("The cleanup session has not run.").waitFor();
+  const [cleanup] = await worker.claim("order");
+  await worker.steps(cleanup, { kind: "undo", name: "session" });
+  await worker.finish(cleanup);
+  const left = page.getByRole("region", { name: "Unsettled" });
+  await left.getByText("1 signal named message was never taken.").waitFor();
+  strictEqual(await left.getByText("cleanup").count(), 0);
+});
+
 test("steps: an equal signal is sent again only after a confirmation, and an interrupted step is in doubt", async () => {
   const first = await start({ name: "Order 8", task_type: "order", retry: { max_attempts: 1 } });
   const wait = (name, position) => ({ kind: "wait", name, signal: "approved", position });
