@@ -71,6 +71,21 @@ protected:
   std::unique_ptr<client> program_;
 };
 
+TEST_F(TypedRequestsTest, AWaitFollowsReplacementsOnRequest) {
+  attach();
+  program_->request(pause_tenant_request{"nobody", false}); // returns once the node has the newest format
+  auto spec = export_task();
+  spec.unique_key = "report";
+  spec.further.set(on_conflict, {conflict_policy::replace});
+  const auto first = program_->submit(spec).id;
+  const auto second = program_->submit(spec).id;
+  EXPECT_EQ(program_->wait(first, 60s).state.status, task_status::cancelled);
+  EXPECT_EQ(program_->wait_following(first, 0ms).spec.id, second);
+  spec.task_type = "noop";
+  program_->submit(spec);
+  EXPECT_EQ(program_->wait_following(first, milliseconds::max()).state.status, task_status::completed);
+}
+
 TEST_F(TypedRequestsTest, TheGatewayRefusesUnnamedValuesTimesOutOfRangeAndTextThatIsNotJson) {
   attach();
   const auto id = program_->submit(export_task()).id;

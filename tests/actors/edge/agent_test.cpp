@@ -1,3 +1,4 @@
+#include "actors/edge/stop_controls.hpp"
 #include "actors/edge/agent.hpp"
 
 #include "tests/actors/edge/played_peer.hpp"
@@ -109,6 +110,19 @@ TEST_F(EdgeAgentTest, APausedTaskTypeHoldsItsSchedulesAlsoOfflineAndAfterARestar
   welcome();
   receive_charter({});
   EXPECT_EQ(runs(), 1U);
+}
+
+TEST(EdgeCharterTest, APausedTenantHoldsBackOnlyItsOwnTasks) {
+  stop_controls controls;
+  EXPECT_TRUE(controls.set("paused_tenants.acme", "1"));
+  edge_charter sent;
+  controls.add_to(sent, "van");
+  edge_charter received;
+  ASSERT_TRUE(decode(encode(sent), received));
+  task_spec task;
+  EXPECT_FALSE(received.holds_back(task));
+  task.fairness_key = "acme";
+  EXPECT_TRUE(received.holds_back(task));
 }
 
 TEST_F(EdgeAgentTest, TheWaitingRunOfADeletedScheduleIsReportedAsCancelled) {
