@@ -69,9 +69,14 @@ class CheckTest(unittest.TestCase):
         )
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         tls.load_cert_chain(pem)
+
+        def secure_pong(peer: socket.socket) -> None:
+            with tls.wrap_socket(peer, server_side=True) as secured:
+                pong(secured)
+
         for target, more in (
             ("tcp://" + listen(self, pong), {}),
-            ("tls://" + listen(self, lambda x: pong(tls.wrap_socket(x, server_side=True))), {"verify": "no"}),
+            ("tls://" + listen(self, secure_pong), {"verify": "no"}),
             ("unix:" + listen(self, pong, f"{self.node.home}/socket"), {}),
         ):
             self.assertEqual(self.check(target, {"send": r"PING\x00\r\n", "expect": "+PONG", **more})[0], "healthy")

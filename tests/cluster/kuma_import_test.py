@@ -157,14 +157,14 @@ class KumaImportTest(unittest.TestCase):
             {"type": "docker"},
             {"upside_down": 1},
             {"auth_method": "mtls"},
-            {"headers": "secret"},
+            {"headers": "planted"},
             {"body": "{}"},
             {"url": "https://"},
             {"type": "json-query", "json_path": "$count(items)", "expected_value": "1"},
             {"type": "json-query", "json_path": "a", "json_path_operator": "!=", "expected_value": "1"},
             {
                 "type": "postgres",
-                "database_connection_string": "postgres://u:secret@localhost/a",
+                "database_connection_string": "postgres://u:planted@localhost/a",
                 "database_query": "SELECT * FROM a",
             },
             {"type": "port", "hostname": "localhost", "port": 1, "expected_tls_alert": "certificate_required"},
@@ -177,12 +177,12 @@ class KumaImportTest(unittest.TestCase):
             },
         ]
         for number, row in enumerate(rows):
-            self.add("monitor", **{"name": number, "type": "http", "url": "http://u:secret@localhost/", **row})
+            self.add("monitor", **{"name": number, "type": "http", "url": "http://u:planted@localhost/", **row})
         self.add("maintenance", title="Sunday", active=1)
         self.assertEqual(self.convert(code=1), {})
         for subject in [*(f'monitor "{x}"' for x in range(len(rows))), 'maintenance "Sunday"']:
             self.assertIn(f"not imported: {subject}: ", self.report)
-        self.assertNotIn("secret", self.report)
+        self.assertNotIn("planted", self.report)
 
     def test_channels_keep_their_monitors(self) -> None:
         url = "https://localhost/hook"
