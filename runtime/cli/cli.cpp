@@ -155,7 +155,7 @@ const char* help_topic(const std::string& command) {
       "config"}},
     {"Tasks",
      {"create-task", "list-tasks", "show", "logs", "why", "cancel", "retry", "delete", "patch", "approve", "rollback",
-      "snapshot", "bulk", "failures", "signal", "value", "step", "run", "rollouts"}},
+      "snapshot", "run-now", "bulk", "failures", "signal", "value", "step", "run", "rollouts"}},
     {"Automation", {"workflow", "gates", "keys", "limits", "schedules", "rules", "mcp"}},
     {"Administration",
      {"access", "cluster", "backup", "maintenance", "restore", "store", "import", "export", "apply", "security"}},

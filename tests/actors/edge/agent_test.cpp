@@ -1,6 +1,6 @@
-#include "actors/edge/stop_controls.hpp"
 #include "actors/edge/agent.hpp"
 
+#include "actors/edge/stop_controls.hpp"
 #include "tests/actors/edge/played_peer.hpp"
 #include "tests/support/memory_store.hpp"
 
