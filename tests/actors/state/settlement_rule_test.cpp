@@ -168,10 +168,21 @@ private:
     write(writer, {step_kind::rollback, "rollback"});
   }
 
+  static bool is_owed_hook(const step_record& x) {
+    return x.kind == step_kind::rollback && x.status == step_status::started;
+  }
+
+  // A failed cleanup waits for its turn once its task is undone with the parent.
+  bool has_work_left(const task_id& id, const task_id& worker) const {
+    const auto steps = page_of(worker).steps;
+    return !is_settling(record_of(id).spec) &&
+           std::any_of(steps.begin(), steps.end(), [](const auto& x) { return owes_undo(x) || is_owed_hook(x); });
+  }
+
   // Returns whether there was something to do.
   bool run_rollback(const task_id& id, bool retries, bool may_fail) {
     auto worker = page_of(id).rollback_task;
-    if (!worker.is_nil() && retries && status_of(worker) == task_status::failed) {
+    if (!worker.is_nil() && retries && status_of(worker) == task_status::failed && has_work_left(id, worker)) {
       const auto retry = apply(retry_command{worker, id_of(++count_), {}, {}, {}});
       EXPECT_FALSE(retry.error) << retry.error.message;
       worker = retry.id;
@@ -183,7 +194,7 @@ private:
     std::reverse(due.begin(), due.end());
     std::stable_partition(due.begin(), due.end(), [](const auto& x) { return x.kind == step_kind::rollback; });
     for (const auto& step : due) {
-      const auto is_hook = step.kind == step_kind::rollback && step.status == step_status::started;
+      const auto is_hook = is_owed_hook(step);
       if (!is_hook && !owes_undo(step))
         continue;
       if (may_fail && below(2) == 0) {
