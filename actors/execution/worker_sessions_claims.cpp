@@ -16,10 +16,6 @@ constexpr milliseconds shortest_wait{200};
 // The sessions are the only worker of each of their pools.
 constexpr uint64_t sessions_worker_number = 1;
 
-uint32_t within_total(const sync_request& x, uint32_t limit, size_t claimed) {
-  return x.total == 0 ? limit : std::min(limit, x.total - static_cast<uint32_t>(claimed));
-}
-
 } // namespace
 
 void worker_sessions_state::start_pool(const session& x, const std::string& task_type, service& served) {
@@ -72,7 +68,7 @@ void worker_sessions_state::add_claims(session& x, const exchange_ptr& request) 
       served.slots = std::min(std::max(served.slots, served.claimed + limit), worker_limits::slots);
     if (!served.pool)
       start_pool(x, type, served);
-    served.claims.push_back({request, within_total(request->request, limit, 0), time, until, !served.parked.empty()});
+    served.claims.push_back({request, limit, time, until, !served.parked.empty()});
   }
 }
 
@@ -153,16 +149,11 @@ void worker_sessions_state::hand_out(session& x) {
 void worker_sessions_state::answer_claim(session& x, exchange_ptr request) {
   auto is_own = [&](const waiting_claim& claim) { return claim.of == request; };
   auto is_over = false;
-  std::multimap<time_point, std::pair<service*, uint32_t>> ready; // the longest wait first, so that no type starves
   for (auto& [type, served] : x.services)
     if (auto claim = std::find_if(served.claims.begin(), served.claims.end(), is_own); claim != served.claims.end()) {
-      if (!served.parked.empty())
-        ready.insert({served.parked.front().second, {&served, claim->limit}});
+      take_parked(x, served, claim->limit, request->reply);
       is_over = claim->until <= self_->clock().now();
     }
-  for (const auto& [since, claim] : ready)
-    take_parked(x, *claim.first, within_total(request->request, claim.second, request->reply.attempts.size()),
-                request->reply);
   if (request->reply.attempts.empty() && !is_over)
     return; // they were to stop
   for (auto& [type, served] : x.services)

@@ -111,7 +111,6 @@ response create_worker(service& s, const request& x) {
     .text("id", id)
     .seconds("lease", reply->lease)
     .boolean("sync", true)
-    .boolean("sync_total", true)
     .integer("prefetch", prefetch_of(reply->worker))
     .close();
   return out.header("Location", std::string{api_root} + "/workers/" + id);
@@ -440,14 +439,11 @@ void read_claims(const input& in, worker_report_body& x) {
   }
 }
 
-constexpr uint32_t max_sync_total = worker_limits::claim * worker_limits::task_types;
-
-constexpr std::array<field_rule<worker_report_body>, 7> sync_rules{{
+constexpr std::array<field_rule<worker_report_body>, 6> sync_rules{{
   {"worker", [](const input& in, worker_report_body& x) { read_text(in, 1, 2 * task_limits::label_bytes, x.worker); }},
   {"finish", read_listed_outcomes},
   {"heartbeat", read_listed_beats},
   {"claim", read_claims},
-  {"total", [](const input& in, worker_report_body& x) { read_unsigned(in, 1, max_sync_total, x.rest.total); }},
   {"wait", [](const input& in,
               worker_report_body& x) { read_duration(in, milliseconds{0}, worker_limits::wait, x.rest.wait); }},
   {"withdraw", [](const input& in, worker_report_body& x) { read_boolean(in, x.rest.withdraw); }},

@@ -168,16 +168,6 @@ class SettlementTest(unittest.TestCase):
                 self.write(attempt, {"kind": "child", "name": "c", "op": "cancel"})
             self.assertEqual(self.call("GET", f"/tasks/{child}")["status"], "cancelled")
 
-    def test_a_sync_claims_no_more_than_its_total_and_starves_no_type(self) -> None:
-        for task_type in (self.type, self.other) * 2:
-            self.submit(task_type=task_type)
-        body = {"worker": self.worker, "claim": {self.type: 5, self.other: 5}, "total": 1, "wait": WAIT_SECONDS}
-        types = []
-        for _ in range(4):
-            [attempt] = self.call("POST", "/workers/sync", body)["attempts"]
-            types.append(attempt["task_type"])
-        self.assertIn(self.other, types[:3])
-
 
 if __name__ == "__main__":
     unittest.main()

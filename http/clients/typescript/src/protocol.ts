@@ -51,7 +51,6 @@ interface Registration {
   id: string;
   lease: number;
   sync?: boolean;
-  sync_total?: boolean;
   prefetch?: number;
 }
 
@@ -171,10 +170,9 @@ export class Session {
       await sleep(pauseMs);
       if (this.#leaving) return;
       try {
-        const { id, lease, prefetch = 0, sync_total = false } = await this.#requestRegistration();
+        const { id, lease, prefetch = 0 } = await this.#requestRegistration();
         if (this.identity.prefetch && !prefetch) this.#warn(NO_PREFETCH);
         this.#prefetch = prefetch;
-        this.#slots.hasTotal = sync_total;
         this.#inherited = new Set(this.#attempts.values());
         this.#id = id;
         this.#leaseMs = lease * 1000;
@@ -345,7 +343,6 @@ export class Session {
     let counts = '';
     for (const [taskType, count] of claim.counts) counts += `${counts && ','}"${taskType}":${count}`;
     if (counts) members.push(`,"claim":{${counts}},"wait":${claim.kind === 'turn' ? 0 : waitMs / 1000}`);
-    if (counts && claim.total) members.push(`,"total":${claim.total}`);
     const sentAt = performance.now();
     let reply: SyncReply;
     try {

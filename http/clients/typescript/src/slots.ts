@@ -3,8 +3,8 @@
 // A task type is busy while its claims bring attempts, and otherwise idle. The two kinds are claimed in separate requests,
 // so the work for an attempt does not grow with the number of idle types.
 //
-// Under a `concurrency`, the busy types take turns for the free slots, and each idle type is asked for one attempt. If that
-// finds no slot, it waits like a prefetched one. A `total` limits how many do so, but nodes before version 0.5.0 lack it.
+// A claim has a limit for each type, but none for their sum. Under a `concurrency`, the busy types therefore take turns for
+// the free slots, and each idle type is asked for one attempt. If that finds no slot, it waits like a prefetched one.
 
 import type { Attempt } from './attempt';
 
@@ -39,8 +39,6 @@ export interface Claim {
   readonly kind: 'busy' | 'idle' | 'turn';
   /** By task type. */
   readonly counts: Map<string, number>;
-  /** The most attempts of all these types together. */
-  readonly total?: number;
   /** The task types that got attempts. It is absent until a node has responded. */
   served?: Set<string>;
 }
@@ -50,8 +48,6 @@ export const noClaim = (): Claim => ({ kind: 'busy', counts: new Map() });
 export class Slots {
   /** Whether the task types compete for the concurrency. */
   readonly isShared: boolean;
-  /** Whether the node accepts the `total` of a claim. */
-  hasTotal = false;
   /** The attempts that run or wait for a slot. */
   unfinished = 0;
   /** The requests with a claim in flight. */
@@ -105,11 +101,7 @@ export class Slots {
     for (const lane of this.isShared ? [] : this.#busy) this.#reserve(busy, lane, this.#wantedAlone(lane, ahead));
     if (busy.counts.size) return busy;
     if (!this.#unclaimed.size || this.#staysFull) return undefined;
-    const isBounded = this.isShared && this.hasTotal;
-    if (isBounded && this.unfinished > this.concurrency) return undefined;
-    // Even without a free slot it asks for one, or the busy types would keep them all.
-    const total = isBounded ? Math.max(this.concurrency - this.unfinished, 1) : undefined;
-    const idle: Claim = { kind: 'idle', counts: new Map(), total };
+    const idle: Claim = { kind: 'idle', counts: new Map() };
     for (const lane of this.#unclaimed) {
       if (idle.counts.size === TYPES_PER_CLAIM) break;
       const count = this.isShared ? Number(!lane.claims && lane.free > 0) : this.#wantedAlone(lane, ahead);
