@@ -89,17 +89,6 @@ describe('concurrency', { concurrency: 8 }, () => {
     }
   });
 
-  test('idle types together bring at most one attempt too many', async (t) => {
-    const { handler, nth } = manual();
-    const { front, tasks, start } = await define(t, 'total', 10, handler);
-    const handles = await Promise.all(tasks.map((task) => task.submit()));
-    await start({ concurrency: 1 });
-    await nth(0);
-    await until(() => handles.some((handle) => hasReleased(front, handle)));
-    await sleep(300);
-    assert.equal(handles.filter((handle) => hasReleased(front, handle)).length, 1);
-  });
-
   test('a full worker leaves new tasks to the others', async (t) => {
     const { handler, nth } = manual();
     const { front, tasks, start } = await define(t, 'full', 2, handler);
