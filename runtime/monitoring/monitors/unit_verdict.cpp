@@ -50,8 +50,9 @@ bool unit_awaits_restart(const unit_state& x) { return x.step.find("auto-restart
 
 bool has_unit_failed(const unit_state& x) { return !x.result.empty() && x.result != "success"; }
 
-// A job is meant to end. A timer can also start a daemon, so only `least=0` makes a job of another type.
-bool is_unit_a_job(const unit_state& x, const unit_context& context) {
+// A one-shot unit is meant to end. A timer can also start a daemon, so a unit of another type counts only with
+// `least=0`.
+bool is_one_shot_unit(const unit_state& x, const unit_context& context) {
   return !x.remains_after_exit &&
          (x.type == "oneshot" || (context.may_be_idle && x.triggers.find(".timer") != std::string::npos));
 }
@@ -65,15 +66,15 @@ unit_verdict restarted_unit(const unit_state& x) {
                        (x.restarts == 1 ? "once" : std::to_string(x.restarts) + " times"));
 }
 
-unit_verdict evaluate_job_unit(const unit_state& x, const unit_context& context) {
+unit_verdict evaluate_one_shot_unit(const unit_state& x, const unit_context& context) {
   if (has_unit_failed(x))
     return bad_unit(x, "has failed");
-  if (x.state == "inactive") // systemd forgets the times of a job that nothing triggers
+  if (x.state == "inactive") // systemd forgets the times of a unit that nothing triggers
     return {x.started_at.count() == 0 && !x.triggers.empty() ? unit_health::undecided : unit_health::good};
   if (x.restarts > 0)
     return restarted_unit(x);
-  if (context.now - x.started_at > longest_unit_job && !(x.type == "oneshot" && x.has_start_timeout))
-    return bad_unit(x, "has been running for more than " + std::to_string(longest_unit_job.count()) + " hours");
+  if (context.now - x.started_at > longest_one_shot_run && !(x.type == "oneshot" && x.has_start_timeout))
+    return bad_unit(x, "has been running for more than " + std::to_string(longest_one_shot_run.count()) + " hours");
   return {unit_health::undecided};
 }
 
@@ -109,8 +110,8 @@ unit_verdict evaluate_unit(const unit_state& unit, const unit_context& context) 
     return bad_unit(unit, unit.load == "not-found" ? "does not exist" : "cannot be loaded: " + unit.load);
   if (unit_awaits_restart(unit))
     return bad_unit(unit, "is waiting for a restart");
-  if (is_unit_a_job(unit, context))
-    return evaluate_job_unit(unit, context);
+  if (is_one_shot_unit(unit, context))
+    return evaluate_one_shot_unit(unit, context);
   if (is_unit_active(unit))
     return evaluate_active_unit(unit, context);
   if (unit.state == "activating") {

@@ -40,8 +40,8 @@ std::vector<unit_state> parse_units(std::string_view text);
 /// A service that has not started after this time is bad. It is systemd's default timeout.
 inline constexpr std::chrono::seconds longest_unit_start{90};
 
-/// A job that runs for longer is bad, unless systemd enforces a timeout.
-inline constexpr std::chrono::hours longest_unit_job{24};
+/// A one-shot unit that runs for longer is bad, unless systemd enforces a timeout.
+inline constexpr std::chrono::hours longest_one_shot_run{24};
 
 /// After an automatic restart, a service is bad until it has run for this time.
 inline constexpr std::chrono::seconds stable_unit_after{60};
@@ -60,7 +60,7 @@ struct unit_verdict {
   std::string reason{};
 };
 
-/// Good is an active unit, or a job whose last run succeeded. A start or a run in progress is undecided.
+/// Good is an active unit, or a one-shot unit whose last run succeeded. A start or a run in progress is undecided.
 unit_verdict evaluate_unit(const unit_state& unit, const unit_context& context);
 
 /// False if the unit has stopped or failed, or waits for a restart. What it left behind is not measured.
