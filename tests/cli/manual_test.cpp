@@ -96,6 +96,7 @@ protected:
     for (const auto* name : {"heady.json", "tasks.csv", "task_logs.csv", "dump.sql"}) // that another system has saved
       std::ofstream{name} << "{\"id\":\"task_1_1760000000000\"}\n";
     std::ofstream{"FILE"} << "State of Charge,SOC,220101,E/2,0,100,%,7E4\n"; // of `--pids FILE`
+    std::ofstream{"kuma.json"} << "{\"monitors\": []}\n";
     std::ofstream{"overwatch.key"} << "secret\n";
   }
   ~ManualTest() override { std::filesystem::current_path(before_); }
@@ -158,7 +159,9 @@ std::string manual() {
 
 TEST_F(ManualTest, TheExamplesOfTheManualAreUnderstood) {
   const auto text = manual();
-  const auto is_installed = [](const std::string& line) { return line.find("/etc/overwatch") != std::string::npos; };
+  const auto is_installed = [](const std::string& line) {
+    return std::regex_search(line, std::regex{"/etc/overwatch|/opt/uptime-kuma"});
+  };
   const auto lines = typed_lines(text);
   EXPECT_GT(lines.size(), 60u);
   for (const auto& line : lines)
@@ -217,7 +220,7 @@ TEST_F(ManualTest, TheConfigurationsOfTheManualAreGood) {
         ADD_FAILURE() << problem.to_string() << '\n' << text;
     ++count;
   }
-  EXPECT_EQ(count, 18u);
+  EXPECT_EQ(count, 21u);
 }
 
 } // namespace overwatch::cli

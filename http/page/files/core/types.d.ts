@@ -75,7 +75,7 @@ export interface Workflow {
   failed_task: string | null;
 }
 
-export interface WorkflowStep { id: string; name: string; status: string; rollback: string; depends_on: string[] }
+export interface WorkflowStep { id: string; name: string; status: string; held?: boolean; rollback: string; depends_on: string[] }
 
 export interface FailureGroup {
   id: string;
