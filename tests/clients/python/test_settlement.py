@@ -397,11 +397,11 @@ class WithoutNodeTest(TestCase):
 
         self.chat = chat
 
-    def test_an_untaken_signal_fails_the_test_or_is_noted_on_the_error(self):
+    def test_an_untaken_signal_gives_a_warning_or_is_noted_on_the_error(self):
         def context(first):
             return FakeContext(queued_signals=[("message", first), ("message", "b")])
 
-        self.assertRaisesRegex(AssertionError, "signal 'message'", run_task, self.app, self.chat.spec(), context("a"))
+        self.assertWarnsRegex(UserWarning, "signal 'message'", run_task, self.app, self.chat.spec(), context("a"))
         run_task(self.app, self.chat.spec(), ctx := context("a"), allow_unsettled=True)
         self.assertEqual((unsettled(ctx.unsettled), ctx.published), ([("signal", "message", 1)], {"answer": "a"}))
         with self.assertRaises(ZeroDivisionError) as caught:

@@ -467,7 +467,9 @@ describe('runTask', () => {
 
   test('reports what is unsettled', async () => {
     const run = define((ctx) => ctx.waitForSignal('message'));
-    await assert.rejects(run({ signals: messages }), { name: 'ReplayError', message: /unsettled: signal 'message' \(2 times\)/ });
+    const warned = new Promise((resolve) => process.once('warning', resolve));
+    assert.equal(await run({ signals: messages }), 1);
+    assert.match((await warned).message, /unsettled: signal 'message' \(2 times\)/);
     assert.equal(await run({ signals: messages, allowUnsettled: true }), 1);
     assert.equal(await run({ signals: { message: 1, other: 2 } }), 1);
     await assert.rejects(define((ctx) => ctx.defer('close', assert.fail))(), /unsettled: defer 'close'/);

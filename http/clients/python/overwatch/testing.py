@@ -13,6 +13,7 @@ import subprocess
 import tempfile
 import time
 import uuid
+import warnings
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -172,8 +173,8 @@ def run_task(app: App, spec: TaskSpec, ctx: FakeContext | None = None, *, allow_
     `continue_as_new` starts it again, up to 1,000 times. A task that would be held is not undone.
 
     A strict handler that completes is replayed once. `ReplayError` is raised if the replay takes another path, or if a
-    stored step was not reached. Unless `allow_unsettled` is true, `AssertionError` is raised if it leaves anything in
-    `ctx.unsettled`, such as a signal that it never took. The error of a failed task gets that list as a note.
+    stored step was not reached. Unless `allow_unsettled` is true, a signal that it never took gives a warning, and
+    anything else in `ctx.unsettled` raises `AssertionError`. The error of a failed task gets that list as a note.
     """
     if on_event_loop():
         return _off_the_loop(lambda: run_task(app, spec, ctx, allow_unsettled=allow_unsettled))
@@ -216,7 +217,10 @@ def run_task(app: App, spec: TaskSpec, ctx: FakeContext | None = None, *, allow_
         if differences := check_replay(app, export):
             raise ReplayError(f"a replay takes another path: {'; '.join(differences)}; read what changes in a step")
     if ctx.unsettled and ctx._steps.rules.reports_unreached and not allow_unsettled:
-        raise AssertionError(f"{_describe_unsettled(ctx)}; pass allow_unsettled=True if that is intended")
+        message = f"{_describe_unsettled(ctx)}; pass allow_unsettled=True if that is intended"
+        if any(x["kind"] != "signal" for x in ctx.unsettled):
+            raise AssertionError(message)
+        warnings.warn(message, stacklevel=2)  # a test for an earlier release may queue more signals than it needs
     return result
 
 

@@ -138,7 +138,9 @@ async function runToJson(app: App, spec: TaskSpec, options: RunOptions): Promise
     const cause = await store.settle('completed', rollBack).catch((failure) => failure);
     const unsettled = describeUnsettled('completed');
     if (unsettled && isStrict && !allowUnsettled) {
-      throw new ReplayError(`the task has completed, but leaves unsettled: ${unsettled}; set allowUnsettled if that is intended`, { cause });
+      const message = `the task has completed, but leaves unsettled: ${unsettled}; set allowUnsettled if that is intended`;
+      if (store.unsettled('completed').some(({ kind }) => kind !== 'signal')) throw new ReplayError(message, { cause });
+      process.emitWarning(message); // a test for an earlier release may queue more signals than it needs
     }
     await runSuccessor();
     return { result: decode(result), undo: store.hasUndos ? () => store.settle('failed', rollBack) : undefined };
