@@ -7,6 +7,7 @@
 #   config/install_packages.sh tests        those, plus the test dependencies
 #   config/install_packages.sh tidy         like tests, plus the linters
 #   config/install_packages.sh cross arm64  only the tools that build packages for arm64
+#   config/install_packages.sh clients      only the tools that pack the Python and TypeScript libraries
 #   config/install_packages.sh libraries    installs nothing; prints the libraries of a release build
 #
 # Exit codes: 0 everything is installed; 1 a package could not be installed; 2 invalid arguments.
@@ -48,7 +49,7 @@ readonly tidy_packages=(clang-format shellcheck mypy)
 readonly optional_tidy_packages=(clang-tidy-22)
 
 usage() {
-  sed -n '2,12s/^# \{0,1\}//p' "$0"
+  sed -n '2,13s/^# \{0,1\}//p' "$0"
 }
 
 fail() {
@@ -246,6 +247,10 @@ main() {
       ;;
     trial) wanted+=("${trial_packages[@]}") ;;
     package) wanted+=("${package_packages[@]}") ;;
+    clients)
+      wanted=(python3-pip python3-setuptools python3-wheel ca-certificates)
+      command -v npm >/dev/null || wanted+=(nodejs npm)
+      ;;
     tests)
       wanted+=("${test_packages[@]}")
       optional=("${optional_test_packages[@]}")
@@ -284,6 +289,8 @@ main() {
     install "${wanted[@]}" ||
       fail "could not install: $(missing_of "${wanted[@]}" | xargs). Debian 12 and 13 have them; check apt's sources."
   fi
+
+  [[ ${1:-} != clients ]] || return 0
 
   if [[ ${1:-} == cross ]]; then # the libraries come from the same sources, but are not installed
     [[ -z $(known_raft) ]] || return 0

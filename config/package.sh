@@ -1,17 +1,19 @@
 #!/usr/bin/env bash
 # Builds the Debian packages `overwatch` (the service and command line), its debug symbols and `liboverwatch-dev` (for C++
-# clients and workers), a relocatable tarball of the same program, and that tarball as a wheel and an npm package. Prints their paths.
+# clients and workers), a relocatable tarball of the same program, that tarball as a wheel and an npm package, and the
+# Python and TypeScript libraries. Prints their paths.
 #
 #   config/package.sh [--arch ARCH] [--only KIND] [--build DIR] [--output DIR] [--version VERSION]
 #
 #   --arch ARCH         arm64 cross-compiles (default: this machine's architecture)
-#   --only KIND         build only one kind: deb, tarball, wheel or npm
+#   --only KIND         build only one kind: deb, tarball, wheel, npm or libraries
 #   --build DIR         package an existing build (default: make a release build in .build/package or .build/package-ARCH)
 #   --output DIR        output directory (default: .build/packages)
 #   --version VERSION   package version (default: the project version plus the time of the last commit or change)
 #   --help              show this help
 #
-# The Debian packages need the Debian release of the machine that builds them. The others need its glibc version.
+# The Debian packages need the Debian release of the machine that builds them. The tarball and its wrappers need its glibc version.
+# The TypeScript library needs the npm registry. Without it, a full run warns and builds the rest.
 # Installs missing Debian packages (as root, or with sudo) without prompting.
 set -euo pipefail
 
@@ -32,7 +34,7 @@ fail() {
 }
 
 usage() {
-  sed -n '2,15s/^# \{0,1\}//p' "$root/config/package.sh"
+  sed -n '2,17s/^# \{0,1\}//p' "$root/config/package.sh"
 }
 
 # Seconds since 1970 of what is packaged: two packages of one commit are the same.
@@ -128,6 +130,19 @@ make_relocatable() {
   done
 }
 
+make_libraries() {
+  local code=0
+  "$root/config/install_packages.sh" clients >&2
+  "$root/config/packaging/make_library.sh" python "$output" || fail "could not pack the Python library; see the output above"
+  "$root/config/packaging/make_library.sh" typescript "$output" || code=$?
+  if [[ $code == 3 && -z $only ]]; then
+    printf 'package: warning: %s\n' "the TypeScript library is missing, because npm could not download its compiler" \
+      "when the npm registry is reachable, run config/package.sh --only libraries" >&2
+  elif [[ $code != 0 ]]; then
+    fail "could not pack the TypeScript library; see the output above"
+  fi
+}
+
 wants() {
   [[ -z $only || $only == "$1" ]]
 }
@@ -161,7 +176,7 @@ while (($# > 0)); do
   shift
 done
 [[ -z $version || $version =~ ^[0-9][A-Za-z0-9.+~]*$ ]] || reject "--version takes a version such as 1.2.0, not $version"
-[[ $only =~ ^(deb|tarball|wheel|npm|)$ ]] || reject "--only takes deb, tarball, wheel or npm, not $only"
+[[ $only =~ ^(deb|tarball|wheel|npm|libraries|)$ ]] || reject "--only takes deb, tarball, wheel, npm or libraries, not $only"
 command -v dpkg >/dev/null || fail "packages are built on Debian. On other systems, build with CMake: see docs/install.md"
 native=$(dpkg --print-architecture)
 arch=${arch:-$native}
@@ -169,13 +184,20 @@ arch=${arch:-$native}
 
 trap '[[ -z $stage ]] || rm -rf -- "$stage"' EXIT
 
+mkdir -p -- "$output"
+output=$(cd -- "$output" && pwd)
+SOURCE_DATE_EPOCH=$(find_time)
+export SOURCE_DATE_EPOCH
+if [[ $only == libraries ]]; then
+  make_libraries
+  exit 0
+fi
+
 if [[ $arch == "$native" ]]; then
   "$root/config/install_packages.sh" package
 else
   "$root/config/install_packages.sh" cross "$arch"
 fi
-SOURCE_DATE_EPOCH=$(find_time)
-export SOURCE_DATE_EPOCH
 [[ -n $version ]] || version=$(find_version)
 if [[ -z $build ]]; then
   compile
@@ -186,7 +208,6 @@ fi
 sysroot=$(sed -n 's/^CMAKE_SYSROOT:[A-Z]*=//p' "$build/CMakeCache.txt")
 [[ $arch == "$native" || -n $sysroot ]] || fail "$build is not a build for $arch; omit --arch or --build"
 [[ $arch != "$native" || -z $sysroot ]] || fail "$build is cross-compiled; add --arch"
-mkdir -p -- "$output"
-output=$(cd -- "$output" && pwd)
 ! wants deb || make_packages
 [[ $only == deb ]] || make_relocatable
+! wants libraries || make_libraries

@@ -104,7 +104,7 @@ class InstalledTest(unittest.TestCase):
         wheel = run(WRAP, "wheel", self.tarball, self.project)
         self.here(DEBIAN_PYTHON, "-m", "venv", "--system-site-packages", "--without-pip", "venv")
         python = self.project / "venv/bin/python"
-        library = shutil.copytree(ROOT / "http/clients/python", self.project / "library")
+        library = run(WRAP.with_name("make_library.sh"), "python", self.project)
         self.here(python, "-m", "pip", "install", "--no-index", "--no-build-isolation", "--no-compile", wheel, library)
         self.check_command(self.project / "venv/bin/overwatch")
 
@@ -122,12 +122,12 @@ class InstalledTest(unittest.TestCase):
             self.here(python, "-c", program, OVERWATCH_BINARY="overwatch")
 
     def test_the_npm_package_provides_the_command_and_local_nodes(self):
-        libraries = list(TYPESCRIPT.glob("overwatch-client-*.tgz"))
-        if not libraries:
+        if not any(TYPESCRIPT.glob("overwatch-client-*.tgz")):
             self.skipTest("the TypeScript library is not packed; the test clients.typescript.pack shows why")
+        library = run(WRAP.with_name("make_library.sh"), "typescript", self.project)
         package = run(WRAP, "npm", self.tarball, self.project)
         (self.project / "package.json").write_text('{"private": true}')
-        self.here("npm", "install", "--offline", "--ignore-scripts", "--no-audit", "--no-fund", package, *libraries)
+        self.here("npm", "install", "--offline", "--ignore-scripts", "--no-audit", "--no-fund", package, library)
         self.check_command(self.project / "node_modules/.bin/overwatch")
 
         (self.project / "program.mjs").write_text(
