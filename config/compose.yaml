@@ -1,15 +1,10 @@
 # Three nodes as a cluster on one machine: docker compose -f config/compose.yaml up -d
-# See docs/containers.md.
+# See docs/install.md.
 name: overwatch
 
-x-image: &image
-  image: overwatch
-  build:
-    context: ..
-    dockerfile: config/Containerfile
-
 x-node: &node
-  <<: *image
+  image: overwatch
+  pull_policy: never # the service `certificates` builds it
   depends_on:
     certificates:
       condition: service_completed_successfully
@@ -28,18 +23,27 @@ x-options: &options
   OVERWATCH_CLUSTER_CA: /certificates/ca.crt
 
 services:
-  # Makes the authority of the cluster once, and new certificates with each `up`; nodes take them when they start.
+  # Creates the cluster's CA once, and new certificates with each `up`. The CA's key stays in a volume that no node mounts.
   certificates:
-    <<: *image
+    image: overwatch
+    build:
+      context: ..
+      dockerfile: config/Containerfile
     network_mode: none
     entrypoint: ["/bin/sh", "-ec"]
     command:
       - |
         cd /var/lib/overwatch
         test -e ca.key || overwatch cluster init-ca "$$PWD"
-        for node in a b c; do overwatch cluster issue "$$PWD" $$node --host $$node --replace; done
+        for node in a b c; do
+          overwatch cluster issue "$$PWD" $$node --host $$node --replace
+          install -m 600 ca.crt $$node.crt $$node.key /issued/$$node
+        done
     volumes:
       - certificates:/var/lib/overwatch
+      - certificate-a:/issued/a
+      - certificate-b:/issued/b
+      - certificate-c:/issued/c
 
   a:
     <<: *node
@@ -49,7 +53,7 @@ services:
       OVERWATCH_CLUSTER_CERTIFICATE: /certificates/a.crt
       OVERWATCH_CLUSTER_KEY: /certificates/a.key
     ports: ["127.0.0.1:8761:8765"]
-    volumes: ["data-a:/var/lib/overwatch", "certificates:/certificates:ro"]
+    volumes: ["data-a:/var/lib/overwatch", "certificate-a:/certificates:ro"]
 
   b:
     <<: *node
@@ -59,7 +63,7 @@ services:
       OVERWATCH_CLUSTER_CERTIFICATE: /certificates/b.crt
       OVERWATCH_CLUSTER_KEY: /certificates/b.key
     ports: ["127.0.0.1:8762:8765"]
-    volumes: ["data-b:/var/lib/overwatch", "certificates:/certificates:ro"]
+    volumes: ["data-b:/var/lib/overwatch", "certificate-b:/certificates:ro"]
 
   c:
     <<: *node
@@ -69,10 +73,13 @@ services:
       OVERWATCH_CLUSTER_CERTIFICATE: /certificates/c.crt
       OVERWATCH_CLUSTER_KEY: /certificates/c.key
     ports: ["127.0.0.1:8763:8765"]
-    volumes: ["data-c:/var/lib/overwatch", "certificates:/certificates:ro"]
+    volumes: ["data-c:/var/lib/overwatch", "certificate-c:/certificates:ro"]
 
 volumes: # one letter alone would be a drive of Windows
   certificates:
+  certificate-a:
+  certificate-b:
+  certificate-c:
   data-a:
   data-b:
   data-c:

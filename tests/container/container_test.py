@@ -97,6 +97,15 @@ class ClusterTest(unittest.TestCase):
             time.sleep(0.2)
         self.fail(f"not all vote: {partitions}")
 
+    def test_one_service_builds_the_image(self):
+        self.assertEqual([name for name, service in self.services.items() if "build" in service], ["certificates"])
+
+    def test_a_node_has_no_private_key_but_its_own(self):
+        for name, node in self.nodes.items():
+            node.wait_until_healthy()
+            found = node.execute("find", "/certificates", DATA, "-name", "ca.key", "-o", "-name", "?.key")
+            self.assertEqual(found.stdout.split(), [f"/certificates/{name}.key"])
+
     def test_goes_on_without_one_of_three(self):
         for node in self.nodes.values():
             node.wait_until_healthy()
