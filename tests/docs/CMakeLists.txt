@@ -1,4 +1,4 @@
-# The README and the guides, run against real nodes.
+# The README, the tutorial and the guides, run against real nodes.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 set(run_page ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_page.py $<TARGET_FILE:overwatch>)
 
@@ -12,7 +12,7 @@ set_tests_properties(docs.original-systems PROPERTIES LABELS process TIMEOUT 300
 
 file(GLOB guides CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/docs/guide-*.md)
 list(FILTER guides EXCLUDE REGEX guide-typescript) # it needs npm, so tests/clients/typescript runs it
-foreach(guide ${guides})
+foreach(guide ${PROJECT_SOURCE_DIR}/docs/tutorial.md ${guides})
   get_filename_component(name ${guide} NAME_WE)
   add_test(NAME docs.${name} COMMAND ${run_page} ${guide})
   set_tests_properties(docs.${name} PROPERTIES LABELS process TIMEOUT 300)

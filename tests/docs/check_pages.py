@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks the manual as a whole: its links and anchors, its index in the README, and the README's figures."""
+"""Checks the manual as a whole: its links and anchors, its index, and the README's figures."""
 
 import re
 import sys
@@ -8,6 +8,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 README = ROOT / "README.md"
+INDEX = ROOT / "docs/README.md"
 PAGES = sorted((ROOT / "docs").glob("*.md"))
 
 
@@ -41,8 +42,10 @@ def problems() -> Iterator[str]:
             if not file.exists() or (anchor and anchor not in anchors(file)):
                 yield f"{page.relative_to(ROOT)}: broken link to {file.name}#{anchor}"
 
-    for page in sorted(set(PAGES) - {file for file, _ in links(README)}):
-        yield f"README.md: no link to {page.relative_to(ROOT)}"
+    for page in sorted(set(PAGES) - {INDEX} - {file for file, _ in links(INDEX)}):
+        yield f"docs/README.md: no link to {page.relative_to(ROOT)}"
+    if INDEX not in {file for file, _ in links(README)}:
+        yield "README.md: no link to docs/README.md"
 
     headline = table_figures(prose(README).partition("\n## Performance\n")[2].partition("\n## ")[0])
     if not headline:

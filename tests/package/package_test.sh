@@ -134,7 +134,7 @@ main() {
   step "install"
   apt_in_root update
   apt_in_root install ./overwatch.deb
-  there usr/share/man/man1/overwatch.1.gz usr/share/man/man5/overwatch.conf.5.gz usr/share/doc/overwatch/tasks.md \
+  there usr/share/man/man1/overwatch.1.gz usr/share/man/man5/overwatch.conf.5.gz usr/share/doc/overwatch/{README,index,tasks}.md \
     usr/share/bash-completion/completions/overwatch etc/systemd/system/multi-user.target.wants/overwatch.service \
     usr/share/polkit-1/rules.d/overwatch.rules
   use first
