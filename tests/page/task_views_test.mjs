@@ -73,7 +73,7 @@ test("list: a global pause is shown in every view", async () => {
 test("log: the search across tasks reaches past newer tasks", async () => {
   await look(page, site, "#/health/logs?q=smtp");
   await page.getByRole("list", { name: "Task output" }).getByText("421 try later").waitFor();
-  await page.getByText("Searched all 26 tasks").waitFor();
+  await page.getByText("Searched all 28 tasks").waitFor();
 });
 
 test("log: 15 MB are searched, paged and downloaded, and never all in the page", async () => {
