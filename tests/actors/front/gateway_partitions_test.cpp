@@ -145,11 +145,18 @@ protected:
     start();
     auto played = system_.spawn([this](caf::event_based_actor*) -> caf::behavior {
       return {[this](const receipts_request& x) {
-        submit_reply reply;
-        if (x.partition == 1 && std::count(x.ids.begin(), x.ids.end(), elsewhere) > 0)
-          reply.receipts.push_back({elsewhere, task_status::running, true, {}});
-        return reply;
-      }};
+                submit_reply reply;
+                if (x.partition == 1 && std::count(x.ids.begin(), x.ids.end(), elsewhere) > 0)
+                  reply.receipts.push_back({elsewhere, task_status::running, true, {}});
+                return reply;
+              },
+              [](const get_request& x) {
+                task_record task;
+                task.spec.id = x.id;
+                task.spec.task_type = "noop";
+                task.state.status = task_status::running;
+                return task;
+              }};
     });
     spawned_.push_back(played);
     links.front = caf::actor_cast<partition_gateway_actor>(played);
@@ -228,6 +235,17 @@ TEST_F(AnyIdsTest, TaskThatIsWhereItsIdPointsToIsNotDoubled) {
   EXPECT_EQ(reply.receipts[0].status, task_status::running);
   EXPECT_FALSE(reply.receipts[1].existing);
   EXPECT_EQ(ask<stats_reply>(gateway_handle, stats_request{}).submitted, 1u);
+}
+
+TEST_F(AnyIdsTest, IdOfATaskOfAnotherTypeInAnotherPartitionIsRefused) {
+  begin_with_the_newest_format();
+  auto task = with_id(elsewhere);
+  auto spec = std::make_shared<task_spec>(*task.spec);
+  spec->task_type = "other";
+  task.spec = spec;
+  const auto error = ask<submit_reply>(gateway_handle, submit_request{{task}}).receipts.at(0).error;
+  EXPECT_EQ(error.code, ec::conflict);
+  EXPECT_EQ(error.field, "/id");
 }
 
 } // namespace overwatch::test
