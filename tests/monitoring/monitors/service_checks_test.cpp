@@ -229,7 +229,7 @@ TEST(HttpCheckTest, JsonFieldsAreComparedAndMeasured) {
   EXPECT_EQ(number(found, "pool"), 5);
   EXPECT_EQ(number(found, "db"), 1);
   EXPECT_FALSE(reading(found, "s").number);
-  EXPECT_EQ(reading(found, "s").note, "JSON field status is not a number");
+  EXPECT_EQ(reading(found, "s").note, "JSON field status is not a number or an array");
 }
 
 TEST(HttpCheckTest, WrongOptionsAreRefusedWithoutQuotingSecrets) {

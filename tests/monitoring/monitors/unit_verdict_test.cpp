@@ -76,14 +76,15 @@ TEST(UnitVerdictTest, AStartIsUndecidedUpToALimit) {
   EXPECT_EQ(unit_verdict_of("ActiveState=activating SubState=start", {92s}), "has been starting for more than 90 s");
 }
 
-TEST(UnitVerdictTest, OnlyAFinishedRunMakesAJobGood) {
-  const std::string job = "Type=oneshot TriggeredBy=a.timer ActiveState=";
-  EXPECT_EQ(unit_verdict_of(job + "inactive"), "good");
-  EXPECT_EQ(unit_verdict_of(job + "inactive InactiveExitTimestampMonotonic=0"), "undecided") << "as after a reboot";
-  EXPECT_EQ(unit_verdict_of(job + "activating", {23h}), "undecided");
-  EXPECT_EQ(unit_verdict_of(job + "activating", {25h}), "has been running for more than 24 hours");
-  EXPECT_EQ(unit_verdict_of(job + "activating TimeoutStartUSec=2d", {25h}), "undecided");
-  EXPECT_EQ(unit_verdict_of(job + "deactivating Result=exit-code"), "has failed (exit-code)");
+TEST(UnitVerdictTest, OnlyAFinishedRunMakesAOneShotUnitGood) {
+  const std::string one_shot = "Type=oneshot TriggeredBy=a.timer ActiveState=";
+  EXPECT_EQ(unit_verdict_of(one_shot + "inactive"), "good");
+  EXPECT_EQ(unit_verdict_of(one_shot + "inactive InactiveExitTimestampMonotonic=0"), "undecided")
+    << "as after a reboot";
+  EXPECT_EQ(unit_verdict_of(one_shot + "activating", {23h}), "undecided");
+  EXPECT_EQ(unit_verdict_of(one_shot + "activating", {25h}), "has been running for more than 24 hours");
+  EXPECT_EQ(unit_verdict_of(one_shot + "activating TimeoutStartUSec=2d", {25h}), "undecided");
+  EXPECT_EQ(unit_verdict_of(one_shot + "deactivating Result=exit-code"), "has failed (exit-code)");
 }
 
 } // namespace overwatch::monitors
