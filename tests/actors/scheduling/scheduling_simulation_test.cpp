@@ -363,7 +363,8 @@ protected:
     const auto id = delayed[dice.below(delayed.size())];
     EXPECT_FALSE(propose(run_now_request{id}).error);
     observe();
-    EXPECT_NE(model.obstacle(model.tasks.at(id), 0ms), "its time");
+    const auto& task = model.tasks.at(id); // its new start is the log's time, which can be slightly ahead
+    EXPECT_NE(model.obstacle(task, -1ms), "its time");
   }
 
   void change_limit() {
