@@ -47,7 +47,7 @@ command_result step_commands::submit_or_signal(const submit_command& x, submitte
       return refused(spec->id, check_signal_receiver(*spec, receiver));
     return accepted(*earlier, receiver != nullptr ? receiver->state.status : task_status::completed, true);
   }
-  const auto added = lifecycle_.add_task({spec, x.task.payload}, false, out);
+  auto added = lifecycle_.add_task({spec, x.task.payload}, false, out);
   if (added.error)
     return added;
   auto* receiver = tasks_.lookup(added.id);

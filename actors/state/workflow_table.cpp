@@ -83,7 +83,7 @@ const task_entry& workflow_table::follow_replacement(const task_entry& ended) {
   auto* member = workflow != nullptr ? member_of(workflow->record, old.id) : nullptr;
   const auto found = member != nullptr && !is_terminal(member->status) ? tasks_.continuation_of(ended) : std::nullopt;
   if (!found || !found->spec->workflow.is_nil() || found->spec->depends_on.size() < member->depends_on.size())
-    return ended;
+    return ended; // NOLINT(bugprone-return-const-ref-from-parameter): it is an entry of the task table
   auto& next = *tasks_.lookup(found->spec->id);
   auto& spec = tasks_.edit_spec(next);
   spec.workflow = old.workflow;

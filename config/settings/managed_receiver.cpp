@@ -94,7 +94,7 @@ private:
 
   void take(const std::string& name, std::string value) {
     auto is_control = [&name](unsigned char c) {
-      return std::iscntrl(c) != 0 && !(has_several_lines(name) && std::isspace(c) != 0);
+      return std::iscntrl(c) != 0 && (!has_several_lines(name) || std::isspace(c) == 0);
     };
     const auto* option = find_receiver_option(name);
     if (option == nullptr && name != ca_text_option)
