@@ -320,7 +320,6 @@ struct sync_request {
   milliseconds wait{0};                     ///< 0 to 60 s
   bool withdraw = false;                    ///< first ends the worker's waiting claims
   access_limits limits{};                   ///< of the caller; attempts outside them count as someone else's
-  uint32_t total = 0; ///< attempts of all claims together; 0: no limit. It is not serialized, so forwarding drops it.
 };
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, sync_request& x) {
