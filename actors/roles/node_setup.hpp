@@ -53,7 +53,7 @@ struct node_setup {
   gateway_interface first_gateway;
   gateway_options gateway;
   event_hub_options events;
-  std::shared_ptr<access_view> access; ///< null: no access follower
+  std::shared_ptr<access_view> access;      ///< null: no access follower
   std::shared_ptr<receiver_view> receivers; ///< null: no receiver follower
   std::optional<edge_host_options> edge_host;
   /// Starts the notifier and the actors that use it, and returns them in that order. May be empty.

@@ -249,7 +249,7 @@ struct settings {
   struct {
     std::string heartbeat_url; ///< asked every minute while the node is well; a secret
     std::string heartbeat_url_file;
-    std::string public_url; ///< base of the links in notifications; empty: the HTTP address
+    std::string public_url;                 ///< base of the links in notifications; empty: the HTTP address
     std::string managed_receivers = "yes";  ///< or no; the next three limit them
     std::vector<std::string> allowed_hosts; ///< patterns; empty: any host
     std::vector<std::string> apprise_schemes{"opsgenie", "pagerduty", "pbul", "pover", "twilio"}; ///< have fixed hosts

@@ -36,8 +36,8 @@ struct stop_signal {
 struct courier_options {
   std::map<std::string, receiver_settings> receivers;
   std::map<std::string, named_command> commands;
-  std::string api;  ///< address of this node's API and web UI; may be empty
-  std::string node; ///< the configured name; may be empty
+  std::string api;                         ///< address of this node's API and web UI; may be empty
+  std::string node;                        ///< the configured name; may be empty
   std::shared_ptr<transfer_guard> guard{}; ///< of a managed receiver; then the courier is for one thread at a time
 };
 

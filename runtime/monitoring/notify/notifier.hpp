@@ -76,7 +76,7 @@ private:
   task_id_generator ids_{1};
   size_t trials_under_way_ = 0;
   std::deque<caf::actor_clock::time_point> tested_at_; ///< within the last minute
-  std::map<std::string, told_alert> told_; ///< by receiver, resource and metric
+  std::map<std::string, told_alert> told_;             ///< by receiver, resource and metric
   std::map<uint64_t, waiting_message> waiting_;
   uint64_t last_number_ = 0;
 };

@@ -20,8 +20,8 @@ struct server_access {
   std::string url;
   std::string user;
   std::string password;
-  std::string ca_file;     ///< empty: who the machine trusts
-  bool is_awaited = false; ///< a client waits for the result, so `awaited_limit` applies
+  std::string ca_file;                     ///< empty: who the machine trusts
+  bool is_awaited = false;                 ///< a client waits for the result, so `awaited_limit` applies
   std::shared_ptr<transfer_guard> guard{}; ///< of a managed receiver; else null
 };
 
