@@ -26,7 +26,8 @@ void partition_state::settle_ended(applied_entry& out) {
     auto [id, status] = *ended;
     if (auto* task = tasks_.lookup(id)) {
       retries_.settle_links(*task, out);
-      const auto& member = workflows_.follow_replacement(*task);
+      const auto* replacement = workflows_.follow_replacement(*task);
+      const auto& member = replacement != nullptr ? *replacement : *task;
       if (auto [workflow, cancels_others] = workflows_.member_ended(member, member.state.status); workflow != nullptr) {
         if (cancels_others)
           cancel_members(workflow->record, "task " + workflow->record.failed_task + " of its workflow failed", out);

@@ -77,13 +77,13 @@ workflow_table::member_end workflow_table::member_ended(const task_entry& task, 
   return {workflow, record.compensation == compensation_status::ready};
 }
 
-const task_entry& workflow_table::follow_replacement(const task_entry& ended) {
+const task_entry* workflow_table::follow_replacement(const task_entry& ended) {
   const auto& old = *ended.spec;
   auto* workflow = lookup(old.workflow);
   auto* member = workflow != nullptr ? member_of(workflow->record, old.id) : nullptr;
   const auto found = member != nullptr && !is_terminal(member->status) ? tasks_.continuation_of(ended) : std::nullopt;
   if (!found || !found->spec->workflow.is_nil() || found->spec->depends_on.size() < member->depends_on.size())
-    return ended; // NOLINT(bugprone-return-const-ref-from-parameter): it is an entry of the task table
+    return nullptr;
   auto& next = *tasks_.lookup(found->spec->id);
   auto& spec = tasks_.edit_spec(next);
   spec.workflow = old.workflow;
@@ -94,7 +94,7 @@ const task_entry& workflow_table::follow_replacement(const task_entry& ended) {
   member->id = spec.id;
   ++workflow->stored;
   touch(old.workflow);
-  return next;
+  return &next;
 }
 
 void workflow_table::finish_if_done(workflow_state& workflow, applied_entry& out) {

@@ -45,9 +45,9 @@ public:
   /// Records the end of a task. The caller cancels the other members if required, then calls `finish_if_done`.
   member_end member_ended(const task_entry& task, task_status status);
 
-  /// If the ended task is a member that was replaced, gives its place to the task that continues it. Returns the task
-  /// that has the place.
-  const task_entry& follow_replacement(const task_entry& ended);
+  /// If the ended task is a member that was replaced, gives its place to the task that continues it. Returns that task,
+  /// or null if nothing has changed.
+  const task_entry* follow_replacement(const task_entry& ended);
 
   /// If all members have ended, finishes the workflow or starts its compensation.
   void finish_if_done(workflow_state& workflow, applied_entry& out);
