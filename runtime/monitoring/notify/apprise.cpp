@@ -43,7 +43,7 @@ std::map<std::string, std::string> apprise_environment(const std::string& url) {
   std::map<std::string, std::string> result{{"APPRISE_URLS", with_truncation(url)}};
   for (const std::string name : {"http_proxy", "https_proxy", "all_proxy", "no_proxy"})
     for (const auto& spelling : {name, strings::upper(name)})
-      if (const auto* value = std::getenv(spelling.c_str())) // NOLINT(concurrency-mt-unsafe): the node never sets them
+      if (const auto* value = std::getenv(spelling.c_str()))
         result[spelling] = value;
   return result;
 }
