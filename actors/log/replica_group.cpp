@@ -295,10 +295,11 @@ void tell_roster(replica_pointer self) {
         roster.nodes.push_back({node, document.address});
   }
   // A later problem replaces an earlier one, because it names the cause more exactly.
-  auto add_problem = [&](member_id id, std::string problem) {
+  auto note = [&](std::map<std::string, std::string>& by_node, member_id id, std::string text) {
     if (const auto* peer = find_peer(self, id); peer || id == state.options.self)
-      roster.problems[peer ? peer->node : state.options.node] = std::move(problem);
+      by_node[peer ? peer->node : state.options.node] = std::move(text);
   };
+  auto add_problem = [&](member_id id, std::string problem) { note(roster.problems, id, std::move(problem)); };
   const auto partition = std::to_string(roster.partition);
   for (const auto& [id, cause] : state.group.stuck.all())
     add_problem(id, explain_stuck(cause, roster.partition));
@@ -308,8 +309,7 @@ void tell_roster(replica_pointer self) {
                                       "was rolled back");
   for (const auto& [id, reason] : state.group.failures.reasons()) {
     add_problem(id, "cannot catch up, because the Raft snapshot of partition " + partition + " failed: " + reason);
-    if (const auto* peer = find_peer(self, id); peer || id == state.options.self)
-      roster.snapshot_failures[peer ? peer->node : state.options.node] = reason;
+    note(roster.snapshot_failures, id, reason);
   }
   self->send(state.links.roster_listener, std::move(roster));
 }

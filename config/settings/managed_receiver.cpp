@@ -61,9 +61,7 @@ bool has_several_lines(std::string_view name) { return name == ca_text_option ||
 
 std::string origin_of_receiver(const receiver_texts& options) {
   const auto found = options.find("url");
-  const auto url = found == options.end() ? std::string{} : found->second;
-  const auto scheme_end = url.find("://");
-  return scheme_end == std::string::npos ? url : url.substr(0, url.find_first_of("/?#", scheme_end + 3));
+  return found == options.end() ? std::string{} : url_origin(found->second);
 }
 
 class managed_receiver_reader {

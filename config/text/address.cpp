@@ -105,4 +105,9 @@ std::string take_password(std::string& address) {
   return {};
 }
 
+std::string url_origin(const std::string& url) {
+  const auto scheme = url.find("://");
+  return scheme == std::string::npos ? url : url.substr(0, url.find_first_of("/?#", scheme + 3));
+}
+
 } // namespace overwatch

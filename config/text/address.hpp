@@ -18,4 +18,7 @@ std::string with_hidden_secrets(std::string_view address);
 /// Takes the password out of an address, also one that stands behind `password=`. Empty when there is none.
 std::string take_password(std::string& address);
 
+/// The URL without its path, query and fragment. A text without a scheme is returned whole.
+std::string url_origin(const std::string& url);
+
 } // namespace overwatch

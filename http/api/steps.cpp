@@ -311,15 +311,8 @@ response read_values(service& s, const request& x) {
     return no_such_task(x);
   error_list errors;
   int64_t after = 0;
-  milliseconds wait{0};
   x.parameters.read_integer("after", 0, UINT32_MAX, after, errors);
-  if (const auto* text = x.parameters.find("wait")) {
-    if (const auto duration = parse_duration(*text); duration && *duration <= max_task_wait)
-      wait = *duration;
-    else
-      errors.add(place{place::document::query}.child("wait"), "value_error",
-                 "expected seconds from 0 to 60, got \"" + *text + '"');
-  }
+  const auto wait = read_task_wait(x.parameters, errors);
   if (!errors.empty())
     return error_response(errors);
   values_request message{*id, x.values.size() > 1 ? x.values.back() : "", static_cast<uint32_t>(after), wait};

@@ -1,5 +1,6 @@
 #include "http/api/task_wait.hpp"
 
+#include "config/text/duration_text.hpp"
 #include "http/api/task_watch.hpp"
 #include "http/json/json_text.hpp"
 #include "http/json/task_reader.hpp"
@@ -165,6 +166,17 @@ response wait_for_tasks(service& s, const request& x) {
 }
 
 } // namespace
+
+milliseconds read_task_wait(const query& parameters, error_list& errors) {
+  const auto* text = parameters.find("wait");
+  if (text == nullptr)
+    return {};
+  if (const auto duration = parse_duration(*text); duration && *duration <= max_task_wait)
+    return *duration;
+  errors.add(place{place::document::query}.child("wait"), "value_error",
+             "expected seconds from 0 to 60, got \"" + *text + '"');
+  return {};
+}
 
 response wait_for_task(service& s, const task_id& id, milliseconds limit) {
   if (limit <= wait_at_leader)

@@ -139,17 +139,10 @@ response get_task(service& s, const request& x) {
   auto id = id_of(x);
   if (!id)
     return no_such_task(x);
-  milliseconds wait{0};
-  if (const auto* text = x.parameters.find("wait")) {
-    error_list errors;
-    auto duration = parse_duration(*text);
-    if (!duration || *duration > max_task_wait) {
-      place root{place::document::query};
-      errors.add(root.child("wait"), "value_error", "expected seconds from 0 to 60, got \"" + *text + "\"");
-      return error_response(errors);
-    }
-    wait = *duration;
-  }
+  error_list errors;
+  const auto wait = read_task_wait(x.parameters, errors);
+  if (!errors.empty())
+    return error_response(errors);
   if (wait.count() > 0)
     return wait_for_task(s, *id, wait);
   get_request get{*id};

@@ -55,11 +55,7 @@ std::string shown_option(const std::string& name, const std::string& value) {
 }
 
 // Scheme, host and port, or the whole target if it is no URL.
-std::string origin_of_target(const monitor_definition& x) {
-  auto url = without_secrets(x.target);
-  const auto scheme = url.find("://");
-  return scheme == std::string::npos ? url : url.substr(0, url.find_first_of("/?#", scheme + 3));
-}
+std::string origin_of_target(const monitor_definition& x) { return url_origin(without_secrets(x.target)); }
 
 // A proxy can read the secrets of the requests that pass through it.
 bool has_new_proxy(const monitor_definition& stored, const monitor_definition& x) {
