@@ -1,32 +1,21 @@
-// Gives each system a fresh server and load process for every load and round, and reports medians. run.sh starts it.
+// Gives each system a fresh server and load process for every row and round, and reports medians. run.sh starts it.
 
 import { fileURLToPath } from 'node:url';
 import { LocalNode } from '@overwatch/client/testing';
-import { cpuMicroseconds, freePort, median, parseOptions, report, runLoad, runRounds, startServer, withServer } from './measure.mjs';
+import { freePort, median, parseOptions, runLoad, runRounds, startServer, withServer } from './measure.mjs';
+import { ROWS } from './rows.mjs';
 import { RETENTION_SECONDS } from './systems.mjs';
 
-const { values: options, positionals } = parseOptions({ load: { type: 'string' } });
+const text = { type: 'string' };
+const { values: options, positionals } = parseOptions({ load: text, previous: text });
 
-const SIZES = ['300b', '2kb', '32kb'];
-const LOADS = [...SIZES, 'options'];
-const END_TO_END = '300b: end to end, 200 slots (tasks/s)';
-const SERVER_CPU = 'server CPU (us/task)';
-const SWITCHES = '300b: server context switches per task, 1 slot';
-const MAX_SWITCHES = 8;
-const TENANTS = '1,000 tenants';
-const MIN_TENANT_RATIO = 0.7;
+const SECONDS = options.quick ? 0.2 : 5;
+const FIGURES = { rate: 'tasks/s', latency: 'us to start', serverCpu: 'server CPU us', clientCpu: 'client CPU us' };
 
-const loads = options.load?.split(',') ?? LOADS;
-if (loads.some((load) => !LOADS.includes(load))) {
-  console.error(`--load is '${options.load}'; give some of ${LOADS}`);
-  process.exit(2);
-}
-
-function startNode(dataDir) {
-  const retention = ['--tasks-retention', `${RETENTION_SECONDS}s`, '--tasks-cleanup-interval', '1s'];
-  const args = ['--tasks-task-types', 'bench', '--max-tasks', '1000', ...retention];
-  return LocalNode.start({ binary: positionals[0], dataDir, args });
-}
+const startNode = (binary, retention) => (dataDir) => {
+  const cleanup = ['--tasks-retention', retention, '--tasks-cleanup-interval', '1s'];
+  return LocalNode.start({ binary, dataDir, args: ['--tasks-task-types', 'bench', '--max-tasks', '1000', ...cleanup] });
+};
 
 async function startRedis(directory) {
   const port = await freePort();
@@ -37,63 +26,65 @@ async function startRedis(directory) {
 
 const node = [process.execPath, fileURLToPath(new URL('load.mjs', import.meta.url))];
 const python = [process.env.PYTHON, '-m', 'load'];
+const brief = `${RETENTION_SECONDS}s`;
 const SYSTEMS = {
-  typescript: { start: startNode, program: node, loads: LOADS },
-  bullmq: { start: startRedis, program: node, loads: LOADS, peerOf: 'typescript' },
-  'bee-queue': { start: startRedis, program: node, loads: SIZES, peerOf: 'typescript' },
-  python: { start: startNode, program: python, loads: ['300b'] },
-  celery: { start: startRedis, program: python, loads: ['300b'], peerOf: 'python' },
+  typescript: { start: startNode(positionals[0], brief), program: [...node, 'typescript'] },
+  bullmq: { start: startRedis, program: [...node, 'bullmq'], peerOf: 'typescript' },
+  'bee-queue': { start: startRedis, program: [...node, 'bee-queue'], peerOf: 'typescript' },
+  kept: { start: startNode(positionals[0], '24h'), program: [...node, 'typescript'], peerOf: 'typescript' },
+  python: { start: startNode(positionals[0], brief), program: [...python, 'python'] },
+  celery: { start: startRedis, program: [...python, 'celery'], peerOf: 'python' },
 };
-
-/** The ratio of Overwatch's rate to the peer's that is aimed at, if any. */
-function targetRatio(peer, row) {
-  if (row === END_TO_END) return { bullmq: 2, celery: 5 }[peer] ?? 1;
-  if (peer === 'bee-queue') return /^300b: drain, \d+ slots/.test(row) ? 1 : undefined;
-  return peer === 'bullmq' ? 1 : undefined;
+if (options.previous) {
+  SYSTEMS.previous = { ...SYSTEMS.typescript, start: startNode(options.previous, brief), peerOf: 'typescript' };
 }
 
-function measureLoad(name, load) {
-  return withServer(SYSTEMS[name].start, async (server) => {
-    const before = cpuMicroseconds(server.pid);
-    const args = [name, server.url, options.quick ? '0.025' : '1', String(server.pid), load];
-    const { rows, tasks, cpuSeconds, serverCpuUs } = await runLoad(...SYSTEMS[name].program, ...args);
-    const serverCpu = (serverCpuUs ?? cpuMicroseconds(server.pid) - before) / tasks;
-    return { ...rows, [SERVER_CPU]: serverCpu, 'producer and worker CPU (us/task)': (cpuSeconds * 1e6) / tasks };
-  });
-}
-
-async function measure(name) {
-  const rows = {};
-  for (const load of loads.filter((each) => SYSTEMS[name].loads.includes(each))) {
-    for (const [row, value] of Object.entries(await measureLoad(name, load))) rows[`${load}: ${row}`] = value;
+/** The values that begin with one of the option's comma-separated words; all without the option. */
+function selected(option, values) {
+  const words = options[option]?.split(',') ?? [''];
+  const unknown = words.find((word) => !values.some((value) => value.startsWith(word)));
+  if (unknown !== undefined) {
+    console.error(`--${option} has '${unknown}'; give some of: ${values.join(', ')}`);
+    process.exit(2);
   }
-  return rows;
+  return values.filter((value) => words.some((word) => value.startsWith(word)));
 }
 
-const { names, rounds } = await runRounds(Object.keys(SYSTEMS), options, measure);
+const names = selected('only', Object.keys(SYSTEMS));
+const measured = {}; // by row: its rounds, and in each the figures of every system
 
-/** Without a target, it only shows the ratio. */
-function compare(what, ratioIn, target) {
-  const ratio = median(rounds.map(ratioIn));
-  return { what, value: Number(ratio.toFixed(2)), ...(target && { target: `>= ${target}`, met: ratio >= target }) };
+function measure({ start, program }, row) {
+  return withServer(start, (server) => runLoad(...program, server.url, String(SECONDS), String(server.pid), row));
 }
 
-const medians = {};
-const targets = [];
-for (const name of names) {
-  const { peerOf } = SYSTEMS[name];
-  for (const row of Object.keys(rounds[0][name])) {
-    const value = Number(median(rounds.map((round) => round[name][row])).toFixed(row === SWITCHES ? 1 : 0));
-    medians[row] = { ...medians[row], [name]: value };
-    if (names.includes(peerOf) && row.endsWith('(tasks/s)')) {
-      const ratioIn = (round) => round[peerOf][row] / round[name][row];
-      targets.push(compare(`${peerOf} / ${name}: ${row}`, ratioIn, targetRatio(name, row)));
-    } else if (row.includes(TENANTS)) {
-      const ratioIn = (round) => round[name][row] / round[name][row.replace(TENANTS, 'plain')];
-      targets.push(compare(`${name} / its plain rate: ${row}`, ratioIn, MIN_TENANT_RATIO));
-    } else if (name === 'typescript' && row === SWITCHES) {
-      targets.push({ what: `${name}: ${row}`, value, target: `<= ${MAX_SWITCHES}`, met: value <= MAX_SWITCHES });
+// A row that is compared with another row of ours measures that one again, within its own rounds.
+for (const row of selected('load', Object.keys(ROWS))) {
+  const { systems, base } = ROWS[row];
+  const taking = systems.filter((name) => names.includes(name));
+  if (base && taking.length) taking.push(base);
+  const measureOne = (name) => (name === base ? measure(SYSTEMS.typescript, base) : measure(SYSTEMS[name], row));
+  measured[row] = (await runRounds(taking, { ...options, only: undefined }, measureOne, `(${row})`)).rounds;
+}
+
+function withRange(values, digits) {
+  const [middle, least, most] = [median(values), Math.min(...values), Math.max(...values)].map((x) => x.toFixed(digits));
+  return `${middle} (${least}-${most})`;
+}
+
+const lines = [];
+for (const [row, rounds] of Object.entries(measured)) {
+  for (const [name, figures] of Object.entries(rounds[0])) {
+    const line = { row, system: name };
+    const ours = SYSTEMS[name] ? SYSTEMS[name].peerOf : 'typescript';
+    const ratio = (figure) => withRange(rounds.map((round) => round[ours][figure] / round[name][figure]), 2);
+    for (const figure of Object.keys(figures)) {
+      line[FIGURES[figure]] = withRange(rounds.map((round) => round[name][figure]), 0);
     }
+    if (rounds[0][ours] && figures.rate) {
+      Object.assign(line, { 'our rate / this': ratio('rate'), 'our server CPU / this': ratio('serverCpu') });
+    }
+    lines.push(line);
   }
 }
-report(options, medians, targets, rounds);
+if (options.json) console.log(JSON.stringify({ lines, rounds: measured }));
+else console.table(lines);

@@ -1,4 +1,4 @@
-"""python3 -m load SYSTEM URL SCALE: the producer of one Python system. Prints its measurements as JSON.
+"""python3 -m load SYSTEM URL SECONDS SERVER-PID: the producer of one Python system. Prints its measurements as JSON.
 
 The worker is a process of its own, which imports this module with BENCH_SYSTEM and BENCH_URL set.
 """
@@ -10,11 +10,11 @@ import subprocess
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 TEXT = "x" * 290
 THREADS = 16
 SLOTS = 200
-WARM_UP = 0.125  # tasks that run first and are not timed, per timed task
 
 if __name__ == "__main__":
     os.environ["BENCH_SYSTEM"], os.environ["BENCH_URL"] = sys.argv[1:3]
@@ -52,35 +52,51 @@ else:
         return submitted - app.client.request("GET", "/stats")["total_completed"]
 
 
+def cpu_microseconds(pid):
+    """Of a process and its children, whether they run or have ended."""
+    try:
+        children = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
+        ticks = Path(f"/proc/{pid}/stat").read_text().rpartition(") ")[2].split()[11:15]
+    except (FileNotFoundError, ProcessLookupError):
+        return 0
+    return sum(map(int, ticks)) * 1e6 / os.sysconf("SC_CLK_TCK") + sum(map(cpu_microseconds, children))
+
+
 def main():
-    per_thread = math.ceil(16_000 * float(sys.argv[3]) / THREADS)
+    seconds, server = float(sys.argv[3]), sys.argv[4]
     submitted = 0
 
     def produce(count):
         for _ in range(count):
             submit(text=TEXT)
 
-    def run(count):
-        """Returns the rate from the first submit to the last durable outcome."""
+    def run(tasks):
+        """Measures from the first submit to the last durable outcome."""
         nonlocal submitted
-        start = time.monotonic()
-        list(threads.map(produce, [count] * THREADS))
-        submitted += count * THREADS
+        per_thread = math.ceil(tasks / THREADS)
+        tasks = per_thread * THREADS
+        start, server_cpu, own_cpu = time.monotonic(), cpu_microseconds(server), cpu_microseconds(os.getpid())
+        list(threads.map(produce, [per_thread] * THREADS))
+        submitted += tasks
         while unfinished(submitted):
             if worker.poll() is not None:
                 raise RuntimeError(f"the worker exited with code {worker.returncode}")
             time.sleep(0.005)
-        return count * THREADS / (time.monotonic() - start)
+        return {
+            "rate": tasks / (time.monotonic() - start),
+            "serverCpu": (cpu_microseconds(server) - server_cpu) / tasks,
+            "clientCpu": (cpu_microseconds(os.getpid()) - own_cpu) / tasks,
+        }
 
     with subprocess.Popen([sys.executable, "-m", *worker_arguments], stdout=sys.stderr) as worker:
         try:
             with ThreadPoolExecutor(THREADS) as threads:
-                run(math.ceil(per_thread * WARM_UP))
-                rate = run(per_thread)
+                run(THREADS)  # waits for the start of the worker
+                rate = run(SLOTS)["rate"]
+                rate = run(rate * seconds / 2)["rate"]
+                print(json.dumps(run(rate * seconds)))
         finally:
             worker.terminate()
-    rows = {"end to end, 200 slots (tasks/s)": rate}
-    print(json.dumps({"rows": rows, "tasks": submitted, "cpuSeconds": sum(os.times()[:4])}))
 
 
 if __name__ == "__main__":

@@ -2,7 +2,7 @@
 
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { parseArgs, promisify } from 'node:util';
@@ -61,23 +61,16 @@ export async function runLoad(program, ...args) {
   return JSON.parse((await promisify(execFile)(program, args)).stdout.trim().split('\n').at(-1));
 }
 
+/** Of a process and its children, whether they run or have ended: Redis rewrites its append-only file in one. */
 export function cpuMicroseconds(pid) {
-  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1).split(' ');
-  return (Number(fields[11]) + Number(fields[12])) * CLOCK_TICK_US;
-}
-
-/** Voluntary and involuntary ones, of the threads that the process has now. */
-export function contextSwitches(pid) {
-  let total = 0;
-  for (const thread of readdirSync(`/proc/${pid}/task`)) {
-    try {
-      const status = readFileSync(`/proc/${pid}/task/${thread}/status`, 'utf8');
-      for (const [, count] of status.matchAll(/ctxt_switches:\s*(\d+)/g)) total += Number(count);
-    } catch (error) {
-      if (!['ENOENT', 'ESRCH'].includes(error.code)) throw error; // otherwise the thread has just ended
-    }
+  try {
+    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean);
+    const ticks = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1).split(' ').slice(11, 15);
+    return [...ticks.map((count) => count * CLOCK_TICK_US), ...children.map(cpuMicroseconds)].reduce((a, b) => a + b);
+  } catch (error) {
+    if (error.code === 'ESRCH' || (error.code === 'ENOENT' && !existsSync(`/proc/${pid}`))) return 0; // it has just ended
+    throw error;
   }
-  return total;
 }
 
 export function median(values) {
@@ -86,7 +79,7 @@ export function median(values) {
 }
 
 /** Measures each selected system once per round. The order reverses from round to round. */
-export async function runRounds(systems, options, measure) {
+export async function runRounds(systems, options, measure, label = '') {
   const names = options.only?.split(',') ?? systems;
   const roundCount = Number(options.rounds ?? (options.quick ? 1 : 3));
   if (names.some((name) => !systems.includes(name)) || !(Number.isInteger(roundCount) && roundCount > 0)) {
@@ -97,7 +90,7 @@ export async function runRounds(systems, options, measure) {
   for (let number = 1; number <= roundCount; number++) {
     const round = {};
     for (const name of number % 2 ? names : [...names].reverse()) {
-      console.error(`round ${number} of ${roundCount}: ${name}`);
+      console.error(`round ${number} of ${roundCount}: ${name} ${label}`);
       round[name] = await measure(name);
     }
     rounds.push(round);

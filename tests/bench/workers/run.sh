@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Measures workers of the client libraries beside BullMQ, bee-queue and Celery. See README.md.
 #
-#   run.sh OVERWATCH [--quick] [--rounds N] [--only SYSTEM,...] [--load 300b,2kb,32kb,options] [--json]
+#   run.sh OVERWATCH [--quick] [--rounds N] [--only SYSTEM,...] [--load ROW,...] [--previous OVERWATCH] [--json]
 set -euo pipefail
 
 here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)

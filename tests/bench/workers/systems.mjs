@@ -24,8 +24,6 @@ export const SYSTEMS = {
       add,
       bulk: (payloads, options) => Promise.all(payloads.map((payload) => add(payload, options))),
       completed: async () => (await app.client.stats()).totalCompleted,
-      canPrefetch: true,
-      hasTenants: true,
       async work(slots, handler, prefetch) {
         handle = handler;
         const worker = new Worker(app, { slots, prefetch });
