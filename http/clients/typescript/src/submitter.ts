@@ -11,7 +11,7 @@ import type { Transport } from './transport';
 const BATCH_TASKS = 1000;
 const BATCH_BYTES = 1_000_000; // below the default body limit of nginx
 const OVERLAPPING_BATCHES = 2; // the node syncs one to disk while the other is on its way
-const EAGER_BYTES = 128 << 10; // such a batch leaves at once, so that the node stores it while callers encode the next
+const MIN_EAGER_BYTES = 128 << 10; // for less, another request costs more than it gains
 const QUEUE_BYTES = 256 << 20;
 const ID_BYTES = 48;
 const RETRY_MS = 200;
@@ -46,6 +46,11 @@ export class Submitter {
   readonly #transport: Transport;
   readonly #queue: Pending[] = [];
   #queuedBytes = 0;
+  /**
+   * Such a batch leaves at once, so that the node stores it while the callers encode the next. It is just under half of
+   * what they had outstanding, because both sides then work for about the same time.
+   */
+  #eagerBytes = MIN_EAGER_BYTES;
   #inFlight = 0;
   #sendingAlone = false; // the batch in flight must end before the next one leaves
   #dispatchQueued = false;
@@ -82,7 +87,7 @@ export class Submitter {
 
   /** It waits for the next turn, so that callers that were just resolved can join the batch. */
   #dispatchSoon(): void {
-    if (!this.#inFlight && this.#queuedBytes >= EAGER_BYTES) void this.#sendNext();
+    if (!this.#inFlight && this.#queuedBytes >= this.#eagerBytes) void this.#sendNext();
     if (this.#dispatchQueued) return;
     this.#dispatchQueued = true;
     setImmediate(() => {
@@ -106,6 +111,7 @@ export class Submitter {
     this.#sendingAlone = this.#queue.length > 0 || batch.some((task) => task.ordered);
     this.#inFlight++;
     await this.#send(batch);
+    this.#eagerBytes = Math.max(MIN_EAGER_BYTES, 0.48 * Math.min(bytes + this.#queuedBytes, BATCH_BYTES));
     this.#inFlight--;
     this.#dispatchSoon();
   }
