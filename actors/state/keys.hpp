@@ -46,9 +46,9 @@
 /// | state | partition `W` `p` id | limit_place | limit_queues | the same |
 /// | state | partition `W` `i` reason group turn since id | - (parked) | limit_queues | the same |
 /// | state | partition `W` `s` id | the task that waits for its unique key | unique_succession | the same |
-/// | state | partition `W` `C` type NUL priority class | class_turns | turn_table | the same |
-/// | state | partition `W` `T` type NUL priority class fairness key | tenant_turns | turn_table | the same |
-/// | state | partition `W` `N` type NUL priority fairness key | tenant_classes | turn_table | the same |
+/// | state | partition `W` `C` type NUL priority rank class | class_turns | turn_table | the same |
+/// | state | partition `W` `T` type NUL priority rank class fairness key | tenant_turns | turn_table | the same |
+/// | state | partition `W` `N` type NUL priority rank fairness key | tenant_classes | turn_table | the same |
 /// | state | partition `U` `c` id | replacement_chain | replacement_table | the same |
 /// | state | partition `U` `a` id | the next replaced task that has watchers | replacement_table | the same |
 /// | state | partition `U` `v` unique key | newest_version | key_versions | the same |

@@ -1,6 +1,7 @@
 #include "actors/state/turn_table.hpp"
 
 #include "actors/state/constraint_class.hpp"
+#include "messages/task_rank.hpp"
 
 #include <algorithm>
 
@@ -15,6 +16,7 @@ std::string turn_queue_name(const task_spec& spec) {
   auto name = spec.task_type;
   name += '\0';
   name += static_cast<char>(spec.importance);
+  name += static_cast<char>(spec.further.get(task_rank).value_or(0)); // a rank orders before any round
   return name;
 }
 

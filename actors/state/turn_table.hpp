@@ -5,7 +5,7 @@
 
 namespace overwatch {
 
-/// The rounds of the ready tasks of one type, priority and constraint class.
+/// The rounds of the ready tasks of one type, priority, rank and constraint class.
 struct class_turns {
   uint64_t round = 0;   ///< the greatest that has started
   uint64_t tenants = 0; ///< never 0
@@ -31,7 +31,7 @@ typename Inspector::result_type inspect(Inspector& f, tenant_turns& x) {
   return f(x.tasks, x.first_place, x.last_direct, x.last_unblocked, x.unused_direct, x.unused_unblocked);
 }
 
-/// The ready tasks of one tenant in all classes of a type and priority.
+/// The ready tasks of one tenant in all classes of a type, priority and rank.
 struct tenant_classes {
   uint64_t last_round = 0;
   uint64_t classes = 0; ///< never 0

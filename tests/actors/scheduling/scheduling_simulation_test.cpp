@@ -134,6 +134,7 @@ protected:
     played.clear();
     passed.clear();
     passed_in_class.clear();
+    parked_at_start.clear();
     history.clear();
     uniform = seed % 4 == 0;
     model.has_default_window = seed % 3 == 0;
@@ -430,11 +431,8 @@ protected:
     task = std::move(next);
   }
 
-  // Ranks share the rounds of their class. So a ranked task that its gate admits again can get a turn behind one that
-  // the gate had not parked yet.
-  bool may_have_moved(const task_spec& spec, const task_state& state) const {
-    return spec.further.get(succession_of_key) || model.paused_tenants.count(spec.fairness_key) > 0 ||
-           (spec.further.get(task_rank) && wait_of(state).cause == wait_cause::gate);
+  bool may_have_moved(const task_spec& spec) const {
+    return spec.further.get(succession_of_key) || model.paused_tenants.count(spec.fairness_key) > 0;
   }
 
   static std::string summary_of(const model_task& x) {
@@ -460,7 +458,7 @@ protected:
     model.now = time();
     for (auto& [id, task] : model.tasks)
       if (const auto stored = is_terminal(task.state.status) ? std::nullopt : tasks.peek(id))
-        update(task, {*stored->spec, stored->state, task.moved || may_have_moved(*stored->spec, stored->state)});
+        update(task, {*stored->spec, stored->state, task.moved || may_have_moved(*stored->spec)});
     std::vector<std::pair<std::string, assignment>> started;
     for (const auto& [node, worker] : played)
       for (auto& x : worker.pool ? take_assigned(worker.pool) : std::vector<assignment>{})
@@ -509,8 +507,15 @@ protected:
     const auto& task = model.tasks.at(id);
     auto worker = model.workers.at(node);
     worker.running.erase(id);
+    // An interrupted attempt returns to its position, in front of the tasks that were parked when it started.
+    auto& parked_now = parked_at_start[{id, task.state.queued_at}];
+    const auto has_passed = parked_now;
     for (const auto& [other_id, other] : before.tasks) {
       const auto& later = model.tasks.at(other_id);
+      if (!other.state.waits_for.empty() && !later.state.waits_for.empty())
+        parked_now.insert(other_id);
+      if (has_passed.count(other_id) > 0 && later.spec.importance == task.spec.importance)
+        continue;
       if (other.state.status != task_status::queued || later.state.status != task_status::queued ||
           !model.goes_before(later, task) || (has_ordered_name(other.spec) && (!is_only_start || shares_limit(later))))
         continue;
@@ -553,15 +558,15 @@ protected:
   }
 
   // Whatever else is queued, a tenant with a free task is passed by at most two rounds of each other tenant's two
-  // lines.
+  // lines. One observation can show starts from before that task was queued, even at the same virtual time.
   void check_turns_in_class(const model_task& task, const std::set<std::string>& served) {
     auto is_free = [](const model_task& x) { return !x.moved && !can_be_parked(x.spec) && x.state.fence.attempt <= 1; };
     for (const auto& [id, other] : model.tasks) {
       const auto& spec = other.spec;
       if (other.state.status != task_status::queued || served.count(spec.fairness_key) > 0) {
         passed_in_class.erase(id);
-      } else if (is_free(task) && is_free(other) && has_same_class(spec, task.spec) &&
-                 spec.importance == task.spec.importance &&
+      } else if (is_free(task) && is_free(other) && task.state.started_at > other.state.queued_at &&
+                 has_same_class(spec, task.spec) && spec.importance == task.spec.importance &&
                  spec.further.get(task_rank) == task.spec.further.get(task_rank)) {
         EXPECT_LE(++passed_in_class[id][task.spec.fairness_key], 4) << "task " << spec.name << " is being passed";
       }
@@ -578,6 +583,7 @@ protected:
   bool has_earlier_format = false;
   std::map<std::string, std::map<std::string, int>> passed; // starts of other tenants since a tenant's last one
   std::map<task_id, std::map<std::string, int>> passed_in_class;
+  std::map<std::pair<task_id, std::optional<timestamp>>, std::set<task_id>> parked_at_start; // by id and `queued_at`
   uint64_t starts = 0;
   std::string history; // printed after a failure
 };
