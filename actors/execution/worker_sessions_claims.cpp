@@ -101,7 +101,7 @@ void worker_sessions_state::take_parked(session& x, service& served, uint32_t li
     const auto& spec = context->task();
     claimed_attempt given;
     given.task.spec = {context, &spec};
-    given.task.payload = {context, &context->payload()};
+    given.task.payload = context->shared_payload();
     given.fence = context->fence();
     given.limit = spec.timeout;
     if (spec.deadline)

@@ -141,6 +141,9 @@ public:
   /// A JSON object as text.
   const std::string& payload() const { return *payload_; }
 
+  /// The same text, for a holder that may outlive the attempt.
+  const std::shared_ptr<const std::string>& shared_payload() const { return payload_; }
+
   /// The tasks that this one depends on, with their results, in the order of `depends_on`.
   const std::vector<parent_result>& parents() const { return parents_; }
 

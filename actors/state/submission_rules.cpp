@@ -2,6 +2,7 @@
 
 #include "actors/state/field_checker.hpp"
 #include "actors/state/shared_limit.hpp"
+#include "config/text/validated_json.hpp"
 #include "messages/held_tasks.hpp"
 #include "messages/settlement.hpp"
 #include "messages/task_fields.hpp"
@@ -288,7 +289,7 @@ failure check_new_task(const submission& x) {
   const auto& spec = *x.spec;
   constexpr milliseconds shortest{1};
   field_checker fields;
-  if (x.payload->size() <= limits::payload_bytes)
+  if (x.payload->size() <= limits::payload_bytes && !is_validated_object(x.payload))
     fields.json_object("/payload", *x.payload);
   return fields.require(spec.id != task_id{~0ULL, ~0ULL}, "/id", "must not be all f: omit the id to generate one")
     .time("/created_at", spec.created_at)

@@ -1,5 +1,7 @@
 #include "config/text/json_scan.hpp"
 
+#include "config/text/minimal_json.hpp"
+
 #include <boost/json/basic_parser_impl.hpp>
 #include <boost/json/value.hpp>
 
@@ -69,6 +71,9 @@ private:
 std::optional<scanned_json> scan_json(std::string_view text, size_t max_depth) {
   if (text.empty())
     return std::nullopt;
+  if (const auto bytes = minimal_json_bytes(text, max_depth);
+      bytes > 0 && (bytes == text.size() || static_cast<unsigned char>(text[bytes]) > ' ')) // no white space follows
+    return scanned_json{bytes, true};
   json::parse_options options;
   options.max_depth = max_depth;
   json::basic_parser<minimal_size> parser{options, text};

@@ -1,3 +1,4 @@
+#include "config/text/validated_json.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/service.hpp"
@@ -147,7 +148,9 @@ void append_parent(std::string& out, const parent_result& x) {
 
 void append_claimed(std::string& out, const claimed_attempt& x) {
   const auto& spec = *x.task.spec;
-  const auto payload = checked_json(*x.task.payload);
+  const auto is_valid = is_validated_object(x.task.payload) || is_json(*x.task.payload);
+  const auto quoted = is_valid ? std::string{} : checked_json(*x.task.payload);
+  const auto& payload = is_valid ? *x.task.payload : quoted;
   object_writer json{out};
   json.text("id", to_string(spec.id))
     .text("token", token_of(x.fence))

@@ -1,5 +1,6 @@
 #include "http/json/task_reader.hpp"
 
+#include "config/text/validated_json.hpp"
 #include "http/json/vehicle_task.hpp"
 #include "messages/flow_control.hpp"
 #include "messages/settlement.hpp"
@@ -487,7 +488,10 @@ std::optional<submission> parse_task(std::string_view text, timestamp now, std::
   syntax = parse_bounded_json(text, &memory, value, opaque_members{"payload", 1});
   if (syntax)
     return std::nullopt;
-  return read_task({value, place{}, errors}, now);
+  auto task = read_task({value, place{}, errors}, now);
+  if (task)
+    task->payload = as_validated_object(std::move(task->payload));
+  return task;
 }
 
 } // namespace overwatch::http
