@@ -158,7 +158,8 @@ struct get_fields_request {
 
 struct id_page {
   std::vector<task_id> ids;
-  std::string next{}; ///< where the next page begins; empty: this is the last one
+  std::string next{};                    ///< where the next page begins; empty: this is the last one
+  std::vector<ready_page::item> tasks{}; ///< those of `ids`, from the reader to the replica's cache
 };
 
 /// Values whose time has passed, for retention. Looks at so many rows; `after` is where the page before ended.

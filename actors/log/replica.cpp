@@ -263,9 +263,7 @@ void exclude_kept_snapshots(replica_pointer self, std::vector<task_id>& ids) {
   const auto& state = self->state;
   const auto time = state.options.clock();
   auto is_kept = [&](const task_id& id) {
-    task_state task;
-    if (auto record = state.links.db->get(key_space::state, keys::state(state.options.partition, id)))
-      decode_state(*record, task);
+    const auto task = state.machine->tasks().peek(id).value_or(task_entry{}).state;
     return task.snapshot_until && task.finished_at &&
            state.machine->clock().age(*task.finished_at, time) < *task.snapshot_until - *task.finished_at;
   };
@@ -397,7 +395,7 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
     [=](const ready_request& x) {
       return read_page<ready_page>(self, x, [=](ready_page& page, uint64_t applied, uint64_t reading) {
         page.applied = applied;
-        keep_page(self, page, reading);
+        keep_tasks(self, page.items, reading);
       });
     },
     [=](const timer_request& x) {
@@ -408,7 +406,8 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
     },
     [=](const running_request& x) { return read_page<running_page>(self, x, no_more); },
     [=](const finished_request& x) {
-      return read_page<id_page>(self, x, [=](id_page& page, uint64_t, uint64_t) {
+      return read_page<id_page>(self, x, [=](id_page& page, uint64_t, uint64_t reading) {
+        keep_tasks(self, std::exchange(page.tasks, {}), reading);
         self->state.machine->exclude_needed(page.ids);
         exclude_kept_snapshots(self, page.ids);
       });

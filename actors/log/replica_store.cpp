@@ -165,8 +165,8 @@ void expire_waits(replica_pointer self) {
   }
 }
 
-void keep_page(replica_pointer self, ready_page& page, uint64_t reading) {
-  for (auto& item : page.items)
+void keep_tasks(replica_pointer self, const std::vector<ready_page::item>& tasks, uint64_t reading) {
+  for (const auto& item : tasks)
     self->state.machine->local_tasks().keep(reading, item.id, item.task.spec, item.task.payload, item.state);
 }
 

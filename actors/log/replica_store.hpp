@@ -56,7 +56,7 @@ caf::error no_task(const task_id& id);
 caf::result<task_record> wait_for(replica_pointer self, const wait_request& x);
 void answer_waits(replica_pointer self, const applied_entry& entry);
 void expire_waits(replica_pointer self);
-void keep_page(replica_pointer self, ready_page& page, uint64_t reading);
+void keep_tasks(replica_pointer self, const std::vector<ready_page::item>& tasks, uint64_t reading);
 document_page read_documents(const partition_state& machine, const documents_request& x);
 caf::result<document> read_document(const partition_state& machine, const document_request& x);
 caf::result<workflow_record> read_workflow(const partition_state& machine, const task_id& id);

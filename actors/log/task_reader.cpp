@@ -9,6 +9,7 @@
 #include "messages/codec.hpp"
 
 #include <algorithm>
+#include <map>
 
 namespace overwatch {
 
@@ -18,6 +19,9 @@ using reader_pointer = task_reader_interface::stateful_pointer<task_reader_state
 
 // A search looks at so many tasks, then others have a turn: a few milliseconds.
 constexpr size_t tasks_in_a_turn = 256;
+
+// Bounds the memory of a page of finished tasks. A larger one is read when it is needed.
+constexpr size_t max_finished_task_bytes = 8 << 10;
 
 bool read_record(const store_reader& db, partition_id partition, const task_id& id, task_record& record) {
   return read_task(db, partition, id, record.spec, record.state, nullptr);
@@ -261,21 +265,46 @@ running_page read_running(const store_reader& db, partition_id partition) {
   return page;
 }
 
+// `is_old`: it may be removed even if it has failed.
+void add_finished(const store_reader& db, partition_id partition, const task_id& id, std::string_view record,
+                  bool is_old, id_page& page) {
+  task_state state;
+  auto spec_record = decode_state(record, state);
+  if (!is_old && state.status == task_status::failed)
+    return;
+  page.ids.push_back(id);
+  const auto apart = spec_record.empty() ? db.get(key_space::state, keys::spec(partition, id)) : std::nullopt;
+  if (apart)
+    spec_record = *apart;
+  if (spec_record.empty() || record.size() + spec_record.size() > max_finished_task_bytes)
+    return;
+  auto spec = std::make_shared<task_spec>();
+  auto payload = std::make_shared<std::string>();
+  decode_spec(spec_record, *spec, payload.get());
+  page.tasks.push_back({0, id, {std::move(spec), std::move(payload)}, std::move(state)});
+}
+
+// It reads the tasks in batches, so that neither their choice nor their removal has to read them singly.
 id_page read_finished(const store_reader& db, const finished_request& x, partition_id partition) {
+  constexpr size_t tasks_in_a_batch = 64;
   id_page page;
   auto first = keys::finished_at(partition, x.from);
   auto last = keys::finished_at(partition, x.before);
   auto i = db.scan(key_space::state, x.after < last ? std::max(first, x.after) : first, last);
   auto keep_failed_from = x.failed_before ? keys::finished_at(partition, *x.failed_before) : last;
-  auto has_failed = [&](const task_id& id) {
-    task_state state;
-    if (auto record = db.get(key_space::state, keys::state(partition, id)))
-      decode_state(*record, state);
-    return state.status == task_status::failed;
-  };
-  for (uint32_t examined = 0; i->valid() && examined < x.limit; i->next(), ++examined)
-    if (auto id = keys::id_of(i->key()); i->key() < keep_failed_from || !has_failed(id))
-      page.ids.push_back(id);
+  for (uint32_t examined = 0; i->valid() && examined < x.limit;) {
+    std::map<task_id, bool> batch; // whether each is old
+    for (; i->valid() && examined < x.limit && batch.size() < tasks_in_a_batch; i->next(), ++examined)
+      batch.emplace(keys::id_of(i->key()), i->key() < keep_failed_from);
+    std::vector<std::string> state_keys;
+    state_keys.reserve(batch.size());
+    for (const auto& [id, is_old] : batch)
+      state_keys.push_back(keys::state(partition, id));
+    auto task = batch.begin();
+    for (const auto& record : db.get_many(key_space::state, state_keys))
+      if (const auto& [id, is_old] = *task++; record)
+        add_finished(db, partition, id, *record, is_old, page);
+  }
   if (i->valid())
     page.next = i->key();
   return page;

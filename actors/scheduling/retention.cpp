@@ -13,12 +13,15 @@ namespace overwatch {
 namespace {
 
 constexpr auto look_timeout = std::chrono::seconds{60}; // of each question and proposal
-constexpr uint32_t removals_per_page = 10'000;
+constexpr uint32_t removals_per_page = 2'000;
 constexpr uint32_t values_per_page = 2'000;
 
 // Old tasks that must stay, such as failed ones, are examined by every look. One look is left out for this many of
 // them, which bounds their share of the processor.
 constexpr uint64_t passed_over_per_look = 50'000;
+
+// After a look that has removed fewer tasks, stepping over their keys costs nothing that matters.
+constexpr uint64_t many_removals = 500;
 
 // Unless the operator has shortened a retention, a failure outlasts a weekend.
 std::chrono::seconds failed_retention(std::chrono::seconds keep, std::chrono::seconds keep_failed) {
@@ -76,18 +79,24 @@ void retention_state::remove_finished(const retention_terms& by) {
   auto keep = by.keep.value_or(options_.keep);
   if (keep.count() == 0)
     return;
-  if (passed_over_ >= passed_over_per_look) {
+  auto time = options_.clock();
+  auto old = older_than(keep, by.clock, time);
+  const auto resumes = std::exchange(removed_, 0) >= many_removals && old.size() == 1 && time >= looked_from_start_ &&
+                       time - looked_from_start_ < options_.idle_interval;
+  if (!resumes && passed_over_ >= passed_over_per_look) {
     passed_over_ -= passed_over_per_look;
     wait_ = options_.interval;
     return;
   }
-  passed_over_ = 0;
-  auto time = options_.clock();
-  auto old = older_than(keep, by.clock, time);
+  if (!resumes) {
+    passed_over_ = 0;
+    looked_from_start_ = time;
+  }
   auto old_if_failed = older_than(std::max(keep, failed_retention(keep, options_.keep_failed)), by.clock, time);
   for (size_t i = 0; i < old.size(); ++i) {
     const auto& [from, to] = old[i];
-    finished_request wanted{to, removals_per_page, from, {}, from};
+    finished_request wanted{to, removals_per_page, resumes ? std::max(from, looked_until_) : from, {}, from};
+    looked_until_ = to;
     if (i < old_if_failed.size())
       wanted.failed_before = old_if_failed[i].to;
     remove_from(wanted);
@@ -134,6 +143,7 @@ void retention_state::remove_unless_kept(std::set<task_id> ids, std::function<vo
         std::vector<command> found;
         for (const auto& id : ids)
           found.emplace_back(remove_command{id});
+        removed_ += found.size();
         propose(std::move(found), then);
       },
       [this](const caf::error&) { --under_way_; });

@@ -18,6 +18,9 @@ struct retention_options {
 /// There is one for each partition; it looks while the partition leads here, and proposes what it finds by name,
 /// so that every replica removes the same. A look goes on page by page until nothing old is left.
 ///
+/// The store steps over the keys of removed tasks until it has compacted them. So after a look that has removed many,
+/// the next one begins where that one ended, and only one look in `idle_interval` begins with the oldest task.
+///
 /// Owns: when it looks next, and where in what it looks over bit by bit. Talks to the replica and the scheduler of its
 /// partition, and ends with the node's other components.
 class retention_state {
@@ -53,6 +56,9 @@ private:
   uint64_t alarm_ = 0;           // the timer that is in force
   uint32_t under_way_ = 0;       // questions and proposals of the last look
   uint64_t passed_over_ = 0;     // finished tasks that the last look examined and kept, less those made up for since
+  uint64_t removed_ = 0;         // finished tasks that the last look proposed to remove
+  timestamp looked_until_;       // the time of finishing up to which the last look went
+  timestamp looked_from_start_;  // when a look last began with the oldest task
   std::string look_on_at_;       // of the values whose time may have passed
 };
 

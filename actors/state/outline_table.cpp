@@ -5,6 +5,7 @@
 #include "messages/codec.hpp"
 
 #include <algorithm>
+#include <iterator>
 
 namespace overwatch {
 
@@ -24,6 +25,9 @@ constexpr uint32_t tasks_in_a_page = 8'192;
 
 // So many removed tasks make it worth looking.
 constexpr size_t removed_to_look = 1'024;
+
+// A smaller block may hold a few tasks from all over its span, such as those whose tags have changed.
+constexpr size_t least_ids_to_walk = 256;
 
 // What the store has. It counts for one position of the state: a program that knows no outlines moves on without it.
 struct outline_record {
@@ -152,7 +156,7 @@ void outline_table::look_for_removed(write_batch& batch) {
       continue;
     outline_view block{i->value()};
     left -= std::min(left, block.size());
-    auto rest = remaining(block);
+    auto rest = remaining(block, keys::outlines_span(i->key()));
     if (rest.empty())
       batch.erase(key_space::state, looked_at_);
     else if (rest.bytes() < i->value().size() / 4 * 3)
@@ -162,25 +166,25 @@ void outline_table::look_for_removed(write_batch& batch) {
     looked_at_.clear();
 }
 
-// Ids of a block are close together, most of them in order: a walk is cheaper than a look-up for each.
-outline_block outline_table::remaining(const outline_view& block) const {
-  constexpr int steps_before_a_seek = 16;
+// The ids of a span are close together, so one walk between the least and the greatest is cheaper than a look-up for
+// each. A walk steps over deleted keys too: it must not leave that range, and ids without a time have no such range.
+outline_block outline_table::remaining(const outline_view& block, uint64_t span) const {
+  std::vector<task_id> ids;
+  block.each([&](const task_id& id, std::string_view) { ids.push_back(id); });
+  std::sort(ids.begin(), ids.end());
+  std::vector<task_id> stored;
+  if (span == span_without_time || ids.size() < least_ids_to_walk) {
+    std::copy_if(ids.begin(), ids.end(), std::back_inserter(stored),
+                 [&](const task_id& id) { return base_.get(key_space::state, keys::state(partition_, id)); });
+  } else {
+    const auto last = keys::state(partition_, ids.back()) + '\0';
+    for (auto i = base_.scan(key_space::state, keys::state(partition_, ids.front()), last); i->valid(); i->next())
+      stored.push_back(keys::id_of(i->key()));
+  }
   outline_block result;
-  auto all = keys::prefix(partition_, 't');
-  auto task = base_.scan(key_space::state, all, keys::after_prefix(all));
-  std::string before = all;
   block.each([&](const task_id& id, std::string_view outline) {
-    auto key = keys::state(partition_, id);
-    if (key < before || before == all)
-      task->seek(key);
-    for (int step = 0; task->valid() && task->key() < key; ++step)
-      if (step < steps_before_a_seek)
-        task->next();
-      else
-        task->seek(key);
-    if (task->valid() && task->key() == key)
+    if (std::binary_search(stored.begin(), stored.end(), id))
       result.add(id, outline);
-    before = std::move(key);
   });
   return result;
 }

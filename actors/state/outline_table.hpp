@@ -70,7 +70,7 @@ private:
   void write(write_batch& batch, const place& where, const outline_block& block);
   bool may_change(const place& x) const;
   void look_for_removed(write_batch& batch);
-  outline_block remaining(const outline_view& block) const;
+  outline_block remaining(const outline_view& block, uint64_t span) const;
 
   const store_reader& base_;
   partition_id partition_;

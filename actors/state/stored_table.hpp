@@ -18,13 +18,14 @@ inline std::string row_name(const task_id& id) {
 }
 
 /// Values by name that are written behind: what changed stays in memory until it is in the store, what is only looked
-/// at is read from there. Its context flushes it.
+/// at is read from there. Its context flushes it, and nothing else may add keys with its prefix.
 template <class Value>
 class stored_table final : write_behind {
 public:
   /// Keys of the store are `prefix` and the name.
   stored_table(partition_context& context, std::string prefix) : base_{context.base}, prefix_{std::move(prefix)} {
     context.stored_tables.push_back(this);
+    may_have_rows_ = base_.scan(key_space::state, prefix_, keys::after_prefix(prefix_))->valid();
   }
   stored_table(const stored_table&) = delete;
   stored_table& operator=(const stored_table&) = delete;
@@ -33,9 +34,11 @@ public:
   Value* find(const std::string& name) {
     auto i = rows_.find(name);
     if (i == rows_.end()) {
-      auto stored = read(name);
-      if (!stored)
+      auto stored = name == missing_ ? std::nullopt : read(name);
+      if (!stored) {
+        missing_ = name;
         return nullptr;
+      }
       i = rows_.emplace(name, row{std::move(*stored)}).first;
     }
     return i->second.erased ? nullptr : &i->second.value;
@@ -89,10 +92,13 @@ private:
   };
 
   std::optional<Value> read(const std::string& name) const {
-    return read_stored<Value>(base_, prefix_ + name, "a stored value is readable");
+    return may_have_rows_ ? read_stored<Value>(base_, prefix_ + name, "a stored value is readable") : std::nullopt;
   }
 
   row& touch(const std::string& name) {
+    may_have_rows_ = true;
+    if (name == missing_)
+      missing_.reset();
     auto& x = rows_[name];
     if (!std::exchange(x.dirty, true))
       dirty_.push_back(name);
@@ -103,6 +109,8 @@ private:
   std::string prefix_;
   std::unordered_map<std::string, row> rows_;
   std::vector<std::string> dirty_;
+  std::optional<std::string> missing_; // the last name that `find` did not find; a command often asks for it again
+  bool may_have_rows_ = true;          // if not, the store is not asked
 };
 
 } // namespace overwatch

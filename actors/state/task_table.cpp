@@ -122,6 +122,7 @@ task_entry& task_table::add(const submission& submitted) {
   task.spec = submitted.spec;
   task.cached_payload = submitted.payload;
   task.payload_changed = true;
+  task.created_in = context_.totals.applied;
   return task;
 }
 
@@ -383,7 +384,7 @@ void task_table::keep(uint64_t reading, const task_id& id, std::shared_ptr<const
     return;
   task_entry x;
   x.stored = stored_as(spec, state);
-  x.spec_stored = true;
+  x.spec_stored = !is_terminal(state.status); // as in `load`
   x.spec = std::move(spec);
   use_stored_payload(x, std::move(payload));
   x.state = std::move(state);
@@ -517,7 +518,8 @@ void task_table::write_entry(task_entry& x, write_batch& batch) {
     if (x.has_payload_key)
       batch.erase(key_space::state, keys::payload(partition, id));
     batch.erase(key_space::state, keys::result(partition, id));
-    batch.erase(key_space::state, keys::captured(partition, id));
+    if (!spec.snapshot.keys.empty())
+      batch.erase(key_space::state, keys::captured(partition, id));
     if (x.state.fence.attempt > 0)
       batch.erase(key_space::state, keys::history(partition, id));
     if (const auto lines = keys::log_lines_of(id); may_have_local_logs())

@@ -62,6 +62,7 @@ struct task_entry {
   task_state state;
   stored_keys stored;
   uint64_t flush_number = 0;    ///< of the newest flush that wrote it
+  uint64_t created_in = 0;      ///< the index of that log entry; 0 once the task has been loaded from the store
   size_t cached_bytes = 0;      ///< what it counts towards the budget of the cache
   bool has_payload_key = false; ///< its payload, or an earlier one, is stored apart
   bool payload_changed = false; ///< since it was last written

@@ -155,6 +155,7 @@ protected:
       return {[this](const retention_request&) { return terms; },
               [this](const finished_request& x) {
                 ++looks;
+                looks_from_start += x.from == timestamp{} ? 1 : 0;
                 auto page = found;
                 if (const auto number = x.after.size() + 1; number < pages)
                   page.next.assign(number, '.');
@@ -193,6 +194,7 @@ protected:
   id_page found;
   size_t pages = 1; // each with the ids of `found`
   unsigned looks = 0;
+  unsigned looks_from_start = 0;
   size_t proposed = 0;
 };
 
@@ -205,11 +207,24 @@ TEST_F(LooksAtWhatIsOldTest, GoOnUntilNothingOldIsLeft) {
 }
 
 TEST_F(LooksAtWhatIsOldTest, PassManyTasksThatAreStillNeededButLessOften) {
-  pages = 21; // 200,000 tasks
+  pages = 101; // 200,000 tasks
   lead(true);
-  EXPECT_EQ(looks_within(10s), 21u);
+  EXPECT_EQ(looks_within(10s), 101u);
   EXPECT_EQ(looks_within(40s), 0u);
-  EXPECT_EQ(looks_within(20s), 21u);
+  EXPECT_EQ(looks_within(20s), 101u);
+}
+
+TEST_F(LooksAtWhatIsOldTest, DoNotStepOverTheTasksThatTheyHaveJustRemoved) {
+  for (uint64_t n = 0; n < 1'000; ++n)
+    found.ids.push_back({1, n});
+  lead(true);
+  EXPECT_EQ(looks_within(120s), 12u);
+  EXPECT_EQ(looks_from_start, 2u) << "one a minute finds the tasks that were still needed earlier";
+  found.ids.resize(1);
+  looks_within(30s);
+  looks_from_start = 0;
+  EXPECT_EQ(looks_within(30s), 3u);
+  EXPECT_EQ(looks_from_start, 3u);
 }
 
 TEST_F(LooksAtWhatIsOldTest, BecomeRareWhereThereIsNothing) {
