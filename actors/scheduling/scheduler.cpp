@@ -383,6 +383,7 @@ void scheduler_state::send_gathered() {
   look_at_clock();
   if (!lead_)
     return;
+  lead_->starts.use_format(format_);
   auto add_starts = [this](command_batch& entry) {
     if (!lead_->times.moving())
       lead_->starts.add_to(entry, 2 * options_.entries.max_commands, options_.clock(), still());

@@ -16,6 +16,9 @@ namespace {
 /// Of a small pool, too, a few tasks more than it has slots are said to wait: it may get more slots at any time.
 constexpr uint32_t least_said = 16;
 
+// A refused start has held a slot for one entry, so under a full limit only one entry in this time tries direct starts.
+constexpr std::chrono::seconds crowded_pause{1};
+
 // Of several starts that need the same name, the first in the entry gets it. `starts` have one priority.
 void sort_by_arrival(const std::vector<std::pair<size_t, ready_queue::candidate>>& starts, command_batch& entry) {
   auto sorted = starts;
@@ -152,9 +155,9 @@ void task_starts::start_submitted(command_batch& entry, size_t submits, timestam
       const auto spec = submit->task.spec;           // the vector grows below
       auto copy = running_.starts_or_runs(spec->id); // any other start is refused
       auto fresh = !copy && spec->unique_key.empty() && spec->cache.key.empty();
-      auto may_overtake = !has_ordered_name(*spec); // an older task of its key may be on its way into the queue
+      const auto limits = slot_of_open_limits(*spec, now);
       auto eligible = (!spec->scheduled_at || *spec->scheduled_at <= now) && spec->depends_on.empty();
-      if (!fresh || !may_overtake || !eligible || !ready_.idle(*spec))
+      if (!fresh || (has_ordered_name(*spec) && !limits) || !eligible || !ready_.idle(*spec))
         continue;
       auto task = ready_key_of(*spec, {});
       auto* pool = nodes_.free_pool(spec->task_type, task);
@@ -162,7 +165,30 @@ void task_starts::start_submitted(command_batch& entry, size_t submits, timestam
         pool = nodes_.free_pool(spec->task_type, task, true);
       if (pool)
         start(task, spec->importance, *pool, entry);
+      if (pool && limits)
+        direct_starts_[spec->id] = {*limits, now};
     }
+}
+
+// Nothing for a task without limits, or if a direct start is not worth trying. `apply` checks the limits. Under a
+// serial one, an older task may be on its way into the queue and must not be overtaken.
+std::optional<size_t> task_starts::slot_of_open_limits(const task_spec& spec, timestamp now) const {
+  if (format_ < direct_start_format || !has_ordered_name(spec))
+    return std::nullopt;
+  size_t hash = 0;
+  for (const auto& limit : shared_limits_of(spec)) {
+    if (limit.is_serial())
+      return std::nullopt;
+    hash += std::hash<std::string>{}(limit.reason);
+  }
+  const auto slot = hash % crowded_until_.size();
+  return crowded_until_[slot] <= now ? std::optional{slot} : std::nullopt;
+}
+
+void task_starts::settle(const task_id& id, bool started) {
+  turns_.settle(id, started);
+  if (const auto direct = direct_starts_.extract(id); direct && !started)
+    crowded_until_[direct.mapped().first] = direct.mapped().second + crowded_pause;
 }
 
 priority_counts task_starts::waiting_for(const fleet::pool& x, timestamp now) const {

@@ -4,8 +4,10 @@
 #include "actors/scheduling/start_turns.hpp"
 #include "actors/state/command.hpp"
 
+#include <array>
 #include <chrono>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -38,7 +40,10 @@ public:
   void add_to(command_batch& entry, size_t limit, timestamp now, standstill still = standstill::none);
 
   /// The state machine has applied or refused the task's start.
-  void settle(const task_id& id, bool started) { turns_.settle(id, started); }
+  void settle(const task_id& id, bool started);
+
+  /// The cluster's format, which decides whether a limited task may start in the entry of its submit.
+  void use_format(uint32_t format) { format_ = format; }
 
   /// How many tasks could start on the pool, were there more slots.
   priority_counts waiting_for(const fleet::pool& x, timestamp now) const;
@@ -47,6 +52,7 @@ public:
   void forget_waits() {
     waiting_.clear();
     suspects_.clear();
+    crowded_until_.fill({});
   }
 
 private:
@@ -56,6 +62,7 @@ private:
   fleet::pool* place(const std::string& task_type, ready_key& task, timestamp now);
   void start(const ready_key& task, priority importance, fleet::pool& pool, command_batch& entry);
   void start_submitted(command_batch& entry, size_t submits, timestamp now, standstill still);
+  std::optional<size_t> slot_of_open_limits(const task_spec& spec, timestamp now) const;
 
   std::chrono::seconds reserve_after_;
   ready_queue& ready_;
@@ -64,6 +71,10 @@ private:
   std::map<std::string, std::pair<task_id, timestamp>> waiting_; // by task type
   std::map<task_id, timestamp> suspects_;                        // since when each has waited for an idle worker
   std::set<std::string> awaiting_slots_;                         // task types without prefetch in the current entry
+  // By a hash of a task's limits: until when such tasks go through the ready queue, because a direct start was refused.
+  std::array<timestamp, 256> crowded_until_{};
+  std::map<task_id, std::pair<size_t, timestamp>> direct_starts_; // of limited tasks, in flight: that hash, and when
+  uint32_t format_ = 0;
   start_turns turns_;
   uint64_t round_ = 0; // counts the calls of `add_to`; within one, capacity only shrinks
   bool has_reserved_ = false;

@@ -310,6 +310,14 @@ wait_reason admission_control::blocked_by(const task_entry& x) {
   return queues_.has(*x.spec) ? wait_reason::from_text(queues_.overtaken_by(*x.spec)) : wait_reason{};
 }
 
+// The scheduler proposes a start in the entry of its submit without knowing who else waits for the task's limits.
+wait_reason admission_control::blocked_from_start(const task_entry& x) {
+  if (auto reason = blocked_by(x))
+    return reason;
+  const auto is_direct = context_.format >= direct_start_format && x.created_in == context_.totals.applied;
+  return is_direct && queues_.has(*x.spec) ? wait_reason::from_text(queues_.contested_limit(*x.spec)) : wait_reason{};
+}
+
 void admission_control::start(const task_entry& x) {
   const auto& spec = *x.spec;
   if (context_.format >= reservation_format && queues_.has(spec))

@@ -19,6 +19,9 @@ public:
 
   /// The reason why the task cannot start now, if any.
   wait_reason blocked_by(const task_entry& x);
+
+  /// The same for a start that the scheduler has proposed.
+  wait_reason blocked_from_start(const task_entry& x);
   const std::string* closed_gate(const task_entry& x) const; ///< the first that it requires, or null
 
   /// Queues or parks a task that is due and whose parents have ended. The caller touches it and reports the change.

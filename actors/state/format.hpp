@@ -50,6 +50,7 @@ inline constexpr uint32_t run_now_format = 13;      ///< a delay or a backoff ca
 inline constexpr uint32_t tenant_pause_format = 13; ///< a fairness key can be paused
 inline constexpr uint32_t receiver_format = 13;     ///< managed receivers are documents
 inline constexpr uint32_t settlement_format = 13;   ///< a task that ends settles or lists what it owes
+inline constexpr uint32_t direct_start_format = 13; ///< a limited task may start in the entry that submits it
 inline constexpr uint32_t newest_format = 13;
 
 inline constexpr std::string_view format_setting = "format";

@@ -353,6 +353,13 @@ std::string limit_queues::overtaken_by(const task_spec& spec) {
   return {};
 }
 
+std::string limit_queues::contested_limit(const task_spec& spec) {
+  for (const auto& limit : shared_limits_of(spec))
+    if (queues_.find(limit.reason)->groups.size() > 1)
+      return limit.reason;
+  return {};
+}
+
 bool limit_queues::keeps_position(const task_spec& spec) {
   const auto& place = *places_.find(row_name(spec.id));
   if (place.was_refused)

@@ -130,6 +130,9 @@ public:
   /// The limit under which a start of this task would overtake one that has yet to be offered, or an empty string.
   std::string overtaken_by(const task_spec& spec);
 
+  /// A limit of the task under which tasks of another group wait, or an empty string.
+  std::string contested_limit(const task_spec& spec);
+
   /// True if the offered task must return to its old position in the ready queue. It had reached the front there and
   /// lost the capacity to another task, or its round has begun at all its limits, or it is offered in front of one that
   /// arrived later.

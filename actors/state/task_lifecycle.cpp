@@ -185,7 +185,7 @@ command_result task_lifecycle::run(const start_command& x, task_entry& task, app
     return refused(x.id, wrong_status(x.id, state.status, "gate " + *gate + " is closed"));
   }
   admission_.prepare_start(task);
-  if (auto reason = admission_.blocked_by(task)) {
+  if (auto reason = admission_.blocked_from_start(task)) {
     auto fault = wrong_status(x.id, state.status, "it is waiting for " + reason.text());
     admission_.park_queued(task, std::move(reason), out);
     return refused(x.id, std::move(fault));

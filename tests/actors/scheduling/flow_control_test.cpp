@@ -66,6 +66,39 @@ TEST_F(FlowControlTest, BacklogUnderALimitCostsNoLogEntries) {
   EXPECT_LE(entries() - before, 3u);
 }
 
+TEST_F(FlowControlTest, ATaskUnderAnOpenLimitStartsInTheEntryOfItsSubmit) {
+  offer("noop", 4);
+  const auto before = entries();
+  const auto task = submit("limited", [](task_spec& x) { x.concurrency = {"db", 3}; });
+  EXPECT_EQ(status_of(task.id), task_status::running);
+  EXPECT_EQ(entries() - before, 1u);
+}
+
+TEST_F(FlowControlTest, SuchATaskDoesNotTakeTheRoomThatAParkedOneWaitsFor) {
+  auto limited = [](priority importance) {
+    return [=](task_spec& x) {
+      x.concurrency = {"db", 2};
+      x.importance = importance;
+    };
+  };
+  const auto pool = offer("noop", 8);
+  submit("first", limited(priority::normal));
+  submit("second", limited(priority::normal));
+  const auto urgent = submit("urgent", limited(priority::high));
+  advance(2s);
+  const auto running = take_assigned(pool).at(0);
+  finish_command outcome;
+  outcome.id = running.task.spec->id;
+  outcome.fence = running.fence;
+  auto late = std::make_shared<task_spec>(*running.task.spec);
+  late->id.low += 1'000'000;
+  propose_request one_entry{{outcome, submit_command{{late, running.task.payload}}}};
+  one_entry.together = true;
+  ask<propose_reply>(links.scheduler, one_entry);
+  EXPECT_EQ(status_of(urgent.id), task_status::running);
+  EXPECT_EQ(status_of(late->id), task_status::queued);
+}
+
 TEST_F(FlowControlTest, BacklogWhoseGateHasClosedIsParkedInBulk) {
   const auto ids = submit_many(1'000, waits_for_gate("deploy"));
   const auto plain = submit("plain");
