@@ -12,6 +12,7 @@ namespace overwatch {
 namespace {
 
 constexpr std::chrono::seconds upkeep_interval{5};
+constexpr std::chrono::seconds sweep_interval{1};             // while the sweep of shared values has work
 constexpr std::chrono::seconds fruitless_upkeep_interval{15}; // after a round that found nothing to reclaim
 constexpr int upkeep_pause_factor = 5;                        // bounds the share of time spent on a large store
 
@@ -38,10 +39,15 @@ void store_upkeep::run() {
   using clock = std::chrono::steady_clock;
   clock::time_point next_round;
   auto was_low = false;
-  for (;;) {
-    if (std::unique_lock lock{mutex_}; stop_requested_.wait_for(lock, upkeep_interval, stop_))
+  auto last_check = clock::now();
+  for (auto wait = upkeep_interval;;) {
+    if (std::unique_lock lock{mutex_}; stop_requested_.wait_for(lock, wait, stop_))
       return;
+    wait = db_.sweep().step(stop_) ? sweep_interval : upkeep_interval;
     const auto began = clock::now();
+    if (began - last_check < upkeep_interval)
+      continue;
+    last_check = began;
     const auto is_low = db_.free_bytes() < options_.min_free_bytes;
     if (began < next_round && (was_low || !is_low))
       continue;

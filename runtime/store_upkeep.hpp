@@ -18,8 +18,8 @@ struct store_upkeep_options {
   uint64_t output_budget_bytes = 0; ///< of all task output in the store
 };
 
-/// Keeps a node's store within its disk: it enforces the output budget, and reclaims space when the disk gets low. It
-/// has a thread of its own, because it must work when no task can start and no leader exists.
+/// Keeps a node's store within its disk: it frees large values, enforces the output budget, and reclaims space when
+/// the disk gets low. It has a thread of its own, because it must work when no task can start and no leader exists.
 class store_upkeep {
 public:
   /// Starts the thread. `db` must outlive this object.

@@ -31,6 +31,17 @@ log_append without_command(log_append x) {
   return x;
 }
 
+// The state will store its large payloads and results too.
+write_batch::change change_of(partition_id partition, const log_append& x) {
+  write_batch::change put{write_batch::kind::put, key_space::log, keys::log_entry(partition, x.index), encode_entry(x)};
+  if (x.kind != entry_kind::command)
+    return put;
+  const auto batch = std::string_view{put.value}.substr(put.value.size() - x.bytes.size());
+  for (const auto value : large_values_in_batch(batch, min_shared_bytes))
+    put.shared.push_back({static_cast<size_t>(value.data() - put.value.data()), value.size()});
+  return put;
+}
+
 // The entries up to `last`, or the newest of them. `has_more` becomes true if older ones were left out.
 std::vector<log_append> read_old_entries(const store_reader& db, partition_id partition, uint64_t last,
                                          bool& has_more) {
@@ -213,7 +224,7 @@ void log_driver::store(log_update& update) {
     write.last_append = append.index;
     bytes_ += append.bytes.size();
     appended_bytes_ += append.bytes.size();
-    x.batch.put(key_space::log, keys::log_entry(partition_, append.index), encode_entry(append));
+    x.batch.changes.push_back(change_of(partition_, append));
     auto& here = unapplied_[append.index];
     here.kind = append.kind;
     if (!here.batch)

@@ -21,7 +21,16 @@ enum class key_space : uint8_t {
   series, ///< task logs and samples: losing a second of them costs nothing
 };
 
-/// A list of changes that a store makes all or none of.
+/// A part of a value, in bytes.
+struct value_part {
+  size_t offset = 0;
+  size_t size = 0;
+};
+
+/// A smaller part is not worth sharing: the reference to it would cost more than a second copy.
+inline constexpr size_t min_shared_bytes = 4096;
+
+/// A list of changes that a store makes all or none of. Keys that begin with eight bytes 0xFF belong to the store.
 struct write_batch {
   enum class kind : uint8_t { put, erase, erase_range };
   struct change {
@@ -29,6 +38,9 @@ struct write_batch {
     key_space space;
     std::string key;
     std::string value; ///< of `erase_range`: the end, exclusive
+    /// Of a `put` to `log`: parts that will soon be put to `state` as values of their own, ascending and disjoint. A
+    /// store may keep one copy for both. No read shows whether it does.
+    std::vector<value_part> shared{};
   };
 
   std::vector<change> changes;

@@ -410,4 +410,26 @@ bool decode_batch(std::string_view bytes, command_batch& batch) {
   return f.rest().empty();
 }
 
+std::vector<std::string_view> large_values_in_batch(std::string_view bytes, size_t min_bytes) {
+  static const auto submit_tag = command{submit_command{}}.index();
+  static const auto finish_tag = command{finish_command{}}.index();
+  std::vector<std::string_view> result;
+  decoder f{bytes};
+  if (timestamp time; bytes.size() < min_bytes || f.get_size() != batch_format || !f(time))
+    return result;
+  for (auto count = f.get_size(); count > 0 && f.ok(); --count) {
+    const auto tag = f.get_size();
+    decoder body{f.get_bytes()};
+    if (body.rest().size() < min_bytes || (tag != submit_tag && tag != finish_tag))
+      continue;
+    if (submit_command submit; tag == submit_tag && body(submit.check_id))
+      body.get_bytes(); // the spec
+    else if (finish_command finish; !body(finish.id, finish.fence, finish.kind, finish.message))
+      continue;
+    if (const auto value = body.get_bytes(); value.size() >= min_bytes)
+      result.push_back(value);
+  }
+  return result;
+}
+
 } // namespace overwatch

@@ -252,4 +252,7 @@ inline constexpr size_t batch_header_bytes = 32;
 std::string encode_batch(const command_batch& batch);
 [[nodiscard]] bool decode_batch(std::string_view bytes, command_batch& batch);
 
+/// The payloads of submits and the results of outcomes that have at least `min_bytes`, as views into an encoded batch.
+std::vector<std::string_view> large_values_in_batch(std::string_view bytes, size_t min_bytes);
+
 } // namespace overwatch

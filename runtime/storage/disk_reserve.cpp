@@ -30,10 +30,10 @@ uint64_t preallocated_bytes(const std::filesystem::path& path) {
 // RocksDB allocates memtables in arena blocks and compares the allocated size with its limits before each write.
 bool is_flush_near(const rocks_database& database) {
   uint64_t total = 0;
-  for (auto space : {key_space::log, key_space::state, key_space::series}) {
-    auto options = database.db->GetOptions(database.family(space));
+  for (auto* family : database.handles) {
+    auto options = database.db->GetOptions(family);
     uint64_t used = 0;
-    database.db->GetIntProperty(database.family(space), rocksdb::DB::Properties::kCurSizeActiveMemTable, &used);
+    database.db->GetIntProperty(family, rocksdb::DB::Properties::kCurSizeActiveMemTable, &used);
     if (used + 2 * options.arena_block_size >= options.write_buffer_size)
       return true;
     total += used + options.arena_block_size;

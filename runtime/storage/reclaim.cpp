@@ -212,10 +212,11 @@ void flush_what_fits(rocks_store& store) {
   store.hold_still([&] {
     std::vector<rocksdb::ColumnFamilyHandle*> families;
     auto needed = reclaim_margin_bytes;
-    for (auto space : {key_space::state, key_space::series, key_space::log}) {
-      needed += flushed_size(*database.db, database.family(space));
+    for (auto* family : {database.family(key_space::state), database.family(key_space::series),
+                         database.family(key_space::log), database.values()}) {
+      needed += flushed_size(*database.db, family);
       if (needed <= store.free_bytes())
-        families.push_back(database.family(space));
+        families.push_back(family);
     }
     rocksdb::FlushOptions options;
     options.allow_write_stall = true;
@@ -282,7 +283,9 @@ void rewrite_files(const rewrite_unit& unit) {
 
 void reclaim_space(rocks_store& store, const std::function<bool()>& stop) {
   auto& database = store.database();
+  store.sweep().run_fully(stop); // first, because dead files need no room
   flush_what_fits(store);
+  store.sweep().run_fully(stop);
   rocksdb::ManagedSnapshot view{database.db.get()};
   uint64_t views = 0;
   if (!database.db->GetIntProperty(rocksdb::DB::Properties::kNumSnapshots, &views) || views > 1)

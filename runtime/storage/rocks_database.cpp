@@ -102,6 +102,9 @@ rocks_settings make_rocks_settings(const rocks_store_options& options) {
   using rocksdb::kNoCompression;
   state.compression_per_level = {kNoCompression,  kNoCompression,  kLZ4Compression, kLZ4Compression,
                                  kLZ4Compression, kLZ4Compression, kLZ4Compression};
+  // A submit with an id looks it up and finds nothing.
+  state.memtable_whole_key_filtering = true;
+  state.memtable_prefix_bloom_size_ratio = 0.01;
   state.level0_file_num_compaction_trigger = 8;
   // Most tasks live shortly: merging runs of similar size rewrites them less often than levels do.
   state.compaction_style = rocksdb::kCompactionStyleUniversal;
@@ -117,12 +120,21 @@ rocks_settings make_rocks_settings(const rocks_store_options& options) {
   series.compression = rocksdb::kLZ4Compression;
   series.level_compaction_dynamic_level_bytes = true;
 
-  rocksdb::ColumnFamilyOptions unused;
-  unused.write_buffer_size = 64 * 1024; // the largest one is the room that RocksDB wants after the disk was full
+  // The keys of shared values ascend, so their files move down without being rewritten. The exception is the move from
+  // level 1 to level 2, which compresses the values that have lived so long. Files of level 0 cannot be deleted.
+  auto values = make_family_options(options, cache);
+  values.compression_per_level = state.compression_per_level;
+  values.level_compaction_dynamic_level_bytes = false;
+  values.max_bytes_for_level_base = 8 * uint64_t{options.write_buffer_mb} * mb;
+  values.target_file_size_base = values.write_buffer_size;
+  values.compaction_pri = rocksdb::kOldestSmallestSeqFirst;
+  values.level0_file_num_compaction_trigger = 1;
+  values.level0_slowdown_writes_trigger = state.level0_slowdown_writes_trigger;
+  values.level0_stop_writes_trigger = state.level0_stop_writes_trigger;
 
   rocks_settings result;
   result.database = make_database_options(options);
-  result.families = {{rocksdb::kDefaultColumnFamilyName, unused},
+  result.families = {{rocksdb::kDefaultColumnFamilyName, values},
                      {family_names[0], log},
                      {family_names[1], state},
                      {family_names[2], series}};

@@ -2,6 +2,7 @@
 
 #include "runtime/storage/disk_reserve.hpp"
 #include "runtime/storage/rocks_store.hpp"
+#include "runtime/storage/shared_values.hpp"
 #include "runtime/storage/sync_record.hpp"
 
 #include <rocksdb/db.h>
@@ -15,7 +16,7 @@
 
 namespace overwatch {
 
-/// The column families, in the order of `key_space`, after RocksDB's own `default`, which stays empty.
+/// The column families, in the order of `key_space`, after RocksDB's own `default`, which holds the shared values.
 inline constexpr const char* family_names[] = {"log", "state", "series"};
 inline constexpr size_t family_count = 3;
 
@@ -42,6 +43,15 @@ struct rocks_database {
   rocksdb::Status close();
 
   rocksdb::ColumnFamilyHandle* family(key_space space) const { return handles[static_cast<size_t>(space) + 1]; }
+  rocksdb::ColumnFamilyHandle* values() const { return handles[0]; }
+
+  /// A reader takes a pin before it reads, and keeps it while it may follow a recipe. Thread-safe.
+  std::shared_ptr<const void> pin() const { return std::atomic_load(&current_pin_); }
+
+  /// Gives later readers a new pin. The result expires when those that have the old one have ended. Thread-safe.
+  std::weak_ptr<const void> renew_pin() {
+    return std::atomic_exchange(&current_pin_, std::shared_ptr<const void>{std::make_shared<char>()});
+  }
 
   std::unique_ptr<rocksdb::DB> db;
   std::vector<rocksdb::ColumnFamilyHandle*> handles; ///< `default` first
@@ -53,6 +63,10 @@ struct rocks_database {
   // Set when it is opened for a `rocks_store`, whose write lock guards them.
   std::optional<sync_record> synced;
   std::optional<disk_reserve> reserve;
+  value_sharing sharing{*this};
+
+private:
+  std::shared_ptr<const void> current_pin_ = std::make_shared<char>();
 };
 
 } // namespace overwatch

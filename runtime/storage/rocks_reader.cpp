@@ -31,16 +31,17 @@ std::shared_lock<std::shared_mutex> exclude_ingestion(rocks_database& database, 
 
 class rocks_cursor final : public store_cursor {
 public:
-  rocks_cursor(rocksdb::DB& db, const rocksdb::Snapshot* snapshot, rocksdb::ColumnFamilyHandle* family,
-               std::string first, std::string last, bool reverse)
-    : first_{std::move(first)}, last_{std::move(last)}, first_slice_{first_}, last_slice_{last_}, reverse_{reverse} {
+  rocks_cursor(const rocks_database& database, std::shared_ptr<const void> pin, const rocksdb::Snapshot* snapshot,
+               key_space space, std::string first, std::string last, bool reverse)
+    : database_{database}, pin_{std::move(pin)}, first_{std::move(first)}, last_{std::move(last)}, first_slice_{first_},
+      last_slice_{last_}, reverse_{reverse} {
     if (first_ >= last_)
       return;                                            // an empty range needs no iterator
     rocksdb::SetPerfLevel(rocksdb::PerfLevel::kDisable); // of this thread; the counters cost a tenth of a scan
     auto options = read_options(snapshot);
     options.iterate_lower_bound = &first_slice_;
     options.iterate_upper_bound = &last_slice_;
-    iterator_.reset(db.NewIterator(options, family));
+    iterator_.reset(database.db->NewIterator(options, database.family(space)));
     if (reverse_)
       iterator_->SeekToLast();
     else
@@ -52,9 +53,15 @@ public:
 
   std::string_view key() const override { return view(iterator_->key()); }
 
-  std::string_view value() const override { return view(iterator_->value()); }
+  std::string_view value() const override {
+    const auto stored = view(iterator_->value());
+    if (!assembled_ && is_recipe(stored))
+      assembled_ = follow_recipe(database_, stored);
+    return assembled_ ? *assembled_ : stored;
+  }
 
   void next() override {
+    assembled_.reset();
     if (reverse_)
       iterator_->Prev();
     else
@@ -65,6 +72,7 @@ public:
   void seek(std::string_view key) override {
     if (!iterator_)
       return;
+    assembled_.reset();
     if (reverse_)
       iterator_->SeekForPrev(slice(key));
     else
@@ -78,6 +86,10 @@ private:
       check("cannot read a range of keys", iterator_->status());
   }
 
+  const rocks_database& database_;
+  const std::shared_ptr<const void> pin_;
+  mutable std::optional<std::string> assembled_; // the current value, if it is stored as a recipe
+
   // The iterator refers to the slices, and they to the strings.
   const std::string first_;
   const std::string last_;
@@ -90,20 +102,27 @@ private:
 } // namespace
 
 rocks_reader::rocks_reader(rocks_database& database, moment shown)
-  : database_{database}, snapshot_{shown == moment::now ? database.db->GetSnapshot() : nullptr} {}
+  : database_{database}, pin_{shown == moment::now ? database.pin() : nullptr}, snapshot_{shown == moment::now
+                                                                                            ? database.db->GetSnapshot()
+                                                                                            : nullptr} {}
 
 rocks_reader::~rocks_reader() {
   if (snapshot_)
     database_.db->ReleaseSnapshot(snapshot_);
 }
 
+std::shared_ptr<const void> rocks_reader::pin() const { return pin_ ? pin_ : database_.pin(); }
+
 std::optional<std::string> rocks_reader::get(key_space space, std::string_view key) const {
   std::string value;
+  const auto pinned = pin();
   const auto guard = exclude_ingestion(database_, snapshot_);
   auto status = database_.db->Get(read_options(snapshot_), database_.family(space), slice(key), &value);
   if (status.IsNotFound())
     return std::nullopt;
   check("cannot read a key", status);
+  if (is_recipe(value))
+    return follow_recipe(database_, value);
   return value;
 }
 
@@ -115,6 +134,7 @@ std::vector<std::optional<std::string>> rocks_reader::get_many(key_space space,
   std::vector<rocksdb::Slice> slices{keys.begin(), keys.end()};
   std::vector<rocksdb::PinnableSlice> values(keys.size());
   std::vector<rocksdb::Status> statuses(keys.size());
+  const auto pinned = pin();
   const auto guard = exclude_ingestion(database_, snapshot_);
   database_.db->MultiGet(read_options(snapshot_), database_.family(space), keys.size(), slices.data(), values.data(),
                          statuses.data(), true);
@@ -122,16 +142,18 @@ std::vector<std::optional<std::string>> rocks_reader::get_many(key_space space,
     if (statuses[i].IsNotFound())
       continue;
     check("cannot read several keys", statuses[i]);
-    result[i].emplace(values[i].data(), values[i].size());
+    const auto stored = view(values[i]);
+    result[i] = is_recipe(stored) ? follow_recipe(database_, stored) : std::string{stored};
   }
   return result;
 }
 
 std::unique_ptr<store_cursor> rocks_reader::scan(key_space space, std::string first, std::string last,
                                                  bool reverse) const {
+  if (last > owner_prefix)
+    last = owner_prefix;
   const auto guard = exclude_ingestion(database_, snapshot_);
-  return std::make_unique<rocks_cursor>(*database_.db, snapshot_, database_.family(space), std::move(first),
-                                        std::move(last), reverse);
+  return std::make_unique<rocks_cursor>(database_, pin(), snapshot_, space, std::move(first), std::move(last), reverse);
 }
 
 } // namespace overwatch

@@ -27,7 +27,10 @@ public:
   std::unique_ptr<store_cursor> scan(key_space space, std::string first, std::string last, bool reverse) const override;
 
 private:
+  std::shared_ptr<const void> pin() const;
+
   rocks_database& database_;
+  std::shared_ptr<const void> pin_;             // of a snapshot, and taken before it
   const rocksdb::Snapshot* snapshot_ = nullptr; // none: always the newest
 };
 

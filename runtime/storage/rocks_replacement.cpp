@@ -58,7 +58,7 @@ public:
     invariant(!closed_, "no key is added to a replacement that is closed");
     if (!has_space(key.size() + value.size()))
       return store_result::no_space;
-    return judge(writer_.add(space, key, value));
+    return judge(is_recipe(value) ? writer_.add(space, key, literal_recipe(value)) : writer_.add(space, key, value));
   }
 
   store_result close() override {
@@ -103,6 +103,8 @@ private:
 };
 
 std::unique_ptr<range_replacement> rocks_store::replace(std::vector<key_range> ranges) {
+  for (auto& range : ranges)
+    range.last = visible_end(range.last);
   staged_directory directory{directory_->staging_path() / std::to_string(++replacements_)};
   return std::make_unique<replacement>(*this, std::move(directory), std::move(ranges));
 }
@@ -143,6 +145,7 @@ store::write_result rocks_store::carry_out(const staged_directory& directory, co
       return result;
   }
   database_->synced->manifest_changed();
+  sweep_.note_change();
   // From here on the ranges are written to again: a plan that came back would undo that.
   if (auto error = directory.remove(); error != 0)
     storage_failed("cannot remove the plan of the staged state", as_status(directory.path(), error));

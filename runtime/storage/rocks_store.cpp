@@ -39,17 +39,18 @@ void empty_batch(std::unique_ptr<rocksdb::WriteBatch>& batch) {
     batch->Clear();
 }
 
-void add_change(rocksdb::WriteBatch& batch, rocksdb::ColumnFamilyHandle* family, const write_batch::change& change) {
+void add_change(rocksdb::WriteBatch& batch, rocks_database& database, const write_batch::change& change) {
+  auto* const family = database.family(change.space);
   switch (change.what) {
   case write_batch::kind::put:
-    batch.Put(family, change.key, change.value);
+    database.sharing.put(batch, change);
     break;
   case write_batch::kind::erase:
     batch.Delete(family, change.key);
     break;
   case write_batch::kind::erase_range:
-    if (change.key < change.value) // RocksDB takes a reversed range for an error
-      batch.DeleteRange(family, change.key, change.value);
+    if (const auto last = visible_end(change.value); change.key < last) // RocksDB takes a reversed range for an error
+      batch.DeleteRange(family, change.key, last);
     break;
   }
 }
@@ -87,7 +88,8 @@ void drop_erased_log_files(const rocks_store& store, rocks_database& database, c
     if (std::any_of(range + 1, batch.changes.end(), is_inside) || store.free_bytes() < 4 * reserved_disk_bytes)
       continue;
     const rocksdb::Slice first{range->key};
-    const rocksdb::Slice last{range->value};
+    const auto end = visible_end(range->value);
+    const rocksdb::Slice last{end};
     rocksdb::DeleteFilesInRange(database.db.get(), database.family(key_space::log), &first, &last, false);
   }
 }
@@ -133,7 +135,18 @@ std::unique_ptr<store_reader> rocks_store::view() const {
 
 store::write_result rocks_store::write(const write_batch& batch, bool sync) {
   std::lock_guard guard{writing_};
-  return write_held(batch, sync);
+  const auto result = write_held(batch, sync);
+  auto concerns_sweep = [](const auto& x) {
+    return x.space != key_space::series && (x.what != write_batch::kind::put || !x.shared.empty());
+  };
+  if (std::any_of(batch.changes.begin(), batch.changes.end(), concerns_sweep))
+    sweep_.note_change();
+  return result;
+}
+
+store::write_result rocks_store::write_from_current(const std::function<write_batch()>& make) {
+  const std::lock_guard guard{writing_};
+  return write_held(make(), false);
 }
 
 store::write_result rocks_store::write_held(const write_batch& batch, bool sync) {
@@ -143,16 +156,14 @@ store::write_result rocks_store::write_held(const write_batch& batch, bool sync)
     return write_result::no_space;
   empty_batch(logged_);
   empty_batch(unlogged_);
+  database_->sharing.settle(false); // of an earlier batch that failed
   std::vector<const write_batch::change*> state_changes;
   for (const auto& change : batch.changes) {
     if (change.space == key_space::state)
       state_changes.push_back(&change);
     else
-      add_change(*logged_, database_->family(change.space), change);
+      add_change(*logged_, *database_, change);
   }
-  sort_changes(state_changes);
-  for (const auto* change : state_changes)
-    add_change(*unlogged_, database_->family(key_space::state), *change);
 
   // State goes to a memtable only. Reads wait for it, so a full disk must not hold it up.
   if (logged_->Count() > 0 && !has_room(logged_->GetDataSize()))
@@ -166,6 +177,7 @@ store::write_result rocks_store::write_held(const write_batch& batch, bool sync)
     if (result != write_result::done)
       return result;
     unsynced_ = !sync;
+    database_->sharing.settle(true);
   } else if (sync && unsynced_) {
     auto result = judge("cannot sync the write-ahead log", database_->db->SyncWAL());
     if (result != write_result::done)
@@ -182,6 +194,9 @@ store::write_result rocks_store::write_held(const write_batch& batch, bool sync)
   if (syncs && logged_->HasDeleteRange())
     drop_erased_log_files(*this, *database_, batch);
 
+  sort_changes(state_changes);
+  for (const auto* change : state_changes)
+    add_change(*unlogged_, *database_, *change);
   if (unlogged_->Count() == 0)
     return write_result::done;
   // All of these go into one memtable of one column family: RocksDB switches memtables before it takes up a
@@ -275,10 +290,20 @@ uint64_t rocks_store::used_bytes() const { return directory_->used_bytes(); }
 uint64_t rocks_store::approximate_bytes(const key_range& range) const {
   rocksdb::SizeApproximationOptions options;
   options.include_memtables = true;
-  const rocksdb::Range keys{range.first, range.last};
-  uint64_t bytes = 0;
-  database_->db->GetApproximateSizes(options, database_->family(range.space), &keys, 1, &bytes);
-  return bytes;
+  auto bytes_in = [&](const rocksdb::Range& keys) {
+    uint64_t bytes = 0;
+    database_->db->GetApproximateSizes(options, database_->family(range.space), &keys, 1, &bytes);
+    return static_cast<double>(bytes);
+  };
+  const auto end_of_all = std::string{owner_prefix};
+  auto bytes = bytes_in({range.first, range.last});
+  // The state's shared values are assumed to be spread like its keys. RocksDB counts whole blocks, and one block can
+  // hold the recipes of hundreds of megabytes.
+  constexpr double block_bytes = 8 << 10;
+  if (const auto shared = sweep_.state_bytes(); range.space == key_space::state && shared > 0)
+    bytes +=
+      static_cast<double>(shared) * std::min(1.0, (bytes + block_bytes) / (bytes_in({{}, end_of_all}) + block_bytes));
+  return static_cast<uint64_t>(bytes);
 }
 
 } // namespace overwatch

@@ -2,6 +2,7 @@
 
 #include "actors/seams/store.hpp"
 #include "runtime/storage/rocks_reader.hpp"
+#include "runtime/storage/value_sweep.hpp"
 
 #include <caf/expected.hpp>
 
@@ -99,6 +100,12 @@ public:
   /// Runs `look` while nothing is written: what it sees of all key spaces belongs to one moment.
   void hold_still(const std::function<void()>& look);
 
+  /// Writes, without a sync, the batch that `make` builds. Nothing else is written between its reads and that write.
+  write_result write_from_current(const std::function<write_batch()>& make);
+
+  /// Its owner must call `step` regularly, or large values keep their space.
+  value_sweep& sweep() { return sweep_; }
+
 private:
   class replacement;
 
@@ -116,6 +123,7 @@ private:
   std::unique_ptr<data_directory> directory_;
   std::unique_ptr<rocks_database> database_;
   const rocks_reader reader_;
+  value_sweep sweep_{*this};
   std::atomic<uint64_t> replacements_{0}; // that were begun
 
   std::mutex writing_;                               // guards what follows

@@ -166,8 +166,8 @@ add_test(NAME cluster.command_steps
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/command_steps_test.py $<TARGET_FILE:overwatch>)
 set_tests_properties(cluster.command_steps PROPERTIES LABELS process TIMEOUT 600)
 
-# Requests at the limits of every writing route; clients that wait; damage and offline recovery.
-foreach(name limits waiting repair)
+# Requests at the limits of every writing route; clients that wait; damage and offline recovery; large values.
+foreach(name limits waiting repair large_values)
   add_test(NAME cluster.${name}
     COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py $<TARGET_FILE:overwatch>)
   set_tests_properties(cluster.${name} PROPERTIES LABELS process TIMEOUT 900)

@@ -28,12 +28,17 @@ class RepairTest(TestCase):
         return overwatch.Client(self.node.url, timeout=WAIT).request(*request)
 
     def test_damage_that_nobody_reads_raises_an_alert_with_the_remedy(self):
-        payloads = [{"x": os.urandom(10_000).hex()} for _ in range(50)]
+        self.check_damage_in(b"state", [{"x": os.urandom(1_500).hex()} for _ in range(300)])
+
+    def test_damage_in_a_large_payload_raises_the_same_alert(self):
+        self.check_damage_in(b"default", [{"x": os.urandom(10_000).hex()} for _ in range(50)])
+
+    def check_damage_in(self, column_family, payloads):
         later = {"name": "later", "task_type": "noop", "scheduled_at": "+24h"}
         self.call("POST", "/tasks/batch", [{**later, "payload": x} for x in payloads])
         self.node.stop()
         self.node.start()
-        damaged = [x for x in self.data.glob("rocks/*.sst") if b"state" in x.read_bytes()[-8192:]]
+        damaged = [x for x in self.data.glob("rocks/*.sst") if column_family in x.read_bytes()[-8192:]]
         table = max(damaged, key=lambda x: x.stat().st_size)
         with table.open("r+b") as file:
             file.seek(table.stat().st_size // 2)

@@ -2,6 +2,7 @@
 // each), and waits to be killed. A process of its own, because RocksDB's threads do not survive a fork.
 //
 //     dying_writer DIRECTORY endless_entries FIRST   entries from FIRST on, with sync, and checkpoints
+//     dying_writer DIRECTORY large_tasks FIRST       the same with shared values, while they are swept
 //     dying_writer DIRECTORY few_entries             short entries with sync, and one checkpoint
 //     dying_writer DIRECTORY backups TARGET          some entries, then a backup, and so on
 //     dying_writer DIRECTORY replacement NUMBER      gives a range a new content, then writes to it
@@ -9,6 +10,7 @@
 //     dying_writer DIRECTORY checkpoint              one change of the state, without sync, and a checkpoint
 
 #include "runtime/storage/store_backup.hpp"
+#include "tests/storage/large_tasks.hpp"
 #include "tests/storage/temporary_directory.hpp"
 #include "tests/storage/written_entries.hpp"
 
@@ -16,6 +18,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <string>
+#include <thread>
 #include <unistd.h>
 
 using namespace overwatch;
@@ -70,6 +73,14 @@ int main(int argc, char** argv) {
       if ((i + 1) % entries_per_checkpoint == 0)
         require(x->checkpoint());
     }
+  } else if (mode == "large_tasks" && argc == 4) {
+    std::thread{[&] {
+      for (;; ::usleep(5'000))
+        x->sweep().run_fully([] { return false; });
+    }}.detach();
+    for (int i = std::atoi(argv[3]); large_tasks::run(*x, i, true); ++i)
+      say(i);
+    ::_exit(2);
   } else if (mode == "backups" && argc == 4) {
     for (int i = 0;; ++i) {
       require(x->write(entry(i), true));

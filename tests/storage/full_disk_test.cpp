@@ -1,6 +1,7 @@
 // A disk that is really full: a small tmpfs, which needs root.
 
 #include "runtime/storage/reclaim.hpp"
+#include "tests/storage/large_tasks.hpp"
 #include "tests/storage/temporary_directory.hpp"
 
 #include <gtest/gtest.h>
@@ -276,6 +277,27 @@ TEST_F(ReclaimTest, ItNeedsLessRoomThanTheLiveData) {
     EXPECT_TRUE(store_->get(key_space::state, large_entry_key(i)) ==
                 (i % 2 == 0 ? std::nullopt : std::optional{value_of(i)}))
       << i;
+}
+
+TEST_F(ReclaimTest, AFullDiskLosesNoSharedValueAndGetsTheDeadOnesBack) {
+  fill_disk(40 << 20);
+  int number = 0;
+  while (store_->free_bytes() > 5 << 20 && large_tasks::run(*store_, number, true))
+    ++number;
+  reclaim();
+  EXPECT_GT(store_->free_bytes(), 25U << 20);
+  ASSERT_TRUE(eventually_written(*store_, {}));
+  fill_disk(5 << 20);
+  for (const auto limit = number + 2'000; large_tasks::run(*store_, number, true); ++number)
+    ASSERT_LT(number, limit) << "the disk never became full";
+  reclaim();
+  free_disk();
+  ASSERT_TRUE(eventually_written(*store_, large_tasks::append(number)));
+  store_.reset();
+  store_ = open_small(mount_point_.inside("data"));
+  int last = 0;
+  EXPECT_EQ(large_tasks::recover_and_compare(*store_, last), "");
+  EXPECT_EQ(last, number);
 }
 
 TEST_F(ReclaimTest, ItsFlushesDoNotPileUpFiles) {

@@ -261,6 +261,20 @@ TEST(CommandTest, CountThatIsTooLargeTakesNoMemory) {
   EXPECT_FALSE(decode_batch(bytes, read));
 }
 
+TEST(CommandTest, LargePayloadsAndResultsAreFoundInTheirEntry) {
+  const auto payload = std::make_shared<const std::string>(5'000, 'p');
+  finish_command done;
+  done.message = std::string(6'000, 'm');
+  auto commands = one_of_each();
+  commands.emplace_back(done);
+  commands.emplace_back(submit_command{{std::make_shared<task_spec>(full_spec()), payload}});
+  done.result = std::make_shared<const std::string>(4'096, 'r');
+  commands.emplace_back(done);
+  const auto bytes = encode_batch({timestamp{1'700'000'000s}, commands});
+  EXPECT_TRUE(large_values_in_batch(bytes, 4'096) == (std::vector<std::string_view>{*payload, *done.result}));
+  EXPECT_EQ(large_values_in_batch(bytes, 4'097).size(), 1u);
+}
+
 TEST(CommandTest, DamagedBytesNeverCrash) {
   auto good = encode_batch({timestamp{1'700'000'000s}, one_of_each()});
   std::mt19937 random{1};
@@ -271,6 +285,8 @@ TEST(CommandTest, DamagedBytesNeverCrash) {
       bytes[random() % bytes.size()] = static_cast<char>(random());
     command_batch read;
     refused += decode_batch(bytes, read) ? 0 : 1;
+    for (const auto value : large_values_in_batch(bytes, 1))
+      EXPECT_LE(value.data() + value.size(), bytes.data() + bytes.size());
   }
   EXPECT_GT(refused, 1'000u);
 }
