@@ -21,7 +21,9 @@ async function startRedis(directory) {
   const port = await freePort();
   const settings = { bind: '127.0.0.1', port, dir: directory, appendonly: 'yes', appendfsync: 'always', save: '' };
   const args = Object.entries(settings).flatMap(([name, value]) => [`--${name}`, String(value)]);
-  return { url: `redis://127.0.0.1:${port}`, ...(await startServer('redis-server', args, 'Ready to accept connections')) };
+  // After SIGKILL, a child that rewrites the append-only file would run on into the next measurement.
+  const server = await startServer('redis-server', args, 'Ready to accept connections', { stopSignal: 'SIGTERM' });
+  return { url: `redis://127.0.0.1:${port}`, ...server };
 }
 
 const node = [process.execPath, fileURLToPath(new URL('load.mjs', import.meta.url))];
@@ -51,19 +53,9 @@ function selected(option, values) {
 }
 
 const names = selected('only', Object.keys(SYSTEMS));
-const measured = {}; // by row: its rounds, and in each the figures of every system
 
 function measure({ start, program }, row) {
   return withServer(start, (server) => runLoad(...program, server.url, String(SECONDS), String(server.pid), row));
-}
-
-// A row that is compared with another row of ours measures that one again, within its own rounds.
-for (const row of selected('load', Object.keys(ROWS))) {
-  const { systems, base } = ROWS[row];
-  const taking = systems.filter((name) => names.includes(name));
-  if (base && taking.length) taking.push(base);
-  const measureOne = (name) => (name === base ? measure(SYSTEMS.typescript, base) : measure(SYSTEMS[name], row));
-  measured[row] = (await runRounds(taking, { ...options, only: undefined }, measureOne, `(${row})`)).rounds;
 }
 
 function withRange(values, digits) {
@@ -71,20 +63,26 @@ function withRange(values, digits) {
   return `${middle} (${least}-${most})`;
 }
 
-const lines = [];
-for (const [row, rounds] of Object.entries(measured)) {
-  for (const [name, figures] of Object.entries(rounds[0])) {
-    const line = { row, system: name };
-    const ours = SYSTEMS[name] ? SYSTEMS[name].peerOf : 'typescript';
-    const ratio = (figure) => withRange(rounds.map((round) => round[ours][figure] / round[name][figure]), 2);
-    for (const figure of Object.keys(figures)) {
-      line[FIGURES[figure]] = withRange(rounds.map((round) => round[name][figure]), 0);
-    }
-    if (rounds[0][ours] && figures.rate) {
-      Object.assign(line, { 'our rate / this': ratio('rate'), 'our server CPU / this': ratio('serverCpu') });
-    }
-    lines.push(line);
+function summary(name, rounds) {
+  const line = {};
+  const ours = SYSTEMS[name] ? SYSTEMS[name].peerOf : 'typescript';
+  const ratio = (figure) => withRange(rounds.map((round) => round[ours][figure] / round[name][figure]), 2);
+  for (const figure of Object.keys(rounds[0][name])) {
+    line[FIGURES[figure]] = withRange(rounds.map((round) => round[name][figure]), 0);
   }
+  if (!rounds[0][ours]?.rate) return line;
+  return { ...line, 'our rate / this': ratio('rate'), 'our server CPU / this': ratio('serverCpu') };
 }
-if (options.json) console.log(JSON.stringify({ lines, rounds: measured }));
-else console.table(lines);
+
+// A row that is compared with another row of ours measures that one again, within its own rounds.
+for (const row of selected('load', Object.keys(ROWS))) {
+  const { systems, base } = ROWS[row];
+  const taking = systems.filter((name) => names.includes(name));
+  if (!taking.length) continue;
+  if (base) taking.push(base);
+  const measureOne = (name) => (name === base ? measure(SYSTEMS.typescript, base) : measure(SYSTEMS[name], row));
+  const { rounds } = await runRounds(taking, { ...options, only: undefined }, measureOne, `(${row})`);
+  const medians = Object.fromEntries(taking.map((name) => [name, summary(name, rounds)]));
+  console.log(options.json ? JSON.stringify({ row, medians, rounds }) : row);
+  if (!options.json) console.table(medians);
+}
