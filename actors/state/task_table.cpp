@@ -380,7 +380,8 @@ void task_table::keep(uint64_t reading, const task_id& id, std::shared_ptr<const
                       std::shared_ptr<const std::string> payload, task_state state) {
   if (cached_bytes_ >= max_cached_bytes)
     evict_idle();
-  if (readings_.at(reading).count(id) > 0)
+  const auto evicted = readings_.find(reading); // none: it began before a Raft snapshot replaced the state
+  if (evicted == readings_.end() || evicted->second.count(id) > 0)
     return;
   task_entry x;
   x.stored = stored_as(spec, state);

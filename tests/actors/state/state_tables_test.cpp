@@ -74,6 +74,12 @@ TEST_F(TaskTableTest, StaleCopyDoesNotReplaceATaskThatWasEvictedDuringTheRead) {
   EXPECT_EQ(tasks.counts()[0].status, task_status::completed);
 }
 
+TEST_F(TaskTableTest, ACopyThatWasReadForAnEarlierStateIsIgnored) {
+  const auto stale = add(1);
+  tasks.keep(7, id_of(2), stale.spec, stale.cached_payload, stale.state);
+  EXPECT_FALSE(tasks.peek(id_of(2)));
+}
+
 TEST_F(SubmissionKeysTest, StoredKeysExpire) {
   task_spec spec;
   spec.id = id_of(1);
