@@ -2,6 +2,7 @@
 
 #include "actors/seams/store.hpp"
 
+#include <algorithm>
 #include <random>
 #include <string>
 
@@ -69,8 +70,9 @@ inline std::string recover_and_compare(store& x, int& last) {
     const auto number = std::stoi(std::string{i->key().substr(1)}) - 1'000'000;
     if (i->value() != entry_of(number) || number > last + 1)
       return "the entry " + std::to_string(number) + " is wrong or follows a gap";
-    if (number > last && x.write(apply(++last), false) != store_result::done)
+    if (number > last && x.write(apply(number), false) != store_result::done)
       return "the disk is full";
+    last = std::max(last, number);
   }
   for (int number = 0; number <= last; ++number)
     if (x.get(key_space::state, value_key(number)) !=
