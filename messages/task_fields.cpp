@@ -169,6 +169,7 @@ std::vector<task_field> make_task_fields() {
     {"submitting_key", 58, type::binary, carried},
     {"starts_once", 85, type::binary, carried},
     {"started_in_incarnation", 86, type::binary, carried},
+    {"reached_gate_at", 137},
   };
 }
 

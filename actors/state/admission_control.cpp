@@ -1,6 +1,7 @@
 #include "actors/state/admission_control.hpp"
 
 #include "actors/state/constraint_class.hpp"
+#include "actors/state/gate_arrival.hpp"
 #include "actors/state/keys.hpp"
 #include "actors/state/stored_gate.hpp"
 #include "messages/codec.hpp"
@@ -214,6 +215,9 @@ void admission_control::change_rank(task_entry& x, priority old_importance, uint
 void admission_control::park(task_entry& x, wait_reason reason, applied_entry& out) {
   const auto before = standing_of(x);
   if (reason.cause == wait_cause::gate) {
+    if (context_.format >= turns_format && !x.state.queued_at && !wait_of(x.state).parks() &&
+        x.created_in != context_.totals.applied)
+      tasks_.edit_spec(x).further.set(reached_gate_at, context_.now());
     tasks_.set_status(x, task_status::pending);
     x.state.due.reset();
   } else {

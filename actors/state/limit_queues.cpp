@@ -366,6 +366,9 @@ bool limit_queues::keeps_position(const task_spec& spec) {
     return true;
   const auto own = seats_of(spec, place);
   const auto last = own.all.begin() + static_cast<ptrdiff_t>(own.limits.size());
+  for (size_t i = 0; i < own.limits.size(); ++i) // `join` gives no turn to a task that resumes
+    if (!own.limits[i].is_serial() && place_in_order(own.all[i].turn.turn) == 0)
+      return true;
   // Other tenants have started their tasks of this round. In the next one, their second tasks could pass it.
   const auto is_owed_a_turn = [&](const seat& x) {
     const auto turn = place_in_order(x.turn.turn);

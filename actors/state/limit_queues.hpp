@@ -134,8 +134,8 @@ public:
   std::string contested_limit(const task_spec& spec);
 
   /// True if the offered task must return to its old position in the ready queue. It had reached the front there and
-  /// lost the capacity to another task, or its round has begun at all its limits, or it is offered in front of one that
-  /// arrived later.
+  /// was interrupted or lost the capacity to another task, or its round has begun at all its limits, or it is offered
+  /// in front of one that arrived later.
   bool keeps_position(const task_spec& spec);
 
   /// The task is about to start and to use its limits' capacity.

@@ -2,6 +2,7 @@
 
 #include "actors/seams/invariant.hpp"
 #include "actors/state/constraint_class.hpp"
+#include "actors/state/gate_arrival.hpp"
 #include "actors/state/keys.hpp"
 #include "actors/state/task_codec.hpp"
 #include "actors/state/task_memory.hpp"
@@ -64,7 +65,8 @@ task_change& report_change(change_kind kind, const task_entry& x, task_status be
 uint64_t parked_rank(const task_spec& spec, const task_state& state) {
   if (spec.importance == priority::critical)
     return 0;
-  auto since = state.queued_at.value_or(spec.created_at).time_since_epoch().count();
+  const auto arrival = state.queued_at ? state.queued_at : spec.further.get(reached_gate_at);
+  auto since = arrival.value_or(spec.created_at).time_since_epoch().count();
   return static_cast<uint64_t>(std::max<int64_t>(0, since)) + static_cast<uint64_t>(spec.importance) * rank_step;
 }
 

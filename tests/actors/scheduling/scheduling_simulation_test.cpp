@@ -557,6 +557,15 @@ protected:
       EXPECT_LE(++passed[other][tenant], 2) << tenant << " keeps passing " << other;
   }
 
+  // A task that ends in the queue gives its round back only if its tenant has none behind it.
+  int unused_rounds_before(const model_task& x) const {
+    return static_cast<int>(std::count_if(model.tasks.begin(), model.tasks.end(), [&](const auto& entry) {
+      const auto& [spec, state, moved] = entry.second;
+      return is_terminal(state.status) && state.fence.attempt == 0 && state.order > 0 && state.order < x.state.order &&
+             spec.fairness_key == x.spec.fairness_key && has_same_class(spec, x.spec);
+    }));
+  }
+
   // Whatever else is queued, a tenant with a free task is passed by at most two rounds of each other tenant's two
   // lines. One observation can show starts from before that task was queued, even at the same virtual time.
   void check_turns_in_class(const model_task& task, const std::set<std::string>& served) {
@@ -568,7 +577,8 @@ protected:
       } else if (is_free(task) && is_free(other) && task.state.started_at > other.state.queued_at &&
                  has_same_class(spec, task.spec) && spec.importance == task.spec.importance &&
                  spec.further.get(task_rank) == task.spec.further.get(task_rank)) {
-        EXPECT_LE(++passed_in_class[id][task.spec.fairness_key], 4) << "task " << spec.name << " is being passed";
+        EXPECT_LE(++passed_in_class[id][task.spec.fairness_key], 4 + 2 * unused_rounds_before(other))
+          << "task " << spec.name << " is being passed";
       }
     }
   }
@@ -597,6 +607,15 @@ TEST_F(SchedulingSimulationTest, TheSchedulerFollowsTheModel) {
     run_seed(seed);
   }
   EXPECT_TRUE(HasFailure() || starts >= last - first) << "hardly anything ran";
+}
+
+// They found a retry that a closed gate put in front of older tasks, a released attempt that lost its position under a
+// rate, and ranks that used up each other's rounds.
+TEST_F(SchedulingSimulationTest, SeedsThatFoundFaultsPass) {
+  for (const uint64_t seed : {2221, 2385, 770}) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    run_seed(seed);
+  }
 }
 
 TEST(SchedulingFieldsTest, EveryTaskFieldIsGeneratedOrListedAsIrrelevant) {
