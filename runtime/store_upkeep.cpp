@@ -39,15 +39,16 @@ void store_upkeep::run() {
   using clock = std::chrono::steady_clock;
   clock::time_point next_round;
   auto was_low = false;
-  auto last_check = clock::now();
-  for (auto wait = upkeep_interval;;) {
-    if (std::unique_lock lock{mutex_}; stop_requested_.wait_for(lock, wait, stop_))
+  auto next_check = clock::now() + upkeep_interval;
+  for (auto is_sweeping = false;;) {
+    const auto wake = is_sweeping ? std::min(next_check, clock::now() + sweep_interval) : next_check;
+    if (std::unique_lock lock{mutex_}; stop_requested_.wait_until(lock, wake, stop_))
       return;
-    wait = db_.sweep().step(stop_) ? sweep_interval : upkeep_interval;
+    is_sweeping = db_.sweep().step(stop_);
     const auto began = clock::now();
-    if (began - last_check < upkeep_interval)
+    if (began < next_check)
       continue;
-    last_check = began;
+    next_check = began + upkeep_interval;
     const auto is_low = db_.free_bytes() < options_.min_free_bytes;
     if (began < next_round && (was_low || !is_low))
       continue;
