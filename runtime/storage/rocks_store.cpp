@@ -300,9 +300,9 @@ uint64_t rocks_store::approximate_bytes(const key_range& range) const {
   // The state's shared values are assumed to be spread like its keys. RocksDB counts whole blocks, and one block can
   // hold the recipes of hundreds of megabytes.
   constexpr double block_bytes = 8 << 10;
-  if (const auto shared = sweep_.state_bytes(); range.space == key_space::state && shared > 0)
-    bytes +=
-      static_cast<double>(shared) * std::min(1.0, (bytes + block_bytes) / (bytes_in({{}, end_of_all}) + block_bytes));
+  if (range.space == key_space::state)
+    bytes += static_cast<double>(sweep_.state_bytes()) *
+             std::min(1.0, (bytes + block_bytes) / (bytes_in({{}, end_of_all}) + block_bytes));
   return static_cast<uint64_t>(bytes);
 }
 

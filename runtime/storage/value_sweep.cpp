@@ -128,6 +128,18 @@ void value_sweep::run_fully(const std::function<bool()>& stop) {
       delete_released();
 }
 
+uint64_t value_sweep::state_bytes() const {
+  auto& database = store_.database();
+  uint64_t in_memory = 0;
+  database.db->GetIntProperty(database.values(), rocksdb::DB::Properties::kCurSizeAllMemTables, &in_memory);
+  const auto first = shared_value_key(first_unlisted_);
+  const auto last = shared_value_key(UINT64_MAX);
+  const rocksdb::Range unlisted{first, last};
+  uint64_t in_new_files = 0;
+  database.db->GetApproximateSizes(database.values(), &unlisted, 1, &in_new_files).PermitUncheckedError();
+  return state_bytes_ + in_memory + in_new_files;
+}
+
 // In ascending order. It also drops what is known of files that are gone.
 std::vector<value_sweep::value_file> value_sweep::list_files() {
   auto& database = store_.database();
@@ -147,6 +159,7 @@ std::vector<value_sweep::value_file> value_sweep::list_files() {
     bytes += known.state_bytes;
   }
   state_bytes_ = bytes;
+  first_unlisted_ = files.empty() ? 0 : files.back().last + 1;
   return files;
 }
 

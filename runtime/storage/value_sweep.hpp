@@ -37,8 +37,9 @@ public:
   /// A write may have ended the use of a shared value, or added a file.
   void note_change() { has_changed_ = true; }
 
-  /// About how many bytes of shared values the state refers to, as of the latest look at each file.
-  uint64_t state_bytes() const { return state_bytes_; }
+  /// About how many bytes of shared values the state refers to, as of the latest look at each file. Values that it has
+  /// not looked at count in full.
+  uint64_t state_bytes() const;
 
 private:
   struct value_file {
@@ -69,11 +70,12 @@ private:
 
   rocks_store& store_;
   std::atomic<bool> has_changed_{true};
-  std::atomic<uint64_t> state_bytes_{0};
-  std::mutex mutex_;                     // guards what follows
-  std::map<uint64_t, known_file> known_; // by first number
-  std::optional<uint64_t> next_;         // where the current pass continues
-  std::vector<value_file> not_durable_;  // released, but a crash would undo that
+  std::atomic<uint64_t> state_bytes_{0};    // in the files that were listed
+  std::atomic<uint64_t> first_unlisted_{0}; // the number behind those
+  std::mutex mutex_;                        // guards what follows
+  std::map<uint64_t, known_file> known_;    // by first number
+  std::optional<uint64_t> next_;            // where the current pass continues
+  std::vector<value_file> not_durable_;     // released, but a crash would undo that
   std::deque<released_files> waiting_;
 };
 

@@ -104,6 +104,13 @@ TEST_F(SharedValuesTest, TheSizeOfTheStateIncludesItsValuesButNotThoseOfTheLog) 
   EXPECT_LT(bytes, 100 * large_tasks::mean_bytes);
 }
 
+TEST_F(SharedValuesTest, TheSizeOfTheStateIncludesValuesThatTheSweepHasNotSeen) {
+  run_tasks(0, 49);
+  EXPECT_GT(store_->approximate_bytes({key_space::state, "a", "w"}), 25 * large_tasks::mean_bytes) << "in memory";
+  reopen();
+  EXPECT_GT(store_->approximate_bytes({key_space::state, "a", "w"}), 25 * large_tasks::mean_bytes) << "in files";
+}
+
 TEST_F(SharedValuesTest, AValueThatLooksLikeARecipeStaysAsItIs) {
   run_tasks(0, 0);
   std::string recipe;
