@@ -17,8 +17,8 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <future>
 #include <string>
-#include <thread>
 #include <unistd.h>
 
 using namespace overwatch;
@@ -74,12 +74,12 @@ int main(int argc, char** argv) {
         require(x->checkpoint());
     }
   } else if (mode == "large_tasks" && argc == 4) {
-    std::thread{[&] {
-      for (;; ::usleep(5'000))
-        x->sweep().run_fully([] { return false; });
-    }}.detach();
-    for (int i = std::atoi(argv[3]); large_tasks::run(*x, i, true); ++i)
+    std::future<void> sweep;
+    for (int i = std::atoi(argv[3]); large_tasks::run(*x, i, true); ++i) {
       say(i);
+      if (!sweep.valid() || sweep.wait_for(std::chrono::seconds{0}) == std::future_status::ready)
+        sweep = std::async(std::launch::async, [&] { x->sweep().run_fully([] { return false; }); });
+    }
     ::_exit(2);
   } else if (mode == "backups" && argc == 4) {
     for (int i = 0;; ++i) {
