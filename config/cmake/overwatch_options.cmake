@@ -78,6 +78,8 @@ if(CMAKE_BUILD_TYPE STREQUAL "Debug")
   # Unoptimized objects are large, and most of their size is symbol names. `ar q` writes the index, so ranlib adds nothing.
   add_compile_options($<$<CXX_COMPILER_ID:Clang>:-fno-unique-section-names>)
   set(CMAKE_CXX_ARCHIVE_FINISH "")
+  # Each test is a process, and this saves it up to a million relocations.
+  add_link_options($<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-no-pie>)
 endif()
 if(OVERWATCH_SANITIZE)
   # CAF 0.17 forms references from null pointers in templates of its own headers: hence no `null`. Checks of every
@@ -89,7 +91,6 @@ if(OVERWATCH_SANITIZE)
   endif()
   if(OVERWATCH_SANITIZE MATCHES address) # the same checks as calls: less code to generate
     add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,Clang>:-fsanitize-address-outline-instrumentation>)
-    add_link_options($<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-no-pie>) # saves a million relocations per test process
   endif()
   add_link_options(-fsanitize=${OVERWATCH_SANITIZE})
 endif()
