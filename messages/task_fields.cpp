@@ -170,6 +170,7 @@ std::vector<task_field> make_task_fields() {
     {"starts_once", 85, type::binary, carried},
     {"started_in_incarnation", 86, type::binary, carried},
     {"reached_gate_at", 137},
+    {"has_counted_turn", 138},
   };
 }
 

@@ -99,11 +99,18 @@ void admission_control::update_turn(task_entry& x, standing before) {
       turns_.leave(spec, place, false);
     else if (before == standing::unnumbered)
       place = turns_.earliest_place(spec);
-  } else if (before == standing::unnumbered) {
-    place = turns_.enter(spec, entrance::direct, place);
   } else if (before != standing::ready) {
-    const auto returns = before == standing::away || (queues_.has(spec) && queues_.keeps_position(spec));
-    place = turns_.enter(spec, returns ? entrance::returning : entrance::unblocked, place);
+    auto how = entrance::unblocked;
+    if (before == standing::unnumbered)
+      how = entrance::direct;
+    else if (before == standing::away || (queues_.has(spec) && queues_.keeps_position(spec)))
+      how = entrance::returning;
+    else if (queues_.has(spec) && queues_.is_owed_a_turn(spec))
+      how = entrance::overdue;
+    const auto entered = turns_.enter(spec, how, place);
+    place = entered.place;
+    if (entered.needs_mark)
+      tasks_.edit_spec(x).further.set(has_counted_turn, true);
   }
   order = order - old_place + place;
 }
@@ -141,7 +148,7 @@ void admission_control::leave_queue(task_entry& x) {
   set_waits(x, {});
   if (queues_.has(*x.spec))
     queues_.leave(*x.spec, false);
-  if (x.state.order != 0)
+  if (x.state.order != 0 && !x.spec->further.get(has_counted_turn))
     flows_.give_back(*x.spec, place_in_order(x.state.order));
 }
 

@@ -1,6 +1,7 @@
 #include "actors/state/flow_table.hpp"
 
 #include "actors/state/keys.hpp"
+#include "actors/state/turn_table.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -11,6 +12,16 @@ namespace {
 
 constexpr size_t min_flows_to_sweep = 1'024; // of one type and priority
 constexpr size_t max_unused_ranges = 4'096;  // of one flow
+
+// The position that the starts of every class have reached in the store. `name` is the type and the priority.
+uint64_t slowest_stored_start(const partition_context& context, const std::string& name) {
+  const auto prefix = keys::limits(context.partition, keys::limit_table::class_turns) + name;
+  auto place = UINT64_MAX;
+  for (auto i = context.base.scan(key_space::state, prefix, keys::after_prefix(prefix)); i->valid(); i->next())
+    place =
+      std::min(place, 2 * read_stored<class_turns>(context.base, std::string{i->key()}, "a class is readable")->round);
+  return place;
+}
 
 } // namespace
 
@@ -92,7 +103,7 @@ void flow_table::give_back(const task_spec& spec, uint64_t place) {
 uint64_t flow_table::last_place(const task_spec& spec) {
   const auto& flow = flow_of(spec);
   const auto i = flow.newest.find(spec.fairness_key);
-  return i != flow.newest.end() && i->second.place > flow.virtual_time ? i->second.place : 0;
+  return i != flow.newest.end() ? i->second.place : 0;
 }
 
 bool flow_table::is_idle(std::string_view key, std::string_view value) const {
@@ -112,19 +123,24 @@ void flow_table::flush(write_batch& batch) {
   for (auto& [task_type, flows] : flows_)
     for (size_t importance = 0; importance < flows.size(); ++importance) {
       auto& flow = flows[importance];
-      auto prefix = keys::prefix(context_.partition, 'n') + task_type + '\0' + static_cast<char>(importance);
+      const auto name = task_type + '\0' + static_cast<char>(importance);
+      const auto prefix = keys::prefix(context_.partition, 'n') + name;
       if (std::exchange(flow.time_dirty, false))
         batch.put(key_space::state, prefix, number(flow.virtual_time));
+      const auto has_classes = context_.format >= turns_format;
+      auto passed = has_classes ? 0 : flow.virtual_time;
       if (flow.newest.size() > 2 * flow.swept + min_flows_to_sweep) {
+        if (const auto stored = has_classes ? context_.base.get(key_space::state, prefix) : std::nullopt)
+          passed = std::min(keys::read_u64(*stored), slowest_stored_start(context_, name));
         for (auto& [key, newest] : flow.newest)
-          if (newest.place <= flow.virtual_time && !std::exchange(newest.dirty, true))
+          if (newest.place <= passed && !std::exchange(newest.dirty, true))
             flow.dirty.push_back(key);
         flow.swept = flow.newest.size();
       }
       for (const auto& key : std::exchange(flow.dirty, {})) {
         auto i = flow.newest.find(key);
         i->second.dirty = false;
-        if (i->second.place > flow.virtual_time) {
+        if (i->second.place > passed) {
           auto value = number(i->second.place);
           for (const auto& [last, first] : i->second.unused)
             value += number(last) + number(first);

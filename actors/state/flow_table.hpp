@@ -32,7 +32,7 @@ public:
 
   uint64_t latest_start(const task_spec& spec) { return flow_of(spec).virtual_time; }
 
-  /// The last position of the task's flow; 0 if the starts have reached it.
+  /// The last position of the task's flow. It may be 0 once the starts of all classes have reached it.
   uint64_t last_place(const task_spec& spec);
 
   /// True if this stored key belongs to a flow without queued tasks, which a flush may remove at any time.

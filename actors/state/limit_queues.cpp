@@ -369,17 +369,18 @@ bool limit_queues::keeps_position(const task_spec& spec) {
   for (size_t i = 0; i < own.limits.size(); ++i) // `join` gives no turn to a task that resumes
     if (!own.limits[i].is_serial() && place_in_order(own.all[i].turn.turn) == 0)
       return true;
-  // Other tenants have started their tasks of this round. In the next one, their second tasks could pass it.
-  const auto is_owed_a_turn = [&](const seat& x) {
-    const auto turn = place_in_order(x.turn.turn);
-    return turn > 0 && turn <= find_group(x.reason, x.group)->virtual_time;
-  };
-  if (std::all_of(own.all.begin(), last, is_owed_a_turn))
-    return true;
   return std::any_of(own.all.begin(), last, [&](const seat& x) {
     const auto& offered = find_group(x.reason, x.group)->offered;
     return std::any_of(std::upper_bound(offered.begin(), offered.end(), x.turn), offered.end(),
                        [&](const limit_turn& y) { return y.since > x.turn.since; });
+  });
+}
+
+bool limit_queues::is_owed_a_turn(const task_spec& spec) {
+  const auto own = seats_of(spec, *places_.find(row_name(spec.id)));
+  return std::all_of(own.all.begin(), own.all.begin() + static_cast<ptrdiff_t>(own.limits.size()), [&](const seat& x) {
+    const auto turn = place_in_order(x.turn.turn);
+    return turn > 0 && turn <= find_group(x.reason, x.group)->virtual_time;
   });
 }
 

@@ -26,6 +26,17 @@ std::string turn_class_name(const task_spec& spec) {
   return name;
 }
 
+// The round of the tenant's last task from before `turns_format`, or 0 if the class has reached it. Faster classes may
+// have passed it long ago.
+uint64_t last_older_round(flow_table& older, const task_spec& spec, const class_turns* all) {
+  const auto round = round_of_place(older.last_place(spec));
+  return round > (all != nullptr ? all->round : round_of_place(older.latest_start(spec))) ? round : 0;
+}
+
+bool is_counted(const task_spec& spec, uint64_t place, const tenant_turns& own) {
+  return place >= own.first_place || spec.further.get(has_counted_turn);
+}
+
 } // namespace
 
 turn_table::turn_table(partition_context& context, flow_table& older)
@@ -34,15 +45,17 @@ turn_table::turn_table(partition_context& context, flow_table& older)
     tenants_{context, keys::limits(context.partition, keys::limit_table::tenant_classes)} {}
 
 uint64_t turn_table::earliest_place(const task_spec& spec) {
-  const auto* own = turns_.find(turn_class_name(spec) + spec.fairness_key);
-  return 2 * (1 + (own != nullptr ? own->last_direct : round_of_place(older_.last_place(spec))));
+  const auto class_name = turn_class_name(spec);
+  const auto* own = turns_.find(class_name + spec.fairness_key);
+  return 2 * (1 + (own != nullptr ? own->last_direct : last_older_round(older_, spec, classes_.find(class_name))));
 }
 
 tenant_turns& turn_table::join(const task_spec& spec, const std::string& class_name) {
   auto& own = turns_.edit(class_name + spec.fairness_key);
   if (own.tasks++ > 0)
     return own;
-  own.last_direct = round_of_place(older_.last_place(spec));
+  own.last_direct = last_older_round(older_, spec, classes_.find(class_name));
+  own.first_place = std::max(older_.last_place(spec), older_.latest_start(spec)) + 1;
   auto& tenant = tenants_.edit(turn_queue_name(spec) + spec.fairness_key);
   ++tenant.classes;
   if (auto& all = classes_.edit(class_name); all.tenants++ == 0)
@@ -50,9 +63,11 @@ tenant_turns& turn_table::join(const task_spec& spec, const std::string& class_n
   return own;
 }
 
-uint64_t turn_table::enter(const task_spec& spec, entrance how, uint64_t place) {
+turn_table::position turn_table::enter(const task_spec& spec, entrance how, uint64_t place) {
   const auto class_name = turn_class_name(spec);
   auto& own = join(spec, class_name);
+  if (how == entrance::overdue)
+    how = own.tasks == 1 ? entrance::returning : entrance::unblocked;
   const auto current = classes_.find(class_name)->round;
   for (auto* unused : {&own.unused_direct, &own.unused_unblocked})
     unused->erase(unused->begin(), unused->upper_bound(current));
@@ -67,10 +82,9 @@ uint64_t turn_table::enter(const task_spec& spec, entrance how, uint64_t place) 
     place = 2 * std::max(next, std::min(round_of_place(place), own.last_direct + 1));
   auto& last = is_direct_place(place) ? own.last_direct : own.last_unblocked;
   last = std::max(last, round_of_place(place));
-  own.first_place = std::min(own.first_place, place);
   auto& tenant = tenants_.edit(turn_queue_name(spec) + spec.fairness_key);
   tenant.last_round = std::max(tenant.last_round, last);
-  return place;
+  return {place, !is_counted(spec, place, own)};
 }
 
 void turn_table::leave(const task_spec& spec, uint64_t place, bool started) {
@@ -82,7 +96,7 @@ void turn_table::leave(const task_spec& spec, uint64_t place, bool started) {
   if (started)
     all.round = std::max(all.round, round);
   const auto name = class_name + spec.fairness_key;
-  if (const auto* known = turns_.find(name); known == nullptr || place < known->first_place)
+  if (const auto* known = turns_.find(name); known == nullptr || !is_counted(spec, place, *known))
     return;
   auto& own = turns_.edit(name);
   if (--own.tasks > 0) {

@@ -5,6 +5,9 @@
 
 namespace overwatch {
 
+/// The task is counted in its `tenant_turns`, even if its position is in front of their `first_place`.
+inline constexpr further_field<bool> has_counted_turn{138};
+
 /// The rounds of the ready tasks of one type, priority, rank and constraint class.
 struct class_turns {
   uint64_t round = 0;   ///< the greatest that has started
@@ -18,9 +21,9 @@ typename Inspector::result_type inspect(Inspector& f, class_turns& x) {
 
 /// The ready tasks of one tenant in one class.
 struct tenant_turns {
-  uint64_t tasks = 0;                ///< never 0
-  uint64_t first_place = UINT64_MAX; ///< tasks in front of it were queued before `turns_format`, and are not counted
-  uint64_t last_direct = 0;          ///< the last round of each line
+  uint64_t tasks = 0;       ///< never 0
+  uint64_t first_place = 0; ///< behind all tasks from before `turns_format`, which are not counted
+  uint64_t last_direct = 0; ///< the last round of each line
   uint64_t last_unblocked = 0;
   unused_places unused_direct;
   unused_places unused_unblocked;
@@ -62,13 +65,19 @@ public:
     direct,    ///< behind its tenant's ready tasks
     unblocked, ///< in the next free round of the second line, but not in front of `place`
     returning, ///< at `place`
+    overdue,   ///< as `returning` if its tenant has no other ready task in the class, and else as `unblocked`
   };
 
   /// The `place` for a task that is parked on arrival: it will not overtake the tasks that its tenant has ready now.
   uint64_t earliest_place(const task_spec& spec);
 
-  /// Returns the task's position. Each call needs one of `leave` with that position.
-  uint64_t enter(const task_spec& spec, entrance how, uint64_t place);
+  struct position {
+    uint64_t place = 0;
+    bool needs_mark = false; ///< the caller must set `has_counted_turn`
+  };
+
+  /// Each call needs one of `leave` with the returned position.
+  position enter(const task_spec& spec, entrance how, uint64_t place);
   void leave(const task_spec& spec, uint64_t place, bool started);
 
 private:

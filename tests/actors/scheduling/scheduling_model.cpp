@@ -30,6 +30,14 @@ std::set<std::string> rate_keys(const task_spec& x) {
   return result;
 }
 
+// Whether `x` is the older task of one tenant, and nothing can have parked it that did not park `y`.
+bool arrived_before(const scheduling_model::task& x, const scheduling_model::task& y) {
+  const auto has_same_limits = modelled_keys(x.spec) == modelled_keys(y.spec) &&
+                               rate_keys(x.spec) == rate_keys(y.spec) && x.spec.on_closed_gate == y.spec.on_closed_gate;
+  return (has_same_limits || !can_be_parked(x.spec)) && x.spec.fairness_key == y.spec.fairness_key && !x.moved &&
+         !y.moved && x.state.queued_at && y.state.queued_at && *x.state.queued_at < *y.state.queued_at;
+}
+
 } // namespace
 
 bool can_be_parked(const task_spec& x) {
@@ -135,15 +143,19 @@ bool scheduling_model::goes_before(const task& x, const task& y) const {
   const auto own_rank = x.spec.further.get(task_rank).value_or(0);
   if (const auto other_rank = y.spec.further.get(task_rank).value_or(0); own_rank != other_rank)
     return own_rank < other_rank;
-  const auto is_alone = std::all_of(tasks.begin(), tasks.end(), [&](const auto& other) {
-    return other.second.state.status != task_status::queued || other.second.spec.fairness_key == x.spec.fairness_key;
-  });
-  const auto has_same_limits = modelled_keys(x.spec) == modelled_keys(y.spec) && rate_keys(x.spec) == rate_keys(y.spec);
-  if ((can_be_parked(x.spec) && !has_same_limits) ||
-      !(has_same_class(x.spec, y.spec) || (is_alone && has_default_window)))
+  if (!arrived_before(x, y))
     return false;
-  return x.spec.fairness_key == y.spec.fairness_key && !x.moved && !y.moved && x.state.queued_at && y.state.queued_at &&
-         *x.state.queued_at < *y.state.queued_at;
+  if (has_same_class(x.spec, y.spec))
+    return true;
+  // Classes compete with their first tasks, and other tenants or unblocked tasks can be first there.
+  return has_default_window && std::all_of(tasks.begin(), tasks.end(), [&](const auto& entry) {
+           const auto& other = entry.second;
+           if (other.state.status != task_status::queued || &other == &x)
+             return true;
+           return other.spec.fairness_key == x.spec.fairness_key &&
+                  (!has_same_class(other.spec, x.spec) || other.spec.importance != x.spec.importance ||
+                   other.state.queued_at < y.state.queued_at || arrived_before(x, other));
+         });
 }
 
 } // namespace overwatch::test

@@ -135,6 +135,7 @@ protected:
     passed.clear();
     passed_in_class.clear();
     parked_at_start.clear();
+    numbered_earlier.clear();
     history.clear();
     uniform = seed % 4 == 0;
     model.has_default_window = seed % 3 == 0;
@@ -173,6 +174,9 @@ protected:
       end_attempt();
     }
     wait(2s);
+    for (const auto& [id, task] : model.tasks)
+      if (task.state.order > 0)
+        numbered_earlier.insert(id);
     is_recovering = has_earlier_format = false;
     replication.standalone = true;
   }
@@ -574,8 +578,9 @@ protected:
       const auto& spec = other.spec;
       if (other.state.status != task_status::queued || served.count(spec.fairness_key) > 0) {
         passed_in_class.erase(id);
-      } else if (is_free(task) && is_free(other) && task.state.started_at > other.state.queued_at &&
-                 has_same_class(spec, task.spec) && spec.importance == task.spec.importance &&
+      } else if (is_free(task) && is_free(other) && numbered_earlier.count(task.spec.id) == 0 &&
+                 task.state.started_at > other.state.queued_at && has_same_class(spec, task.spec) &&
+                 spec.importance == task.spec.importance &&
                  spec.further.get(task_rank) == task.spec.further.get(task_rank)) {
         EXPECT_LE(++passed_in_class[id][task.spec.fairness_key], 4 + 2 * unused_rounds_before(other))
           << "task " << spec.name << " is being passed";
@@ -594,6 +599,7 @@ protected:
   std::map<std::string, std::map<std::string, int>> passed; // starts of other tenants since a tenant's last one
   std::map<task_id, std::map<std::string, int>> passed_in_class;
   std::map<std::pair<task_id, std::optional<timestamp>>, std::set<task_id>> parked_at_start; // by id and `queued_at`
+  std::set<task_id> numbered_earlier; // by the earlier format, whose positions stay
   uint64_t starts = 0;
   std::string history; // printed after a failure
 };
@@ -610,9 +616,10 @@ TEST_F(SchedulingSimulationTest, TheSchedulerFollowsTheModel) {
 }
 
 // They found a retry that a closed gate put in front of older tasks, a released attempt that lost its position under a
-// rate, and ranks that used up each other's rounds.
+// rate, ranks that used up each other's rounds, tasks of an earlier format that were counted as new ones or overtaken,
+// and an overdue task that passed older ones of its tenant.
 TEST_F(SchedulingSimulationTest, SeedsThatFoundFaultsPass) {
-  for (const uint64_t seed : {2221, 2385, 770}) {
+  for (const uint64_t seed : {2221, 2385, 770, 3301, 5743, 7509}) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     run_seed(seed);
   }

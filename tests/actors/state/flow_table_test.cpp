@@ -1,5 +1,6 @@
 #include "actors/state/flow_table.hpp"
 
+#include "actors/state/turn_table.hpp"
 #include "tests/support/memory_store.hpp"
 
 #include <gtest/gtest.h>
@@ -98,6 +99,35 @@ TEST(FlowTableTest, FlowsThatWaitAllTheTimeStartEquallyOften) {
       ASSERT_LE(high->second - (started.size() == flows ? low->second : 0), 1) << "seed " << seed << " start " << i;
     }
   }
+}
+
+TEST(FlowTableTest, AFlowIsForgottenOnlyWhenTheSlowestClassHasPassedIt) {
+  fair_queue queue;
+  turn_table turns{queue.context, queue.flows};
+  auto flush = [&] {
+    write_batch batch;
+    queue.flows.flush(batch);
+    for (auto* table : queue.context.stored_tables)
+      table->flush(batch, 1);
+    ASSERT_EQ(queue.db.write(batch, false), store::write_result::done);
+  };
+  for (int i = 0; i < 100; ++i)
+    queue.add("long");
+  for (int i = 0; i < 2'000; ++i)
+    queue.add(std::to_string(i));
+  queue.flows.start(queue.spec, 2);
+  queue.context.format = turns_format;
+  turns.enter(queue.spec, turn_table::entrance::direct, 0);
+  queue.flows.start(queue.spec, 500); // in another class
+  flush();
+
+  flow_table restarted{queue.context};
+  write_batch swept;
+  restarted.flush(swept);
+  EXPECT_EQ(restarted.last_place(queue.spec), 0u);
+  queue.spec.fairness_key = "long";
+  EXPECT_EQ(restarted.last_place(queue.spec), 100u);
+  EXPECT_GT(turns.enter(queue.spec, turn_table::entrance::direct, 0).place, 100u);
 }
 
 } // namespace overwatch
