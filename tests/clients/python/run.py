@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """run.py OVERWATCH [FOLDER]: runs the test modules of this folder, or of one below it.
 
-Each has its own process. They run in parallel, because they mostly wait for leases.
+Each has its own process. Several run at once, because they often wait for leases.
 """
 
 import os
@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
+AT_ONCE = 4 * len(os.sched_getaffinity(0))  # with more, a module gets too little processor time for its deadlines
 
 
 def run(module):
@@ -27,5 +28,5 @@ if __name__ == "__main__":
     if sys.argv[2:]:
         os.environ["PYTHONPATH"] = str(HERE)  # for `support`
     modules = sorted(HERE.joinpath(*sys.argv[2:]).glob("test_*.py"))
-    with ThreadPoolExecutor(len(modules)) as pool:
+    with ThreadPoolExecutor(AT_ONCE) as pool:
         sys.exit(0 if all(list(pool.map(run, modules))) else 1)
