@@ -23,9 +23,14 @@ const streams = async () => Number(/^overwatch_http_long_requests (\d+)/m.exec(a
 test("ten tabs read one stream of events", async () => {
   const ann = await person();
   const before = await streams();
-  const tabs = await Promise.all(Array.from({ length: 10 }, () => open(ann, site, "#/tasks?q=for+all+tabs")));
-  for (const tab of tabs) await tab.getByText("No tasks match these filters").waitFor();
-  ok((await streams()) <= before + 1, "each tab holds a connection");
+  const tabs = [];
+  while (tabs.length < 10) { // one by one, so that no time limit has to cover the loading of all ten
+    const tab = await open(ann, site, "#/tasks?q=for+all+tabs");
+    await tab.getByText("No tasks match these filters").waitFor();
+    await connected(tab);
+    tabs.push(tab);
+  }
+  await until(async () => (await streams()) <= before + 1); // a stream that was replaced counts until the node sees it close
   await site.create({ name: "for all tabs" });
   for (const tab of tabs) await tab.getByRole("link", { name: "for all tabs" }).waitFor();
   await ann.close();
@@ -149,7 +154,8 @@ test("a new alert is told whatever one looks at", async () => {
   const told = page.getByRole("status").getByRole("link", { name: /kiln \d+: temperature = 310/ }).first();
   for (let i = 1; i <= 30; ++i) { // each message disappears after 5 s
     await site.call("POST", "monitors/values", { resource_id: `kiln ${i}`, name: "temperature", value: 310, critical: 300 });
-    if (await told.click({ timeout: 4000 }).then(() => true, () => false)) break;
+    const clicked = await told.click({ timeout: 4000 }).then(() => true, () => false);
+    if (clicked && await page.evaluate(() => location.hash.startsWith("#/health/alerts/"))) break; // it may go during the click
   }
   await page.getByRole("heading", { name: "Timeline" }).waitFor();
   await ann.close();
