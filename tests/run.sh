@@ -155,9 +155,10 @@ run_release() (
   chmod 755 "$work/packaged"
   touch --date=@1 "$work/packaged" # if this script is killed, the next build replaces it
   build once "${folders[@]}" simulation actors package
+  start_job simulation-seeds tests/release/new_seeds.sh "$root/.build/once/tests/simulation/simulation"
   run_tests once -L package # these package the debug build
   mv -- "$node" "$work/built"
-  trap 'mv -- "$work/built" "$node"' EXIT
+  trap 'stop_jobs; mv -- "$work/built" "$node"' EXIT
   mv -- "$work/packaged" "$node"
   say "release under test: $release_file"
   "$node" --version
@@ -174,9 +175,9 @@ run_release() (
   say "the wheel and the npm package"
   "$root/tests/clients/typescript/run.sh" pack "$work/typescript"
   python3 -B "$root/tests/package/wrapped_test.py" "${tarball:-$node}" "$work/typescript"
-  say "new simulation seeds"
-  "$root/tests/release/new_seeds.sh" "$root/.build/once/tests/simulation/simulation"
+  say "new model seeds"
   "$root/tests/release/new_model_seeds.sh" "$root/.build/once/tests"
+  finish_job simulation-seeds
   at_once=4 run_tests once -R "$(tests_of "${folders[@]}")"
 )
 
@@ -198,7 +199,11 @@ start_job() {
   env --chdir="$root" setsid sh -c 'echo 19 2>/dev/null >/proc/self/autogroup; exec nice -n 19 "$@"' sh "${@:2}" \
     </dev/null >"$root/.build/$1.log" 2>&1 &
   background[$1]=-$!
-  trap 'kill -- "${background[@]}" 2>/dev/null || true' EXIT
+  trap stop_jobs EXIT
+}
+
+stop_jobs() {
+  kill -- "${background[@]}" 2>/dev/null || true
 }
 
 # finish_job NAME: waits for it, prints its output and returns its status.
