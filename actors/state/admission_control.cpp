@@ -85,6 +85,14 @@ admission_control::standing admission_control::standing_of(const task_entry& x) 
   return wait_of(x.state).parks() ? standing::parked : standing::away;
 }
 
+// The older tasks of its tenant and limits may have got new positions while it waited. Ids order equal positions.
+uint64_t admission_control::place_behind_older(const task_spec& spec, uint64_t place) {
+  for (const auto& id : queues_.offered_in_front(spec))
+    if (const auto* other = tasks_.lookup(id); other && other->spec->fairness_key == spec.fairness_key)
+      place = std::max(place, place_in_order(other->state.order) + (spec.id < id ? 1 : 0));
+  return place;
+}
+
 // A task that was away is an interrupted attempt or a replacement, and returns to its position.
 void admission_control::update_turn(task_entry& x, standing before) {
   using entrance = turn_table::entrance;
@@ -107,6 +115,8 @@ void admission_control::update_turn(task_entry& x, standing before) {
       how = entrance::returning;
     else if (queues_.has(spec) && queues_.is_owed_a_turn(spec))
       how = entrance::overdue;
+    if (how == entrance::returning && queues_.has(spec))
+      place = place_behind_older(spec, place);
     const auto entered = turns_.enter(spec, how, place);
     place = entered.place;
     if (entered.needs_mark)

@@ -95,6 +95,7 @@ private:
   enum class standing : uint8_t { unnumbered, ready, parked, away };
 
   static standing standing_of(const task_entry& x);
+  uint64_t place_behind_older(const task_spec& spec, uint64_t place);
   void update_turn(task_entry& x, standing before);
   change_kind offer(task_entry& x);
   void park(task_entry& x, wait_reason reason, applied_entry& out);

@@ -37,6 +37,10 @@ size_t offered_before(const limit_group& group, const limit_turn& turn) {
                              group.offered.begin());
 }
 
+bool has_same_rank(const limit_turn& x, const limit_turn& y) {
+  return x.turn >> order_rank_shift == y.turn >> order_rank_shift;
+}
+
 bool has_numbers_of(const limit_group& x, const limit_group& y) { return x.limit == y.limit && x.per == y.per; }
 
 } // namespace
@@ -372,8 +376,20 @@ bool limit_queues::keeps_position(const task_spec& spec) {
   return std::any_of(own.all.begin(), last, [&](const seat& x) {
     const auto& offered = find_group(x.reason, x.group)->offered;
     return std::any_of(std::upper_bound(offered.begin(), offered.end(), x.turn), offered.end(),
-                       [&](const limit_turn& y) { return y.since > x.turn.since; });
+                       [&](const limit_turn& y) { return y.since > x.turn.since && has_same_rank(x.turn, y); });
   });
+}
+
+std::vector<task_id> limit_queues::offered_in_front(const task_spec& spec) {
+  const auto own = seats_of(spec, *places_.find(row_name(spec.id)));
+  std::vector<task_id> result;
+  for (size_t i = 0; i < own.limits.size(); ++i) {
+    const auto& [reason, hash, turn] = own.all[i];
+    for (const auto& other : find_group(reason, hash)->offered)
+      if (other < turn && other.since < turn.since && has_same_rank(other, turn))
+        result.push_back(other.id);
+  }
+  return result;
 }
 
 bool limit_queues::is_owed_a_turn(const task_spec& spec) {

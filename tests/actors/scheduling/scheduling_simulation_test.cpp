@@ -617,9 +617,9 @@ TEST_F(SchedulingSimulationTest, TheSchedulerFollowsTheModel) {
 
 // They found a retry that a closed gate put in front of older tasks, a released attempt that lost its position under a
 // rate, ranks that used up each other's rounds, tasks of an earlier format that were counted as new ones or overtaken,
-// and an overdue task that passed older ones of its tenant.
+// and overdue and returning tasks that passed older ones of their tenant.
 TEST_F(SchedulingSimulationTest, SeedsThatFoundFaultsPass) {
-  for (const uint64_t seed : {2221, 2385, 770, 3301, 5743, 7509}) {
+  for (const uint64_t seed : {2221, 2385, 770, 3301, 5743, 7509, 476409127}) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     run_seed(seed);
   }

@@ -1,5 +1,6 @@
 // What tasks that share a key or a rate are promised: their order, and the limit in any window.
 
+#include "messages/task_rank.hpp"
 #include "tests/actors/state/played_partition.hpp"
 #include "tests/support/deterministic_node.hpp"
 
@@ -21,6 +22,40 @@ void with_exclusive_name(task_spec& x) { x.resources.exclusive = {"printer"}; }
 void with_rate(task_spec& x) { x.rate = {"sms", 3, 300ms}; }
 
 class StartOrderTest : public deterministic_node, public ::testing::WithParamInterface<void (*)(task_spec&)> {};
+
+// Two tasks run under the limits `account` and `db`. Two more have been parked while ten other tasks have started.
+class UnblockedOrderTest : public ::testing::Test {
+protected:
+  void park_two(uint64_t older, uint64_t younger) {
+    x.apply({setting_command{std::string{format_setting}, std::to_string(turns_format)}});
+    for (const auto n : {uint64_t{1}, uint64_t{2}, older, younger}) {
+      x.apply({submit(n, [](task_spec& spec) {
+        with_two_at_once(spec);
+        spec.further.set(more_concurrency, {db});
+      })});
+      EXPECT_EQ(x.starts(n), n <= 2);
+    }
+    for (uint64_t n = 10; n <= 20; ++n) // the last one stays queued, so that the rounds are not forgotten
+      x.apply({submit(n)});
+    for (uint64_t n = 10; n < 20; ++n)
+      x.complete(n);
+  }
+
+  std::pair<uint64_t, uint64_t> position(uint64_t n) const { return {x.task(n).order, n}; }
+
+  void expect_order_of_arrival(uint64_t older, uint64_t younger) {
+    park_two(older, younger);
+    x.finish(1);
+    x.apply({submit(5, [](task_spec& spec) { spec.concurrency = db; })});
+    x.finish(2);
+    ASSERT_EQ(x.waits_for(older) + x.waits_for(younger) + x.waits_for(5), "");
+    EXPECT_LT(position(older), position(younger));
+    EXPECT_LT(position(younger), position(5));
+  }
+
+  static inline const concurrency_limit db{"db", 9};
+  played_partition x;
+};
 
 } // namespace
 
@@ -87,6 +122,24 @@ TEST(ParkedOrderTest, NewTaskWaitsBehindParkedOnesAfterARestartButAHigherPriorit
   x.apply({sooner, promote_command{id_of(8)}, promote_command{id_of(7)}});
   EXPECT_EQ(x.waits_for(8), "concurrency:account");
   EXPECT_EQ(x.waits_for(7), "");
+}
+
+TEST_F(UnblockedOrderTest, TaskGoesBetweenAnOlderAndAYoungerOneOfItsLimit) { expect_order_of_arrival(3, 4); }
+
+TEST_F(UnblockedOrderTest, TheOrderOfTheIdsDoesNotMatter) { expect_order_of_arrival(4, 3); }
+
+TEST_F(UnblockedOrderTest, TaskOfAnotherRankEarnsTheParkedOnesNoBurst) {
+  park_two(3, 4);
+  x.apply({submit(5,
+                  [](task_spec& spec) {
+                    spec.concurrency = db;
+                    spec.further.set(task_rank, uint8_t{1});
+                  }),
+           submit(6, [](task_spec& spec) { spec.fairness_key = "other"; })});
+  x.finish(1);
+  x.finish(2);
+  ASSERT_EQ(x.waits_for(3) + x.waits_for(4), "");
+  EXPECT_LT(position(6), position(4));
 }
 
 TEST(RateWindowTest, NoWindowHasMoreStartsThanTheLimitAndAlmostAllAreUsed) {
