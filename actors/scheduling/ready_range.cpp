@@ -16,6 +16,11 @@ constexpr size_t least_own_window = 64;
 // Beyond this multiple of its usual size, the shared window gives up tasks. Those lose their order for a moment later.
 constexpr size_t tolerated_growth = 16;
 
+// No page follows while a window is more than half full, so the tasks that it misses would not remain new.
+bool is_caught_up(const window<ready_key>& tasks, const ready_page& page) {
+  return page.exhausted && tasks.size() <= tasks.limit() / 2;
+}
+
 } // namespace
 
 // -- the index of the shared window --------------------------------------------
@@ -235,7 +240,7 @@ void ready_range::add_page(const ready_page& page, std::vector<ready_key> keys) 
   if (page.classes.one) {
     if (auto own = own_.find(*page.classes.one); own != own_.end()) {
       own->second.tasks.add_page(keys, page.exhausted, page.applied, reached);
-      own->second.caught_up = page.exhausted;
+      own->second.caught_up = is_caught_up(own->second.tasks, page);
       drop_if_idle(own);
     }
     return;
@@ -248,7 +253,7 @@ void ready_range::add_page(const ready_page& page, std::vector<ready_key> keys) 
   keys.erase(std::remove_if(keys.begin(), keys.end(), [&](const ready_key& x) { return has_own(x.constraints); }),
              keys.end());
   shared_.tasks.add_page(keys, page.exhausted, page.applied, reached);
-  shared_.caught_up = page.exhausted;
+  shared_.caught_up = is_caught_up(shared_.tasks, page);
   may_hide_class_ = may_hide_class_ && shared_.tasks.incomplete();
   splits_next_ = may_hide_class_;
   reindex();
