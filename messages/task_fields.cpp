@@ -171,6 +171,7 @@ std::vector<task_field> make_task_fields() {
     {"started_in_incarnation", 86, type::binary, carried},
     {"reached_gate_at", 137},
     {"has_counted_turn", 138},
+    {"was_interrupted", 139},
   };
 }
 

@@ -85,43 +85,59 @@ admission_control::standing admission_control::standing_of(const task_entry& x) 
   return wait_of(x.state).parks() ? standing::parked : standing::away;
 }
 
-// The older tasks of its tenant and limits may have got new positions while it waited. Ids order equal positions.
-uint64_t admission_control::place_behind_older(const task_spec& spec, uint64_t place) {
+// The tasks in front of it under its limits may have got new positions while it waited. Ids order equal positions.
+uint64_t admission_control::place_behind_offered(const task_spec& spec, uint64_t place, bool of_all_tenants) {
   for (const auto& id : queues_.offered_in_front(spec))
-    if (const auto* other = tasks_.lookup(id); other && other->spec->fairness_key == spec.fairness_key)
-      place = std::max(place, place_in_order(other->state.order) + (spec.id < id ? 1 : 0));
+    if (const auto& other = *tasks_.lookup(id); of_all_tenants || other.spec->fairness_key == spec.fairness_key)
+      place = std::max(place, place_in_order(other.state.order) + (spec.id < id ? 1 : 0));
   return place;
 }
 
+// An unblocked task goes forward as far as the order under its limits demands, and no further.
+uint64_t admission_control::latest_place(const task_spec& spec, uint64_t place) {
+  auto latest = UINT64_MAX;
+  if (queues_.is_owed_a_turn(spec) && !turns_.has_ready(spec))
+    latest = place_behind_offered(spec, place, true);
+  for (const auto& id : queues_.younger_offered_behind(spec))
+    latest = std::min(latest, place_in_order(tasks_.lookup(id)->state.order) - (id < spec.id ? 1 : 0));
+  return latest == UINT64_MAX ? latest : place_behind_offered(spec, std::max(place, latest), false);
+}
+
 // A task that was away is an interrupted attempt or a replacement, and returns to its position.
-void admission_control::update_turn(task_entry& x, standing before) {
+turn_table::position admission_control::enter_turn(const task_spec& spec, uint64_t place, standing before) {
   using entrance = turn_table::entrance;
+  if (before == standing::unnumbered)
+    return turns_.enter(spec, entrance::direct, place);
+  const auto returns = before == standing::away || spec.further.get(was_interrupted);
+  if (!queues_.has(spec))
+    return turns_.enter(spec, returns ? entrance::returning : entrance::unblocked, place);
+  if (returns || queues_.keeps_position(spec))
+    return turns_.enter(spec, entrance::returning, place_behind_offered(spec, place, false));
+  return turns_.enter(spec, entrance::unblocked, place, latest_place(spec, place));
+}
+
+void admission_control::update_turn(task_entry& x, standing before) {
   auto& order = x.state.order;
   if (context_.format < turns_format || order == 0)
     return;
-  const auto& spec = *x.spec;
+  const auto is_ready = is_in_ready_queue(x.state);
   const auto old_place = place_in_order(order);
   auto place = old_place;
-  if (!is_in_ready_queue(x.state)) {
+  if (!is_ready) {
     if (before == standing::ready)
-      turns_.leave(spec, place, false);
+      turns_.leave(*x.spec, place, false);
     else if (before == standing::unnumbered)
-      place = turns_.earliest_place(spec);
+      place = turns_.earliest_place(*x.spec);
+    else if (before == standing::away && x.state.fence.attempt > 0 && !queues_.has(*x.spec)) // see `keeps_position`
+      tasks_.edit_spec(x).further.set(was_interrupted, true);
   } else if (before != standing::ready) {
-    auto how = entrance::unblocked;
-    if (before == standing::unnumbered)
-      how = entrance::direct;
-    else if (before == standing::away || (queues_.has(spec) && queues_.keeps_position(spec)))
-      how = entrance::returning;
-    else if (queues_.has(spec) && queues_.is_owed_a_turn(spec))
-      how = entrance::overdue;
-    if (how == entrance::returning && queues_.has(spec))
-      place = place_behind_older(spec, place);
-    const auto entered = turns_.enter(spec, how, place);
+    const auto entered = enter_turn(*x.spec, place, before);
     place = entered.place;
     if (entered.needs_mark)
       tasks_.edit_spec(x).further.set(has_counted_turn, true);
   }
+  if ((is_ready || before == standing::unnumbered) && x.spec->further.get(was_interrupted))
+    tasks_.edit_spec(x).further.take(was_interrupted);
   order = order - old_place + place;
 }
 

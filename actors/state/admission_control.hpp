@@ -95,7 +95,9 @@ private:
   enum class standing : uint8_t { unnumbered, ready, parked, away };
 
   static standing standing_of(const task_entry& x);
-  uint64_t place_behind_older(const task_spec& spec, uint64_t place);
+  uint64_t place_behind_offered(const task_spec& spec, uint64_t place, bool of_all_tenants);
+  uint64_t latest_place(const task_spec& spec, uint64_t place);
+  turn_table::position enter_turn(const task_spec& spec, uint64_t place, standing before);
   void update_turn(task_entry& x, standing before);
   change_kind offer(task_entry& x);
   void park(task_entry& x, wait_reason reason, applied_entry& out);

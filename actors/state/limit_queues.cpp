@@ -366,18 +366,11 @@ std::string limit_queues::contested_limit(const task_spec& spec) {
 
 bool limit_queues::keeps_position(const task_spec& spec) {
   const auto& place = *places_.find(row_name(spec.id));
-  if (place.was_refused)
-    return true;
-  const auto own = seats_of(spec, place);
-  const auto last = own.all.begin() + static_cast<ptrdiff_t>(own.limits.size());
-  for (size_t i = 0; i < own.limits.size(); ++i) // `join` gives no turn to a task that resumes
-    if (!own.limits[i].is_serial() && place_in_order(own.all[i].turn.turn) == 0)
+  const auto limits = shared_limits_of(spec);
+  for (size_t i = 0; i < limits.size(); ++i) // `join` gives no turn to a task that resumes
+    if (!limits[i].is_serial() && place_in_order(place.turns[i]) == 0)
       return true;
-  return std::any_of(own.all.begin(), last, [&](const seat& x) {
-    const auto& offered = find_group(x.reason, x.group)->offered;
-    return std::any_of(std::upper_bound(offered.begin(), offered.end(), x.turn), offered.end(),
-                       [&](const limit_turn& y) { return y.since > x.turn.since && has_same_rank(x.turn, y); });
-  });
+  return place.was_refused;
 }
 
 std::vector<task_id> limit_queues::offered_in_front(const task_spec& spec) {
@@ -386,8 +379,21 @@ std::vector<task_id> limit_queues::offered_in_front(const task_spec& spec) {
   for (size_t i = 0; i < own.limits.size(); ++i) {
     const auto& [reason, hash, turn] = own.all[i];
     for (const auto& other : find_group(reason, hash)->offered)
-      if (other < turn && other.since < turn.since && has_same_rank(other, turn))
+      if (other < turn && has_same_rank(other, turn))
         result.push_back(other.id);
+  }
+  return result;
+}
+
+std::vector<task_id> limit_queues::younger_offered_behind(const task_spec& spec) {
+  const auto own = seats_of(spec, *places_.find(row_name(spec.id)));
+  std::vector<task_id> result;
+  for (size_t i = 0; i < own.limits.size(); ++i) {
+    const auto& [reason, hash, turn] = own.all[i];
+    const auto& offered = find_group(reason, hash)->offered;
+    for (auto other = std::upper_bound(offered.begin(), offered.end(), turn); other != offered.end(); ++other)
+      if (other->since > turn.since && has_same_rank(*other, turn))
+        result.push_back(other->id);
   }
   return result;
 }

@@ -134,11 +134,13 @@ public:
   std::string contested_limit(const task_spec& spec);
 
   /// True if the offered task must return to its old position in the ready queue. It had reached the front there and
-  /// was interrupted or lost the capacity to another task, or it is offered in front of a later one of its rank.
+  /// was interrupted or lost the capacity to another task.
   bool keeps_position(const task_spec& spec);
 
-  /// The tasks of its rank that arrived earlier and are offered in front of it. A task may be listed more than once.
+  /// The tasks of its rank that its limits offer in front of it, and those behind it that arrived later. A task may be
+  /// listed more than once.
   std::vector<task_id> offered_in_front(const task_spec& spec);
+  std::vector<task_id> younger_offered_behind(const task_spec& spec);
 
   /// True if the task's round has begun at all its limits. In the next one, other tenants' second tasks could pass it.
   bool is_owed_a_turn(const task_spec& spec);

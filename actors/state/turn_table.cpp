@@ -50,6 +50,10 @@ uint64_t turn_table::earliest_place(const task_spec& spec) {
   return 2 * (1 + (own != nullptr ? own->last_direct : last_older_round(older_, spec, classes_.find(class_name))));
 }
 
+bool turn_table::has_ready(const task_spec& spec) {
+  return turns_.find(turn_class_name(spec) + spec.fairness_key) != nullptr;
+}
+
 tenant_turns& turn_table::join(const task_spec& spec, const std::string& class_name) {
   auto& own = turns_.edit(class_name + spec.fairness_key);
   if (own.tasks++ > 0)
@@ -63,11 +67,9 @@ tenant_turns& turn_table::join(const task_spec& spec, const std::string& class_n
   return own;
 }
 
-turn_table::position turn_table::enter(const task_spec& spec, entrance how, uint64_t place) {
+turn_table::position turn_table::enter(const task_spec& spec, entrance how, uint64_t place, uint64_t latest) {
   const auto class_name = turn_class_name(spec);
   auto& own = join(spec, class_name);
-  if (how == entrance::overdue)
-    how = own.tasks == 1 ? entrance::returning : entrance::unblocked;
   const auto current = classes_.find(class_name)->round;
   for (auto* unused : {&own.unused_direct, &own.unused_unblocked})
     unused->erase(unused->begin(), unused->upper_bound(current));
@@ -80,6 +82,7 @@ turn_table::position turn_table::enter(const task_spec& spec, entrance how, uint
     place = 2 * std::max(next, own.last_direct + 1) + 1;
   else if (how == entrance::unblocked && !has_older_place)
     place = 2 * std::max(next, std::min(round_of_place(place), own.last_direct + 1));
+  place = std::min(place, latest);
   auto& last = is_direct_place(place) ? own.last_direct : own.last_unblocked;
   last = std::max(last, round_of_place(place));
   auto& tenant = tenants_.edit(turn_queue_name(spec) + spec.fairness_key);

@@ -8,6 +8,9 @@ namespace overwatch {
 /// The task is counted in its `tenant_turns`, even if its position is in front of their `first_place`.
 inline constexpr further_field<bool> has_counted_turn{138};
 
+/// The task was parked straight from an interrupted attempt, and returns to its position.
+inline constexpr further_field<bool> was_interrupted{139};
+
 /// The rounds of the ready tasks of one type, priority, rank and constraint class.
 struct class_turns {
   uint64_t round = 0;   ///< the greatest that has started
@@ -65,19 +68,21 @@ public:
     direct,    ///< behind its tenant's ready tasks
     unblocked, ///< in the next free round of the second line, but not in front of `place`
     returning, ///< at `place`
-    overdue,   ///< as `returning` if its tenant has no other ready task in the class, and else as `unblocked`
   };
 
   /// The `place` for a task that is parked on arrival: it will not overtake the tasks that its tenant has ready now.
   uint64_t earliest_place(const task_spec& spec);
+
+  /// True if the task's tenant has a ready task in its class.
+  bool has_ready(const task_spec& spec);
 
   struct position {
     uint64_t place = 0;
     bool needs_mark = false; ///< the caller must set `has_counted_turn`
   };
 
-  /// Each call needs one of `leave` with the returned position.
-  position enter(const task_spec& spec, entrance how, uint64_t place);
+  /// The position is never behind `latest`. Each call needs one of `leave` with the returned position.
+  position enter(const task_spec& spec, entrance how, uint64_t place, uint64_t latest = UINT64_MAX);
   void leave(const task_spec& spec, uint64_t place, bool started);
 
 private:

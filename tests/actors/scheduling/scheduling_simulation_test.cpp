@@ -9,6 +9,8 @@
 #include "tests/actors/scheduling/scheduling_model.hpp"
 #include "tests/support/file_content.hpp"
 
+#include <spdlog/fmt/fmt.h>
+
 #include <filesystem>
 #include <iostream>
 #include <random>
@@ -292,6 +294,7 @@ protected:
   }
 
   void connect(const scheduling_model::worker& x) {
+    note(fmt::format("worker {} slots {} prefetch {} memory {}", x.node, x.slots, x.prefetch, x.memory_mb));
     pool_offer first{x.task_type, x.node, x.slots + x.prefetch, true};
     first.name = x.prefetch > 0 ? x.node + ':' + prefetch_marker(x.prefetch) : "";
     for (const auto& [id, attempt] : played[x.node].attempts)
@@ -305,6 +308,9 @@ protected:
   void disconnect(const std::string& node) {
     caf::anon_send_exit(played[node].pool, caf::exit_reason::remote_link_unreachable);
     played.erase(node);
+    for (auto& [name, other] : model.workers) // its reservation moves to one of them, perhaps only for a moment
+      if (!other.reserved_for)
+        other.reserved_for = model.workers.at(node).reserved_for;
     model.workers.erase(node);
     settle();
     observe();
@@ -445,6 +451,8 @@ protected:
                 spec.task_type + ' ' + std::string{name_of(spec.importance)} + ' ' + spec.fairness_key + " order " +
                 std::to_string(state.order) + " due " + milliseconds_of(state.due.value_or(timestamp{})) + " class " +
                 std::to_string(constraint_class_of(spec) % 1'000) + ' ' + state.node;
+    if (const auto& size = spec.resources; size.cpu + size.io > 0 || size.memory_mb > 0)
+      text += fmt::format(" cpu {} io {} memory {}", size.cpu, size.io, size.memory_mb);
     for (const auto& limit : shared_limits_of(spec))
       text += ' ' + limit.reason;
     for (const auto* names : {&spec.required_gates, &spec.snapshot.keys})
@@ -511,6 +519,7 @@ protected:
     const auto& task = model.tasks.at(id);
     auto worker = model.workers.at(node);
     worker.running.erase(id);
+    add_refused_starts(before, worker);
     // An interrupted attempt returns to its position, in front of the tasks that were parked when it started.
     auto& parked_now = parked_at_start[{id, task.state.queued_at}];
     const auto has_passed = parked_now;
@@ -528,6 +537,16 @@ protected:
                    model.obstacle(later, 100ms).empty())
         << "task " << task.spec.name << " has started before " << other.spec.name;
     }
+  }
+
+  // A start that a limit refuses has held its resources while the other starts of its log entry were chosen.
+  void add_refused_starts(const scheduling_model& before, scheduling_model::worker& worker) const {
+    auto unloaded = worker;
+    unloaded.running.clear();
+    for (const auto& [id, task] : model.tasks)
+      if (wait_of(task.state).parks() && task.state.order > 0 && model.fits(task, unloaded) &&
+          before.tasks.at(id).state.status == task_status::queued && before.tasks.at(id).state.waits_for.empty())
+        worker.running.insert(id);
   }
 
   // Then it may be that other tenant's turn under the limit.
@@ -615,11 +634,11 @@ TEST_F(SchedulingSimulationTest, TheSchedulerFollowsTheModel) {
   EXPECT_TRUE(HasFailure() || starts >= last - first) << "hardly anything ran";
 }
 
-// They found a retry that a closed gate put in front of older tasks, a released attempt that lost its position under a
-// rate, ranks that used up each other's rounds, tasks of an earlier format that were counted as new ones or overtaken,
-// and overdue and returning tasks that passed older ones of their tenant.
+// They found a retry that a closed gate put in front of older tasks, released attempts that lost their positions under
+// a rate or at a gate, ranks that used up each other's rounds, tasks of an earlier format that were counted as new ones
+// or overtaken, unblocked tasks that went too far forward, and a crowded window that let lower priorities pass.
 TEST_F(SchedulingSimulationTest, SeedsThatFoundFaultsPass) {
-  for (const uint64_t seed : {2221, 2385, 770, 3301, 5743, 7509, 476409127}) {
+  for (const uint64_t seed : {2221, 2385, 770, 3301, 5743, 7509, 23108, 23627, 31709, 33010, 33127, 476409127}) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     run_seed(seed);
   }
