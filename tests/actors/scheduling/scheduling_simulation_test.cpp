@@ -532,6 +532,8 @@ protected:
       if (other.state.status != task_status::queued || later.state.status != task_status::queued ||
           !model.goes_before(later, task) || (has_ordered_name(other.spec) && (!is_only_start || shares_limit(later))))
         continue;
+      if (!is_only_start && !before.goes_before(other, task)) // another of these starts may have led its class
+        continue;
       const auto fitted = before.workers.count(node) == 0 || before.fits(other, before.workers.at(node));
       EXPECT_FALSE(fitted && !is_recovering && model.fits(later, worker) && before.obstacle(other, 100ms).empty() &&
                    model.obstacle(later, 100ms).empty())
