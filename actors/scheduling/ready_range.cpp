@@ -16,9 +16,9 @@ constexpr size_t least_own_window = 64;
 // Beyond this multiple of its usual size, the shared window gives up tasks. Those lose their order for a moment later.
 constexpr size_t tolerated_growth = 16;
 
-// No page follows while a window is more than half full, so the tasks that it misses would not remain new.
+// No page follows while a window is crowded, so the tasks that it misses would not remain new.
 bool is_caught_up(const window<ready_key>& tasks, const ready_page& page) {
-  return page.exhausted && tasks.size() <= tasks.limit() / 2;
+  return page.exhausted && !tasks.is_crowded();
 }
 
 } // namespace

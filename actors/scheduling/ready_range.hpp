@@ -86,7 +86,7 @@ private:
     bool operator()(const ready_key* x, const ready_key* y) const { return *x < *y; }
   };
 
-  bool is_crowded() const { return shared_.tasks.incomplete() && shared_.tasks.size() > shared_.tasks.limit() / 2; }
+  bool is_crowded() const { return shared_.tasks.incomplete() && shared_.tasks.is_crowded(); }
   void index(const ready_key& key);
   void unindex(const ready_key& key);
   void reindex();

@@ -104,9 +104,12 @@ public:
     return part;
   }
 
+  /// True while it is more than half full. It then asks for no page.
+  bool is_crowded() const { return keys_.size() > limit_ / 2; }
+
   /// True when a page should be asked for; then it counts as asked for.
   bool wants_page() {
-    if (!more_ || loading_ || keys_.size() > limit_ / 2)
+    if (!more_ || loading_ || is_crowded())
       return false;
     loading_ = true;
     loaded_after_ = end_;
