@@ -85,10 +85,16 @@ admission_control::standing admission_control::standing_of(const task_entry& x) 
   return wait_of(x.state).parks() ? standing::parked : standing::away;
 }
 
+const task_entry& admission_control::offered_task(const task_id& id) {
+  const auto* task = tasks_.lookup(id);
+  invariant(task != nullptr, "a task that a limit offers exists");
+  return *task;
+}
+
 // The tasks in front of it under its limits may have got new positions while it waited. Ids order equal positions.
 uint64_t admission_control::place_behind_offered(const task_spec& spec, uint64_t place, bool of_all_tenants) {
   for (const auto& id : queues_.offered_in_front(spec))
-    if (const auto& other = *tasks_.lookup(id); of_all_tenants || other.spec->fairness_key == spec.fairness_key)
+    if (const auto& other = offered_task(id); of_all_tenants || other.spec->fairness_key == spec.fairness_key)
       place = std::max(place, place_in_order(other.state.order) + (spec.id < id ? 1 : 0));
   return place;
 }
@@ -99,7 +105,7 @@ uint64_t admission_control::latest_place(const task_spec& spec, uint64_t place) 
   if (queues_.is_owed_a_turn(spec) && !turns_.has_ready(spec))
     latest = place_behind_offered(spec, place, true);
   for (const auto& id : queues_.younger_offered_behind(spec))
-    latest = std::min(latest, place_in_order(tasks_.lookup(id)->state.order) - (id < spec.id ? 1 : 0));
+    latest = std::min(latest, place_in_order(offered_task(id).state.order) - (id < spec.id ? 1 : 0));
   return latest == UINT64_MAX ? latest : place_behind_offered(spec, std::max(place, latest), false);
 }
 

@@ -95,6 +95,7 @@ private:
   enum class standing : uint8_t { unnumbered, ready, parked, away };
 
   static standing standing_of(const task_entry& x);
+  const task_entry& offered_task(const task_id& id);
   uint64_t place_behind_offered(const task_spec& spec, uint64_t place, bool of_all_tenants);
   uint64_t latest_place(const task_spec& spec, uint64_t place);
   turn_table::position enter_turn(const task_spec& spec, uint64_t place, standing before);
