@@ -2,6 +2,7 @@
 
 #include "messages/task_rank.hpp"
 #include "tests/actors/state/played_partition.hpp"
+#include "tests/actors/state/spec_changes.hpp"
 #include "tests/support/deterministic_node.hpp"
 
 #include <gmock/gmock.h>
@@ -140,6 +141,27 @@ TEST_F(UnblockedOrderTest, TaskOfAnotherRankEarnsTheParkedOnesNoBurst) {
   x.finish(2);
   ASSERT_EQ(x.waits_for(3) + x.waits_for(4), "");
   EXPECT_LT(position(6), position(4));
+}
+
+TEST(InterruptedOrderTest, AttemptKeepsItsPositionAtAClosedGateAcrossARestart) {
+  played_partition x;
+  x.apply({setting_command{std::string{format_setting}, std::to_string(turns_format)}, gate("deploy", true)});
+  x.apply({submit(30, waits_for_gate("deploy"))});
+  const auto position = x.task(30).order;
+  for (uint64_t n = 10; n <= 20; ++n) // the last one stays queued, so that the rounds are not forgotten
+    x.apply({submit(n)});
+  x.start(30);
+  for (uint64_t n = 10; n < 20; ++n)
+    x.complete(n);
+  auto interruption = x.outcome(30);
+  interruption.requeue = true;
+  x.apply({gate("deploy", false), interruption});
+  ASSERT_EQ(x.waits_for(30), "gate:deploy");
+  x.restart();
+  x.apply({gate("deploy", true), promote_command{id_of(30)}});
+  ASSERT_EQ(x.waits_for(30), "");
+  EXPECT_EQ(x.task(30).order, position);
+  EXPECT_LT(position, x.task(20).order);
 }
 
 TEST(RateWindowTest, NoWindowHasMoreStartsThanTheLimitAndAlmostAllAreUsed) {
