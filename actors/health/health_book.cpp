@@ -33,6 +33,8 @@ resource_state state_of(const alert_record& x) {
     result.status = health_status::no_data;
   if (!x.metric.empty())
     result.readings.push_back(x.reading);
+  else if (const auto title = title_of(x.resource_type, x.resource_id) + ": "; x.message.rfind(title, 0) == 0)
+    result.problem.erase(0, title.size()); // `sentence_of` adds it again
   return result;
 }
 
