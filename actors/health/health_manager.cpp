@@ -888,6 +888,15 @@ void health_manager_state::withdraw(const task_id& repair) {
       [this, repair](const caf::error&) { withdrawing_.erase(repair); });
 }
 
+caf::result<resources_state_reply> health_manager_state::flush() {
+  if (!loaded_ || (entry_.commands.empty() && !book_->has_unwritten()))
+    return resources_state_reply{};
+  auto promise = self_->make_response_promise<resources_state_reply>();
+  pushes_.push_back({{}, promise});
+  look();
+  return promise;
+}
+
 void health_manager_state::answer_pushes() {
   for (auto& [reply, promise] : std::exchange(stored_pushes_, {}))
     promise.deliver(std::move(reply));
@@ -915,6 +924,7 @@ health_manager_interface::behavior_type health_manager(health_manager_state::poi
     [=](const remove_monitor_request& x) { return self->state.remove(x); },
     [=](push_metrics_request& x) { return self->state.push(std::move(x)); },
     [=](ping_request& x) { return self->state.push(std::move(x)); },
+    [=](flush_request) { return self->state.flush(); },
     [=](const pings_request& x) { return self->state.pings(x); },
     [=](const watch_report& x) { return self->state.hear(x); },
     [=](edge_watch_request& x) { return self->state.hear(x); },

@@ -39,6 +39,7 @@ public:
   caf::result<monitor_record> remove(const remove_monitor_request& request);
   using push_or_ping = std::variant<push_metrics_request, ping_request>;
   caf::result<resources_state_reply> push(push_or_ping x);
+  caf::result<resources_state_reply> flush();
   caf::result<pings_reply> pings(const pings_request& x);
   void take(pushed_resources::report& x);
   void resource_down(const caf::down_msg& x);

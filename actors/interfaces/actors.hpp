@@ -278,6 +278,8 @@ using gate_manager_actor = gate_requests::extend<
 using health_manager_actor = health_requests::extend<
   // From the sessions of edge nodes.
   caf::replies_to<edge_watch_request>::with<watch_orders>,
+  // Answers, like a push without resources, once every alert that it has shown is stored.
+  caf::replies_to<flush_request>::with<resources_state_reply>,
   // What was applied: documents, and the ends of the tasks that it made.
   caf::reacts_to<applied_ptr>,
   // Internal: what has to be looked at by now; the number tells a timer that is in force from an older one.

@@ -316,8 +316,17 @@ class replica_host_role final : public supervisor {
 
   // -- shutdown ----------------------------------------------------------------
 
-  // Leadership moves to other nodes first, so that no client waits for an election.
+  // An alert is shown a moment before it is stored, and only the leader can store it.
   void leave() override {
+    if (own_.health)
+      ask_each<resources_state_reply>(std::vector{own_.health}, settle_timeout, flush_request{},
+                                      [this](const auto&) { hand_over(); });
+    else
+      hand_over();
+  }
+
+  // Leadership moves to other nodes first, so that no client waits for an election.
+  void hand_over() {
     handing_over_until_ = self_->clock().now() + transfer_timeout;
     if (!leads_any() || std::none_of(peers_.begin(), peers_.end(), [](const auto& x) { return x.second.up; })) {
       end_hand_over();

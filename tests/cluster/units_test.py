@@ -7,10 +7,14 @@ with code 77 where it cannot run."""
 
 import json
 import os
+import select
+import signal
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
+import urllib.request
 from pathlib import Path
 from typing import Any
 
@@ -81,6 +85,20 @@ class UnitTest(unittest.TestCase):
     def wait_until(self, monitor: str, status: str) -> None:
         wait_for(lambda: self.node.json("monitors", "show", monitor)["status"] == status)
 
+    def stop_at_first_alert(self) -> Any:
+        """Stops the node within milliseconds, while the alert is shown but not stored yet."""
+        node = os.pidfd_open(int(subprocess.check_output(["pgrep", "--oldest", "--full", "start --daemon"])))
+        self.addCleanup(os.close, node)
+        deadline = time.monotonic() + WAIT_SECONDS
+        alerts: list[Any] = []
+        while not alerts:
+            self.assertLess(time.monotonic(), deadline, "no alert was raised")
+            with urllib.request.urlopen(f"http://127.0.0.1:{self.node.port}/api/overwatch/alerts") as response:
+                alerts = json.load(response)["alerts"]
+        signal.pidfd_send_signal(node, signal.SIGTERM)
+        self.assertTrue(select.select([node], [], [], WAIT_SECONDS)[0], "the node did not stop")
+        return alerts[0]
+
     def test_a_unit_without_processes_is_healthy_only_while_it_is_active(self) -> None:
         define("nightly.service", "[Service]\nType=oneshot\nExecStart=/bin/true\n")
         define("nightly.timer", "[Timer]\nOnActiveSec=1d\n")
@@ -122,12 +140,12 @@ class UnitTest(unittest.TestCase):
         self.node.run("monitors", "add", "dump", *self.definition("dump.service"), "--every", "1s")
         systemctl("start", "--no-block", "dump")
         Path("/run/outcome").write_text("1", encoding="utf-8")
-        self.wait_until("dump", "unhealthy")
+        alert = self.stop_at_first_alert()
         systemctl("start", "--no-block", "dump")
-        self.node.run("stop")
         self.node.start()
         wait_for(lambda: running_processes(self.node.json("monitors", "show", "dump")) > 0)
         self.assertEqual(self.node.json("monitors", "show", "dump")["status"], "unhealthy")
+        self.assertEqual(self.node.json("alerts", "show", alert["id"])["message"], alert["message"])
         Path("/run/outcome").write_text("0", encoding="utf-8")
         self.wait_until("dump", "healthy")
 
