@@ -17,7 +17,9 @@ uint32_t rivalries_after(const edge_node_document& node, const edge_hello& hello
   const auto age = now - node.record.since;
   if (hello.incarnation == 0)
     return node.record.online && age < quick_displacement ? node.rivalries + 1 : 0;
-  const auto is_return = hello.returns && node.incarnation != 0 && hello.incarnation != node.incarnation;
+  if (!hello.returns) // else the delayed handshakes of several restarts would add up
+    return 0;
+  const auto is_return = node.incarnation != 0 && hello.incarnation != node.incarnation;
   return (age < rivalries_kept_for ? node.rivalries : 0) + (is_return ? rivalries_of_a_return : 0);
 }
 

@@ -47,6 +47,13 @@ TEST_F(CloneDetectionTest, RestartsAndReconnectsAreNoClone) {
   EXPECT_FALSE(cloned());
 }
 
+TEST_F(CloneDetectionTest, DelayedHandshakesOfSeveralRestartsAreNoClone) {
+  log_in(1);
+  for (uint64_t process = 2; process <= 20; ++process)
+    EXPECT_TRUE(log_in(process) && log_in(process - 1) && log_in(process));
+  EXPECT_FALSE(cloned());
+}
+
 TEST_F(CloneDetectionTest, OfTwoMachinesThatDisplaceEachOtherOneIsRefused) {
   for (const auto machine : {1, 2, 1, 2, 1})
     EXPECT_TRUE(log_in(machine));
