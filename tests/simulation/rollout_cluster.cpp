@@ -126,6 +126,7 @@ private:
     auto task = task_for("sweep", 10min);
     auto spec = std::make_shared<task_spec>(*task.spec);
     spec->placement.node = "shop1";
+    spec->tags = {"no-alert"}; // runs fail at random, and `health_checker` does not know when one succeeds
     put_schedule_request sweep{"sweep", {}};
     sweep.definition.interval = 1s;
     sweep.definition.task = {std::move(spec), task.payload};
