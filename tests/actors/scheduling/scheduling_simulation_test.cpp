@@ -135,6 +135,7 @@ protected:
     model = {};
     played.clear();
     passed.clear();
+    admitted_at.clear();
     passed_in_class.clear();
     parked_at_start.clear();
     numbered_earlier.clear();
@@ -438,6 +439,8 @@ protected:
   void update(model_task& task, model_task next) {
     if (const auto text = summary_of(next); text != summary_of(task))
       note(text);
+    if (next.state.status == task_status::queued && next.state.waits_for.empty())
+      admitted_at.emplace(next.spec.id, time());
     task = std::move(next);
   }
 
@@ -563,20 +566,24 @@ protected:
   }
 
   // Under a limit of 1 the oldest task starts. Otherwise, a tenant passes a waiting one at most twice, at the end of
-  // one round and the beginning of the next.
+  // one round and the beginning of the next. One that has started ahead of an earlier admitted task gives that back.
   void check_turns(const model_task& task, const std::set<std::string>& served) {
     const auto is_serial = !common.concurrency.key.empty() && common.concurrency.limit == 1;
     const auto& tenant = task.spec.fairness_key;
+    const auto admitted = admitted_at.emplace(task.spec.id, time()).first->second;
     std::set<std::string> waiting;
+    passed.erase(tenant);
     for (const auto& [id, other] : model.tasks) {
       if (other.state.status != task_status::queued)
         continue;
+      if (const auto since = admitted_at.find(id);
+          since != admitted_at.end() && since->second < admitted && other.state.waits_for.empty())
+        passed[tenant][other.spec.fairness_key] = -1;
       if (served.count(other.spec.fairness_key) == 0)
         waiting.insert(other.spec.fairness_key);
       EXPECT_FALSE(is_serial && other.state.queued_at < task.state.queued_at)
         << "task " << task.spec.name << " has started before " << other.spec.name;
     }
-    passed.erase(tenant);
     const auto has_had_its_turn = task.state.fence.attempt > 1; // it was lost: these tasks have no retries
     for (const auto& other : is_serial || has_had_its_turn ? std::set<std::string>{} : waiting)
       EXPECT_LE(++passed[other][tenant], 2) << tenant << " keeps passing " << other;
@@ -618,6 +625,7 @@ protected:
   bool is_recovering = false;
   bool has_earlier_format = false;
   std::map<std::string, std::map<std::string, int>> passed; // starts of other tenants since a tenant's last one
+  std::map<task_id, timestamp> admitted_at;                 // when its limits first let it into the ready queue
   std::map<task_id, std::map<std::string, int>> passed_in_class;
   std::map<std::pair<task_id, std::optional<timestamp>>, std::set<task_id>> parked_at_start; // by id and `queued_at`
   std::set<task_id> numbered_earlier; // by the earlier format, whose positions stay
@@ -638,9 +646,11 @@ TEST_F(SchedulingSimulationTest, TheSchedulerFollowsTheModel) {
 
 // They found a retry that a closed gate put in front of older tasks, released attempts that lost their positions under
 // a rate or at a gate, ranks that used up each other's rounds, tasks of an earlier format that were counted as new ones
-// or overtaken, unblocked tasks that went too far forward, and a crowded window that let lower priorities pass.
+// or overtaken, unblocked tasks that went too far forward, a crowded window that let lower priorities pass, and a
+// tenant that is passed three times after it has started ahead of its turn.
 TEST_F(SchedulingSimulationTest, SeedsThatFoundFaultsPass) {
-  for (const uint64_t seed : {2221, 2385, 770, 3301, 5743, 7509, 23108, 23627, 31709, 33010, 33127, 476409127}) {
+  for (const uint64_t seed :
+       {2221, 2385, 770, 3301, 5743, 7509, 23108, 23627, 31709, 33010, 33127, 476409127, 473511068}) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     run_seed(seed);
   }
