@@ -71,8 +71,9 @@ private:
   std::function<bool(const kept_alert&, timestamp)> is_replaying_;
   receiver_health health_;
   last_notifications last_;
-  std::set<task_id> retrying_; // pending notifications with a failed attempt
-  std::set<task_id> replaced_; // pending notifications that `end_pause` has returned
+  std::map<std::string, task_id> last_destinations_; // by receiver: where those notifications went
+  std::set<task_id> retrying_;                       // pending notifications with a failed attempt
+  std::set<task_id> replaced_;                       // pending notifications that `end_pause` has returned
   timestamp started_;
   timestamp next_ = timestamp::max();
 };
