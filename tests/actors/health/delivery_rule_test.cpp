@@ -492,9 +492,12 @@ private:
       if (down.count(x->node) > 0 &&
           to.severity_of({x->node, std::string{report_age_metric}}) != health_status::healthy)
         return true;
-      if (x->depends_on.empty() || !services_.at(x->depends_on).is_down)
+      if (x->depends_on.empty())
         return false;
-      if (to.severity_of({x->depends_on, ""}) != health_status::healthy)
+      const auto is_known = to.severity_of({x->depends_on, ""}) != health_status::healthy;
+      if (const auto& cause = services_.at(x->depends_on); !cause.is_down)
+        return is_known && down.count(cause.node) > 0; // its flapping alert stays open until its node checks it again
+      if (is_known)
         return true;
     }
   }
@@ -641,6 +644,12 @@ class DeliveryRuleBugTest : public testing::TestWithParam<std::pair<planted_bug,
 TEST(DeliveryRuleTest, HoldsInRandomHistories) {
   const auto [first, last] = delivery_seeds();
   for (auto seed = first; seed <= last; ++seed)
+    EXPECT_EQ(delivery_history(seed, planted_bug::none).play(rule_rounds), "") << "seed " << seed;
+}
+
+// A flapping dependency loses its node, and a new destination must not wait for the former one's group interval.
+TEST(DeliveryRuleTest, HoldsInHistoriesThatHaveFailed) {
+  for (const uint64_t seed : {103897424, 103897552})
     EXPECT_EQ(delivery_history(seed, planted_bug::none).play(rule_rounds), "") << "seed " << seed;
 }
 
