@@ -56,9 +56,9 @@ health_book::health_book(options x)
 // -- loading ---------------------------------------------------------------------
 
 void health_book::set_receivers(std::vector<receiver_rule> receivers, timestamp now) {
-  options_.receivers = std::move(receivers);
+  const auto before = std::exchange(options_.receivers, std::move(receivers));
   alerts_.set_receivers(alert_options(options_.receivers).receivers);
-  messages_.receivers_changed(now);
+  messages_.receivers_changed(before, now);
   passed_at_ = {}; // obsolete notifications are cancelled at once
 }
 

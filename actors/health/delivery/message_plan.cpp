@@ -60,7 +60,6 @@ void message_plan::load(const kept_alert& x) {
     if (const auto* word = to.expected(); word != nullptr && word->severity != health_status::healthy) {
       auto& last = last_[{to.receiver, x.memory.group}];
       last = std::max(last, word->time);
-      last_destinations_[to.receiver] = to.destination;
     }
 }
 
@@ -74,16 +73,13 @@ delivery_facts message_plan::facts(const alert_book& alerts, timestamp now) cons
   return {&receivers_, &alerts, &last_, mutes_of, is_selected, started_, now};
 }
 
-void message_plan::receivers_changed(timestamp now) {
+void message_plan::receivers_changed(const std::vector<receiver_rule>& before, timestamp now) {
   health_.set_receivers(receivers_, now);
-  const auto is_same = [this](const std::string& name) {
-    const auto* to = find_receiver_rule(receivers_, name);
-    return to != nullptr && to->destination == last_destinations_[name];
-  };
-  for (auto i = last_.begin(); i != last_.end();)
-    i = is_same(i->first.first) ? std::next(i) : last_.erase(i);
-  for (auto i = last_destinations_.begin(); i != last_destinations_.end();)
-    i = is_same(i->first) ? std::next(i) : last_destinations_.erase(i);
+  for (auto i = last_.begin(); i != last_.end();) {
+    const auto* was = find_receiver_rule(before, i->first.first);
+    const auto* to = find_receiver_rule(receivers_, i->first.first);
+    i = was != nullptr && to != nullptr && was->destination == to->destination ? std::next(i) : last_.erase(i);
+  }
 }
 
 std::set<task_id> message_plan::take_obsolete(alert_book& alerts, timestamp now) {
@@ -156,7 +152,6 @@ message_plan::message message_plan::make_message(const planned_notification& x, 
       next.what.earlier_severity[id] = word->severity;
     if (alert.is_open()) // a resolution delays nothing that is new
       last_[{to.name, alert.memory.group}] = now;
-    last_destinations_[to.name] = to.destination;
   }
   return next;
 }

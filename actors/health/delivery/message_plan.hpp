@@ -27,7 +27,7 @@ public:
   void load(const kept_alert& x);
 
   /// Call it after the receivers have changed.
-  void receivers_changed(timestamp now);
+  void receivers_changed(const std::vector<receiver_rule>& before, timestamp now);
 
   /// Forgets what receivers have accepted that were removed or have a new destination. Returns their unfinished tasks
   /// and those of paused receivers, which are to be cancelled no later than the changes of `alerts` are stored.
@@ -71,9 +71,8 @@ private:
   std::function<bool(const kept_alert&, timestamp)> is_replaying_;
   receiver_health health_;
   last_notifications last_;
-  std::map<std::string, task_id> last_destinations_; // by receiver: where those notifications went
-  std::set<task_id> retrying_;                       // pending notifications with a failed attempt
-  std::set<task_id> replaced_;                       // pending notifications that `end_pause` has returned
+  std::set<task_id> retrying_; // pending notifications with a failed attempt
+  std::set<task_id> replaced_; // pending notifications that `end_pause` has returned
   timestamp started_;
   timestamp next_ = timestamp::max();
 };
