@@ -169,6 +169,27 @@ class StrictTest(NodeTestCase):
         self.assertEqual(strict_seen, [["no coupon", 7, True, "lost", "lost", "lost"]] * 2)
         self.assertEqual(lenient_seen[1], ["no coupon", 7, True, "lost", 404, "lost"])
 
+    def test_an_error_that_no_call_has_followed_is_repeated_after_its_worker_stops(self):
+        @self.app.task(max_attempts=2, retry={"base": 0})
+        async def checkout(ctx):
+            is_first = ctx.attempt == 1
+
+            async def notify():
+                if is_first:
+                    await asyncio.wait([charge])
+                    raise overwatch.RetryAfterError("busy", 1.1)
+
+            charge = asyncio.ensure_future(ctx.step("charge", lambda: fail(OSError("outage")) if is_first else "paid"))
+            pack = ctx.step("pack", functools.partial(asyncio.sleep, WAIT * is_first))
+            await asyncio.gather(ctx.step("notify", notify, max_attempts=2), pack)
+            return await charge
+
+        with overwatch.Worker(self.app, lease=WAIT, drain_timeout=0):
+            handle = checkout.submit()
+            eventually(lambda: "notify (retry 1)" in [x["name"] for x in handle.steps()])
+        self.start_worker(self.app)
+        self.assertEqual(handle.result(WAIT), "paid")
+
     def test_equal_signals_all_arrive_and_a_step_that_runs_again_repeats_none(self):
         @self.app.task
         def counter(ctx):

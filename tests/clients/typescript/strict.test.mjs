@@ -8,7 +8,7 @@ import { inspect } from 'node:util';
 import { App, NonRetryableError, Refused, ReplayError, RetryAfterError, registerCodec, Worker } from '@overwatch/client';
 import { LocalNode, replayTask, runTask } from '@overwatch/client/testing';
 import * as z from 'zod';
-import { collect, defer, PATIENT_NODE, PATIENT_WORKER, stepsProtocol, until } from './support.mjs';
+import { aborted, collect, defer, PATIENT_NODE, PATIENT_WORKER, stepsProtocol, until } from './support.mjs';
 
 const suspended = (handle, reason) => until(async () => (await handle.info()).waitsFor === reason);
 const warnings = async (handle) => (await collect(handle.logs())).filter(({ level }) => level === 'warning').map(({ message }) => message);
@@ -42,6 +42,22 @@ describe('with a node', { concurrency: 8 }, () => {
     await worker.start();
     return { app, task, worker };
   }
+
+  test('an error that no call has followed is repeated after its worker stops', async (t) => {
+    const define = () => async (ctx) => {
+      const isFirst = ctx.attempt === 1;
+      const charge = ctx.step('charge', () => (isFirst ? Promise.reject(new Error('outage')) : 'paid'));
+      const notify = ctx.step('notify', () => charge.catch(() => {}).then(() => 'sent'));
+      await Promise.all([notify, ctx.step('pack', () => (isFirst ? aborted(ctx.signal).then(throwing(new Error('stopped'))) : 'packed'))]);
+      return charge;
+    };
+    const { task, worker } = await deploy(t, 'interrupted', define, { maxAttempts: 2 });
+    const handle = await task.submit({});
+    await until(async () => (await collect(handle.steps())).some(({ name }) => name === 'notify'));
+    await worker.stop({ now: true });
+    await deploy(t, 'interrupted', define, { maxAttempts: 2 });
+    assert.equal(await handle.result(), 'paid');
+  });
 
   test('a loop whose order changes charges each customer once', async (t) => {
     const charged = [];

@@ -102,6 +102,7 @@ class History:
         self._unmeasured: list[Mapping[str, Any]] = [{"result": attempt.get("payload")}]
         self._new_entries: dict[str, Entry] = {}
         self._new_finals: dict[Key, Record] = {}
+        self._withholds = False  # see `withhold`
         self._unsent: list[bytes] = []  # deferred writes that can no longer change
         self._stored_count = 0  # of deferred writes
         self._required_count = 0
@@ -199,6 +200,21 @@ class History:
             if required:
                 self._required.add(label)
 
+    def withhold(self) -> None:
+        """Keeps new entries and finals out of the writes of other branches until `release`.
+
+        The handler is about to see a failure. If that were stored as final before the handler has gone on from it, and
+        the attempt were then lost, no later attempt would repeat what failed.
+        """
+        with self._lock:
+            if self._required or self._new_finals:
+                self._seal()
+            self._withholds = True
+
+    def release(self) -> None:
+        with self._lock:
+            self._withholds = False
+
     def make_final(self, keys: Iterable[Key]) -> None:
         if self.has_journal:
             with self._lock:
@@ -237,6 +253,8 @@ class History:
         await self.write(name, [])
 
     def _seal(self) -> None:
+        if self._withholds:
+            return
         required = bool(self._required or self._new_finals)
         entries = [[label, *entry] for label, entry in self._new_entries.items()]
         self._unsent += map(encode, self._new_finals.values())

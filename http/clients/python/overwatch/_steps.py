@@ -313,6 +313,7 @@ class Steps:
         order.closed = True
         order.wake_all()
         await history.until_idle()
+        history.release()
         failures, self._failures, self._last_failure = self._failures, [], None
         if order.stay:  # the attempt has ended already
             raise order.halt() from None
@@ -773,6 +774,7 @@ class Steps:
         self._unawaited[call] = None
         if is_a_call:
             self._calls, self._last_failure = self._calls + 1, None
+            self.history.release()
 
         async def perform() -> Any:
             del self._unawaited[call]
@@ -796,6 +798,7 @@ class Steps:
         order.is_sequential = order.is_sequential and is_main
         is_unknown = dry_run and call.keys and not any(key in self.history.records for key in call.keys)
         order.open(call)
+        self.history.release()
         try:
             if dry_run and is_unknown:
                 is_added = call.label not in self.history.left_open
@@ -845,6 +848,7 @@ class Steps:
         if not (keeper and history.has_journal) or self.in_transaction():
             raise order.halt()
         self._publications.release()
+        history.release()
         await history.write("", self._hook_writes())
         await history.until_idle()
         if not (stay := order.suspend(functools.partial(keeper.keep, len(history.records), history.size()))):
@@ -876,6 +880,8 @@ class Steps:
         return bool(call.entry or call.contested or is_concurrent)
 
     def _deliver(self, call: Call, outcome: _Outcome) -> Any:
+        if outcome.failed and not self._dry_run:
+            self.history.withhold()
         self.order.deliver(call, outcome.winner, required=bool(outcome.failed or outcome.winner))
         with self._lock:
             self._repeats = bool(call.entry) or 0 < call.number < next(reversed(self.uncalled.values()), 0)

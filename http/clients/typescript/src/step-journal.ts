@@ -53,6 +53,9 @@ export class Journal {
   /** By name: the writes of the values that a replay has published, and that differ from the stored ones. */
   readonly values = new Map<string, string>();
   #writes: string[] = [];
+  /** The writes for the changes from before `withhold`. */
+  #sealed: string[] = [];
+  #withholds = false;
   #marks = 0;
 
   constructor(private readonly records: JournalRecords) {
@@ -82,7 +85,7 @@ export class Journal {
 
   /** Whether it has changes that no write has taken. */
   get isUnsaved(): boolean {
-    return this.#changed.size + this.#writes.length + this.values.size > 0;
+    return this.#changed.size + this.#writes.length + this.#sealed.length + this.values.size > 0;
   }
 
   /** Whether the replay has not yet made all recorded calls and deliveries. */
@@ -115,6 +118,19 @@ export class Journal {
   add(write: object): void {
     this.#writes.push(encode(write));
     this.urgent = true;
+  }
+
+  /**
+   * Keeps later changes out of the writes of other branches until `release`. The handler is about to see a failure. If that were
+   * stored as final before the handler has gone on from it, and the attempt were then lost, no later attempt would repeat what failed.
+   */
+  withhold(): void {
+    this.#seal();
+    this.#withholds = true;
+  }
+
+  release(): void {
+    this.#withholds = false;
   }
 
   /** Returns what to await before an effect, or nothing if all that the handler has observed is durable. */
@@ -152,6 +168,7 @@ export class Journal {
   discard(): void {
     this.#changed.clear();
     this.#writes = [];
+    this.#sealed = [];
     this.values.clear();
     this.urgent = false;
   }
@@ -169,11 +186,19 @@ export class Journal {
   /** Returns the writes that store the changes. */
   takeWrites(): string[] {
     if (!this.isUnsaved) return [];
-    const writes = [...this.#writes, ...this.values.values()];
-    for (const batch of batches([...this.#changed].map(encode))) {
-      writes.push(`{"kind":"mark","name":"order ${++this.#marks}","result":[${batch}]}`);
-    }
-    this.discard();
+    this.#seal();
+    const writes = [...this.#sealed.splice(0), ...this.values.values()];
+    this.values.clear();
+    this.urgent &&= this.#withholds;
     return writes;
+  }
+
+  #seal(): void {
+    if (this.#withholds) return;
+    this.#sealed = this.#sealed.concat(this.#writes.splice(0));
+    for (const batch of batches([...this.#changed].map(encode))) {
+      this.#sealed.push(`{"kind":"mark","name":"order ${++this.#marks}","result":[${batch}]}`);
+    }
+    this.#changed.clear();
   }
 }

@@ -243,6 +243,7 @@ export class Scheduler implements Replay {
       promise.audience = call.audience = { size: 1, onChange: (on) => this.#listen(call, on) };
     }
     this.#calls++;
+    journal.release();
     this.#enter(call);
     this.#setRunning(call, true);
     body(call).then(
@@ -550,6 +551,7 @@ export class Scheduler implements Replay {
   #record({ entry, contested, plain, journaled }: Call, failed: readonly StoredStep[], detail?: string): void {
     const { journal } = this;
     const urgent = contested || journaled || failed.length > 0 || detail !== undefined;
+    if (failed.length) journal.withhold();
     if (entry.order !== undefined) {
       journal.strike(entry);
     } else if (urgent || !plain) {

@@ -283,6 +283,7 @@ export class Steps implements CallListener {
     await calls.scheduler.close();
     if (this.#unhandled) await new Promise((resolve) => setImmediate(resolve)); // Node.js reports rejections after the microtasks
     for (const reason of this.#unhandled?.values() ?? []) throw reason;
+    calls.scheduler.journal.release();
     await calls.scheduler.finishInterludes();
     const released = calls.waits.releaseSignals('returned');
     if (released.length || calls.scheduler.journal.values.size) await this.records.write('', released);
@@ -308,6 +309,7 @@ export class Steps implements CallListener {
     const { host } = this;
     const suspends = error instanceof SuspendedError && scheduler.closed;
     const drained = scheduler.close();
+    scheduler.journal.release();
     // The order of a replay that has gone wrong is not stored, so that the old code can still resume the task.
     if (error instanceof ReplayError) scheduler.journal.discard();
     else if (!suspends && !host.stopped) scheduler.reopenFailures(error);
@@ -331,7 +333,7 @@ export class Steps implements CallListener {
     const { host, records } = this;
     await Promise.all([records.settled(), defers.areDelayed()]);
     if (scheduler.isBehind) scheduler.journal.values.clear(); // they are older than the stored ones
-    // If these writes are lost, the next attempt replays the failure and reopens it then.
+    // If these writes are lost, the next attempt runs the step again, or replays its failure and reopens it then.
     // The node takes a signal as delivered only after a write.
     const hasNews = waits.hasReceived && scheduler.journal.isUnsaved && records.assignment.canSettle;
     if (!host.stopped) await (hasNews ? records.write('', []) : scheduler.journal.barrier(''))?.catch(() => {});
