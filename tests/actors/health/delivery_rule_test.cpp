@@ -486,18 +486,22 @@ private:
            (to.from == health_status::degraded || severity > health_status::degraded);
   }
 
+  /// An alert that is open when its node goes down stays open until the node checks again.
+  bool has_outage(const std::string& name) const {
+    const auto& service = services_.at(name);
+    const auto is_outage = [&](const auto& x) { return x.resource_id == name && x.metric.empty(); };
+    return service.is_down || (down.count(service.node) > 0 && std::any_of(open_.begin(), open_.end(), is_outage));
+  }
+
   /// True if the receiver has accepted an outage that explains the service's state.
   bool knows_cause(const modelled_receiver& to, const std::string& name) const {
     for (const auto* x = &services_.at(name);; x = &services_.at(x->depends_on)) {
       if (down.count(x->node) > 0 &&
           to.severity_of({x->node, std::string{report_age_metric}}) != health_status::healthy)
         return true;
-      if (x->depends_on.empty())
+      if (x->depends_on.empty() || !has_outage(x->depends_on))
         return false;
-      const auto is_known = to.severity_of({x->depends_on, ""}) != health_status::healthy;
-      if (const auto& cause = services_.at(x->depends_on); !cause.is_down)
-        return is_known && down.count(cause.node) > 0; // its flapping alert stays open until its node checks it again
-      if (is_known)
+      if (to.severity_of({x->depends_on, ""}) != health_status::healthy)
         return true;
     }
   }
@@ -518,9 +522,9 @@ private:
 
   /// True while the alert may wait for something other than the receiver's settings: a dependency, a node, flapping or
   /// a repair. The user sees the last two in the list of alerts.
-  bool is_undecided(const rule_subject& x, const std::vector<alert_record>& open) const {
+  bool is_undecided(const rule_subject& x) const {
     auto waits = [&](const std::string& name) {
-      return std::any_of(open.begin(), open.end(), [&](const auto& y) {
+      return std::any_of(open_.begin(), open_.end(), [&](const auto& y) {
         return y.resource_id == name && (y.flapping || y.held_by.rfind("repair ", 0) == 0);
       });
     };
@@ -551,9 +555,9 @@ private:
   }
 
   void check_lateness() {
-    const auto open = alerts();
+    open_ = alerts();
     for (const auto& [subject, severity] : truth()) {
-      const auto is_decided = !is_undecided(subject, open);
+      const auto is_decided = !is_undecided(subject);
       for (const auto& rule : rules_)
         check_lateness(rule, subject, severity, is_decided);
     }
@@ -621,6 +625,7 @@ private:
   std::map<rule_subject, modelled_cover> resolved_;
   std::map<rule_subject, timestamp> healthy_at_;
   std::map<task_id, bool> ended_;
+  std::vector<alert_record> open_; ///< the list of alerts that a user sees after the last step
   std::string story_;
   std::string violation_;
 };
@@ -647,9 +652,10 @@ TEST(DeliveryRuleTest, HoldsInRandomHistories) {
     EXPECT_EQ(delivery_history(seed, planted_bug::none).play(rule_rounds), "") << "seed " << seed;
 }
 
-// A flapping dependency loses its node, and a new destination must not wait for the former one's group interval.
+// A dependency loses its node with an open alert, and a new destination must not wait for the former one's group
+// interval.
 TEST(DeliveryRuleTest, HoldsInHistoriesThatHaveFailed) {
-  for (const uint64_t seed : {103897424, 103897552})
+  for (const uint64_t seed : {103897424, 478005001, 103897552})
     EXPECT_EQ(delivery_history(seed, planted_bug::none).play(rule_rounds), "") << "seed " << seed;
 }
 
