@@ -567,6 +567,7 @@ protected:
 
   // Under a limit of 1 the oldest task starts. Otherwise, a tenant passes a waiting one at most twice, at the end of
   // one round and the beginning of the next. One that has started ahead of an earlier admitted task gives that back.
+  // A task that its limit had admitted before a parked one arrived does not pass that one.
   void check_turns(const model_task& task, const std::set<std::string>& served) {
     const auto is_serial = !common.concurrency.key.empty() && common.concurrency.limit == 1;
     const auto& tenant = task.spec.fairness_key;
@@ -579,7 +580,8 @@ protected:
       if (const auto since = admitted_at.find(id);
           since != admitted_at.end() && since->second < admitted && other.state.waits_for.empty())
         passed[tenant][other.spec.fairness_key] = -1;
-      if (served.count(other.spec.fairness_key) == 0)
+      if (served.count(other.spec.fairness_key) == 0 &&
+          (other.state.waits_for.empty() || other.state.queued_at <= admitted))
         waiting.insert(other.spec.fairness_key);
       EXPECT_FALSE(is_serial && other.state.queued_at < task.state.queued_at)
         << "task " << task.spec.name << " has started before " << other.spec.name;
@@ -646,11 +648,11 @@ TEST_F(SchedulingSimulationTest, TheSchedulerFollowsTheModel) {
 
 // They found a retry that a closed gate put in front of older tasks, released attempts that lost their positions under
 // a rate or at a gate, ranks that used up each other's rounds, tasks of an earlier format that were counted as new ones
-// or overtaken, unblocked tasks that went too far forward, a crowded window that let lower priorities pass, and a
-// tenant that is passed three times after it has started ahead of its turn.
+// or overtaken, unblocked tasks that went too far forward, a crowded window that let lower priorities pass, a
+// tenant that is passed three times after it has started ahead of its turn, and one that arrives behind admitted tasks.
 TEST_F(SchedulingSimulationTest, SeedsThatFoundFaultsPass) {
   for (const uint64_t seed :
-       {2221, 2385, 770, 3301, 5743, 7509, 23108, 23627, 31709, 33010, 33127, 476409127, 473511068}) {
+       {2221, 2385, 770, 3301, 5743, 7509, 23108, 23627, 31709, 33010, 33127, 476409127, 473511068, 478005188}) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     run_seed(seed);
   }
