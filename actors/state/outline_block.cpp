@@ -14,6 +14,8 @@ constexpr size_t id_bytes = 16;
 
 // Faster than that of the standard library, which stops at each place with the first letter.
 size_t find_part(std::string_view text, std::string_view part, size_t from) {
+  if (text.empty() || part.empty()) // an empty view may have a null pointer, which `memmem` does not accept
+    return text.find(part, from);
   const auto* place = memmem(text.data() + from, text.size() - from, part.data(), part.size());
   return place ? static_cast<size_t>(static_cast<const char*>(place) - text.data()) : std::string_view::npos;
 }
