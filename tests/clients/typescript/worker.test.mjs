@@ -316,6 +316,26 @@ describe('worker', { concurrency: 6 }, () => {
     assert.ok(stored.some((line) => line.message.startsWith('caf\ufffd { name:')));
   });
 
+  test('a member that middleware puts on the context wins, and the worker does not depend on it', async (t) => {
+    const names = ['publish', 'now', 'defer', 'step', 'signal', 'replaying', 'log', 'progress', 'append', 'moveTo'];
+    const app = createApp();
+    app.use((ctx, next) => {
+      for (const name of names) ctx[name] = `own ${name}`;
+      return next();
+    });
+    const task = app.task('own-members', { keepAlive: true }, async (ctx) => {
+      await ctx.waitForSignal('go');
+      console.debug('woke up');
+      throw new Error(names.map((name) => ctx[name]).join());
+    });
+    await start(t, app);
+    const handle = await task.submit();
+    await until(async () => (await handle.info()).waitsFor === 'signal:go');
+    await handle.signal('go');
+    await assert.rejects(handle.result({ timeout: '90s' }), { message: new RegExp(names.map((name) => `own ${name}`).join()) });
+    assert.match(await logText(handle), /^woke up\nError: own publish/);
+  });
+
   test('a timeout aborts the signal, and middleware wraps the handler in order', async (t) => {
     const app = createApp();
     const calls = [];

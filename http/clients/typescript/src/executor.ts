@@ -85,14 +85,14 @@ function failureOf(run: Run, error: unknown): Outcome {
     const cause = run.stopped && error instanceof Error && error.name === 'AbortError' ? error.cause : error;
     if (cause instanceof AttemptStoppedError && run.stopped) return { message: `stopped: ${cause.reason}`, retryable: true };
     if (error instanceof RetryAfterError && run.holdsLimit && !run.stopped) {
-      run.ctx.log(`released until the hold of its limit ends: ${describe(error)}`, { level: 'warning' });
+      run.log(`released until the hold of its limit ends: ${describe(error)}`, 'warning');
       return { released: true };
     }
     terms = { retryable: !(error instanceof NonRetryableError), retryAfterMs: error instanceof RetryAfterError ? error.delayMs : undefined };
   } catch {
     terms = { retryable: true }; // a getter or a proxy has thrown
   }
-  run.ctx.log(describeFully(error), { level: 'error' });
+  run.log(describeFully(error), 'error');
   return { message: describe(error), ...terms };
 }
 

@@ -1,18 +1,19 @@
-// One attempt in this process: its context, and the calls of its middleware, handler and rollback.
+// One attempt in this process: its log, and the calls of its middleware, handler and rollback.
 
 import { format } from 'node:util';
 import type { App, Rollback } from './app';
 import type { Assignment, Report } from './attempt';
-import { AttemptStoppedError, type Context, currentContext, describe, type StopReason, SuspendedError } from './context';
+import { AttemptStoppedError, describe, type StopReason, SuspendedError } from './context';
 import { scopes } from './current';
 import { NonRetryableError } from './errors';
 import { decode, encode } from './json';
-import type { StepCalls } from './step-calls';
+import { type ContextHost, createContext, type RunContext } from './run-context';
 import type { StoredRun } from './step-dry-runs';
 import { observeRaces } from './step-races';
 import type { StepHost, StepStore } from './step-records';
 import { Steps } from './steps';
 import { logEntries, shorten } from './text';
+import type { LogLevel } from './types';
 import { toJson } from './values';
 
 const CONSOLE_LEVELS = { debug: 'debug', log: 'info', info: 'info', warn: 'warning', error: 'error' } as const;
@@ -28,142 +29,14 @@ function captureConsole(): void {
   for (const method of Object.keys(CONSOLE_LEVELS) as (keyof typeof CONSOLE_LEVELS)[]) {
     const original = console[method];
     console[method] = (...values: unknown[]) => {
-      const ctx = currentContext();
-      if (ctx && !ctx.replaying) scopes.exit(() => (ctx as RunContext).append(format(...values), { level: CONSOLE_LEVELS[method] }));
+      const run = scopes.getStore()?.run as Run | undefined;
+      if (run && !run.ended && !run.steps.replaying) scopes.exit(() => run.append(format(...values), { level: CONSOLE_LEVELS[method] }));
       original.apply(console, values);
     };
   }
 }
 
-class RunContext implements Context {
-  readonly id;
-  attempt;
-  token;
-  readonly taskType;
-  readonly name;
-  readonly subsystem;
-  readonly priority;
-  readonly tags;
-  payload;
-  readonly context;
-  readonly parents;
-  timeoutMs;
-  readonly rollingBack;
-  readonly progress: Context['progress'];
-  readonly log: Context['log'];
-  /** Like `log`, but also during a replay. */
-  readonly append: Context['log'];
-  readonly #run: Run;
-  #key: string;
-
-  constructor(run: Run, assignment: Assignment, report: (report: Report) => void) {
-    const { key, payload } = assignment;
-    this.#run = run;
-    this.#key = key;
-    this.id = assignment.rollbackOf ?? assignment.id;
-    this.rollingBack = assignment.rollbackOf !== undefined;
-    this.attempt = assignment.attempt;
-    this.token = assignment.token;
-    this.taskType = assignment.taskType;
-    this.name = assignment.name;
-    this.subsystem = assignment.subsystem;
-    this.priority = assignment.priority;
-    this.tags = assignment.tags;
-    this.payload = typeof payload === 'string' ? {} : payload; // see `Run.execute`
-    this.context = assignment.context;
-    this.parents = assignment.parents;
-    this.timeoutMs = assignment.timeoutMs;
-    this.progress = (percent, message = '') => {
-      const clamped = Math.min(Math.max(percent, 0), 100) || 0;
-      report({ kind: 'progress', key: this.#key, percent: clamped, message: shorten(String(message)) });
-    };
-    this.append = (message, { level = 'info', data } = {}) => {
-      report({ kind: 'log', key: this.#key, entries: logEntries(message, level, data) });
-    };
-    this.log = (message, options) => {
-      if (!this.replaying) this.append(message, options);
-    };
-  }
-
-  /** Makes it the context of a later attempt of the task. */
-  moveTo({ key, attempt, token, timeoutMs }: Assignment): void {
-    this.#key = key;
-    Object.assign(this, { attempt, token, timeoutMs });
-  }
-
-  get replaying(): boolean {
-    return this.#run.steps.replaying;
-  }
-
-  get signal(): AbortSignal {
-    return this.#run.signal;
-  }
-
-  // Getters, so that they can be destructured and cost nothing in a handler without steps.
-
-  get step(): Context['step'] {
-    return this.#bound('step');
-  }
-
-  get sleep(): Context['sleep'] {
-    return this.#bound('sleep');
-  }
-
-  get sleepUntil(): Context['sleepUntil'] {
-    return this.#bound('sleepUntil');
-  }
-
-  get now(): Context['now'] {
-    return this.#bound('now');
-  }
-
-  get defer(): Context['defer'] {
-    return this.#bound('defer');
-  }
-
-  get publish(): Context['publish'] {
-    return this.#bound('publish');
-  }
-
-  get cancelChild(): Context['cancelChild'] {
-    return this.#bound('cancelChild');
-  }
-
-  get waitForSignal(): Context['waitForSignal'] {
-    return this.#bound('waitForSignal');
-  }
-
-  get waitForFirst(): Context['waitForFirst'] {
-    return this.#bound('waitForFirst');
-  }
-
-  get submit(): Context['submit'] {
-    return this.#bound('submit');
-  }
-
-  get call(): Context['call'] {
-    return this.#bound('call');
-  }
-
-  get map(): Context['map'] {
-    return this.#bound('map');
-  }
-
-  get version(): Context['version'] {
-    return this.#bound('version');
-  }
-
-  get continueAsNew(): Context['continueAsNew'] {
-    return this.#bound('continueAsNew');
-  }
-
-  #bound<Method extends keyof StepCalls & keyof Context>(method: Method): Context[Method] {
-    const { steps } = this.#run;
-    return ((...values: unknown[]) => Reflect.apply(steps.calls[method], steps.calls, values)) as Context[Method];
-  }
-}
-
-export class Run implements StepHost {
+export class Run implements StepHost, ContextHost {
   readonly ctx: RunContext;
   readonly steps: Steps;
   ended = false;
@@ -182,12 +55,12 @@ export class Run implements StepHost {
   /** `poll` delivers a stop that waits for the event loop. */
   constructor(
     assignment: Assignment,
-    report: (report: Report) => void,
+    private readonly report: (report: Report) => void,
     store: StepStore,
     private readonly poll: () => void = () => {},
   ) {
     this.steps = new Steps(this, assignment, store);
-    this.ctx = new RunContext(this, assignment, report);
+    this.ctx = createContext(this, assignment);
     if (typeof assignment.payload === 'string') this.#unparsedPayload = assignment.payload;
   }
 
@@ -216,11 +89,27 @@ export class Run implements StepHost {
     return scopes.run({ run: this, place, key }, action);
   }
 
+  progress(percent: number, message = ''): void {
+    const clamped = Math.min(Math.max(percent, 0), 100) || 0;
+    this.report({ kind: 'progress', key: this.steps.records.assignment.key, percent: clamped, message: shorten(String(message)) });
+  }
+
+  /** Adds a line to the task log, also during a replay. */
+  append(message: string, { level = 'info', data }: { level?: LogLevel; data?: unknown } = {}): void {
+    this.report({ kind: 'log', key: this.steps.records.assignment.key, entries: logEntries(message, level, data) });
+  }
+
+  /** Middleware may wrap `ctx.log`, for example to redact it, or give that name to a logger of its own. */
+  log(message: string, level: LogLevel): void {
+    if (typeof this.ctx.log === 'function') this.ctx.log(message, { level });
+    else this.append(message, { level });
+  }
+
   advise(topic: string, message: string): void {
     const { taskType } = this.ctx;
     if (this.ended || this.#rehearse || advised.has(`${topic} ${taskType}`)) return;
     advised.add(`${topic} ${taskType}`);
-    this.ctx.append(message, { level: 'warning' });
+    this.append(message, { level: 'warning' });
     scopes.exit(() => console.warn(`overwatch: task type '${taskType}': ${message}`));
   }
 
@@ -232,7 +121,8 @@ export class Run implements StepHost {
 
   /** Takes over a later attempt of the suspended task. Resolves with false if that needs a replay in a new run. */
   async continueAs(assignment: Assignment): Promise<boolean> {
-    this.ctx.moveTo(assignment);
+    const { attempt, token, timeoutMs } = assignment;
+    Object.assign(this.ctx, { attempt, token, timeoutMs });
     this.holdsLimit = false;
     const canContinue = await this.steps.catchUp(assignment).catch(() => false); // the replay reports the error
     this.ended = !canContinue;
@@ -249,7 +139,7 @@ export class Run implements StepHost {
     return this.within('middleware, canHandle or a rollback hook', async () => {
       try {
         this.throwIfStopped();
-        if (this.#unparsedPayload) this.ctx.payload = decode(this.#unparsedPayload) as Context['payload'];
+        if (this.#unparsedPayload) this.ctx.payload = decode(this.#unparsedPayload) as RunContext['payload'];
         this.#unparsedPayload = undefined;
         if (this.ctx.rollingBack) this.ctx.payload = await this.steps.records.load();
         const result = await this.#call(app, 0);

@@ -2,7 +2,6 @@
 // durable after a crash is a prefix of what the attempt did.
 
 import type { Assignment } from './attempt';
-import type { Context } from './context';
 import { ConflictError, InvalidRequestError, NotFoundError } from './errors';
 import type { Default } from './input-defaults';
 import { encode } from './json';
@@ -10,7 +9,7 @@ import { batches, WRITE_BYTES, WRITE_STEPS } from './step-batches';
 import { refusedCall } from './step-errors';
 import type { Rules } from './step-rules';
 import type { Note, RecordKind, StoredStep } from './stored-step';
-import type { TaskSpec } from './types';
+import type { LogLevel, TaskSpec } from './types';
 
 export const NAME_BYTES = 256;
 
@@ -43,13 +42,13 @@ export interface StepStore {
 
 /** The attempt to which the steps belong. */
 export interface StepHost {
-  readonly ctx: Pick<Context, 'log'>;
   readonly stopped: boolean;
   readonly signal: AbortSignal;
   /** Names the caller's surroundings if they must not have steps, such as another step. */
   readonly place: string | undefined;
   /** `key` is the idempotency key of the step or undo that `action` is. */
   within<T>(place: string | undefined, action: () => T, key?: string): T;
+  log(message: string, level: LogLevel): void;
   /** Logs a warning about the handler's code, once per task type, topic and process. */
   advise(topic: string, message: string): void;
   stop(reason: 'stale'): void;

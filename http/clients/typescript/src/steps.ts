@@ -166,7 +166,7 @@ export class Steps implements CallListener {
     if (!defers || defers.isEmpty) return undefined;
     const run = async () => (await defers.areDelayed()) || defers.runOwed();
     return run().catch((error) => {
-      if (!host.stopped) host.ctx.log(`a defer failed, so a rollback task runs it again: ${describeFully(error)}`, { level: 'error' });
+      if (!host.stopped) host.log(`a defer failed, so a rollback task runs it again: ${describeFully(error)}`, 'error');
     });
   }
 
@@ -187,7 +187,7 @@ export class Steps implements CallListener {
       await hook(ending);
     } catch (error) {
       host.throwIfStopped();
-      host.ctx.log(`the rollback hook failed: ${describeFully(error)}`, { level: 'error' });
+      host.log(`the rollback hook failed: ${describeFully(error)}`, 'error');
       failure = { error };
     }
     await records.writeLast(HOOK.name, [hookReport(failure)]);
@@ -299,7 +299,7 @@ export class Steps implements CallListener {
     const names = unreached.slice(0, SHOWN_NAMES).map(({ name }) => `'${name}'`);
     if (unreached.length > SHOWN_NAMES) names.push(`and ${unreached.length - SHOWN_NAMES} more`);
     const risk = 'if a name or item has changed, that effect was repeated';
-    host.ctx.log(`the handler ended without reaching the stored steps ${names.join(', ')}; ${risk}`, { level: 'warning' });
+    host.log(`the handler ended without reaching the stored steps ${names.join(', ')}; ${risk}`, 'warning');
     if (!records.assignment.canHold) return;
     await records.write('', unreached.map(({ kind, name }) => encode({ kind, name, op: 'unreached' })));
   }

@@ -81,7 +81,7 @@ export class LenientRules implements Rules {
   skipsUndo(step: StoredStep, error: unknown): boolean {
     if (!maySkipUndo(step, error)) return false;
     const { name } = step;
-    this.records.host.ctx.log(`step '${name}' threw ${step.error}, so its undo, which needs a result, is skipped`, { level: 'warning' });
+    this.records.host.log(`step '${name}' threw ${step.error}, so its undo, which needs a result, is skipped`, 'warning');
     this.#adviseStrict(`the text of its error suggests that step '${name}' had no effect`, 'throw Refused or give it undoByKey');
     return true;
   }
