@@ -1,6 +1,6 @@
 """Client and worker library for Overwatch. Only the names listed here and `overwatch.testing` are public."""
 
-from ._app import App, Handler, PlainTask, Task
+from ._app import App, PlainTask, Task
 from ._async_client import AsyncClient, AsyncTaskHandle, Subscription
 from ._client import Client, DelayedHandle, TaskHandle
 from ._context import AsyncContext, Context
@@ -25,6 +25,7 @@ from ._errors import (
     UnavailableError,
 )
 from ._records import Event, KeyValue, LogEntry, SignalReceipt, Step, TaskInfo, Unsettled, Workflow
+from ._registry import Handler
 from ._spec import TaskOptions, TaskPriority, TaskSpec, TaskType
 from ._step_errors import Refused, ReplayError, StepTimeoutError
 from ._step_place import step_key

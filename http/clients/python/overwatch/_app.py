@@ -12,25 +12,22 @@ import inspect
 import os
 import re
 import uuid
-from abc import ABC, abstractmethod
-from collections.abc import Callable, Coroutine, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Coroutine, Iterable, Iterator, Sequence
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, Protocol, TypeVar, overload
 
-from ._annotations import parameter_types, return_type
 from ._async_client import AsyncClient, AsyncTaskHandle
 from ._client import Client, DelayedHandle, TaskHandle
-from ._compat import is_before_0_4, is_like_0_2, resolve_strict
+from ._compat import is_like_0_2, resolve_strict
 from ._context import Context
-from ._kept_handlers import DEFAULT_LIMIT
+from ._registry import Annotations, FunctionHandler, Handler, Registration, Registry, Rollback
 from ._schedules import Missed, Overlap, definition
 from ._spec import TaskOptions, TaskSpec, check_options, signal_field
 from ._step_errors import RetryOn
 from ._submitter import task_id
 from ._unset_fields import has_models
-from ._unset_nulls import as_sent, null_members
-from ._values import in_mode, keeps_json, plain_text, to_json_as
+from ._unset_nulls import null_members
+from ._values import in_mode, plain_text, to_json_as
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -44,107 +41,10 @@ SubmitHook = TypeVar("SubmitHook", bound=Callable[[dict[str, Any]], object])
 ProcessHook = TypeVar("ProcessHook", bound=Callable[[], object])
 Rule = TypeVar("Rule", bound=Callable[[], Iterable[TaskSpec] | None])
 
-Rollback = Callable[[Context, BaseException], object]
-
 _TASK_TYPE = re.compile(r"[a-z0-9_.-]{1,64}")
 _APP_NAME = re.compile(r"[a-z0-9_-]{1,64}")
 _CONTEXT_ANNOTATION = re.compile(r"(overwatch\.)?(Async)?Context")
 _ATTEMPTS_WITH_RETRY_ON = 4
-
-
-class Handler(ABC):
-    """A handler with state, for `App.add_handler`. One instance serves all concurrent attempts."""
-
-    @abstractmethod
-    def execute(self, ctx: Context) -> Any:
-        """Runs the attempt and returns its result. May be `async def`."""
-
-    def can_handle(self, ctx: Context) -> bool:
-        """Returns whether this handler takes the task. If not, the next handler of the task type is asked."""
-        return True
-
-    def rollback(self, ctx: Context, error: BaseException) -> Any:
-        """Undoes the effects of an attempt that raised `error` or was stopped. May be `async def`.
-
-        For a task that ends while it waits or is held, a rollback task calls it with a `TaskFailedError`.
-        """
-        return None
-
-    @property
-    def _result_type(self) -> Any:
-        return return_type(self.execute)
-
-
-class _Types:
-    """A handler's annotations. They are read at the first use, when the classes that they name are defined."""
-
-    def __init__(self, function: Callable[..., Any], takes_context: bool) -> None:
-        self._function = function
-        self._parameters = dict(list(inspect.signature(function).parameters.items())[takes_context:])
-        self._rest = next((x.name for x in self._parameters.values() if x.kind == x.VAR_KEYWORD), "")
-
-    @functools.cached_property
-    def result(self) -> Any:
-        return return_type(self._function)
-
-    @functools.cached_property
-    def _arguments(self) -> dict[str, Any]:
-        return parameter_types(self._function, self._parameters)
-
-    @functools.cached_property
-    def converts(self) -> bool:
-        return not all(map(keeps_json, self._arguments.values()))
-
-    def converted(self, names: Iterable[str], is_strict: bool) -> dict[str, Any]:
-        """Returns the annotations of those arguments that do not stay JSON data."""
-        annotations = self.convert(dict.fromkeys(names), lambda _, annotation, __: in_mode(annotation, is_strict))
-        return {name: x for name, x in annotations.items() if not keeps_json(x)}
-
-    def convert(self, payload: Mapping[str, Any], how: Callable[[Any, Any, str], Any]) -> dict[str, Any]:
-        rest = self._arguments.get(self._rest, Any)
-        return {name: how(x, self._arguments.get(name, rest), f"argument {name!r}") for name, x in payload.items()}
-
-
-class _FunctionHandler(Handler):
-    def __init__(self, function: Callable[..., Any], rollback: Rollback | None, takes_context: bool = True) -> None:
-        self._function = function
-        self._types = _Types(function, takes_context)
-        self._rollback = rollback
-        self._takes_context = takes_context
-        self._takes_payload = bool(self._types._parameters)
-
-    def execute(self, ctx: Context) -> Any:
-        payload = ctx.payload if self._takes_payload else {}
-        if ctx._unset_entry and not is_before_0_4():
-            annotations = self._types.converted(payload, ctx._steps.rules.converts_strictly)
-            payload = as_sent(ctx._unset_entry, ctx.task_type, payload, annotations)
-        arguments = self._types.convert(payload, ctx._steps.restore)
-        return self._function(ctx, **arguments) if self._takes_context else self._function(**arguments)
-
-    @property
-    def converts_arguments(self) -> bool:
-        return self._types.converts
-
-    def rollback(self, ctx: Context, error: BaseException) -> Any:
-        return self._rollback(ctx, error) if self._rollback else None
-
-    @property
-    def _result_type(self) -> Any:
-        return self._types.result
-
-
-@dataclass
-class Registration:
-    """How a worker runs one task type."""
-
-    slots: int | None
-    process: bool
-    on_loop: bool
-    handlers: list[Handler]
-    interval: float | None = None  # seconds; set for rules
-    strict: bool | None = None  # None: as the app
-    keep_alive: bool | None = None  # None: if it is strict, or the worker asks
-    retry_on: RetryOn | None = None  # None: every exception
 
 
 class Task(Generic[P, R]):
@@ -157,7 +57,7 @@ class Task(Generic[P, R]):
         self.task_type = task_type
         self._app = app
         self._function = function
-        self._types = _Types(function, self._takes_context)
+        self._types = Annotations(function, self._takes_context)
         self._options: TaskOptions = {}
         self._signal: dict[str, Any] | None = None
         signature = inspect.signature(function)
@@ -282,7 +182,7 @@ class _TaskDecorator(Protocol):
     def __call__(self, function: Callable[P, R], /) -> PlainTask[P, R]: ...
 
 
-class App:
+class App(Registry):
     """A set of task types, with clients to submit them. The arguments are those of `AsyncClient`.
 
     `name` (1 to 64 characters of a-z, 0-9, `_` and `-`) is needed for schedules, and must be unique in the cluster.
@@ -294,7 +194,6 @@ class App:
 
     client: Client
     async_client: AsyncClient
-    _waiting_handlers = DEFAULT_LIMIT
 
     def __init__(
         self,
@@ -312,12 +211,10 @@ class App:
         if name is not None and not _APP_NAME.fullmatch(name):
             raise ValueError(f"invalid app name {name!r}: use 1 to 64 characters of a-z, 0-9, '_' and '-'")
         self.name = name
-        self._strict = resolve_strict(strict)
+        super().__init__(resolve_strict(strict))
         self._optional_context = check_switch("optional_context", optional_context)
-        self._types: dict[str, Registration] = {}
         self._schedules: dict[str, dict[str, Any]] = {}
         self._background: list[Callable[[], Coroutine[Any, Any, None]]] = []  # each worker runs these
-        self._middleware: list[Callable[[Context], contextlib.AbstractContextManager[None]]] = []
         self._submit_hooks: list[Callable[[dict[str, Any]], object]] = []
         self._start_hooks: list[Callable[[], object]] = []
         self._stop_hooks: list[Callable[[], object]] = []
@@ -340,7 +237,7 @@ class App:
         self.async_client = AsyncClient(url, key=key, ca_file=ca_file, timeout=timeout, strict=self._strict)
         self.client._core._submit_hooks = self.async_client._submit_hooks = self._submit_hooks
         if check_switch("eager", eager):
-            from ._eager import EagerClient, EagerTasks  # it imports this module
+            from ._eager import EagerClient, EagerTasks  # only tests need it
 
             tasks = EagerTasks(self)
             self.client._core = EagerClient(tasks, self.client._core)
@@ -406,7 +303,7 @@ class App:
             kind = PlainTask if self._optional_context and not _asks_for_context(function) else Task
             task: Task[..., Any] = kind(self, task_type or function.__name__, function).options(**options)
             on_loop = inspect.iscoroutinefunction(function)
-            handler = _FunctionHandler(function, rollback, task._takes_context)
+            handler = FunctionHandler(function, rollback, task._takes_context)
             registration = Registration(slots, process, on_loop, [handler], None, strict, keep_alive, retry_on)
             self._register(task.task_type, registration)
             if any(x is not None for x in (cron, interval, time_zone, missed, overlap)):
@@ -481,7 +378,7 @@ class App:
                 specs = (_with_child_id(spec, ctx.id, index) for index, spec in enumerate(function() or ()))
                 return [handle.id for handle in self.client.submit_many(specs)]
 
-            registration = Registration(1, False, False, [_FunctionHandler(generate, None)], seconds)
+            registration = Registration(1, False, False, [FunctionHandler(generate, None)], seconds)
             self._register(f"rule.{name or function.__name__}", registration)
             return function
 
@@ -522,15 +419,6 @@ class App:
     @property
     def _is_eager(self) -> bool:
         return self.async_client._is_eager
-
-    def _is_strict(self, task_type: str) -> bool:
-        strict = self._types[task_type].strict if task_type in self._types else None
-        return self._strict if strict is None else strict
-
-    def _keeps_alive(self, task_type: str, keeps_all: bool) -> bool:
-        """A kept handler does not run its top again, and delays its `finally` blocks. So a program has to ask."""
-        asked = self._types[task_type].keep_alive
-        return (keeps_all or self._is_strict(task_type)) if asked is None else asked
 
     def _process_setup(self) -> tuple[str, str, Any] | None:
         """Returns a module, its function and a JSON argument that give a child process the state of this one."""

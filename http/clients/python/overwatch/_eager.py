@@ -8,14 +8,14 @@ from datetime import datetime, timezone
 from typing import Any, NamedTuple, cast
 from urllib.parse import unquote
 
-from ._app import App
 from ._async_client import AsyncClient
 from ._errors import ConflictError, InvalidRequestError, NotFoundError, OverwatchError, describe, traceback_of
+from ._memory_run import FakeContext, run_task
 from ._records import TaskInfo
+from ._registry import Registry
 from ._spec import TaskSpec, check_signal
 from ._step_errors import leaves
 from ._transport import Response
-from .testing import FakeContext, run_task
 
 _KEPT_TASKS = 10_000
 _FIELDS = ("name", "subsystem", "priority", "tags", "context", "on_exhausted", "retry")
@@ -60,7 +60,7 @@ class _Ended(NamedTuple):
 class EagerTasks:
     """Runs tasks, and keeps the newest with their logs. Thread-safe."""
 
-    def __init__(self, app: App) -> None:
+    def __init__(self, app: Registry) -> None:
         self._app = app
         self._lock = threading.Lock()
         self._tasks: dict[str, _Ended] = {}

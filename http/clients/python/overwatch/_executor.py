@@ -16,124 +16,25 @@ import socket
 import threading
 import time
 from collections import deque
-from collections.abc import Awaitable, Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from . import _channel
-from ._app import App, Handler, Rollback, _FunctionHandler, import_app
+from ._app import App, import_app
 from ._async_client import AsyncClient
 from ._attempt import key_of
-from ._bridge import call_any, run_inline, wait_at_most
-from ._context import Context, current_context
-from ._errors import ConversionError, NonRetryableError, TaskCancelledError, TaskFailedError, describe, traceback_of
+from ._bridge import run_inline
+from ._context import Context
+from ._handler_run import execute
 from ._kept_handlers import KeptHandlers, Stay
-from ._log_capture import capture_logging as capture_logging
+from ._log_capture import capture_logging
 from ._outcomes import outcome_of, suspension
 from ._process_hooks import process_hooks
-from ._step_place import inside
-from ._step_rollback import roll_back
 from ._step_writer import StepWriter
-from ._text import encode, shorten
-from ._values import to_result
 
 LOG_FORMAT = "%(asctime)s %(levelname)s %(name)s: %(message)s"
 
 _logger = logging.getLogger("overwatch.worker")
-
-
-async def execute(app: App, ctx: Context) -> bytes:
-    """Runs the middleware, the handler and, after a failure, its rollback. Returns the result as JSON.
-
-    Outside an event loop it never suspends: awaitables get an event loop of their own.
-    """
-    original_payload = await ctx._steps.load()
-    if ctx.rolling_back:
-        ctx.payload = original_payload
-    return await with_handler(app, ctx, _undo_steps if ctx.rolling_back else _run_handler)
-
-
-async def with_handler(app: App, ctx: Context, action: Callable[[Handler, Context], Awaitable[bytes]]) -> bytes:
-    """Calls `action` with the task's handler, inside the middleware."""
-    ctx._steps.choose_rules(ctx.task_type, app._is_strict(ctx.task_type))
-    token = current_context.set(ctx)
-    with contextlib.ExitStack() as stack:
-        stack.callback(current_context.reset, token)
-        stack.enter_context(inside(ctx._steps.history, "middleware, can_handle or a rollback hook"))
-        for middleware in app._middleware:
-            stack.enter_context(middleware(ctx))
-        for handler in app._types[ctx.task_type].handlers:
-            if await call_any(handler.can_handle, ctx):
-                if isinstance(handler, _FunctionHandler) and handler.converts_arguments:
-                    await ctx._steps.choose_values(functools.partial(handler.execute, ctx))
-                return await action(handler, ctx)
-        raise LookupError(f"no handler of the task type {ctx.task_type!r} can handle this task")
-    return b"null"  # a middleware suppressed the exception
-
-
-async def _undo_steps(handler: Handler, ctx: Context) -> bytes:
-    if (owed := ctx._steps.history.hook) and owed["status"] == "started":
-        await _call_owed_hook(_hook_of(handler), ctx, owed)
-    return encode(await roll_back(ctx._steps, functools.partial(handler.execute, ctx)))
-
-
-async def _call_owed_hook(hook: Rollback | None, ctx: Context, owed: Mapping[str, Any]) -> None:
-    """For a task that has ended without an attempt, which would have called the hook."""
-    label, reason = f"task {ctx.id}", f": {owed['error']}" if owed.get("error") else ""
-    error = TaskFailedError(f"{label} failed{reason}", ctx.id)
-    if owed["result"] == "cancelled":
-        error = TaskCancelledError(f"{label} was cancelled{reason}", ctx.id, "cancelled")
-    report = {"kind": "rollback", "name": "rollback"}
-    try:
-        if not hook:
-            raise NonRetryableError("the handler no longer has a rollback hook")
-        await ctx._steps.execution().run(functools.partial(hook, ctx, error))
-    except Exception as cause:
-        ctx._steps.history.raise_if_stopped()  # the next attempt repeats it
-        ctx.log(traceback_of(cause), level="error")
-        report["error"] = shorten(describe(cause))
-    await ctx._steps.history.write("rollback", [report])
-
-
-async def _run_handler(handler: Handler, ctx: Context) -> bytes:
-    ctx._steps.has_hook = _hook_of(handler) is not None
-    try:
-        result = await ctx._steps.run_handler(functools.partial(handler.execute, ctx))
-        if ctx.stopping.is_set():  # the result may be partial
-            raise asyncio.CancelledError
-        try:
-            encoded = to_result(result, ctx._steps.in_mode(handler._result_type), "the result")
-        except (ConversionError, NonRetryableError) as error:
-            raise ctx._steps.rules.refusal(str(error)) from None
-        await ctx._steps.run_defers()
-        return encoded
-    except BaseException as error:
-        if await ctx._steps.hold_after(error):
-            raise
-        if ctx.stop_reason != "stale" and not ctx._steps.suspended:  # if stale, the next attempt may already be running
-            await _call_rollback_hook(handler, ctx, error)
-        raise
-
-
-def _hook_of(handler: Handler) -> Rollback | None:
-    hook = handler._rollback if isinstance(handler, _FunctionHandler) else handler.rollback
-    return None if getattr(hook, "__func__", None) is Handler.rollback else hook
-
-
-async def _call_rollback_hook(handler: Handler, ctx: Context, error: BaseException) -> None:
-    if (hook := _hook_of(handler)) is None:
-        return
-    history, report = ctx._steps.history, {"kind": "rollback", "name": "rollback"}
-    try:
-        await ctx._steps.execution().run(functools.partial(hook, ctx, error))
-    except Exception as cause:
-        report["error"] = shorten(describe(cause))
-        raise NonRetryableError(f"{describe(error)}; rollback failed: {describe(cause)}") from cause
-    except BaseException as cause:
-        report["error"] = f"it was interrupted by {type(cause).__name__}"
-        raise
-    finally:
-        if history.has_journal:
-            await wait_at_most(history.post(report), None)
 
 
 class _Run:

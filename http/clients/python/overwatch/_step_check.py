@@ -6,18 +6,18 @@ import functools
 from collections.abc import Mapping
 from typing import Any
 
-from ._app import App, Handler
 from ._bridge import run_inline
 from ._context import Context
 from ._errors import describe
-from ._executor import with_handler
+from ._handler_run import with_handler
 from ._memory_steps import MemorySteps
+from ._registry import Handler, Registry
 from ._step_undos import DryRun
 
 _KIND_NAMES = {"run": "step", "mark": "call of"}
 
 
-def check_replay(app: App, export: Mapping[str, Any]) -> list[str]:
+def check_replay(app: Registry, export: Mapping[str, Any]) -> list[str]:
     """See `testing.replay_task`."""
     if not {"task", "steps"} <= export.keys():
         raise ValueError("the exported task must have `task` and `steps`; create it with `export_task`")

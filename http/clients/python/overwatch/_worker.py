@@ -18,7 +18,8 @@ from . import _channel
 from ._app import App, check_slots, import_app
 from ._bridge import call_async
 from ._errors import NotFoundError, OverwatchError, UnavailableError, error_from_problem
-from ._executor import Executor, capture_logging
+from ._executor import Executor
+from ._log_capture import capture_logging
 from ._process_hooks import process_hooks
 from ._schedules import ScheduleKeeper
 from ._spec import TaskSpec, api_fields

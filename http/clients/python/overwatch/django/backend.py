@@ -26,10 +26,11 @@ from django.utils import timezone
 from django.utils.json import normalize_json
 from django.utils.module_loading import import_string
 
-from .._app import _TASK_TYPE, Handler
+from .._app import _TASK_TYPE
 from .._client import TaskHandle
 from .._context import Context
 from .._errors import NotFoundError, traceback_of
+from .._registry import Handler
 from .._spec import TaskSpec, check_options
 from .._text import digest
 from . import _outbox
