@@ -427,6 +427,71 @@ describe("a handler's own submits", { concurrency: true }, () => {
     assert.equal(new Set(tries.flat()).size, 8);
   });
 
+  test('the tasks of a step have the time of their parent, and keep the order of their submits', async (t) => {
+    const app = createApp();
+    const started = [];
+    const note = app.task('note', { slots: 1 }, (_, { n }) => started.push(n));
+    const submitAll = () => Promise.all([note.submit({ n: 0 }), note.submit({ n: 1 }, { id: randomUUID() }), note.submit({ n: 2 })]);
+    const task = app.task('noter', async (ctx) => {
+      await ctx.waitForSignal('go');
+      return ctx.step('notes', async () => (await submitAll()).map(({ id }) => id));
+    });
+    await start(t, app);
+    const handle = await task.submit();
+    await suspended(handle, 'signal');
+    await handle.signal('go');
+    const [first, , last] = await handle.result();
+    for (const id of [first, last]) assert.equal(id.slice(0, 13), handle.id.slice(0, 13));
+    await until(() => started.length === 3);
+    assert.deepEqual(started, [0, 1, 2]);
+  });
+
+  const WAITS = {
+    result: async (_, job) => (await job.submit()).result(),
+    published: async (_, job) => (await job.submit()).published('value'),
+    info: async (_, job) => {
+      const handle = await job.submit();
+      const status = await until(async () => /completed|failed/.exec((await handle.info()).status)?.[0]);
+      assert.equal(status, 'completed');
+    },
+    workflow: async (app, job) => (await app.client.submitWorkflow('jobs', { only: job.spec() })).tasks.only.result(),
+  };
+  const REPEATS = {
+    try: (ctx, wait) => ctx.step('wait', wait, { maxAttempts: 2, retry: QUICKLY }),
+    attempt: (ctx, wait) => ctx.step('wait', wait),
+    retry: (ctx, wait) => ctx.step('wait', wait),
+    undo: (ctx, wait) => ctx.step('book', () => 1, { undo: wait }).then(() => Promise.reject(new NonRetryableError('no'))),
+  };
+  for (const [how, repeat] of [...Object.keys(WAITS).map((each) => [each, 'try']), ['result', 'attempt'], ['result', 'retry'], ['result', 'undo']]) {
+    test(`a step that has seen its task fail (${how}) submits a new one in the next ${repeat}`, async (t) => {
+      const app = createApp();
+      const runs = [];
+      const job = app.task(`job-${how}-${repeat}`, (ctx) => (runs.push(ctx.id) === 1 ? assert.fail('down') : ctx.publish('value', 1)));
+      const options = { maxAttempts: repeat === 'attempt' ? 2 : 1, retry: QUICKLY };
+      const task = app.task(`waiter-${how}-${repeat}`, options, (ctx) => REPEATS[repeat](ctx, () => WAITS[how](app, job)));
+      await start(t, app);
+      const handle = await task.submit();
+      assert.equal(await handle.waitForRollback(), repeat === 'undo' ? 'done' : 'none');
+      if (repeat !== 'undo') await (repeat === 'retry' ? await handle.retry() : handle).result();
+      assert.equal(new Set(runs).size, 2);
+    });
+  }
+
+  test('a step that does not wait for its task does not submit it again when that has failed', async (t) => {
+    const app = createApp();
+    const ids = [];
+    const charge = app.task('failing-charge', () => assert.fail('declined'));
+    const send = async () => {
+      const { id } = await charge.submit();
+      await until(async () => (await app.client.request('GET', `/tasks/${id}`)).status === 'failed');
+      assert.ok(ids.push(id) > 1);
+    };
+    const task = app.task('forgetful', { maxAttempts: 2, retry: QUICKLY }, (ctx) => ctx.step('send', send));
+    await start(t, app);
+    await (await task.submit()).result();
+    assert.equal(ids[1], ids[0]);
+  });
+
   test('a submit outside a step warns only in a task that has steps', async (t) => {
     const app = createApp();
     const welcome = app.task('welcome', () => undefined);

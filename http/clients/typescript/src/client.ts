@@ -3,7 +3,7 @@ import { openEvents } from './events';
 import { checkDuration, type Fields, fromApi, pathOf, taskFields, toApi } from './fields';
 import { cancel, TaskHandle } from './handle';
 import { newId } from './ids';
-import { idOfOwnSubmit } from './own-submits';
+import { idOfOwnSubmit, noteReading } from './own-submits';
 import { outputOf } from './schemas';
 import type * as api from './types';
 
@@ -59,9 +59,12 @@ export class Client {
     const spec = Object.assign({}, options, { taskType, payload }); // several times faster than a spread
     const { connection } = this;
     const fields = connection.taskFields(spec);
-    const id = fields.id === undefined && fields.origin ? idOfOwnSubmit(taskType, [fields]) : undefined;
-    if (id) fields.id = id;
-    return new TaskHandle(connection, await connection.submitter.submit(fields), outputOf(spec));
+    const id = fields.id === undefined && fields.origin ? this.#idOfOwnSubmit('tasks', taskType, [fields]) : undefined;
+    return new TaskHandle(connection, await connection.submitter.submit(fields, id), outputOf(spec));
+  }
+
+  #idOfOwnSubmit(collection: 'tasks' | 'workflows', name: string, tasks: readonly Fields[]): Promise<string> | undefined {
+    return idOfOwnSubmit(name, tasks, (id) => this.connection.callIfExists('GET', pathOf(collection, id)));
   }
 
   /** Returns a handle for an existing task. It sends no request. */
@@ -117,7 +120,8 @@ export class Client {
       const compensation = undo && this.connection.taskFields({ ...undo, name: undo.name ?? `undo ${step}` });
       return { ...this.connection.taskFields({ ...spec, name: step }), compensation };
     });
-    const body = { ...options, id: options.id ?? idOfOwnSubmit(name, steps.map(({ compensation: _, ...task }) => task)) ?? newId(), name, tasks: steps };
+    const id = options.id ?? this.#idOfOwnSubmit('workflows', name, steps.map(({ compensation: _, ...task }) => task)) ?? newId();
+    const body = { ...options, id: await id, name, tasks: steps };
     const send = () => this.connection.send<api.WorkflowInfo>('POST', '/workflows', { body });
     const stored = (await this.connection.withTypes([...Object.values(tasks), ...undos.values()], send)).body;
     const handles = Object.fromEntries(
@@ -127,7 +131,9 @@ export class Client {
   }
 
   async getWorkflow(id: string): Promise<api.WorkflowInfo> {
-    return this.connection.call('GET', pathOf('workflows', id));
+    const workflow = await this.connection.call<api.WorkflowInfo>('GET', pathOf('workflows', id));
+    await noteReading(id, workflow);
+    return workflow;
   }
 
   /** Cancels a workflow's unfinished tasks. Returns false if it had already completed or failed. */

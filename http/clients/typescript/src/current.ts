@@ -8,6 +8,15 @@ export interface InputKeeper {
   keepDefaults(given: unknown, parsed: unknown): unknown;
 }
 
+/** The part of an attempt's records that values and submits need. */
+export interface ScopeRecords {
+  readonly rules: { readonly isLike02: boolean; readonly derivesTaskIds: boolean };
+  readonly scope: string;
+  readonly assignment: { readonly resumed: boolean | undefined; readonly rollbackOf: string | undefined };
+  get(kind: 'mark', name: string): object | undefined;
+  write(name: string, writes: readonly string[]): Promise<void>;
+}
+
 export interface Scope {
   readonly run: {
     /** A `Context`. */
@@ -15,7 +24,7 @@ export interface Scope {
     readonly ended: boolean;
     holdsLimit: boolean;
     readonly steps: InputKeeper & {
-      readonly records: { readonly rules: { readonly isLike02: boolean; readonly derivesTaskIds: boolean } };
+      readonly records: ScopeRecords;
       noteSubmit(name: string): void;
     };
   };

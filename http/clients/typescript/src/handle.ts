@@ -4,6 +4,7 @@ import { scopes } from './current';
 import { ConflictError, NotFoundError, TaskCancelledError, TaskFailedError, TaskHeldError } from './errors';
 import { type Fields, fromApi, milliseconds, pathOf, toApi } from './fields';
 import { newMessageId } from './message-ids';
+import { noteReading } from './own-submits';
 import { awaitValue, readValueNow, readValues } from './published-values';
 import { checkSchema, readValue, type Schema } from './schemas';
 import { forwardAbort } from './sync';
@@ -85,6 +86,7 @@ export class TaskHandle<Result = unknown> {
         if (values[0]) return values[0];
         if (status === 'completed') throw new NotFoundError(`task ${id} has completed without publishing '${name}'`, 'not_found');
         const task = await connection.call<TaskInfo>('GET', pathOf('tasks', id));
+        await noteReading(this.id, task);
         if (task.held || status === 'failed' || status === 'cancelled') throw errorOf(task, id);
       }
     };
@@ -165,6 +167,7 @@ export class TaskHandle<Result = unknown> {
   /** Returns the task's current state. Its `payload` is the stored JSON. */
   async info(): Promise<TaskInfo<Result>> {
     const task = await this.#connection.call<TaskInfo<Result>>('GET', this.#path);
+    await noteReading(this.id, task);
     if (task.status === 'completed') task.result = (await readValue(task.result, 'result', this.#output)) as Result;
     return task;
   }
@@ -196,7 +199,7 @@ export class TaskHandle<Result = unknown> {
   }
 
   /** Returns the task when it is settled and meets the condition. `next` names the task to wait for in its place. */
-  #waitUntil(what: string, options: WaitOptions, condition: (task: TaskInfo) => boolean, next?: (task: TaskInfo) => string | undefined) {
+  async #waitUntil(what: string, options: WaitOptions, condition: (task: TaskInfo) => boolean, next?: (task: TaskInfo) => string | undefined) {
     const { waits } = this.#connection;
     let { id } = this;
     const wait = async (stop: AbortSignal) => {
@@ -212,7 +215,9 @@ export class TaskHandle<Result = unknown> {
       const task = await waits.lastRead(id);
       return task && isSettled(task) && condition(task) ? task : undefined;
     };
-    return withinTimeout(`${what} has not finished`, options, wait, lastRead);
+    const task = await withinTimeout(`${what} has not finished`, options, wait, lastRead);
+    await noteReading(this.id, task);
+    return task;
   }
 }
 

@@ -46,10 +46,10 @@ export function newId(partition = 0): string {
   return format(lastTime, sequence, partition, entropy, entropyUsed - RANDOM_BYTES);
 }
 
-/** Returns the same id for the same seed. It has no time. */
-export function derivedId(seed: string): string {
+/** Returns the same id for the same seed. It has the time of the id `timeOf`, or else an arbitrary one. */
+export function derivedId(seed: string, timeOf = ''): string {
   const digest = createHash('sha256').update(seed).digest();
-  const time = Buffer.from(`${digest.toString('hex', 8, 12)}-${digest.toString('hex', 12, 14)}`);
+  const time = Buffer.from(/^[\da-f]{8}-[\da-f]{4}/.exec(timeOf)?.[0] ?? `${digest.toString('hex', 8, 12)}-${digest.toString('hex', 12, 14)}`);
   return format(time, digest.readUInt16BE(6), 0, digest, 0);
 }
 

@@ -22,6 +22,8 @@ const PARTITION_ZERO_FIELDS = ['unique_key', 'concurrency', 'resources', 'snapsh
 interface Pending {
   /** Assigned when the task is first sent, unless the caller chose one. */
   id: string | undefined;
+  /** Resolves with the id that it must have. It is awaited in the queue, so that the task keeps its place. */
+  comingId: Promise<string> | undefined;
   taskType: string;
   /** JSON without the opening brace, which `head` has together with an assigned id. */
   body: string;
@@ -66,8 +68,9 @@ export class Submitter {
   }
 
   /** Resolves with the id of the stored task. */
-  submit(fields: Fields): Promise<string> {
+  submit(fields: Fields, comingId?: Promise<string>): Promise<string> {
     return new Promise((resolve, reject) => {
+      comingId?.catch(reject);
       const json = encode(fields);
       const bytes = Buffer.byteLength(json) + ID_BYTES;
       const body = json.slice(1);
@@ -77,9 +80,9 @@ export class Submitter {
       const anyPartition = PARTITION_ZERO_FIELDS.every((name) => !(name in fields));
       const deadline = performance.now() + this.#transport.timeoutMs;
       const id = fields.id as string | undefined;
-      const ordered = !anyPartition || id !== undefined || fields.priority === 'critical';
+      const ordered = !anyPartition || id !== undefined || comingId !== undefined || fields.priority === 'critical';
       const taskType = fields.task_type as string;
-      this.#queue.push({ id, taskType, head: '{', body, bytes, anyPartition, ordered, deadline, maybeStored: false, resolve, reject });
+      this.#queue.push({ id, comingId, taskType, head: '{', body, bytes, anyPartition, ordered, deadline, maybeStored: false, resolve, reject });
       this.#queuedBytes += bytes;
       this.#dispatchSoon();
     });
@@ -110,7 +113,8 @@ export class Submitter {
     });
     this.#sendingAlone = this.#queue.length > 0 || batch.some((task) => task.ordered);
     this.#inFlight++;
-    await this.#send(batch);
+    const ready = batch.some((task) => task.comingId) ? await withComingIds(batch) : batch;
+    if (ready.length) await this.#send(ready);
     this.#eagerBytes = Math.max(MIN_EAGER_BYTES, 0.48 * Math.min(bytes + this.#queuedBytes, BATCH_BYTES));
     this.#inFlight--;
     this.#dispatchSoon();
@@ -187,11 +191,20 @@ export class Submitter {
   #assignIds(batch: Pending[]): void {
     const partition = Math.floor(Math.random() * this.#partitions);
     for (const task of batch) {
-      if (task.id !== undefined) continue;
-      task.id = newId(task.anyPartition ? partition : 0);
-      task.head = `{"id":"${task.id}",`;
+      if (task.id === undefined) assignId(task, newId(task.anyPartition ? partition : 0));
     }
   }
+}
+
+function assignId(task: Pending, id: string): void {
+  task.id = id;
+  task.head = `{"id":"${id}",`;
+}
+
+/** Leaves out the tasks whose id has not come. They are already rejected. */
+async function withComingIds(batch: readonly Pending[]): Promise<Pending[]> {
+  const ids = await Promise.allSettled(batch.map(async (task) => task.comingId && assignId(task, await task.comingId)));
+  return batch.filter((_, index) => ids[index]?.status === 'fulfilled');
 }
 
 /** One task per line: a node splits that without reading the JSON. */
