@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { App, TaskHeldError, Worker } from '@overwatch/client';
+import { App, Refused, TaskHeldError, Worker } from '@overwatch/client';
 import { LocalNode } from '@overwatch/client/testing';
 import * as z from 'zod';
 import { collect, defer, PATIENT_NODE, PATIENT_WORKER, stepsProtocol, until } from './support.mjs';
@@ -44,6 +44,50 @@ describe('held tasks', { concurrency: true }, () => {
     await repaired.result();
     assert.deepEqual(events.sort(), ['charge 1', 'charge 2', 'refund 2', 'ship 1']);
   });
+
+  // A build is the list `errors`. Each entry is the role of a class, and its name in that build.
+  const BUILDS = {
+    'the same names': [['card:Declined', 'fraud:Fraud'], ['card:Declined', 'fraud:Fraud'], 'fraud'],
+    'a longer list in another order': [['card:Declined', 'fraud:Fraud'], ['fraud:Fraud', 'late:Expired', 'card:Declined'], 'fraud'],
+    'a short name in its place': [['card:a', 'fraud:b'], ['card:c', 'fraud:b', 'late:a'], 'fraud'],
+    'one name for two classes': [['card:Failure', 'fraud:Failure'], ['card:Failure', 'fraud:Failure'], 'fraud'],
+    'an unlisted class with a listed name': [['card:Fraud', 'Error'], ['card:Fraud', 'Error'], 'Error'],
+    'shifted short names': [['card:a', 'fraud:b'], ['card:b', 'fraud:c'], 'held'],
+    'swapped short names': [['card:a', 'fraud:b'], ['card:b', 'fraud:a'], 'held'],
+    'a new name, beside a base class': [['fraud:Fraud', 'Error'], ['fraud:Scam', 'Error'], 'held'],
+    'only the other class of one name': [['fraud:Failure', 'card:Failure'], ['card:Failure'], 'held'],
+  };
+  for (const [index, [change, [first, second, expected]]] of Object.entries(BUILDS).entries()) {
+    test(`a stored error keeps its class or holds the task, after a deploy with ${change}`, async (t) => {
+      const classNamed = (name) => ({ [name]: class extends Refused {} })[name];
+      const seen = new Set();
+      const order = (build) => {
+        const classes = new Map(build.map((entry) => entry.split(':')).map(([role, name]) => [role, name ? classNamed(name) : Error]));
+        const Fraud = classes.get('fraud') ?? classNamed('Fraud');
+        return async (ctx) => {
+          const error = await ctx.step('charge', () => Promise.reject(new Fraud()), { errors: [...classes.values()] }).catch((x) => x);
+          seen.add([...classes].find(([, type]) => error instanceof type)?.[0]);
+          await ctx.waitForSignal('reviewed');
+        };
+      };
+      const { task, worker } = await deploy(t, `build-${index}`, order(first));
+      const handle = await task.submit();
+      await suspended(handle, 'signal:reviewed');
+      await worker.stop();
+      const next = await deploy(t, task.taskType, order(second));
+      await handle.signal('reviewed');
+      if (expected === 'held') {
+        await assert.rejects(handle.result(), isHeld(/step 'charge' stored an error of the class '\w+', which errors: \[.*\] no longer identifies/));
+        await next.worker.stop();
+        await deploy(t, task.taskType, order(first));
+        await handle.retry();
+      }
+      await handle.result();
+      assert.deepEqual([...seen], [expected === 'held' ? 'fraud' : expected]);
+      const isWarned = (await collect(handle.logs())).some(({ message }) => message.includes("'b' seems to be minified"));
+      assert.equal(isWarned, first.includes('fraud:b'));
+    });
+  }
 
   test('a refusal fails a task that has no stored steps', async (t) => {
     const { task } = await deploy(t, 'empty', (ctx) => ctx.step('a', () => {}, { item: 1.5 }));

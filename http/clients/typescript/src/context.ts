@@ -2,6 +2,7 @@ import { inspect } from 'node:util';
 import { scopes } from './current';
 import { NonRetryableError, OverwatchError } from './errors';
 import { milliseconds } from './fields';
+import { isError } from './realms';
 import type { Schema } from './schemas';
 import { printed } from './text';
 import type { Duration, LogLevel, Priority, TaskOptions, TaskSpec, TaskStatus } from './types';
@@ -41,7 +42,7 @@ export class SuspendedError extends OverwatchError {
 export function describe(error: unknown): string {
   return printed(() => {
     if (error instanceof NonRetryableError || error instanceof RetryAfterError) return error.message;
-    return error instanceof Error ? `${error.name}: ${error.message}` : inspect(error);
+    return isError(error) ? `${error.name}: ${error.message}` : inspect(error);
   });
 }
 

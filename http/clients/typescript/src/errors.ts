@@ -1,3 +1,5 @@
+import { isAggregateError, isError } from './realms';
+
 /** Base class of the errors that this library defines. */
 export class OverwatchError extends Error {
   constructor(message?: string, options?: { cause?: unknown }) {
@@ -136,6 +138,6 @@ export function errorFromProblem({ code, message, errors }: Problem): OverwatchE
 
 export function messageOf(error: unknown): string {
   // A failed connection to a host with several addresses has no message of its own.
-  if (error instanceof AggregateError && !error.message) return error.errors.map(messageOf).join(', ');
-  return error instanceof Error ? error.message : String(error);
+  if (isAggregateError(error) && !error.message) return error.errors.map(messageOf).join(', ');
+  return isError(error) ? error.message : String(error);
 }

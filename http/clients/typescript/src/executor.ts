@@ -7,6 +7,7 @@ import type { Assignment, Command, Outcome, Report } from './attempt';
 import type { Connection } from './connection';
 import { AttemptStoppedError, describe, describeFully, RetryAfterError, type StopReason } from './context';
 import { NonRetryableError } from './errors';
+import { isError } from './realms';
 import { Run } from './run';
 import { StepWriter } from './step-writer';
 import { WaitingRuns } from './waiting-runs';
@@ -82,7 +83,7 @@ export class Executor {
 function failureOf(run: Run, error: unknown): Outcome {
   let terms: { retryable: boolean; retryAfterMs?: number };
   try {
-    const cause = run.stopped && error instanceof Error && error.name === 'AbortError' ? error.cause : error;
+    const cause = run.stopped && isError(error) && error.name === 'AbortError' ? error.cause : error;
     if (cause instanceof AttemptStoppedError && run.stopped) return { message: `stopped: ${cause.reason}`, retryable: true };
     if (error instanceof RetryAfterError && run.holdsLimit && !run.stopped) {
       run.log(`released until the hold of its limit ends: ${describe(error)}`, 'warning');

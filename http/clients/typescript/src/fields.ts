@@ -1,6 +1,6 @@
 // Translates between the library's camelCase objects and the fields of the REST API.
 
-import { inspect } from 'node:util';
+import { inspect, types } from 'node:util';
 import type { Duration, TaskOptions, TaskSpec } from './types';
 import { toJson } from './values';
 
@@ -48,7 +48,7 @@ export function milliseconds(name: string, duration: Duration): number {
 
 function convert(value: unknown, member: (key: string, value: unknown) => [string, unknown]): unknown {
   if (Array.isArray(value)) return value.map((item) => convert(item, member));
-  if (value === null || typeof value !== 'object' || value instanceof Date) return value;
+  if (value === null || typeof value !== 'object' || types.isDate(value)) return value;
   const result: Fields = {};
   for (const [key, item] of Object.entries(value)) {
     if (item === undefined) continue;
@@ -68,7 +68,7 @@ export function toApi(fields: unknown): Fields {
     // The API reads a number as seconds, where JavaScript programs mean milliseconds.
     if (typeof value === 'number' && DURATIONS.has(name)) throw invalidDuration(key, value);
     // JSON would turn it into null, which means that the time is not set.
-    if (value instanceof Date && Number.isNaN(value.getTime())) throw new TypeError(`${key} is an invalid Date`);
+    if (types.isDate(value) && Number.isNaN(value.getTime())) throw new TypeError(`${key} is an invalid Date`);
     if (name === 'thresholds') return [name, mapValues(value, toApi)];
     return [name, VERBATIM.has(name) ? value : toApi(value)];
   }) as Fields;
@@ -136,7 +136,7 @@ export function withQuery(path: string, { context, ...fields }: Fields): string 
   const labels = Object.entries(context ?? {}).map(([key, value]): [string, unknown] => [`context.${key}`, value]);
   const pairs = [...Object.entries(fields), ...labels].flatMap(([name, values]) =>
     [values ?? []].flat().map((value) => {
-      const text = value instanceof Date ? value.toISOString() : String(value);
+      const text = types.isDate(value) ? value.toISOString() : String(value);
       return `${encodeURIComponent(name)}=${encodeURIComponent(text)}`;
     }),
   );

@@ -3,6 +3,7 @@
 import { inspect } from 'node:util';
 import type { ErrorClass } from './context';
 import { NonRetryableError, OverwatchError } from './errors';
+import { isAggregateError, isError } from './realms';
 import { printed } from './text';
 
 /**
@@ -52,7 +53,7 @@ export function stepErrorText(error: unknown, listed: readonly ErrorClass[] = []
 }
 
 function textOf(error: unknown, listed: readonly ErrorClass[]): string {
-  if (!(error instanceof Error)) return inspect(error);
+  if (!isError(error)) return inspect(error);
   let closest: ErrorClass | undefined;
   for (const type of listed) {
     if (error instanceof type && (!closest || type.prototype instanceof closest)) closest = type;
@@ -66,9 +67,9 @@ function textOf(error: unknown, listed: readonly ErrorClass[]): string {
 export function causesOf(error: unknown): Set<unknown> {
   const all = new Set([error]);
   for (const each of all) {
-    if (!(each instanceof Error) || all.size > MAX_CAUSES) continue;
+    if (!isError(each) || all.size > MAX_CAUSES) continue;
     if (each.cause !== undefined) all.add(each.cause);
-    if (each instanceof AggregateError && Array.isArray(each.errors)) for (const member of each.errors) all.add(member);
+    if (isAggregateError(each) && Array.isArray(each.errors)) for (const member of each.errors) all.add(member);
   }
   return all;
 }

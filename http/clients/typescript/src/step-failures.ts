@@ -1,10 +1,12 @@
 // How a step's failure is stored, and which error the handler gets for it. What the record lacks is listed, so that
 // reading it does not go unnoticed.
 
-import { isDeepStrictEqual } from 'node:util';
+import { isDeepStrictEqual, types } from 'node:util';
 import { type ErrorClass, RetryAfterError } from './context';
 import * as libraryErrors from './errors';
 import { decode, encode } from './json';
+import { BUILT_IN_ERRORS, classesOf, isError } from './realms';
+import { findListed, type Listing, listingOf } from './step-error-classes';
 import { StepTimeoutError, stepErrorText } from './step-errors';
 import { printed } from './text';
 import { fromJson, toJson } from './values';
@@ -20,6 +22,8 @@ export interface ErrorDetails {
   classes?: string[];
   /** How many of `classes` are the application's own, whatever their names. */
   foreign?: number;
+  /** If it has such classes, and its step has `errors`. */
+  listing?: Listing;
   name?: string;
   /** Its own properties, or the thrown value. */
   members?: unknown;
@@ -42,6 +46,12 @@ export interface LostReads {
   ofMember(kept: object, missing: Missing, name: string): object;
 }
 
+/** How a step stores its failure. */
+interface Storing {
+  readonly listed: readonly ErrorClass[];
+  readonly exact: boolean;
+}
+
 /** How the step to which a failure belongs restores it. */
 export interface Restoring {
   readonly listed: readonly ErrorClass[];
@@ -59,7 +69,7 @@ const MAX_CLASSES = 8;
 const IN_TEXT = ['stack', 'message', 'name', 'cause'];
 
 const KNOWN_CLASSES: readonly ErrorClass[] = [
-  ...[Error, AggregateError, EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError],
+  ...BUILT_IN_ERRORS,
   ...[RetryAfterError, StepTimeoutError],
   ...(Object.values(libraryErrors) as unknown[]).filter(
     (value): value is ErrorClass => typeof value === 'function' && value.prototype instanceof Error,
@@ -122,44 +132,43 @@ class Capture {
 function readProperty(source: object, key: string): unknown {
   try {
     const value = Reflect.get(source, key);
-    if (value instanceof Promise) value.catch(() => {}); // a getter may have created it
+    if (types.isPromise(value)) value.catch(() => {}); // a getter may have created it
     return value;
   } catch {
     return Symbol('unreadable');
   }
 }
 
-export function errorDetails(error: unknown, exact: boolean, bytes = MEMBER_BYTES): ErrorDetails {
+export function errorDetails(error: unknown, storing: Storing, bytes = MEMBER_BYTES): ErrorDetails {
+  const { listed, exact } = storing;
   const capture = new Capture(bytes, exact);
-  if (!(error instanceof Error)) return { members: capture.take(() => error, 1) };
-  const types: ErrorClass[] = [];
-  for (let type = Object.getPrototypeOf(error); type instanceof Error; type = Object.getPrototypeOf(type)) {
-    if (types.length < MAX_CLASSES) types.push(type.constructor as ErrorClass);
-  }
-  const classes = types.map(({ name }) => name);
-  const foreign = types.filter((type) => !KNOWN_CLASSES.includes(type)).length;
+  if (!isError(error)) return { members: capture.take(() => error, 1) };
+  const chain = classesOf(error).slice(0, -2).slice(0, MAX_CLASSES) as ErrorClass[]; // without `Error` and `Object`
+  const classes = chain.map(({ name }) => name);
+  const foreign = chain.filter((type) => !KNOWN_CLASSES.includes(type)).length;
+  const listing = listed.length && foreign ? listingOf(chain.slice(0, foreign), listed) : undefined;
   const { kept, lost } = capture.members(error, Object.getOwnPropertyNames(error).filter((key) => !IN_TEXT.includes(key)));
-  const details: ErrorDetails = { classes, foreign, name: printed(() => error.name), members: kept, lost: [] };
+  const details: ErrorDetails = { classes, foreign, listing, name: printed(() => error.name), members: kept, lost: [] };
   const wrapped = lost.get('errors');
-  if (bytes > MEMBER_BYTES && Array.isArray(wrapped) && wrapped.length <= MAX_WRAPPED && wrapped.every((each) => each instanceof Error)) {
-    details.errors = wrapped.map((each) => wrap(each, exact, MEMBER_BYTES));
+  if (bytes > MEMBER_BYTES && Array.isArray(wrapped) && wrapped.length <= MAX_WRAPPED && wrapped.every(isError)) {
+    details.errors = wrapped.map((each) => wrap(each, storing, MEMBER_BYTES));
     lost.delete('errors');
   }
   for (const [key, value] of lost) {
-    const isRecord = typeof value === 'object' && value !== null && !(Symbol.iterator in value) && !(value instanceof Date);
+    const isRecord = typeof value === 'object' && value !== null && !(Symbol.iterator in value) && !types.isDate(value);
     const part = isRecord ? capture.part(value) : undefined;
     if (!part) details.lost?.push(key);
     if (part) Object.defineProperty(kept, key, { value: part.kept, enumerable: true });
     if (part) details.partial = { ...details.partial, [key]: part.lost };
   }
   const cause = readProperty(error, 'cause');
-  if (cause !== undefined && bytes > CAUSE_BYTES) details.cause = wrap(cause, exact, Math.max(CAUSE_BYTES, bytes * CAUSE_SHARE));
+  if (cause !== undefined && bytes > CAUSE_BYTES) details.cause = wrap(cause, storing, Math.max(CAUSE_BYTES, bytes * CAUSE_SHARE));
   else if (cause !== undefined) details.lost?.push('cause');
   return details;
 }
 
-function wrap(error: unknown, exact: boolean, bytes: number): WrappedError {
-  return { text: Buffer.from(stepErrorText(error)).toString('utf8', 0, bytes), details: errorDetails(error, exact, bytes) };
+function wrap(error: unknown, storing: Storing, bytes: number): WrappedError {
+  return { text: Buffer.from(stepErrorText(error)).toString('utf8', 0, bytes), details: errorDetails(error, storing, bytes) };
 }
 
 /** Whether a read of `key` asks for something that was not stored. `await` and JSON probe any object for two names. */
@@ -168,9 +177,21 @@ export function isLost(kept: object, missing: Missing, key: string | symbol): ke
 }
 
 /** Returns the name of the error's class if that is the application's own, and neither it nor a base class is listed. */
-export function unlistedClass({ classes = [], foreign }: ErrorDetails = {}, listed: readonly ErrorClass[]): string | undefined {
-  return foreign && !listed.some(({ name }) => name === 'Error' || classes.includes(name)) ? classes[0] : undefined;
+export function unlistedClass(details: ErrorDetails = {}, listed: readonly ErrorClass[]): string | undefined {
+  const { classes = [], foreign } = details;
+  const hasListedBase = listed.some((type) => type === Error || (KNOWN_CLASSES.includes(type) && classes.includes(type.name, foreign)));
+  return foreign && !hasListedBase && !listedClass(details, listed) ? classes[0] : undefined;
 }
+
+/** Returns the name of the class that the first run got for the error or its cause, if `listed` may no longer have it. */
+export function changedClass(details: ErrorDetails | undefined, listed: readonly ErrorClass[]): string | undefined {
+  const found = details && listedClass(details, listed);
+  return typeof found === 'string' ? found : details?.cause && changedClass(details.cause.details, listed);
+}
+
+/** Version 0.3.0 stored no `foreign`, so the known classes are left out of a search by name. */
+const listedClass = ({ classes = [], foreign, listing }: ErrorDetails, listed: readonly ErrorClass[]) =>
+  findListed(classes.slice(0, foreign), listing, listing ? listed : listed.filter((type) => !KNOWN_CLASSES.includes(type)));
 
 /** Returns an error like the original. Failures that version 0.2.0 stored have no `details`. */
 export function replayedError(text: string | undefined, details: ErrorDetails | undefined, restoring: Restoring): unknown {
@@ -182,10 +203,9 @@ export function replayedError(text: string | undefined, details: ErrorDetails | 
   const losesCause = cause && !guessClass && unlistedClass(cause.details, listed) !== undefined;
   const error = new Error(message ?? text, cause && { cause: replayedError(cause.text, cause.details, restoring) });
   // In the text, a subclass that sets no name appears as `Error`, so that name does not identify a class.
-  const names = classes ? [...classes, 'Error'] : [stored === 'Error' ? '' : stored, 'OverwatchError'];
-  const classNamed = (each: string | undefined, index: number) =>
-    [...listed, ...(index < foreign ? [] : KNOWN_CLASSES)].find((known) => known.name === each);
-  const type = names.map(classNamed).find(Boolean) ?? Error;
+  const names = classes ?? [stored === 'Error' ? '' : (stored ?? ''), 'OverwatchError'];
+  const own = listedClass({ ...details, classes: names }, listed);
+  const [type = Error] = typeof own === 'function' ? [own] : names.slice(foreign).flatMap((each) => KNOWN_CLASSES.filter((x) => x.name === each));
   Object.setPrototypeOf(error, type.prototype); // its constructor may need arguments that were not stored
   if (name) Object.defineProperty(error, 'name', { value: name, writable: true, configurable: true });
   for (const [key, member] of Object.entries({ ...(code && { code }), ...(restore(members) as object) })) {
@@ -199,6 +219,6 @@ export function replayedError(text: string | undefined, details: ErrorDetails | 
   }
   const watch = () => lostReads.ofError(error, losesCause ? [...lost, 'cause'] : lost);
   watch();
-  if (classes?.length && !classNamed(classes[0], 0)) guessClass?.(error, classes, watch);
+  if (classes?.length && (type.name !== classes[0] || (foreign > 0 && type !== own))) guessClass?.(error, classes, watch);
   return error;
 }

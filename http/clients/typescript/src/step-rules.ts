@@ -82,7 +82,7 @@ export interface Rules {
   /** Whether the error of a step's function suggests that it had no effect, although it is not `Refused`. */
   suggestsNoEffect(error: unknown): boolean;
   /** Returns what the step's record keeps of an error. After the last try, `journal` takes further writes. */
-  failureNote(error: unknown, journal: Journal | undefined): ErrorDetails;
+  failureNote(error: unknown, listed: readonly ErrorClass[], journal: Journal | undefined): ErrorDetails;
   /** Returns the function that yields the handler's error at the delivery. Throws `ReplayError` if no replay could. */
   errorOf(step: FailedStep, replay: Replay): () => unknown;
   /** Whether the next attempt repeats a failed call that the handler has moved past, and whose error has then ended it. */

@@ -6,8 +6,10 @@ import { describe, type ErrorClass, RetryAfterError, type StepInfo, type StepOpt
 import { NonRetryableError, Refused } from './errors';
 import { milliseconds } from './fields';
 import { encode } from './json';
+import { isError } from './realms';
 import { checkSchema, readValue, writeValue } from './schemas';
 import type { Backoffs } from './step-backoffs';
+import { warnOfMinifiedName } from './step-error-classes';
 import { refusedCall, StepTimeoutError, stepErrorText } from './step-errors';
 import { derivedName, isCall, NAME_BYTES, type Note, type StepRecords, type StoredStep } from './step-records';
 import { type Call, endOf, type Outcome, type Scheduler } from './step-scheduler';
@@ -25,7 +27,7 @@ type Options = StepOptions<unknown>;
 /** `refused` means that the function threw an error that does not suggest a lost response. */
 type Failure = { error: unknown; refused?: boolean };
 
-const isErrorClass = (type: ErrorClass) => type === Error || type?.prototype instanceof Error;
+const isErrorClass = (type: ErrorClass) => type === Error || isError(type?.prototype);
 
 /** Returns the delay after the given number of failed tries, or nothing if they are used up. */
 function backoff(name: string, { maxAttempts: given, retry = {} }: Options): (tries: number) => number | undefined {
@@ -130,7 +132,8 @@ export class StepRunner {
       const delayMs = this.#delayAfter(++tries, failure);
       pause = delayMs === undefined ? undefined : this.#pauseFor(tries, delayMs);
       const journal = delayMs === undefined ? this.scheduler.journal : undefined;
-      const note: Note = { ...this.#note, error: this.records.rules.failureNote(failure.error, journal) };
+      const note: Note = { ...this.#note, error: this.records.rules.failureNote(failure.error, this.options.errors ?? [], journal) };
+      warnOfMinifiedName(this.records.host, note.error?.listing, this.options.errors);
       if (delayMs !== undefined) Object.assign(note, { tries, pause });
       if (this.#announced && failure.refused && (!earlier?.in_doubt || wasRefused(earlier))) note.refused = true;
       const inDoubt = !(failure.error instanceof Refused) || earlier?.in_doubt === true;

@@ -12,6 +12,7 @@ import type { Parent } from './context';
 import { NonRetryableError, OverwatchError } from './errors';
 import { decode, encode } from './json';
 import { type Completed, type Ending, MemorySteps, type Surroundings } from './memory-steps';
+import { isError } from './realms';
 import { Run } from './run';
 import { outputOf, readValue } from './schemas';
 import { ReplayError, stemsFromRefusedCall } from './step-errors';
@@ -149,7 +150,7 @@ async function runToJson(app: App, spec: TaskSpec, options: RunOptions): Promise
 
 /** The error keeps its message, with which a test may compare it. */
 function noteUnsettled(error: unknown, unsettled: string): unknown {
-  if (unsettled && error instanceof Error) Reflect.set(error, 'stack', `${error.stack}\nThe task leaves unsettled: ${unsettled}`);
+  if (unsettled && isError(error)) Reflect.set(error, 'stack', `${error.stack}\nThe task leaves unsettled: ${unsettled}`);
   return error;
 }
 

@@ -2,6 +2,7 @@
 
 import { inspect } from 'node:util';
 import { encode } from './json';
+import { isError } from './realms';
 import type { LogLevel } from './types';
 
 const MESSAGE_BYTES = 4096; // of an error message, a log entry, or an entry's data
@@ -39,7 +40,7 @@ function isShallow(value: unknown, depth: number): boolean {
 }
 
 function encodeData(data: unknown): string | undefined {
-  if (data instanceof Error) return undefined; // JSON would lose its message and stack
+  if (isError(data)) return undefined; // JSON would lose its message and stack
   try {
     const json = encode(data);
     const fits = Buffer.byteLength(json) <= MESSAGE_BYTES && isShallow(JSON.parse(json), DATA_DEPTH);

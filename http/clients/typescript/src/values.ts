@@ -2,6 +2,7 @@
 
 import { inspect, types } from 'node:util';
 import { followsVersion02 } from './lenient/compatibility';
+import { isError } from './realms';
 
 const TAG = '$overwatch';
 const MAX_DEPTH = 500;
@@ -70,8 +71,7 @@ export function isPlain(value: unknown): value is Record<string, unknown> {
 
 /** Whether the enumerable fields of an instance, which are all that JSON keeps, miss its contents. */
 function hidesData(value: object): boolean {
-  if (Symbol.iterator in value || Symbol.asyncIterator in value || value instanceof Error) return true;
-  if (types.isNativeError(value) || types.isPromise(value)) return true;
+  if (Symbol.iterator in value || Symbol.asyncIterator in value || isError(value) || types.isPromise(value)) return true;
   return !Object.keys(value).length && Reflect.ownKeys(Object.getPrototypeOf(value)).length > 1;
 }
 

@@ -2,6 +2,7 @@
 // lack of a result is therefore skipped if the errors of its step do not suggest a lost response.
 
 import { describe } from '../context';
+import { classesOf } from '../realms';
 import { causesOf } from '../step-errors';
 import { type StoredStep, wasRefused } from '../stored-step';
 
@@ -20,7 +21,7 @@ function suggestsNoLostResponse(error: unknown): boolean {
   for (const each of causesOf(error)) {
     const { name, code, message, status, statusCode, response, constructor: type } = Object(each);
     if ([name, code, type?.name, message].some((text) => typeof text === 'string' && UNANSWERED.test(text))) return false;
-    if (each instanceof TypeError && (message === 'fetch failed' || message === 'terminated')) return false;
+    if (classesOf(each).includes(TypeError) && (message === 'fetch failed' || message === 'terminated')) return false;
     if ([status, statusCode, response?.status, response?.statusCode].some((x) => x >= 500 && x < 600)) return false;
   }
   return true;

@@ -1,5 +1,6 @@
 // The rules of lenient steps. Released programs depend on them, so they do not change.
 
+import type { ErrorClass } from '../context';
 import { NonRetryableError } from '../errors';
 import { type ErrorDetails, type Restoring, replayedError } from '../step-failures';
 import type { Journal } from '../step-journal';
@@ -52,8 +53,8 @@ export class LenientRules implements Rules {
     return isRefusal(error);
   }
 
-  failureNote(error: unknown, journal: Journal | undefined): ErrorDetails {
-    return this.#errors.store(error, journal);
+  failureNote(error: unknown, listed: readonly ErrorClass[], journal: Journal | undefined): ErrorDetails {
+    return this.#errors.store(error, listed, journal);
   }
 
   /** The first run gets the original error. */

@@ -2,6 +2,7 @@
 // note of its step is therefore also stored in a mark. What even that lacks is `undefined` in a replay.
 
 import { createHash } from 'node:crypto';
+import type { ErrorClass } from '../context';
 import { decode, encode } from '../json';
 import { type ErrorDetails, errorDetails, isLost, type LostReads, type Missing } from '../step-failures';
 import type { Journal } from '../step-journal';
@@ -29,15 +30,16 @@ export class StoredErrors {
   constructor(private readonly records: StepRecords) {}
 
   /** Returns what the step's note keeps. `journal` gets the mark; it is absent if no handler will see the error. */
-  store(error: unknown, journal: Journal | undefined): ErrorDetails {
-    const details = errorDetails(error, false);
+  store(error: unknown, listed: readonly ErrorClass[], journal: Journal | undefined): ErrorDetails {
+    const storing = { listed, exact: false };
+    const details = errorDetails(error, storing);
     const note = withoutLists(details);
     if (!journal || !this.records.extended || isComplete(details)) return note;
     const { lost, partial } = details;
     if (Buffer.byteLength(encode(details)) <= NOTE_BYTES) note.omitted = { lost, partial };
     this.#marks ??= new Set(this.records.all().flatMap(({ kind, name }) => (kind === 'mark' && name.startsWith(MARK_PREFIX) ? name : [])));
     if (this.#marks.size >= MAX_MARKS) return note;
-    const result = encode(errorDetails(error, false, MEMBER_BYTES)); // as a string, it is never too deep for the node
+    const result = encode(errorDetails(error, storing, MEMBER_BYTES)); // as a string, it is never too deep for the node
     if (Buffer.byteLength(result) > MARK_BYTES) return note;
     const name = MARK_PREFIX + createHash('sha256').update(result).digest('base64url');
     this.#marks.add(name);
