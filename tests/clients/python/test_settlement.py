@@ -358,6 +358,35 @@ class SubmitTest(StrictNodeTest):
         self.assertEqual([tries[0], tries[2]], [tries[1], tries[3]])
         self.assertEqual(len({x for ids in tries for x in ids}), 16)
 
+    def define_waiting_step(self, app, name, submit):
+        """The step waits for a task that fails twice. It also submits one that completes."""
+        runs, receipts = [], set()
+        flaky = app.task(f"{name}.flaky")(lambda ctx: runs.append(ctx.id) or len(runs) > 2 or fail(OSError("down")))
+        receipt = app.task(f"{name}.receipt")(lambda ctx: None)
+
+        def send():
+            receipts.add(receipt.submit().id)
+            return submit(flaky).result(WAIT)
+
+        def handler(ctx, tries):
+            return [ctx.step("send", send, retry={"max_attempts": tries, "base": 0}), len(set(runs)), len(receipts)]
+
+        return app.task(name, strict=True, retry={"base": 0})(handler)
+
+    def test_a_later_try_of_a_step_replaces_only_the_task_that_has_failed(self):
+        def in_workflow(task):
+            return self.app.client.submit_workflow("flow", {"only": task.spec()}).tasks["only"]
+
+        names = "tries", "attempts", "retries"
+        tries, attempts, retries = (self.define_waiting_step(self.app, x, overwatch.Task.submit) for x in names)
+        workflow = self.define_waiting_step(self.app, "workflow", in_workflow)
+        eager = self.define_waiting_step(overwatch.App(eager=True), "eager", overwatch.Task.submit)
+        self.start_worker(self.app)
+        self.assertRaises(overwatch.TaskFailedError, (failed := retries.submit(2)).result, WAIT)
+        handles = [x.submit(3) for x in (tries, workflow, eager)]
+        handles += [attempts.options(max_attempts=3).submit(1), failed.retry()]
+        self.assertEqual([x.result(WAIT) for x in handles], [[True, 3, 1]] * 5)
+
     def test_a_submit_outside_a_step_warns_only_in_a_task_with_steps(self):
         welcome = self.app.task("welcome")(lambda ctx: None)
 

@@ -20,6 +20,7 @@ from ._bridge import AsyncSignal, Call, Signal, call_async, io_loop
 from ._compat import resolve_strict
 from ._context import current_context
 from ._errors import (
+    AccessDeniedError,
     ApiError,
     BatchError,
     ConflictError,
@@ -32,11 +33,12 @@ from ._errors import (
 from ._events import EventReader
 from ._records import Event, KeyValue, LogEntry, RollbackStatus, SignalReceipt, Step, TaskInfo, Workflow
 from ._spec import Duration, TaskOptions, TaskSpec, Time, api_fields, task_fields
-from ._step_place import new_message_id, new_task_id, place_in
+from ._step_place import new_message_id, new_task_ids, place_in
 from ._submitter import Submission, Submitter
 from ._task_waits import FINAL, TaskWaits
 from ._text import encode
 from ._transport import Response, Settings, Transport
+from ._unset_nulls import keeping_entry
 from ._values import from_json, in_mode, to_json
 
 if TYPE_CHECKING:
@@ -375,10 +377,10 @@ class AsyncClient:
             if step not in steps:
                 raise ValueError(f"compensations names {step!r}; the workflow has {', '.join(steps)}")
             steps[step]["compensation"] = {**self._fields(spec), "name": spec.options.get("name", f"undo {step}")}
-        content = [name, list(tasks), list(undos)]
-        workflow_id = _id_in_step([*tasks.values(), *undos.values()], content) or await self._call(self._io.new_id())
+        specs, content = [*tasks.values(), *undos.values()], [name, list(tasks), list(undos)]
+        workflow_id = await self._id_in_step("workflows", specs, content) or await self._call(self._io.new_id())
         body = {"id": workflow_id, "name": name, "compensate": compensate or bool(undos), "tasks": [*steps.values()]}
-        stored = await self._send_specs("POST", "/workflows", body, [*tasks.values(), *undos.values()])
+        stored = await self._send_specs("POST", "/workflows", body, specs)
         handles: dict[str, AsyncTaskHandle[Any]]
         handles = {x["name"]: AsyncTaskHandle(self, x["id"], tasks[x["name"]]._result_type) for x in stored["tasks"]}
         return Workflow(stored["id"], handles)
@@ -611,9 +613,11 @@ class AsyncClient:
         fields = task_fields(spec, parses_payload)
         if parent := current_context.get():
             fields["origin"] = {"kind": "task", "id": parent.id}
-        for hook in self._submit_hooks:
-            fields.setdefault("context", {})
-            hook(fields)
+        if self._submit_hooks:
+            with keeping_entry(fields):
+                for hook in self._submit_hooks:
+                    fields.setdefault("context", {})
+                    hook(fields)
         if parent and "traceparent" in parent.context and "traceparent" not in fields.get("context", {}):
             trace = {name: parent.context[name] for name in ("traceparent", "tracestate") if name in parent.context}
             fields["context"] = {**fields.get("context", {}), **trace}
@@ -621,12 +625,36 @@ class AsyncClient:
             fields["context"] = _with_short_trace_lists(context)
         return fields
 
-    def _submit_fields(self, spec: TaskSpec, parses_payload: bool = True) -> dict[str, Any]:
+    async def _submit_fields(self, spec: TaskSpec, parses_payload: bool = True) -> dict[str, Any]:
         """Like `_fields`, for a task that is no child and belongs to no workflow."""
         fields = self._fields(spec, parses_payload)
-        if "id" not in fields and (task_id := _id_in_step([spec])):
+        if "id" not in fields and (task_id := await self._id_in_step("tasks", [spec])):
             fields["id"] = task_id
         return fields
+
+    async def _id_in_step(self, collection: str, specs: Sequence[TaskSpec], content: object = None) -> str | None:
+        """Returns the id that makes the submit of a strict step idempotent, and reports a submit outside steps.
+
+        After a failed try it passes over the tasks that have failed, or a step that waits for one could never succeed.
+        """
+        if not (specs and (ctx := current_context.get())):
+            return None
+        if not (place := place_in(ctx._steps.history)):
+            ctx._steps.note_submit(specs[0].task_type)
+        elif place.key and ctx._steps.rules.derives_task_ids:
+            # Times are often computed from the clock, and then differ in each try.
+            timeless = [{**task_fields(x), "scheduled_at": 0, "deadline": 0} for x in specs]
+            for candidate in new_task_ids(place, [content, timeless]):
+                if place.is_first_try or not await self._has_failed(_path(collection, candidate)):
+                    return candidate
+        return None
+
+    async def _has_failed(self, path: str) -> bool:
+        try:
+            found = await self._object("GET", path)
+        except (NotFoundError, AccessDeniedError):  # a worker's key may still submit through an outbox
+            return False
+        return found["status"] in ("failed", "cancelled") and not found.get("replaced_by")
 
     async def _submit_one(self, spec: TaskSpec) -> AsyncTaskHandle[Any]:
         [result] = await self._submit([spec])
@@ -635,7 +663,7 @@ class AsyncClient:
         return AsyncTaskHandle(self, result, spec._result_type)
 
     async def _submit(self, specs: Sequence[TaskSpec]) -> list[str | OverwatchError]:
-        tasks = [Submission(self._submit_fields(spec, parses_payload=bool(self._submit_hooks))) for spec in specs]
+        tasks = [Submission(await self._submit_fields(spec, parses_payload=bool(self._submit_hooks))) for spec in specs]
         results = await self._store(tasks) if tasks else []
         unknown = [i for i, result in enumerate(results) if _is_unknown_type(result) and specs[i]._declares_type]
         if unknown:
@@ -679,18 +707,6 @@ class AsyncClient:
     ) -> Subscription:
         delivery = _deliver_events(await self._open_events(kinds, task_id, after), deliver)
         return Subscription(asyncio.run_coroutine_threadsafe(delivery, io_loop()))
-
-
-def _id_in_step(specs: Sequence[TaskSpec], content: object = None) -> str | None:
-    """Returns the id that makes the submit of a strict step idempotent, and reports a submit outside steps."""
-    if not (specs and (ctx := current_context.get())):
-        return None
-    if not (place := place_in(ctx._steps.history)):
-        ctx._steps.note_submit(specs[0].task_type)
-    elif place.key and ctx._steps.rules.derives_task_ids:
-        # Times are often computed from the clock, and then differ in each try.
-        return new_task_id(place, [content, [{**task_fields(x), "scheduled_at": 0, "deadline": 0} for x in specs]])
-    return None
 
 
 @contextmanager

@@ -20,7 +20,7 @@ from ._step_history import StepStore
 from ._step_names import Item
 from ._step_rules import warn_once
 from ._steps import Child, First, Steps
-from ._unset_nulls import CONTEXT_KEY
+from ._unset_nulls import CONTEXT_KEY, UnsetMembers
 from ._values import to_json
 
 T = TypeVar("T")
@@ -63,6 +63,7 @@ class Context:
         self.context: dict[str, str] = dict(attempt["context"])
         """The task's `context` option: user ids, trace ids and the like."""
         self._unset_entry = self.context.pop(CONTEXT_KEY, "")
+        self._unset: UnsetMembers | None = None  # as they were before the middleware
         self.parents: list[dict[str, Any]] = attempt["parents"]
         """`name`, `id`, `status` and `result` of each task that this one depends on."""
         self.timeout: float = attempt["limit"]

@@ -115,7 +115,7 @@ class EagerClient(AsyncClient):
         pass
 
     async def _submit(self, specs: Sequence[TaskSpec]) -> list[str | OverwatchError]:
-        return [self._tasks.run({"id": self._io.submitter.new_id(), **self._submit_fields(spec)}) for spec in specs]
+        return [self._tasks.run({"id": self._io.submitter.new_id(), **await self._submit_fields(x)}) for x in specs]
 
     async def _wait(self, task_id: str, timeout: float | None) -> TaskInfo | None:
         return self._tasks.find(task_id)[0]

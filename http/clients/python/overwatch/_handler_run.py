@@ -15,6 +15,7 @@ from ._registry import FunctionHandler, Handler, Registry, Rollback
 from ._step_place import inside
 from ._step_rollback import roll_back
 from ._text import encode, shorten
+from ._unset_nulls import read_entry
 from ._values import to_result
 
 
@@ -32,6 +33,7 @@ async def execute(app: Registry, ctx: Context) -> bytes:
 async def with_handler(app: Registry, ctx: Context, action: Callable[[Handler, Context], Awaitable[bytes]]) -> bytes:
     """Calls `action` with the task's handler, inside the middleware."""
     ctx._steps.choose_rules(ctx.task_type, app._is_strict(ctx.task_type))
+    ctx._unset = read_entry(ctx._unset_entry, ctx.task_type, ctx.payload)
     token = current_context.set(ctx)
     with contextlib.ExitStack() as stack:
         stack.callback(current_context.reset, token)

@@ -69,11 +69,11 @@ class Outcome:
         return len(self.stored) + len(self.refused)
 
 
-def new_row(client: AsyncClient, spec: TaskSpec) -> Row:
-    """Runs the submit hooks and fixes the task's id and times. It sends no request."""
+async def new_row(client: AsyncClient, spec: TaskSpec) -> Row:
+    """Runs the submit hooks and fixes the task's id and times. Only a step's repeated submit sends a request."""
     if not isinstance(spec, TaskSpec):
         raise TypeError(f"expected a TaskSpec, such as send_mail.spec(...), not {spec!r}")
-    fields = client._submit_fields(spec)
+    fields = await client._submit_fields(spec)
     for name, data in ("payload", fields["payload"]), ("signal/data", fields.get("signal", {}).get("data")):
         if (size := len(encode(data))) > _PAYLOAD_BYTES:
             message = f"/{name}: expected at most {_PAYLOAD_BYTES} bytes of JSON, got {size}"

@@ -15,7 +15,7 @@ from ._compat import is_before_0_4
 from ._context import Context
 from ._kept_handlers import DEFAULT_LIMIT
 from ._step_errors import RetryOn
-from ._unset_nulls import as_sent
+from ._unset_nulls import as_sent, read_entry
 from ._values import in_mode, keeps_json
 
 Rollback = Callable[[Context, BaseException], object]
@@ -84,9 +84,10 @@ class FunctionHandler(Handler):
 
     def execute(self, ctx: Context) -> Any:
         payload = ctx.payload if self._takes_payload else {}
-        if ctx._unset_entry and not is_before_0_4():
+        unset = ctx._unset or read_entry(ctx._unset_entry, ctx.task_type, payload)
+        if unset and not is_before_0_4():
             annotations = self._types.converted(payload, ctx._steps.rules.converts_strictly)
-            payload = as_sent(ctx._unset_entry, ctx.task_type, payload, annotations)
+            payload = as_sent(unset, payload, annotations)
         arguments = self._types.convert(payload, ctx._steps.restore)
         return self._function(ctx, **arguments) if self._takes_context else self._function(**arguments)
 

@@ -20,6 +20,7 @@ class Place(NamedTuple):
     description: str
     key: str | None
     sends: Counter[str]  # of signals and tasks, by digest
+    is_first_try: bool  # as far as is stored; a crash leaves no record
 
 
 _place: ContextVar[Place | None] = ContextVar("overwatch_place", default=None)
@@ -27,9 +28,11 @@ _counting = threading.Lock()
 
 
 @contextlib.contextmanager
-def inside(owner: object, description: str | None, key: str | None = None) -> Iterator[None]:
+def inside(
+    owner: object, description: str | None, key: str | None = None, is_first_try: bool = False
+) -> Iterator[None]:
     """Refuses steps in the block, unless `description` is None."""
-    token = _place.set(Place(owner, description, key, Counter()) if description else None)
+    token = _place.set(Place(owner, description, key, Counter(), is_first_try) if description else None)
     try:
         yield
     finally:
@@ -60,11 +63,16 @@ def new_message_id(task_id: str, signal: str, data: object) -> str:
     return _next_send(place, task_id, signal, data)
 
 
-def new_task_id(place: Place, content: object) -> str:
-    """Likewise for the tasks that it submits. Their ids have the time of the step's scope."""
+def new_task_ids(place: Place, content: object) -> Iterator[str]:
+    """Likewise for a task that it submits: yields its id, and then those of its replacements.
+
+    They have the time of the step's scope.
+    """
     scope = uuid.UUID(str(place.key).partition(":")[0])
-    noise = hashlib.sha256(_next_send(place, content).encode()).digest()
-    return format_task_id(scope.int >> 80 << 12 | int.from_bytes(noise[-2:], "big") >> 4, 0, noise)
+    noise = _next_send(place, content).encode()
+    while True:
+        noise = hashlib.sha256(noise).digest()
+        yield format_task_id(scope.int >> 80 << 12 | int.from_bytes(noise[-2:], "big") >> 4, 0, noise)
 
 
 def _next_send(place: Place, *content: object) -> str:

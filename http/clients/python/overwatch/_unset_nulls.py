@@ -8,6 +8,7 @@ digest of the arguments that it describes.
 from __future__ import annotations
 
 import base64
+import contextlib
 import copy
 import zlib
 from collections.abc import Collection, Iterator, Mapping
@@ -35,20 +36,37 @@ def null_members(data: Any, path: Path = ()) -> Iterator[Path]:
             yield from null_members(item, (*path, index))
 
 
+def _parent(data: Any, path: Path) -> Any:
+    for step in path[:-1]:
+        data = data[step]
+    return data
+
+
+class UnsetMembers:
+    """Follows the unset members of a payload through a hook or a middleware, which may edit, move or copy a model."""
+
+    def __init__(self, payload: Mapping[str, Any], paths: Collection[Path]) -> None:
+        self._paths = paths
+        self._parents = {x: _parent(payload, x) for x in null_members(payload)}  # they keep their `id` in use
+        self._is_unset = {(id(parent), x[-1]): x in paths for x, parent in self._parents.items()}
+
+    def paths_in(self, payload: Any, arguments: Collection[str]) -> set[Path]:
+        """A member of a known object is found wherever that is now, and any other one by its path."""
+        nulls = (x for x in null_members(payload) if x[0] in arguments)
+        return {x for x in nulls if self._is_unset.get((id(_parent(payload, x)), x[-1]), x in self._paths)}
+
+
 def without(data: Any, paths: Collection[Path]) -> Any:
     """Returns a copy that lacks the null members at these paths."""
     data = copy.deepcopy(data)
-    for *steps, name in [x for x in null_members(data) if x in paths]:
-        parent = data
-        for step in steps:
-            parent = parent[step]
-        del parent[name]
+    for path in [x for x in null_members(data) if x in paths]:
+        del _parent(data, path)[path[-1]]
     return data
 
 
 def add_entry(fields: dict[str, Any], unset: Collection[Path]) -> None:
     """Changes the fields of a submit. If the context has no room, it leaves the members out, as version 0.4.0 did."""
-    paths, context = list(null_members(fields["payload"])), fields.get("context", {})
+    paths, context = list(null_members(fields["payload"])), fields.get("context") or {}
     bits = base64.b64encode(zlib.compress(bytes(x in unset for x in paths), 9)).decode()
     entry = f"{_digest(fields['task_type'], fields['payload'], paths)}:{bits}"
     if len(entry) <= _CONTEXT_VALUE_BYTES and len(context) < _CONTEXT_ENTRIES:
@@ -57,13 +75,33 @@ def add_entry(fields: dict[str, Any], unset: Collection[Path]) -> None:
         fields["payload"] = without(fields["payload"], unset)
 
 
-def as_sent(entry: str, task_type: str, payload: dict[str, Any], annotations: Mapping[str, Any]) -> dict[str, Any]:
-    """Returns the payload without the unset members for which the handler's own models have the default None."""
+@contextlib.contextmanager
+def keeping_entry(fields: dict[str, Any]) -> Iterator[None]:
+    """Hides the entry while hooks change the fields of a submit, and then makes it describe what they have left."""
+    entry = fields.get("context", {}).pop(CONTEXT_KEY, "")
+    members = read_entry(entry, fields["task_type"], fields["payload"])
+    arguments = list(fields["payload"]) if members else []
+    yield
+    if members and (unset := members.paths_in(fields.get("payload"), arguments)):
+        add_entry(fields, unset)
+    elif members and len(context := fields.get("context") or {}) < _CONTEXT_ENTRIES:
+        fields["context"] = {**context, CONTEXT_KEY: entry}  # for a middleware that unwraps or decrypts the payload
+
+
+def read_entry(entry: str, task_type: str, payload: Mapping[str, Any]) -> UnsetMembers | None:
+    """Returns None unless the entry describes this payload."""
+    if not entry:
+        return None
     paths, (owner, _, bits) = list(null_members(payload)), entry.partition(":")
     if owner != _digest(task_type, payload, paths):
-        return payload
+        return None
     flags = zlib.decompressobj().decompress(base64.b64decode(bits), len(paths))
-    unset = {x for x, is_unset in zip(paths, flags, strict=False) if is_unset and x[0] in annotations}
+    return UnsetMembers(payload, {x for x, is_unset in zip(paths, flags, strict=False) if is_unset})
+
+
+def as_sent(members: UnsetMembers, payload: dict[str, Any], annotations: Mapping[str, Any]) -> dict[str, Any]:
+    """Returns the payload without the unset members for which the handler's own models have the default None."""
+    unset = members.paths_in(payload, annotations)
     sparse = without(payload, unset)
     try:
         filled = {x: to_json(from_json(sparse[x], annotations[x], x), x) for x in {str(path[0]) for path in unset}}

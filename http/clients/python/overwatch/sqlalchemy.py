@@ -64,28 +64,27 @@ class Outbox:
     def submit(self, session: Any, spec: TaskSpec) -> str:
         """Adds a task to the transaction of a `Session` or `Connection`, and returns the task's id.
 
-        It sends no request. The cluster knows the id once a worker has relayed the committed row.
+        The cluster knows the id once a worker has relayed the committed row.
         """
         _check_session(session)
         if inspect.iscoroutinefunction(session.execute):
             raise TypeError(f"{type(session).__name__} is asynchronous; use `await outbox.submit_async(...)`")
-        task_id, statement = self._insert(spec)
-        session.execute(statement)
-        return task_id
+        row = run_inline(new_row(self._app.client._core, spec))
+        session.execute(self._insert(row))
+        return row.task_id
 
     async def submit_async(self, session: Any, spec: TaskSpec) -> str:
         """Like `submit`, for an `AsyncSession` or `AsyncConnection`."""
         _check_session(session)
         if not inspect.iscoroutinefunction(session.execute):
             raise TypeError(f"{type(session).__name__} is not asynchronous; use `outbox.submit(...)`")
-        task_id, statement = self._insert(spec)
-        await session.execute(statement)
-        return task_id
+        row = await new_row(self._app.async_client, spec)
+        await session.execute(self._insert(row))
+        return row.task_id
 
-    def _insert(self, spec: TaskSpec) -> tuple[str, Any]:
-        row = new_row(self._app.async_client, spec)
+    def _insert(self, row: Row) -> Any:
         values = {"task_id": row.task_id, "task": row.task, "declares_type": row.declares_type}
-        return row.task_id, self.table.insert().values(values)
+        return self.table.insert().values(values)
 
     async def _relay(self) -> None:
         blocking_client, async_client = self._app.client._core, self._app.async_client

@@ -1,5 +1,6 @@
 """Pydantic models as arguments. Pydantic 2 includes version 1, so both are tested where it is installed."""
 
+import json
 import os
 import random
 import uuid
@@ -97,6 +98,35 @@ class PydanticTest(ConversionCase):
                 with mock.patch.dict(os.environ, OVERWATCH_COMPAT="0.3"):
                     run_task(app, task.spec([patch()]))
                 self.assertEqual(fields_set(arrived[1][0]), {"name", "email", "limit"})
+
+    def test_hooks_and_middleware_leave_unset_fields_unset(self):
+        def edit(payload):
+            payload["value"][0]["limit"] = 5
+
+        def reverse(payload):
+            payload["value"].reverse()
+
+        def rebuild(payload):
+            payload["value"] = [{**x, "limit": 5} for x in payload["value"]]
+
+        def encrypt(task):
+            task.update(payload={"secret": json.dumps(task["payload"])}, context={})
+
+        def decrypt(payload):
+            payload.update(json.loads(payload.pop("secret")))
+
+        patch, in_order = patch_model(pydantic), [{"email", "limit"}, {"limit"}]
+        cases = [(lambda task: task.update(context={"request": "r1"}), len, in_order), (encrypt, decrypt, in_order)]
+        for change, expected in (edit, in_order), (rebuild, in_order), (reverse, in_order[::-1]):
+            cases += [(lambda task, x=change: x(task["payload"]), len, expected), (len, change, expected)]
+        for number, (hook, prepare, expected) in enumerate(cases):
+            with self.subTest(number):
+                app, task, arrived = echo_task(list[patch])
+                app.configure(eager=True)
+                app.before_submit(hook)
+                app.middleware(lambda ctx, x=prepare: (yield x(ctx.payload)))
+                task.submit([patch(email=None), patch()]).result()
+                self.assertEqual([fields_set(x) for x in arrived[0]], expected)
 
     def test_a_handler_with_another_default_or_none_gets_the_null_that_was_sent(self):
         sender = patch_model(pydantic)

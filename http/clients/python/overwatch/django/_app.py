@@ -122,7 +122,7 @@ class _TransactionalClient(AsyncClient):
         aliases = _open_transactions()
         if not (aliases and specs):
             return await super()._submit(specs)
-        rows = [new_row(self, spec) for spec in specs]
+        rows = [await new_row(self, spec) for spec in specs]
         if alias := next((x for x in outboxes if x in aliases), None):
             _outbox.insert(alias, rows)
             if connections[alias].in_atomic_block:  # Django has no hook for a manual commit
