@@ -5,10 +5,10 @@ add_test(NAME clients.typescript.pack COMMAND ${script} pack ${directory})
 set_tests_properties(clients.typescript.pack PROPERTIES LABELS npm SKIP_RETURN_CODE 77 TIMEOUT 600
   FIXTURES_SETUP typescript_tarball)
 foreach(suite client http values worker claims concurrency schedules steps workflows strict held settling endings cases loops waits
-    replay failover examples guide scenario orders)
+    replay failover examples guide scenario orders tools)
   add_test(NAME clients.typescript.${suite} COMMAND ${script} test ${directory} ${suite})
   set_tests_properties(clients.typescript.${suite} PROPERTIES LABELS "process;npm" SKIP_RETURN_CODE 77 TIMEOUT 300
     FIXTURES_REQUIRED typescript_tarball ENVIRONMENT OVERWATCH_BINARY=$<TARGET_FILE:overwatch>)
 endforeach()
-set_tests_properties(clients.typescript.replay PROPERTIES TIMEOUT 900 COST 50)
+set_tests_properties(clients.typescript.replay clients.typescript.tools PROPERTIES TIMEOUT 900 COST 50)
 set_tests_properties(clients.typescript.scenario clients.typescript.orders PROPERTIES PROCESSORS 2 COST 100)

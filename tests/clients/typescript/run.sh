@@ -51,6 +51,14 @@ run_guide() {
     exec "$here/../../docs/run_page.py" "$OVERWATCH_BINARY" "$here/../../../docs/guide-typescript.md"
 }
 
+# npm empties node_modules, so the library is copied into it afterwards.
+install_tools() {
+  need_node 20.9.0 # for Next.js
+  install_packages "$here/tools" "$PWD"
+  cp -a "$1/project/node_modules/@overwatch" node_modules
+  cp "$here"/tools/*.cjs .
+}
+
 run_suite() {
   need_packages "$1" clients.typescript.pack
   OVERWATCH_BINARY=$(realpath -- "${OVERWATCH_BINARY:?set it to the path of overwatch}")
@@ -58,6 +66,7 @@ run_suite() {
   [[ $2 != guide ]] || run_guide
   enter_temporary_project
   cp -a "$1/project/." .
+  [[ $2 != tools ]] || install_tools "$1"
   cp "$here"/*.mjs "$here/../step_cases.json" .
   if [[ -f $here/../scenario/$2.test.mjs ]]; then
     NGINX_BINARY=$(PATH=$PATH:/usr/sbin command -v nginx) || skip "nginx is not installed"

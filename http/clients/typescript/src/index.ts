@@ -57,3 +57,8 @@ export { ReplayError, StepTimeoutError } from './step-errors';
 export type * from './types';
 export { type Codec, type CodecTypes, InvalidValueError, registerCodec, type ValueIssue } from './values';
 export { Worker, type WorkerOptions } from './worker';
+
+// An error's `name` is that of its class, which a minifier changes when it bundles this package.
+for (const [name, type] of Object.entries<{ prototype?: unknown }>(exports)) {
+  if (type.prototype instanceof Error) Object.defineProperty(type, 'name', { value: name });
+}

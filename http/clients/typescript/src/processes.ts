@@ -1,9 +1,9 @@
 // The child processes of task types with `process: true`. Each runs one attempt at a time and is then reused.
 
 import { type ChildProcess, fork } from 'node:child_process';
-import { join } from 'node:path';
 import type { Assignment, Command, Report } from './attempt';
 import type { StopReason } from './context';
+import { childFile } from './own-files';
 import type { Settings } from './transport';
 
 /**
@@ -60,7 +60,7 @@ export class ProcessPool {
 
   #start(): Child {
     // Its own process group: Ctrl-C does not reach it, and a kill includes the programs that the handler started.
-    const started = fork(join(__dirname, 'child.js'), [this.module, String(process.pid)], {
+    const started = fork(childFile(), [this.module, String(process.pid)], {
       execArgv: this.execArgv,
       serialization: 'advanced',
       detached: true,

@@ -1,6 +1,5 @@
 import { AsyncResource } from 'node:async_hooks';
 import { hostname } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker as Thread } from 'node:worker_threads';
@@ -11,6 +10,7 @@ import { errorFromProblem, NotFoundError, OverwatchError, UnavailableError } fro
 import { Executor, moduleUrl } from './executor';
 import { milliseconds } from './fields';
 import { OutcomeSender } from './outcome-sender';
+import { supervisorFile } from './own-files';
 import { CHILD_MARK } from './processes';
 import type { FromSupervisor, SupervisorConfig, ToSupervisor } from './supervisor';
 import type { Duration } from './types';
@@ -115,6 +115,7 @@ export class Worker {
     if (this.#started) throw new OverwatchError('this worker was already started; create a new one');
     this.#started = true;
     if (this.#stopping) return;
+    const supervisor = supervisorFile();
     const { port1: port, port2 } = new MessageChannel();
     this.#port = port;
     const { settings, identity, processTypes } = this.#config;
@@ -130,7 +131,7 @@ export class Worker {
     const lanes = Object.entries(identity.types).filter(([taskType]) => !processTypes.includes(taskType));
     const sender: OutcomeSender = new OutcomeSender(port, settings, lanes, executor);
     this.#sender = sender;
-    const thread = new Thread(join(__dirname, 'supervisor.js'), {
+    const thread = new Thread(supervisor, {
       workerData: { ...this.#config, port: port2, results: sender.shared.memory } satisfies SupervisorConfig,
       transferList: [port2],
       execArgv: [],

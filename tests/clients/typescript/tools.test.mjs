@@ -1,0 +1,99 @@
+// The library in the tools of ordinary projects, whose versions `tools/package.json` pins.
+
+import assert from 'node:assert/strict';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { after, before, test } from 'node:test';
+import { promisify } from 'node:util';
+import { Client } from '@overwatch/client';
+import { LocalNode } from '@overwatch/client/testing';
+import { buildSync } from 'esbuild';
+import { defer, PATIENT_NODE, stepsProtocol, until } from './support.mjs';
+
+let node;
+let client;
+before(async () => {
+  node = await LocalNode.start({ args: PATIENT_NODE });
+  await stepsProtocol(node);
+  client = new Client({ url: node.url, timeout: '90s' });
+  // Without the last two, Next.js may send requests of its own.
+  Object.assign(process.env, { OVERWATCH_URL: node.url, NEXT_TELEMETRY_DISABLED: '1', NEXT_IGNORE_INCORRECT_LOCKFILE: '1' });
+});
+after(() => node.stop());
+
+const run = promisify(execFile);
+
+/** `printed` has the output so far. */
+function serve(t, program, args) {
+  const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'inherit'] });
+  const exited = once(child, 'exit');
+  const state = { printed: '', stop: () => Promise.all([exited, child.kill()]) };
+  child.stdout.on('data', (text) => {
+    state.printed += text;
+  });
+  defer(t, state.stop);
+  return state;
+}
+
+test('Next.js builds and serves a route that submits, with the library in its bundle', async (t) => {
+  mkdirSync('app/order', { recursive: true });
+  const route = `
+    import { App, InvalidRequestError } from '@overwatch/client';
+    const order = new App({ strict: true }).task('order', (ctx) => ctx.step('charge', () => 1));
+    export async function POST() {
+      const refusal = await order.submit({}, { priority: 'unknown' }).catch((error) => error);
+      return Response.json([(await order.submit({ cents: 450 })).id, refusal instanceof InvalidRequestError, refusal.name]);
+    }`;
+  writeFileSync('app/order/route.js', route);
+  writeFileSync('next.config.js', 'module.exports = { experimental: { agentUpgrade: false } };'); // it would ask a registry
+  const { stdout, stderr } = await run('node_modules/.bin/next', ['build']);
+  assert.doesNotMatch(stdout + stderr, /@overwatch\/client/, 'the build warns of the library');
+  const site = serve(t, 'node_modules/.bin/next', ['start', '--hostname', '127.0.0.1', '--port', '0']);
+  const url = await until(() => site.printed.includes('Ready') && /http:\/\/127\.0\.0\.1:\d+/.exec(site.printed)[0]);
+  const [id, ...refusal] = await (await fetch(`${url}/order`, { method: 'POST' })).json();
+  assert.deepEqual((await client.handle(id).info()).payload, { cents: 450 });
+  assert.deepEqual(refusal, [true, 'InvalidRequestError']);
+});
+
+/** The minifier gives the first names to the classes that the code mentions most, so `mentioned` decides their order. */
+const shop = (type, mentioned) => `
+  import { App, Refused, Worker } from '@overwatch/client';
+  class Declined extends Refused {}
+  class Fraud extends Refused {}
+  globalThis.unrelated = [${mentioned}, ${mentioned}];
+  const app = new App({ strict: true });
+  app.task('${type}', async (ctx) => {
+    const error = await ctx.step('charge', () => Promise.reject(new Fraud()), { errors: [Declined, Fraud] }).catch((x) => x);
+    await ctx.waitForSignal('reviewed');
+    return [error instanceof Declined, error instanceof Fraud];
+  });
+  new Worker(app, { lease: '60s' }).run();`;
+
+function minify(contents, outfile, options) {
+  buildSync({ stdin: { contents, resolveDir: '.' }, outfile, bundle: true, minify: true, platform: 'node', ...options });
+  return outfile;
+}
+
+for (const keepNames of [true, false]) {
+  test(`a second minified build ${keepNames ? 'with keepNames restores a stored error' : 'with other names holds the task'}`, async (t) => {
+    const type = `minified-${keepNames}`;
+    const deploy = (mentioned) => serve(t, 'node', [minify(shop(type, mentioned), `${mentioned}.cjs`, { keepNames, packages: 'external' })]);
+    const first = deploy('Declined');
+    await client.declareTaskType(type);
+    const handle = await client.submit(type);
+    await until(async () => (await handle.info()).waitsFor === 'signal:reviewed');
+    await first.stop();
+    deploy('Fraud');
+    await handle.signal('reviewed');
+    if (keepNames) assert.deepEqual(await handle.result(), [false, true]);
+    else await assert.rejects(handle.result(), /is held: step 'charge' stored an error of the class/);
+  });
+}
+
+test('a worker whose bundle includes the library names the fix', async () => {
+  const bundle = minify(shop('bundled', 'Fraud'), 'whole.cjs');
+  await assert.rejects(run('node', [bundle]), ({ stderr }) => /^OverwatchError: .* mark @overwatch\/client as external/m.test(stderr));
+});
+
+test('Jest runs steps', () => run('node_modules/.bin/jest', ['--runInBand', '--no-cache', '--no-watchman', '--testMatch', '**/*.spec.cjs']));
