@@ -9,12 +9,14 @@ import { AttemptStoppedError, describe, describeFully, RetryAfterError, type Sto
 import { NonRetryableError } from './errors';
 import { isError } from './realms';
 import { Run } from './run';
+import { noteUnsettledCalls, watchForStalls } from './step-stalls';
 import { StepWriter } from './step-writer';
 import { WaitingRuns } from './waiting-runs';
 
 export class Executor {
   readonly #running = new Map<string, Run>();
   readonly #waiting = new WaitingRuns();
+  readonly #stallTimer = watchForStalls(this.#running);
   readonly #steps: StepWriter;
 
   /** `poll` delivers the commands that wait for the event loop. */
@@ -51,6 +53,7 @@ export class Executor {
   stopAll(reason: StopReason): void {
     for (const run of this.#running.values()) run.stop(reason);
     this.#waiting.clear();
+    clearInterval(this.#stallTimer);
   }
 
   #newRun(assignment: Assignment): Run {
@@ -75,6 +78,7 @@ export class Executor {
     }
     outcome.seconds = (performance.now() - startedAt) / 1000;
     this.#running.delete(key);
+    noteUnsettledCalls(run);
     this.report({ kind: 'end', key, outcome });
   }
 }

@@ -143,6 +143,7 @@ export class Run implements StepHost, ContextHost {
         this.#unparsedPayload = undefined;
         if (this.ctx.rollingBack) this.ctx.payload = await this.steps.records.load();
         const result = await this.#call(app, 0);
+        this.steps.abandonCalls(); // middleware may have caught the handler's error
         if (this.steps.suspended) throw new SuspendedError(); // middleware has caught it
         if (this.steps.refusal) throw this.steps.refusal;
         const json = encodeResult(result);
@@ -151,6 +152,7 @@ export class Run implements StepHost, ContextHost {
         return json;
       } catch (error) {
         if (this.steps.suspended) throw new SuspendedError();
+        this.steps.abandonCalls();
         const { refusal } = this.steps;
         if (!(await this.steps.holdIfMistaken(error))) await this.#undo(refusal ?? error);
         throw refusal ?? error;

@@ -106,7 +106,7 @@ export class StepCalls {
   }
 
   publish(name: string, value: unknown): Promise<void> {
-    return this.#enter(name, () => {
+    return this.#enter(name, true, () => {
       this.#requireSettling('ctx.publish');
       checkName(name);
       return this.scheduler.interlude(this.dryRun ? Promise.resolve() : this.#values.publish(name, value));
@@ -304,15 +304,15 @@ export class StepCalls {
       if (!records.loaded) await records.load();
       return (await body(call)) ?? this.dryRun?.onUnknown(call) ?? scheduler.block<Outcome>(call);
     };
-    return this.#enter(given, () => scheduler.call(kind, this.#naming.take(kind, given, options?.item), plain, complete));
+    return this.#enter(given, plain, () => scheduler.call(kind, this.#naming.take(kind, given, options?.item), plain, complete));
   }
 
   /** Runs `start` if the handler may go on. Any error becomes a rejection. */
-  #enter<T>(given: string, start: () => Promise<T>): Promise<T> {
+  #enter<T>(given: string, plain: boolean, start: () => Promise<T>): Promise<T> {
     const { records, scheduler } = this;
     try {
       this.#admit(given);
-      if (scheduler.closed) return forever();
+      if (scheduler.closed) return scheduler.lateCall(plain);
       records.host.throwIfStopped();
       if (scheduler.refusal) throw scheduler.refusal;
       return start();

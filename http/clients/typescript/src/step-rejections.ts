@@ -8,6 +8,7 @@ export type Unhandled = Map<unknown, unknown>;
 
 const byRun = new WeakMap<object, Unhandled>();
 const byPromise = new WeakMap<object, Unhandled>();
+const abandonments = new WeakSet<object>();
 let intercepting = false;
 
 /** From now on, the attempt's unhandled rejections go to the returned map, by promise, instead of to the process. */
@@ -18,6 +19,16 @@ export function containRejections(run: object): Unhandled {
   return unhandled;
 }
 
+/** Rejects calls of an attempt that has already reported its own error, so nobody has to handle `reason`. */
+export function rejectAbandoned(calls: readonly { reject(reason: unknown): void }[], reason: object): void {
+  if (!calls.length) return;
+  if (!intercepting) intercept();
+  abandonments.add(reason);
+  setImmediate(() => {
+    for (const call of calls) call.reject(reason);
+  });
+}
+
 /** A listener would not do: it disables the default for the whole program, and other listeners often exit. */
 function intercept(): void {
   intercepting = true;
@@ -25,6 +36,10 @@ function intercept(): void {
   function filtered(this: unknown, ...values: unknown[]): boolean {
     const [event, first, second] = values as [string, object, object];
     if (event === 'unhandledRejection') {
+      if (abandonments.has(first)) {
+        byPromise.set(second, new Map([[second, first]]));
+        return true;
+      }
       const run = scopes.getStore()?.run; // Node.js restores the context of the promise
       const unhandled = run && byRun.get(run);
       if (unhandled) {

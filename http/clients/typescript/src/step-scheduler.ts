@@ -5,6 +5,7 @@ import { causesOf, ReplayError } from './step-errors';
 import { type Entry, Journal } from './step-journal';
 import { StepNames } from './step-names';
 import { type Audience, WaitPromise } from './step-races';
+import { rejectAbandoned } from './step-rejections';
 import { isCall, labelOf, type StepRecords, type StoredStep } from './step-records';
 import type { Identity, Replay } from './step-rules';
 
@@ -13,6 +14,7 @@ const PATIENT_GRACE_MS = 30_000; // if the handler awaited something else in fro
 const NO_LAG_MS = 5;
 const FIRST_POLL_MS = 250;
 const LAST_POLL_MS = 2000;
+const MAX_LATE_CALLS = 50_000; // as many as a task can have; a loop that catches every error must come to rest
 
 /** The sleep in front of a step's next try. It is no call of the handler. */
 export const PAUSE = / \(retry \d+\)(#\d+)?$/;
@@ -78,7 +80,7 @@ type Blocked = { condition: Condition; resume(): void; fail(error: unknown): voi
 type Failure = { entry: Entry; error: unknown; failed: readonly StoredStep[]; calls: number };
 
 /** A write that is no call. `resume` is set when it has ended. */
-type Interlude = { write: Promise<void>; resume?(): void };
+type Interlude = { write: Promise<void>; resume?(): void; reject(error: unknown): void };
 
 /** The calls that a later attempt can take over, because their records hold their whole state. */
 const CONTINUABLE = ['child', 'first', 'result', 'sleep', 'wait'];
@@ -134,6 +136,11 @@ export class Scheduler implements Replay {
   #timer: NodeJS.Timeout | undefined;
   #pollMs = FIRST_POLL_MS;
   #onDrained = () => {};
+  /** The calls after `close` that wait for `abandon`, and then its reason. */
+  readonly #late: Pick<Call, 'reject'>[] = [];
+  #lateCalls = 0;
+  #abandonment: object | undefined;
+  #hasLateWait = false;
 
   /** With `dry`, it writes nothing, and a call that is not stored blocks. */
   constructor(
@@ -271,9 +278,9 @@ export class Scheduler implements Replay {
    * not suspend, so the write seems to take no time, and a replay without it makes its calls in the same order.
    */
   interlude(write: Promise<void>): Promise<void> {
-    const interlude: Interlude = { write };
-    this.#interludes.push(interlude);
     return new Promise((resolve, reject) => {
+      const interlude: Interlude = { write, reject };
+      this.#interludes.push(interlude);
       const end = (resume: () => void) => {
         interlude.resume = resume;
         this.#schedule();
@@ -314,6 +321,36 @@ export class Scheduler implements Replay {
     return new Promise((resolve) => {
       this.#onDrained = resolve;
     });
+  }
+
+  /** Returns the promise for a call after `close`. */
+  lateCall<T>(plain: boolean): Promise<T> {
+    this.#hasLateWait ||= !plain;
+    if (!plain || ++this.#lateCalls > MAX_LATE_CALLS) return forever();
+    return new Promise((_, reject) => {
+      if (this.#abandonment) rejectAbandoned([{ reject }], this.#abandonment);
+      else this.#late.push({ reject });
+    });
+  }
+
+  /**
+   * After `close`, rejects the open and later calls that are no waits, so that the handler's other branches release what
+   * they hold. A wait does not settle, as in a suspension.
+   */
+  abandon(reason: object): void {
+    this.#abandonment = reason;
+    const calls = [...this.#open.values()].filter(({ plain }) => plain);
+    for (const { entry } of calls) this.#open.delete(entry.label);
+    rejectAbandoned([...calls, ...this.#interludes.splice(0), ...this.#late.splice(0)], reason);
+  }
+
+  get hasUnsettledCalls(): boolean {
+    return this.#open.size + this.#late.length > 0 || this.#hasLateWait;
+  }
+
+  /** For how long the handler has had no open call. */
+  get idleMs(): number {
+    return this.#open.size || this.#interludes.length || this.#restedAt === undefined ? 0 : performance.now() - this.#restedAt;
   }
 
   /** Lets the next attempt repeat the failures that led to `error`, and those that the handler has not moved past. */

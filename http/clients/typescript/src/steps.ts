@@ -2,7 +2,7 @@
 
 import type { Assignment } from './attempt';
 import { describe, describeFully, SuspendedError } from './context';
-import { InvalidRequestError, NonRetryableError, TaskCancelledError, TaskFailedError } from './errors';
+import { InvalidRequestError, NonRetryableError, OverwatchError, TaskCancelledError, TaskFailedError } from './errors';
 import { type Default, findDefaults, withDefaults } from './input-defaults';
 import { encode } from './json';
 import { type CallListener, StepCalls } from './step-calls';
@@ -11,6 +11,7 @@ import { originalError, ReplayError, stemsFromRefusedCall } from './step-errors'
 import { StepMode } from './step-mode';
 import { isCall, labelOf, type StepHost, StepRecords, type StepStore, type StoredStep } from './step-records';
 import { containRejections, type Unhandled } from './step-rejections';
+import type { Scheduler } from './step-scheduler';
 import { shorten } from './text';
 
 const DEFAULTS_MARK = 'input defaults';
@@ -52,6 +53,8 @@ export class Steps implements CallListener {
   #hasCalled = false;
   /** What the handler has submitted with a client, outside of its steps. */
   #submitted: string | undefined;
+  /** What has ended the handler's last run, unless that was a refusal, which it must not catch. */
+  #failure: { cause: unknown } | undefined;
 
   constructor(
     private readonly host: StepHost,
@@ -67,8 +70,13 @@ export class Steps implements CallListener {
     return this.#calls;
   }
 
+  /** A handler without steps has none. */
+  get scheduler(): Scheduler | undefined {
+    return this.#calls?.scheduler;
+  }
+
   get replaying(): boolean {
-    const scheduler = this.#calls?.scheduler;
+    const { scheduler } = this;
     return scheduler !== undefined && !scheduler.closed && (scheduler.dry || scheduler.replaying) && !this.host.place;
   }
 
@@ -90,6 +98,7 @@ export class Steps implements CallListener {
     if (!records.loaded && records.extended) await this.#preload();
     this.#ended = false;
     this.refusal = undefined;
+    this.#failure = undefined;
     try {
       const result = await new Promise((resolve, reject) => this.#begin(handler, { resolve, reject }));
       this.#ended = true;
@@ -98,9 +107,18 @@ export class Steps implements CallListener {
     } catch (error) {
       this.#ended = true;
       this.#noteRefusal(error);
+      if (!(error instanceof ReplayError)) this.#failure = { cause: error };
       if (this.#calls) await this.#endEarly(this.#calls, error).catch((later) => Promise.reject(this.#noteRefusal(later)));
       throw originalError(error);
     }
+  }
+
+  /** Rejects the calls that a failed or stopped handler has left open. Middleware must no longer be able to run it again. */
+  abandonCalls(): void {
+    const { host, scheduler } = this;
+    if (!scheduler || !this.#failure || this.suspended) return;
+    scheduler.abandon(host.stopped ? host.signal.reason : new OverwatchError('the attempt has already failed', this.#failure));
+    this.#failure = undefined;
   }
 
   #noteRefusal(error: unknown): unknown {
