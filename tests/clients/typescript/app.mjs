@@ -43,6 +43,7 @@ app.task('drains', async (ctx, { file }) => {
 async function misbehave(ctx, { how, value }) {
   ctx.progress(1, String(process.pid));
   if (how === 'hang') execSync('sleep 600');
+  if (how === 'throw') throw new RangeError('thrown in a child');
   if (how === 'exit') process.exit(3);
   if (how === 'throw later') setImmediate(() => JSON.parse('{'));
   if (how) await once(ctx.signal, 'abort');

@@ -5,6 +5,8 @@ import type { Problem } from './errors';
 import { encode } from './json';
 import { logEntries, shorten } from './text';
 
+const RESULT_BYTES = 1 << 20;
+const LONE_SURROGATE = /(?<!\\)(\\\\)*\\ud[89a-f]/; // JSON escapes no other
 const ENTRIES_PER_REPORT = 1000;
 const LOG_BYTES_PER_REPORT = 400_000;
 const LOG_BUFFER_BYTES = 16 << 20;
@@ -27,13 +29,21 @@ export type Assignment = Omit<Context, 'signal' | 'progress' | 'log' | 'rollingB
   onExhausted?: 'fail' | 'hold';
 };
 
-/** `result` is JSON text. */
+/** `result` is JSON text. `trace` is the error with its stack trace. */
 export type Outcome = (
   | { result: string }
-  | { message: string; retryable: boolean; retryAfterMs?: number }
+  | { message: string; retryable: boolean; retryAfterMs?: number; trace?: string }
   | { suspended: true }
   | { released: true }
 ) & { seconds?: number };
+
+/** What the worker's own log needs of a failed attempt. */
+export interface Failure extends Pick<Assignment, 'id' | 'name' | 'attempt'> {
+  kind: 'exception' | 'timeout';
+  message: string;
+  retryable: boolean;
+  trace: string | undefined;
+}
 
 export type Command = { kind: 'run'; assignments: Assignment[] } | { kind: 'stop'; key: string; reason: StopReason };
 
@@ -98,6 +108,13 @@ const timeMember = (seconds: number | undefined) => (seconds === undefined ? '' 
 /** The JSON members of a completed attempt, with a leading comma. */
 export const resultMembers = (result: string, seconds: number | undefined) => `,"result":${result}${timeMember(seconds)}`;
 
+/** A node confirms such a result, and fails its task. */
+function errorOfResult(json: string): { message: string; retryable: false } | undefined {
+  const isLarge = json.length > RESULT_BYTES / 3 && Buffer.byteLength(json) > RESULT_BYTES;
+  if (!isLarge && !(json.includes('\\ud') && LONE_SURROGATE.test(json))) return undefined;
+  return { message: isLarge ? 'the result exceeds 1 MiB; store it and return its location' : 'the result has invalid Unicode', retryable: false };
+}
+
 /** Flattens assignments for another thread: cloning objects costs much more than cloning their values. */
 export function packAssignments(assignments: readonly Assignment[]): unknown[] {
   const values: unknown[] = [];
@@ -153,6 +170,8 @@ export class Attempt {
   /** JSON members, with a leading comma. */
   outcome = '';
   progress = '';
+  /** Its outcome, if that is an error. */
+  error: Extract<Outcome, { message: string }> | undefined;
   /** A request with its log entries or its outcome is in flight. */
   sending = false;
   /** The node has refused its first outcome. */
@@ -177,8 +196,19 @@ export class Attempt {
     return this.outcome !== '';
   }
 
+  /** An error is no failure if the attempt is handed back or its task was cancelled. */
+  get failure(): Failure | undefined {
+    const { error, stopReason } = this;
+    if (!error || (this.handBack && !this.refused) || stopReason === 'cancelled') return undefined;
+    const { id, name, attempt } = this.assignment;
+    const { message, retryable, trace } = error;
+    return { id, name, attempt, kind: stopReason === 'timeout' || stopReason === 'deadline' ? 'timeout' : 'exception', message, retryable, trace };
+  }
+
   end(outcome: Outcome): void {
     const time = timeMember(outcome.seconds);
+    if ('message' in outcome) this.error = outcome;
+    else if ('result' in outcome) this.error = errorOfResult(outcome.result);
     if ('result' in outcome) {
       this.outcome = resultMembers(outcome.result, outcome.seconds);
     } else if ('suspended' in outcome) {

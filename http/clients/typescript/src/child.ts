@@ -6,7 +6,7 @@ import { describeFully } from './context';
 import { messageOf } from './errors';
 import { Executor, importApp } from './executor';
 import { CHILD_MARK, type FromChild } from './processes';
-import { logEntries, printed } from './text';
+import { printed } from './text';
 import type { Settings } from './transport';
 
 const [url = '', parent] = process.argv.splice(2);
@@ -16,8 +16,7 @@ function send(message: FromChild, then = () => {}): void {
 }
 
 function crash(error: unknown): void {
-  const entries = logEntries(describeFully(error), 'error');
-  send({ kind: 'crashed', message: printed(() => messageOf(error)), entries }, () => process.exit(1));
+  send({ kind: 'crashed', message: printed(() => messageOf(error)), trace: describeFully(error) }, () => process.exit(1));
 }
 
 // A thread ends this process group if the worker dies, even while a handler blocks the event loop.

@@ -19,12 +19,13 @@ export class Executor {
   readonly #stallTimer = watchForStalls(this.#running);
   readonly #steps: StepWriter;
 
-  /** `poll` delivers the commands that wait for the event loop. */
+  /** `poll` delivers the commands that wait for the event loop. `thrown` gets the errors of failed attempts, by key. */
   constructor(
     private readonly app: App,
     connection: Connection,
     private readonly report: (report: Report) => void,
     private readonly poll?: () => void,
+    private readonly thrown?: Map<string, unknown>,
   ) {
     this.#steps = new StepWriter(connection);
   }
@@ -74,6 +75,7 @@ export class Executor {
       outcome = { result: await run.execute(this.app) };
     } catch (error) {
       outcome = run.steps.suspended ? { suspended: true } : failureOf(run, error);
+      if ('message' in outcome) this.thrown?.set(key, error);
       if (run.steps.suspended && run.canContinue) this.#waiting.keep(run);
     }
     outcome.seconds = (performance.now() - startedAt) / 1000;
@@ -97,8 +99,9 @@ function failureOf(run: Run, error: unknown): Outcome {
   } catch {
     terms = { retryable: true }; // a getter or a proxy has thrown
   }
-  run.log(describeFully(error), 'error');
-  return { message: describe(error), ...terms };
+  const trace = describeFully(error);
+  run.log(trace, 'error');
+  return { message: describe(error), trace, ...terms };
 }
 
 export function moduleUrl(module: string | URL): string {

@@ -4,13 +4,14 @@ import { type ChildProcess, fork } from 'node:child_process';
 import type { Assignment, Command, Report } from './attempt';
 import type { StopReason } from './context';
 import { childFile } from './own-files';
+import { logEntries } from './text';
 import type { Settings } from './transport';
 
 /**
  * A child sends `ready` once it has imported the app, and then gets the worker's `Settings`. It sends `crashed` before
  * it exits on an uncaught error.
  */
-export type FromChild = Report | { kind: 'ready' } | { kind: 'crashed'; message: string; entries: string[] };
+export type FromChild = Report | { kind: 'ready' } | { kind: 'crashed'; message: string; trace: string };
 
 /** Set in a child, so that an app module that starts a worker on import fails instead of forking without end. */
 export const CHILD_MARK = Symbol.for('overwatch.child');
@@ -23,6 +24,8 @@ interface Child {
   key?: string;
   /** It is about to exit, so it gets no more attempts. */
   doomed?: string;
+  /** Of the error with which it has crashed. */
+  trace?: string;
 }
 
 export class ProcessPool {
@@ -79,7 +82,7 @@ export class ProcessPool {
       const message = child.doomed ?? `the handler's process ${how}`;
       kill(child);
       this.#children.delete(child);
-      if (child.key) this.report({ kind: 'end', key: child.key, outcome: { message, retryable: true } });
+      if (child.key) this.report({ kind: 'end', key: child.key, outcome: { message, retryable: true, trace: child.trace } });
     });
     const child: Child = { process: started, ready, exited };
     this.#children.add(child);
@@ -91,7 +94,8 @@ export class ProcessPool {
     switch (message?.kind) { // a handler's libraries may send messages of their own
       case 'crashed':
         child.doomed = `the handler's process crashed: ${message.message}`;
-        this.report({ kind: 'log', key: child.key ?? 'of an idle process', entries: message.entries });
+        child.trace = message.trace;
+        this.report({ kind: 'log', key: child.key ?? 'of an idle process', entries: logEntries(message.trace, 'error') });
         break;
       case 'end':
         child.key = undefined;

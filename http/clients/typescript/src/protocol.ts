@@ -44,6 +44,8 @@ export interface SessionListener {
   onAttempts(attempts: Attempt[], begun: boolean): void;
   /** A running attempt must stop. It is called again if the attempt then becomes stale. */
   onStop(attempt: Attempt, reason: StopReason): void;
+  /** An attempt has ended with an error, and needs no more requests. */
+  onError(attempt: Attempt): void;
   onWarning(message: string): void;
 }
 
@@ -152,6 +154,7 @@ export class Session {
   }
 
   #forget(attempt: Attempt): void {
+    if (attempt.error && !attempt.forgotten) this.listener.onError(attempt);
     attempt.forgotten = true;
     this.#attempts.delete(attempt.assignment.key);
     if (this.#inherited.delete(attempt)) this.#flushSoon();

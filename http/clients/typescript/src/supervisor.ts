@@ -2,7 +2,7 @@
 // kills do not depend on the event loop that runs handlers.
 
 import { type MessagePort, workerData } from 'node:worker_threads';
-import { type Attempt, type Command, type Outcome, packAssignments, type Report } from './attempt';
+import { type Attempt, type Command, type Failure, type Outcome, packAssignments, type Report } from './attempt';
 import type { StopReason } from './context';
 import { type Declared, ScheduleKeeper } from './declared-schedules';
 import type { DirectEnd, DirectTerms } from './direct';
@@ -37,6 +37,7 @@ export type FromSupervisor =
   | Exclude<Command, { kind: 'run' }>
   | { kind: 'packed'; assignments: unknown[]; terms: DirectTerms | undefined }
   | { kind: 'started' }
+  | { kind: 'error'; key: string; failure?: Failure }
   | { kind: 'warning'; message: string }
   | { kind: 'refused'; problem: Problem };
 
@@ -77,6 +78,10 @@ class Supervisor implements SessionListener {
 
   onWarning(message: string): void {
     this.#post({ kind: 'warning', message });
+  }
+
+  onError({ assignment: { key }, failure }: Attempt): void {
+    this.#post({ kind: 'error', key, failure });
   }
 
   onAttempts(attempts: Attempt[], begun: boolean): void {
@@ -148,6 +153,7 @@ class Supervisor implements SessionListener {
 
   #end(key: string, outcome: Outcome, hung = false): Attempt | undefined {
     const running = this.#running.get(key);
+    if (!running && 'message' in outcome) this.#post({ kind: 'error', key }); // it has been reported as hung
     if (!running) return undefined;
     clearTimeout(running.timer);
     this.#running.delete(key);

@@ -28,7 +28,10 @@ export interface ClientOptions {
    * front of an earlier one that was not awaited. Default: false.
    */
   overlapSubmits?: boolean;
-  /** Receives the errors of background work, such as a lost event stream or heartbeat. Default: `console.error`. */
+  /**
+   * Receives the errors of background work, such as a lost event stream or heartbeat. In a worker it also gets a
+   * `TaskFailedError` for the last attempt of a task, whose `cause` is the handler's error. Default: `console.error`.
+   */
   onError?: (error: unknown) => void;
 }
 

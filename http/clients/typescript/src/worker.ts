@@ -8,6 +8,7 @@ import { unpackAssignments } from './attempt';
 import type { Client } from './client';
 import { errorFromProblem, NotFoundError, OverwatchError, UnavailableError } from './errors';
 import { Executor, moduleUrl } from './executor';
+import { FailureLog } from './failure-log';
 import { milliseconds } from './fields';
 import { OutcomeSender } from './outcome-sender';
 import { supervisorFile } from './own-files';
@@ -51,7 +52,7 @@ export interface WorkerOptions {
 const SIGNALS = ['SIGTERM', 'SIGINT'];
 const MAX_TYPES = 1000;
 
-/** Runs an app's handlers. A worker can be started once. Background errors go to the app's `onError`. */
+/** Runs an app's handlers. A worker can be started once. Background errors, and the last failure of each task, go to the app's `onError`. */
 export class Worker {
   readonly #app: App;
   readonly #client: Client;
@@ -127,7 +128,8 @@ export class Worker {
         scope.runInAsyncScope(receive, undefined, next.message);
       }
     };
-    const executor = new Executor(this.#app, this.#client.connection, (report) => sender.send(report), poll);
+    const failures = new FailureLog(this.#client.connection);
+    const executor = new Executor(this.#app, this.#client.connection, (report) => sender.send(report), poll, failures.thrown);
     const lanes = Object.entries(identity.types).filter(([taskType]) => !processTypes.includes(taskType));
     const sender: OutcomeSender = new OutcomeSender(port, settings, lanes, executor);
     this.#sender = sender;
@@ -141,6 +143,7 @@ export class Worker {
         if (message.kind === 'started') resolve();
         else if (message.kind === 'refused') this.#failure = errorFromProblem(message.problem);
         else if (message.kind === 'warning') queueMicrotask(() => this.#onError(warning(message.message)));
+        else if (message.kind === 'error') failures.add(message.key, message.failure);
         else if (message.kind === 'stop') sender.stop(message.key, message.reason);
         else sender.run(unpackAssignments(message.assignments), message.terms);
       };
@@ -155,6 +158,7 @@ export class Worker {
         port.close();
         executor.stopAll('stale');
         resolve();
+        return failures.flush();
       });
     });
     if (this.#failure) throw this.#failure;
