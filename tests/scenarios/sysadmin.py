@@ -216,6 +216,30 @@ class SysadminTest(unittest.TestCase):
             ],
         )
 
+    def test_a_failed_dump_raises_an_alert_and_removes_no_backup(self):
+        site, repository = self.home / "site", self.home / "repository"
+        site.mkdir()
+        (site / "index.html").write_text("shop")
+        self.node.stop()
+        self.node.command.append(f"--backup-roots={self.home}")
+        self.node.start()
+        database = {"database": "postgres", "host": "127.0.0.1", "port": self.postgres.port, "user": "admin"}
+        payload = {"sources": [str(site)], "postgresql": [database], "destination": str(repository), "keep": {"last": 1}}
+        nightly = "--cron", f"0 {HOUR} * * *", "--type", "data_backup", "--payload", json.dumps(payload)
+        self.overwatch("schedules", "set", "nightly", *nightly)
+        self.assertEqual(self.run_job("nightly"), "completed")
+
+        self.postgres.stop()
+        self.assertEqual([self.run_job("nightly") for _ in range(2)], ["failed"] * 2)
+        eventually(lambda: "INCOMPLETE" in json.dumps(self.overwatch("alerts")))
+        self.overwatch("backup", "prune", "--destination", repository, "--keep-last", "1")
+        backups = self.overwatch("backup", "list", "--destination", repository)["result"]["backups"]
+        self.assertEqual([x["complete"] for x in backups], [False, True])
+        restored = self.home / "restored"
+        self.overwatch("backup", "restore", backups[1]["backup"], "--destination", repository, "--target", restored)
+        [dump] = restored.glob("@postgresql/*.dump")
+        subprocess.run([POSTGRES.with_name("pg_restore"), "--list", dump], check=True, stdout=subprocess.DEVNULL)
+
 
 if __name__ == "__main__":
     if not (NGINX and SMTPD and POSTGRES):

@@ -22,12 +22,18 @@ std::string bytes_of(const json::value& value, std::string_view name) {
 
 std::string flaws_of(const json::value& backup) {
   std::string result;
+  for (const auto& part : list_of(backup, "missing"))
+    result += (result.empty() ? "INCOMPLETE without " : " and ") + text_of(part);
   for (const char* name : {"unreadable", "vanished", "changed"})
     if (const auto count = count_of(backup, name); count > 0)
       result += (result.empty() ? "" : ", ") + std::to_string(count) + " " + name;
   if (find_field(backup, "read_bytes") != nullptr && count_of(backup, "files") + count_of(backup, "others") == 0)
     result += result.empty() ? "empty" : ", empty";
   return is_true(backup, "damaged") ? "damaged" : result;
+}
+
+colour colour_of_flaws(const json::value& backup) {
+  return is_true(backup, "damaged") || find_field(backup, "missing") != nullptr ? colour::red : colour::yellow;
 }
 
 std::string sources_of(const json::value& backup) {
@@ -45,7 +51,7 @@ void print_backups(const console& console, const json::value& result) {
               {"SIZE", true, true},
               {"STORED", true, true, 2},
               {"SOURCES"},
-              {"FLAWS", false, false, 1}}};
+              {"FLAWS"}}};
   for (const auto& backup : list_of(result, "backups"))
     rows.add({text_of(backup, "backup"),
               short_time(text_of(backup, "started")),
@@ -54,7 +60,7 @@ void print_backups(const console& console, const json::value& result) {
               bytes_of(backup, "bytes"),
               bytes_of(backup, "stored_bytes"),
               sources_of(backup),
-              {flaws_of(backup), is_true(backup, "damaged") ? colour::red : colour::yellow}});
+              {flaws_of(backup), colour_of_flaws(backup)}});
   if (rows.empty())
     console.out << "no backups\n";
   else
@@ -106,6 +112,8 @@ void add_verified(fact_list& facts, const json::value& result) {
                 format_count(count_of(result, what)) + (damaged > 0 ? " (" + format_count(damaged) + " damaged)" : ""),
                 damaged > 0 ? colour::red : colour::plain);
   }
+  if (const auto incomplete = count_of(result, "incomplete_backups"); incomplete > 0)
+    facts.add("incomplete", format_count(incomplete) + " backups lack a whole source or dump", colour::red);
   if (find_field(result, "bytes") != nullptr)
     facts.add("read", bytes_of(result, "bytes"));
 }
@@ -167,7 +175,7 @@ bool print_backup(const console& console, const json::value& result) {
   if (action == "verify")
     add_verified(facts, result);
   facts.add("backup", text_of(result, "backup"));
-  facts.add("problems", flaws_of(result), colour::yellow);
+  facts.add("problems", flaws_of(result), colour_of_flaws(result));
   facts.add("repository", text_of(result, "destination"));
   facts.add("target", text_of(result, "target"));
   if (action == "restore" && is_true(result, "dry_run"))

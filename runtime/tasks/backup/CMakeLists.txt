@@ -6,6 +6,7 @@ overwatch_library(backup LOOPS
     chunk_table.cpp
     chunk_writer.cpp
     chunker.cpp
+    completeness.cpp
     content_reader.cpp
     create.cpp
     data_backup.cpp
@@ -16,6 +17,7 @@ overwatch_library(backup LOOPS
     manifest.cpp
     node_backup.cpp
     pack_file.cpp
+    part_tally.cpp
     postgres_dump.cpp
     problem_list.cpp
     prune.cpp

@@ -1,7 +1,9 @@
 #include "runtime/tasks/backup/backup_results.hpp"
 
+#include "config/text/strings.hpp"
 #include "runtime/handlers/json_text.hpp"
 #include "runtime/handlers/output_lines.hpp"
+#include "runtime/tasks/backup/completeness.hpp"
 
 #include <cstdio>
 
@@ -94,6 +96,10 @@ void add(json::object& result, const manifest& x) {
   result["unreadable"] = c.unreadable;
   result["vanished"] = c.vanished;
   result["changed"] = c.changed;
+  const auto missing = missing_parts(x);
+  result["complete"] = missing.empty();
+  if (!missing.empty())
+    result["missing"] = texts(missing);
 }
 
 void add(json::object& result, const verify_counts& x) {
@@ -117,6 +123,10 @@ void add(json::object& result, const restore_counts& x) {
   result["already_there"] = x.there;
 }
 
+std::string incompleteness_of(const manifest& x) {
+  return "backup " + x.id + " is INCOMPLETE: it lacks " + printable_path(strings::join(missing_parts(x), ", "));
+}
+
 std::string summary_of(const manifest& x) {
   const auto& c = x.counts;
   std::string flaws;
@@ -130,6 +140,8 @@ std::string summary_of(const manifest& x) {
   if (c.taken() == 0)
     return "backup " + x.id +
            " is EMPTY: " + (flaws.empty() ? "its sources contain no files" : "its sources could not be read" + flaws);
+  if (!missing_parts(x).empty())
+    return incompleteness_of(x);
   return "backup " + x.id + " completed" + flaws + ": " + std::to_string(c.files) + " files, " + size_text(c.bytes) +
          ", " + size_text(c.new_bytes) + " new, stored in " + size_text(c.stored_bytes);
 }

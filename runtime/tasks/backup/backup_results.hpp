@@ -24,6 +24,9 @@ void add(boost::json::object& result, const manifest& x);
 void add(boost::json::object& result, const verify_counts& x);
 void add(boost::json::object& result, const restore_counts& x);
 
+/// Names what an incomplete backup lacks.
+std::string incompleteness_of(const manifest& x);
+
 std::string summary_of(const manifest& x);
 std::string summary_of(const verify_counts& x);
 std::string summary_of(const restore_counts& x, const problem_list& problems, bool dry_run);

@@ -75,6 +75,8 @@ void backup_run::miss(problem_kind kind, const std::string& path, const std::str
       databases_.count(database) != 0)
     return;
   problems_.add(kind, path, reason);
+  if (kind == problem_kind::unreadable)
+    parts_.note_failure(path);
   counts_.unreadable += kind == problem_kind::unreadable ? 1 : 0;
   counts_.vanished += kind == problem_kind::vanished ? 1 : 0;
   counts_.changed += kind == problem_kind::changed ? 1 : 0;
@@ -147,6 +149,7 @@ void backup_run::keep(entry& x, const struct stat& st) {
         found->second.content = x;
     }
   }
+  parts_.note_file(x.path);
   list_.add(x);
 }
 
@@ -268,6 +271,7 @@ void backup_run::take(const dump& x) {
     kept.size += part.size;
   ++counts_.files;
   counts_.bytes += kept.size;
+  parts_.note_file(kept.path);
   list_.add(kept);
 }
 

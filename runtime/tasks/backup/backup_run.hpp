@@ -3,6 +3,7 @@
 #include "runtime/tasks/backup/content_reader.hpp"
 #include "runtime/tasks/backup/create.hpp"
 #include "runtime/tasks/backup/earlier_backup.hpp"
+#include "runtime/tasks/backup/part_tally.hpp"
 #include "runtime/tasks/backup/tree_walk.hpp"
 
 #include <map>
@@ -47,6 +48,7 @@ public:
   std::vector<chunk_id> finish() { return list_.finish(); }
 
   backup_counts& counts() { return counts_; }
+  part_tally& parts() { return parts_; }
 
 private:
   /// A file with several names: its first one, and its pieces unless they are many.
@@ -73,6 +75,7 @@ private:
   problem_list& problems_;
   uint64_t planned_;
   backup_counts counts_;
+  part_tally parts_;
   content_reader reader_;
   tree_writer list_;
   std::map<identity, linked> links_;

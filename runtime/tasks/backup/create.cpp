@@ -117,8 +117,13 @@ manifest create_backup(const repository& to, const create_options& options, prob
   chunk_writer chunks{known, to.packs(), to.aside(), to.secret(), writing};
   earlier_backup before{earlier, known};
   backup_run run{to, options, chunks, before, gear, first.bytes(), problems};
-  for (const auto& missing : sources.missing)
-    run.miss(problem_kind::unreadable, missing, "no such file or directory");
+  for (const auto& [name, paths] : sources.found)
+    run.parts().add_part(name, paths);
+  for (const auto& x : options.dumps)
+    run.parts().add_part(x.path, {x.path});
+  for (const auto& [name, paths] : sources.found)
+    if (paths.empty())
+      run.miss(problem_kind::unreadable, name, "no such file or directory");
   for (const auto& link : sources.kept) {
     struct stat st {};
     run.miss(
@@ -141,6 +146,7 @@ manifest create_backup(const repository& to, const create_options& options, prob
   chunks.finish();
 
   result.counts = run.counts();
+  result.parts = run.parts().parts();
   auto written = chunks.counts();
   result.counts.new_chunks = written.chunks;
   result.counts.new_bytes = written.bytes;

@@ -2,6 +2,7 @@
 
 #include "runtime/tasks/backup/backup_request.hpp"
 #include "runtime/tasks/backup/backup_results.hpp"
+#include "runtime/tasks/backup/completeness.hpp"
 #include "runtime/tasks/backup/failure.hpp"
 #include "runtime/tasks/backup/listing.hpp"
 #include "runtime/tasks/backup/node_backup.hpp"
@@ -13,6 +14,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <climits>
 
 namespace overwatch {
@@ -28,6 +30,14 @@ std::string host_name() {
   char name[HOST_NAME_MAX + 1] = {};
   ::gethostname(name, sizeof(name) - 1);
   return name;
+}
+
+/// Why one of the `missing` parts could not be read, in parentheses; empty if that is not among the first problems.
+std::string first_cause(const problem_list& problems, const std::vector<std::string>& missing) {
+  for (const auto& x : problems.first())
+    if (x.kind == problem_kind::unreadable && std::find(missing.begin(), missing.end(), x.path) != missing.end())
+      return " (" + printable_path(x.reason) + ")";
+  return {};
 }
 
 /// One attempt on one repository.
@@ -125,13 +135,16 @@ private:
     auto result = result_on(to);
     add(result, made);
     auto summary = summary_of(made);
-    if (request_.keep.any()) {
+    const auto missing = missing_parts(made);
+    if (!missing.empty()) {
+      summary += first_cause(problems, missing) + ". No old backup was removed";
+    } else if (request_.keep.any()) {
       auto pruned = prune_repository(to, pruning(), problems);
       result["pruned"] = to_json(pruned);
       if (!pruned.removed.empty())
         summary += "; " + std::to_string(pruned.removed.size()) + " old backups removed";
     }
-    return finish(std::move(result), summary, problems, made.counts.taken() > 0 || made.counts.unreadable == 0);
+    return finish(std::move(result), summary, problems, missing.empty());
   }
 
   prune_options pruning() const {
@@ -148,7 +161,7 @@ private:
   outcome list(const repository& which, problem_list& problems) {
     auto result = result_on(which);
     auto summary = request_.backup.empty()
-                     ? list_backups(which, request_.limit, problems, result)
+                     ? list_backups(which, request_.limit, stop(), problems, result)
                      : list_entries(which, request_.backup, request_.paths, request_.limit, stop(), result);
     return finish(std::move(result), summary, problems, true);
   }
@@ -164,6 +177,13 @@ private:
       summary += "; " + std::to_string(mended.chunks) + " chunks salvaged from " + std::to_string(mended.packs) +
                  " damaged packs: run a backup now to store the missing chunks again";
     }
+    for (const auto& x : read_evaluated_backups(which, stop()))
+      if (!missing_parts(x).empty())
+        problems.add(problem_kind::incomplete, "backup " + x.id, incompleteness_of(x));
+    const auto incomplete = problems.count(problem_kind::incomplete);
+    result["incomplete_backups"] = incomplete;
+    if (incomplete > 0)
+      summary += "; " + std::to_string(incomplete) + " backups are INCOMPLETE";
     return finish(std::move(result), summary, problems, checked.whole());
   }
 
@@ -184,7 +204,25 @@ private:
     result["dry_run"] = request_.dry_run;
     add(result, counts);
     auto failed = problems.count(problem_kind::damaged) + problems.count(problem_kind::failed);
-    return finish(std::move(result), summary_of(counts, problems, request_.dry_run), problems, failed == 0);
+    auto summary = summary_of(counts, problems, request_.dry_run);
+    if (const auto warning = incompleteness_warning(from, which.id); !warning.empty()) {
+      problems.add(problem_kind::incomplete, "backup " + which.id, warning);
+      summary += "; " + warning;
+    }
+    return finish(std::move(result), summary, problems, failed == 0);
+  }
+
+  /// Empty if the backup is complete.
+  std::string incompleteness_warning(const repository& from, const std::string& id) const {
+    const auto all = read_evaluated_backups(from, stop());
+    const auto restored = std::find_if(all.begin(), all.end(), [&](const auto& x) { return x.id == id; });
+    if (restored == all.end() || missing_parts(*restored).empty())
+      return {};
+    const auto complete = std::find_if(all.rbegin(), all.rend(), [&](const auto& x) {
+      return x.host == restored->host && x.sources == restored->sources && missing_parts(x).empty();
+    });
+    return incompleteness_of(*restored) +
+           (complete == all.rend() ? "" : "; the newest complete backup is " + complete->id);
   }
 
   outcome prune(const repository& which, problem_list& problems) {

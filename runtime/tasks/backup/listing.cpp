@@ -3,6 +3,7 @@
 #include "config/text/path_text.hpp"
 #include "runtime/tasks/backup/backup_results.hpp"
 #include "runtime/tasks/backup/chunk_table.hpp"
+#include "runtime/tasks/backup/completeness.hpp"
 #include "runtime/tasks/backup/tree_stream.hpp"
 #include "runtime/tasks/backup/wanted_paths.hpp"
 #include "runtime/handlers/json_text.hpp"
@@ -11,6 +12,7 @@
 #include <sys/stat.h>
 
 #include <cstdio>
+#include <map>
 
 namespace overwatch::backup {
 
@@ -42,14 +44,18 @@ uint64_t stored_bytes(const repository& which, uint64_t& packs) {
 
 } // namespace
 
-std::string list_backups(const repository& which, size_t limit, problem_list& problems, json::object& result) {
+std::string list_backups(const repository& which, size_t limit, const stop_check& stop, problem_list& problems,
+                         json::object& result) {
   auto ids = which.backups();
+  std::map<std::string, manifest> evaluated;
+  for (auto& x : read_evaluated_backups(which, stop))
+    evaluated[x.id] = std::move(x);
   json::array list;
   for (auto id = ids.rbegin(); id != ids.rend() && list.size() < limit; ++id) {
     try {
-      auto x = which.read_backup(*id);
+      const auto found = evaluated.find(*id);
       json::object one;
-      add(one, x);
+      add(one, found != evaluated.end() ? found->second : which.read_backup(*id));
       list.push_back(std::move(one));
     } catch (const repository_damaged& error) {
       problems.add(problem_kind::damaged, *id, error.what());

@@ -8,7 +8,8 @@
 namespace overwatch::backup {
 
 /// Puts the newest backups into `result`, and what the repository takes. Returns a sentence.
-std::string list_backups(const repository& which, size_t limit, problem_list& problems, boost::json::object& result);
+std::string list_backups(const repository& which, size_t limit, const stop_check& stop, problem_list& problems,
+                         boost::json::object& result);
 
 /// Puts what a backup holds into `result`, as far as it matches `paths`. Returns a sentence.
 std::string list_entries(const repository& which, const std::string& id, const std::vector<std::string>& paths,

@@ -36,6 +36,18 @@ typename Inspector::result_type inspect(Inspector& f, backup_counts& x) {
            x.stored_bytes, x.unreadable, x.vanished, x.changed, x.notes);
 }
 
+/// A source as it was configured, with braces expanded, or a dump.
+struct backup_part {
+  std::string name;
+  bool has_files = false;    ///< the backup has something of it other than directories
+  bool has_failures = false; ///< something of it was missing or unreadable
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, backup_part& x) {
+  return f(x.name, x.has_files, x.has_failures);
+}
+
 /// One backup: a file of its own that names the chunks of its list.
 struct manifest {
   uint32_t version = manifest_version;
@@ -47,6 +59,7 @@ struct manifest {
   timestamp finished;
   backup_counts counts;
   std::vector<chunk_id> tree;
+  std::vector<backup_part> parts; ///< empty up to 0.5.0; see `infer_parts`
 };
 
 /// The file's bytes: a mark, the manifest (sealed when the repository is), a hash of all before.

@@ -17,10 +17,12 @@ enum class problem_kind : uint8_t {
   create,     ///< these three by a dry run of it: what it would do
   replace,
   remove,
+  incomplete, ///< a backup lacks a whole source or dump
 };
 
-inline constexpr std::array<std::string_view, 10> problem_kind_names{
-  "unreadable", "vanished", "changed", "note", "damaged", "kept", "failed", "create", "replace", "remove"};
+inline constexpr std::array<std::string_view, 11> problem_kind_names{"unreadable", "vanished", "changed",   "note",
+                                                                     "damaged",    "kept",     "failed",    "create",
+                                                                     "replace",    "remove",   "incomplete"};
 inline std::string_view name_of(problem_kind x) { return problem_kind_names[static_cast<size_t>(x)]; }
 
 struct problem {

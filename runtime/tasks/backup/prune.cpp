@@ -2,10 +2,10 @@
 
 #include "runtime/tasks/backup/chunk_writer.hpp"
 #include "runtime/tasks/backup/chunker.hpp"
+#include "runtime/tasks/backup/completeness.hpp"
 #include "runtime/tasks/backup/tree_stream.hpp"
 
 #include <algorithm>
-#include <map>
 #include <set>
 
 namespace overwatch::backup {
@@ -50,33 +50,26 @@ private:
   /// All that are kept can be read: else nothing can be removed, as nobody knows what they need.
   std::vector<manifest> choose() {
     std::set<std::string> asked{options_.remove.begin(), options_.remove.end()};
-    std::map<std::string, std::vector<manifest>> groups;
+    std::vector<manifest> all;
     for (const auto& id : which_.backups()) {
       if (asked.erase(id) > 0) {
         result_.removed.push_back(id);
         continue;
       }
-      auto x = which_.read_backup(id);
-      auto key = x.host;
-      for (const auto& source : x.sources)
-        key += '\0' + source;
-      groups[key].push_back(std::move(x));
+      all.push_back(which_.read_backup(id));
     }
     if (!asked.empty())
       throw backup_failed{"there is no backup '" + *asked.begin() +
                           "' to remove; the list action shows the existing backups"};
+    if (options_.keep.any())
+      infer_parts(which_, all, options_.stop);
+    const auto keep = backups_to_keep(options_.keep, all);
     std::vector<manifest> kept;
-    for (auto& [key, all] : groups) {
-      std::vector<timestamp> times;
-      for (const auto& x : all)
-        times.push_back(x.started);
-      auto keep = kept_by(options_.keep, times);
-      for (size_t i = 0; i < all.size(); ++i) {
-        if (keep[i])
-          kept.push_back(std::move(all[i]));
-        else
-          result_.removed.push_back(all[i].id);
-      }
+    for (size_t i = 0; i < all.size(); ++i) {
+      if (keep[i])
+        kept.push_back(std::move(all[i]));
+      else
+        result_.removed.push_back(all[i].id);
     }
     std::sort(result_.removed.begin(), result_.removed.end());
     return kept;

@@ -23,9 +23,8 @@ struct prune_result {
   uint64_t garbage_bytes = 0; ///< that stay in packs which are mostly used
 };
 
-/// Removes backups that no rule keeps, then chunks that no backup needs. The rules hold for each host and list of
-/// sources by itself. A kill at any moment loses nothing that is kept: a pack goes when what is used of it is durable
-/// elsewhere.
+/// Removes backups that no rule keeps, then chunks that no backup needs. See `backups_to_keep`. A kill at any moment
+/// loses nothing that is kept: a pack goes when what is used of it is durable elsewhere.
 prune_result prune_repository(const repository& which, const prune_options& options, problem_list& problems);
 
 struct mend_result {

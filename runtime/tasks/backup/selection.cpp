@@ -94,27 +94,28 @@ void keep_outermost(std::vector<std::string>& paths) {
 
 source_list resolve_sources(const std::vector<std::string>& given) {
   source_list result;
-  auto take = [&](const std::string& path, bool was_found) {
+  auto take = [&](std::vector<std::string>& ends, const std::string& path, bool was_found) {
     auto end = follow(path, was_found, result.links);
     if (!exists(end))
-      return false;
+      return;
     if (is_link(end))
       result.kept.push_back(end);
+    if (was_found || !is_link(end)) // a source that is a dangling link is missing
+      ends.push_back(end);
     result.paths.push_back(std::move(end));
-    return true;
   };
   for (const auto& text : given) {
     if (exists(text)) { // it is meant as it stands, whatever characters it has
-      take(text, false);
+      take(result.found[text], text, false);
       continue;
     }
     for (const auto& pattern : expand_braces(text).value_or(std::vector<std::string>{text})) {
-      auto found = is_glob(pattern) ? find_paths(pattern) : std::vector<std::string>{};
-      auto any = found.empty() && take(pattern, false);
-      for (const auto& path : found)
-        any = take(path, true) || any;
-      if (!any)
-        result.missing.push_back(pattern);
+      auto& ends = result.found[pattern];
+      auto matches = is_glob(pattern) ? find_paths(pattern) : std::vector<std::string>{};
+      if (matches.empty())
+        take(ends, pattern, false);
+      for (const auto& path : matches)
+        take(ends, path, true);
     }
   }
   keep_outermost(result.paths);

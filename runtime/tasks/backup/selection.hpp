@@ -2,6 +2,7 @@
 
 #include "config/text/glob.hpp"
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,9 +16,10 @@ bool is_glob(std::string_view text);
 struct source_list {
   /// Absolute, without symbolic links on the way, none inside another, in the order of a walk.
   std::vector<std::string> paths;
-  std::vector<std::string> links;   ///< through which the paths were named; likewise
-  std::vector<std::string> missing; ///< as they were given
-  std::vector<std::string> kept;    ///< links that a pattern found or that lead nowhere: they are taken as links
+  std::vector<std::string> links; ///< through which the paths were named; likewise
+  /// Each source as it was given, with braces expanded, and the paths that it leads to; none if it is missing.
+  std::map<std::string, std::vector<std::string>> found;
+  std::vector<std::string> kept; ///< links that a pattern found or that lead nowhere: they are taken as links
 };
 
 /// Expands patterns and follows symbolic links that are named, or lie on the way.

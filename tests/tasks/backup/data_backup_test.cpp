@@ -159,6 +159,30 @@ TEST_F(DataBackupTest, DamageFailsAVerifyAndStaysInItsResult) {
   EXPECT_EQ(lines_at(content, log_level::error), ended.message + "\n");
 }
 
+TEST_F(DataBackupTest, ARunWithoutASourceFailsRemovesNothingAndIsMarked) {
+  const auto uploads = at.data("/uploads");
+  make_directory(uploads);
+  write_file(uploads + "/photo", "photo");
+  const json::object nightly{
+    {"sources", json::array{tree(), uploads}}, {"destination", destination()}, {"keep", json::object{{"last", 1}}}};
+  ASSERT_EQ(run(nightly).kind, violation::none);
+  const auto complete = std::string{result.at("backup").as_string()};
+  test::remove_all(uploads);
+  for (int night = 0; night < 2; ++night)
+    EXPECT_NE(refusal(nightly).find("INCOMPLETE: it lacks " + uploads + " (no such file"), std::string::npos);
+
+  ASSERT_EQ(run(on_destination("list")).kind, violation::none);
+  ASSERT_EQ(result.at("total").to_number<int>(), 3);
+  EXPECT_EQ(result.at("backups").at(0).at("missing").at(0).as_string(), uploads);
+  EXPECT_TRUE(result.at("backups").at(2).at("complete").as_bool());
+  ASSERT_EQ(run(on_destination("verify")).kind, violation::none);
+  EXPECT_EQ(result.at("incomplete_backups").to_number<int>(), 2);
+  auto restoring_latest = on_destination("restore");
+  restoring_latest["target"] = target();
+  ASSERT_EQ(run(restoring_latest).kind, violation::none);
+  EXPECT_NE(result.at("summary").as_string().find("the newest complete backup is " + complete), std::string::npos);
+}
+
 TEST_F(DataBackupTest, ABusyRepositoryIsTriedAgainLater) {
   create_one();
   auto held = open();

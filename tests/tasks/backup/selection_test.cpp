@@ -66,7 +66,8 @@ TEST(SelectionTest, SourcesAreResolvedAndNotDoubled) {
   ASSERT_EQ(::symlink(at.data("/real").c_str(), at.data("/link").c_str()), 0);
   auto found = resolve_sources({at.data("/reality/"), at.data("/link/inside"), at.data("/real"), at.data("/none*")});
   EXPECT_EQ(found.paths, (std::vector<std::string>{at.data("/real"), at.data("/reality")}));
-  EXPECT_EQ(found.missing, std::vector<std::string>{at.data("/none*")});
+  EXPECT_TRUE(found.found.at(at.data("/none*")).empty());
+  EXPECT_EQ(found.found.at(at.data("/link/inside")), std::vector<std::string>{at.data("/real/inside")});
   EXPECT_EQ(found.links, std::vector<std::string>{at.data("/link")});
 }
 
@@ -82,7 +83,7 @@ TEST(SelectionTest, ALinkIsFollowedWhenItIsNamedAndKeptWhenAPatternFindsIt) {
   auto matched = resolve_sources({at.data("/site/{cur,x}*")});
   EXPECT_EQ(matched.paths, std::vector<std::string>{at.data("/site/current")});
   EXPECT_EQ(matched.kept, matched.paths);
-  EXPECT_EQ(matched.missing, std::vector<std::string>{at.data("/site/x*")});
+  EXPECT_TRUE(matched.found.at(at.data("/site/x*")).empty());
 }
 
 TEST(SelectionTest, APathWithAStarInItsNameIsMeantAsItStands) {

@@ -79,6 +79,7 @@ export default function Backups({query}) {
     {name: 'Files', class: 'number', of: (x) => x.files}, {name: 'Size', class: 'number', of: (x) => size(x.bytes || 0)},
     {name: 'Added', class: 'number', of: (x) => size(x.stored_bytes || 0)},
     {name: 'State', of: (x) => x.damaged ? html`<${Status} value="unhealthy" word="damaged" />`
+      : x.missing ? html`<${Status} value="unhealthy" word="incomplete" /> without ${x.missing.join(', ')}`
       : x.unreadable + x.vanished + x.changed > 0 ? `${x.unreadable} unreadable, ${x.vanished} vanished, ${x.changed} changed during the backup`
       : html`<${Status} value="healthy" word="complete" />`},
   ];

@@ -1,0 +1,32 @@
+#pragma once
+
+#include "runtime/tasks/backup/failure.hpp"
+#include "runtime/tasks/backup/repository.hpp"
+#include "runtime/tasks/backup/retention.hpp"
+
+#include <string>
+#include <vector>
+
+/// Whether a backup has all of its sources and dumps, and what that means for retention.
+namespace overwatch::backup {
+
+/// The sources and dumps of which the backup has no file, because they were missing or unreadable. A backup is complete
+/// if there are none.
+std::vector<std::string> missing_parts(const manifest& x);
+
+/// False if the manifest shows by itself whether the backup is complete.
+bool needs_inferred_parts(const manifest& x);
+
+/// Fills in the parts of backups that were made before manifests had them, from their file lists. `all` is sorted by
+/// id. A backup whose file list is damaged stays without parts. Blocks, and throws `stopped`.
+void infer_parts(const repository& which, std::vector<manifest>& all, const stop_check& stop);
+
+/// The repository's backups with readable manifests, oldest first. `missing_parts` is right for each of them.
+std::vector<manifest> read_evaluated_backups(const repository& which, const stop_check& stop);
+
+/// Which of `all` to keep. The rules apply separately to the backups of each host, list of sources and set of dumps.
+/// Within these, they apply once to the complete backups alone, so that no incomplete one takes the place of one. The
+/// newest backup with files of a part is always kept.
+std::vector<bool> backups_to_keep(const keep_rules& rules, const std::vector<manifest>& all);
+
+} // namespace overwatch::backup
