@@ -111,6 +111,7 @@ int run_edge_node(const load_result& loaded, const handler_registry& own) {
                        "cannot start the edge node in " + directory + ": " + describe(identity.error()).message +
                          ". To start afresh, delete that directory"});
   agent.identity = std::move(*identity);
+  (*db)->raise_format();             // if the disk is full, the first write does it
   config.edge.join_file = directory; // the actor system loads its network module only with one
   config.http.port = config.caf.port = 0;
   config.scheduler.max_threads = std::max(config.scheduler.max_threads, 1U);

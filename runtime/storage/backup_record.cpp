@@ -30,7 +30,7 @@ std::string to_text(const backup_record& x) {
   std::ostringstream out;
   out << first_line << "\nbackup " << x.backup.id << ' ' << x.backup.time.time_since_epoch().count() << ' '
       << x.backup.bytes << ' ' << x.backup.files << ' ' << x.backup.new_bytes << ' ' << x.backup.new_files << '\n'
-      << "store " << x.store_format << ' ' << x.list_checksum << '\n'
+      << "store " << x.backup.format << ' ' << x.list_checksum << '\n'
       << "node " << one_line(x.backup.node) << '\n';
   for (const auto& file : x.files)
     out << "file " << file.size << ' ' << file.checksum << ' ' << one_line(file.name) << '\n';
@@ -57,7 +57,7 @@ std::optional<backup_record> parse_record(const std::string& text) {
       in >> x.backup.id >> time >> x.backup.bytes >> x.backup.files >> x.backup.new_bytes >> x.backup.new_files;
       x.backup.time = timestamp{std::chrono::microseconds{time}};
     } else if (kind == "store") {
-      in >> x.store_format >> x.list_checksum;
+      in >> x.backup.format >> x.list_checksum;
     } else if (kind == "node") {
       std::getline(in >> std::ws, x.backup.node);
     } else if (kind == "file") {

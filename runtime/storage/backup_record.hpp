@@ -18,7 +18,6 @@ struct recorded_file {
 /// What a backup is, as text of one value a line and a checksum of it all at the end.
 struct backup_record {
   store_backup backup;
-  uint32_t store_format = 0;
   uint32_t list_checksum = 0; ///< of RocksDB's list of its files and their checksums
   std::vector<recorded_file> files;
 };

@@ -1,12 +1,13 @@
 #include "runtime/storage/data_directory.hpp"
 
+#include "actors/state/format.hpp"
 #include "config/fs/directories.hpp"
 #include "config/fs/durable_files.hpp"
 #include "messages/error_code.hpp"
 
-#include <array>
 #include <cerrno>
 #include <csignal>
+#include <cstdlib>
 #include <cstring>
 #include <fcntl.h>
 #include <fstream>
@@ -30,11 +31,6 @@ constexpr std::string_view format_prefix = "overwatch-store ";
 // A node that was killed while it started a command leaves a child that holds its lock until it runs the program.
 constexpr int lock_attempts = 100;
 constexpr int lock_pause_ms = 20;
-
-/// Turns the version before its place into the next one: element 0 upgrades version 1 to 2, and so on. A step
-/// may be interrupted and is then run again.
-using upgrade_step = caf::error (*)(const fs::path& directory);
-constexpr std::array<upgrade_step, storage_format - 1> upgrade_steps{};
 
 std::string reason() { return std::strerror(errno); }
 
@@ -100,11 +96,11 @@ caf::expected<std::optional<uint32_t>> read_storage_version(const fs::path& dire
       return make_error(ec::internal, "the file FORMAT in " + directory.string() + " is damaged: expected the line \"" +
                                         std::string{format_prefix} + "<version>\". Nothing was changed. Restore a " +
                                         "backup, or start with another data directory (--data-dir)");
-    if (version > storage_format)
+    if (version > newest_format)
       return make_error(ec::invalid,
                         "the store in " + directory.string() + " has format " + std::to_string(version) +
                           ", written by a newer Overwatch; this version supports formats up to " +
-                          std::to_string(storage_format) + ". Nothing was changed. Install the newer " +
+                          std::to_string(newest_format) + ". Nothing was changed. Install the newer " +
                           "version, or choose another data directory with --data-dir",
                         "node.data_dir");
     return std::optional<uint32_t>{version};
@@ -147,15 +143,11 @@ caf::expected<std::unique_ptr<data_directory>> data_directory::claim(const std::
   auto version = read_storage_version(directory);
   if (!version)
     return version.error();
-  if (auto error = *version ? result->upgrade(**version) : result->make_store(create))
+  result->format_ = version->value_or(0);
+  if (auto error = *version ? caf::error{} : result->make_store(create))
     return error;
-  // A first start may have been interrupted just before this step.
-  if (!fs::exists(result->database_path(), failed) && fs::exists(directory / "rocks.new", failed)) {
-    if (::rename((directory / "rocks.new").c_str(), result->database_path().c_str()) != 0)
-      return write_failed(result->database_path(), errno);
-    if (!sync_directory(directory))
-      return write_failed(result->database_path(), errno);
-  }
+  if (auto error = result->adopt_new_store()) // also if a crash has interrupted an earlier start just before this step
+    return error;
   return result;
 }
 
@@ -172,7 +164,7 @@ void data_directory::announce() {
     ::ftruncate(lock_.get(), 0) == 0 && ::pwrite(lock_.get(), text.data(), text.size(), 0) > 0;
 }
 
-caf::error data_directory::make_store(const create_function& create) const {
+caf::error data_directory::make_store(const create_function& create) {
   auto fresh = path_ / "rocks.new";
   std::error_code failed;
   fs::remove_all(fresh, failed);
@@ -181,17 +173,40 @@ caf::error data_directory::make_store(const create_function& create) const {
   if (auto error = create(fresh.string()))
     return error;
   // Once FORMAT is there, rocks.new is known to be complete.
-  return write_format(path_, storage_format);
+  return raise_format();
 }
 
-caf::error data_directory::upgrade(uint32_t version) const {
-  for (; version < storage_format; ++version) {
-    if (auto error = upgrade_steps[version - 1](path_))
-      return error;
-    if (auto error = write_format(path_, version + 1))
-      return error;
-  }
+caf::error data_directory::adopt_new_store() const {
+  std::error_code failed;
+  if (fs::exists(database_path(), failed) || !fs::exists(path_ / "rocks.new", failed))
+    return caf::none;
+  if (::rename((path_ / "rocks.new").c_str(), database_path().c_str()) != 0 || !sync_directory(path_))
+    return write_failed(database_path(), errno);
   return caf::none;
+}
+
+caf::error data_directory::raise_format() {
+  if (format_ == newest_format)
+    return caf::none;
+  if (auto error = write_format(path_, newest_format))
+    return error;
+  format_ = newest_format;
+  return caf::none;
+}
+
+caf::expected<std::string> data_directory::replace_store(const create_function& create) {
+  auto aside = (path_ / "node.unused-XXXXXX").string();
+  if (::mkdtemp(aside.data()) == nullptr)
+    return write_failed(aside, errno);
+  if (auto error = write_format(aside, format_))
+    return error;
+  if (auto error = make_store(create))
+    return error;
+  if (::rename(database_path().c_str(), (aside + "/rocks").c_str()) != 0 || !sync_directory(aside))
+    return write_failed(aside + "/rocks", errno);
+  if (auto error = adopt_new_store())
+    return error;
+  return aside;
 }
 
 uint64_t data_directory::free_bytes() const {

@@ -13,17 +13,13 @@
 
 namespace overwatch {
 
-/// The version of everything below a data directory that this binary writes. It reads this one and upgrades
-/// older ones.
-inline constexpr uint32_t storage_format = 1;
-
-/// The version of the store in a data directory; nothing when there is none yet. Changes nothing. Errors are those of
-/// open_rocks_store.
+/// The format (`actors/state/format.hpp`) that a reader of the store in a data directory must know; nothing when there
+/// is no store yet. Changes nothing. Errors are those of open_rocks_store.
 caf::expected<std::optional<uint32_t>> read_storage_version(const std::filesystem::path& directory);
 
 /// A node's data directory, held for this process as long as the object lives. In it:
 ///
-///     FORMAT       one line: the version
+///     FORMAT       one line: the format that a reader must know. Releases up to 0.5.0 wrote 1
 ///     node.pid     locked by the node that holds the directory; its process id
 ///     node.*       other files of the node's process (its log, for example); the store leaves them alone
 ///     rocks/       RocksDB's files
@@ -34,8 +30,8 @@ public:
   /// Makes a complete, closed database in the directory that it is given.
   using create_function = std::function<caf::error(const std::string& path)>;
 
-  /// Creates (mode 0700) or claims the directory. A store is made with `create` when there is none; an older one
-  /// is upgraded. Errors are those of open_rocks_store.
+  /// Creates (mode 0700) or claims the directory. A store is made with `create` when there is none. Errors are those of
+  /// open_rocks_store.
   static caf::expected<std::unique_ptr<data_directory>> claim(const std::string& path, const create_function& create);
 
   data_directory(const data_directory&) = delete;
@@ -53,17 +49,25 @@ public:
   /// Writes our process id into `node.pid`, for the node that comes second.
   void announce();
 
+  /// Makes `FORMAT` state `newest_format`, durably, unless it does. Not thread-safe.
+  caf::error raise_format();
+
+  /// Moves the store into a new data directory inside this one, whose path it returns, and makes an empty one with
+  /// `create`. The store must be closed. After a crash, this directory has one of the two stores.
+  caf::expected<std::string> replace_store(const create_function& create);
+
   uint64_t free_bytes() const;
   uint64_t used_bytes() const;
 
 private:
   data_directory(std::filesystem::path path, owned_fd lock) : path_{std::move(path)}, lock_{std::move(lock)} {}
 
-  caf::error make_store(const create_function& create) const;
-  caf::error upgrade(uint32_t version) const;
+  caf::error make_store(const create_function& create);
+  caf::error adopt_new_store() const;
 
   std::filesystem::path path_;
-  owned_fd lock_; // descriptor of node.pid
+  owned_fd lock_;       // descriptor of node.pid
+  uint32_t format_ = 0; // as in FORMAT; 0: there is none
   bool announced_ = false;
 };
 

@@ -9,12 +9,20 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <string>
+#include <utility>
+
 namespace overwatch {
 
 namespace {
 
-// The reserve is allocated only from this multiple of its size, so that it never makes the disk low itself.
+// Only as many pieces are given up as are needed, because another program may take what becomes free.
+constexpr uint64_t reserve_pieces = 4;
+
+// The first piece is allocated only if this multiple of its size is free, so that the reserve never makes the disk low
+// itself. Each further piece needs more.
 constexpr uint64_t refill_factor = 8;
+constexpr uint64_t refill_factor_step = 3;
 
 // Record headers of the write-ahead log, and blocks that a file system counts for its own metadata.
 constexpr uint64_t preallocation_margin_bytes = 256 * 1024;
@@ -46,23 +54,39 @@ bool is_flush_near(const rocks_database& database) {
 } // namespace
 
 disk_reserve::disk_reserve(const std::filesystem::path& database, uint64_t bytes)
-  : path_{database / "RESERVE"}, bytes_{bytes}, held_{preallocated_bytes(path_)} {}
+  : piece_bytes_{bytes / reserve_pieces} {
+  for (uint64_t i = 0; i < reserve_pieces; ++i) {
+    const auto path = database / (i == 0 ? std::string{"RESERVE"} : "RESERVE-" + std::to_string(i + 1));
+    pieces_.push_back({path, preallocated_bytes(path), false});
+  }
+}
 
 void disk_reserve::refill(uint64_t free_bytes) {
-  if (tried_ || held_ >= bytes_ || free_bytes < refill_factor * bytes_)
-    return;
-  tried_ = true;
-  const owned_fd file{::open(path_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)};
-  if (file && ::fallocate(file.get(), FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(bytes_)) == 0)
-    held_ = bytes_;
+  for (uint64_t i = 0; i < pieces_.size() && free_bytes >= (refill_factor + i * refill_factor_step) * piece_bytes_;
+       ++i) {
+    auto& x = pieces_[i];
+    if (x.held_bytes >= piece_bytes_ || std::exchange(x.was_tried, true))
+      continue;
+    const owned_fd file{::open(x.path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)};
+    if (file && ::fallocate(file.get(), FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(piece_bytes_)) == 0)
+      x.held_bytes = piece_bytes_;
+    free_bytes -= piece_bytes_;
+  }
 }
 
 bool disk_reserve::release(uint64_t missing_bytes) {
-  if (held_ < missing_bytes || ::unlink(path_.c_str()) != 0)
+  uint64_t held = 0;
+  for (const auto& x : pieces_)
+    held += x.held_bytes;
+  if (held < missing_bytes)
     return false;
-  held_ = 0;
-  tried_ = false;
-  return true;
+  uint64_t freed = 0;
+  for (auto x = pieces_.rbegin(); x != pieces_.rend() && freed < missing_bytes; ++x)
+    if (x->held_bytes > 0 && ::unlink(x->path.c_str()) == 0) {
+      freed += std::exchange(x->held_bytes, 0);
+      x->was_tried = false;
+    }
+  return freed >= missing_bytes;
 }
 
 bool fits_preallocated_wal(const rocks_database& database, uint64_t bytes) {

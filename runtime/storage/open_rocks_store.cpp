@@ -28,9 +28,6 @@ caf::error no_room(const std::string& directory) {
   return make_error(ec::no_space, "the disk of " + directory + " is full: free some space and start again");
 }
 
-/// The part of the write buffers' size that is held back on the disk: 16 MiB by default.
-constexpr uint64_t reserve_divisor = 4;
-
 bool has_room(const std::string& directory) {
   std::error_code failed;
   auto space = std::filesystem::space(directory, failed);
@@ -85,12 +82,8 @@ caf::expected<std::unique_ptr<rocks_store>> open_for_reading(std::unique_ptr<dat
   return result;
 }
 
-} // namespace
-
-caf::expected<std::unique_ptr<rocks_store>> open_rocks_store(const std::string& directory,
-                                                             const rocks_store_options& options) {
-  auto settings = make_rocks_settings(options);
-  auto create = [&](const std::string& path) -> caf::error {
+data_directory::create_function store_creator(const std::string& directory, const rocks_settings& settings) {
+  return [directory, settings](const std::string& path) -> caf::error {
     if (auto parent = std::filesystem::path{path}.parent_path().string(); !has_room(parent))
       return no_room(parent);
     rocks_database fresh;
@@ -99,7 +92,25 @@ caf::expected<std::unique_ptr<rocks_store>> open_rocks_store(const std::string& 
       status = fresh.close();
     return status.ok() ? caf::error{} : not_opened(directory, status);
   };
+}
+
+} // namespace
+
+caf::expected<std::string> set_store_aside(const std::string& directory, const rocks_store_options& options) {
+  const auto create = store_creator(directory, make_rocks_settings(options));
   auto claimed = data_directory::claim(directory, create);
+  if (!claimed)
+    return claimed.error();
+  disk_reserve reserve{(*claimed)->database_path(), 0};
+  while (reserve.release(1)) {
+  }
+  return (*claimed)->replace_store(create);
+}
+
+caf::expected<std::unique_ptr<rocks_store>> open_rocks_store(const std::string& directory,
+                                                             const rocks_store_options& options) {
+  auto settings = make_rocks_settings(options);
+  auto claimed = data_directory::claim(directory, store_creator(directory, settings));
   if (!claimed)
     return claimed.error();
   // Looked for before the database is opened for writing: that would already drop, move and delete files.
@@ -107,7 +118,7 @@ caf::expected<std::unique_ptr<rocks_store>> open_rocks_store(const std::string& 
   if (auto damage = find_damage(settings, path))
     return damaged((*claimed)->path().string(), *damage);
   auto database = std::make_unique<rocks_database>();
-  database->reserve.emplace(path, settings.database.db_write_buffer_size / reserve_divisor);
+  database->reserve.emplace(path, settings.database.db_write_buffer_size);
   const auto fits = has_room(path) || (database->reserve->release(room_to_open) && has_room(path));
   auto status = fits ? open_database(*database, settings, path) : rocksdb::Status::NoSpace();
   if (is_no_space(status) && options.opens_when_full)

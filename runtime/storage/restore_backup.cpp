@@ -1,3 +1,4 @@
+#include "actors/state/format.hpp"
 #include "config/fs/directories.hpp"
 #include "config/fs/durable_files.hpp"
 #include "config/fs/owned_fd.hpp"
@@ -157,9 +158,10 @@ caf::expected<backup_record> find_record(const backup_directory& directory, cons
   if (!list || checksum_of(*list) != record->list_checksum)
     return make_error(ec::internal, "backup " + std::to_string(record->backup.id) +
                                       " has a damaged file list. Restore another backup with --backup");
-  if (record->store_format > storage_format)
-    return make_error(ec::invalid, "backup " + std::to_string(record->backup.id) +
-                                     " was created by a newer Overwatch: install that version");
+  if (record->backup.format > newest_format)
+    return make_error(ec::invalid, "backup " + std::to_string(record->backup.id) + " has format " +
+                                     std::to_string(record->backup.format) +
+                                     " and was created by a newer Overwatch: install that version");
   return record;
 }
 
@@ -195,7 +197,7 @@ caf::expected<store_backup> restore_store_backup(const std::string& path, std::o
     return backup_failed("nothing was restored", status);
   if (auto error = restore_node_files(**directory, *record, target))
     return error;
-  if (auto error = unfinished.prepare(record->store_format, prepare))
+  if (auto error = unfinished.prepare(backup.format, prepare))
     return error;
   if (auto error = unfinished.finish())
     return error;

@@ -113,7 +113,7 @@ store::write_result rocks_store::finish(const staged_directory& directory, const
   if (auto result = checkpoint(); result != write_result::done) // most of what is in memory, without holding others up
     return result;
   std::lock_guard guard{writing_};
-  if (!resume() || free_bytes() < staging_reserve_bytes)
+  if (!resume() || free_bytes() < staging_reserve_bytes || !raise_format_held())
     return write_result::no_space;
   if (unsynced_) {
     if (auto result = judge("cannot sync the write-ahead log", database_->db->SyncWAL()); result != write_result::done)

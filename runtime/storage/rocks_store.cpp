@@ -1,5 +1,6 @@
 #include "runtime/storage/rocks_store.hpp"
 
+#include "messages/error_code.hpp"
 #include "runtime/storage/data_directory.hpp"
 #include "runtime/storage/rocks_database.hpp"
 #include "runtime/storage/storage_failed.hpp"
@@ -152,7 +153,7 @@ store::write_result rocks_store::write_from_current(const std::function<write_ba
 store::write_result rocks_store::write_held(const write_batch& batch, bool sync) {
   // Counting every comparison of keys for RocksDB's statistics, which nobody reads, is a fifth of a write.
   rocksdb::SetPerfLevel(rocksdb::PerfLevel::kDisable);
-  if (!resume())
+  if (!resume() || (!batch.empty() && !raise_format_held()))
     return write_result::no_space;
   empty_batch(logged_);
   empty_batch(unlogged_);
@@ -218,18 +219,44 @@ bool rocks_store::has_room(uint64_t bytes) {
     look_again_ = now + room_interval;
   database_->reserve->refill(left);
   auto needed = reserved_disk_bytes + bytes;
-  return left >= needed || fits_preallocated_wal(*database_, bytes) ||
-         (database_->reserve->release(needed - left) && free_bytes() >= needed);
+  return left >= needed || fits_preallocated_wal(*database_, bytes) || make_room_held(needed);
 }
 
-store::write_result rocks_store::checkpoint() {
+bool rocks_store::make_room(uint64_t bytes) {
+  const std::lock_guard guard{writing_};
+  return make_room_held(bytes);
+}
+
+bool rocks_store::make_room_held(uint64_t bytes) {
+  const auto left = free_bytes();
+  return left >= bytes || (database_->reserve->release(bytes - left) && free_bytes() >= bytes);
+}
+
+bool rocks_store::raise_format() {
+  const std::lock_guard guard{writing_};
+  return raise_format_held();
+}
+
+bool rocks_store::raise_format_held() {
+  auto error = directory_->raise_format();
+  if (error == ec::no_space && make_room_held(reserved_disk_bytes))
+    error = directory_->raise_format();
+  if (error && error != ec::no_space)
+    storage_failed("cannot raise the format", rocksdb::Status::IOError(describe(error).message));
+  return !error;
+}
+
+store::write_result rocks_store::checkpoint() { return checkpoint_for(0); }
+
+store::write_result rocks_store::checkpoint_for(uint64_t gained_bytes) {
   {
     std::lock_guard guard{writing_};
     // A flush that fails stops all writes, also those that fit the preallocated write-ahead log.
     uint64_t bytes = 0;
     database_->db->GetIntProperty(database_->family(key_space::state), rocksdb::DB::Properties::kCurSizeAllMemTables,
                                   &bytes);
-    if (!resume() || free_bytes() < reserved_disk_bytes + bytes)
+    const auto needed = reserved_disk_bytes + bytes;
+    if (!resume() || free_bytes() + gained_bytes < needed || !make_room_held(needed))
       return write_result::no_space;
   }
   // Writes go on meanwhile, into the next memtable.

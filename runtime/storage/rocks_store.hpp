@@ -103,6 +103,16 @@ public:
   /// Writes, without a sync, the batch that `make` builds. Nothing else is written between its reads and that write.
   write_result write_from_current(const std::function<write_batch()>& make);
 
+  /// Marks the data directory so that older releases refuse it. The first write does that anyway. Returns false if the
+  /// disk is full.
+  bool raise_format();
+
+  /// A checkpoint that allows `gained_bytes` to be freed. It takes at most so much of the reserve.
+  write_result checkpoint_for(uint64_t gained_bytes);
+
+  /// Returns true if `bytes` are free on the disk, and gives up some of the reserve if that makes it so.
+  bool make_room(uint64_t bytes);
+
   /// Its owner must call `step` regularly, or large values keep their space.
   value_sweep& sweep() { return sweep_; }
 
@@ -118,6 +128,8 @@ private:
   // While `writing_` is held.
   write_result write_held(const write_batch& batch, bool sync);
   bool has_room(uint64_t bytes);
+  bool make_room_held(uint64_t bytes);
+  bool raise_format_held();
   write_result carry_out(const staged_directory& directory, const staged_plan& plan, bool verify);
 
   std::unique_ptr<data_directory> directory_;
@@ -145,5 +157,9 @@ private:
 /// A directory that is refused is left as it was (a `node.pid` may appear in it).
 caf::expected<std::unique_ptr<rocks_store>> open_rocks_store(const std::string& directory,
                                                              const rocks_store_options& options);
+
+/// Gives a data directory an empty store, and returns the path of a data directory inside it that has the former one.
+/// Errors are as above.
+caf::expected<std::string> set_store_aside(const std::string& directory, const rocks_store_options& options);
 
 } // namespace overwatch

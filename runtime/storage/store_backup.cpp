@@ -1,5 +1,6 @@
 #include "runtime/storage/store_backup.hpp"
 
+#include "actors/state/format.hpp"
 #include "config/fs/directories.hpp"
 #include "messages/error_code.hpp"
 #include "runtime/storage/backup_contents.hpp"
@@ -175,8 +176,7 @@ caf::expected<store_backup> create_store_backup(rocks_store& store, const std::s
   if (!status.ok() || !list)
     return backup_failed("the new backup cannot be read", status);
   backup_record record;
-  record.backup = {id, now(), node, info.size, info.number_files, 0, 0};
-  record.store_format = storage_format;
+  record.backup = {id, now(), node, info.size, info.number_files, 0, 0, newest_format};
   record.list_checksum = checksum_of(*list);
   record.backup.new_bytes = info.size;
   record.backup.new_files = info.number_files;

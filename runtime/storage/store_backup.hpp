@@ -43,6 +43,7 @@ struct store_backup {
   uint64_t files = 0;
   uint64_t new_bytes = 0; ///< that were not in an earlier backup
   uint64_t new_files = 0;
+  uint32_t format = 0; ///< that a reader must know, as in the `FORMAT` of a data directory
 };
 
 /// Makes one more backup. Copies what no earlier one has, and fails if that is damaged.

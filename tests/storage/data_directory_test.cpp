@@ -1,4 +1,6 @@
+#include "actors/state/format.hpp"
 #include "runtime/storage/data_directory.hpp"
+#include "runtime/storage/store_backup.hpp"
 #include "tests/storage/temporary_directory.hpp"
 
 #include <gmock/gmock.h>
@@ -68,13 +70,46 @@ TEST(DataDirectoryTest, FilesOfTheNodesProcessAndOfAMountPointAreNoObstacle) {
 TEST(DataDirectoryTest, ANewerFormatIsRefusedAndLeftAsItIs) {
   temporary_directory directory;
   open_small(directory.path());
-  write_file(directory.inside("FORMAT"), "overwatch-store " + std::to_string(storage_format + 1) + "\n");
+  write_file(directory.inside("FORMAT"), "overwatch-store " + std::to_string(newest_format + 1) + "\n");
   auto before = files_of(directory.path());
   auto refusal = refusal_of(directory.path());
   EXPECT_EQ(refusal.code, ec::invalid);
-  EXPECT_THAT(refusal.message, HasSubstr("format " + std::to_string(storage_format + 1)));
-  EXPECT_THAT(refusal.message, HasSubstr("up to " + std::to_string(storage_format)));
+  EXPECT_THAT(refusal.message, HasSubstr("format " + std::to_string(newest_format + 1)));
+  EXPECT_THAT(refusal.message, HasSubstr("up to " + std::to_string(newest_format)));
   EXPECT_TRUE(files_of(directory.path()) == before);
+}
+
+TEST(DataDirectoryTest, TheFormatRisesWithTheFirstWriteAndNotBefore) {
+  temporary_directory directory;
+  open_small(directory.path());
+  EXPECT_EQ(read_storage_version(directory.path()).value(), newest_format);
+  write_file(directory.inside("FORMAT"), "overwatch-store 1\n");
+  const auto opened = open_small(directory.path());
+  EXPECT_FALSE(opened->get(key_space::log, "a"));
+  EXPECT_EQ(read_storage_version(directory.path()).value(), 1U);
+  write_batch batch;
+  batch.put(key_space::state, "a", "1");
+  ASSERT_EQ(opened->write(batch, false), store::write_result::done);
+  EXPECT_EQ(read_storage_version(directory.path()).value(), newest_format);
+}
+
+TEST(DataDirectoryTest, ABackupAndItsRestoredStoreStateTheFormat) {
+  temporary_directory directory;
+  ASSERT_TRUE(create_store_backup(*open_small(directory.inside("data")), directory.inside("backups"), "a", {}));
+  EXPECT_EQ(list_store_backups(directory.inside("backups")).value().at(0).format, newest_format);
+  ASSERT_TRUE(restore_store_backup(directory.inside("backups"), {}, directory.inside("restored"), {}));
+  EXPECT_EQ(read_storage_version(directory.inside("restored")).value(), newest_format);
+}
+
+TEST(DataDirectoryTest, AStoreThatIsSetAsideStaysUsable) {
+  temporary_directory directory;
+  write_batch batch;
+  batch.put(key_space::log, "a", "1");
+  ASSERT_EQ(open_small(directory.path())->write(batch, true), store::write_result::done);
+  const auto aside = set_store_aside(directory.path(), {});
+  ASSERT_TRUE(aside);
+  EXPECT_FALSE(open_small(directory.path())->get(key_space::log, "a"));
+  EXPECT_EQ(open_small(*aside)->get(key_space::log, "a"), "1");
 }
 
 TEST(DataDirectoryTest, ADamagedFormatIsRefused) {

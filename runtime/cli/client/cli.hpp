@@ -24,6 +24,7 @@ struct node_backup {
   std::string node;
   uint64_t bytes = 0;
   uint64_t new_bytes = 0; ///< that no earlier one has
+  uint32_t format = 0;    ///< that a reader must know; releases up to 0.5.0 wrote 1
 };
 
 /// The outcome of `overwatch store compact`.

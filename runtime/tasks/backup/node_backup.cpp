@@ -132,7 +132,8 @@ json::object to_json(const store_backup& x) {
           {"bytes", x.bytes},
           {"new_bytes", x.new_bytes},
           {"stored_bytes", x.new_bytes},
-          {"new_files", x.new_files}};
+          {"new_files", x.new_files},
+          {"format", x.format}};
 }
 
 /// Ends an attempt; thrown by what cannot go on.

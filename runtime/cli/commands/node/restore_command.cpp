@@ -32,8 +32,8 @@ struct restore_options {
 std::string json_time(timestamp time) { return date::format("%F %T", date::floor<std::chrono::seconds>(time)); }
 
 json::object to_json(const node_backup& x) {
-  return {
-    {"backup", x.id}, {"time", json_time(x.time)}, {"node", x.node}, {"bytes", x.bytes}, {"new_bytes", x.new_bytes}};
+  return {{"backup", x.id},   {"time", json_time(x.time)}, {"node", x.node},
+          {"bytes", x.bytes}, {"new_bytes", x.new_bytes},  {"format", x.format}};
 }
 
 // No node has a part in it: either the directories or the backup that were named are wrong, or this machine fails.
@@ -53,10 +53,16 @@ exit_code list_backups(const command_context& context, const std::string& from) 
     context.print_raw(json_of(all));
     return exit_code::good;
   }
-  table rows{{{"BACKUP", true, true}, {"TIME", false, true}, {"SIZE", true, true}, {"STORED", true, true}, {"NODE"}}};
+  table rows{{{"BACKUP", true, true},
+              {"TIME", false, true},
+              {"SIZE", true, true},
+              {"STORED", true, true},
+              {"FORMAT", true, true},
+              {"NODE"}}};
   for (const auto& x : *backups)
     rows.add({std::to_string(x.id), local_time(x.time), format_bytes(static_cast<double>(x.bytes)),
-              format_bytes(static_cast<double>(x.new_bytes)), x.node});
+              format_bytes(static_cast<double>(x.new_bytes)), x.format > 1 ? std::to_string(x.format) : "unknown",
+              x.node});
   if (rows.empty())
     context.console.out << "no backups\n";
   else
