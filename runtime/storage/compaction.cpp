@@ -72,7 +72,7 @@ rocks_store::compaction rocks_store::compact(const std::function<bool()>& stop,
       all += sizes[i] = files_size(db, database_->handles[i + 1]);
     return free_bytes() >= *std::max_element(sizes.begin(), sizes.end()) + compaction_reserve_bytes;
   };
-  sweep_.run_fully(stop);
+  reclaim_shared_values(*this, stop);
   if (!fits()) {
     reclaim_space(*this, stop);
     if (!fits())

@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -41,23 +42,29 @@ constexpr uint64_t small_output_bytes = 64 << 10;
 
 /// Decides whether an entry of an SST file can be dropped on its own, without merging the file with newer ones.
 struct liveness {
-  rocksdb::DB* db = nullptr;
+  const rocks_database* database = nullptr;
   rocksdb::ColumnFamilyHandle* family = nullptr;
   const rocksdb::Snapshot* oldest_view = nullptr;
-  bool memtables_are_durable = false; // true of the Raft log, whose writes are synced
+  bool counts_memtables = true; // then what `oldest_view` sees must be durable before a rewrite
+  uint64_t first_offered = 0;   // shared values from this number on may still get an owner
 
-  /// True if a newer change that survives a crash hides the entry from all readers.
+  bool has_shared_values() const { return family == database->values(); }
+
+  /// True if no reader needs the entry.
   bool is_dead(const rocksdb::Slice& key, const rocksdb::Slice& value) const {
-    return is_hidden(key, value, oldest_view) && is_hidden(key, value, nullptr);
+    if (!has_shared_values())
+      return is_hidden(key, value, oldest_view) && is_hidden(key, value, nullptr);
+    const auto number = shared_value_number(key.ToStringView());
+    return number < first_offered && (value.empty() || !is_value_used(*database, number, oldest_view));
   }
 
   bool is_hidden(const rocksdb::Slice& key, const rocksdb::Slice& value, const rocksdb::Snapshot* view) const {
     rocksdb::ReadOptions options;
-    options.read_tier = memtables_are_durable ? rocksdb::kReadAllTier : rocksdb::kPersistedTier;
+    options.read_tier = counts_memtables ? rocksdb::kReadAllTier : rocksdb::kPersistedTier;
     options.snapshot = view;
     options.fill_cache = false;
     rocksdb::PinnableSlice current;
-    const auto status = db->Get(options, family, key, &current);
+    const auto status = database->db->Get(options, family, key, &current);
     return status.IsNotFound() || (status.ok() && current != value);
   }
 };
@@ -74,9 +81,15 @@ public:
 
   const char* Name() const override { return "reclaim"; }
 
-  bool Filter(int /*level*/, const rocksdb::Slice& key, const rocksdb::Slice& value, std::string* /*new_value*/,
-              bool* /*value_changed*/) const override {
-    return entries_.is_dead(key, value);
+  // A shared value is only emptied: the sweep finds the owner records of a file by the range of its keys.
+  bool Filter(int /*level*/, const rocksdb::Slice& key, const rocksdb::Slice& value, std::string* new_value,
+              bool* value_changed) const override {
+    const auto is_dead = entries_.is_dead(key, value);
+    if (!is_dead || !entries_.has_shared_values())
+      return is_dead;
+    new_value->clear();
+    *value_changed = true;
+    return false;
   }
 
 private:
@@ -189,6 +202,12 @@ struct rewrite_unit {
     const auto output = std::min(live_bytes, file_bytes) + metadata_bytes;
     return output + std::min(output, reclaim_margin_bytes);
   }
+
+  /// An estimate of what the rewrite frees.
+  uint64_t gained_bytes() const {
+    const auto share = static_cast<double>(dead_bytes) / static_cast<double>(live_bytes + dead_bytes + 1);
+    return static_cast<uint64_t>(share * static_cast<double>(file_bytes));
+  }
 };
 
 // An upper bound of the size of the SST file that a flush writes.
@@ -228,7 +247,7 @@ void flush_what_fits(rocks_store& store) {
 
 // A file that cannot be read, because a compaction has replaced it, has no dead bytes.
 void measure_file(const std::string& path, rewrite_unit& unit, const std::function<bool()>& stop) {
-  rocksdb::SstFileReader file{unit.entries.db->GetOptions(unit.entries.family)};
+  rocksdb::SstFileReader file{unit.entries.database->db->GetOptions(unit.entries.family)};
   if (!file.Open(path).ok())
     return;
   rocksdb::ReadOptions options;
@@ -243,7 +262,7 @@ void measure_file(const std::string& path, rewrite_unit& unit, const std::functi
 
 void add_rewrite_units(const liveness& entries, std::vector<rewrite_unit>& out) {
   rocksdb::ColumnFamilyMetaData family;
-  entries.db->GetColumnFamilyMetaData(entries.family, &family);
+  entries.database->db->GetColumnFamilyMetaData(entries.family, &family);
   for (const auto& level : family.levels) {
     const std::string* previous_end = nullptr;
     for (const auto& file : level.files) {
@@ -257,19 +276,11 @@ void add_rewrite_units(const liveness& entries, std::vector<rewrite_unit>& out) 
   }
 }
 
-// The reserve is given up only for a rewrite that frees more than it needs.
-bool make_room_for(rocks_store& store, const rewrite_unit& unit) {
-  const auto needed = unit.needed_bytes();
-  if (const auto left = store.free_bytes(); left < needed && unit.file_bytes > 2 * needed)
-    store.hold_still([&] { store.database().reserve->release(needed - left); });
-  return store.free_bytes() >= needed;
-}
-
 void rewrite_files(const rewrite_unit& unit) {
   rocksdb::CompactionOptions options;
   options.compression = rocksdb::kDisableCompressionOption; // that of the family
   rewrite_of_this_thread() = &unit.entries;
-  auto& db = *unit.entries.db;
+  auto& db = *unit.entries.database->db;
   const auto rewrite = [&] { return db.CompactFiles(options, unit.entries.family, unit.paths, unit.level); };
   // One of RocksDB's own compactions may have the files, and then fail for lack of space. Pausing waits for its end.
   if (rewrite().IsAborted() && db.PauseBackgroundWork().ok()) {
@@ -279,21 +290,12 @@ void rewrite_files(const rewrite_unit& unit) {
   rewrite_of_this_thread() = nullptr;
 }
 
-} // namespace
-
-void reclaim_space(rocks_store& store, const std::function<bool()>& stop) {
-  auto& database = store.database();
-  store.sweep().run_fully(stop); // first, because dead files need no room
-  flush_what_fits(store);
-  store.sweep().run_fully(stop);
-  rocksdb::ManagedSnapshot view{database.db.get()};
-  uint64_t views = 0;
-  if (!database.db->GetIntProperty(rocksdb::DB::Properties::kNumSnapshots, &views) || views > 1)
-    return; // an older view may still read what is dead now
-  std::vector<rewrite_unit> units;
-  for (auto space : {key_space::log, key_space::state, key_space::series})
-    add_rewrite_units({database.db.get(), database.family(space), view.snapshot(), space == key_space::log}, units);
+// Rewrites those of the units that have enough dead data, as far as there is room. The reserve is given up only if the
+// rewrites free more than they take of it. `is_ready` gets the bytes that they would free, and allows them.
+void rewrite_sparse_files(rocks_store& store, std::vector<rewrite_unit> units,
+                          const std::function<bool(uint64_t)>& is_ready, const std::function<bool()>& stop) {
   std::multimap<uint64_t, const rewrite_unit*> postponed; // by the space that they need
+  uint64_t postponed_gain = 0;
   for (auto& unit : units) {
     for (const auto& path : unit.paths)
       measure_file(path, unit, stop);
@@ -302,14 +304,59 @@ void reclaim_space(rocks_store& store, const std::function<bool()>& stop) {
     const auto merges_files = unit.level == 0 && unit.paths.size() > 1;
     if (!merges_files && unit.dead_bytes <= (unit.live_bytes + unit.dead_bytes) / dead_share_divisor)
       continue;
-    if (store.free_bytes() >= unit.needed_bytes())
+    if (is_ready(postponed_gain + unit.gained_bytes()) && store.free_bytes() >= unit.needed_bytes()) {
       rewrite_files(unit);
-    else
+    } else {
       postponed.emplace(unit.needed_bytes(), &unit);
+      postponed_gain += unit.gained_bytes();
+    }
   }
   for (const auto& [needed, unit] : postponed)
-    if (!stop() && make_room_for(store, *unit))
+    if (!stop() && is_ready(postponed_gain) && store.free_bytes() + postponed_gain >= needed && store.make_room(needed))
       rewrite_files(*unit);
+}
+
+// Frees the dead shared values, and the dead entries of `spaces`.
+void reclaim_files(rocks_store& store, std::initializer_list<key_space> spaces, const std::function<bool()>& stop) {
+  auto& database = store.database();
+  const auto first_offered = store.sweep().close_offers();
+  rocksdb::ManagedSnapshot view{database.db.get()};
+  uint64_t views = 0;
+  if (!database.db->GetIntProperty(rocksdb::DB::Properties::kNumSnapshots, &views) || views > 1)
+    return; // an older view may still read what is dead now
+  const auto units_of = [&](bool counts_memtables) {
+    std::vector<rewrite_unit> units;
+    if (counts_memtables && store.sweep().outwait_readers(stop))
+      add_rewrite_units({&database, database.values(), view.snapshot(), true, first_offered}, units);
+    for (const auto space : spaces)
+      add_rewrite_units({&database, database.family(space), view.snapshot(), counts_memtables}, units);
+    return units;
+  };
+  std::optional<bool> is_durable; // all that the view sees, including the sweep's writes, which are not synced
+  const auto make_durable = [&](uint64_t gained_bytes) {
+    if (!is_durable.value_or(false))
+      is_durable =
+        store.write({}, true) == store_result::done && store.checkpoint_for(gained_bytes) == store_result::done;
+    return *is_durable;
+  };
+  rewrite_sparse_files(store, units_of(true), make_durable, stop);
+  if (!is_durable.value_or(true)) // no checkpoint fits, so only what earlier flushes have hidden can go
+    rewrite_sparse_files(
+      store, units_of(false), [](uint64_t) { return true; }, stop);
+}
+
+} // namespace
+
+void reclaim_space(rocks_store& store, const std::function<bool()>& stop) {
+  store.sweep().run_fully(stop); // first, because dead files need no room
+  flush_what_fits(store);
+  store.sweep().run_fully(stop);
+  reclaim_files(store, {key_space::log, key_space::state, key_space::series}, stop);
+}
+
+void reclaim_shared_values(rocks_store& store, const std::function<bool()>& stop) {
+  store.sweep().run_fully(stop);
+  reclaim_files(store, {}, stop);
 }
 
 uint64_t written_bytes(rocks_store& store) {

@@ -21,6 +21,9 @@ class rocks_store;
 /// Blocks. Reads continue, and writes pause only for the flush. `stop` is polled on the calling thread.
 void reclaim_space(rocks_store& store, const std::function<bool()>& stop);
 
+/// The same for the files of shared values alone, which no compaction frees.
+void reclaim_shared_values(rocks_store& store, const std::function<bool()>& stop);
+
 /// The number of bytes that were written to the store since it was opened.
 uint64_t written_bytes(rocks_store& store);
 

@@ -9,6 +9,8 @@
 #include <rocksdb/metadata.h>
 #include <rocksdb/table_properties.h>
 
+#include <poll.h>
+
 #include <algorithm>
 #include <cmath>
 #include <set>
@@ -33,6 +35,9 @@ constexpr uint64_t sweep_margin_bytes = 6ULL << 20;
 // Deleting a file appends to RocksDB's manifest, which must not find the disk full.
 constexpr uint64_t manifest_room_bytes = 1 << 20;
 
+constexpr int reader_checks = 100;
+constexpr int reader_check_pause_ms = 10;
+
 struct owner_record {
   uint64_t number = 0;
   std::string owner;
@@ -40,11 +45,12 @@ struct owner_record {
 
 // The first records from the key `from` on, up to the number `last`.
 std::vector<owner_record> read_owner_records(const rocks_database& database, key_space space, const std::string& from,
-                                             uint64_t last) {
+                                             uint64_t last, const rocksdb::Snapshot* view = nullptr) {
   const auto end = owner_record_key(last + 1);
   const rocksdb::Slice upper_bound{end};
   rocksdb::ReadOptions options;
   options.iterate_upper_bound = &upper_bound;
+  options.snapshot = view;
   const std::unique_ptr<rocksdb::Iterator> i{database.db->NewIterator(options, database.family(space))};
   std::vector<owner_record> result;
   for (i->Seek(from); i->Valid() && result.size() < records_per_batch; i->Next()) {
@@ -57,17 +63,21 @@ std::vector<owner_record> read_owner_records(const rocks_database& database, key
 }
 
 // The owner's value as it is stored; empty if there is none.
-std::string stored_value_of(const rocks_database& database, key_space space, const std::string& owner) {
+std::string stored_value_of(const rocks_database& database, key_space space, const std::string& owner,
+                            const rocksdb::Snapshot* view = nullptr) {
+  rocksdb::ReadOptions options;
+  options.snapshot = view;
   std::string value;
-  if (const auto status = database.db->Get({}, database.family(space), owner, &value);
+  if (const auto status = database.db->Get(options, database.family(space), owner, &value);
       !status.ok() && !status.IsNotFound())
     storage_failed("cannot read the owner of a shared value", status);
   return value;
 }
 
-uint64_t size_if_used(const rocks_database& database, key_space space, uint64_t number) {
-  for (const auto& record : read_owner_records(database, space, owner_record_key(number), number))
-    if (const auto size = size_in_recipe(stored_value_of(database, space, record.owner), number); size > 0)
+uint64_t size_if_used(const rocks_database& database, key_space space, uint64_t number,
+                      const rocksdb::Snapshot* view = nullptr) {
+  for (const auto& record : read_owner_records(database, space, owner_record_key(number), number, view))
+    if (const auto size = size_in_recipe(stored_value_of(database, space, record.owner, view), number); size > 0)
       return size;
   return 0;
 }
@@ -92,6 +102,11 @@ write_batch release_next_owners(const rocks_database& database, key_space space,
 }
 
 } // namespace
+
+bool is_value_used(const rocks_database& database, uint64_t number, const rocksdb::Snapshot* view) {
+  return size_if_used(database, key_space::state, number, view) > 0 ||
+         size_if_used(database, key_space::log, number, view) > 0;
+}
 
 bool value_sweep::step(const std::function<bool()>& stop) {
   const std::lock_guard guard{mutex_};
@@ -126,6 +141,29 @@ void value_sweep::run_fully(const std::function<bool()>& stop) {
   for (const auto& file : list_files())
     if (!stop() && examine(file, {}, stop))
       delete_released();
+}
+
+uint64_t value_sweep::close_offers() {
+  const std::lock_guard guard{mutex_};
+  list_files();
+  const uint64_t end = first_unlisted_;
+  if (end > 0)
+    store_.hold_still([&] { store_.database().sharing.forget(0, end - 1); });
+  return end;
+}
+
+bool value_sweep::outwait_readers(const std::function<bool()>& stop) {
+  const std::lock_guard guard{mutex_};
+  waiting_.push_back({{}, store_.database().renew_pin()});
+  const auto has_ended = [](const released_files& x) { return x.readers.expired(); };
+  for (int i = 0; i < reader_checks && !stop(); ++i) {
+    if (std::all_of(waiting_.begin(), waiting_.end(), has_ended)) {
+      waiting_.pop_back();
+      return true;
+    }
+    ::poll(nullptr, 0, reader_check_pause_ms);
+  }
+  return false;
 }
 
 uint64_t value_sweep::state_bytes() const {
@@ -230,10 +268,14 @@ bool value_sweep::release(const value_file& file, const std::function<bool()>& s
 // RocksDB skips a file that it is moving or compacting. The next pass finds that one again, without owners.
 void value_sweep::delete_released() {
   auto& database = store_.database();
+  uint64_t gained_bytes = 0;
+  for (const auto& file : not_durable_)
+    gained_bytes += file.stored_bytes;
   if (!not_durable_.empty() && store_.write({}, true) == store_result::done &&
-      store_.checkpoint() == store_result::done)
+      store_.checkpoint_for(gained_bytes) == store_result::done)
     waiting_.push_back({std::exchange(not_durable_, {}), database.renew_pin()});
-  for (; !waiting_.empty() && waiting_.front().readers.expired() && store_.free_bytes() >= manifest_room_bytes;
+  for (; !waiting_.empty() && waiting_.front().readers.expired() &&
+         (waiting_.front().files.empty() || store_.make_room(manifest_room_bytes));
        waiting_.pop_front()) {
     for (const auto& file : waiting_.front().files) {
       const auto first = shared_value_key(file.first);

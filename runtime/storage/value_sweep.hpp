@@ -11,9 +11,17 @@
 #include <optional>
 #include <vector>
 
+namespace rocksdb {
+class Snapshot;
+} // namespace rocksdb
+
 namespace overwatch {
 
 class rocks_store;
+struct rocks_database;
+
+/// Whether the Raft log or the state refers to a shared value, in `view`.
+bool is_value_used(const rocks_database& database, uint64_t number, const rocksdb::Snapshot* view);
 
 /// Frees the space of shared values (see `shared_values.hpp`) by deleting whole SST files; no value gets a tombstone.
 ///
@@ -33,6 +41,12 @@ public:
 
   /// Examines all files, and frees each at once. A file is left alone if the disk has no room for its live values.
   void run_fully(const std::function<bool()>& stop);
+
+  /// Ensures that no value in an SST file gets a new owner, and returns the first number behind those values.
+  uint64_t close_offers();
+
+  /// Waits a moment for the readers that have begun so far. Returns false if one of them is still active.
+  bool outwait_readers(const std::function<bool()>& stop);
 
   /// A write may have ended the use of a shared value, or added a file.
   void note_change() { has_changed_ = true; }
@@ -76,7 +90,7 @@ private:
   std::map<uint64_t, known_file> known_;    // by first number
   std::optional<uint64_t> next_;            // where the current pass continues
   std::vector<value_file> not_durable_;     // released, but a crash would undo that
-  std::deque<released_files> waiting_;
+  std::deque<released_files> waiting_;      // in the order of their pins; the files may be none
 };
 
 } // namespace overwatch

@@ -1,5 +1,6 @@
 // Values that the log and the state share, and the sweep that frees them.
 
+#include "runtime/storage/reclaim.hpp"
 #include "runtime/storage/rocks_database.hpp"
 #include "runtime/storage/store_backup.hpp"
 #include "tests/storage/killed_writer.hpp"
@@ -223,6 +224,23 @@ TEST_F(SharedValuesTest, ValuesThatStayAreCompressed) {
     ASSERT_TRUE(store_->get(key_space::state, large_tasks::value_key(i)) == value_of(i)) << i;
 }
 
+TEST_F(SharedValuesTest, ARewriteKeepsWhatAnEarlierCursorStillNeeds) {
+  run_tasks(0, 50);
+  settle_files();
+  const auto before = value_bytes();
+  auto cursor = store_->scan(key_space::state, "v", "w");
+  write_batch batch;
+  for (int i = 0; i < 50; i += 3)
+    batch.erase(key_space::state, large_tasks::value_key(i));
+  write(batch);
+  reclaim_shared_values(*store_, never);
+  for (int i = 0; i <= 50; ++i, cursor->next())
+    ASSERT_TRUE(cursor->value() == large_tasks::value_of(i)) << i;
+  cursor.reset();
+  reclaim_shared_values(*store_, never);
+  EXPECT_LT(value_bytes(), before * 4 / 5);
+}
+
 TEST_F(SharedValuesTest, AKillDuringTheSweepLosesNoValue) {
   store_.reset();
   int last = -1;
@@ -244,7 +262,7 @@ TEST_F(SharedValuesTest, ReadersAndBackupsBesideTheSweepGetEveryValue) {
   }};
   std::thread sweeper{[&] {
     while (!ends)
-      store_->sweep().run_fully(never);
+      reclaim_shared_values(*store_, never);
   }};
   for (int round = 1; round <= 4; ++round) {
     while (done < round * 250 && !HasFailure())
