@@ -25,6 +25,7 @@
 #include "runtime/fenced_store.hpp"
 #include "runtime/node_parts.hpp"
 #include "runtime/node_signals.hpp"
+#include "runtime/node_store.hpp"
 #include "runtime/cluster/caf_connector.hpp"
 #include "runtime/cluster/caf_network.hpp"
 #include "runtime/tasks/executor/internal_workers.hpp"
@@ -44,6 +45,7 @@
 #include "runtime/rules/lua_rules.hpp"
 #include "runtime/monitoring/series/open_series.hpp"
 #include "runtime/storage/rocks_store.hpp"
+#include "runtime/store_contents.hpp"
 #include "runtime/store_damage.hpp"
 #include "runtime/store_upkeep.hpp"
 #include "runtime/platform/system/host_sampler.hpp"
@@ -291,10 +293,11 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
   supervised_node init{supervision::from_environment()};
   if (auto fenced = check_not_fenced(config.node.data_dir))
     return fail_start(describe(fenced));
-  auto db = open_rocks_store(config.node.data_dir, {config.storage.cache_mb, config.storage.write_buffer_mb});
+  auto db = open_node_store(config);
   if (!db)
     return fail_start(describe(db.error()));
   const auto scrubber = start_scrubber(**db);
+  store_contents contents{**db};
   auto system = std::make_unique<system_config>(config);
   caf::actor_system actors{*system};
   const node_parts parts{**db,
@@ -309,6 +312,7 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
   auto options = make_fixed_setup(config, own, parts);
   options.identity = *identity;
   options.membership.emplace().store_problem = [&scrubber] { return describe_damage(*scrubber); };
+  options.membership->contents = [&contents] { return contents.describe(); };
   options.limit_is_default = has_default_limit(loaded);
   exchangeable_handlers exchangeable;
   handler_registry handlers;
@@ -375,6 +379,9 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
                            }};
   // Only now: a node that cannot serve leaves its data as they are, also for the version before. Other nodes come last.
   if (!fault) {
+    (*db)->raise_format(); // if the disk is full, the first write does it
+    if (config.caf.port > 0)
+      contents.describe(); // so that the first handshake has it
     parts.receivers->set_api_port(server->port());
     options.series = open_series(**db, {random_seed(), config.node.data_dir + "/node.series",
                                         [](const std::string& x) { log_line(severity::warning, "series", x); }});

@@ -103,9 +103,10 @@ void configure_server(node_setup& x, const settings& config) {
   x.start_notifier = [config, node = x.node, managed = x.receivers](supervisor& role, const gateway_actor& front) {
     return start_notifying(role, front, config, node, managed);
   };
-  auto store_problem = x.membership.value_or(membership_options{}).store_problem;
+  auto earlier = x.membership.value_or(membership_options{});
   x.membership = make_membership_options(config, x.identity, x.gateway.status.instance, 0);
-  x.membership->store_problem = std::move(store_problem);
+  x.membership->store_problem = std::move(earlier.store_problem);
+  x.membership->contents = std::move(earlier.contents);
   x.membership->on_replaced = [directory = config.node.data_dir](const std::string& successor) {
     fence_and_exit(directory, successor);
   };

@@ -72,7 +72,11 @@ void membership_state::greet(const std::string& node, uint64_t number, const caf
   x->told = revision_;
   self_->request(caf::actor_cast<membership_actor>(there), options_.hello_timeout, own_hello(*x, session))
     .then([=](hello& theirs) { answered(node, number, session, theirs); },
-          [=](const caf::error& error) { dial_failed(node, number, describe(error)); });
+          [=](const caf::error& error) {
+            auto why = describe(error);
+            why.message = reword_refusal(std::move(why.message), node, view_of(node));
+            dial_failed(node, number, why);
+          });
 }
 
 void membership_state::answered(const std::string& node, uint64_t number, uint64_t session, hello& theirs) {
@@ -119,23 +123,27 @@ hello membership_state::own_hello(const peer& x, uint64_t session) const {
   result.link = caf::actor_cast<caf::strong_actor_ptr>(x.link);
   result.handles = components_.handles;
   result.roster = roster();
+  result.contents = options_.contents();
   return result;
 }
 
-std::string membership_state::judge(const hello& theirs) const {
+hello_view membership_state::view_of(const std::string& node) const {
   hello_view view;
   view.node = options_.node;
   view.instance = options_.instance;
   view.identity = identity_;
-  auto i = peers_.find(theirs.node);
+  view.contents = options_.contents();
+  auto i = peers_.find(node);
   view.known = i != peers_.end() && i->second.known_by != source::none;
-  view.removed = removed_.count(theirs.node) > 0;
+  view.removed = removed_.count(node) > 0;
   view.format = format_;
-  for (const auto& [node, x] : peers_)
+  for (const auto& [name, x] : peers_)
     if (x.up)
-      view.up.push_back({node, x.theirs.instance, x.theirs.address, x.theirs.member});
-  return why_refused(theirs, view);
+      view.up.push_back({name, x.theirs.instance, x.theirs.address, x.theirs.member});
+  return view;
 }
+
+std::string membership_state::judge(const hello& theirs) const { return why_refused(theirs, view_of(theirs.node)); }
 
 caf::result<hello> membership_state::greeted(hello& x) {
   if (succeeds(x.cluster, identity_.cluster))

@@ -68,6 +68,7 @@ private:
   void greet(const std::string& node, uint64_t number, const caf::strong_actor_ptr& there);
   void answered(const std::string& node, uint64_t number, uint64_t session, hello& theirs);
   void dial_failed(const std::string& node, uint64_t number, const failure& why);
+  hello_view view_of(const std::string& node) const;
   std::string judge(const hello& theirs) const;
   void begin_session(peer& x, hello theirs, uint64_t session);
   void end_session(const std::string& node, const std::string& reason);

@@ -23,6 +23,8 @@ struct membership_options {
   std::function<void(const std::string&)> on_replaced = [](const std::string&) {};
   /// Returns what is wrong with this node's store, as the predicate of a sentence, or an empty string. Must not block.
   std::function<std::string()> store_problem = [] { return std::string{}; };
+  /// Returns what the store holds; see `hello::contents`. Must not block.
+  std::function<std::string()> contents = [] { return std::string{}; };
   std::function<timestamp()> clock = now;
 };
 

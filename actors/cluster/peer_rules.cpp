@@ -2,6 +2,9 @@
 
 #include "actors/state/retry.hpp"
 
+#include <algorithm>
+#include <utility>
+
 namespace overwatch {
 
 namespace {
@@ -47,13 +50,25 @@ std::string same_as_this(const hello& theirs, const hello_view& view) {
   return {};
 }
 
+using named_contents = std::pair<std::string, std::string>;
+
+// Both nodes show this sentence, so it must not depend on which of them words it.
+std::string different_clusters(const named_contents& one, const named_contents& other) {
+  const auto holds = [](const named_contents& x) {
+    return in_quotes(x.first) + " holds " + (x.second.empty() ? "data that it has not described" : x.second);
+  };
+  const auto [first, second] = std::minmax(one, other);
+  return in_quotes(first.first) + " and " + in_quotes(second.first) + " belong to different clusters (" + holds(first) +
+         "; " + holds(second) +
+         "): keep the one whose data you want, and restart the other after moving its data directory aside";
+}
+
 std::string other_cluster(const hello& theirs, const hello_view& view) {
   const auto& own = view.identity;
   if (!own.settled() || theirs.cluster == 0)
     return {};
   if (theirs.cluster != own.cluster)
-    return in_quotes(theirs.node) + " belongs to a different cluster than " + in_quotes(view.node) +
-           ": start it with an empty data directory to join";
+    return different_clusters({theirs.node, theirs.contents}, {view.node, view.contents});
   if (theirs.partitions != own.partitions)
     return in_quotes(theirs.node) + " has " + std::to_string(theirs.partitions) + " partitions, " +
            in_quotes(view.node) + " " + std::to_string(own.partitions) +
@@ -89,6 +104,11 @@ std::string why_refused(const hello& theirs, const hello_view& view) {
     return in_quotes(theirs.node) + " is not in cluster.nodes of " + in_quotes(view.node) +
            " and has not been added: run `overwatch cluster add " + theirs.node + " " + theirs.address + "`";
   return same_as_another(theirs, view);
+}
+
+std::string reword_refusal(std::string refusal, const std::string& peer, const hello_view& view) {
+  const auto released = in_quotes(view.node) + " belongs to a different cluster than " + in_quotes(peer);
+  return refusal.rfind(released, 0) == 0 ? different_clusters({peer, {}}, {view.node, view.contents}) : refusal;
 }
 
 milliseconds dial_patience(const std::string& own, const std::string& peer) {

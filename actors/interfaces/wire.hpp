@@ -45,12 +45,14 @@ namespace overwatch {
 /// 9: rollouts (`rollout.hpp`) and fleet tokens.
 /// 10: the requests of version 0.4.0, each of which names this number as its `since_protocol`.
 /// 11: the requests of version 0.5.0, likewise.
-inline constexpr uint32_t protocol_version = 11;
+/// 12: the requests of version 0.6.0, likewise; `hello::contents`.
+inline constexpr uint32_t protocol_version = 12;
 inline constexpr uint32_t subsystem_protocol = 3;
 inline constexpr uint32_t start_protocol = 3;
 inline constexpr uint32_t health_protocol = 4;
 inline constexpr uint32_t output_protocol = 6;
 inline constexpr uint32_t failover_protocol = 6;
+inline constexpr uint32_t contents_protocol = 12;
 inline constexpr uint32_t oldest_protocol = 2;
 
 /// The newest version of what is in the log and the store that this program understands.
@@ -103,6 +105,7 @@ struct hello {
   caf::strong_actor_ptr link;
   node_handles handles;
   std::vector<node_address> roster; ///< the peers that its configuration or the replicated state names
+  std::string contents;             ///< what users have stored there, as a phrase for an operator; empty: unknown
 };
 /// There is a version of the protocol that both speak.
 inline bool fits(const hello& x) { return x.protocol >= oldest_protocol && x.oldest <= protocol_version; }
@@ -111,11 +114,14 @@ typename Inspector::result_type inspect(Inspector& f, hello& x) {
   if constexpr (Inspector::writes_state) { // of one that does not fit nobody knows what comes behind the first block
     if (auto error = f(x.protocol, x.oldest, x.format, x.version, x.node, x.address); error || !fits(x))
       return error;
-    return f(x.cluster, x.partitions, x.member, x.instance, x.clock, x.session, x.membership, x.link, x.handles,
-             x.roster);
+    if (auto error = f(x.cluster, x.partitions, x.member, x.instance, x.clock, x.session, x.membership, x.link,
+                       x.handles, x.roster);
+        error || x.protocol < contents_protocol)
+      return error;
+    return f(x.contents);
   } else {
     return f(x.protocol, x.oldest, x.format, x.version, x.node, x.address, x.cluster, x.partitions, x.member,
-             x.instance, x.clock, x.session, x.membership, x.link, x.handles, x.roster);
+             x.instance, x.clock, x.session, x.membership, x.link, x.handles, x.roster, x.contents);
   }
 }
 

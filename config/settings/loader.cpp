@@ -81,6 +81,7 @@ public:
       add_env_file(env_path->second, environment);
     const auto config_dir = find_config_dir(file, environment, command_line);
     read_config_dir(config_dir, file);
+    is_service_ = environment.count(service_variable) > 0;
     read_environment(environment);
     read_command_line(command_line);
     result_.values.node.config_dir = config_dir;
@@ -286,15 +287,25 @@ private:
 
   void set_text(const option& which, const std::string& text, const std::string& source) {
     auto name = std::string{which.name};
+    const auto in_file = positions_.find(name);
+    const auto before = in_file == positions_.end() ? std::string{} : option_text(which, result_.values);
     auto wrong = set_option(which, result_.values, text);
     if (!wrong.empty()) {
       result_.problems.push_back({{}, 0, 0, source + ": `" + name + "` " + wrong});
       return;
     }
+    if (is_service_ && in_file != positions_.end() && before != option_text(which, result_.values))
+      result_.warnings.push_back(located({name, overridden_by_unit(name, source), false}));
     result_.sources[name] = source;
     positions_.erase(name);
     if (name == "http.address" || name == "http.port") // the later wins, also over the list in the file
       result_.values.http.listen.clear();
+  }
+
+  static std::string overridden_by_unit(const std::string& name, const std::string& source) {
+    return "has no effect, because the service's unit overrides it (" + source +
+           "): remove it here, or change the unit with `systemctl edit overwatch`" +
+           (name == "node.data-dir" ? " and move the data while the service is stopped" : "");
   }
 
   // A variable that is already set wins, as with dotenv libraries.
@@ -453,6 +464,7 @@ private:
   load_result result_;
   std::string file_; ///< that is being read
   bool in_config_dir_ = false;
+  bool is_service_ = false; ///< the environment and the command line are those of a unit, which few users read
   std::map<std::string, file_position> positions_; ///< of values that came from a file
   std::map<std::string, file_position> seen_;      ///< of names
   std::set<std::string> refused_;

@@ -34,6 +34,9 @@ struct load_result {
   bool ok() const { return problems.empty(); }
 };
 
+/// systemd sets this variable for the packaged service. With it, overriding a value of a file gives a warning.
+inline constexpr const char* service_variable = "STATE_DIRECTORY";
+
 /// Defaults, then the file and those in `node.config-dir`, then the environment, then the command line: later ones win.
 /// Two files may not set the same option.
 /// @param file         empty: none

@@ -166,8 +166,9 @@ add_test(NAME cluster.command_steps
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/command_steps_test.py $<TARGET_FILE:overwatch>)
 set_tests_properties(cluster.command_steps PROPERTIES LABELS process TIMEOUT 600)
 
-# Requests at the limits of every writing route; clients that wait; damage and offline recovery; large values.
-foreach(name limits waiting repair large_values)
+# Requests at the limits of every writing route; clients that wait; damage and offline recovery; large values;
+# stores that have run alone; members that are behind.
+foreach(name limits waiting repair large_values joining)
   add_test(NAME cluster.${name}
     COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py $<TARGET_FILE:overwatch>)
   set_tests_properties(cluster.${name} PROPERTIES LABELS process TIMEOUT 900)

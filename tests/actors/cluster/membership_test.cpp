@@ -337,7 +337,7 @@ TEST_F(MembershipTest, NodeOfAnotherClusterIsRefused) {
   caf::anon_send(at("a").handle, node_roster{{{"b", "b:7000"}}, {}});
   advance(10s);
   EXPECT_FALSE(sees("a", "b"));
-  EXPECT_THAT(peer("a", "b").problem, ::testing::HasSubstr("belongs to a different cluster"));
+  EXPECT_THAT(peer("a", "b").problem, ::testing::HasSubstr("belong to different clusters"));
 }
 
 TEST_F(MembershipTest, UnknownNodeIsRefusedUntilItIsAdded) {

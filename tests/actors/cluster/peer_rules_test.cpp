@@ -77,7 +77,31 @@ TEST(PeerRulesTest, OlderThanUnderstoodIsRefused) {
 TEST(PeerRulesTest, OtherClusterIsRefused) {
   auto x = hello_of_b();
   x.cluster = 78;
-  EXPECT_THAT(why_refused(x, view_of_a()), HasSubstr("a different cluster"));
+  EXPECT_THAT(why_refused(x, view_of_a()), HasSubstr("belong to different clusters"));
+}
+
+TEST(PeerRulesTest, BothNodesOfDifferentClustersWordTheSameSentence) {
+  auto from_b = hello_of_b();
+  from_b.cluster = 78;
+  from_b.contents = "no user data";
+  auto at_a = view_of_a();
+  at_a.contents = "3 tasks";
+  auto from_a = hello_of_b();
+  from_a.node = at_a.node;
+  from_a.instance = at_a.instance;
+  from_a.member = at_a.identity.member;
+  from_a.contents = at_a.contents;
+  const hello_view at_b{"b", "b1", {2, 78, 8, true}, from_b.contents, true, false, first_format, {}};
+  EXPECT_EQ(why_refused(from_b, at_a), why_refused(from_a, at_b));
+  EXPECT_THAT(why_refused(from_b, at_a),
+              HasSubstr(R"(("a" holds 3 tasks; "b" holds no user data): keep the one whose data you want)"));
+}
+
+TEST(PeerRulesTest, AnOlderPeersAdviceToEmptyThisNodeIsReplaced) {
+  const auto* released =
+    R"("a" belongs to a different cluster than "b": start it with an empty data directory to join)";
+  EXPECT_THAT(reword_refusal(released, "b", view_of_a()), HasSubstr("keep the one whose data you want"));
+  EXPECT_EQ(reword_refusal("connection refused", "b", view_of_a()), "connection refused");
 }
 
 TEST(PeerRulesTest, OtherNumberOfPartitionsIsRefused) {

@@ -94,6 +94,19 @@ TEST_F(WireTest, HelloOfAReleasedNodeIsRead) {
   EXPECT_EQ(x.roster, sent.roster);
 }
 
+TEST_F(WireTest, HelloHasContentsOnlySinceItsProtocolHasThem) {
+  hello sent;
+  sent.contents = "3 tasks";
+  EXPECT_EQ(crossed(sent).contents, sent.contents);
+  sent.protocol = contents_protocol - 1;
+  sent.contents.clear();
+  auto bytes = bytes_of(sent);
+  bytes.resize(bytes.size() - bytes_of(std::string{}).size());
+  hello x;
+  caf::binary_deserializer source{system_, bytes};
+  EXPECT_FALSE(source(x));
+}
+
 TEST_F(WireTest, HelloThatDoesNotFitSaysWhoItIsFrom) {
   auto bytes = bytes_of(protocol_version + 7);
   for (const auto& more : {bytes_of(protocol_version + 5), bytes_of(format_version), bytes_of(std::string{"9.0"}),

@@ -40,6 +40,17 @@ protected:
 
 } // namespace
 
+TEST_F(LoaderTest, AValueThatTheServicesUnitOverridesIsReported) {
+  const std::string text = R"(node { data-dir = "/srv/big" })";
+  const std::map<std::string, std::string> service{{service_variable, "/var/lib/overwatch"}};
+  const auto warnings = load(text, service, {{"node.data-dir", "/var/lib/overwatch"}}).warnings;
+  ASSERT_EQ(warnings.size(), 1U);
+  EXPECT_THAT(warnings[0].to_string(), HasSubstr("node.conf:1:"));
+  EXPECT_THAT(warnings[0].message, HasSubstr("`node.data-dir` has no effect, because the service's unit overrides it"));
+  EXPECT_THAT(load(text, service, {{"node.data-dir", "/srv/big"}}).warnings, IsEmpty());
+  EXPECT_THAT(load(text, {}, {{"node.data-dir", "/var/lib/overwatch"}}).warnings, IsEmpty()) << "the user typed it";
+}
+
 TEST_F(LoaderTest, WithoutAnythingTheDefaultsHold) {
   auto result = load_settings("", {}, {});
   EXPECT_TRUE(result.ok());

@@ -114,6 +114,7 @@ std::optional<subject> installed_service() {
   result.is_service = true;
   result.config_file = service_file;
   result.flags["node.data-dir"] = service_data;
+  result.environment[service_variable] = service_data;
   result.config = result.load();
   result.owner = account_named(service_user).value_or(account_of(geteuid(), getegid()));
   return result;
