@@ -48,6 +48,8 @@ using front_requests = caf::typed_actor<
   // Tests a receiver from every server; what their configurations set for receivers.
   caf::replies_to<test_receiver_request>::with<test_receiver_reply>,
   caf::replies_to<receiver_files_request>::with<receiver_files_reply>,
+  // Which members lag behind their leader.
+  caf::replies_to<lag_request>::with<lag_reply>,
   // The nodes; who leads a partition.
   caf::replies_to<cluster_request>::with<cluster_status>, caf::replies_to<transfer_request>::with<group_status>>;
 

@@ -20,6 +20,7 @@
 #include "messages/monitor.hpp"
 #include "messages/receiver.hpp"
 #include "messages/published_values.hpp"
+#include "messages/replication_lag.hpp"
 #include "messages/requests.hpp"
 #include "messages/retry.hpp"
 #include "messages/rollout.hpp"
@@ -227,6 +228,8 @@ OVERWATCH_MESSAGE(overwatch, overwatch::receiver_files_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::receiver_files_reply)
 OVERWATCH_MESSAGE(overwatch, overwatch::values_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::values_reply)
+OVERWATCH_MESSAGE(overwatch, overwatch::lag_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::lag_reply)
 CAF_END_TYPE_ID_BLOCK(overwatch)
 
 namespace caf {

@@ -342,6 +342,7 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
   const auto task_types = options.gateway.task_types;
   auto shown = make_shown_configuration(config, parts, task_types); // accessed with std::atomic_* only
   serving.configuration = [&shown] { return std::atomic_load(&shown); };
+  serving.store_bytes = [&db] { return (*db)->used_bytes(); };
   confined_users confined;
   confined.add(config);
   serving.door.is_confined = [&confined](const tcp_peer& peer) { return confined.own(peer); };

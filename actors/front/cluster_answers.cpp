@@ -110,6 +110,21 @@ caf::result<cluster_status> cluster_answers::status(const cluster_request& x) {
   return promise;
 }
 
+caf::result<lag_reply> cluster_answers::lag() {
+  if (gateway_.links.replicas.empty())
+    return lag_reply{};
+  auto promise = gateway_.self->make_response_promise<lag_reply>();
+  auto add = [promise, all = std::make_shared<lag_reply>(),
+              missing = std::make_shared<size_t>(gateway_.links.replicas.size())](const lag_reply& x) mutable {
+    all->members.insert(all->members.end(), x.members.begin(), x.members.end());
+    if (--*missing == 0)
+      promise.deliver(std::move(*all));
+  };
+  for (const auto& replica : gateway_.links.replicas)
+    gateway_.ask(replica, lag_request{}, add, promise);
+  return promise;
+}
+
 void cluster_answers::store(command x, caf::typed_response_promise<cluster_status> promise) {
   gateway_.change(
     std::move(x),

@@ -79,6 +79,12 @@ router_state::interface::behavior_type router(router_state::pointer self, router
         };
         return state.from_all<receiver_files_reply>(x, merge, receiver_protocol);
       },
+      [&state](lag_request& x) {
+        auto merge = [](lag_reply& all, lag_reply&& one) {
+          all.members.insert(all.members.end(), one.members.begin(), one.members.end());
+        };
+        return state.from_all<lag_reply>(x, merge, lag_protocol);
+      },
       [&state](cluster_request& x) {
         return x.confirmed ? state.to_leader<cluster_status>(*x.confirmed, x, effect::none)
                            : state.here<cluster_status>(x);

@@ -324,9 +324,9 @@ using replica_actor = caf::typed_actor<
   // Who wants only the entries that change a setting, a document or a task of an alert.
   caf::reacts_to<caf::monitor_atom, caf::strong_actor_ptr>,
   // Of its group.
-  caf::replies_to<group_request>::with<group_status>, caf::replies_to<transfer_request>::with<group_status>,
-  caf::reacts_to<log_delivery>, caf::reacts_to<peer_report>, caf::reacts_to<state_offer>,
-  caf::reacts_to<transfer_ended>, caf::reacts_to<receive_report>,
+  caf::replies_to<lag_request>::with<lag_reply>, caf::replies_to<group_request>::with<group_status>,
+  caf::replies_to<transfer_request>::with<group_status>, caf::reacts_to<log_delivery>, caf::reacts_to<peer_report>,
+  caf::reacts_to<state_offer>, caf::reacts_to<transfer_ended>, caf::reacts_to<receive_report>,
   // Changes nothing. Fails with `conflict` if the group would have no working majority without that node.
   caf::replies_to<remove_node_request>::with<group_status>,
   // Internal: who belongs to the group.

@@ -351,6 +351,7 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
       replica_group::look_after(self);
       after_event(self);
     },
+    [=](const lag_request&) { return replica_group::lag(self); },
     [=](const group_request&) { return replica_group::status(self); },
     [=](const transfer_request& x) {
       auto result = replica_group::transfer(self, x);

@@ -92,6 +92,26 @@ void watch_progress(replica_pointer self) {
         send(self, {peer.member, *notice});
 }
 
+lag_reply lag(replica_pointer self) {
+  const auto& state = self->state;
+  const auto& log = state.log->log();
+  lag_reply result;
+  if (!log.leads())
+    return result;
+  for (const auto& one : log.members()) {
+    member_lag x{state.options.partition, state.options.node, one.member.id};
+    if (one.member.id == state.options.self)
+      x.entries = 0;
+    else if (one.match_index > 0)
+      x.entries = log.last_index() - std::min(log.last_index(), one.match_index);
+    const auto progress = state.group.progress.find(one.member.id);
+    const auto is_slow = progress != state.group.progress.end() && !progress->second.is_prompt(steady_now(self));
+    x.is_behind = !x.entries || (*x.entries > 0 && is_slow);
+    result.members.push_back(std::move(x));
+  }
+  return result;
+}
+
 void cut_log(replica_pointer self, const checkpoint_done& x) {
   auto& state = self->state;
   const auto& log = state.log->log();

@@ -55,6 +55,9 @@ void review_own_problems(replica_pointer self);
 /// On the leader: samples how the members advance, and reports those that are stuck.
 void watch_progress(replica_pointer self);
 
+/// How far each member is behind; empty unless this replica leads.
+lag_reply lag(replica_pointer self);
+
 /// Cuts the log, except for what other members still need.
 void cut_log(replica_pointer self, const checkpoint_done& x);
 

@@ -35,6 +35,8 @@ struct api_options : auth_options {
   std::chrono::milliseconds event_heartbeat{15'000}; ///< an event stream is never silent for longer
   std::string version;
   bool accepts_edge_nodes = false; ///< this server has an edge port
+  /// Returns the bytes that the store takes on the disk; called from any thread, and may block. May be empty.
+  std::function<uint64_t()> store_bytes;
   /// Returns the current configuration; called from any thread.
   std::function<std::shared_ptr<const shown_configuration>()> configuration = [] {
     return std::make_shared<const shown_configuration>();

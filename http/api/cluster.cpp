@@ -1,4 +1,5 @@
 #include "http/json/json_text.hpp"
+#include "http/api/replication.hpp"
 #include "http/api/service.hpp"
 
 /// The nodes of the cluster and who leads: show, add, remove, drain, transfer.
@@ -23,16 +24,20 @@ void append_node(std::string& out, const node_summary& x) {
     .close();
 }
 
-void append_member(std::string& out, const group_member& x) {
+void append_member(std::string& out, const group_member& x, const member_lag* lag) {
   object_writer json{out};
   json.text("node", x.node).text("id", std::to_string(x.id)).text("role", x.voter ? "voter" : "learner");
   json.integer("match_index", x.match_index);
   if (x.silent)
     json.seconds("silent", *x.silent);
+  if (lag != nullptr)
+    json.boolean("behind", lag->is_behind);
+  if (lag != nullptr && lag->entries)
+    json.integer("missing_entries", *lag->entries);
   json.close();
 }
 
-void append_group(std::string& out, const group_status& x) {
+void append_group(std::string& out, const group_status& x, const lag_reply& lag = {}) {
   object_writer json{out};
   json.integer("partition", x.partition).text_or_null("leader", x.leader).boolean("leads", x.leads);
   json.boolean("current", x.current).integer("term", x.term).integer("applied_index", x.applied);
@@ -42,13 +47,15 @@ void append_group(std::string& out, const group_status& x) {
   if (x.receiving >= 0)
     json.number("receiving_bytes", x.receiving);
   auto& members = json.member("members");
-  append_array(members, x.members, [&](const group_member& member) { append_member(members, member); });
+  append_array(members, x.members,
+               [&](const group_member& member) { append_member(members, member, find_lag(lag, x, member)); });
   json.close();
 }
 
-response cluster_response(const caf::expected<cluster_status>& x) {
+response cluster_response(service& s, const caf::expected<cluster_status>& x) {
   if (!x)
     return error_response(x.error());
+  const auto lag = ask_for_lag(s);
   response out;
   object_writer json{out.body};
   json.text("node", x->node).text_or_null("cluster_id", x->cluster == 0 ? std::string{} : std::to_string(x->cluster));
@@ -56,13 +63,15 @@ response cluster_response(const caf::expected<cluster_status>& x) {
   auto& nodes = json.member("nodes");
   append_array(nodes, x->nodes, [&](const node_summary& node) { append_node(nodes, node); });
   auto& partitions = json.member("partitions");
-  append_array(partitions, x->partitions, [&](const group_status& group) { append_group(partitions, group); });
+  append_array(partitions, x->partitions, [&](const group_status& group) { append_group(partitions, group, lag); });
   json.texts("removed", x->removed);
   json.close();
   return out;
 }
 
-response show_cluster(service& s, const request&) { return cluster_response(s.ask<cluster_status>(cluster_request{})); }
+response show_cluster(service& s, const request&) {
+  return cluster_response(s, s.ask<cluster_status>(cluster_request{}));
+}
 
 constexpr std::array<field_rule<add_node_request>, 1> node_rules{{
   {"address", [](const input& in, add_node_request& x) { read_text(in, 3, 255, x.address); }},
@@ -77,7 +86,7 @@ response add_node(service& s, const request& x) {
   if (auto error = read_body(x, node_rules, body, check))
     return std::move(*error);
   body.node = x.values.front();
-  return cluster_response(s.ask<cluster_status>(std::move(body)));
+  return cluster_response(s, s.ask<cluster_status>(std::move(body)));
 }
 
 // A server, or else an edge node.
@@ -85,9 +94,9 @@ response remove_node(service& s, const request& x) {
   const auto& name = x.values.front();
   auto server = s.ask<cluster_status>(remove_node_request{name});
   if (server || server.error() != ec::not_found)
-    return cluster_response(server);
+    return cluster_response(s, server);
   if (const auto edges = s.ask<edges_reply>(edges_request{name}); !edges && edges.error() != ec::timed_out)
-    return cluster_response(server); // also if the leader is of a release without edge nodes
+    return cluster_response(s, server); // also if the leader is of a release without edge nodes
   if (const auto edge = s.ask<edge_record>(remove_edge_request{name, author(x.who, {})}); !edge)
     return error_response(edge.error());
   return show_cluster(s, x);
@@ -104,11 +113,11 @@ response drain_node(service& s, const request& x) {
     if (auto error = read_body(x, drain_rules, limit))
       return std::move(*error);
   auto seconds = std::chrono::ceil<std::chrono::seconds>(limit);
-  return cluster_response(s.ask<cluster_status>(drain_node_request{x.values.front(), true, seconds}));
+  return cluster_response(s, s.ask<cluster_status>(drain_node_request{x.values.front(), true, seconds}));
 }
 
 response resume_node(service& s, const request& x) {
-  return cluster_response(s.ask<cluster_status>(drain_node_request{x.values.front(), false, {}}));
+  return cluster_response(s, s.ask<cluster_status>(drain_node_request{x.values.front(), false, {}}));
 }
 
 constexpr std::array<field_rule<transfer_request>, 1> transfer_rules{{

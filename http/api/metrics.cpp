@@ -1,4 +1,5 @@
 #include "http/api/edges.hpp"
+#include "http/api/replication.hpp"
 #include "http/api/service.hpp"
 
 /// The node's metrics and those of HTTP, for Prometheus.
@@ -15,6 +16,13 @@ response metrics(service& s, const request& x) {
     families.push_back(std::move(family));
   for (auto& family : edge_metrics(s))
     families.push_back(std::move(family));
+  for (auto& family : replication_metrics(s))
+    families.push_back(std::move(family));
+  if (s.options.store_bytes)
+    families.push_back({"overwatch_store_bytes",
+                        "Disk space of the node's store, including its reserve.",
+                        metric_type::gauge,
+                        {{{}, static_cast<double>(s.options.store_bytes()), {}}}});
   if (x.path == "/metrics" && s.more_metrics != nullptr)
     for (auto& family : s.more_metrics(s))
       families.push_back(std::move(family));

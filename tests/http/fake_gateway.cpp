@@ -368,6 +368,7 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
         by(self, fake::run_now),
         by(self, fake::pause_tenant),
         by(self, fake::paused_tenants),
+        by(self, fake::empty_reply<lag_reply, lag_request>),
         by(self, fake::cluster),
         by(self, fake::add_node),
         by(self, fake::remove_node),

@@ -11,8 +11,17 @@ using testing::StartsWith;
 TEST(DoctorClusterTest, SaysThatAllIsWell) {
   const auto x = answering({{"/cluster", R"({"node":"a","nodes":[{"name":"a","status":"up","version":"1"},
     {"name":"b","status":"up","version":"1"}],"partitions":[{"partition":0,"leader":"a","leads":true,"last_index":9,
-    "members":[{"node":"b","match_index":8}]}]})"}});
+    "members":[{"node":"b","match_index":8,"behind":false,"missing_entries":1}]}]})"}});
   EXPECT_THAT(found_by(check_cluster, x), ElementsAre("good: all 2 nodes are up, and all partitions have a leader"));
+}
+
+TEST(DoctorClusterTest, AFollowerReportsTheLeadersVerdictOrThatItHasNone) {
+  const auto x = answering({{"/cluster", R"({"node":"b","nodes":[],"partitions":[
+    {"partition":0,"leader":"a","members":[{"node":"c","match_index":0,"behind":true,"missing_entries":3}]},
+    {"partition":1,"leader":"c","members":[{"node":"a","match_index":0}]}]})"}});
+  EXPECT_THAT(found_by(check_cluster, x),
+              ElementsAre(StartsWith("warning: c is 3 Raft log entries behind in partition 0"),
+                          AllOf(StartsWith("note: it is unknown here which replicas are behind"), HasSubstr("on c"))));
 }
 
 TEST(DoctorClusterTest, SaysWhoIsDownBehindAndOld) {

@@ -28,11 +28,9 @@ function Dispatch() {
       ${on ? 'Pause' : 'Resume'}</${Action}>`}`;
 }
 
-// Only a partition's leader knows how far its followers are.
 function Replica({group, member, up}) {
-  const behind = group.last_index - member.match_index;
-  const leads = member.node === group.leader;
-  const notes = [!up && 'down', member.role === 'learner' && 'learner', group.leads && !leads && behind > 0 && `${count(behind)} behind`,
+  const behind = member.missing_entries ? `${count(member.missing_entries)} behind` : 'behind';
+  const notes = [!up && 'down', member.role === 'learner' && 'learner', member.behind && behind,
     up && member.silent > 5 && group.leads && `no response for ${length(member.silent)}`].filter(Boolean);
   return notes.length ? html`<${Status} value="degraded" word=${`${member.node}: ${notes.join(', ')}`} />` : html`<span class="tag">${member.node}</span>`;
 }

@@ -1,6 +1,7 @@
 #include "runtime/cli/commands/doctor/checks.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/text.hpp"
+#include "runtime/cli/views/member_lag.hpp"
 
 #include <algorithm>
 #include <set>
@@ -11,8 +12,6 @@ namespace overwatch::cli::doctor {
 namespace {
 
 namespace json = boost::json;
-
-constexpr double many_entries = 10'000; // that a replica in good health is never behind
 
 void judge_nodes(const json::value& cluster, report& out) {
   std::set<std::string> versions;
@@ -48,13 +47,10 @@ void judge_group(const json::value& group, report& out) {
              "recover`");
     return;
   }
-  if (!is_true(group, "leads"))
-    return; // only the leader knows how far the others are
-  const auto last = number_of(group, "last_index").value_or(0);
   for (const auto& member : list_of(group, "members"))
-    if (const auto behind = last - number_of(member, "match_index").value_or(0); behind > many_entries)
-      out.warn(text_of(member, "node") + " is " + format_count(static_cast<uint64_t>(behind)) +
-               " Raft log entries behind in " + partition +
+    if (const auto lag = lag_of(group, member); lag.is_behind)
+      out.warn(text_of(member, "node") + " is " +
+               (lag.entries > 0 ? format_count(lag.entries) + " Raft log entries " : "") + "behind in " + partition +
                ": it catches up automatically; if the lag grows, check its disk and network");
 }
 
@@ -83,6 +79,8 @@ void check_cluster(const subject& x, report& out) {
   judge_nodes(cluster, out);
   for (const auto& group : list_of(cluster, "partitions"))
     judge_group(group, out);
+  if (const auto note = note_on_unknown_lag(cluster); !note.empty())
+    out.note(note);
   check_overdue_edges(x.answers.at("/edges"), out);
   const auto nodes = list_of(cluster, "nodes").size();
   if (out.is_well())

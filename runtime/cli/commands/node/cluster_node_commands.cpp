@@ -5,6 +5,7 @@
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
 #include "runtime/cli/views/edge_view.hpp"
+#include "runtime/cli/views/member_lag.hpp"
 #include "config/text/json.hpp"
 
 #include <boost/json.hpp>
@@ -60,20 +61,16 @@ void print_nodes(const command_context& context, const json::value& cluster) {
   context.console.out << "* the queried node\n";
 }
 
-// `a (leads), b, c (learns, 120 behind)`
+// `a (leader), b, c (learner, 120 behind)`
 std::string members_of(const json::value& group) {
-  const auto last = number_of(group, "last_index").value_or(0);
   std::string result;
   for (const auto& member : list_of(group, "members")) {
     const auto node = text_of(member, "node");
     std::string note = node == text_of(group, "leader") ? "leader" : "";
     if (text_of(member, "role") == "learner")
       note = "learner";
-    if (is_true(group, "leads")) {
-      const auto behind = last - number_of(member, "match_index").value_or(0);
-      if (behind > 0 && node != text_of(group, "leader"))
-        note += (note.empty() ? "" : ", ") + format_count(static_cast<uint64_t>(behind)) + " behind";
-    }
+    if (const auto lag = lag_of(group, member); lag.is_behind)
+      note += (note.empty() ? "" : ", ") + (lag.entries > 0 ? format_count(lag.entries) + " behind" : "behind");
     result += (result.empty() ? "" : ", ") + node + (note.empty() ? "" : " (" + note + ")");
   }
   return result;
@@ -98,6 +95,8 @@ void print_partitions(const command_context& context, const json::value& cluster
                 members_of(group)});
   }
   groups.print(context.console);
+  if (const auto note = note_on_unknown_lag(cluster); !note.empty())
+    context.console.out << printable(note) << '\n';
 }
 
 void print_cluster(const command_context& context, const json::value& cluster) {
