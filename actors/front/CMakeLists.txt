@@ -10,6 +10,7 @@ overwatch_library(actors_front
     node_answers.cpp
     partition_answers.cpp
     router.cpp
+    newer_features.cpp
     router_forwarding.cpp
     router_imports.cpp
     router_operations.cpp

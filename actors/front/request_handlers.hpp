@@ -2,12 +2,10 @@
 
 #include "actors/front/handler_table.hpp"
 #include "messages/actors.hpp"
-#include "messages/compensation.hpp"
 #include "messages/request_traits.hpp"
 
 #include <caf/result.hpp>
 
-#include <algorithm>
 #include <type_traits>
 #include <utility>
 
@@ -59,17 +57,6 @@ struct first_protocol<Request, std::void_t<decltype(Request::since_protocol)>>
 template <class Request>
 uint32_t needed_protocol(const Request&) {
   return first_protocol<Request>::value;
-}
-inline uint32_t needed_protocol(const submit_request& x) {
-  auto holds = [](const submission& y) { return y.spec && holds_when_exhausted(*y.spec); };
-  return std::any_of(x.tasks.begin(), x.tasks.end(), holds) ? held_protocol : 0;
-}
-inline uint32_t needed_protocol(const submit_workflow_request& x) {
-  auto holds = [](const workflow_task& y) { return y.task.spec && holds_when_exhausted(*y.task.spec); };
-  if (std::any_of(x.tasks.begin(), x.tasks.end(), holds))
-    return held_protocol;
-  auto is_compensated = [](const workflow_task& y) { return y.task.spec && has_compensating_task(*y.task.spec); };
-  return std::any_of(x.tasks.begin(), x.tasks.end(), is_compensated) ? compensation_protocol : 0;
 }
 inline uint32_t needed_protocol(const create_join_token_request& x) {
   return x.fleet ? fleet_token_protocol : edge_protocol;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/front/newer_features.hpp"
 #include "actors/front/router_options.hpp"
 #include "actors/interfaces/actors.hpp"
 #include "actors/interfaces/cluster.hpp"
@@ -127,6 +128,8 @@ private:
 
   /// No other node is known, and none has to be asked.
   bool leads_alone(partition_id partition) const;
+  std::vector<std::string> nodes_older_than(uint32_t protocol) const;
+  failure check_peers_know(const newer_feature& x) const;
   partition_gateway_actor gateway_of(const std::string& node, partition_id partition) const;
   operation_ptr operation_of(partition_id partition, effect what, milliseconds extra = milliseconds{0}) const;
   void pass_to_own(partition_id partition, caf::message request);

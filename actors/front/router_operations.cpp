@@ -1,5 +1,7 @@
 #include "actors/front/router.hpp"
 
+#include "config/text/strings.hpp"
+
 #include <caf/event_based_actor.hpp>
 
 #include <algorithm>
@@ -100,6 +102,21 @@ caf::error router_state::no_leader(partition_id partition) const {
   return make_error(ec::unavailable, message);
 }
 
+// -- older nodes ---------------------------------------------------------------
+
+std::vector<std::string> router_state::nodes_older_than(uint32_t protocol) const {
+  std::vector<std::string> result;
+  for (const auto& [name, peer] : peers_)
+    if (peer.protocol < protocol)
+      result.push_back(name);
+  return result;
+}
+
+failure router_state::check_peers_know(const newer_feature& x) const {
+  const auto older = x.format <= format_ ? std::vector<std::string>{} : nodes_older_than(x.protocol);
+  return older.empty() ? failure{} : failure{ec::unavailable, x.field, upgrade_first(older)};
+}
+
 // -- operations ----------------------------------------------------------------
 
 void router_state::go(const operation_ptr& x) {
@@ -117,7 +134,10 @@ void router_state::go(const operation_ptr& x) {
     return;
   }
   if (auto peer = peers_.find(node); peer != peers_.end() && peer->second.protocol < x->protocol) {
-    fail(x, make_error(ec::unavailable, "node " + node + leader_too_old));
+    auto others = nodes_older_than(x->protocol);
+    others.erase(std::find(others.begin(), others.end(), node));
+    const auto rest = others.empty() ? std::string{} : ", and also " + strings::join(others, ", ");
+    fail(x, make_error(ec::unavailable, "node " + node + leader_too_old + rest));
     return;
   }
   x->node = node;
@@ -134,7 +154,16 @@ void router_state::wait_for_leader(const operation_ptr& x) {
 }
 
 void router_state::not_done(const operation_ptr& x, caf::error why) {
-  auto code = describe(why).code;
+  auto refusal = describe(why);
+  const auto code = refusal.code;
+  if (code == ec::unavailable && refusal.message.find(newer_overwatch) != std::string::npos) { // waiting does not help
+    // Only the scheduler names the nodes itself.
+    const auto older = nodes_older_than(protocol_version);
+    if (!older.empty() && refusal.message.rfind(upgrade_first({""}), 0) != 0)
+      refusal.message += " (the older nodes are " + strings::join(older, ", ") + ")";
+    fail(x, make_error(refusal));
+    return;
+  }
   auto again =
     code == ec::not_leader || (x->what != effect::once && (code == ec::timed_out || code == ec::unavailable));
   if (again && self_->clock().now() < x->until) {

@@ -18,15 +18,18 @@ namespace overwatch {
 struct any_request {
   caf::message content;
   uint32_t protocol = 0; ///< since which nodes know the request
+  newer_feature feature{};
 };
 
 inline uint32_t needed_protocol(const any_request& x) { return x.protocol; }
+inline newer_feature feature_of(const any_request& x) { return x.feature; }
 
 /// Moves from `x`.
 template <class Request>
 any_request erase_type(Request& x) {
   const auto protocol = needed_protocol(x);
-  return {caf::make_message(std::move(x)), protocol};
+  const auto feature = feature_of(x);
+  return {caf::make_message(std::move(x)), protocol, feature};
 }
 
 template <class Request, class Done, class Fail>
@@ -53,6 +56,10 @@ void router_state::ask_leader(operation_ptr x, std::shared_ptr<Request> request,
   }
   if (operations_.size() >= options_.max_requests) {
     fail(make_error(ec::overloaded, "too many requests are waiting for other nodes; try again in a second"));
+    return;
+  }
+  if (auto fault = check_peers_know(feature_of(*request))) {
+    fail(make_error(fault));
     return;
   }
   x->fail = std::move(fail);

@@ -1,5 +1,4 @@
 #include "actors/front/router_requests.hpp"
-#include "messages/settlement.hpp"
 #include "messages/task_spread.hpp"
 
 /// The requests that the router does more with than pass them on.
@@ -12,22 +11,6 @@ partition_id first_of(const std::vector<partition_id>& places) {
 }
 
 bool has_parents(const submission& x) { return x.spec && !x.spec->depends_on.empty(); }
-
-// An older leader would ignore these options.
-failure check_peers_know(const submission& x, uint32_t format, const std::map<std::string, peer_report>& peers) {
-  const auto needs = [&](uint32_t protocol, const char* field) {
-    std::vector<std::string> older;
-    for (const auto& [name, peer] : peers)
-      if (peer.protocol < protocol)
-        older.push_back(name);
-    return older.empty() ? failure{} : failure{ec::unavailable, field, upgrade_first(older)};
-  };
-  if (x.spec && format < settlement_format && uses_settlement(*x.spec))
-    return needs(settlement_protocol, keeps_locks(*x.spec) ? "/keep_locks" : "/signal");
-  if (x.spec && format < held_format && holds_when_exhausted(*x.spec))
-    return needs(held_protocol, "/on_exhausted");
-  return {};
-}
 
 // One request can carry the tasks of many clients, so the other tasks are submitted without those that are refused.
 template <class Check>
@@ -94,7 +77,7 @@ void router_state::submit_to(partition_id partition, std::shared_ptr<submit_requ
 }
 
 caf::result<submit_reply> router_state::submit(submit_request& x) {
-  const auto check = [this](const submission& task) { return check_peers_know(task, format_, peers_); };
+  const auto check = [this](const submission& task) { return check_peers_know(feature_of(task)); };
   if (std::any_of(x.tasks.begin(), x.tasks.end(), [&](const auto& task) { return static_cast<bool>(check(task)); }))
     return submit_without_refused(self_, x, check, 2 * options_.request_timeout);
   std::vector<partition_id> places;

@@ -61,6 +61,9 @@ inline uint32_t format_of(const std::map<std::string, std::string>& settings) {
   return i == settings.end() ? first_format : static_cast<uint32_t>(std::stoul(i->second));
 }
 
+/// Part of every message that refuses a request until nodes are upgraded, also in those of earlier releases.
+inline constexpr std::string_view newer_overwatch = "a newer Overwatch on all nodes of the cluster";
+
 /// Why what needs a newer format is refused; `behind`: the nodes that do not know it.
 inline std::string upgrade_first(const std::vector<std::string>& behind) {
   if (behind.empty())
@@ -68,7 +71,7 @@ inline std::string upgrade_first(const std::vector<std::string>& behind) {
   std::string list;
   for (const auto& node : behind)
     list += (list.empty() ? "" : ", ") + node;
-  return "this needs a newer Overwatch on all nodes of the cluster: upgrade " + list;
+  return "this needs " + std::string{newer_overwatch} + ": upgrade " + list;
 }
 
 } // namespace overwatch

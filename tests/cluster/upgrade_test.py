@@ -2,10 +2,13 @@
 """upgrade_test.py PREVIOUS CURRENT: upgrades three nodes from one overwatch binary to the other, under load."""
 
 import collections
+import json
 import os
 import sys
 import threading
 import unittest
+import urllib.error
+import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -85,6 +88,47 @@ class UpgradeTest(TestCase):
             task.signal("shipped", number)
         self.assertEqual([task.result(WAIT) for task in orders], [0, 1, 2])
         self.assertEqual(charges, {0: 1, 1: 1, 2: 1})
+
+    def test_a_request_succeeds_or_names_the_nodes_to_upgrade(self):
+        self.nodes["b"].stop()
+        self.start("b", CURRENT)
+        eventually(self.is_whole)
+        client = overwatch.Client(self.nodes["b"].url, timeout=WAIT)
+        task = {"name": "pay", "task_type": "noop", "keep_locks": True, "concurrency": {"key": "account", "limit": 1}}
+        later = client.request("POST", "/tasks", {"name": "later", "task_type": "noop", "scheduled_at": "+1h"})
+        requests = [
+            ("/tasks", "POST", task),
+            ("/workflows", "POST", {"name": "payout", "tasks": [task]}),
+            ("/schedules/payout", "PUT", {"cron": "0 3 * * *", "task": task}),
+            ("/monitors/web", "PUT", {"kind": "process", "target": "web", "repair": {"task": task}}),
+            ("/rollouts", "POST", {"task": task, "nodes": ["b"]}),
+            ("/paused-tenants/acme", "PUT", None),
+            (f"/tasks/{later['id']}/run-now", "POST", None),
+            ("/receivers/ops", "PUT", {"kind": "webhook", "url": self.dead_url()}),
+        ]
+        for leader in "ab":
+            eventually(lambda leader=leader: self.make_leader(leader))
+            refusals = [self.refusal_of(f"{self.nodes['b'].url}/api/overwatch{path}", *rest) for path, *rest in requests]
+            self.assertEqual(len({x is None for x in refusals}), 1, refusals)  # 0.5.0 brought all of these
+            for refusal in filter(None, refusals):
+                self.assertRegex(refusal, r"^503 (?=.*upgrade)(?=.*\bc\b).*(node a|upgrade a)")
+
+    def make_leader(self, name):
+        if self.client.request("GET", "/cluster")["partitions"][0]["leader"] == name:
+            return True
+        self.refusal_of(f"{self.nodes['b'].url}/api/overwatch/cluster/partitions/0/transfer", "POST", {"node": name})
+        return False
+
+    @staticmethod
+    def refusal_of(url, method, body):
+        """Sends one request, without the library's retries."""
+        data = None if body is None else json.dumps(body).encode()
+        request = urllib.request.Request(url, data, {"Content-Type": "application/json"}, method=method)
+        try:
+            urllib.request.urlopen(request, timeout=WAIT).close()
+        except urllib.error.HTTPError as error:
+            return f"{error.code} {error.read().decode()}"
+        return None
 
 
 if __name__ == "__main__":

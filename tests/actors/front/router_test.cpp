@@ -1,6 +1,7 @@
 #include "actors/front/router.hpp"
 
 #include "messages/compensation.hpp"
+#include "messages/settlement.hpp"
 #include "messages/worker.hpp"
 #include "tests/support/deterministic_node.hpp"
 
@@ -422,6 +423,62 @@ TEST_F(RouterTest, OlderLeaderGetsTheReleasedRetryAndNoCompensatingTask) {
   auto stored = send<workflow_record>(submit_workflow_request{{}, "w", true, {{"a", {spec, step.payload}, {}}}});
   ASSERT_TRUE(*stored && !**stored);
   EXPECT_EQ(describe((**stored).error()).code, ec::unavailable);
+}
+
+TEST_F(RouterTest, EveryRequestThatCarriesANewerTaskIsRefusedWithTheOlderNodes) {
+  for (const auto* node : {"b", "c"}) {
+    peer_report older;
+    older.node = node;
+    older.up = true;
+    older.protocol = settlement_protocol - 1;
+    older.handles.gateways = {caf::actor_cast<caf::strong_actor_ptr>(keep(play_silent_gateway(system_)))};
+    caf::anon_send(router_, std::move(older));
+  }
+  leader("b");
+  auto plain = one_task().tasks.front();
+  auto spec = std::make_shared<task_spec>(*plain.spec);
+  spec->further.set(keep_locks, true);
+  const submission task{spec, plain.payload};
+  const auto refusal = [](const auto& answer) {
+    return *answer && !**answer ? describe((**answer).error()).message : "no refusal";
+  };
+  const auto expected = upgrade_first({"b", "c"});
+  EXPECT_EQ(refusal(send<workflow_record>(submit_workflow_request{{}, "w", false, {{"a", task, {}}}})), expected);
+  spec = std::make_shared<task_spec>(*plain.spec);
+  spec->further.set(compensating_task, task);
+  plain.spec = spec;
+  EXPECT_EQ(refusal(send<workflow_record>(submit_workflow_request{{}, "w", true, {{"a", plain, {}}}})), expected);
+  put_schedule_request schedule;
+  schedule.definition.task = task;
+  EXPECT_EQ(refusal(send<schedule_record>(schedule)), expected);
+  put_monitor_request monitor;
+  monitor.definition.repair.task = task;
+  EXPECT_EQ(refusal(send<monitor_record>(monitor)), expected);
+  create_rollout_request rollout;
+  rollout.definition.task = task;
+  EXPECT_EQ(refusal(send<rollout_record>(rollout)), expected);
+  write_steps_request steps;
+  steps.steps.emplace_back().task = task;
+  EXPECT_EQ(refusal(send<step_page>(steps)), expected);
+  import_request imported;
+  imported.tasks.emplace_back().task = task;
+  const auto answer = send<import_reply>(imported);
+  ASSERT_TRUE(*answer);
+  EXPECT_EQ(**answer ? (**answer)->receipts.at(0).error.message : refusal(answer), expected);
+  EXPECT_EQ(refusal(send<paused_tenants_reply>(pause_tenant_request{"acme"})),
+            std::string{"node b"} + leader_too_old + ", and also c");
+}
+
+TEST_F(RouterTest, ARefusalUntilNodesAreUpgradedIsNotRetried) {
+  peer("there", true, caf::actor_cast<gateway_actor>(keep(system_.spawn([]() -> caf::behavior {
+         return {[](const pause_tenant_request&) -> caf::result<paused_tenants_reply> {
+           return make_error(ec::unavailable, upgrade_first({"c"}));
+         }};
+       }))));
+  leader("there");
+  const auto answer = send<paused_tenants_reply>(pause_tenant_request{"acme"});
+  ASSERT_TRUE(*answer && !**answer);
+  EXPECT_EQ(describe((**answer).error()).message, upgrade_first({"c"}));
 }
 
 TEST_F(RouterTest, OnlyTheTasksThatAskForAHoldAreRefusedWhileANodeIsOlder) {
