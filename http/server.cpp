@@ -1,5 +1,6 @@
 #include "http/server.hpp"
 
+#include "http/api/attempt_owners.hpp"
 #include "http/api/task_watch.hpp"
 #include "http/transport/connection_loop.hpp"
 #include "http/compat/executor/executor.hpp"
@@ -78,6 +79,7 @@ public:
     loop_ = std::make_unique<http::connection_loop>(std::move(listeners), std::move(identity), requests_, workers_,
                                                     metrics_, std::move(x));
     service_.thread = loop_->thread();
+    service_.owners = std::make_shared<http::attempt_owners>();
     service_.watched_tasks = std::make_shared<http::task_watch>(bridge_.line(), service_.thread);
     serve_live_clients();
     loop_->start();

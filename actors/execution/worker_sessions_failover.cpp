@@ -40,7 +40,7 @@ caf::error worker_sessions_state::refuse_leaderless() const {
 
 void worker_sessions_state::renew_at_leaders(const exchange_ptr& x, const std::vector<const attempt_beat*>& beats) {
   auto may_be_unknown = !x->is_sync && !find(x->request.worker);
-  worker_report report{may_be_unknown ? x->request.worker : std::string{}, x->request.limits};
+  worker_report report{x->request.worker, x->request.limits};
   std::vector<attempt_name> listed;
   for (const auto* beat : beats) {
     listed.push_back({beat->id, beat->fence});
@@ -69,7 +69,7 @@ void worker_sessions_state::renew_at_leaders(const exchange_ptr& x, const std::v
 }
 
 void worker_sessions_state::finish_at_leaders(const exchange_ptr& x, const std::vector<size_t>& positions) {
-  worker_report report{{}, x->request.limits};
+  worker_report report{x->request.worker, x->request.limits};
   for (auto position : positions) {
     auto& reported = x->request.outcomes[position];
     auto& how = reported.how;

@@ -905,6 +905,28 @@ caf::result<edge_receipt> scheduler_state::take_delivery(edge_delivery& x) {
   return promise;
 }
 
+namespace {
+
+// Leaves the attempts of workers that have the same access key as the one that reports, or none that is known.
+void drop_foreign_attempts(worker_report& x, attempts& running) {
+  const auto own_key = key_tag_of(x.worker);
+  const auto drop_from = [&](auto& entries) {
+    const auto is_foreign = [&](const auto& entry) {
+      const auto* attempt = running.find(entry.id);
+      const auto key = attempt != nullptr ? key_tag_of(attempt->state.worker) : std::nullopt;
+      return key && key != own_key;
+    };
+    entries.erase(std::remove_if(entries.begin(), entries.end(), is_foreign), entries.end());
+  };
+  if (x.worker.empty())
+    return;
+  drop_from(x.running.attempts);
+  drop_from(x.output.chunks);
+  drop_from(x.output.ended.outcomes);
+}
+
+} // namespace
+
 // A renewal needs the confirmation of a quorum, like a pool's lease: the next leader waits one lease from its election.
 caf::result<worker_report_reply> scheduler_state::take_report(worker_report& x) {
   if (!has_loaded())
@@ -922,6 +944,8 @@ void scheduler_state::apply_report(worker_report& x, caf::typed_response_promise
   auto reply = std::make_shared<worker_report_reply>();
   reply->partitions = lead_->partitions;
   const attempts::moment time{self_->clock().now(), options_.clock(), lead_->times.clock()};
+  x.output.unpack_delays();
+  drop_foreign_attempts(x, running);
   progress_batch live;
   for (auto& beat : x.running.attempts)
     if (auto renewal = running.renew(beat.id, beat.fence, x.limits, time)) {
@@ -942,7 +966,6 @@ void scheduler_state::apply_report(worker_report& x, caf::typed_response_promise
     if (--*missing == 0)
       promise.deliver(std::move(*reply));
   };
-  x.output.unpack_delays();
   for (auto& outcome : x.output.ended.outcomes) {
     auto acknowledge = [reply, count_down, id = outcome.id, fence = outcome.fence](bool accepted) mutable {
       reply->receipts.push_back({id, fence, accepted});

@@ -116,6 +116,14 @@ bool may_act_for(const caller& who, std::string_view worker) {
   return !tag || *tag == key_tag(who);
 }
 
+problem not_own_attempt(const task_id& task) {
+  return {403,
+          "forbidden",
+          "no worker of this access key runs task " + to_string(task) +
+            ": use the key that registered its worker, or an operator key without limits",
+          {}};
+}
+
 std::optional<response> refuse_task(service& s, const caller& who, const task_id& id) {
   return refuse_stored(s, who, id, refuse_spec);
 }

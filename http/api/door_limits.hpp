@@ -26,6 +26,9 @@ std::string key_tag(const caller& who);
 /// a node of 0.4.0 or earlier names no key, so it excludes nobody.
 bool may_act_for(const caller& who, std::string_view worker);
 
+/// The refusal if it may not, for an attempt of `task`.
+problem not_own_attempt(const task_id& task);
+
 /// Looks at a stored task, when the key is limited.
 std::optional<response> refuse_task(service& s, const caller& who, const task_id& id);
 

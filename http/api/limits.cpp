@@ -150,9 +150,7 @@ response hold_limit_of_task(service& s, const request& x) {
   if (task->state.status != task_status::running)
     return error_response(make_error(ec::conflict, "only a running task can hold one of its limits", "/id"));
   if (!may_act_for(x.who, task->state.worker))
-    return error_response(403, "forbidden",
-                          "no worker of this access key runs task " + to_string(*id) +
-                            ": use the key that registered its worker, or an operator key without limits");
+    return error_response(not_own_attempt(*id));
   const auto names = limit_names_of(task->spec);
   const auto name = body.name.empty() ? names.begin() : std::find(names.begin(), names.end(), body.name);
   if (name == names.end())

@@ -15,6 +15,7 @@
 
 namespace overwatch::http {
 
+class attempt_owners;
 class task_watch;
 
 /// Event streams and waits under way, counted and bounded.
@@ -67,6 +68,7 @@ struct service {
   /// The claims of workers have places of their own, so that clients who wait for results cannot lock them out.
   std::shared_ptr<long_requests> claims = std::make_shared<long_requests>(long_ones.limit());
   std::shared_ptr<task_watch> watched_tasks = nullptr; ///< used only on `thread`; see `task_watch.hpp`
+  std::shared_ptr<attempt_owners> owners = nullptr;    ///< likewise; see `attempt_owners.hpp`
 
   /// Asks the gateway, with the usual timeout.
   template <class Reply, class Request>

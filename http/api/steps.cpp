@@ -1,3 +1,4 @@
+#include "http/api/attempt_owners.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/json/json_text.hpp"
 #include "http/api/service.hpp"
@@ -221,17 +222,24 @@ response exchange_steps(service& s, const request& x) {
         error = limit_task(x.who, step.task);
   }
   response out;
-  out.later = [&s, list](const client_ptr& client) {
+  out.later = [&s, list, who = x.who](const client_ptr& client) {
     auto replies = std::make_shared<step_replies>(client, list->items.size());
     for (size_t i = 0; i < list->items.size(); ++i) {
-      auto& [message, after] = list->items[i];
-      auto add = [replies, i, id = message.id](const caf::expected<step_page>& page) { replies->add(i, id, page); };
+      const auto& named = list->items[i].request;
+      auto send = [&s, list, client, replies, i](const std::optional<problem>& refusal) {
+        auto& [message, after] = list->items[i];
+        auto add = [replies, i, id = message.id](const caf::expected<step_page>& page) { replies->add(i, id, page); };
+        if (refusal)
+          replies->refuse(i, message.id, *refusal);
+        else if (after)
+          s.ask_for<step_page>(client, steps_request{message.id, *after, message.limits, message.fence}, {}, add);
+        else
+          s.ask_for<step_page>(client, std::move(message), {}, add);
+      };
       if (const auto& error = list->listed[i].error)
-        replies->refuse(i, message.id, *error);
-      else if (after)
-        s.ask_for<step_page>(client, steps_request{message.id, *after, message.limits, message.fence}, {}, add);
+        send(error);
       else
-        s.ask_for<step_page>(client, std::move(message), {}, add);
+        s.owners->check(s, client, who, named.id, named.fence, std::move(send));
     }
   };
   return out;

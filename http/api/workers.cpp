@@ -30,7 +30,8 @@ caf::expected<std::string> worker_of(const request& x, const std::string& id) {
   auto random = id.rfind(':'); // a node's name may have dots
   auto worker = id.substr(0, random == std::string::npos ? random : id.find('.', random));
   // Hashes, so that the time that it takes says nothing of the proof.
-  if (manages_all_workers(x.who) || hash_of_secret(id) == hash_of_secret(own_id(x.who, worker)))
+  if (manages_all_workers(x.who) ||
+      (hash_of_secret(id) == hash_of_secret(own_id(x.who, worker)) && may_act_for(x.who, worker)))
     return worker;
   return make_error(ec::not_found, "no worker \"" + id.substr(0, worker_limits::name_bytes) + "\" was registered " +
                                      (x.who.key ? "with the key \"" + x.who.key->name + '"' : "without a key") +

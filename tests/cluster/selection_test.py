@@ -154,6 +154,37 @@ class SelectionTest(unittest.TestCase):
         for key in (own, self.make_key("operator", "operator")):
             self.assertTrue(self.call("POST", f"/tasks/{tasks[0]}/hold-limit", {"for": "1h"}, key=key)["held_until"])
 
+    def test_a_worker_key_reaches_no_attempt_of_another_key(self):
+        own, other = self.make_key("own"), self.make_key("other")
+        attempt = self.start(own)
+        named = {"id": attempt["id"], "token": attempt["token"]}
+
+        def exchange(key, **fields):
+            return self.call("POST", "/workers/steps", {"attempts": [{**named, **fields}]}, key=key)["attempts"][0]
+
+        value = {"steps": [{"kind": "value", "name": "price", "result": 1}]}
+        self.assertIsNone(exchange(own, **value)["error"])
+        for fields in (value, {"after": 0}):
+            self.assertEqual(exchange(other, **fields)["error"]["code"], "forbidden")
+        self.assertEqual(exchange(other, token="9.9", **value)["error"]["code"], "conflict")
+
+        def finish(key):
+            worker = self.call("POST", "/workers", {"name": "w", "types": {self.type: 1}, "lease": 600}, key=key)["id"]
+            body = {"worker": worker, "heartbeat": [{**named, "log": [{"message": "mine"}]}]}
+            stops = self.call("POST", "/workers/sync", body, key=key)["stop"]
+            self.call("POST", "/workers/sync", {"worker": worker, "finish": [{**named, "status": "completed", "result": 1}]}, key=key)
+            return len(stops), self.call("GET", f"/tasks/{attempt['id']}")["status"]
+
+        self.assertEqual(finish(other), (1, "running"))
+        self.assertEqual(finish(own), (0, "completed"))  # as after a failover
+
+    def test_the_log_shows_a_traceback_as_lines(self):
+        attempt = self.start(None)
+        outcome = {"id": attempt["id"], "token": attempt["token"], "log": [{"message": "Traceback:\n  File x\n"}]}
+        worker = self.call("POST", "/workers", {"name": "w", "types": {self.type: 1}})["id"]
+        self.call("POST", "/workers/sync", {"worker": worker, "finish": [{**outcome, "status": "completed", "result": 1}]})
+        self.assertRegex(self.cli("logs", attempt["id"]).stdout, r"Traceback:\n      File x\n$")
+
     def test_the_response_to_a_debounced_submit_has_the_stored_start(self):
         task = {"name": "d", "task_type": self.type, "unique_key": "debounced", "on_conflict": "replace"}
         for _ in range(2):
