@@ -57,8 +57,9 @@ struct first_event {
 /// The durable steps of one attempt; `attempt_context::with_steps` and `remote_attempt::with_steps` provide it.
 ///
 /// Every attempt runs the handler from the top, and a stored step returns its result without running. So all side
-/// effects belong in steps. Names have 1 to 256 bytes; a repeated name is numbered (`name`, `name#2`, ...). Results and
-/// signal data are JSON as text of at most 1 MiB, or empty. `step_limits` has the other limits.
+/// effects belong in steps. Names have 1 to 256 bytes; a repeated name is numbered (`name`, `name#2`, ...). Signal data
+/// is JSON as text of at most 1 MiB, or empty. A step's result may be any bytes of that size, which a replay returns
+/// unchanged; REST shows them as a string unless they are JSON. `step_limits` has the other limits.
 ///
 /// All members are thread-safe, but concurrent steps need distinct names. Calls block until their step is durable, and
 /// retry while the cluster is unavailable. Any of them may throw `interrupted`, or an `attempt_failed` that is not

@@ -123,7 +123,7 @@ failure check_step_write(const step_write& x) {
     .part({}, check_step_name(x.name))
     .text("/signal", x.signal, step_limits::name_bytes)
     .text("/undo", x.undo, step_limits::name_bytes)
-    .json("/result", x.result)
+    .json("/result", x.kind == step_kind::run ? std::string{} : x.result) // a C++ step may return any bytes
     .json("/note", x.note)
     .part("/task", check_embedded_task(x.task));
 }

@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <iostream>
 #include <random>
 #include <set>
 #include <thread>
@@ -328,15 +329,21 @@ subscription client::watch(event_request filter, std::function<void(const event&
       while (batch.wait_for(look_for_end) != std::future_status::ready)
         if (*ended)
           return;
+      event_batch page;
       try {
-        auto page = batch.get();
-        for (const auto& x : page.events)
+        page = batch.get();
+      } catch (const client_error&) {
+        continue; // no node has responded for long, so it asks again from the same position
+      }
+      for (const auto& x : page.events)
+        try {
           if (!*ended)
             heard(x);
-        filter.after = page.next;
-      } catch (const client_error&) {
-        // No node answered for long: go on from the same place.
-      }
+        } catch (const client_error& error) {
+          std::cerr << "overwatch: a watch callback failed for an event of kind " << name_of(x.kind) << ": "
+                    << error.what() << '\n';
+        }
+      filter.after = page.next;
     }
   });
   return subscription{[ended, reader] {

@@ -159,7 +159,8 @@ public:
 
   /// Calls `heard` for each event from now on (or after `filter.after`), in order, on a thread of its own, until the
   /// subscription ends. Goes on where it was after a reconnect: an event of kind `gap` says when some could not be kept
-  /// for so long. Of `filter`, `kinds`, `task` and `after` count. An exception that leaves `heard` ends the process.
+  /// for so long. Of `filter`, `kinds`, `task` and `after` count. If a `client_error` leaves `heard`, it is
+  /// printed to standard error and the next event follows. Any other exception ends the process.
   subscription watch(event_request filter, std::function<void(const event&)> heard);
 
   // -- executing --

@@ -169,6 +169,25 @@ TEST_F(AttachedClientTest, WatchHearsWhatHappensInOrder) {
   EXPECT_EQ(heard.front(), event_kind::task_created);
 }
 
+TEST_F(AttachedClientTest, AFailedRequestInAWatchCallbackRepeatsNoEvent) {
+  std::mutex mutex;
+  std::vector<task_id> created;
+  auto watching = program->watch({}, [&](const event& x) {
+    if (x.kind != event_kind::task_created || x.spec->task_type != "noop")
+      return;
+    const std::lock_guard lock{mutex};
+    created.push_back(x.spec->id);
+    program->get_key("missing");
+  });
+  const std::vector submitted{program->submit(task("noop")).id, program->submit(task("noop")).id};
+  EXPECT_TRUE(support::eventually([&] {
+    const std::lock_guard lock{mutex};
+    return created.size() >= submitted.size();
+  }));
+  watching.end();
+  EXPECT_EQ(created, submitted);
+}
+
 TEST_F(AttachedClientTest, KeysChangeOnCondition) {
   auto first = program->put_key("app/mode", "blue");
   EXPECT_EQ(program->get_key("app/mode").value, "blue");

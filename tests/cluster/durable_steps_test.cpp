@@ -90,6 +90,18 @@ TEST_F(AttachedStepsTest, StepsRunOnceAcrossAFailureSuspensionsAndAKilledNode) {
   EXPECT_EQ(cluster_->steps(id, 3).steps.at(0).status, step_status::timed_out);
 }
 
+TEST_F(AttachedStepsTest, AReplayReturnsAResultThatIsNotJsonUnchanged) {
+  const auto id = submit([](durable_steps& steps) {
+    const std::string bytes{"R-4711 \xFF"};
+    const auto receipt = steps.run("charge", [&](const auto&) { return bytes; });
+    steps.wait_for_signal("go");
+    return std::string{receipt == bytes ? "true" : "false"};
+  });
+  ASSERT_TRUE(support::eventually([&] { return cluster_->get(id).state.waits_for == "signal:go"; }));
+  cluster_->signal(id, "go", "true");
+  EXPECT_EQ(ended(id).result, "true");
+}
+
 TEST_F(AttachedStepsTest, AnEntityPublishesAndItsCancelUndoesAChildAndRunsTheCleanup) {
   const auto handler = [this](durable_steps& steps) -> std::string {
     if (steps.payload() == "{}")

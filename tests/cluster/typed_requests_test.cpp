@@ -93,7 +93,7 @@ TEST_F(TypedRequestsTest, TheGatewayRefusesUnnamedValuesTimesOutOfRangeAndTextTh
   EXPECT_EQ(refused_field(patch_request{id, {}, {}, std::optional{timestamp::max()}, {}}), "/deadline");
   EXPECT_EQ(refused_field(patch_request{id, {}, {}, {}, std::vector<std::string>(65, "x")}), "/tags");
   EXPECT_EQ(refused_field(signal_request{id, "paid", "yes"}), "/data");
-  EXPECT_EQ(refused_field(write_steps_request{id, {}, {{step_kind::run, "charge", "ch_1"}}}), "/steps/0/result");
+  EXPECT_EQ(refused_field(write_steps_request{id, {}, {{step_kind::value, "charge", "ch_1"}}}), "/steps/0/result");
   EXPECT_EQ(refused_field(wait_request{id, milliseconds::max()}), "/limit");
   EXPECT_EQ(refused_field(get_request{id, static_cast<consistency>(2)}), "/consistency");
   EXPECT_EQ(refused_field(drain_node_request{"a", true, std::chrono::seconds::max()}), "/limit");

@@ -39,6 +39,14 @@ std::string log_data_of(const boost::json::value& entry) {
   return text ? std::string{*text} : json_of(*data);
 }
 
+// Further lines are indented, so that none can pass for an entry of its own.
+std::string indented_lines(std::string_view text) {
+  std::string result;
+  for (size_t end = 0; (end = text.find('\n')) != std::string_view::npos; text.remove_prefix(end + 1))
+    result += printable(text.substr(0, end)) + (end + 1 < text.size() ? "\n    " : "");
+  return result + printable(text);
+}
+
 uint64_t visit_entries(const boost::json::value& page, uint64_t after, const log_visitor& visit) {
   for (const auto& entry : list_of(page, "entries")) {
     after = std::max(after, count_of(entry, "sequence"));
@@ -111,12 +119,12 @@ void log_printer::print(const boost::json::value& entry) {
     out << paint(console_, colour::dim, printable(short_time(text_of(entry, "time")))) << "  "
         << paint(console_, shade, pad(printable(level), 7)) << "  ";
   }
-  out << printable(text_of(entry, "message"));
+  out << indented_lines(text_of(entry, "message"));
   const auto data = log_data_of(entry);
   if (data == continued_line)
     return;
   if (!data.empty())
-    out << "  " << paint(console_, colour::dim, printable(data));
+    out << "  " << paint(console_, colour::dim, indented_lines(data));
   end_line();
 }
 

@@ -221,7 +221,7 @@ TEST(LogsTest, PrintsLines) {
           {200,
            R"({"entries":[{"sequence":1,"time":"2026-11-22T05:06:16.5Z","level":"warning","message":"a\nb",
       "data":null}],"next":1})"});
-  EXPECT_EQ(run_command({"logs", "t1", "--url", node.url()}).out, "2026-11-22 05:06:16 UTC  warning  a\\nb\n");
+  EXPECT_EQ(run_command({"logs", "t1", "--url", node.url()}).out, "2026-11-22 05:06:16 UTC  warning  a\n    b\n");
 }
 
 TEST(LogsTest, FollowEndsWithTheTask) {
