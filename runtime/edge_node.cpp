@@ -102,6 +102,7 @@ int run_edge_node(const load_result& loaded, const handler_registry& own) {
   auto db = open_rocks_store(directory, edge_store);
   if (!db)
     return fail_start(describe(db.error()));
+  reset_temporary_directory(config);
   auto agent = make_agent_options(config, **db);
   auto identity =
     open_edge_identity(edge_outbox{**db, 0}.values(), *token, node_name(config), make_edge_crypto().random());

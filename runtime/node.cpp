@@ -296,6 +296,7 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
   auto db = open_node_store(config);
   if (!db)
     return fail_start(describe(db.error()));
+  reset_temporary_directory(config);
   const auto scrubber = start_scrubber(**db);
   store_contents contents{**db};
   auto system = std::make_unique<system_config>(config);

@@ -7,6 +7,7 @@
 #include "runtime/builtin.hpp"
 #include "runtime/cluster/caf_network.hpp"
 #include "runtime/monitoring/monitors/probes.hpp"
+#include "runtime/platform/system/capacity.hpp"
 #include "runtime/platform/system/keeper.hpp"
 #include "runtime/platform/system/process.hpp"
 #include "runtime/snapshots/snapshot_store.hpp"
@@ -18,10 +19,14 @@
 
 #include <malloc.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <condition_variable>
 #include <csignal>
+#include <cstdlib>
+#include <filesystem>
 #include <iostream>
 #include <mutex>
 #include <thread>
@@ -63,6 +68,11 @@ void set_limits(std::vector<metric_rule>& rules, const settings& config) {
   }
 }
 
+std::string own_temporary_directory(const settings& config) {
+  std::error_code ignored;
+  return std::filesystem::absolute(config.node.data_dir + "/node.tmp", ignored).string();
+}
+
 // Each connection is an open file, and 1024 is what most machines begin with. Tasks get a limit of their own.
 void allow_open_files(const settings& config) {
   constexpr rlim_t others = 16'384; // clients that have not asked yet, the store, tasks
@@ -86,10 +96,21 @@ uint32_t affordable_long_requests(const settings& config) {
 }
 
 void prepare_process(const settings& config) {
+  if (std::getenv("TMPDIR") == nullptr && ::access("/tmp", W_OK) != 0) // as in a read-only container
+    ::setenv("TMPDIR", own_temporary_directory(config).c_str(), 1);
   start_keeper();
   ::mallopt(M_ARENA_MAX, malloc_arenas);
   (void)std::signal(SIGPIPE, SIG_IGN);
   allow_open_files(config);
+}
+
+void reset_temporary_directory(const settings& config) {
+  const auto own = own_temporary_directory(config);
+  if (const auto* used = std::getenv("TMPDIR"); used == nullptr || used != own)
+    return;
+  std::error_code ignored;
+  std::filesystem::remove_all(own, ignored);
+  ::mkdir(own.c_str(), 0700); // after a failure, each command reports the cause
 }
 
 void start_node_log(const load_result& loaded) {
@@ -142,8 +163,8 @@ system_config::system_config(const settings& config) {
   load_inline_scheduler(*this, config.scheduler.policy == "sharing");
   // A message that wakes no other thread is cheaper than one that does: half the cores run actors, the others
   // serve connections, the journal and handlers. CAF's own default is four threads at least.
-  auto threads =
-    config.scheduler.max_threads > 0 ? config.scheduler.max_threads : std::thread::hardware_concurrency() / 2;
+  auto threads = config.scheduler.max_threads > 0 ? config.scheduler.max_threads
+                                                  : static_cast<uint32_t>(learn_capacity(0, 0).cpus / 2);
   set("scheduler.max-threads", static_cast<size_t>(std::max(1U, threads)));
   set("work-stealing.moderate-poll-attempts", threads > 1 ? moderate_polls : size_t{0});
   if (threads <= 1)

@@ -19,6 +19,10 @@ namespace overwatch {
 /// Call it first, while the process has one thread.
 void prepare_process(const settings& config);
 
+/// If /tmp is not writable, temporary files go into the data directory. Creates that place, or empties it. Call it once
+/// the process holds the directory.
+void reset_temporary_directory(const settings& config);
+
 /// `http.max-long-requests`, or less if that many connections would leave workers and the store no file descriptors.
 uint32_t affordable_long_requests(const settings& config);
 

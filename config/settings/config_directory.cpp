@@ -3,6 +3,7 @@
 #include "config/fs/directories.hpp"
 
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -32,7 +33,9 @@ config_listing list_config_directory(const std::string& directory, const std::st
   const bool has_same_owner = ::stat(config_file.c_str(), &main_file) == 0 && main_file.st_uid == status.st_uid;
   if (status.st_uid != 0 && status.st_uid != ::geteuid() && !has_same_owner)
     return {{}, "belongs to another user, who could add commands: change its owner, or set node.config-dir"};
-  if ((status.st_mode & S_IWOTH) != 0)
+  struct statvfs mount {}; // a volume of Kubernetes has mode 777
+  const bool is_read_only = ::statvfs(directory.c_str(), &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0;
+  if ((status.st_mode & S_IWOTH) != 0 && !is_read_only)
     return {{}, "is writable by every user, so anyone could add commands: run chmod o-w on it"};
   const auto entries = list_directory(directory);
   if (entries.error)

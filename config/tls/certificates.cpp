@@ -1,5 +1,6 @@
 #include "config/tls/certificates.hpp"
 
+#include "config/fs/private_files.hpp"
 #include "config/tls/openssl_ptr.hpp"
 #include "config/text/pem.hpp"
 #include "config/text/text_file.hpp"
@@ -75,7 +76,7 @@ key_ptr read_key(const std::string& path, findings& result) {
   key_ptr x{PEM_read_bio_PrivateKey(in.get(), nullptr, no_passphrase, nullptr)};
   check_pem("key", path, x ? "" : "contains no PEM private key without a passphrase", result);
   struct stat status {};
-  if (::stat(path.c_str(), &status) == 0 && (status.st_mode & (S_IRWXG | S_IRWXO)) != 0)
+  if (::stat(path.c_str(), &status) == 0 && !is_private_file(status))
     result.push_back({"key", "\"" + path + "\" is accessible to other users: run chmod 600 on it", false});
   return x;
 }

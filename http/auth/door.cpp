@@ -136,7 +136,7 @@ door::admission door::admit(const visitor& x, needs needed) {
   out.who.encrypted =
     x.encrypted || (proxied && x.forwarded_protocol.substr(0, x.forwarded_protocol.find(',')) == "https");
   out.who.cookie = "overwatch-" + std::to_string(x.port);
-  if ((out.answer = refuse_host(x, proxied)))
+  if ((out.answer = refuse_host(x, proxied, out.who.address)))
     return out;
   if (!x.origin.empty() && std::find(origins_.begin(), origins_.end(), x.origin) != origins_.end()) {
     response cors;
@@ -211,9 +211,19 @@ std::string door::client_address(const visitor& x, bool proxied) const {
 }
 
 // Programs of the time before HTTP/1.1 may leave the name out; browsers never do.
-std::optional<response> door::refuse_host(const visitor& x, bool proxied) {
+std::optional<response> door::refuse_host(const visitor& x, bool proxied, const std::string& address) {
   auto hosts = entries_of(proxied ? x.forwarded_host : std::string_view{});
-  hosts.push_back(x.host);
+  caller owner;
+  if (const auto secret = secret_of(x); !secret.empty() && !x.host.empty() && !hosts_.know(x.host)) {
+    find_key(hash_of_secret(secret), owner); // a page that rebinds a name has no key to send
+    if (owner.unconfirmed)
+      return error_response(keys_not_current());
+    if (auto refusal = owner.key ? std::nullopt : std::optional{refuse_secret(address)};
+        refusal && refusal->status == 429)
+      return refusal;
+  }
+  if (!owner.key)
+    hosts.push_back(x.host);
   for (auto host : hosts)
     if (!host.empty() && !hosts_.know(host))
       return error_response(421, "unknown_host",

@@ -71,7 +71,7 @@ private:
   void find_key(const std::string& hash, caller& who) const;
   void confine(const visitor& x, caller& who) const;
   void recognize(const visitor& x, caller& who);
-  std::optional<response> refuse_host(const visitor& x, bool proxied);
+  std::optional<response> refuse_host(const visitor& x, bool proxied, const std::string& address);
   std::optional<response> refuse_page(const visitor& x, bool proxied) const;
   std::optional<response> refuse_stranger(const visitor& x, const caller& who);
   std::optional<response> refuse_haste(const caller& who, std::string& headers);

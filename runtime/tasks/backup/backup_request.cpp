@@ -1,5 +1,6 @@
 #include "runtime/tasks/backup/backup_request.hpp"
 
+#include "config/fs/private_files.hpp"
 #include "config/text/path_text.hpp"
 #include "config/text/postgres_connection.hpp"
 #include "runtime/tasks/backup/failure.hpp"
@@ -294,7 +295,7 @@ std::string read_key_file(const std::string& path) {
       st.st_size > static_cast<off_t>(max_key_bytes))
     throw backup_failed{"the key file '" + path + "' must be a file of " + std::to_string(min_key_bytes) +
                         " bytes to 64 KiB: head -c 32 /dev/urandom > " + path};
-  if ((st.st_mode & (S_IRWXG | S_IRWXO)) != 0)
+  if (!is_private_file(st))
     throw backup_failed{"the key file '" + path + "' is accessible to other users: chmod 600 " + path};
   std::string secret(static_cast<size_t>(st.st_size), '\0');
   if (!read_exactly(file.get(), secret.data(), secret.size(), 0, path))

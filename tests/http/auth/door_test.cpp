@@ -252,6 +252,8 @@ TEST_F(DoorTest, UnknownNamesAreRefused) {
     EXPECT_THAT(reply.body, HasSubstr("http.allowed-hosts"));
   }
   EXPECT_EQ(ask("Host: localhost\r\nX-Forwarded-Host: evil.example\r\n" + bearer("admin")).status, 421);
+  EXPECT_EQ(ask("Host: service.example\r\n" + bearer("viewer")).status, 200);
+  EXPECT_EQ(ask("Host: evil.example\r\nx-api-key: guessed\r\n").status, 421) << "although it comes from this machine";
 }
 
 TEST_F(DoorTest, ProxiesBehindProxiesPassOnAllNames) {

@@ -1,3 +1,4 @@
+#include "config/fs/private_files.hpp"
 #include "runtime/cli/client/access_key.hpp"
 #include "runtime/cli/commands/doctor/checks.hpp"
 
@@ -37,7 +38,7 @@ void check_secrets(const subject& x, report& out) {
     struct stat status {};
     if (path.empty() || ::stat(path.c_str(), &status) != 0)
       continue;
-    if ((status.st_mode & (S_IRWXG | S_IRWXO)) == 0)
+    if (is_private_file(status, x.owner.group))
       ++closed;
     else
       out.warn(path + " (" + option + ") is accessible to other users: run `chmod 600 " + path + "`");
