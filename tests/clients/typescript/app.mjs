@@ -53,6 +53,13 @@ async function misbehave(ctx, { how, value }) {
 app.task('isolated', { process: true, slots: 1 }, misbehave);
 app.task('orphaned', { process: true }, misbehave);
 
+/** Calls a model until another worker has the task. */
+export async function converse(ctx, { model }) {
+  for (let item = 0; ctx.attempt === 1; item++) await ctx.step('ask', ({ signal }) => fetch(`${model}/${item}`, { signal }).then((x) => x.text()), { item });
+}
+
+app.task('isolated-agent', { process: true, strict: true }, converse);
+
 app.task('isolated-steps', { process: true, slots: 1 }, async (ctx) => {
   const pid = await ctx.step('pid', () => process.pid);
   return [pid, await ctx.waitForSignal('go')];

@@ -2,9 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { App, TaskFailedError, Worker } from '@overwatch/client';
 import { LocalNode } from '@overwatch/client/testing';
-import { aborted, collect, defer, PATIENT_NODE, PATIENT_WORKER, stepsProtocol, until } from './support.mjs';
+import { converse } from './app.mjs';
+import { aborted, collect, defer, PATIENT_NODE, PATIENT_WORKER, serve, stepsProtocol, until } from './support.mjs';
 
 let node;
 before(async () => {
@@ -34,7 +36,7 @@ function limiter() {
   return Object.assign(limit, { pending: 0 });
 }
 
-describe('a limiter around steps', { concurrency: true }, () => {
+const limiterTests = () => {
   for (const strict of [true, false]) {
     for (const ending of ['cancel', 'timeout', 'shutdown', 'failure']) {
       test(`is free after a ${ending} of a ${strict ? 'strict' : 'lenient'} task, even for its rollback hook`, async (t) => {
@@ -93,4 +95,71 @@ describe('a limiter around steps', { concurrency: true }, () => {
     await until(() => events.length);
     assert.deepEqual(events, ['the attempt has already failed: declined']);
   });
+};
+
+const drainTests = () => {
+  for (const type of ['agent', 'isolated-agent']) {
+    test(`releases an ${type} between two steps, without a failure or its rollback hook`, async (t) => {
+      const calls = [];
+      const model = await serve(t, ({ url }, response) => {
+        calls.push(`ask(${url.slice(1)})`);
+        setTimeout(() => response.end(), 100); // so that the task does not reach its limit of steps
+      });
+      const events = [];
+      const app = createApp();
+      app.use((_, next) => next().catch((error) => Promise.reject(events.push(error.name) && error)));
+      const task = app.task(type, { process: type !== 'agent', rollback: () => events.push('hook') }, converse);
+      const worker = await start(t, app, { drainTimeout: '20s', module: 'app.mjs' });
+      const handle = await task.submit({ model: model.url });
+      await until(() => calls.length);
+      await worker.stop();
+      assert.equal((await handle.info()).status, 'queued');
+      assert.deepEqual((await collect(handle.steps())).map(({ name, status }) => status === 'completed' && name), calls);
+      assert.deepEqual(events, type === 'agent' ? ['SuspendedError'] : []);
+      await start(t, app, { module: 'app.mjs' });
+      await handle.result();
+    });
+  }
+
+  for (const ending of ['return', 'continue']) {
+    test(`begins no step that is longer than the rest of the drain, and does not lose it to a ${ending}`, async (t) => {
+      const app = createApp();
+      const mails = [];
+      let stopped;
+      const task = app.task(`unawaited-${ending}`, async (ctx, { isOver }) => {
+        if (isOver) return;
+        await ctx.step('long', async () => {
+          await sleep(10_000);
+          stopped = worker.stop();
+          await sleep(2000);
+        });
+        void ctx.step('mail', () => mails.push(ctx.attempt));
+        if (ending === 'continue') await ctx.continueAsNew({ isOver: true });
+      });
+      const worker = await start(t, app, { drainTimeout: '10s' });
+      const handle = await task.submit();
+      await until(() => stopped !== undefined);
+      await start(t, app);
+      await handle.result();
+      assert.deepEqual(mails, [2]);
+    });
+  }
+
+  test('goes on with the steps of a task while there is time', async (t) => {
+    const app = createApp();
+    let stopped;
+    const task = app.task('short', async (ctx) => {
+      stopped = worker.stop();
+      for (let item = 0; item < 20; item++) await ctx.step('quick', () => item, { item });
+    });
+    const worker = await start(t, app, { drainTimeout: '5m' });
+    await (await task.submit()).result({ timeout: '90s' });
+    await stopped;
+  });
+};
+
+// Both wait for timers of the library, so they run at the same time.
+describe('stops', { concurrency: true }, () => {
+  describe('a limiter around steps', { concurrency: true }, limiterTests);
+  describe('a draining worker', { concurrency: true }, drainTests);
 });

@@ -45,7 +45,10 @@ export interface Failure extends Pick<Assignment, 'id' | 'name' | 'attempt'> {
   trace: string | undefined;
 }
 
-export type Command = { kind: 'run'; assignments: Assignment[] } | { kind: 'stop'; key: string; reason: StopReason };
+export type Command =
+  | { kind: 'run'; assignments: Assignment[] }
+  | { kind: 'stop'; key: string; reason: StopReason }
+  | { kind: 'drain'; timeoutMs: number };
 
 export type Report =
   | { kind: 'log'; key: string; entries: string[] }

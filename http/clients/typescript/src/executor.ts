@@ -39,6 +39,10 @@ export class Executor {
       this.#running.get(command.key)?.stop(command.reason);
       return;
     }
+    if (command.kind === 'drain') {
+      for (const run of this.#running.values()) run.drain.begin(command.timeoutMs);
+      return;
+    }
     // It must not start inside the code that polls. Beside others it needs a turn of its own, or it delays an outcome.
     const alone = this.idle && command.assignments.length === 1;
     for (const assignment of command.assignments) {
@@ -63,6 +67,7 @@ export class Executor {
 
   async #continue(assignment: Assignment, waiting: Run): Promise<void> {
     const run = (await waiting.continueAs(assignment)) ? waiting : this.#newRun(assignment);
+    run.drain = waiting.drain;
     if (waiting.stopped) run.stop((waiting.signal.reason as AttemptStoppedError).reason);
     this.#running.set(assignment.key, run);
     return this.#execute(assignment.key, run);
@@ -74,7 +79,8 @@ export class Executor {
     try {
       outcome = { result: await run.execute(this.app) };
     } catch (error) {
-      outcome = run.steps.suspended ? { suspended: true } : failureOf(run, error);
+      if (!run.steps.suspended) outcome = failureOf(run, error);
+      else outcome = run.drain.hasPostponed ? { released: true } : { suspended: true };
       if ('message' in outcome) this.thrown?.set(key, error);
       if (run.steps.suspended && run.canContinue) this.#waiting.keep(run);
     }

@@ -48,6 +48,10 @@ export class ProcessPool {
     for (const child of this.#children) if (child.key === key) this.#send(child, { kind: 'stop', key, reason });
   }
 
+  drain(timeoutMs: number): void {
+    for (const child of this.#children) this.#send(child, { kind: 'drain', timeoutMs });
+  }
+
   kill(key: string): void {
     for (const child of this.#children) if (child.key === key) kill(child);
   }

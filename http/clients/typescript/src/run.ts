@@ -8,6 +8,7 @@ import { scopes } from './current';
 import { NonRetryableError } from './errors';
 import { decode, encode } from './json';
 import { type ContextHost, createContext, type RunContext } from './run-context';
+import { Drain } from './step-drain';
 import type { StoredRun } from './step-dry-runs';
 import { observeRaces } from './step-races';
 import type { StepHost, StepStore } from './step-records';
@@ -39,6 +40,7 @@ function captureConsole(): void {
 export class Run implements StepHost, ContextHost {
   readonly ctx: RunContext;
   readonly steps: Steps;
+  drain = new Drain();
   ended = false;
   /** Whether this attempt has held one of its task's limits. */
   holdsLimit = false;

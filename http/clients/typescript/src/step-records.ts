@@ -6,6 +6,7 @@ import { ConflictError, InvalidRequestError, NotFoundError } from './errors';
 import type { Default } from './input-defaults';
 import { encode } from './json';
 import { batches, WRITE_BYTES, WRITE_STEPS } from './step-batches';
+import type { Drain } from './step-drain';
 import { refusedCall } from './step-errors';
 import type { Rules } from './step-rules';
 import type { Note, RecordKind, StoredStep } from './stored-step';
@@ -44,6 +45,7 @@ export interface StepStore {
 export interface StepHost {
   readonly stopped: boolean;
   readonly signal: AbortSignal;
+  readonly drain: Drain;
   /** Names the caller's surroundings if they must not have steps, such as another step. */
   readonly place: string | undefined;
   /** `key` is the idempotency key of the step or undo that `action` is. */

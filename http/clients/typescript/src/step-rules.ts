@@ -71,6 +71,8 @@ export interface Rules {
   readonly undoesWithoutResult: boolean;
   /** Whether a task that a step submits with a client gets its id from the step's key. */
   readonly derivesTaskIds: boolean;
+  /** Whether a draining worker releases the task between two steps. */
+  readonly leavesDrain: boolean;
 
   /** Throws if the mode lacks this call, which only a strict handler may make. */
   admit(call: string): void;

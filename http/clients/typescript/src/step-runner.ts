@@ -123,11 +123,13 @@ export class StepRunner {
     for (let first = true; ; first = false) {
       if (pause) await this.backoffs.wait(this.call, pause, !first);
       if (this.scheduler.closed && (pause || !first)) return this.scheduler.block(this.call);
+      if (this.#leavesDrain()) return this.scheduler.block(this.call);
       const earlier = this.#record;
       const begun = this.#begin();
       if (begun) await begun;
       const startedAt = performance.now();
       const failure = this.#record?.status === 'completed' ? undefined : await this.#tryOnce(startedAt, earlier);
+      this.records.host.drain.noteTry(performance.now() - startedAt);
       if (!failure) return this.outcomeOf(this.#record as StoredStep);
       const delayMs = this.#delayAfter(++tries, failure);
       pause = delayMs === undefined ? undefined : this.#pauseFor(tries, delayMs);
@@ -145,6 +147,14 @@ export class StepRunner {
 
   get #record(): StoredStep | undefined {
     return this.records.get('run', this.#name);
+  }
+
+  /** Suspends the handler at once, so that no other branch gets ahead of the step that it has not begun. */
+  #leavesDrain(): boolean {
+    const { host, rules } = this.records;
+    const leaves = rules.leavesDrain && !host.stopped && !this.scheduler.closed && host.drain.postponesTry();
+    if (leaves) this.scheduler.listener.onSuspend?.();
+    return leaves;
   }
 
   /** Version 0.2.0 did not record that a handler moved past a failure, but a step that started later shows it. */

@@ -70,6 +70,8 @@ export interface Call {
 export interface SchedulerListener {
   /** Every open call waits for the node. */
   onBlocked(): void;
+  /** The handler has to suspend, although it waits for nothing. */
+  onSuspend?(): void;
   onMismatch(error: ReplayError): void;
   /** The handler is about to receive an error. */
   onFailure(): void;

@@ -20,6 +20,7 @@ export class StrictRules implements Rules {
   readonly reportsUnreached = true;
   readonly undoesWithoutResult = false;
   readonly derivesTaskIds = true;
+  readonly leavesDrain = true;
 
   admit(): void {}
 

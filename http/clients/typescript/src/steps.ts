@@ -101,6 +101,7 @@ export class Steps implements CallListener {
     this.#failure = undefined;
     try {
       const result = await new Promise((resolve, reject) => this.#begin(handler, { resolve, reject }));
+      if (this.host.drain.hasPostponed) throw new SuspendedError(); // for a step that the handler has not awaited
       this.#ended = true;
       if (this.#calls) await this.#finishSteps(this.#calls);
       return result;
@@ -256,8 +257,12 @@ export class Steps implements CallListener {
   }
 
   onContinue(payload: string): void {
-    if (this.#ended) return;
+    if (this.#ended || this.host.drain.hasPostponed) return;
     this.#continuation ??= payload;
+    this.onSuspend();
+  }
+
+  onSuspend(): void {
     this.onMismatch(new SuspendedError());
   }
 

@@ -162,7 +162,12 @@ class Supervisor implements SessionListener {
   }
 
   #drain(now: boolean): void {
-    if (!this.#draining) void Promise.all([this.#session.leave(), this.#schedules?.leave()]).then(() => this.#exit());
+    const timeoutMs = now ? 0 : this.config.drainTimeoutMs;
+    if (!this.#draining) {
+      void Promise.all([this.#session.leave(), this.#schedules?.leave()]).then(() => this.#exit());
+      this.#post({ kind: 'drain', timeoutMs });
+      this.#processes.drain(timeoutMs);
+    }
     this.#draining = true;
     const expire = () => {
       for (const { attempt } of this.#running.values()) this.#session.stop(attempt, 'shutdown');
@@ -171,7 +176,7 @@ class Supervisor implements SessionListener {
         this.#exit();
       }, KILL_MS + FLUSH_MS);
     };
-    setTimeout(expire, now ? 0 : this.config.drainTimeoutMs);
+    setTimeout(expire, timeoutMs);
   }
 
   #exit(): void {

@@ -144,6 +144,7 @@ export class Worker {
         else if (message.kind === 'refused') this.#failure = errorFromProblem(message.problem);
         else if (message.kind === 'warning') queueMicrotask(() => this.#onError(warning(message.message)));
         else if (message.kind === 'error') failures.add(message.key, message.failure);
+        else if (message.kind === 'drain') executor.receive(message);
         else if (message.kind === 'stop') sender.stop(message.key, message.reason);
         else sender.run(unpackAssignments(message.assignments), message.terms);
       };
@@ -191,7 +192,8 @@ export class Worker {
 
   /**
    * Stops claiming, and resolves when the running attempts have ended and their outcomes are durable. Attempts that
-   * outlast `drainTimeout`, or all with `now`, are aborted and handed back, which does not count as a failure.
+   * outlast `drainTimeout`, or all with `now`, are aborted and handed back, which does not count as a failure. A strict
+   * task is handed back earlier, in place of a step that might not end in time.
    */
   stop({ now = false }: { now?: boolean } = {}): Promise<void> {
     this.#stopping = true;

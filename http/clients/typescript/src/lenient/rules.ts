@@ -20,6 +20,7 @@ export class LenientRules implements Rules {
   readonly reportsUnreached: boolean = false;
   readonly undoesWithoutResult = true;
   readonly derivesTaskIds = false;
+  readonly leavesDrain = false;
   readonly #errors: StoredErrors;
 
   constructor(private readonly records: StepRecords) {
