@@ -96,7 +96,7 @@ const plans = [
 for (const { plan, first, later } of plans) {
   test(plan, async (t) => {
     const isRunnable = (name) => [first, ...later].every((library) => libraries.indexOf(library) >= libraries.indexOf(firstRelease(name)));
-    const names = Object.keys(programs).filter(isRunnable);
+    const names = Object.keys(programs).filter((name) => isRunnable(name) && !programs[name].except?.includes(plan));
     await execute({ plan, first, later }, names);
     for (const name of names) {
       const [actual, expected] = [observed(plan, name), observed(firstRelease(name), name)];

@@ -2,10 +2,12 @@
 //
 //   effect(...values)   notes something that must happen equally often, and in the same order, on every library
 //   see(name, value)    notes a value and its types, which must be the same in every replay
-//   echo                a child task that returns its payload, or fails if that has `fails`
+//   echo                a child task that returns its payload, or fails if that has `fails` or a new value of `failsOnce`
+//   client              the app's client, whose submit hook gives each task another context
 //
 // `since` is the first release that runs the program. `brokenIn` is a release that gives a wrong result when it replays its
-// own steps. With `fails`, the task is meant to fail. A wait for a signal gets `{ signal: NAME }` once the task has suspended.
+// own steps. `except` lists the plans that cannot run it, because 0.5.0 lacks a later correction. Middleware puts `members` on
+// the context. With `fails`, the task is meant to fail. A wait for a signal gets `{ signal: NAME }` once the task has suspended.
 
 import * as overwatch from '@overwatch/client';
 import * as z from 'zod';
@@ -141,6 +143,49 @@ export const programs = {
   'error-copy': {
     brokenIn: '0.4.0',
     run: order(() => failure({ response: { status: 502, data: 'x'.repeat(1 << 20) } }), ({ response }) => structuredClone(response).status),
+  },
+  'own-members': {
+    brokenIn: '0.5.0',
+    except: ['0.5.0-then-tree', 'tree-and-0.5.0'],
+    members: { publish: (topic) => `published ${topic}`, now: 7, defer: null, sleepUntil: 'never', cancelChild: false },
+    async run(ctx, _, { effect, see }) {
+      await ctx.step('announce', () => effect(ctx.publish('paid')));
+      await ctx.waitForSignal('go');
+      see('members', [ctx.now, ctx.defer, ctx.sleepUntil, ctx.cancelChild]);
+    },
+  },
+  'submit-times': {
+    since: '0.4.0',
+    brokenIn: '0.5.0',
+    except: ['0.5.0-then-tree'],
+    options: { strict: true },
+    async run(ctx, _, { see, echo }) {
+      const timeOf = (id) => Number.parseInt(id.slice(0, 13).replace('-', ''), 16);
+      const id = await ctx.step('mail', async () => (await echo.submit({})).id);
+      await ctx.waitForSignal('go');
+      see('has the time of its submit', Math.abs(timeOf(id) - timeOf(ctx.id)) < 3_600_000);
+    },
+  },
+  'submit-and-wait': {
+    since: '0.4.0',
+    brokenIn: '0.5.0',
+    options: { strict: true, maxAttempts: 3, retry: { base: '10ms' } },
+    run: (ctx, _, { echo }) => ctx.step('job', async () => Object.keys(await (await echo.submit({ failsOnce: ctx.id })).result())),
+  },
+  'submit-once': {
+    since: '0.5.0',
+    except: ['tree-and-0.5.0'],
+    options: { strict: true, maxAttempts: 3, retry: { base: '10ms' } },
+    async run(ctx, _, { effect, echo, client }) {
+      await ctx.step('mail', async () => {
+        await echo.submit({}, { tags: [ctx.id] });
+        await client.submitWorkflow('mails', { only: echo.spec({}, { tags: [ctx.id] }) });
+        let count = 0;
+        for await (const _task of client.listTasks({ tags: [ctx.id] })) count++;
+        effect(count);
+        if (ctx.attempt < 3) throw new Error('cut off');
+      });
+    },
   },
   strict: {
     since: '0.4.0',

@@ -1,6 +1,7 @@
 // A process of the differential test, with the library of its folder. It executes the commands of its parent. Each plan
 // has task types of its own, named `PLAN.PROGRAM`.
 
+import { randomUUID } from 'node:crypto';
 import { inspect } from 'node:util';
 import { App, NonRetryableError, Worker } from '@overwatch/client';
 import { programs } from './typescript_handlers.mjs';
@@ -11,10 +12,17 @@ const print = (value) => inspect(value, { depth: null, breakLength: Number.POSIT
 
 function createApp(plan, names) {
   const app = new App({ url, timeout: '90s' });
-  const echo = app.task(`${plan}.echo`, (_, payload) => (payload.fails ? Promise.reject(new NonRetryableError('no')) : payload));
+  app.beforeSubmit((spec) => Object.assign(spec.context, { request: randomUUID() }));
+  app.use((ctx, next) => {
+    Object.assign(ctx, programs[ctx.taskType.slice(plan.length + 1)]?.members);
+    return next();
+  });
+  const seen = new Set();
+  const fails = ({ fails, failsOnce }) => fails || (failsOnce && !seen.has(failsOnce) && seen.add(failsOnce));
+  const echo = app.task(`${plan}.echo`, (_, payload) => (fails(payload) ? Promise.reject(new NonRetryableError('no')) : payload));
   const tasks = names.map((name) => {
     const note = (kind, text) => void process.send({ plan, name, kind, text });
-    const tools = { echo, effect: (...values) => note('effect', print(values)), see: (...values) => note('seen', print(values)) };
+    const tools = { client: app.client, echo, effect: (...values) => note('effect', print(values)), see: (...values) => note('seen', print(values)) };
     return app.task(`${plan}.${name}`, { maxAttempts: 1, ...programs[name].options }, (ctx, x) => programs[name].run(ctx, x, tools));
   });
   return { app, echo, tasks };
