@@ -34,7 +34,7 @@ readonly trial_packages=(clang lld python3) # the quickstart runs a Python worke
 readonly package_packages=(debhelper patchelf python3)
 # The Python library's integrations are tested with these, under Debian's own interpreter.
 readonly framework_packages=(python3-django python3-sqlalchemy python3-fastapi python3-pydantic python3-pytest
-  python3-gunicorn python3-gevent python3-uvicorn python3-psycopg2 python3-asyncpg)
+  python3-gunicorn python3-gevent python3-uvicorn python3-psycopg2 python3-asyncpg python3-sentry-sdk)
 readonly test_packages=("${trial_packages[@]}" "${framework_packages[@]}" libclang-rt-dev libgtest-dev libgmock-dev
   librapidcheck-dev python3-pip python3-setuptools python3-wheel git ca-certificates procps)
 # A missing one makes its test skip, so failing to install it is only a warning. `prometheus` brings promtool,

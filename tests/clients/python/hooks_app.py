@@ -1,10 +1,12 @@
 """An app whose process hooks append to the file `hooks` in the current folder."""
 
 import os
+import time
 
 import overwatch
 
 app = overwatch.App()
+overwatch._kept_handlers._SECONDS_PER_RECORD = 90  # a stall of the test machine must not drop a handler
 
 
 def record(event):
@@ -16,6 +18,8 @@ def record(event):
 def connect():
     if os.path.exists("broken"):
         raise OSError("no database")
+    while os.path.exists("slow"):
+        time.sleep(0.02)
     record("start")
 
 
@@ -30,6 +34,16 @@ def flush():
 
 
 @app.task
-def pid(ctx):
+def pid(ctx, waits=False):
     record("task")
+    ctx.stopping.wait(None if waits else 0)
     return os.getpid()
+
+
+@app.task(strict=True)
+def loop(ctx, rounds):
+    record("top")
+    for number in range(40):  # enough records to be kept in memory
+        ctx.step("work", int, item=number)
+    for number in range(rounds):
+        ctx.call("child", pid.spec(), item=number)

@@ -64,6 +64,15 @@ class SlotsTest(unittest.TestCase):
             started = respond(slots, claim := slots.claim_busy(0), "often")
         self.assertEqual([claim.counts, slots.claim_idle(0).counts], [{"often": 1}, {"once": 1}])
 
+    def test_a_type_in_child_processes_is_claimed_only_for_idle_children(self):
+        slots = Slots({"in_child": 5, "in_thread": 5}, None, ["in_child"])
+        self.assertEqual(slots.claim_idle(1).counts, {"in_thread": 6})
+        slots.idle_children = 2
+        self.assertEqual((claim := slots.claim_idle(1)).counts, {"in_child": 2})
+        respond(slots, claim, "in_child", "in_child")
+        for slots.idle_children, expected in (0, {}), (3, {"in_child": 4}):
+            self.assertEqual(slots.claim_busy(1).counts, expected)
+
     def test_an_attempt_with_a_short_timeout_does_not_wait_for_a_slot(self):
         slots = Slots({"a": 1, "b": 1}, 1)
         self.assertEqual(respond(slots, slots.claim_idle(0), "a", "b", limit=1), ["a"])

@@ -2,6 +2,7 @@
 
 import asyncio
 import uuid
+from datetime import datetime, timedelta, timezone
 from decimal import Decimal
 
 from support import TestCase, fail, messages, overwatch
@@ -73,6 +74,55 @@ class FormsTest(TestCase):
         self.assertEqual([asyncio.run(on_loop()), self.app.client.submit("outer").result()], ["ann", "ann"])
         [handle] = self.app.client.submit_many([inner.options(id=(chosen := str(uuid.uuid4()))).spec()])
         self.assertEqual([handle.result(), self.app.client.handle(chosen).result()], [[chosen, "ann"]] * 2)
+
+    def test_apply_async_takes_arguments_and_a_start_time(self):
+        add, noon = self.app.task("add")(lambda x, y=0: x + y), datetime(2030, 1, 1, 12)
+        self.assertEqual([add.apply_async((1, 2)).get(), add.apply_async(kwargs={"x": 4}).get()], [3, 4])
+        for timing, expected in (
+            ({"countdown": 1.5}, "+1500ms"),
+            ({"countdown": -1}, "+0ms"),
+            ({"eta": noon}, "2030-01-01T12:00:00+00:00"),
+            ({"eta": noon.replace(tzinfo=timezone(timedelta(hours=2)))}, "2030-01-01T10:00:00+00:00"),
+        ):
+            info = add.apply_async([1], {"y": 2}, priority="high", **timing).info()
+            self.assertEqual((info["scheduled_at"], info["priority"], info["result"]), (expected, "high", 3))
+        for mistake, message in (
+            ({"args": "ab"}, "args must be a list or a tuple, not 'ab'"),
+            ({"args": 7}, "args must be a list or a tuple, not 7"),
+            ({"countdown": "1m"}, "countdown must be a number of seconds"),
+            ({"eta": 60}, "eta must be a datetime"),
+            ({"countdown": 1, "eta": noon}, "give only one"),
+            ({"queue": "mail"}, "unknown task option 'queue'"),
+        ):
+            self.assertRaisesRegex((TypeError, ValueError), message, add.apply_async, **mistake)
+
+    def test_the_options_of_a_task_and_a_submit_replace_the_apps_defaults(self):
+        app = overwatch.App(eager=True, defaults={"timeout": 60, "max_attempts": 2, "retry": {"base": 5}})
+        plain = app.task("plain", retry_on=OSError)(lambda ctx: None)
+        own = app.task("own", timeout=1, retry={"max_attempts": 7})(lambda ctx: None)
+        sent = [x.submit().info() for x in (plain, own, own.options(max_attempts=9))]
+        expected = [(timeout, {"base": 5, "max_attempts": limit}) for timeout, limit in ((60, 2), (1, 7), (1, 9))]
+        self.assertEqual([(x["timeout"], x["retry"]) for x in sent], expected)
+        for mistake, message in (
+            ({"defaults": {"time_limit": 1}}, "defaults has an unknown task option 'time_limit'"),
+            ({"defaults": {"id": "7"}}, "each task needs its own"),
+            ({"imports": "shop.emails"}, "imports must be a list of module names"),
+        ):
+            self.assertRaisesRegex((TypeError, ValueError), message, overwatch.App, **mistake)
+
+    def test_a_member_that_middleware_assigns_wins(self):
+        names = [x for x in vars(overwatch.Context) if x[0] != "_"] + ["retry"]
+
+        @self.app.middleware
+        def assign(ctx):
+            for name in set(names) - {"log"}:
+                setattr(ctx, name, name)
+            yield
+
+        def handler(ctx):
+            return fail(OSError()) if ctx.attempt == 1 else [x for x in names if getattr(ctx, x) != x]
+
+        self.assertEqual(self.app.task("members", max_attempts=2)(handler).delay().get(), ["log"])
 
     def test_what_needs_a_cluster_is_refused_until_the_switch_is_off(self):
         task = self.app.task("one")(lambda: None)

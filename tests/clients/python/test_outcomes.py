@@ -5,7 +5,7 @@ import logging
 import traceback
 import urllib.error
 
-from support import WAIT, NodeTestCase, eventually, fail, messages, overwatch
+from support import WAIT, NodeTestCase, Proxy, eventually, fail, messages, overwatch
 
 
 class ExitsInStr(Exception):
@@ -65,6 +65,38 @@ class OutcomeTest(NodeTestCase):
         logger.addFilter(broken := lambda record: "failed" not in record.msg or fail(KeyError()))
         self.addCleanup(logger.removeFilter, broken)
         self.assertIn("ZeroDivisionError", self.failure(task.submit())[0])
+
+    def test_a_result_that_the_node_discards_is_logged_as_a_failure(self):
+        @self.app.task(timeout=1)
+        def late(ctx):
+            eventually(lambda: self.client.handle(ctx.id).info()["status"] != "running")
+
+        # Without heartbeats, the handler returns before the worker learns of the timeout.
+        proxy = self.enter(Proxy(self.node.url, lambda _, __, body: 503 if b'"heartbeat"' in body else None))
+        self.app.configure(proxy.url, timeout=WAIT)
+        self.start_worker(self.app)
+        with self.assertLogs("overwatch.worker", "ERROR") as logs:
+            handle = late.submit()
+            eventually(lambda: logs.output)
+        self.assertRegex(logs.output[0], f"{handle.id}. failed: .*time")
+
+    def test_a_worker_that_may_not_read_its_task_logs_each_failure_as_an_error(self):
+        def forbid_reads(method, path, _):
+            is_read = method == "GET" and path.startswith("/tasks/")
+            return {"error": {"code": "forbidden", "message": "forbidden"}} if is_read else None
+
+        self.app.configure(self.enter(Proxy(self.node.url, forbid_reads)).url, timeout=WAIT)
+        task = self.app.task("unreadable", max_attempts=2, retry={"base": 0})(lambda ctx: ctx.max_attempts)
+        self.start_worker(self.app)
+        with self.assertLogs("overwatch.worker", "ERROR") as logs:
+            self.assertIn("give the worker an operator key", self.failure(self.client.handle(task.submit().id))[0])
+        self.assertEqual([x.exc_info[0] for x in logs.records], [overwatch.AccessDeniedError] * 2)
+
+    def test_an_eager_task_logs_its_failures_alike(self):
+        task = overwatch.App(eager=True).task("eager", max_attempts=2)(lambda ctx: 1 / 0)
+        with self.assertLogs("overwatch.worker") as logs:
+            task.submit()
+        self.assertEqual([(x.levelname, bool(x.exc_info)) for x in logs.records], [("WARNING", False), ("ERROR", True)])
 
     def test_a_replayed_error_can_be_printed_and_changed(self):
         def handler(ctx):

@@ -5,7 +5,7 @@ import signal
 import subprocess
 import sys
 
-from support import HERE, WAIT, NodeTestCase, child_of, environment, eventually, is_running, messages, overwatch
+from support import HERE, WAIT, NodeTestCase, Proxy, child_of, environment, eventually, is_running, messages, overwatch
 
 
 class ProcessTestCase(NodeTestCase):
@@ -103,9 +103,20 @@ class LeaseTest(ProcessTestCase):
         self.assertIn("lost", str(crashed.info()["attempts"]), "a task that crashes its workers must end as poison")
         self.assertEqual(holding.result(WAIT), 1)
 
+    def test_a_crashed_worker_does_not_unregister(self):
+        """The node would take it for a deployment, and excuse up to 20 losses of a poison task."""
+        proxy = self.enter(Proxy(self.node.url))
+        worker = self.spawn_worker(proxy.url, "--task-type=wait_for_file")
+        handle, _, _ = self.start("wait_for_file")
+        self.addCleanup(handle.cancel)
+        supervisor = child_of(worker.pid)
+        worker.kill()
+        eventually(lambda: not is_running(supervisor))
+        self.assertNotIn("DELETE", [method for method, _ in proxy.requests])
+
 
 class ProcessHooksTest(NodeTestCase):
-    node_arguments = ("--tasks-task-types=pid",)
+    node_arguments = ("--tasks-task-types=pid,loop",)
 
     def events(self, tasks, *arguments):
         """Returns the worker's process id, and the events of each process that ran a hook."""
@@ -128,14 +139,48 @@ class ProcessHooksTest(NodeTestCase):
         self.assertEqual(list(events.values()), [["start", "task", "task", "stop"], ["start", "task", "stop"]])
         self.assertFalse(main in events or any(map(is_running, events)))
 
-    def test_a_start_hook_that_raises_fails_the_worker_or_the_attempt(self):
+    def test_a_stopped_child_runs_the_hooks(self):
         directory = self.directory()
-        (directory / "broken").touch()
+        self.spawn_worker(self.node.url, "--process", "--concurrency=1", app="hooks_app", cwd=directory)
+        handle = self.client.submit("pid", {"waits": True})
+        eventually(lambda: (directory / "hooks").exists() and "task" in (directory / "hooks").read_text())
+        handle.cancel()
+        eventually(lambda: "stop" in (directory / "hooks").read_text())
+
+    def test_no_task_is_claimed_until_a_child_has_started(self):
+        directory = self.directory()
+        for obstacle in ("broken", "slow"):
+            (directory / obstacle).touch()
         worker = self.spawn_worker(self.node.url, app="hooks_app", cwd=directory)
         self.assertEqual((worker.wait(WAIT), "no database" in worker.output()), (1, True))
+        handle = self.client.submit("pid")
         worker = self.spawn_worker(self.node.url, "--process", app="hooks_app", cwd=directory)
-        with self.assertRaisesRegex(overwatch.TaskFailedError, "process exited with code 1"):
-            self.client.submit("pid").result(WAIT)
+        eventually(lambda: "attached as" in worker.output() and worker.output().count("before it was ready") > 1)
         self.assertIn("no database", worker.output())
+        (directory / "broken").unlink()
+        self.assertEqual(handle.info()["attempt"], 0)
+        (directory / "slow").unlink()
+        handle.result(WAIT)
         worker.terminate()
-        self.assertEqual(worker.wait(WAIT), 0)
+        self.assertEqual((worker.wait(WAIT), handle.info()["attempt"]), (0, 1))
+
+    def test_a_waiting_handler_keeps_its_child_unless_another_task_needs_it(self):
+        def runs_from_the_top(concurrency):
+            directory = self.directory()
+            hooks, flags = directory / "hooks", ["--process", f"--concurrency={concurrency}"]
+            worker = self.spawn_worker(self.node.url, *flags, app="hooks_app", cwd=directory)
+            eventually(lambda: hooks.exists() and hooks.read_text().count("start") == concurrency)
+            self.client.submit("loop", {"rounds": 3}).result(WAIT)
+            worker.terminate()
+            self.assertEqual(worker.wait(WAIT), 0)
+            return hooks.read_text().count("top")
+
+        self.assertGreater(runs_from_the_top(1), runs_from_the_top(2))
+
+    def test_a_worker_refuses_a_task_type_that_its_children_cannot_import(self):
+        script = "import hooks_app, overwatch; hooks_app.app.task('in_script')(lambda ctx: 0)\n"
+        script += "overwatch.Worker('hooks_app:app', process=True).run()"
+        variables = environment(OVERWATCH_URL=self.node.url)
+        result = subprocess.run([sys.executable, "-c", script], env=variables, capture_output=True, timeout=WAIT)
+        self.assertEqual(result.returncode, 1)
+        self.assertIn(b"a child process lacks the task type 'in_script'", result.stderr)

@@ -11,6 +11,7 @@ from unittest import mock
 
 from support import WAIT, NodeTestCase, Proxy, TestCase, eventually, fail, overwatch
 
+from overwatch._steps import Steps  # isort: skip
 from overwatch.testing import FakeContext, replay_task, run_task  # isort: skip
 
 
@@ -386,6 +387,28 @@ class SubmitTest(StrictNodeTest):
         handles = [x.submit(3) for x in (tries, workflow, eager)]
         handles += [attempts.options(max_attempts=3).submit(1), failed.retry()]
         self.assertEqual([x.result(WAIT) for x in handles], [[True, 3, 1]] * 5)
+
+    def test_a_draining_worker_releases_a_strict_task_between_two_steps(self):
+        """Its other branch waits, but the task must not."""
+        calls, may_end = [], threading.Event()
+
+        async def handler(ctx):
+            async def branch():
+                await ctx.step("first", lambda: calls.append("first") or may_end.wait(WAIT))
+                await ctx.step("second", lambda: calls.append(f"second in {ctx.attempt}"))
+
+            await asyncio.gather(branch(), ctx.wait_for_signal("go"))
+
+        handle = self.app.task("drained", strict=True)(handler).submit()
+        on_drain, drains = Steps.on_drain, self.enter(mock.patch.object(Steps, "on_drain", autospec=True))
+        drains.side_effect = lambda steps, _: (on_drain(steps, 0), may_end.set())  # as if its half had passed
+        with overwatch.Worker(self.app, drain_timeout=WAIT, lease=WAIT):
+            eventually(lambda: calls)
+        self.assertEqual((calls, handle.info()["status"], handle.info()["failed_attempts"]), (["first"], "queued", 0))
+        self.start_worker(self.app)
+        eventually(lambda: calls == ["first", "second in 2"])
+        handle.signal("go")
+        handle.result(WAIT)
 
     def test_a_submit_outside_a_step_warns_only_in_a_task_with_steps(self):
         welcome = self.app.task("welcome")(lambda ctx: None)

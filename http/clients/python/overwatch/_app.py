@@ -12,17 +12,18 @@ import inspect
 import os
 import re
 import uuid
-from collections.abc import Callable, Coroutine, Iterable, Iterator, Sequence
-from datetime import timedelta
-from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, Protocol, TypeVar, overload
+from collections.abc import Callable, Coroutine, Iterable, Iterator, Mapping, Sequence
+from datetime import datetime, timedelta, timezone
+from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, Protocol, TypeVar, cast, overload
 
 from ._async_client import AsyncClient, AsyncTaskHandle
 from ._client import Client, DelayedHandle, TaskHandle
 from ._compat import is_like_0_2, resolve_strict
 from ._context import Context
+from ._origins import Origins, codec_origins
 from ._registry import Annotations, FunctionHandler, Handler, Registration, Registry, Rollback
 from ._schedules import Missed, Overlap, definition
-from ._spec import TaskOptions, TaskSpec, check_options, signal_field
+from ._spec import TaskOptions, TaskSpec, check_options, merged_options, signal_field
 from ._step_errors import RetryOn
 from ._submitter import task_id
 from ._unset_fields import has_models
@@ -58,7 +59,7 @@ class Task(Generic[P, R]):
         self._app = app
         self._function = function
         self._types = Annotations(function, self._takes_context)
-        self._options: TaskOptions = {}
+        self._options = app._defaults
         self._signal: dict[str, Any] | None = None
         signature = inspect.signature(function)
         if self._takes_context and not _first_positional(function):
@@ -82,13 +83,7 @@ class Task(Generic[P, R]):
         """Returns a copy whose submits use these options in place of the defaults."""
         check_options(options)
         task = copy.copy(self)
-        task._options = self._options.copy()
-        task._options.update(options)
-        retry = {**self._options.get("retry", {}), **options.get("retry", {})}
-        if "max_attempts" in options.get("retry", {}) and "max_attempts" not in options:
-            task._options.pop("max_attempts", None)
-        if retry:
-            task._options["retry"] = retry
+        task._options = merged_options(self._options, options)
         return task
 
     def with_signal(self, name: str, data: object = None, *, message_id: str | None = None) -> Task[P, R]:
@@ -142,6 +137,48 @@ class Task(Generic[P, R]):
         return DelayedHandle(self.submit(*args, **kwargs)._core)
 
     @overload
+    def apply_async(
+        self: Task[P, Coroutine[Any, Any, T]],
+        args: Iterable[Any] | None = None,
+        kwargs: Mapping[str, Any] | None = None,
+        *,
+        countdown: float | None = None,
+        eta: datetime | None = None,
+        **options: Unpack[TaskOptions],
+    ) -> DelayedHandle[T]: ...
+    @overload
+    def apply_async(
+        self,
+        args: Iterable[Any] | None = None,
+        kwargs: Mapping[str, Any] | None = None,
+        *,
+        countdown: float | None = None,
+        eta: datetime | None = None,
+        **options: Unpack[TaskOptions],
+    ) -> DelayedHandle[R]: ...
+    def apply_async(
+        self, args: Any = None, kwargs: Any = None, *, countdown: Any = None, eta: Any = None, **options: Any
+    ) -> DelayedHandle[Any]:
+        """Like `delay`, in Celery's form. It blocks, despite its name.
+
+        The task starts after `countdown` seconds, or at `eta`. As in Celery, an `eta` without a time zone is in UTC.
+        """
+        if isinstance(args, str | bytes | Mapping) or not isinstance(args, Iterable | None):
+            raise TypeError(f"args must be a list or a tuple, not {args!r}; for one argument, write args=[value]")
+        if sum(x is not None for x in (countdown, eta, options.get("scheduled_at"))) > 1:
+            raise ValueError("countdown, eta and scheduled_at all set the start time; give only one of them")
+        if countdown is not None:
+            if not isinstance(countdown, int | float):
+                raise TypeError(f"countdown must be a number of seconds, not {countdown!r}")
+            options["scheduled_at"] = timedelta(seconds=max(countdown, 0))
+        if eta is not None:
+            if not isinstance(eta, datetime):
+                raise TypeError(f"eta must be a datetime, not {eta!r}")
+            options["scheduled_at"] = eta if eta.utcoffset() is not None else eta.replace(tzinfo=timezone.utc)
+        task: Task[..., Any] = self.options(**options)
+        return task.delay(*(args or ()), **(kwargs or {}))
+
+    @overload
     async def submit_async(
         self: Task[P, Coroutine[Any, Any, T]], /, *args: P.args, **kwargs: P.kwargs
     ) -> AsyncTaskHandle[T]: ...
@@ -189,6 +226,8 @@ class App(Registry):
     `strict` selects strict mode for the steps of new tasks, and gives every signal a message id.
     With `optional_context`, a handler gets the context only if its first parameter is named `ctx` or is annotated as
     `Context`. `eager` is for tests; see `configure`.
+    `defaults` are task options for every function that `task` registers; its own options take precedence.
+    `imports` names modules that workers and eager mode import first, such as those with tasks.
     Creating an app sends no request. Register everything before a worker starts.
     """
 
@@ -206,6 +245,8 @@ class App(Registry):
         strict: bool | None = None,
         optional_context: bool = False,
         eager: bool = False,
+        defaults: TaskOptions | None = None,
+        imports: Sequence[str] = (),
     ) -> None:
         is_like_0_2()  # reports an invalid value at once
         if name is not None and not _APP_NAME.fullmatch(name):
@@ -213,6 +254,9 @@ class App(Registry):
         self.name = name
         super().__init__(resolve_strict(strict))
         self._optional_context = check_switch("optional_context", optional_context)
+        self._defaults = check_defaults("defaults", {} if defaults is None else defaults)
+        self._imports = check_imports("imports", imports)
+        self._origins = Origins()
         self._schedules: dict[str, dict[str, Any]] = {}
         self._background: list[Callable[[], Coroutine[Any, Any, None]]] = []  # each worker runs these
         self._submit_hooks: list[Callable[[dict[str, Any]], object]] = []
@@ -296,7 +340,8 @@ class App(Registry):
         """
         if callable(task_type):
             return self.task()(task_type)
-        if retry_on is not None and "max_attempts" not in {**options, **options.get("retry", {})}:
+        given = merged_options(self._defaults, cast(TaskOptions, options))
+        if retry_on is not None and "max_attempts" not in {**given, **given.get("retry", {})}:
             options["retry"] = {**options.get("retry", {}), "max_attempts": _ATTEMPTS_WITH_RETRY_ON}
 
         def register(function: Callable[..., Any]) -> Task[Any, Any]:
@@ -393,19 +438,22 @@ class App(Registry):
         if not inspect.isgeneratorfunction(generator):
             raise TypeError(f"the middleware {function!r} must be a `def` with one `yield`")
         self._middleware.append(contextlib.contextmanager(generator))
+        self._origins.note()
         return function
 
     def before_submit(self, function: SubmitHook) -> SubmitHook:
         """Registers a function that may change the REST fields of each submitted task, such as `task["context"]`."""
         self._submit_hooks.append(function)
+        self._origins.note()
         return function
 
     def on_process_start(self, function: ProcessHook) -> ProcessHook:
         """Registers a function that each process which runs handlers calls before its first attempt. It may be async.
 
-        If it raises, the worker does not start, or the attempt for which a child process was started fails.
+        If it raises, the worker does not start. A child process is started again after a pause, and gets no task.
         """
         self._start_hooks.append(_without_arguments(function))
+        self._origins.note()
         return function
 
     def on_process_stop(self, function: ProcessHook) -> ProcessHook:
@@ -414,11 +462,16 @@ class App(Registry):
         The last one registered runs first. A child process has 10 s for all of them.
         """
         self._stop_hooks.append(_without_arguments(function))
+        self._origins.note()
         return function
 
     @property
     def _is_eager(self) -> bool:
         return self.async_client._is_eager
+
+    def _process_modules(self) -> list[str]:
+        """Returns the modules that a child process imports after the app."""
+        return [*self._imports, *self._origins.modules(), *codec_origins.modules()]
 
     def _process_setup(self) -> tuple[str, str, Any] | None:
         """Returns a module, its function and a JSON argument that give a child process the state of this one."""
@@ -440,6 +493,7 @@ class App(Registry):
             if not all(isinstance(x, type) and issubclass(x, BaseException) for x in classes):
                 raise TypeError(f"retry_on of {task_type!r} is {retry_on!r}; give an exception class or a tuple")
         self._types[task_type] = registration
+        self._origins.note()
 
 
 def _without_arguments(hook: ProcessHook) -> ProcessHook:
@@ -455,6 +509,24 @@ def check_switch(name: str, value: object) -> bool:
     if not isinstance(value, bool):
         raise TypeError(f"{name} must be True or False, not {value!r}")
     return value
+
+
+def check_defaults(name: str, value: object) -> TaskOptions:
+    if not isinstance(value, Mapping):
+        raise TypeError(f"{name} must be a dictionary of task options, such as {{'timeout': 60}}, not {value!r}")
+    try:
+        check_options(value)
+    except TypeError as error:
+        raise TypeError(f"{name} has an {error}") from None
+    if "id" in value:
+        raise ValueError(f"{name} has the id {value['id']!r}, but each task needs its own; remove it")
+    return cast(TaskOptions, dict(value))
+
+
+def check_imports(name: str, value: object) -> list[str]:
+    if not (isinstance(value, list | tuple) and all(isinstance(x, str) for x in value)):
+        raise TypeError(f"{name} must be a list of module names, such as ['shop.emails'], not {value!r}")
+    return list(value)
 
 
 def check_slots(slots: int, name: str = "slots") -> None:

@@ -611,6 +611,8 @@ class AsyncClient:
 
     def _fields(self, spec: TaskSpec, parses_payload: bool = True) -> dict[str, Any]:
         fields = task_fields(spec, parses_payload)
+        if spec._stamps:
+            fields["payload"] = {**spec.payload, **spec._stamps}
         if parent := current_context.get():
             fields["origin"] = {"kind": "task", "id": parent.id}
         if self._submit_hooks:

@@ -9,6 +9,8 @@ from typing import Any
 
 from ._text import encode, shorten
 
+SUSPENDED = b'"status":"suspended"'
+
 _LINES_PER_REPORT = 1000
 _LOG_BYTES_PER_REPORT = 400_000
 _LOG_BUFFER_BYTES = 16 << 20
@@ -27,6 +29,7 @@ class Attempt:
         self.hand_back = False  # unless it completes, its task is queued again without a failure
         self.progress = b""  # JSON members, like `outcome`
         self.outcome = b""
+        self.has_failed = False  # otherwise its outcome is a result or a suspension
         self.sending = False  # a request with its log lines or its outcome is in flight
         self.refused = False  # the node has refused its first outcome
         self.lines: deque[bytes] = deque()

@@ -3,23 +3,27 @@
 A message to the supervisor is one JSON array per line. A message to an executor has a length and is in the format of
 `marshal`, so that a payload is not serialized and parsed as JSON again; all processes run the same interpreter.
 
-To an executor:   ["run", attempts], ["stop", key, reason], ["interrupt", key]
+To an executor:   ["run", attempts], ["stop", key, reason], ["interrupt", key], ["draining", monotonic time of its end]
 To a child process only: ["exit"]
 From an executor: ["log", key, line], ["progress", key, fields], ["done", key, not failed, outcome's JSON members]
-To the main process only:   ["attached", worker id], ["notice", level, message], ["fatal", problem]
+From a child process only: ["ready"], ["lacks", task types]
+To the main process only:   ["attached", worker id], ["notice", level, message], ["fatal", problem],
+                            ["failed", key, attempt, task's name, task's id, message, is the last attempt]
 From the main process only: ["drain"]
 The first message to a new process is its configuration, so the access key is never a command-line argument.
 """
 
 from __future__ import annotations
 
+import asyncio
+import contextlib
 import json
 import marshal
 import os
 import socket
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any, BinaryIO
 
 from ._stop_signals import on_stop_signals
@@ -27,6 +31,7 @@ from ._stop_signals import on_stop_signals
 _BOOTSTRAP = "import sys; sys.path[:] = sys.argv[2:]; from overwatch.{} import main; main(int(sys.argv[1]))"
 
 _LENGTH_BYTES = 8
+_READ_BYTES = 1 << 20
 
 _encoder = json.JSONEncoder(separators=(",", ":"))
 
@@ -46,6 +51,20 @@ def executor_messages(stream: BinaryIO) -> Iterator[list[Any]]:
         size = int.from_bytes(head, "big")
         if len(data := stream.read(size)) == size:
             yield marshal.loads(data)
+
+
+async def open_streams(channel: socket.socket) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+    return await asyncio.open_unix_connection(sock=channel, limit=_READ_BYTES)
+
+
+async def read_frames(reader: asyncio.StreamReader, handle: Callable[..., None]) -> None:
+    """Calls `handle` with the members of each message of `frame`, until the executor exits."""
+    partial = b""
+    with contextlib.suppress(OSError):
+        while data := await reader.read(_READ_BYTES):
+            lines, _, partial = (partial + data).rpartition(b"\n")
+            for message in json.loads(b"[%s]" % lines.replace(b"\n", b",")):
+                handle(*message)
 
 
 def spawn(module: str) -> tuple[subprocess.Popen[bytes], socket.socket]:

@@ -7,12 +7,15 @@ import math
 import threading
 import weakref
 from collections.abc import Awaitable, Callable, Iterable, Mapping
+from concurrent.futures import Future
 from contextvars import ContextVar
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, NoReturn, TypeVar, cast, get_args, overload
+from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar, cast, get_args, overload
 
 from . import _text
 from ._annotations import return_type
+from ._errors import AccessDeniedError
+from ._failures import Counts, counts_of
 from ._records import Level
 from ._spec import Duration, TaskSpec
 from ._step_function import policy_of
@@ -25,6 +28,7 @@ from ._values import to_json
 
 T = TypeVar("T")
 Undo = Callable[[Any], object] | Callable[[], object]
+TaskReader = Callable[[str], Future[Any]]  # by id
 
 current_context: ContextVar[Context | None] = ContextVar("overwatch_context", default=None)
 
@@ -32,6 +36,16 @@ current_context: ContextVar[Context | None] = ContextVar("overwatch_context", de
 class _Stopping(threading.Event):
     def __bool__(self) -> bool:
         return self.is_set()
+
+
+class _Computed(Generic[T]):
+    """Like `property`, but a value that middleware assigns takes precedence, as it does over a method."""
+
+    def __init__(self, function: Callable[[Any], T]) -> None:
+        self._function, self.__doc__ = function, function.__doc__
+
+    def __get__(self, instance: object, owner: type | None = None) -> T:
+        return cast(T, self) if instance is None else self._function(instance)
 
 
 class Context:
@@ -46,7 +60,11 @@ class Context:
     """
 
     def __init__(
-        self, attempt: Mapping[str, Any], report: Callable[[str, dict[str, Any]], None], store: StepStore
+        self,
+        attempt: Mapping[str, Any],
+        report: Callable[[str, dict[str, Any]], None],
+        store: StepStore,
+        reader: TaskReader | None = None,
     ) -> None:
         self.id: str = attempt.get("rollback_of") or attempt["id"]
         """The task's id. It is the same in every attempt, so it can serve as an idempotency key."""
@@ -75,14 +93,28 @@ class Context:
         self.rolling_back = bool(attempt.get("rollback_of"))
         """Whether the handler is only replayed to find its undos. `id` and `payload` are those of the failed task."""
         self._report = report
+        self._reader = reader  # None without a worker
+        self._claimed_id: str = attempt["id"]
+        self._counts = None if reader else counts_of(attempt)
         self._has_held_limit = False  # in this attempt
+        self._is_failure_logged = False  # the worker has given up on the handler
         self._warned: set[str] = set()  # the topics
         self._steps = self._new_steps(attempt, store)
 
-    @property
+    @_Computed
+    def failed_attempts(self) -> int:
+        """How many earlier attempts count against `max_attempts`. Suspended, released and lost ones do not."""
+        return 0 if self.attempt == 1 else self._read_counts().failed_attempts
+
+    @_Computed
+    def max_attempts(self) -> int:
+        """The task's attempt limit. The first use of this or `failed_attempts` in an attempt blocks for one request."""
+        return self._read_counts().max_attempts
+
+    @_Computed
     def replaying(self) -> bool:
         """Whether the calling code has already run in an earlier attempt. Use it only to avoid repeated output."""
-        return self._steps.replaying
+        return self._is_replaying()
 
     def progress(self, percent: float, message: str = "") -> None:
         """Reports progress, clamped to 0..100. The newest value is sent with the next heartbeat."""
@@ -96,7 +128,7 @@ class Context:
         """
         if level not in get_args(Level):
             raise ValueError(f"level must be one of {', '.join(get_args(Level))}, not {level!r}")
-        if self.replaying:
+        if self._is_replaying():
             return
         extra = {} if data is None else {"data": _text.log_data(data)}
         for piece in _text.split(str(message)):
@@ -250,6 +282,19 @@ class Context:
         # A reference cycle would keep the payload until the next garbage collection.
         return Steps(attempt, store, self.stopping, weakref.WeakMethod(self._stop), weakref.WeakMethod(self._warn))
 
+    def _is_replaying(self) -> bool:
+        return self._steps.replaying
+
+    def _read_counts(self) -> Counts:
+        if not self._counts:
+            assert self._reader
+            try:
+                self._counts = counts_of(self._reader(self._claimed_id).result())
+            except AccessDeniedError as error:
+                fix = "ctx.failed_attempts and ctx.max_attempts read the task, so give the worker an operator key"
+                raise AccessDeniedError(f"{error}; {fix}", error.code, error.errors) from None
+        return self._counts
+
     def _warn(self, topic: str, message: str) -> None:
         """The task log gets a warning even in a replay. The worker's log gets it once per task type."""
         if topic not in self._warned:
@@ -261,7 +306,7 @@ class Context:
         """Continues a handler that was kept in memory with the task's next attempt."""
         self.attempt, self.token, self.timeout = attempt["attempt"], attempt["token"], attempt["limit"]
         self.priority, self.tags = attempt["priority"], attempt["tags"]
-        self._report, self._has_held_limit = report, False
+        self._report, self._has_held_limit, self._counts = report, False, None
 
     def _on_direct_call(self, task_type: str, strict: bool) -> None:
         """A `Task` is called as a function. In a worker, it shares the mode of the running task."""

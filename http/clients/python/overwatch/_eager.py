@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextvars
 import threading
 from collections.abc import Mapping, Sequence
 from datetime import datetime, timezone
@@ -9,7 +10,9 @@ from typing import Any, NamedTuple, cast
 from urllib.parse import unquote
 
 from ._async_client import AsyncClient
+from ._context import current_context
 from ._errors import ConflictError, InvalidRequestError, NotFoundError, OverwatchError, describe, traceback_of
+from ._failures import log_failure
 from ._memory_run import FakeContext, run_task
 from ._records import TaskInfo
 from ._registry import Registry
@@ -27,17 +30,21 @@ class _EagerContext(FakeContext):
         self.attempts: list[dict[str, Any]] = []
         self._started_at = _now()
 
-    def end_attempt(self, error: Exception | None) -> None:
+    def end_attempt(self, error: BaseException | None) -> None:
         reason = None
         if error is not None:
             self.log(traceback_of(error), level="error")
-            reason = {"kind": "exception", "message": "; ".join(map(describe, leaves(error)))}
+            reason = {"kind": "exception", "message": _message(error)}
         started_at, self._started_at = self._started_at, _now()
         times = {"started_at": started_at, "finished_at": self._started_at}
         self.attempts.append({"attempt": self.attempt, "worker": "eager", "error": reason, **times})
 
-    def _begins_next_attempt(self, error: Exception, max_attempts: int) -> bool:
-        if has_next := self.attempt < max_attempts:
+    def _begins_next_attempt(self, error: BaseException, is_retryable: bool) -> bool:
+        has_next = is_retryable and self.attempt < self._read_counts().max_attempts
+        context = contextvars.copy_context()
+        context.run(current_context.set, None)  # without a copy in the log of the task that has submitted this one
+        context.run(log_failure, self.attempt, self.name, self.id, _message(error), None if has_next else error)
+        if has_next:
             self.end_attempt(error)
             self.attempt += 1
         return has_next
@@ -72,6 +79,7 @@ class EagerTasks:
 
     def run(self, fields: Mapping[str, Any]) -> str | OverwatchError:
         """`fields` are those of a submit, with an id."""
+        self._app._import_modules()
         if (task_type := fields["task_type"]) not in self._app._types:
             problem = f"the eager app has no task type {task_type!r}; import the module that registers it"
             return InvalidRequestError(problem, "unknown_type")
@@ -86,13 +94,14 @@ class EagerTasks:
         try:
             result = run_task(self._app, spec, ctx, allow_unsettled=True)
             ctx.end_attempt(None)
-        except Exception as error:
+        except (Exception, SystemExit) as error:
             ctx.end_attempt(error)
         state = {
             **ctx.attempts[-1],
             "status": "failed" if ctx.attempts[-1]["error"] else "completed",
             "result": result,
             "attempts": ctx.attempts,
+            "failed_attempts": sum(bool(x["error"]) for x in ctx.attempts),
             "created_at": ctx.attempts[0]["started_at"],
             "rollback": "done" if ctx.attempts[-1]["error"] and any(x["kind"] == "undo" for x in ctx.steps) else "none",
             "unsettled": ctx.unsettled,
@@ -139,6 +148,10 @@ class EagerClient(AsyncClient):
 
     async def _open_events(self, *_: Any) -> Any:
         raise _needs_cluster("an event stream")
+
+
+def _message(error: BaseException) -> str:
+    return "; ".join(map(describe, leaves(error)))
 
 
 def _needs_cluster(what: str) -> OverwatchError:

@@ -5,7 +5,8 @@ from __future__ import annotations
 import traceback
 from collections.abc import Mapping, Sequence
 from datetime import timedelta
-from typing import Any
+from types import TracebackType
+from typing import Any, cast
 
 from ._text import encode
 
@@ -134,12 +135,17 @@ def message_of(error: BaseException) -> str:
         return ""
 
 
+def frames_of(error: BaseException) -> TracebackType | None:
+    """Runs none of the error's own code."""
+    return cast(TracebackType | None, vars(BaseException)["__traceback__"].__get__(error))
+
+
 def traceback_of(error: BaseException) -> str:
     """Never raises. If the error or one of its causes cannot be printed, it has only the error's own frames."""
     try:
         return "".join(traceback.format_exception(error)).rstrip()
     except BaseException:
-        frames = traceback.format_tb(vars(BaseException)["__traceback__"].__get__(error))
+        frames = traceback.format_tb(frames_of(error))
         return "".join(["Traceback (most recent call last):\n", *frames, describe(error)])
 
 

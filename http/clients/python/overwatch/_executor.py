@@ -7,42 +7,40 @@ import contextlib
 import contextvars
 import ctypes
 import functools
-import importlib
-import logging
 import os
 import queue
-import signal
 import socket
 import threading
 import time
 from collections import deque
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from concurrent.futures import Future
 from typing import Any
 
 from . import _channel
-from ._app import App, import_app
+from ._app import App
 from ._async_client import AsyncClient
 from ._attempt import key_of
-from ._bridge import run_inline
+from ._bridge import io_loop, run_inline
 from ._context import Context
+from ._errors import TaskFailedError
+from ._failures import log_failure, read_task
 from ._handler_run import execute
 from ._kept_handlers import KeptHandlers, Stay
-from ._log_capture import capture_logging
 from ._outcomes import outcome_of, suspension
-from ._process_hooks import process_hooks
+from ._registry import Registration
 from ._step_writer import StepWriter
 
 LOG_FORMAT = "%(asctime)s %(levelname)s %(name)s: %(message)s"
 
-_logger = logging.getLogger("overwatch.worker")
 
-
-class _Run:
+class Run:
     """An attempt that is running in this process."""
 
-    def __init__(self, key: str, ctx: Context) -> None:
+    def __init__(self, key: str, ctx: Context, registration: Registration) -> None:
         self.key = key
         self.ctx = ctx
+        self.registration = registration
         self.started_at = time.monotonic()
         self.task: asyncio.Task[None] | None = None
         self.lock = threading.Lock()
@@ -67,29 +65,31 @@ class _Keeper:
 
 
 class Executor:
-    """Serves one channel to the supervisor. Create it on the event loop that runs the async handlers."""
+    """Serves one channel to the supervisor. `loop` runs the async handlers, and the others get a thread each."""
 
     def __init__(
         self,
         app: App,
         client: AsyncClient,
+        loop: asyncio.AbstractEventLoop,
         channel: socket.socket,
         on_message: Callable[[list[Any]], None],
         waiting_handlers: int | None,
     ) -> None:
         self._app = app
+        self._client = client
         self._steps = StepWriter(client)
         self._channel = channel
         self._on_message = on_message
-        self._loop = asyncio.get_running_loop()
+        self._loop = loop
         self._pid = os.getpid()
         self._sending = threading.RLock()
         self._outcomes: deque[bytes] = deque()
         self._writing_outcomes = threading.Lock()
-        self._runs: dict[str, _Run] = {}
+        self._runs: dict[str, Run] = {}
         self._kept = KeptHandlers(app._waiting_handlers if waiting_handlers is None else waiting_handlers)
         self._keeps_all = waiting_handlers is not None
-        self._waiting: queue.SimpleQueue[_Run | None] = queue.SimpleQueue()
+        self._waiting: queue.SimpleQueue[Run | None] = queue.SimpleQueue()
         self._idle_threads: deque[None] = deque()  # a counter that needs no lock
 
     def send(self, *message: object) -> None:
@@ -126,7 +126,10 @@ class Executor:
             for run in list(self._runs.values()):
                 self._stop(run, "stale")
                 self._interrupt(run)
-            self._waiting.put(None)
+            self._close()
+
+    def _close(self) -> None:
+        self._waiting.put(None)
 
     def _handle(self, message: list[Any]) -> None:
         match message:
@@ -138,38 +141,50 @@ class Executor:
             case ["interrupt", key]:
                 if run := self._runs.get(key):
                     self._interrupt(run)
+            case ["draining", ends_at]:
+                for run in list(self._runs.values()):
+                    run.ctx._steps.on_drain(ends_at)
+            case ["failed", key, attempt, name, task_id, text, is_last]:
+                if run := self._runs.get(key):
+                    run.ctx._is_failure_logged = True
+                log_failure(attempt, name, task_id, text, TaskFailedError(text, task_id) if is_last else None)
             case _:
                 self._on_message(message)
 
     def _start(self, attempts: list[Mapping[str, Any]]) -> None:
-        on_loop: list[_Run] = []
-
-        def start_tasks() -> None:
-            for run in on_loop:
-                run.task = self._loop.create_task(self._run_on_loop(run))
-
+        runs = []
         for attempt in attempts:
             key = key_of(attempt)
             with self._kept.lock:
                 if kept := self._kept.hand_over(attempt):
                     self._runs[key] = kept
                     continue
-            run = self._runs[key] = _Run(key, Context(attempt, functools.partial(self._send_report, key), self._steps))
+            ctx = Context(attempt, functools.partial(self._send_report, key), self._steps, self._read_task)
+            if self._app._keeps_alive(ctx.task_type, self._keeps_all):
+                ctx._steps.keeper = _Keeper(self, key)
+            run = self._runs[key] = Run(key, ctx, self._app._types[ctx.task_type])
+            runs.append(run)
+        self._dispatch(runs)
+
+    def _dispatch(self, runs: Sequence[Run]) -> None:
+        if on_loop := [x for x in runs if x.registration.on_loop]:
+            self._loop.call_soon_threadsafe(self._start_tasks, on_loop)
+        for run in (x for x in runs if not x.registration.on_loop):
             try:
-                if self._app._keeps_alive(run.ctx.task_type, self._keeps_all):
-                    run.ctx._steps.keeper = _Keeper(self, key)
-                if self._app._types[run.ctx.task_type].on_loop:
-                    on_loop.append(run)
-                    continue
                 try:
                     self._idle_threads.pop()
                 except IndexError:
                     threading.Thread(target=self._serve_thread, name="overwatch-handler", daemon=True).start()
                 self._waiting.put(run)
-            except (RuntimeError, KeyError) as error:  # out of threads, or a child process lacks the task type
-                self._report(run, error)
-        if on_loop:
-            self._loop.call_soon_threadsafe(start_tasks)
+            except RuntimeError as error:  # out of threads
+                run_inline(self._report(run, error))
+
+    def _start_tasks(self, runs: Sequence[Run]) -> None:
+        for run in runs:
+            run.task = self._loop.create_task(self._run_on_loop(run))
+
+    def _read_task(self, task_id: str) -> Future[Any]:
+        return asyncio.run_coroutine_threadsafe(read_task(self._client._io.transport, task_id), io_loop())
 
     def _keep(self, key: str, records: int, size: int) -> Stay | None:
         run = self._runs[key]
@@ -186,7 +201,7 @@ class Executor:
         run.key, run.stay, run.started_at = key, None, time.monotonic()
         run.ctx._resume(attempt, functools.partial(self._send_report, key))
 
-    def _end_stay(self, run: _Run, stay: Stay) -> None:
+    def _end_stay(self, run: Run, stay: Stay) -> None:
         """A kept handler has unwound. If it was given an attempt, that attempt replays it."""
         stay.drop()
         run.stay = stay.owner = None
@@ -195,7 +210,7 @@ class Executor:
             if run.ctx.stop_reason and (successor := self._runs.get(key_of(stay.attempt))):
                 self._stop(successor, run.ctx.stop_reason)
 
-    def _stop(self, run: _Run, reason: str) -> None:
+    def _stop(self, run: Run, reason: str) -> None:
         def cancel_task() -> None:
             if run.task:
                 self._loop.call_soon(run.task.cancel)  # after the task's first step, so that it reports
@@ -206,8 +221,7 @@ class Executor:
             with contextlib.suppress(RuntimeError):  # the loop is closed
                 self._loop.call_soon_threadsafe(cancel_task)
 
-    @staticmethod
-    def _interrupt(run: _Run) -> None:
+    def _interrupt(self, run: Run) -> None:
         """Raises `CancelledError` in the handler's threads, once, when they next execute Python code."""
         with run.lock:
             if not run.interrupted:
@@ -215,21 +229,24 @@ class Executor:
                 for thread in filter(None, [run.thread, *run.ctx._steps.threads]):
                     _set_async_exception(thread, asyncio.CancelledError)
 
-    async def _run_on_loop(self, run: _Run) -> None:
+    async def _run_on_loop(self, run: Run) -> None:
         try:
             outcome: bytes | BaseException = await execute(self._app, run.ctx)
         except BaseException as error:
             outcome = error
-        self._report(run, outcome)
+        await self._report(run, outcome)
 
     def _serve_thread(self) -> None:
         while run := self._waiting.get():
-            outcome = contextvars.Context().run(self._run_in_thread, run)
-            self._report(run, outcome, lambda: self._idle_threads.append(None))
-            del run, outcome  # an idle thread must not keep a payload alive
+            contextvars.Context().run(self._run_here, run, lambda: self._idle_threads.append(None))
+            del run  # an idle thread must not keep a payload alive
         self._waiting.put(None)
 
-    def _run_in_thread(self, run: _Run) -> bytes | BaseException:
+    def _run_here(self, run: Run, on_idle: Callable[[], None] = lambda: None) -> None:
+        """A failure is logged in the handler's context, from which an error tracker takes its tags."""
+        run_inline(self._report(run, self._call_handler(run), on_idle))
+
+    def _call_handler(self, run: Run) -> bytes | BaseException:
         try:
             try:
                 run.thread = threading.get_ident()
@@ -244,65 +261,19 @@ class Executor:
         except BaseException as error:  # including SystemExit
             return error
 
-    def _report(self, run: _Run, outcome: bytes | BaseException, on_idle: Callable[[], None] = lambda: None) -> None:
+    async def _report(
+        self, run: Run, outcome: bytes | BaseException, on_idle: Callable[[], None] = lambda: None
+    ) -> None:
         """`on_idle` is called when no more code of the application runs, and before the next attempt can arrive."""
         if run.stay:
             on_idle()
             self._end_stay(run, run.stay)
             return
-        ctx, registration = run.ctx, self._app._types.get(run.ctx.task_type)
-        retry_on = registration.retry_on if registration else None
-        encoded = outcome_of(ctx, outcome, time.monotonic() - run.started_at, retry_on)
+        encoded = await outcome_of(run.ctx, outcome, time.monotonic() - run.started_at, run.registration.retry_on)
         del self._runs[run.key]
         on_idle()
-        self._send_outcome("done", run.key, ctx._steps.suspended or type(outcome) is bytes, encoded.decode())
+        self._send_outcome("done", run.key, run.ctx._steps.suspended or type(outcome) is bytes, encoded.decode())
 
 
 def _set_async_exception(thread: int, exception: type[BaseException] | None) -> None:
     ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread), exception and ctypes.py_object(exception))
-
-
-def _kill_group() -> None:
-    """Ends this process, and what its handlers have started."""
-    os.killpg(0, signal.SIGKILL)
-
-
-def _prepare_process(setup: list[Any] | None) -> None:
-    """See `App._process_setup`."""
-    if setup:
-        module, function, argument = setup
-        getattr(importlib.import_module(module), function)(argument)
-
-
-def main(fd: int) -> None:
-    """The entry point of a child process."""
-    channel = _channel.adopt(fd)
-    messages = _channel.executor_messages(channel.makefile("rb"))
-    [config] = next(messages)
-    _prepare_process(config["setup"])  # importing the app may use what it sets up
-    app = import_app(config["target"])
-    _prepare_process(config["setup"])  # or it may be what makes the setup possible
-    settings = config["settings"]
-    app.configure(settings["urls"], key=settings["key"], ca_file=settings["ca_file"], timeout=settings["timeout"])
-    logging.basicConfig(level=config["log_level"], format=LOG_FORMAT)
-
-    async def serve() -> None:
-        retires = False
-
-        def until_exit() -> Iterator[list[Any]]:
-            nonlocal retires
-            for message in messages:
-                if retires := message == ["exit"]:
-                    return
-                yield message
-                del message
-
-        executor = Executor(app, app.async_client, channel, lambda _: None, config["waiting_handlers"])
-        async with process_hooks(app._start_hooks, app._stop_hooks):
-            await asyncio.to_thread(executor.read, until_exit())
-            if not retires:
-                _kill_group()  # the supervisor is gone, so the attempt must end at once
-        _kill_group()
-
-    with capture_logging():
-        asyncio.run(serve())

@@ -17,6 +17,7 @@ from ._bridge import on_event_loop, run_inline
 from ._compat import resolve_strict
 from ._context import Context
 from ._errors import NonRetryableError
+from ._failures import Counts, counts_of
 from ._handler_run import execute
 from ._log_capture import capture_logging
 from ._memory_steps import MemorySteps
@@ -86,6 +87,7 @@ class FakeContext(Context):
         self._children = children or {}
         self._child_contexts: dict[str, FakeContext] = {}  # by id
         self._allows_unsettled = False
+        self._retry: Mapping[str, Any] = {}
         self.unsettled: list[Unsettled] = []
         """What the task still owed when `run_task` ended."""
         self.successor: FakeContext | None = None
@@ -102,14 +104,16 @@ class FakeContext(Context):
         self._has_task = False
         self._choose_mode(self.task_type, resolve_strict(strict))
 
-    @property
-    def replaying(self) -> bool:
-        """False, so that `logs` has every line even if `steps` is given."""
-        return False
-
     def stop(self, reason: str = "cancelled") -> None:
         """Sets `stopping` and `stop_reason`, as a worker does."""
         self._stop(reason)
+
+    def _is_replaying(self) -> bool:
+        """False, so that `logs` has every line even if `steps` is given."""
+        return False
+
+    def _read_counts(self) -> Counts:
+        return counts_of(_fields_of(self))
 
     def _new_steps(self, attempt: Mapping[str, Any], store: StepStore) -> Steps:
         steps = super()._new_steps(attempt, store)
@@ -141,7 +145,7 @@ class FakeContext(Context):
     def _child_context(self) -> FakeContext:
         return FakeContext(context=self.context, children=self._children)
 
-    def _begins_next_attempt(self, error: Exception, max_attempts: int) -> bool:
+    def _begins_next_attempt(self, error: BaseException, is_retryable: bool) -> bool:
         """Only an eager task has more than one."""
         return False
 
@@ -166,13 +170,14 @@ def run_task(app: Registry, spec: TaskSpec, ctx: FakeContext | None = None, *, a
     """
     if on_event_loop():
         return off_the_loop(lambda: run_task(app, spec, ctx, allow_unsettled=allow_unsettled))
+    app._import_modules()
     if spec.task_type not in app._types:
         raise ValueError(f"the app has no task type {spec.task_type!r}; it has {', '.join(sorted(app._types))}")
     ctx = ctx or FakeContext()
     sent = task_fields(spec)
     ctx.task_type, ctx.payload = spec.task_type, json.loads(encode(sent["payload"]))
     ctx._unset_entry = sent.get("context", {}).get(CONTEXT_KEY, "")
-    max_attempts = sent.get("retry", {}).get("max_attempts", 1)
+    ctx._retry = sent.get("retry", {})
     ctx.name = spec.options.get("name", spec.task_type)
     ctx.subsystem = spec.options.get("subsystem", ctx.subsystem)
     ctx.priority = spec.options.get("priority", ctx.priority)
@@ -188,7 +193,7 @@ def run_task(app: Registry, spec: TaskSpec, ctx: FakeContext | None = None, *, a
     ctx._on_direct_call(spec.task_type, app._is_strict(spec.task_type))
     with capture_logging():
         try:
-            result = from_json(json.loads(_run_attempts(app, ctx, max_attempts)), spec._result_type, "the result")
+            result = from_json(json.loads(_run_attempts(app, ctx)), spec._result_type, "the result")
         except BaseException as error:
             may_retry = is_retryable(error, app._types[spec.task_type].retry_on)
             is_exhausted = may_retry and not ctx.stop_reason and spec.options.get("on_exhausted") == "hold"
@@ -265,16 +270,17 @@ def _describe_unsettled(ctx: FakeContext) -> str:
 
 def _fields_of(ctx: FakeContext) -> dict[str, Any]:
     fields = {name: getattr(ctx, name, value) for name, value in ctx._fields.items()}
+    fields.update(failed_attempts=ctx.attempt - 1, retry=ctx._retry)
     return {**fields, "context": {**ctx.context, CONTEXT_KEY: ctx._unset_entry}}
 
 
-def _run_attempts(app: Registry, ctx: FakeContext, max_attempts: int) -> bytes:
+def _run_attempts(app: Registry, ctx: FakeContext) -> bytes:
     while True:
         try:
             return _run_generations(app, ctx)
-        except Exception as error:
+        except (Exception, SystemExit) as error:
             may_retry = is_retryable(error, app._types[ctx.task_type].retry_on)
-            if not (may_retry and ctx._begins_next_attempt(error, max_attempts)):
+            if not ctx._begins_next_attempt(error, may_retry):
                 raise
         ctx.payload = ctx._store.payload  # the handler may have changed its own
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import inspect
 import logging
-from collections.abc import AsyncIterator, Callable, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import asynccontextmanager
 
 Hook = Callable[[], object]
@@ -13,22 +13,24 @@ Hook = Callable[[], object]
 _logger = logging.getLogger("overwatch.worker")
 
 
+async def _call_in_thread(hook: Hook) -> None:
+    """A `def` runs in a thread, because it may block, and Django allows no query on an event loop."""
+    if inspect.isawaitable(value := await asyncio.to_thread(hook)):
+        await value
+
+
 @asynccontextmanager
-async def process_hooks(on_start: Sequence[Hook], on_stop: Sequence[Hook]) -> AsyncIterator[None]:
+async def process_hooks(
+    on_start: Sequence[Hook], on_stop: Sequence[Hook], call: Callable[[Hook], Awaitable[None]] = _call_in_thread
+) -> AsyncIterator[None]:
     """The error of a start hook is raised. That of a stop hook is logged, and the others still run."""
     for hook in on_start:
-        await _call(hook)
+        await call(hook)
     try:
         yield
     finally:
         for hook in reversed(on_stop):
             try:
-                await _call(hook)
+                await call(hook)
             except Exception:
                 _logger.exception("the stop hook %r failed", hook)
-
-
-async def _call(hook: Hook) -> None:
-    """A `def` runs in a thread, because it may block, and Django allows no query on an event loop."""
-    if inspect.isawaitable(value := await asyncio.to_thread(hook)):
-        await value

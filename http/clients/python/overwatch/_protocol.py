@@ -6,7 +6,7 @@ import asyncio
 import logging
 import math
 import time
-from collections.abc import Callable, Coroutine, Mapping, Sequence
+from collections.abc import Callable, Collection, Coroutine, Mapping, Sequence
 from typing import Any, Protocol
 from urllib.parse import quote
 
@@ -45,6 +45,9 @@ class Listener(Protocol):
     def on_stop(self, attempt: Attempt) -> None:
         """A running attempt must stop. It is called again if the attempt then becomes stale."""
 
+    def on_unseen_failure(self, attempt: Attempt, message: str | None) -> None:
+        """The node has not accepted a handler's success. Without a message, the task's history has the reason."""
+
 
 class Session:
     """A worker's dealings with the cluster. Its attempts outlive registrations and nodes.
@@ -59,6 +62,7 @@ class Session:
         listener: Listener,
         start: Callable[[Coroutine[Any, Any, Any]], asyncio.Task[Any]],
         concurrency: int | None = None,
+        process_types: Collection[str] = (),
     ) -> None:
         self.attempts: dict[str, Attempt] = {}
         self.lease = 0.0
@@ -66,7 +70,7 @@ class Session:
         self._identity = identity
         self._listener = listener
         self._start = start
-        self._slots = Slots(identity["types"], concurrency)
+        self._slots = Slots(identity["types"], concurrency, process_types)
         self._unsent: dict[Attempt, None] = {}  # attempts whose outcome is in no request, in order
         self._claims: set[asyncio.Task[None]] = set()
         # The node does not know that attempts of earlier registrations occupy slots, so they rule out prefetching.
@@ -92,11 +96,11 @@ class Session:
             for first in range(0, len(attempts), _HEARTBEAT_ATTEMPTS):
                 self._start(self._heartbeat(attempts[first : first + _HEARTBEAT_ATTEMPTS]))
 
-    def stop_claiming(self) -> None:
+    def stop_claiming(self, unregisters: bool = True) -> None:
         if not self._leaving:
             self._leaving = True
             self.release_waiting(math.inf)
-            self._start(self._leave())
+            self._start(self._leave(unregisters))
 
     @property
     def idle(self) -> bool:
@@ -122,6 +126,7 @@ class Session:
     def finish(self, attempt: Attempt, completed: bool, outcome: bytes) -> None:
         """Queues the outcome, as JSON members. It is sent until it is durable or refused."""
         attempt.outcome = b'"status":"released"' if attempt.hand_back and not completed else outcome
+        attempt.has_failed = not completed
         self._unsent[attempt] = None
         self._flush_soon()
 
@@ -136,6 +141,11 @@ class Session:
         self._slots.free(task_type)
         self._flush_soon()
         self._start_waiting(time.monotonic())
+
+    def set_idle_children(self, count: int) -> None:
+        if count > self._slots.idle_children:
+            self._flush_soon()
+        self._slots.idle_children = count
 
     def release_waiting(self, now: float) -> None:
         """Hands back the attempts that have found no slot in time, and ends the claims that would bring more."""
@@ -232,9 +242,9 @@ class Session:
             return False
         return True
 
-    async def _leave(self) -> None:
+    async def _leave(self, unregisters: bool = True) -> None:
         """Ends the waiting claims. Their responses may still bring attempts."""
-        if not (self._registered and await self._unregister(self._id)):
+        if not (unregisters and self._registered and await self._unregister(self._id)):
             for claim in self._claims:
                 claim.cancel()
         self._registered = False
@@ -365,6 +375,8 @@ class Session:
             self.abandon(attempt)
             if error and attempt.stop_reason is None:
                 self._warn(error["message"])
+            if error and not attempt.has_failed:  # such as a result that came after the timeout, but before the stop
+                self._listener.on_unseen_failure(attempt, None)
         elif error["code"] == "invalid":
             self._refuse_outcome(attempt, error["message"])
 
@@ -373,7 +385,10 @@ class Session:
             self._warn(f"the outcome of task {attempt.fields['id']} was refused, so it may run again: {why}")
             self.abandon(attempt)
         attempt.refused = True
-        attempt.outcome = failure(f"the node refused the result: {why}", retryable=False)
+        attempt.outcome = failure(message := f"the node refused the result: {why}", retryable=False)
+        if not attempt.has_failed:
+            attempt.has_failed = True
+            self._listener.on_unseen_failure(attempt, message)
 
     def _accept(self, claimed: Sequence[Mapping[str, Any]], sent_at: float) -> None:
         """The lease counts from the request, because the response may have been delayed."""

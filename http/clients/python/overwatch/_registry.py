@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import functools
+import importlib
 import inspect
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from typing import Any
@@ -124,8 +125,14 @@ class Registry:
 
     def __init__(self, strict: bool) -> None:
         self._strict = strict
+        self._imports: Sequence[str] = ()
         self._types: dict[str, Registration] = {}
         self._middleware: list[Callable[[Context], AbstractContextManager[None]]] = []
+
+    def _import_modules(self) -> None:
+        """They import the app, so this cannot happen when it is created."""
+        for name in self._imports:
+            importlib.import_module(name)
 
     def _is_strict(self, task_type: str) -> bool:
         strict = self._types[task_type].strict if task_type in self._types else None

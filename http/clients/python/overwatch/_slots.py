@@ -6,6 +6,8 @@ claimed in separate requests, so the work for an attempt does not grow with the 
 A claim has a limit for each type, but none for their sum. With a `concurrency`, the busy types therefore take turns for
 the free slots, and every idle type is asked for one attempt. Only the latter can bring more attempts than there are
 slots. Those wait like prefetched ones, and their types are busy from then on.
+
+A type whose handlers run in child processes is asked for no more attempts than there are idle children.
 """
 
 from __future__ import annotations
@@ -13,7 +15,7 @@ from __future__ import annotations
 import itertools
 import math
 import sys
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 
 from ._attempt import Attempt
@@ -46,9 +48,11 @@ class Claim:
 class Slots:
     """`types` has the slots of each task type. `concurrency` bounds the running attempts of all types together."""
 
-    def __init__(self, types: Mapping[str, int], concurrency: int | None) -> None:
+    def __init__(self, types: Mapping[str, int], concurrency: int | None, process_types: Collection[str] = ()) -> None:
+        self.idle_children = 0
         self.unfinished = 0  # attempts that hold a slot or wait for one
         self.full_since = math.inf  # when the last slot of the concurrency was taken
+        self._process_types = frozenset(process_types)
         self._is_shared = concurrency is not None
         self._limit = concurrency or sys.maxsize
         self._lanes = {task_type: _Lane(slots, slots) for task_type, slots in types.items()}
@@ -79,7 +83,8 @@ class Slots:
                     self._reserve(claim, task_type, wanted)
                 elif wanted and not self._lanes[task_type].claims:
                     self._reserve(claim, task_type, 1)
-            self._unclaimed_idle.clear()
+            waits_for_child = () if self.idle_children else self._process_types
+            self._unclaimed_idle = {x: None for x in self._unclaimed_idle if x in waits_for_child}
         return claim
 
     def end_claim(self, claim: Claim) -> None:
@@ -99,7 +104,9 @@ class Slots:
 
     def _wanted(self, task_type: str, ahead: int) -> int:
         lane = self._lanes[task_type]
-        return max(min(lane.free + ahead, _CLAIM_LIMIT), 0) if lane.claims < _CLAIMS_PER_TYPE else 0
+        lacking = lane.slots - lane.running - self.idle_children if task_type in self._process_types else 0
+        wanted = lane.free - lacking if lacking > 0 else lane.free + ahead  # a prefetched attempt needs a child too
+        return max(min(wanted, _CLAIM_LIMIT), 0) if lane.claims < _CLAIMS_PER_TYPE else 0
 
     def _reserve(self, claim: Claim, task_type: str, count: int) -> int:
         claim.counts[task_type] = count

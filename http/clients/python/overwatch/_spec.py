@@ -122,6 +122,7 @@ class TaskSpec:
         self._signal: dict[str, Any] | None = None
         self._annotations: Mapping[str, Any] = {}  # of the arguments that the handler converts
         self._unset: Collection[Path] = ()  # the null members of the payload that are unset fields of a model
+        self._stamps: Mapping[str, Any] = {}  # further members of the payload, which differ in each try of a step
 
     @property
     def payload(self) -> dict[str, Any]:
@@ -165,6 +166,17 @@ def check_options(options: Mapping[str, object]) -> None:
     for name in options:
         if name not in TaskOptions.__annotations__:
             raise TypeError(f"unknown task option {name!r}; the options are {', '.join(TaskOptions.__annotations__)}")
+
+
+def merged_options(defaults: TaskOptions, options: TaskOptions) -> TaskOptions:
+    """`options` take precedence, also member by member within `retry`."""
+    merged = defaults.copy()
+    merged.update(options)
+    if "max_attempts" in options.get("retry", {}) and "max_attempts" not in options:
+        merged.pop("max_attempts", None)
+    if retry := {**defaults.get("retry", {}), **options.get("retry", {})}:
+        merged["retry"] = retry
+    return merged
 
 
 def task_fields(spec: TaskSpec, parses_payload: bool = True) -> dict[str, Any]:

@@ -22,6 +22,7 @@ def check_replay(app: Registry, export: Mapping[str, Any]) -> list[str]:
     if not {"task", "steps"} <= export.keys():
         raise ValueError("the exported task must have `task` and `steps`; create it with `export_task`")
     task = export["task"]
+    app._import_modules()
     if task["task_type"] not in app._types:
         return [f"the app has no task type {task['task_type']!r}"]
     store = MemorySteps(task["id"], lambda *_: None)

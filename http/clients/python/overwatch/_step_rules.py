@@ -45,6 +45,7 @@ class Rules(ABC):
     is_replayed_in_tests = True
     allows_strict_calls = True  # such as `defer` and `publish`
     derives_task_ids = True  # for the submits inside a step, from its idempotency key
+    leaves_a_drain = True  # a draining worker releases the task between two steps
 
     names: Names
 

@@ -40,6 +40,7 @@ class StepRun:
     annotation: Any
     note: dict[str, Any]
     newest_defer: str  # it must not clean up while the function is still running
+    seconds: float = 0  # that the last successful try took
 
     async def run(self) -> Exception | None:
         """Returns the error of the last try, or None if the step has a result."""
@@ -118,7 +119,8 @@ class StepRun:
             if history.has_journal and (self.undo or not history.stopping.is_set()):
                 history.post(self._failure(write, error, execution, started_at))
             raise
-        completion: Record = {**write, "execution_time": round(time.monotonic() - started_at, 6)}
+        self.seconds = time.monotonic() - started_at
+        completion: Record = {**write, "execution_time": round(self.seconds, 6)}
         if history.has_journal and (self.note or self.call.contested or note_of(history.records.get(("run", name)))):
             completion["note"] = {**self.note, **({"concurrent": True} if self.call.contested else {})}
         try:

@@ -128,6 +128,9 @@ class Steps:
         self.undoable_runs: dict[Future[None], str] = {}  # see `StepRun`
         self.keeper: Keeper | None = None
         self.in_transaction: Callable[[], bool] = bool  # middleware may set it
+        self._drain: tuple[float, float] | None = None  # when half of the worker's drain has passed, and all of it
+        self._longest_step = 0.0  # seconds, in this process
+        self._has_skipped = False  # a step, for the drain
         self.has_hook = False  # the handler has a rollback hook
         self.clock: Callable[[], float] = time.time
         self.rules: Rules  # `choose_rules` sets it
@@ -171,6 +174,11 @@ class Steps:
     @property
     def suspended(self) -> bool:
         return bool(self.order.stay) or (self.order.halted and not self._dry_run and not self.order.divergence)
+
+    @property
+    def has_left(self) -> bool:
+        """Whether a suspended task has a step to run at once, on a worker that is not draining."""
+        return self._has_skipped and not self._continuation
 
     @property
     def replaying(self) -> bool:
@@ -257,6 +265,17 @@ class Steps:
         if failure := await self.defers.run(self.history, self.execution):
             name, error = failure
             _logger.error("the deferred function %r failed; a rollback task repeats it\n%s", name, traceback_of(error))
+
+    def on_drain(self, ends_at: float) -> None:
+        self.keeper = None
+        self._drain = (time.monotonic() + ends_at) / 2, ends_at
+
+    def _may_be_cut_off(self) -> bool:
+        """Whether the drain might end during a step that begins now."""
+        if not (self._drain and self.rules.leaves_a_drain):
+            return False
+        half_at, ends_at = self._drain
+        return time.monotonic() >= min(half_at, ends_at - self._longest_step)
 
     def on_stop(self) -> None:
         for ended, name in list(self.undoable_runs.items()):
@@ -422,12 +441,16 @@ class Steps:
             if self._dry_run:
                 call.is_stuck = bool(step and (step["status"] == "started" or note_of(step).get("tries")))
             elif not step or not (step["status"] == "completed" or step.get("final")):
+                if self._may_be_cut_off():  # the handler unwinds when its other steps have ended
+                    call.is_stuck = self._has_skipped = True
+                    return
                 self.order.forget_entry(call)
                 self._before_effect()
                 shared = self.history, self.order, self.rules, self._backoffs, self.threads, self.undoable_runs
                 defer = self.defers.newest(self.history)
                 run = StepRun(*shared, call, function, undo or undo_by_key, policy, annotation, note, defer)
                 error = await run.run()
+                self._longest_step = max(self._longest_step, run.seconds)
 
         def outcome() -> _Outcome:
             if (step := records[key])["status"] == "completed":

@@ -30,6 +30,7 @@ from ._annotations import field_types, mapping_types, underlying
 from ._compat import is_before_0_4, is_like_0_2
 from ._errors import ConversionError, check_result_size, describe, encode_result
 from ._ordered_sets import ordered_set
+from ._origins import codec_origins
 from ._text import encode
 from ._unset_fields import generates_values, has_generated_fields, has_models, is_model, with_needed_fields_set
 
@@ -95,6 +96,7 @@ def register_codec(cls: type[T], encode: Callable[[T], object], decode: Callable
         for built_in in [x for x, codec in _codecs.items() if codec.expected and issubclass(x, cls)]:
             del _codecs[built_in]
     _codecs[cls] = _Codec(encode, decode)
+    codec_origins.note()
 
 
 def in_mode(annotation: Any, is_strict: bool) -> Any:

@@ -89,12 +89,13 @@ class Worker:
         self._app = import_app(app) if isinstance(app, str) else app
         if self._app._is_eager:
             raise ValueError("the app is eager, so its tasks run when they are submitted; turn that off for a worker")
+        self._app._import_modules()
         known = self._app._types
         if unknown := set(task_types or ()) - set(known):
             raise ValueError(f"the app has no task type {_names(unknown)}; it has {_names(known)}")
         self._types = {x: known[x] for x in (known if task_types is None else task_types)}
         if not self._types:
-            raise ValueError("the worker has no task types; import the modules that use @app.task first")
+            raise ValueError("the worker has no task types; list the modules that use @app.task in the app's `imports`")
         if len(self._types) > _MOST_TYPES:
             fix = "divide them among workers with --task-type"
             raise ValueError(f"the worker has {len(self._types)} task types and the limit is {_MOST_TYPES}; {fix}")
@@ -119,6 +120,7 @@ class Worker:
             "identity": api_fields(identity),
             "process_types": isolated,
             "concurrency": concurrency,
+            "first_children": concurrency if process and concurrency else 1,
             "max_tasks_per_child": max_tasks_per_child,
             "drain_timeout": drain_timeout,
             "waiting_handlers": waiting_handlers,
@@ -197,9 +199,10 @@ class Worker:
 
     async def _supervise(self) -> None:
         loop = asyncio.get_running_loop()
-        self._config["setup"] = self._app._process_setup() if self._config["process_types"] else None
+        if self._config["process_types"]:
+            self._config.update(setup=self._app._process_setup(), modules=self._app._process_modules())
         process, channel = _channel.spawn("_supervisor")
-        executor = Executor(self._app, self._client, channel, self._on_message, self._config["waiting_handlers"])
+        executor = Executor(self._app, self._client, loop, channel, self._on_message, self._config["waiting_handlers"])
         exited: Future[int] = Future()
         exited.set_running_or_notify_cancel()
 

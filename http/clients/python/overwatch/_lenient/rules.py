@@ -35,6 +35,7 @@ class LenientRules(Rules):
     lends_event_loop = True
     is_replayed_in_tests = False
     derives_task_ids = False
+    leaves_a_drain = False
 
     def __init__(self, history: History, task_type: str, owed_marks: list[Record], wants_strict: bool) -> None:
         self.reports_unreached = self.converts_strictly = self.allows_strict_calls = self._ignores_items = wants_strict

@@ -1,0 +1,161 @@
+"""A child process. It runs one attempt at a time on its main thread, and exits like any Python program."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import contextvars
+import importlib
+import inspect
+import logging
+import os
+import signal
+import socket
+import threading
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+from . import _channel
+from ._app import App, import_app
+from ._bridge import run_inline
+from ._executor import LOG_FORMAT, Executor, Run
+from ._log_capture import capture_logging
+from ._process_hooks import Hook, process_hooks
+
+# It ends a blocking call of the main thread. A process without a terminal has no other use for it, and ignores it by
+# default, so it does no harm if the application resets its handler.
+_WAKE_SIGNAL = signal.SIGWINCH
+
+_logger = logging.getLogger("overwatch.worker")
+
+
+class _MainThreadExecutor(Executor):
+    """The main thread runs the event loop, except while it runs a `def` handler or hook."""
+
+    def __init__(self, app: App, channel: socket.socket, waiting_handlers: int | None) -> None:
+        super().__init__(app, app.async_client, asyncio.new_event_loop(), channel, lambda _: None, waiting_handlers)
+        self._queue: asyncio.Queue[Run | None] = asyncio.Queue()
+        self._occupant: Run | None = None  # of the main thread
+
+    async def serve(self, app: App, messages: Iterator[list[Any]]) -> None:
+        """Returns when the process is to exit. It never suspends."""
+        try:
+            async with process_hooks(app._start_hooks, app._stop_hooks, self._call_hook):
+                threading.Thread(target=self._listen, args=(messages,), name="overwatch-dispatch", daemon=True).start()
+                self.send("ready")
+                while self._run_next():
+                    pass
+        finally:
+            self._loop.run_until_complete(_end_other_tasks())
+            self._loop.close()
+
+    def _listen(self, messages: Iterator[list[Any]]) -> None:
+        def until_exit() -> Iterator[list[Any]]:
+            with contextlib.suppress(OSError):
+                for message in messages:
+                    if message == ["exit"]:
+                        return
+                    yield message
+                    del message
+            _kill_group()
+
+        self.read(until_exit())
+        while True:  # without the supervisor, nothing would end an exit that hangs
+            for _ in until_exit():
+                pass
+
+    def _run_next(self) -> bool:
+        if not (run := self._loop.run_until_complete(self._queue.get())):
+            return False
+        if run.registration.on_loop:
+            self._start_tasks([run])
+            if run.task and run.ctx.stopping.is_set():  # the stop has come before there was a task to cancel
+                self._loop.call_soon(run.task.cancel)
+            return True
+        self._occupant = run
+        with self._loop_in_another_thread():
+            contextvars.copy_context().run(self._run_here, run)
+        self._occupant = None
+        return True
+
+    async def _call_hook(self, hook: Hook) -> None:
+        with self._loop_in_another_thread():
+            value = hook()
+        if inspect.isawaitable(value):
+            self._loop.run_until_complete(value)
+
+    @contextlib.contextmanager
+    def _loop_in_another_thread(self) -> Iterator[None]:
+        """What async hooks and handlers have started goes on, and the main thread may wait for it."""
+        ended = self._loop.create_future()
+        thread = threading.Thread(target=self._loop.run_until_complete, args=(ended,), name="overwatch-loop")
+        thread.start()
+        try:
+            yield
+        finally:
+            self._loop.call_soon_threadsafe(ended.set_result, None)
+            thread.join()
+
+    def _dispatch(self, runs: Sequence[Run]) -> None:
+        for run in runs:
+            if (occupant := self._occupant) and (stay := occupant.stay):
+                stay.drop()  # a waiting handler gives the main thread up, and is replayed later
+            self._loop.call_soon_threadsafe(self._queue.put_nowait, run)
+
+    def _interrupt(self, run: Run) -> None:
+        super()._interrupt(run)
+        if run is self._occupant:
+            os.kill(os.getpid(), _WAKE_SIGNAL)
+
+    def _close(self) -> None:
+        self._loop.call_soon_threadsafe(self._queue.put_nowait, None)
+
+
+async def _end_other_tasks() -> None:
+    """Does what `asyncio.run` does before it closes its loop."""
+    tasks = [x for x in asyncio.all_tasks() if x is not asyncio.current_task() and x.cancel()]
+    await asyncio.gather(*tasks, return_exceptions=True)
+    await asyncio.get_running_loop().shutdown_asyncgens()
+
+
+def _kill_group() -> None:
+    """The supervisor is gone, so this process and what its handlers have started must end at once."""
+    os.killpg(0, signal.SIGKILL)
+
+
+def _prepare_process(setup: list[Any] | None) -> None:
+    """See `App._process_setup`."""
+    if setup:
+        module, function, argument = setup
+        getattr(importlib.import_module(module), function)(argument)
+
+
+def _load_app(config: Mapping[str, Any]) -> App:
+    _prepare_process(config["setup"])  # importing the app may use what it sets up
+    app = import_app(config["target"])
+    _prepare_process(config["setup"])  # or it may be what makes the setup possible
+    for name in config["modules"]:
+        try:
+            importlib.import_module(name)
+        except ModuleNotFoundError as error:
+            if not f"{name}.".startswith(f"{error.name}."):
+                raise
+            _logger.warning("a child process lacks the module %s, which is not on the import path", name)
+    settings = config["settings"]
+    app.configure(settings["urls"], key=settings["key"], ca_file=settings["ca_file"], timeout=settings["timeout"])
+    return app
+
+
+def main(fd: int) -> None:
+    """The entry point of a child process."""
+    channel = _channel.adopt(fd)
+    signal.signal(_WAKE_SIGNAL, lambda *_: None)
+    messages = _channel.executor_messages(channel.makefile("rb"))
+    [config] = next(messages)
+    app = _load_app(config)
+    logging.basicConfig(level=config["log_level"], format=LOG_FORMAT)
+    if missing := [x for x in config["process_types"] if x not in app._types]:
+        channel.sendall(_channel.frame("lacks", missing))
+        return
+    with capture_logging():
+        run_inline(_MainThreadExecutor(app, channel, config["waiting_handlers"]).serve(app, messages))

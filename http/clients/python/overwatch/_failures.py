@@ -1,0 +1,51 @@
+"""How many attempts a task has left, and the one log record of each failed attempt.
+
+A claim has neither the task's failures nor its limit, so they are read from the task when they are needed.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Mapping
+from contextlib import suppress
+from typing import Any, NamedTuple
+
+from ._errors import frames_of
+from ._transport import Transport
+
+EXCUSED_STOPS = ("cancelled", "shutdown", "stale")  # the task does not fail, however such an attempt ends
+
+_logger = logging.getLogger("overwatch.worker")
+
+
+class Counts(NamedTuple):
+    failed_attempts: int
+    max_attempts: int
+
+
+async def read_task(transport: Transport, task_id: str) -> Any:
+    return (await transport.request("GET", f"/tasks/{task_id}")).body
+
+
+def counts_of(task: Mapping[str, Any]) -> Counts:
+    """A node before 0.5.0 has no `failed_attempts`, and lists only the newest 20 attempts."""
+    listed = sum(x["error"]["kind"] in ("exception", "timeout") for x in task.get("attempts", ()) if x["error"])
+    return Counts(task.get("failed_attempts", listed), task.get("retry", {}).get("max_attempts", 1))
+
+
+def is_last_attempt(task: Mapping[str, Any], attempt: int) -> bool:
+    """Whether a retryable failure of the attempt fails or holds the task. The node may already know of the failure."""
+    if task["attempt"] != attempt:
+        return False
+    if task["status"] != "running":
+        return bool(task["status"] == "failed" or task.get("held"))
+    counts = counts_of(task)
+    return counts.failed_attempts + 1 >= counts.max_attempts
+
+
+def log_failure(attempt: int, name: str, task_id: str, message: str, last_error: BaseException | None) -> None:
+    """`last_error` is None unless the attempt was the last one. Error trackers report only a record that has it."""
+    level = logging.WARNING if last_error is None else logging.ERROR
+    with suppress(BaseException):  # the application's filters and handlers of log records run here
+        details = None if last_error is None else (type(last_error), last_error, frames_of(last_error))
+        _logger.log(level, "attempt %d of task %s (%s) failed: %s", attempt, name, task_id, message, exc_info=details)
