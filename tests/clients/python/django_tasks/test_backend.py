@@ -26,7 +26,7 @@ os.environ.update(DJANGO_SETTINGS_MODULE="mailer.settings", TEST_DATABASE=f"{_fo
 django.setup()
 call_command("migrate", verbosity=0)
 
-from mailer import tasks  # noqa: E402
+from mailer import listed, tasks, unlisted  # noqa: E402
 from overwatch.django import app  # noqa: E402
 
 
@@ -42,18 +42,26 @@ class BackendTest(NodeTestCase):
     def setUpClass(cls):
         super().setUpClass()
         cls.enterClassContext(override_settings(OVERWATCH={"URL": cls.node.url, "TIMEOUT": WAIT}))
-        command = [sys.executable, "-m", "django", "overwatch_worker", "--drain-timeout=0", f"--lease={WAIT}"]
-        worker = subprocess.Popen(command, env=environment(OVERWATCH_URL=cls.node.url), cwd=HERE)
+        worker = cls.start_command()
         cls.addClassCleanup(lambda: (worker.terminate(), worker.wait(WAIT)))
+
+    @classmethod
+    def start_command(cls, *arguments, **options):
+        command = [sys.executable, "-m", "django", "overwatch_worker", "--drain-timeout=0", f"--lease={WAIT}"]
+        return subprocess.Popen(
+            [*command, *arguments], env=environment(OVERWATCH_URL=cls.node.url), cwd=HERE, **options
+        )
 
     def test_a_function_is_a_task_type_and_its_result_has_every_field(self):
         result = tasks.add.using(priority=60, queue_name="mail").enqueue(2, b=3)
         self.assertEqual((result.status, result.attempts), (TaskResultStatus.READY, 0))
+        enqueued_at = result.enqueued_at
         self.assertEqual(finished(result).return_value, 5)
         found = tasks.add.get_result(result.id)
         self.assertEqual((found.args, found.kwargs, found.errors, found.attempts), ([2], {"b": 3}, [], 1))
         self.assertEqual((found.task.priority, found.task.queue_name, found.backend), (60, "mail", "default"))
         self.assertTrue(found.enqueued_at <= found.started_at == found.last_attempted_at <= found.finished_at)
+        self.assertEqual(found.enqueued_at, enqueued_at)
         info = self.client.handle(result.id).info()
         self.assertEqual(info["task_type"], "mailer.tasks.add")
         self.assertEqual((info["priority"], info["subsystem"]), ("critical", "mail"))
@@ -74,9 +82,32 @@ class BackendTest(NodeTestCase):
         recovered, failed = (finished(tasks.deliver.enqueue(failures)) for failures in (1, 3))
         self.assertEqual((recovered.return_value, recovered.attempts, len(recovered.errors)), (recovered.id, 2, 1))
         self.assertEqual([x.exception_class for x in failed.errors], [tasks.Bounced] * 3)
-        self.assertRegex(failed.errors[2].traceback, r"(?s)^Traceback.*Bounced: attempt 3 x{5000} end$")
+        self.assertRegex(failed.errors[2].traceback, r"(?s)^Traceback.*Bounced: attempt 3 x{5000} end\n\Z")
         self.assertEqual(failed.status, TaskResultStatus.FAILED)
         self.assertEqual([x.exception_class for x in finished(tasks.not_json.enqueue()).errors], [TypeError])
+        self.assertEqual([x.exception_class for x in finished(tasks.exits.enqueue()).errors], [SystemExit])
+
+    def test_a_function_outside_tasks_py_is_imported_or_reported(self):
+        self.assertEqual(finished(listed.welcome.enqueue()).return_value, "sent")
+        self.client.declare_task_type("mailer.of_another_library")
+        self.client.submit("mailer.of_another_library")
+        unlisted.welcome.enqueue()
+        with (log := self.directory() / "log").open("w") as output:
+            worker = self.start_command("--task-type=mailer.listed.welcome", stderr=output)
+        self.addCleanup(lambda: (worker.terminate(), worker.wait(WAIT)))
+        eventually(lambda: "add 'mailer.unlisted' to OVERWATCH['IMPORTS']" in log.read_text())
+        self.assertNotIn("of_another_library", log.read_text())
+
+    def test_a_step_that_runs_again_enqueues_the_same_task(self):
+        ids = []
+
+        def enqueue():
+            ids.append(tasks.add.enqueue(1).id)
+            return 1 / (len(ids) - 1)
+
+        task = app.task("enqueues", strict=True)(lambda ctx: ctx.step("enqueue", enqueue, max_attempts=2))
+        overwatch.testing.run_task(app, task.spec())
+        self.assertEqual(ids[0], ids[1])
 
     def test_a_deferred_task_waits_and_a_cancel_fails_it(self):
         run_after = timezone.now() + timedelta(days=1)
@@ -132,10 +163,11 @@ class EagerTest(unittest.TestCase):
         for signal in sent:
             signal.connect(receive)
         tasks.add.enqueue(1)
-        self.assertRaises(ValueError, lambda: finished(tasks.not_json.enqueue()).return_value)
-        statuses = ["RUNNING", "SUCCESSFUL", "READY", "RUNNING", "FAILED", "READY"]
+        for task in (tasks.not_json, tasks.exits):
+            self.assertRaises(ValueError, lambda x=task: finished(x.enqueue()).return_value)
+        statuses = ["RUNNING", "SUCCESSFUL", "READY", *["RUNNING", "FAILED", "READY"] * 2]
         backend = type(task_backends["default"])
-        self.assertEqual(seen, [(x, backend, status) for x, status in zip(sent * 2, statuses, strict=True)])
+        self.assertEqual(seen, [(x, backend, status) for x, status in zip(sent * 3, statuses, strict=True)])
 
     def test_tasks_run_inside_the_transaction_of_a_test(self):
         with transaction.atomic():

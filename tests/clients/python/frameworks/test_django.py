@@ -95,6 +95,21 @@ class DjangoTest(OutboxCases, DatabaseTestCase):
         """
         self.assertEqual(self.script(script), "test_postgres\n")
 
+    def test_a_child_process_imports_the_urls_like_its_worker(self):
+        self.worker()
+        self.client.declare_task_type("saved_in_process")
+        self.assertEqual(self.client.submit("saved_in_process").result(WAIT), "received")
+
+    def test_a_task_without_a_worker_leaves_its_callers_connection_open(self):
+        script = """
+            from overwatch.testing import run_task
+            own = backend()
+            print(in_thread.submit().result() == own, run_task(app, in_thread.spec()) == own, backend() == own)
+            print(in_thread.submit().info()["timeout"])
+        """
+        setting = json.dumps({"EAGER": True, "DEFAULTS": {"timeout": 7}})
+        self.assertEqual(self.script(script, TEST_SETTING=setting), "True True True\n7\n")
+
     def test_a_manual_transaction_uses_the_outbox(self):
         script = """
             transaction.set_autocommit(False)
@@ -176,6 +191,7 @@ class DjangoTest(OutboxCases, DatabaseTestCase):
             ({"url": "x"}, "unknown key 'url'; use URL"),
             ({"NAME": "My Shop"}, "OVERWATCH['NAME'] must be"),
             ({"STRICT": "yes"}, "OVERWATCH: strict must be True or False"),
+            ({"IMPORTS": "notes"}, "OVERWATCH: IMPORTS must be a list of module names"),
             ({"URL": "ftp://x"}, "OVERWATCH: invalid url"),
             ({"OUTBOX_DATABASES": ["missing"]}, "must list keys of DATABASES"),
         ):

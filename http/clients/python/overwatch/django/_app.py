@@ -6,6 +6,7 @@ from __future__ import annotations
 import asyncio
 import functools
 import logging
+import sys
 import time
 from collections import deque
 from collections.abc import Coroutine, Mapping, Sequence
@@ -15,7 +16,7 @@ from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
 from django.db import DEFAULT_DB_ALIAS, Error, connections, transaction
 
-from .._app import _APP_NAME, App, check_switch
+from .._app import _APP_NAME, App, check_defaults, check_imports, check_switch
 from .._async_client import AsyncClient
 from .._bridge import call_blocking, run_inline
 from .._client import Client
@@ -29,7 +30,7 @@ from ._connections import fresh_connections
 T = TypeVar("T")
 
 _CONNECTION_SETTINGS = ("URL", "KEY", "CA_FILE", "TIMEOUT", "EAGER")
-_SETTINGS = (*_CONNECTION_SETTINGS, "NAME", "STRICT", "OPTIONAL_CONTEXT", "OUTBOX_DATABASES")
+_SETTINGS = (*_CONNECTION_SETTINGS, "NAME", "STRICT", "OPTIONAL_CONTEXT", "DEFAULTS", "IMPORTS", "OUTBOX_DATABASES")
 _COMMIT_SECONDS = 1.0  # how long a commit waits for the cluster before it leaves its tasks to the workers
 _OUTAGE_SECONDS = 10.0  # how long the following commits do not try
 _REMEMBERED_IDS = 1000
@@ -74,6 +75,8 @@ class DjangoApp(App):
         try:
             self._strict = resolve_strict(values.get("STRICT"))
             self._optional_context = check_switch("OPTIONAL_CONTEXT", values.get("OPTIONAL_CONTEXT", False))
+            self._defaults = check_defaults("DEFAULTS", values.get("DEFAULTS", {}))
+            self._imports = check_imports("IMPORTS", values.get("IMPORTS", []))
             self.configure(**{name.lower(): values[name] for name in _CONNECTION_SETTINGS if name in values})
         except (TypeError, ValueError) as error:
             raise ImproperlyConfigured(f"OVERWATCH: {error}") from None
@@ -84,6 +87,11 @@ class DjangoApp(App):
         if self._outbox_databases is None:
             raise ImproperlyConfigured("add 'overwatch.django' to INSTALLED_APPS, and use it after django.setup()")
         return self._outbox_databases
+
+    def _process_modules(self) -> list[str]:
+        """The system checks of `manage.py` import the URLs, and with them the views and their signal receivers."""
+        urls = getattr(settings, "ROOT_URLCONF", None)
+        return ([urls] if isinstance(urls, str) and urls in sys.modules else []) + super()._process_modules()
 
     def _process_setup(self) -> tuple[str, str, Any]:
         return _databases.__name__, _databases.use.__name__, _databases.locations()

@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager, nullcontext, suppress
 from typing import Any
 
 from asgiref.sync import SyncToAsync, ThreadSensitiveContext
@@ -31,7 +31,7 @@ def fresh_connections(ctx: Context) -> Iterator[None]:
     context_token = _sync_to_async.thread_sensitive_context.set(context)
     scope_token = thread_scope.set(_closing_connections)
     try:
-        with _closing_connections():
+        with _closing_connections() if ctx._reader else nullcontext():  # without a worker, they are the caller's
             yield
     finally:
         thread_scope.reset(scope_token)

@@ -1,5 +1,5 @@
 # mypy: disable-error-code="import", allow-subclassing-any
-"""Configures the app when Django starts, and imports the `tasks` module of every installed app."""
+"""Configures the app when Django starts, and imports the `tasks` module of every installed app, and `IMPORTS`."""
 
 from __future__ import annotations
 
@@ -27,6 +27,7 @@ class OverwatchConfig(AppConfig):
     def ready(self) -> None:
         setting_changed.connect(_on_setting_changed)
         autodiscover_modules("tasks")
+        app._import_modules()
         if _has_tasks_backend():
             import_module(_BACKEND_MODULE).register_discovered_tasks()
 

@@ -6,9 +6,10 @@ Each task function is a task type of the project's app, so `overwatch_worker` ru
 
 from __future__ import annotations
 
+import asyncio
 import dataclasses
+import functools
 import json
-import re
 import sys
 import threading
 from collections.abc import Mapping, Sequence
@@ -26,15 +27,14 @@ from django.utils import timezone
 from django.utils.json import normalize_json
 from django.utils.module_loading import import_string
 
-from .._app import _TASK_TYPE
 from .._client import TaskHandle
 from .._context import Context
 from .._errors import NotFoundError, traceback_of
 from .._registry import Handler
-from .._spec import TaskSpec, check_options
-from .._text import digest
+from .._spec import TaskSpec, check_options, merged_options
 from . import _outbox
 from ._app import app
+from ._task_paths import report_unserved, task_type_of
 
 __all__ = ["Backend"]
 
@@ -50,6 +50,8 @@ _CLASS_PATH = "exception_class_path"
 
 _lock = threading.Lock()
 _handlers: dict[str, _TaskHandler] = {}  # by task type
+
+app._background.append(functools.partial(report_unserved, app))
 
 
 class Backend(BaseTaskBackend):
@@ -81,16 +83,17 @@ class Backend(BaseTaskBackend):
             "queue_name": task.queue_name,
             "run_after": task.run_after and task.run_after.isoformat(),
         }
-        options: Any = {**self.options, "name": task.module_path}
+        options: Any = {**merged_options(app._defaults, self.options), "name": task.module_path}
         options["priority"] = next(name for lowest, name in _PRIORITIES if task.priority >= lowest)
         if task.run_after:
             is_aware = timezone.is_aware(task.run_after)
             options["scheduled_at"] = task.run_after if is_aware else timezone.make_aware(task.run_after)
         if task.queue_name != DEFAULT_TASK_QUEUE_NAME:
             options["subsystem"] = task.queue_name
-        spec = TaskSpec(task_type_of(task), payload, **options)
+        spec = TaskSpec(task_type_of(task.module_path), payload, **options)
         spec._declares_type = True
-        result = _result(task, app.client._submit_one(spec).id, payload, enqueued_at=timezone.now())
+        spec._stamps = {"enqueued_at": datetime.now().astimezone().isoformat()}
+        result = _result(task, app.client._submit_one(spec).id, {**payload, **spec._stamps})
         task_enqueued.send(type(self), task_result=result)
         return result
 
@@ -123,24 +126,17 @@ class Backend(BaseTaskBackend):
         return _with_value(result, info.get("result"))
 
 
-def task_type_of(task: Task) -> str:
-    """Returns the function's dotted path, or if that is no valid task type, its end and a digest."""
-    if _TASK_TYPE.fullmatch(path := task.module_path):
-        return str(path)
-    return f"{re.sub(r'[^a-z0-9_.]', '_', path.lower())[-55:]}-{digest(path)[:8]}"
-
-
 def register_discovered_tasks() -> None:
     """Lets workers also run the tasks of other backends, which `task.using(backend=...)` may send here."""
-    for config in apps.get_app_configs():
-        for value in list(getattr(sys.modules.get(f"{config.name}.tasks"), "__dict__", {}).values()):
+    for module in [*(f"{x.name}.tasks" for x in apps.get_app_configs()), *app._imports]:
+        for value in list(getattr(sys.modules.get(module), "__dict__", {}).values()):
             if issubclass(type(value), Task):
                 _register(value)
 
 
 def _register(task: Task) -> None:
     with _lock:
-        if (task_type := task_type_of(task)) not in _handlers:
+        if (task_type := task_type_of(task.module_path)) not in _handlers:
             app.add_handler(task_type, handler := _TaskHandler(task))
             _handlers[task_type] = handler
         elif _handlers[task_type].task.func is not task.func:  # its module was reloaded
@@ -160,9 +156,11 @@ class _TaskHandler(Handler):
         context = [TaskContext(task_result=result)] if task.takes_context else []
         try:
             value = normalize_json(task.call(*context, *result.args, **result.kwargs))
-        except Exception as error:
+        except BaseException as error:  # like Django's own backends, which include SystemExit
+            if ctx.stopping.is_set() and isinstance(error, asyncio.CancelledError):
+                raise
             path = f"{type(error).__module__}.{type(error).__qualname__}"
-            errors = [TaskError(exception_class_path=path, traceback=traceback_of(error))]
+            errors = [TaskError(exception_class_path=path, traceback=traceback_of(error) + "\n")]
             task_finished.send_robust(sender, task_result=_finished(result, TaskResultStatus.FAILED, errors=errors))
             ctx.log(f"the task raised {path}", level="error", data={_CLASS_PATH: path})  # the traceback follows
             raise
@@ -201,6 +199,7 @@ def _result(
     times = dict.fromkeys(("enqueued_at", "started_at", "last_attempted_at", "finished_at"))
     arguments = {"args": payload.get("args", []), "kwargs": payload.get("kwargs", {})}
     fields: dict[str, Any] = {**times, "errors": [], "worker_ids": [], **arguments, **state}
+    fields["enqueued_at"] = _time(payload.get("enqueued_at")) or fields["enqueued_at"]
     return TaskResult(task=task, id=task_id, status=status, backend=task.backend, **fields)
 
 
@@ -222,7 +221,7 @@ def _errors(handle: TaskHandle[Any], info: Mapping[str, Any]) -> list[TaskError]
             paths[line["attempt"]], tracebacks[line["attempt"]] = line["data"][_CLASS_PATH], ""
         elif line["attempt"] in paths and line["level"] == "error" and line["data"] is None:
             tracebacks[line["attempt"]] += line["message"]
-    errors = [TaskError(exception_class_path=paths[x], traceback=tracebacks[x]) for x in paths if tracebacks[x]]
+    errors = [TaskError(exception_class_path=paths[x], traceback=tracebacks[x] + "\n") for x in paths if tracebacks[x]]
     if info["status"] == "cancelled":
         reason = info["cancel_reason"] or "the task was cancelled"
         errors.append(TaskError(exception_class_path="overwatch.TaskCancelledError", traceback=reason))

@@ -1,4 +1,5 @@
 import os
+import sys
 import time
 
 from django.tasks import task
@@ -30,6 +31,11 @@ def deliver(context, failures):
 def wait_for_file(path):
     while not os.path.exists(path):
         time.sleep(0.02)
+
+
+@task
+def exits():
+    sys.exit("no such report")
 
 
 @task

@@ -50,3 +50,8 @@ def in_leaked_transaction(ctx):
 @app.task(process=True)
 def database_in_process(ctx):
     return connection.settings_dict["NAME"]
+
+
+@app.task(process=True)
+def saved_in_process(ctx):
+    return Note.objects.create(text="{receiver}").text

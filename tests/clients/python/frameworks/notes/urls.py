@@ -2,6 +2,7 @@ from django.db import transaction
 from django.http import HttpResponse
 from django.urls import path
 
+from . import receivers  # noqa: F401
 from .models import Note
 from .tasks import read
 
