@@ -133,6 +133,8 @@ std::string process::start(const process_options& options) {
   environment.emplace("PATH", default_path);
   environment.emplace("HOME", home);
   environment.emplace("LANG", "C.UTF-8");
+  if (const auto* other = ::getenv("TMPDIR"); other != nullptr && ::access("/tmp", W_OK) != 0)
+    environment.emplace("TMPDIR", other);
   if (auto error = add_environment_file(options.environment_file, environment); !error.empty())
     return "environment-file " + error;
   const auto& path = environment["PATH"];
