@@ -291,7 +291,7 @@ describe('client', { concurrency: 4 }, () => {
   });
 });
 
-test("the library's modules have no import cycle, even through types", () => {
+test("the library's modules have no import cycle, even through types, and load no test helper", () => {
   const read = (file) => readFileSync(`node_modules/@overwatch/client/dist/${file}`, 'utf8');
   const checked = new Set();
   const visit = (name, path) => {
@@ -301,6 +301,8 @@ test("the library's modules have no import cycle, even through types", () => {
     for (const [, next] of text.matchAll(/(?:require\(|from )["'](\.[\w./-]+)["']/g)) visit(posix.join(name, '..', next), [...path, name]);
     checked.add(name);
   };
-  for (const entry of ['index', 'testing', 'cli', 'child', 'supervisor']) visit(entry, []);
+  for (const entry of ['index', 'cli', 'child', 'supervisor']) visit(entry, []);
+  assert.deepEqual(['testing', 'replay-testing', 'memory-steps'].filter((name) => checked.has(name)), []);
+  visit('testing', []);
   assert.ok(checked.has('sockets') && checked.has('lenient/compatibility'));
 });

@@ -35,10 +35,14 @@ export class FailureLog {
   /** A claim does not tell how many attempts are left. If the task cannot be read, the failure counts as its last. */
   async #log({ id, name, attempt, kind, message, retryable }: Failure, cause: unknown): Promise<void> {
     const text = `attempt ${attempt} of task ${name} (${id}) failed: ${message}`;
-    const task = retryable ? await this.#read(id) : undefined;
+    const task = await (retryable ? this.#read(id) : undefined); // `onError` must not run inside a handler that polls
     if (task && (task.attempt !== attempt || !(task.held || task.status === 'failed'))) return console.warn(`overwatch: ${text}`);
     const error = Object.assign(new TaskFailedError(text, id, kind), { stack: `TaskFailedError: ${text}` }, cause !== undefined && { cause });
-    queueMicrotask(() => this.connection.onError(error));
+    try {
+      this.connection.onError(error);
+    } catch {
+      console.error(`overwatch: ${text}`); // printing the cause runs the application's code, which may throw
+    }
   }
 
   async #read(id: string): Promise<Pick<TaskInfo, 'attempt' | 'status' | 'held'> | undefined> {

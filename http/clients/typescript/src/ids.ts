@@ -48,13 +48,16 @@ export function newId(partition = 0): string {
 
 /** Returns the same id for the same seed. It has the time of the id `timeOf`, or else an arbitrary one. */
 export function derivedId(seed: string, timeOf = ''): string {
-  const digest = createHash('sha256').update(seed).digest();
-  const time = Buffer.from(/^[\da-f]{8}-[\da-f]{4}/.exec(timeOf)?.[0] ?? `${digest.toString('hex', 8, 12)}-${digest.toString('hex', 12, 14)}`);
-  return format(time, digest.readUInt16BE(6), 0, digest, 0);
+  const hash = createHash('sha256').update(seed).digest();
+  const time = Buffer.from(/^[\da-f]{8}-[\da-f]{4}/.exec(timeOf)?.[0] ?? `${hash.toString('hex', 8, 12)}-${hash.toString('hex', 12, 14)}`);
+  return format(time, hash.readUInt16BE(6), 0, hash, 0);
 }
 
 /** Derives an id from the parent's, so that a repeated attempt submits nothing twice. */
 export function childId(parentId: string, index: number): string {
-  const digest = createHash('sha256').update(`${parentId}/${index}`).digest();
-  return format(Buffer.from(parentId.slice(0, 13)), Math.min(index, 0xfff), 0, digest, 0);
+  const hash = createHash('sha256').update(`${parentId}/${index}`).digest();
+  return format(Buffer.from(parentId.slice(0, 13)), Math.min(index, 0xfff), 0, hash, 0);
 }
+
+/** Returns a short fingerprint. */
+export const digest = (text: string): string => createHash('sha256').update(text).digest('base64url').slice(0, 16);

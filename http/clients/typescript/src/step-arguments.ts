@@ -1,7 +1,7 @@
 // Tells whether a child has the same type and payload as when it was submitted.
 
-import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
+import { digest } from './ids';
 import { decode, encode } from './json';
 import type { Note } from './step-records';
 import type { TaskSpec } from './types';
@@ -11,8 +11,6 @@ const VARYING_BYTES = 3000; // they fit the 4 KiB of a note
 
 /** The part of a child's note that describes its arguments. */
 export type Arguments = Required<Pick<Note, 'args'>> & Pick<Note, 'varying'>;
-
-export const digest = (text: string): string => createHash('sha256').update(text).digest('base64url').slice(0, 16);
 
 /** Sorts the keys of objects. With `removed`, it moves the values of varying codecs there. */
 function normalize(value: unknown, removed?: unknown[]): unknown {

@@ -4,8 +4,8 @@
 import { inspect } from 'node:util';
 import type { Child, ChildOptions, FirstOptions, ItemOption, SignalOptions, StepInfo, StepOptions } from './context';
 import { NonRetryableError } from './errors';
+import { digest } from './ids';
 import { encode } from './json';
-import { digest } from './step-arguments';
 import { Backoffs } from './step-backoffs';
 import { type ChildRef, Children, childResult } from './step-children';
 import { Defers } from './step-defers';

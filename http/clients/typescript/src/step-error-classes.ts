@@ -2,8 +2,7 @@
 // not always identify one: two modules may use the same, and a minifier assigns them anew in each build.
 
 import type { ErrorClass } from './context';
-import { digest } from './step-arguments';
-import type { StepHost } from './step-records';
+import { digest } from './ids';
 
 /** What the option `errors` was when the step failed. */
 export interface Listing {
@@ -31,7 +30,7 @@ export function listingOf(classes: readonly ErrorClass[], listed: readonly Error
 }
 
 /** Two builds can also give the same list of short names to different classes, which no replay can notice. */
-export function warnOfMinifiedName(host: StepHost, listing: Listing | undefined, listed: readonly ErrorClass[] = []): void {
+export function warnOfMinifiedName(host: { advise(topic: string, message: string): void }, listing: Listing | undefined, listed: readonly ErrorClass[] = []): void {
   const name = listed[listing?.at ?? -1]?.name;
   if (name === undefined || !looksMinified(name)) return;
   const fix = "keep class names in the build, as with esbuild's --keep-names";

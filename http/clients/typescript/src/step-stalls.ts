@@ -27,7 +27,7 @@ export function watchForStalls(running: ReadonlyMap<string, Run>): NodeJS.Timeou
       firstSeen.set(run, since);
       if ((scheduler?.idleMs ?? now - since) < STALL_MS) continue;
       const problem = `the handler has waited for ${STALL_MS / 1000} s outside of its durable calls`;
-      const cause = `if it waits for a limiter or lock, a suspended task such as ${suspect} may hold that for good`;
+      const cause = `if it waits for a limiter or lock, a suspended or undone task such as ${suspect} may hold that for good`;
       run.advise('stall', `${problem}; ${cause}, so acquire it inside the step's function`);
     }
   };
