@@ -14,6 +14,9 @@ const ONCE = { maxAttempts: 1 };
 const range = (count) => [...Array(count).keys()];
 const results = async (submits) => Promise.all((await Promise.all(submits)).map((handle) => handle.result({ timeout: '120s' })));
 const syncs = ({ served }) => served.filter(({ url }) => url.endsWith('/sync')).map(({ body }) => JSON.parse(body));
+const countHeartbeats = (front) => syncs(front).filter(({ heartbeat }) => heartbeat).length;
+/** Resolves when the worker has sent a heartbeat that it began after this call, so it has acted on all before. */
+const heartbeats = (front, count = countHeartbeats(front) + 2) => until(() => countHeartbeats(front) >= count);
 const hasReleased = (front, { id }) => syncs(front).some(({ finish = [] }) => finish.some((x) => x.id === id && x.status === 'released'));
 
 let node;
@@ -63,14 +66,14 @@ describe('concurrency', { concurrency: 8 }, () => {
 
   test('one type can use all of it, unless it has fewer slots', async (t) => {
     const { started, handler, nth } = manual();
-    const { app, tasks, start } = await define(t, 'wide', 2, handler);
+    const { app, front, tasks, start } = await define(t, 'wide', 2, handler);
     const narrow = app.task('narrow', { slots: 2 }, () => handler('narrow'));
     await Promise.all(range(5).map(() => narrow.submit()));
     await start({ concurrency: 16 });
     await nth(1);
     await Promise.all(range(20).map(() => tasks[0].submit()));
     await nth(15);
-    await sleep(300);
+    await heartbeats(front);
     assert.deepEqual(started.map(({ type }) => type), ['narrow', 'narrow', ...Array(14).fill(0)]);
   });
 
@@ -97,7 +100,7 @@ describe('concurrency', { concurrency: 8 }, () => {
     const first = await nth(0);
     await until(() => syncs(front).some(({ withdraw }) => withdraw));
     const waiting = await tasks[1].submit();
-    await sleep(500);
+    await heartbeats(front);
     assert.equal((await waiting.info()).attempt, 0);
     first.end();
     assert.equal((await nth(1)).type, 1);

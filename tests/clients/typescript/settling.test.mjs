@@ -4,7 +4,6 @@ import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { App, ConflictError, NonRetryableError, NotFoundError, ReplayError, TaskCancelledError, TaskHeldError, Worker } from '@overwatch/client';
 import { LocalNode, replayTask, runTask } from '@overwatch/client/testing';
 import * as z from 'zod';
@@ -90,10 +89,12 @@ describe('defers and hooks', { concurrency: true }, () => {
   for (const ending of ['return', 'throw', 'continue']) {
     test(`a defer waits for a step that has timed out, after a ${ending}`, async (t) => {
       const events = [];
-      const { task } = await deploy(t, `overdue-${ending}`, async (ctx, { isOver }) => {
+      const { app, task } = await deploy(t, `overdue-${ending}`, async (ctx, { isOver }) => {
         if (isOver) return;
         await ctx.defer('destroy', () => events.push('destroyed'));
-        await ctx.step('create', () => sleep(1500).then(() => events.push('created')), { timeout: '10ms' }).catch(() => undefined);
+        const handle = app.client.handle(ctx.id);
+        const isDelayed = async () => (ending === 'continue' ? (await collect(handle.steps())).some((x) => x.until) : (await handle.info()).finishedAt);
+        await ctx.step('create', () => until(isDelayed).then(() => events.push('created')), { timeout: '10ms' }).catch(() => undefined);
         if (ending === 'throw') throw new NonRetryableError('too slow');
         if (ending === 'continue') await ctx.continueAsNew({ isOver: true });
       });
@@ -345,16 +346,22 @@ describe('mistakes in code', { concurrency: true }, () => {
 
   test('the time is the same in a replay, and a past one does not wait', async (t) => {
     const seen = new Set();
+    const later = new Date(`${new Date().getFullYear() + 2}-01-01T12:30:00Z`);
     const { task } = await deploy(t, 'reminder', async (ctx) => {
       const first = await ctx.now();
       seen.add(first.getTime());
       await ctx.sleepUntil('past', '2001-01-01T00:00:00+02:00');
       await ctx.sleep('negative', '-5ms');
       seen.add(`attempt ${ctx.attempt}`);
-      await ctx.sleepUntil('soon', new Date(Date.now() + 300));
-      return (await ctx.now()) - first;
+      await ctx.waitForSignal('go');
+      await ctx.sleepUntil('later', later);
     });
-    assert.ok((await (await task.submit()).result()) >= 299);
+    const handle = await task.submit();
+    await suspended(handle, 'signal');
+    await handle.signal('go');
+    await suspended(handle, 'sleep:later');
+    const { until: end } = (await collect(handle.steps())).find(({ name }) => name === 'later');
+    assert.equal(end.slice(0, 13), later.toISOString().slice(0, 13));
     assert.deepEqual([...seen].slice(1), ['attempt 1', 'attempt 2']);
   });
 

@@ -269,18 +269,16 @@ describe('with a node', { concurrency: 8 }, () => {
     });
   }
 
-  test('more steps back off at once than an attempt can await', async (t) => {
-    const tries = new Map();
+  test('more steps back off at once than an attempt can await, and none ends its backoff with the others', async (t) => {
+    const tries = Array(160).fill(0);
     const { task } = await deploy(t, 'outage', () => async (ctx) => {
-      const send = (item) => () => {
-        tries.set(item, [...(tries.get(item) ?? []), Date.now()]);
-        if (tries.get(item).length === 1) throw new Error('down');
-      };
-      const options = { maxAttempts: 2, retry: { base: '2s' }, timeout: '5min' };
-      await Promise.all(Array.from({ length: 150 }, (_, item) => ctx.step('send', send(item), { ...options, item })));
+      const send = (item) => () => assert.ok(++tries[item] > 1, 'down');
+      const options = (item) => ({ item, maxAttempts: 2, retry: { base: item < 150 ? '2s' : '1h' }, timeout: '5min' });
+      await Promise.all(tries.map((_, item) => ctx.step('send', send(item), options(item))));
     });
-    await (await task.submit()).result();
-    assert.equal([...tries.values()].filter(([first, second, third]) => second - first >= 1500 && !third).length, 150);
+    const handle = await task.submit();
+    await until(async () => tries.filter((count) => count === 2).length >= 150 && (await handle.info()).waitsFor);
+    assert.deepEqual(tries, [...Array(150).fill(2), ...Array(10).fill(1)]);
   });
 
   test('a lenient handler that relies on a guess gets one warning', async (t) => {

@@ -56,13 +56,13 @@ export async function serve(t, listener) {
 
 /**
  * Forwards to a node. `served` lists the requests to which the node responded. If `lose` returns true for one of them,
- * its connection is closed instead. While `frozen` is set, requests get no response.
+ * its connection is closed instead. While `frozen` is set, requests get no response, nor do those for which `ignore` returns true.
  */
 export async function proxy(t, target) {
-  const state = { served: [], lose: () => false, frozen: false };
+  const state = { served: [], lose: () => false, ignore: () => false, frozen: false };
   const server = await serve(t, async (incoming, outgoing) => {
     const body = Buffer.concat(await collect(incoming).catch(() => []));
-    if (state.frozen) return;
+    if (state.frozen || state.ignore(incoming)) return;
     const { method, url, headers } = incoming;
     const request = { method, url, body: body.toString() };
     const forwarded = http.request(target + url, { method, headers, agent: false }, (response) => {

@@ -143,9 +143,8 @@ describe('many tasks', () => {
     const link = await proxy(t, node.url);
     const handle = await new App({ url: node.url }).task('held-up', () => {}).submit();
     await handle.cancel();
-    link.frozen = true;
+    link.ignore = ({ url }) => url.includes('wait=');
     const result = new Client({ url: link.url }).handle(handle.id).result({ timeout: '500ms' });
-    setTimeout(() => Object.assign(link, { frozen: false }), 400);
     await assert.rejects(result, { name: 'TaskCancelledError' });
   });
 });

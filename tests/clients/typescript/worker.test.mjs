@@ -441,16 +441,20 @@ describe('worker', { concurrency: 6 }, () => {
       const app = createApp({ strict: where === 'strict-step' });
       const calls = [];
       const send = async (ctx) => {
-        if (calls.push(Date.now()) > 2) return 'sent';
-        await app.client.handle(ctx.id).holdLimit('300ms');
-        throw new RetryAfterError('HTTP 429', '300ms');
+        if (calls.push(ctx.attempt) > 2) return 'sent';
+        await app.client.handle(ctx.id).holdLimit('1h');
+        throw new RetryAfterError('HTTP 429', '1ms');
       };
       const options = { ...ONCE, rate: { key: where, limit: 100, per: '1s' } };
       const mail = app.task(`mail-${where}`, options, (ctx) => (where === 'handler' ? send(ctx) : ctx.step('send', () => send(ctx))));
       await start(t, app);
       const handle = await mail.submit();
+      for (const count of [1, 2]) {
+        await until(async () => calls.length >= count && (await handle.info()).waitsFor?.startsWith('rate'));
+        assert.equal(calls.length, count);
+        await client.request('DELETE', `/limits/rate:${where}`);
+      }
       assert.equal(await handle.result({ timeout: '90s' }), 'sent');
-      assert.ok(calls[1] - calls[0] >= 290 && calls[2] - calls[1] >= 290, `called at ${calls}`);
       assert.match(await logText(handle), /HTTP 429/);
     });
   }

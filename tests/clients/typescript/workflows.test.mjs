@@ -480,8 +480,9 @@ describe('workflows', { concurrency: 8 }, () => {
   });
 
   test('a step that fails before it is awaited fails only its task', async (t) => {
-    const { task } = await deploy(t, 'unawaited', () => async (ctx, { forgets }) => {
-      const stock = ctx.step('stock', () => sleep(300));
+    const { task } = await deploy(t, 'unawaited', (app) => async (ctx, { forgets }) => {
+      const hasFailed = async () => (await collect(app.client.handle(ctx.id).steps())).some(({ status }) => status === 'failed');
+      const stock = ctx.step('stock', () => until(hasFailed));
       const price = (async () => (await ctx.step('price', () => fail('no price list'))).cents)();
       await stock;
       return forgets ? 'fine' : price.catch(() => 'caught');
