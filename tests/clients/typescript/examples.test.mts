@@ -101,12 +101,13 @@ test('manual: a saga over children, and an entity', async () => {
     for (let round = 0; ; round++) {
       const next = await ctx.waitForFirst('next', { signals: ['message'], timeout: '10m', item: round });
       if (next.kind === 'timeout') return;
-      await ctx.publish('reply', await ctx.step('answer', () => `${next.value}, ${user}`, { item: round }));
+      const { id, text } = next.value as { id: string; text: string };
+      await ctx.publish(id, await ctx.step('answer', () => `${text}, ${user}`, { item: round }));
     }
   });
-  const spec = chat.spec({ user: 'ann' }, { uniqueKey: 'ann', withSignal: { name: 'message', data: 'hello' } });
+  const spec = chat.spec({ user: 'ann' }, { uniqueKey: 'ann', withSignal: { name: 'message', data: { id: 'm1', text: 'hello' } } });
   await runTask(local, spec, { onPublish: (name, value) => events.push(`${name}: ${value}`) });
-  assert.deepEqual(events, ['cancel Oslo', 'release', 'reply: hello, ann']);
+  assert.deepEqual(events, ['cancel Oslo', 'release', 'm1: hello, ann']);
 });
 
 test('the first handler object that can handle a task runs it', async () => {
