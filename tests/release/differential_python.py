@@ -27,7 +27,7 @@ sys.path.insert(0, str(ROOT / LIBRARY))
 import overwatch  # noqa: E402
 from overwatch.testing import LocalNode  # noqa: E402
 
-RELEASES = {"0.3.0": "81574990", "0.4.0": "0f3a734e"}
+RELEASES = {"0.3.0": "81574990", "0.4.0": "0f3a734e", "0.5.0": "830363c8"}
 PROGRAMS = Path(__file__).resolve().with_name("python_programs")
 TYPED_PROGRAMS = ["examples/shop.py", "examples/worker.py", PROGRAMS / "typed.py"]
 WAIT_SECONDS = 120
@@ -38,15 +38,22 @@ BEHAVIOR = ("outcome", "effects")  # 0.4.0 left unset fields out of payloads
 
 # For each handler: the releases whose programs rely on what it observes, and what must stay as it was there.
 PROMISES: Mapping[str, Mapping[str, Sequence[str]]] = {
-    "typed_values": {"0.3.0": ALL, "0.4.0": ALL},
-    "undone": {"0.3.0": ALL, "0.4.0": ALL},
-    "branches": {"0.3.0": ALL, "0.4.0": ALL},
-    "model_in_payloads": {"0.3.0": ALL, "0.4.0": BEHAVIOR},
-    "wide_map": {"0.3.0": ALL},
-    "logged_errors": {"0.3.0": ALL},
-    "pickled_set": {"0.3.0": ALL},
-    "set_in_a_loop": {"0.4.0": ALL},
-    "unset_fields": {"0.4.0": BEHAVIOR},
+    "typed_values": dict.fromkeys(RELEASES, ALL),
+    "undone": dict.fromkeys(RELEASES, ALL),
+    "branches": dict.fromkeys(RELEASES, ALL),
+    "members_of_middleware": dict.fromkeys(RELEASES, ALL),
+    "model_in_payloads": {"0.3.0": ALL, "0.4.0": BEHAVIOR, "0.5.0": ALL},
+    "wide_map": {"0.3.0": ALL, "0.5.0": ALL},
+    "logged_errors": {"0.3.0": ALL, "0.5.0": ALL},
+    "pickled_set": {"0.3.0": ALL, "0.5.0": ALL},
+    "set_in_a_loop": {"0.4.0": ALL, "0.5.0": ALL},
+    "unset_fields": {"0.4.0": BEHAVIOR, "0.5.0": ALL},
+    "unset_after_a_hook": {"0.4.0": BEHAVIOR},
+    "unset_after_middleware": {"0.4.0": BEHAVIOR},
+    "unset_in_an_envelope": {"0.4.0": BEHAVIOR, "0.5.0": ALL},
+    "order_of_submitted_ids": {"0.4.0": ALL, "0.5.0": ALL},
+    "waits_for_its_task": {"0.4.0": ALL},
+    "finds_its_task": {"0.5.0": ALL},
     "class_of_a_set": {"0.3.0": ALL},
 }
 NEEDS_COMPAT = {"class_of_a_set"}  # only with OVERWATCH_COMPAT=0.3
@@ -91,6 +98,8 @@ class Run:
                     break
                 for task in (x for x in unfinished if x["waits_for"] == "signal:go"):
                     self._client.handle(task["id"]).signal("go", "2030-06-01")
+                while any((x["waits_for"] or "").startswith("sleep:") for x in self._client.list_tasks()):
+                    time.sleep(0.05)  # so that the next library continues after a backoff
         return {name: self._observations(name, task_id) for name, task_id in ids.items()}
 
     @contextlib.contextmanager
@@ -158,8 +167,8 @@ def find_differences(binary: Path, release: Library, selected: Sequence[str]) ->
         routes.append([Library("the tree with OVERWATCH_COMPAT=0.3", ROOT, {"OVERWATCH_COMPAT": "0.3"})])
     for route in routes:
         names = [x for x in promises if x not in NEEDS_COMPAT or route[0].variables]
-        if route == [tree, release]:  # a worker of 0.4.0 takes every null of a payload for a field that was set
-            names = [x for x in names if x != "unset_fields"]
+        if route == [tree, release] and release.name == "0.4.0":  # it takes every null for a field that was set
+            names = [x for x in names if not x.startswith("unset_")]
         for name, observed in observe(binary, route, names).items() if names else ():
             for aspect in (x for x in promises[name] if observed[x] != expected[name][x]):
                 yield (
@@ -193,7 +202,7 @@ def main() -> int:
             for problem in itertools.chain(differences, find_type_errors(release) if "types" in selected else ()):
                 print(f"FAILED: {problem}", flush=True)
                 failures += 1
-    print(f"{failures} difference(s) from {' and '.join(RELEASES)}")
+    print(f"{failures} difference(s) from {', '.join(RELEASES)}")
     return 1 if failures else 0
 
 

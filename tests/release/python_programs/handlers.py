@@ -1,4 +1,4 @@
-"""Lenient handlers that use only what 0.3.0 has. `python -m handlers NAME...` submits them and prints the ids.
+"""Handlers that every release can import. `python -m handlers NAME...` submits them and prints the ids.
 
 They append what they observe to the file `effects`, and read the state of the outside world from the current folder.
 """
@@ -10,6 +10,7 @@ import json
 import logging
 import pickle
 import sys
+import time
 import urllib.error
 import uuid
 from dataclasses import dataclass
@@ -21,6 +22,8 @@ import overwatch
 import pydantic
 
 app = overwatch.App()
+STRICT = {} if overwatch.__version__ == "0.3.0" else {"strict": True}
+MEMBERS = ("publish", "now", "defer", "failed_attempts", "max_attempts")  # later releases have their own
 
 
 class Plan(enum.Enum):
@@ -68,6 +71,27 @@ def new_parcel():
     return Parcel(to=[Address(city="Oslo"), Address(city="Rome", floor=None)], coupon=None)
 
 
+@app.before_submit
+def before_submit(task):
+    if task["task_type"] == "unset_after_a_hook":
+        task["context"] = {"request": "r1"}
+        task["payload"]["parcel"]["to"].reverse()
+    elif task["task_type"] == "unset_in_an_envelope":
+        task["payload"] = {"sealed": json.dumps(task["payload"])}
+
+
+@app.middleware
+def middleware(ctx):
+    if ctx.task_type == "unset_after_middleware":
+        ctx.payload["parcel"]["weight"] = 5
+    elif ctx.task_type == "unset_in_an_envelope":
+        ctx.payload = json.loads(ctx.payload["sealed"])
+    elif ctx.task_type == "members_of_middleware":
+        for name in MEMBERS:
+            setattr(ctx, name, f"own {name}")
+    yield
+
+
 @app.task
 def child(ctx, number: int = 0, parcel: Parcel | None = None, line: Line | None = None) -> Line | int:
     return line or number
@@ -90,10 +114,51 @@ def model_in_payloads(ctx, parcel: Parcel):
     return repr(parcel)
 
 
-@app.task
 def unset_fields(ctx, parcel: Parcel):
     ctx.wait_for_signal("go")
     return parcel.dict(exclude_unset=True)
+
+
+UNSET = ("unset_fields", "unset_after_a_hook", "unset_after_middleware", "unset_in_an_envelope")
+globals().update({name: app.task(name)(unset_fields) for name in UNSET})
+
+
+@app.task
+def members_of_middleware(ctx):
+    charge(ctx)
+    ctx.wait_for_signal("go")
+    return [getattr(ctx, name) for name in MEMBERS]
+
+
+@app.task(**STRICT)
+def order_of_submitted_ids(ctx):
+    submitted = ctx.step("submit", lambda: child.submit().id)
+    ctx.wait_for_signal("go")
+    own_ms, submitted_ms = (uuid.UUID(x).int >> 80 for x in (ctx.id, submitted))
+    return own_ms <= submitted_ms <= time.time() * 1000
+
+
+@app.task(**STRICT)
+def waits_for_its_task(ctx, is_inner: bool = False):
+    if is_inner:
+        effect(ctx, was_down := Path("was_down").exists())
+        Path("was_down").touch()
+        return was_down or fail(OSError("down"))
+    return ctx.step("wait", lambda: waits_for_its_task.submit(True).result(), retry={"max_attempts": 2, "base": 0})
+
+
+@app.task(**STRICT)
+def finds_its_task(ctx):
+    """The backoff of the step suspends the task, so another library makes the second try."""
+
+    def submit():
+        submitted, first = child.submit().id, Path("first_id")
+        if not first.exists():
+            first.write_text(submitted)
+            raise OSError("down")
+        return submitted == first.read_text()
+
+    return ctx.step("submit", submit, retry={"max_attempts": 2, "base": 5})
 
 
 @app.task
@@ -160,7 +225,7 @@ LINE = Line(uuid.UUID(int=7), Decimal("19.90"))
 ARGUMENTS = {
     "typed_values": (LINE, Plan.PRO, {1: date(2030, 1, 2)}, (1, "a"), "/srv"),
     "model_in_payloads": (new_parcel(),),
-    "unset_fields": (new_parcel(),),
+    **dict.fromkeys(UNSET, (new_parcel(),)),
     "set_in_a_loop": (NAMES,),
     "pickled_set": (NAMES, frozenset(NAMES)),
     "class_of_a_set": (NAMES,),
