@@ -137,10 +137,8 @@ def _load_app(config: Mapping[str, Any]) -> App:
     for name in config["modules"]:
         try:
             importlib.import_module(name)
-        except ModuleNotFoundError as error:
-            if not f"{name}.".startswith(f"{error.name}."):
-                raise
-            _logger.warning("a child process lacks the module %s, which is not on the import path", name)
+        except Exception:  # such as a test module; the worker ends only if a task type is missing
+            _logger.exception("a child process runs without the module %s, which its worker has imported", name)
     settings = config["settings"]
     app.configure(settings["urls"], key=settings["key"], ca_file=settings["ca_file"], timeout=settings["timeout"])
     return app

@@ -1,0 +1,87 @@
+"""The life of a child process: its imports, its hooks, and which tasks it gets."""
+
+import subprocess
+import sys
+
+from support import WAIT, NodeTestCase, environment, eventually, is_running
+
+
+class ProcessHooksTest(NodeTestCase):
+    node_arguments = ("--tasks-task-types=pid,loop",)
+
+    def events(self, tasks, *arguments):
+        """Returns the worker's process id, and the events of each process that ran a hook."""
+        directory, events = self.directory(), {}
+        worker = self.spawn_worker(self.node.url, *arguments, app="hooks_app", cwd=directory)
+        for _ in range(tasks):
+            self.client.submit("pid").result(WAIT)
+        worker.terminate()
+        self.assertEqual(worker.wait(WAIT), 0)
+        for pid, event in map(str.split, (directory / "hooks").read_text().splitlines()):
+            events.setdefault(int(pid), []).append(event)
+        return worker.pid, events
+
+    def test_the_hooks_surround_the_attempts_of_the_main_process(self):
+        main, events = self.events(1)
+        self.assertEqual(events, {main: ["start", "task", "stop"]})
+
+    def test_a_child_is_replaced_after_its_tasks_and_runs_the_hooks(self):
+        main, events = self.events(3, "--process", "--concurrency=1", "--max-tasks-per-child=2")
+        self.assertEqual(list(events.values()), [["start", "task", "task", "stop"], ["start", "task", "stop"]])
+        self.assertFalse(main in events or any(map(is_running, events)))
+
+    def test_a_stopped_child_runs_the_hooks(self):
+        directory = self.directory()
+        self.spawn_worker(self.node.url, "--process", "--concurrency=1", app="hooks_app", cwd=directory)
+        handle = self.client.submit("pid", {"waits": True})
+        eventually(lambda: (directory / "hooks").exists() and "task" in (directory / "hooks").read_text())
+        handle.cancel()
+        eventually(lambda: "stop" in (directory / "hooks").read_text())
+
+    def test_no_task_is_claimed_until_a_child_has_started(self):
+        directory = self.directory()
+        for obstacle in ("broken", "slow"):
+            (directory / obstacle).touch()
+        worker = self.spawn_worker(self.node.url, app="hooks_app", cwd=directory)
+        self.assertEqual((worker.wait(WAIT), "no database" in worker.output()), (1, True))
+        handle = self.client.submit("pid")
+        worker = self.spawn_worker(self.node.url, "--process", app="hooks_app", cwd=directory)
+        eventually(lambda: "attached as" in worker.output() and worker.output().count("before it was ready") > 1)
+        self.assertIn("no database", worker.output())
+        (directory / "broken").unlink()
+        self.assertEqual(handle.info()["attempt"], 0)
+        (directory / "slow").unlink()
+        handle.result(WAIT)
+        worker.terminate()
+        self.assertEqual((worker.wait(WAIT), handle.info()["attempt"]), (0, 1))
+
+    def test_a_waiting_handler_keeps_its_child_unless_another_task_needs_it(self):
+        def runs_from_the_top(concurrency):
+            directory = self.directory()
+            hooks, flags = directory / "hooks", ["--process", f"--concurrency={concurrency}"]
+            worker = self.spawn_worker(self.node.url, *flags, app="hooks_app", cwd=directory)
+            eventually(lambda: hooks.exists() and hooks.read_text().count("start") == concurrency)
+            self.client.submit("loop", {"rounds": 3}).result(WAIT)
+            worker.terminate()
+            self.assertEqual(worker.wait(WAIT), 0)
+            return hooks.read_text().count("top")
+
+        self.assertGreater(runs_from_the_top(1), runs_from_the_top(2))
+
+    def test_a_worker_refuses_a_task_type_that_its_children_cannot_import(self):
+        script = "import hooks_app, overwatch; hooks_app.app.task('in_script')(lambda ctx: 0)\n"
+        script += "overwatch.Worker('hooks_app:app', process=True).run()"
+        variables = environment(OVERWATCH_URL=self.node.url)
+        result = subprocess.run([sys.executable, "-c", script], env=variables, capture_output=True, timeout=WAIT)
+        self.assertEqual(result.returncode, 1)
+        self.assertIn(b"a child process lacks the task type 'in_script'", result.stderr)
+
+    def test_a_child_runs_without_a_module_that_only_its_worker_can_import(self):
+        module = "import hooks_app, sys\nassert len(sys.argv) == 1\nhooks_app.app.before_submit(len)\n"
+        (directory := self.directory()).joinpath("only_in_worker.py").write_text(module)
+        script = "import only_in_worker, overwatch\nwith overwatch.Worker('hooks_app:app', process=True):\n"
+        script += f"    overwatch.Client().submit('pid').result({WAIT})"
+        variables = environment(OVERWATCH_URL=self.node.url)
+        result = subprocess.run([sys.executable, "-c", script], env=variables, cwd=directory, capture_output=True)
+        self.assertEqual(result.returncode, 0, result.stderr)
+        self.assertIn(b"runs without the module only_in_worker", result.stderr)
