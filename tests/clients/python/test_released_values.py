@@ -8,11 +8,12 @@ from http import HTTPStatus
 from pathlib import Path
 from unittest import mock
 
+from support import WAIT, NodeTestCase, TestCase, eventually, fail, overwatch
+
 from overwatch import _values
 from overwatch._lenient.rules import readable_parts
 from overwatch._step_errors import error_details
 from overwatch.testing import FakeContext, run_task
-from support import WAIT, NodeTestCase, TestCase, eventually, fail, overwatch
 
 
 class Detail(str):

@@ -6,8 +6,9 @@ from datetime import timedelta
 from decimal import Decimal
 from unittest import mock
 
-from overwatch import _schedules
 from support import WAIT, NodeTestCase, Proxy, TestCase, eventually, overwatch
+
+from overwatch import _schedules
 
 NIGHT, NOON = "0 3 * * *", "0 12 * * mon"
 

@@ -18,8 +18,9 @@ from typing import Annotated, Any, Generic, Literal, NamedTuple, NewType, TypedD
 from unittest import mock
 from zoneinfo import ZoneInfo
 
-from overwatch.testing import FakeContext, run_task
 from support import WAIT, NodeTestCase, TestCase, overwatch
+
+from overwatch.testing import FakeContext, run_task
 
 T = TypeVar("T")
 ID = uuid.UUID("01a20429-b4f1-7000-8000-0cf1c204a564")

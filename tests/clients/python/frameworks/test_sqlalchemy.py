@@ -4,12 +4,13 @@ import asyncio
 
 import sqlalchemy as sa
 from outbox_cases import OutboxCases
-from overwatch import TaskSpec
-from overwatch.sqlalchemy import Outbox
 from servers import DatabaseTestCase
 from sqlalchemy.ext.asyncio import AsyncSession
 from sqlalchemy.orm import Session
 from support import WAIT, eventually
+
+from overwatch import TaskSpec
+from overwatch.sqlalchemy import Outbox
 
 
 class SqlAlchemyTest(OutboxCases, DatabaseTestCase):
