@@ -15,14 +15,42 @@ namespace overwatch {
 namespace {
 
 constexpr milliseconds apprise_limit{60'000};
-constexpr size_t apprise_title_bytes = 250;
-constexpr size_t apprise_text_bytes = 4'000;
+
+/// What a service accepts. Vendors count characters, and bytes are never fewer.
+struct apprise_service {
+  std::string_view scheme{};
+  size_t title_bytes = 250;
+  size_t text_bytes = 4'000;
+  bool has_title = true;        ///< false: Apprise puts the title in front of the text, where it counts too
+  bool opens_incidents = false; ///< each message opens one, and Apprise cannot close it
+};
+
+// Apprise does not know PagerDuty's limit, and the URL's `overflow` can turn its other limits off.
+constexpr std::array apprise_services{
+  apprise_service{"opsgenie", 130, 15'000, true, true},
+  apprise_service{"pagerduty", 250, 1'024, false, true},
+  apprise_service{"pover", 250, 1'024},
+  apprise_service{"twilio", 250, 1'600, false},
+};
 
 // `http` and `https` are the services' own webhook URLs, which Apprise recognizes.
 constexpr std::array<std::string_view, 24> apprise_chat_schemes{
   "chime",   "discord", "flock",   "gchat", "gitter", "guilded",   "http",    "https",
   "lark",    "matrix",  "matrixs", "mmost", "mmosts", "msteams",   "revolt",  "rocket",
   "rockets", "ryver",   "slack",   "twist", "webex",  "workflows", "wxteams", "zulip"};
+
+std::string apprise_scheme_of(std::string_view url) { return strings::lower(url.substr(0, url.find("://"))); }
+
+apprise_service apprise_service_of(std::string_view url) {
+  const auto* found = std::find_if(apprise_services.begin(), apprise_services.end(),
+                                   [scheme = apprise_scheme_of(url)](const auto& x) { return x.scheme == scheme; });
+  return found == apprise_services.end() ? apprise_service{} : *found;
+}
+
+// The message about a recovery also lists the alerts of its group that stay open. Its reason is the most important one.
+bool reports_only_recovery(const alert_message& x) {
+  return !x.trial && (urgency_of(x) == urgency::resolved || x.reason == "resolved" || x.reason == "severity decreased");
+}
 
 const char* apprise_type_of(const alert_message& x) {
   if (x.trial)
@@ -66,7 +94,7 @@ std::string apprise_log(const std::string& output, std::initializer_list<std::st
 
 std::string apprise_text(std::string_view url, std::string_view text) {
   constexpr std::string_view zero_width_space = "\xE2\x80\x8B";
-  const auto scheme = url.substr(0, url.find("://"));
+  const auto scheme = apprise_scheme_of(url);
   if (std::find(apprise_chat_schemes.begin(), apprise_chat_schemes.end(), scheme) == apprise_chat_schemes.end())
     return std::string{text};
   std::string result;
@@ -79,14 +107,19 @@ std::string apprise_text(std::string_view url, std::string_view text) {
 }
 
 delivery run_apprise(const receiver_secrets& secrets, const alert_message& x, const stop_signal& stop) {
+  const auto service = apprise_service_of(secrets.url);
+  if (service.opens_incidents && reports_only_recovery(x))
+    return {true, false, "not sent, because a recovery would open an incident", {}};
+  const auto title = shortened(title_of(x), service.title_bytes);
+  const auto text_bytes = service.text_bytes - (service.has_title ? 0 : title.size() + std::string_view{"\r\n"}.size());
   process_options options;
   const auto program = find_system_program("apprise");
   if (program.empty())
     return delivery::failed("the program apprise is not installed on this node: run `apt install apprise`", true);
   options.argv = {program, "-vv", "--input-format=text", std::string{"--notification-type="} + apprise_type_of(x),
-                  "--title=" + apprise_text(secrets.url, shortened(title_of(x), apprise_title_bytes))};
+                  "--title=" + apprise_text(secrets.url, title)};
   options.environment = apprise_environment(secrets.url);
-  options.input = apprise_text(secrets.url, text_of(x, apprise_text_bytes));
+  options.input = apprise_text(secrets.url, text_of(x, text_bytes));
   const auto end = run_program(stop.fd, options, x.trial ? awaited_limit : apprise_limit);
   const auto failures = apprise_log(end.output, {" - WARNING - ", " - ERROR - "});
   auto answer = one_line(secrets.hidden_in(apprise_log(end.output, {" - INFO - ", " - WARNING - ", " - ERROR - "})),

@@ -16,7 +16,7 @@ namespace {
 namespace json = boost::json;
 
 // Characters, as the programs document them. Bytes are never fewer.
-constexpr size_t ntfy_message = 4'096; // above it the message becomes a file
+constexpr size_t ntfy_message = 3'700; // of 4,096: with every byte escaped, the JSON must stay below twice that
 constexpr size_t ntfy_title = 250;
 constexpr size_t slack_header = 150;
 constexpr size_t slack_section = 3'000;
