@@ -113,6 +113,21 @@ class UnitTest(unittest.TestCase):
             self.check("nigthly", "--option", "least=0"), {"nigthly": "unit nigthly.service does not exist"}
         )
 
+    def test_a_repeating_timer_that_will_never_fire_again_is_unhealthy(self) -> None:
+        for name, service, timer, step, is_bad in (
+            ("unstarted", "", "OnUnitActiveSec=1h", "elapsed", True),
+            ("past", "", "OnCalendar=2020-*-* 02:00", "elapsed", True),
+            ("stuck", "RemainAfterExit=yes", "OnActiveSec=1ms\nOnUnitActiveSec=1h", "running", True),
+            ("once", "", "OnActiveSec=1ms", "elapsed", False),
+            ("yearly", "", "OnCalendar=yearly", "waiting", False),
+        ):
+            define(f"{name}.service", f"[Service]\nType=oneshot\nExecStart=/bin/true\n{service}\n")
+            define(unit := f"{name}.timer", f"[Timer]\nAccuracySec=1ms\n{timer}\n")
+            systemctl("start", unit)
+            wait_for(lambda x=unit, wanted=step: systemctl("show", "--value", "-p", "SubState", x) == wanted)
+            expected = "will never fire again" if is_bad else "healthy"
+            wait_for(lambda x=unit, text=expected: text in self.check(x)[x])
+
     def test_a_crashed_service_is_unhealthy_although_it_runs_again(self) -> None:
         define("shop.service", DAEMON + "Restart=always\nRestartSec=0\n")
         systemctl("start", "shop")

@@ -101,6 +101,13 @@ private:
             other.health != unit_health::good && verdict.health != unit_health::bad)
           verdict = std::move(other);
     }
+    if (verdict.health == unit_health::good && unit.step == "running" && unit.repeats) {
+      const auto started = show_units({unit.starts}, limit / 4);
+      if (!started)
+        return {{}, {}, describe(started.error()).message, true};
+      for (const auto& one : *started)
+        verdict = evaluate_running_timer(unit, one);
+    }
     probe_finding result{{}, {}, std::move(verdict.reason)};
     result.undecided = verdict.health == unit_health::undecided;
     return result;

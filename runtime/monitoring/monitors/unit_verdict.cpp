@@ -2,6 +2,7 @@
 
 #include "config/text/strings.hpp"
 
+#include <algorithm>
 #include <charconv>
 #include <map>
 
@@ -9,9 +10,18 @@ namespace overwatch::monitors {
 
 const char* const unit_properties =
   "Id,LoadState,ActiveState,SubState,Result,Type,RemainAfterExit,TimeoutStartUSec,TriggeredBy,ConsistsOf,NRestarts,"
-  "InactiveExitTimestampMonotonic,ActiveEnterTimestampMonotonic,MainPID,ControlGroup";
+  "InactiveExitTimestampMonotonic,ActiveEnterTimestampMonotonic,MainPID,ControlGroup,TimersMonotonic,TimersCalendar,"
+  "Unit";
 
 namespace {
+
+// `systemctl show` has a line for each setting, such as `{ OnCalendar=*-*-* 02:00:00 ; next_elapse=... }`.
+bool is_repeating_timer_setting(const std::string& text) {
+  const auto setting = text.substr(0, text.find(';'));
+  if (setting.find("OnCalendar=") == std::string::npos)
+    return setting.find("OnUnit") != std::string::npos;
+  return setting.find_first_of("*,") != std::string::npos || setting.find("..") != std::string::npos;
+}
 
 unit_state unit_of_properties(std::map<std::string, std::string>& x) {
   auto number = [&x](const char* name) {
@@ -39,6 +49,9 @@ unit_state unit_of_properties(std::map<std::string, std::string>& x) {
   result.active_at = std::chrono::microseconds{number("ActiveEnterTimestampMonotonic")};
   result.main = static_cast<pid_t>(number("MainPID"));
   result.control_group = x["ControlGroup"];
+  const auto timers = strings::words(x["TimersMonotonic"] + x["TimersCalendar"], "{}");
+  result.repeats = std::any_of(timers.begin(), timers.end(), is_repeating_timer_setting);
+  result.starts = x["Unit"];
   return result;
 }
 
@@ -84,6 +97,8 @@ unit_verdict evaluate_active_unit(const unit_state& x, const unit_context& conte
     return restarted_unit(x);
   if (x.step == "exited" && x.type != "oneshot" && !context.may_be_idle) // such as the daemon of an init script
     return bad_unit(x, "is active, but all its processes have exited");
+  if (x.step == "elapsed" && x.repeats)
+    return bad_unit(x, "is active, but will never fire again; give it OnBootSec or an OnCalendar in the future");
   return {};
 }
 
@@ -94,7 +109,8 @@ std::vector<unit_state> parse_units(std::string_view text) {
   std::map<std::string, std::string> properties;
   for (const auto& line : strings::split(std::string{text} + '\n', "\n")) {
     if (const auto equals = line.find('='); equals != std::string::npos) {
-      properties[line.substr(0, equals)] = line.substr(equals + 1);
+      auto& value = properties[line.substr(0, equals)];
+      value = (line.rfind("Timers", 0) == 0 ? value : "") + line.substr(equals + 1);
     } else if (!properties.empty()) {
       result.push_back(unit_of_properties(properties));
       properties.clear();
@@ -125,6 +141,13 @@ unit_verdict evaluate_unit(const unit_state& unit, const unit_context& context) 
     return bad_unit(unit, "is " + unit.state);
   return context.may_be_idle ? unit_verdict{}
                              : bad_unit(unit, "is " + unit.state + "; set least=0 if it only runs on demand");
+}
+
+unit_verdict evaluate_running_timer(const unit_state& timer, const unit_state& started) {
+  if (timer.repeats && is_unit_active(started) && started.step == "exited")
+    return bad_unit(timer,
+                    "will never fire again, because " + started.id + " stays active; remove its RemainAfterExit");
+  return {};
 }
 
 bool is_unit_running(const unit_state& unit) {

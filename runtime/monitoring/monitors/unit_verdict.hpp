@@ -32,6 +32,8 @@ struct unit_state {
   std::chrono::microseconds active_at{0};
   pid_t main = 0;
   std::string control_group;
+  bool repeats = false; ///< it is a timer that is meant to fire more than once
+  std::string starts;   ///< of a timer: the unit that it starts
 };
 
 /// Reads the output of `systemctl show`, which has one block for each unit.
@@ -62,6 +64,9 @@ struct unit_verdict {
 
 /// Good is an active unit, or a one-shot unit whose last run succeeded. A start or a run in progress is undecided.
 unit_verdict evaluate_unit(const unit_state& unit, const unit_context& context);
+
+/// For a timer that waits for the end of the unit that it has started. Bad if that unit will stay active.
+unit_verdict evaluate_running_timer(const unit_state& timer, const unit_state& started);
 
 /// False if the unit has stopped or failed, or waits for a restart. What it left behind is not measured.
 bool is_unit_running(const unit_state& unit);
