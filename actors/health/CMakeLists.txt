@@ -34,7 +34,6 @@ overwatch_library(actors_health
     checks/unconfirmed_failures.cpp
     checks/ping_tokens.cpp
     alerts/uptime_samples.cpp
-    delivery/alert_selection.cpp
     alerts/schedule_alerts.cpp
     checks/resource_suffix.cpp
     checks/heartbeat_runs.cpp

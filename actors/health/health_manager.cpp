@@ -14,6 +14,7 @@
 #include "actors/state/rollout_alert.hpp"
 #include "actors/state/submission_rules.hpp"
 #include "config/log/log.hpp"
+#include "config/text/monitor_options.hpp"
 #include "messages/codec.hpp"
 #include "messages/guarded_name.hpp"
 
@@ -350,7 +351,14 @@ caf::result<Reply> health_manager_state::enqueue(Request x, Change change) {
 caf::result<monitors_reply> health_manager_state::monitors(const monitors_request& x) {
   if (auto fault = not_loaded())
     return make_error(fault);
-  return monitors_reply{book_->list_monitors(x.name)};
+  if (x.name.rfind(ping_token_lookup, 0) != 0)
+    return monitors_reply{book_->list_monitors(x.name)};
+  monitors_reply reply;
+  for (const auto& name : monitors_with_ping_token(book_->monitors(), x.name.substr(ping_token_lookup.size())))
+    reply.monitors.push_back(book_->monitors().record_of(name));
+  if (reply.monitors.empty())
+    return make_error(ec::not_found, "no heartbeat has this ping token");
+  return reply;
 }
 
 // Nodes of the previous release would show a ping token to viewers, so there is none before `pushed_format`.
@@ -372,7 +380,7 @@ caf::expected<monitor_document> health_manager_state::document_of(put_monitor_re
     return make_error(fault);
   if (document)
     book_->monitors().note_proposal(x.name, *document);
-  if (!document || format_ < pushed_format || !has_ping_url(x.name, x.definition))
+  if (!document || format_ < pushed_format || !has_ping_url(x.definition))
     return document;
   return with_ping_token(std::move(*document), token.empty() ? options_.make_ping_token() : token);
 }
@@ -384,7 +392,7 @@ void health_manager_state::add_missing_ping_tokens() {
     return;
   for (const auto& [name, entry] : monitors.all()) {
     const auto& definition = *entry.what.definition;
-    if (!has_ping_url(name, definition) || !ping_token_of(&definition).empty())
+    if (!has_ping_url(definition) || !ping_token_of(&definition).empty())
       continue;
     auto document = with_ping_token(entry.what, options_.make_ping_token());
     monitor_changes_->propose(name, encode(document), {},

@@ -29,6 +29,10 @@ inline constexpr const char* proxy_option = "proxy";
 /// What the target of a `service` monitor of a Unix socket begins with.
 inline constexpr std::string_view unix_socket_scheme = "unix:";
 
+/// A request for the monitor of this name and a token gets the heartbeats with that ping token, or `not_found`. No
+/// monitor can have such a name, so a leader of 0.5 or earlier returns an empty list.
+inline constexpr std::string_view ping_token_lookup = "/ping/";
+
 /// The text that follows each resource id of a monitor with these options; usually empty.
 inline std::string resource_suffix(const std::map<std::string, std::string>& options) {
   auto found = options.find(resource_suffix_option);

@@ -1,7 +1,7 @@
 #include "http/api/heartbeat_ping.hpp"
 
 #include "config/text/encoding.hpp"
-#include "config/text/percent.hpp"
+#include "config/text/monitor_options.hpp"
 #include "http/json/json_text.hpp"
 #include "messages/heartbeat.hpp"
 
@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cmath>
+#include <iterator>
 
 namespace overwatch::http {
 
@@ -19,6 +20,38 @@ bool is_ping_token_of(const monitor_record& x, const std::string& token) {
   auto stored = x.definition.options.find(ping_token_option);
   return x.definition.kind == monitor_kind::heartbeat && stored != x.definition.options.end() &&
          stored->second.size() == token.size() && sodium_memcmp(stored->second.data(), token.data(), token.size()) == 0;
+}
+
+struct ping_path_parts {
+  std::string name; ///< empty: the path has only the token
+  std::string token;
+  std::optional<std::string> signal{};
+};
+
+// Two segments are a token and a signal, or a name and a token. A name may look like a token, but a signal cannot.
+ping_path_parts read_ping_path(const std::vector<std::string>& x) {
+  constexpr size_t token_length = 32;
+  if (x.size() == 1)
+    return {{}, x[0]};
+  if (x.size() > 2)
+    return {x[0], x[1], x[2]};
+  if (x[0].size() == token_length && x[1].size() != token_length)
+    return {{}, x[0], x[1]};
+  return {x[0], x[1]};
+}
+
+caf::expected<std::vector<monitor_record>> heartbeats_at(service& s, const ping_path_parts& path) {
+  auto found = s.ask<monitors_reply>(
+    monitors_request{path.name.empty() ? std::string{ping_token_lookup} + path.token : path.name});
+  if (found && found->monitors.empty() && path.name.empty()) // the leader is of an earlier release
+    found = s.ask<monitors_reply>(monitors_request{});
+  if (!found && describe(found.error()).code != ec::not_found)
+    return std::move(found.error());
+  std::vector<monitor_record> result;
+  if (found)
+    std::copy_if(found->monitors.begin(), found->monitors.end(), std::back_inserter(result),
+                 [&path](const monitor_record& x) { return is_ping_token_of(x, path.token); });
+  return result;
 }
 
 // False: `signal` is not `start`, `fail`, `log` or an exit code.
@@ -132,16 +165,20 @@ void append_ping(std::string& out, const ping_record& x) {
 } // namespace
 
 response ping_heartbeat(service& s, const request& x) {
-  auto found = s.ask<monitors_reply>(monitors_request{x.values[0]});
+  const auto path = read_ping_path(x.values);
+  const auto found = heartbeats_at(s, path);
   if (!found)
     return error_response(found.error());
-  if (found->monitors.empty() || !is_ping_token_of(found->monitors.front(), x.values[1]))
+  if (found->empty())
     return error_response(404, "not_found", "no heartbeat has this ping URL; `overwatch monitors show NAME` prints it");
-  ping_request ping;
-  ping.resource_id = heartbeat_id_of(found->monitors.front());
-  if (x.values.size() > 2 && !read_ping_signal(x.values[2], ping))
+  if (found->size() > 1) // the report of one program must not hide that another is missing
     return error_response(404, "not_found",
-                          "\"" + x.values[2].substr(0, 64) +
+                          "several heartbeats were given this ping token; remove all but one, or use /ping/NAME/TOKEN");
+  ping_request ping;
+  ping.resource_id = heartbeat_id_of(found->front());
+  if (path.signal && !read_ping_signal(*path.signal, ping))
+    return error_response(404, "not_found",
+                          "\"" + path.signal->substr(0, 64) +
                             "\" is not a signal; append /start, /fail, /log or an exit code from 0 to 255, or nothing");
   read_ping_parameters(x, ping);
   if (ping.run.size() > max_run_id_bytes) {
@@ -183,7 +220,7 @@ std::string ping_path_for(const monitor_record& x, const caller& who) {
   if (token == x.definition.options.end() || !who.role || !permits(*who.role, needs::operator_) ||
       exceeds_limits(who, needs::operator_))
     return {};
-  return std::string{api_root} + "/ping/" + percent_encode(x.name) + '/' + token->second;
+  return std::string{api_root} + "/ping/" + token->second;
 }
 
 } // namespace overwatch::http

@@ -6,7 +6,7 @@
 /// else.
 namespace overwatch::http {
 
-/// Handles `/ping/{name}/{token}` and `/ping/{name}/{token}/{signal}`.
+/// Handles `/ping/{token}` and the earlier `/ping/{name}/{token}`, each with an optional `/{signal}`.
 response ping_heartbeat(service& s, const request& x);
 
 /// The next due time, the unfinished runs and the recent pings, as a JSON object. Empty unless the monitor has exactly

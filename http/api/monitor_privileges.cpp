@@ -1,5 +1,6 @@
 #include "http/api/monitor_privileges.hpp"
 
+#include "config/text/monitor_option_table.hpp"
 #include "config/text/monitor_options.hpp"
 
 #include <tuple>
@@ -10,8 +11,9 @@ namespace {
 
 auto check_of_monitor(const monitor_definition& x) {
   auto options = x.options;
-  for (const auto* name : {"tags", "failures", "successes", "public-name", public_group_option, resource_suffix_option})
-    options.erase(name);
+  for (const auto& common : monitors::common_options)
+    options.erase(std::string{common.name});
+  options.erase(resource_suffix_option);
   return std::tuple{x.kind, x.target, x.node, std::move(options)};
 }
 

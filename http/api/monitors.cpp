@@ -7,6 +7,7 @@
 #include "http/json/monitor_limits.hpp"
 #include "http/api/monitor_privileges.hpp"
 #include "http/api/monitor_uptime.hpp"
+#include "http/api/routing.hpp"
 #include "http/api/service.hpp"
 #include "http/json/task_json.hpp"
 #include "http/json/task_reader.hpp"
@@ -262,9 +263,9 @@ void append_repair(std::string& out, const repair_plan& x) {
   json.raw("task", task).integer("most_per_hour", x.most_per_hour).seconds("check_after", x.check_after).close();
 }
 
-// `uptime` may be null, and `heartbeat` empty.
+// `uptime` may be null, and `heartbeat` and `receivers` empty.
 void append_monitor(std::string& out, monitor_record x, const caller& who, uptime_reader* uptime,
-                    const std::string& heartbeat = {}) {
+                    const std::string& heartbeat = {}, const std::string& receivers = {}) {
   const auto ping_path = ping_path_for(x, who);
   x.definition.options.erase(ping_token_option);
   const auto node_labels = labels_in_options(x.definition.options);
@@ -290,6 +291,8 @@ void append_monitor(std::string& out, monitor_record x, const caller& who, uptim
   json.text_or_null("ping_path", ping_path);
   if (!heartbeat.empty())
     json.raw("heartbeat", heartbeat);
+  if (!receivers.empty())
+    json.raw("receivers", receivers);
   if (uptime != nullptr)
     json.raw("uptime", uptime->read(x));
   if (node_labels.empty())
@@ -311,12 +314,12 @@ response refused_definition(const caf::error& error) {
   return error_response(to_problem(x));
 }
 
-response monitor_response(const caf::expected<monitor_record>& monitor, const caller& who,
+response monitor_response(service& s, const caf::expected<monitor_record>& monitor, const caller& who,
                           uptime_reader* uptime = nullptr, const std::string& heartbeat = {}) {
   if (!monitor)
     return error_response(monitor.error());
   response out;
-  append_monitor(out.body, *monitor, who, uptime, heartbeat);
+  append_monitor(out.body, *monitor, who, uptime, heartbeat, receivers_json(s, *monitor));
   out.header("ETag", entity_tag_of(*monitor));
   return out;
 }
@@ -357,7 +360,7 @@ response get_monitor(service& s, const request& x) {
     return error_response(404, "not_found", "no monitor has the name \"" + x.values.front() + "\"");
   uptime_reader uptime{s};
   const auto& monitor = reply->monitors.front();
-  return monitor_response(monitor, x.who, &uptime, heartbeat_json(s, monitor));
+  return monitor_response(s, monitor, x.who, &uptime, heartbeat_json(s, monitor));
 }
 
 response put_monitor(service& s, const request& x) {
@@ -370,13 +373,16 @@ response put_monitor(service& s, const request& x) {
     put.definition.options.erase("lookup"); // the cluster has older nodes
     stored = put_definition(s, x, put);
   }
-  return stored ? monitor_response(stored, x.who) : refused_definition(stored.error());
+  return stored ? monitor_response(s, stored, x.who) : refused_definition(stored.error());
 }
 
 response remove_monitor(service& s, const request& x) {
   return monitor_response(
-    remove_definition(s, x, remove_monitor_request{x.values.front(), author(x.who, x.parameters.text("by"))}), x.who);
+    s, remove_definition(s, x, remove_monitor_request{x.values.front(), author(x.who, x.parameters.text("by"))}),
+    x.who);
 }
+
+response list_monitor_options(service&, const request&) { return json_response(monitor_options_json()); }
 
 response try_monitor(service& s, const request& x) {
   monitor_body body;
@@ -487,7 +493,10 @@ std::vector<route> monitor_routes() {
     {"POST", "/api/overwatch/monitors/test", needs::operator_, "", try_monitor},
     {"POST", "/api/overwatch/monitors/values", needs::operator_, "", push_values, body_size::usual, last_segment::one,
      audited::no},
-    ping("GET", "/api/overwatch/ping/{name}/{token}"),
+    {"GET", "/api/overwatch/monitor-options", needs::viewer, "", list_monitor_options},
+    ping("GET", "/api/overwatch/ping/{token}"),
+    ping("POST", "/api/overwatch/ping/{token}"),
+    ping("GET", "/api/overwatch/ping/{name}/{token}"), // also /ping/{token}/{signal}
     ping("POST", "/api/overwatch/ping/{name}/{token}"),
     ping("GET", "/api/overwatch/ping/{name}/{token}/{signal}"),
     ping("POST", "/api/overwatch/ping/{name}/{token}/{signal}"),

@@ -1,4 +1,5 @@
 #include "http/api/preconditions.hpp"
+#include "http/api/routing.hpp"
 #include "http/api/service.hpp"
 #include "http/json/json_text.hpp"
 #include "http/json/receiver_json.hpp"
@@ -248,6 +249,8 @@ std::vector<route> receiver_routes() {
     {"POST", "/api/overwatch/receivers/{name}/test-draft", needs::admin, "", test_draft_receiver},
     {"GET", "/api/overwatch/receiver-options", needs::viewer, "", list_receiver_options},
     {"GET", "/api/overwatch/receiver-differences", needs::viewer, "", list_receiver_differences},
+    {"GET", "/api/overwatch/routing/receivers", needs::viewer, "name tags schedule", list_selecting_receivers},
+    {"GET", "/api/overwatch/routing/gaps", needs::viewer, "", list_routing_gaps},
   };
 }
 

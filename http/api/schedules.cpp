@@ -2,6 +2,7 @@
 #include "http/api/definitions.hpp"
 #include "http/api/door_limits.hpp"
 #include "http/json/json_text.hpp"
+#include "http/api/routing.hpp"
 #include "http/api/service.hpp"
 #include "http/json/task_json.hpp"
 #include "http/json/task_reader.hpp"
@@ -101,7 +102,9 @@ void append_times(std::string& out, const std::vector<timestamp>& times) {
   append_array(out, times, [&](timestamp time) { append_quoted(out, to_text(time)); });
 }
 
-void append_schedule(std::string& out, const schedule_record& x, size_t history_entries) {
+// `receivers` may be empty.
+void append_schedule(std::string& out, const schedule_record& x, size_t history_entries,
+                     const std::string& receivers = {}) {
   const auto& definition = x.definition;
   object_writer json{out};
   json.text("name", x.name).text("description", definition.description).text_or_null("cron", definition.cron);
@@ -133,14 +136,16 @@ void append_schedule(std::string& out, const schedule_record& x, size_t history_
     append_array(history, newest, [&](const schedule_slot& slot) { append_slot(history, slot); });
   }
   json.boolean("each_node", definition.task.spec && definition.task.spec->further.get(on_each_node).value_or(false));
+  if (!receivers.empty())
+    json.raw("receivers", receivers);
   json.close();
 }
 
-response schedule_response(const caf::expected<schedule_record>& schedule) {
+response schedule_response(service& s, const caf::expected<schedule_record>& schedule) {
   if (!schedule)
     return error_response(schedule.error());
   response out;
-  append_schedule(out.body, *schedule, max_schedule_history);
+  append_schedule(out.body, *schedule, max_schedule_history, receivers_json(s, *schedule));
   out.header("ETag", entity_tag_of(*schedule));
   return out;
 }
@@ -163,7 +168,7 @@ response list_schedules(service& s, const request& x) {
 }
 
 response get_schedule(service& s, const request& x) {
-  return schedule_response(s.ask<schedule_record>(schedule_request{x.values.front()}));
+  return schedule_response(s, s.ask<schedule_record>(schedule_request{x.values.front()}));
 }
 
 response put_schedule(service& s, const request& x) {
@@ -178,15 +183,15 @@ response put_schedule(service& s, const request& x) {
     spec->further.set(on_each_node, true);
     body.definition.task.spec = std::move(spec);
   }
-  return schedule_response(put_definition(s, x, put_schedule_request{x.values.front(), std::move(body.definition)}));
+  return schedule_response(s, put_definition(s, x, put_schedule_request{x.values.front(), std::move(body.definition)}));
 }
 
 response remove_schedule(service& s, const request& x) {
-  return schedule_response(remove_definition(s, x, remove_schedule_request{x.values.front()}));
+  return schedule_response(s, remove_definition(s, x, remove_schedule_request{x.values.front()}));
 }
 
 response control(service& s, const request& x, schedule_action action) {
-  return schedule_response(s.ask<schedule_record>(control_schedule_request{x.values.front(), action}));
+  return schedule_response(s, s.ask<schedule_record>(control_schedule_request{x.values.front(), action}));
 }
 
 response pause_schedule(service& s, const request& x) { return control(s, x, schedule_action::pause); }

@@ -1,10 +1,13 @@
 #include "http/json/monitor_json.hpp"
 
 #include "config/text/address.hpp"
+#include "config/text/monitor_option_table.hpp"
 #include "config/text/monitor_options.hpp"
+#include "config/text/strings.hpp"
 #include "http/json/monitor_limits.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace overwatch::http {
 
@@ -65,7 +68,32 @@ bool has_new_proxy(const monitor_definition& stored, const monitor_definition& x
          (before == stored.options.end() || before->second != proxy->second);
 }
 
+void append_monitor_option(std::string& out, const monitors::option& x) {
+  using monitors::option_type;
+  constexpr std::array type_names{"text", "integer", "choice", "duration", "choice"}; // by `option_type`
+  const auto is_family = x.name.back() == '.';
+  const auto choices = x.type == option_type::yes_or_no ? "yes no" : x.type == option_type::choice ? x.allowed : "";
+  object_writer{out}
+    .text("name", x.name.substr(0, x.name.find('.')))
+    .text_or_null("kind", x.kind)
+    .text("type", is_family ? "map" : type_names.at(static_cast<size_t>(x.type)))
+    .text("default", x.fallback)
+    .texts("choices", strings::words(choices, " "))
+    .text("description", x.meaning)
+    .close();
+}
+
 } // namespace
+
+std::string monitor_options_json() {
+  std::vector<monitors::option> all(std::begin(monitors::common_options), std::end(monitors::common_options));
+  all.insert(all.end(), std::begin(monitors::all_options), std::end(monitors::all_options));
+  std::string out;
+  object_writer json{out};
+  append_array(json.member("options"), all, [&out](const monitors::option& x) { append_monitor_option(out, x); });
+  json.close();
+  return out;
+}
 
 std::map<std::string, std::string> shown_options(const monitor_definition& x) {
   std::map<std::string, std::string> result;

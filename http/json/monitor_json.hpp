@@ -18,6 +18,9 @@ std::map<std::string, std::string> shown_options(const monitor_definition& x);
 /// empty. Adds an error for a `***` that has no stored value, or whose value would go to another server or proxy.
 void restore_hidden_options(const std::optional<monitor_definition>& stored, monitor_definition& x, error_list& errors);
 
+/// The table of monitor options, from which a form can be built.
+std::string monitor_options_json();
+
 void append_reading(std::string& out, const metric_reading& x);
 
 /// `[{monitor, resource_type, resource_id, node, status, problem, checked_at, readings}, ...]`

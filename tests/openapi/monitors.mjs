@@ -42,13 +42,18 @@ export function monitorChecks({ api, call }) {
     const backup = await call("PUT", one, { values: ["backup"], content: { kind: "heartbeat", interval: "1h" } });
     const token = backup.value.ping_path.split("/").pop();
     for (const method of ["GET", "POST"])
-      for (const [path, rest] of [["", []], ["/{signal}", ["0"]]]) {
-        const ping = `${root}/ping/{name}/{token}${path}`;
-        await call(method, ping, { values: ["backup", token, ...rest], expect: 204 });
-        await call(method, ping, { values: ["backup", token, ...rest], query: "rid=1&status=up&msg=OK&ping=5" });
-        await call(method, ping, { values: ["backup", token, ...rest], query: `rid=${"x".repeat(129)}`, expect: 422 });
-        await call(method, ping, { values: ["backup", "wrong", ...rest], expect: 404 });
+      for (const [path, values] of [
+        ["{token}", [token]],
+        ["{name}/{token}", ["backup", token]],
+        ["{name}/{token}/{signal}", ["backup", token, "0"]],
+      ]) {
+        const ping = `${root}/ping/${path}`;
+        await call(method, ping, { values, expect: 204 });
+        await call(method, ping, { values, query: "rid=1&status=up&msg=OK&ping=5" });
+        await call(method, ping, { values, query: `rid=${"x".repeat(129)}`, expect: 422 });
+        await call(method, ping, { values: values.map((x) => (x === token ? "wrong" : x)), expect: 404 });
       }
+    await call("GET", `${root}/monitor-options`);
     await call("GET", `${root}/ping/{name}/{token}/{signal}`, { values: ["backup", token, "start"], expect: 204 });
     await call("GET", one, { values: ["backup"] });
     await call("DELETE", one, { values: ["backup"] });
@@ -167,6 +172,8 @@ export function monitorChecks({ api, call }) {
     await call("PATCH", one, { values, content: { paused: true, options: { after: null } } });
     await call("POST", one + "/test", { values });
     for (const other of [path, root + "/receiver-options", root + "/receiver-differences"]) await call("GET", other);
+    await call("GET", `${root}/routing/gaps`);
+    await call("GET", `${root}/routing/receivers`, { query: "name=a&tags=none&schedule=true" });
     for (const name of ["script", "ops"]) await call("GET", one, { values: [name] });
     for (const [method, target] of [
       ["PUT", one],

@@ -90,7 +90,7 @@ test("a heartbeat shows its exact interval and a ping URL that works", async () 
   await until(async () => (await site.call("GET", "monitors/backup")).ping_path);
   await visit("#/health/monitors/backup");
   await page.getByText("at least every 1 d 1 h").waitFor();
-  const url = await page.getByText(/^http.*\/ping\/backup\//).innerText();
+  const url = await page.getByText(/^http.*\/ping\/[0-9a-f]{32}$/).innerText();
   strictEqual((await fetch(`${url}/fail`)).status, 204);
   await badge(/^(unhealthy|critical)$/);
   await page.getByRole("region", { name: "Recent pings" }).getByText("failure").first().waitFor();
@@ -211,7 +211,7 @@ test("a heartbeat's form has its schedule and public name, and its alert shows t
   const typed = { "Cron expression": "30 2 * * *", "Grace period": "45m", "Maximum run time": "30m", "Name on the status page": "Backups" };
   for (const [label, text] of Object.entries(typed)) await page.getByLabel(new RegExp(`^${label}`)).fill(text);
   await page.getByRole("button", { name: "Create monitor" }).click();
-  const url = await page.getByText(/^http.*\/ping\/dump\//).innerText();
+  const url = await page.getByText(/^http.*\/ping\/[0-9a-f]{32}$/).innerText();
   const { options, time_zone } = await site.call("GET", "monitors/dump");
   deepStrictEqual([options.cron, options.grace, options["max-runtime"], options["public-name"], time_zone], [...Object.values(typed), "Europe/Berlin"]);
   await fetch(`${url}/fail`, { method: "POST", body: "disk <b>full</b>" });

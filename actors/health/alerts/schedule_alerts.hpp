@@ -11,9 +11,6 @@
 
 namespace overwatch {
 
-/// On a schedule's task template: the schedule raises no alert.
-inline constexpr std::string_view no_alert_tag = "no-alert";
-
 /// Its `resource_id` is the schedule's name, and `reading.note` is the end of the failed run's output.
 inline bool is_schedule_alert(const alert_record& x) {
   return x.resource_type == schedule_resource_type && x.metric.empty() && x.monitor.empty();

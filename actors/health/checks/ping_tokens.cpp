@@ -7,6 +7,8 @@
 #include <unistd.h>
 
 #include <array>
+#include <functional>
+#include <numeric>
 
 namespace overwatch {
 
@@ -33,13 +35,23 @@ std::string ping_token_of(const monitor_definition* x) {
   return token == x->options.end() ? std::string{} : token->second;
 }
 
+std::vector<std::string> monitors_with_ping_token(const monitor_book& book, std::string_view token) {
+  std::vector<std::string> result;
+  for (const auto& [name, entry] : book.all())
+    if (const auto own = ping_token_of(entry.what.definition.get());
+        !own.empty() && own.size() == token.size() &&
+        std::inner_product(own.begin(), own.end(), token.begin(), 0, std::bit_or<>{}, std::bit_xor<>{}) == 0)
+      result.push_back(name);
+  return result;
+}
+
 failure strip_ping_token(put_monitor_request& x, std::string& token) {
   auto sent = ping_token_of(&x.definition);
   x.definition.options.erase(ping_token_option);
   if (sent.empty() || sent == token)
     return {};
   const auto field = std::string{"/options/"} + ping_token_option;
-  if (!has_ping_url(x.name, x.definition))
+  if (!has_ping_url(x.definition))
     return {ec::invalid, field, "only a heartbeat whose target is not a pattern has a ping token; omit this option"};
   if (sent.size() != ping_token_length || sent.find_first_not_of(ping_token_digits) != std::string::npos)
     return {ec::invalid, field,

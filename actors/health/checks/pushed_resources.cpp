@@ -39,9 +39,7 @@ bool is_stricter_monitor(const monitor_definition& x, const monitor_definition& 
 
 } // namespace
 
-bool has_ping_url(const std::string& name, const monitor_definition& x) {
-  return x.kind == monitor_kind::heartbeat && !has_wildcards(x.target.empty() ? name : x.target);
-}
+bool has_ping_url(const monitor_definition& x) { return x.kind == monitor_kind::heartbeat && !has_wildcards(x.target); }
 
 // -- documents -----------------------------------------------------------------
 
@@ -126,7 +124,7 @@ void pushed_resources::index_monitors() {
       pushed_terms terms{monitors_.record_of(name),
                          {definition.limits, {}, definition.time_zone},
                          definition.node.empty() ? node_ : definition.node};
-      terms.is_pattern = has_wildcards(default_id(terms.record));
+      terms.is_pattern = has_wildcards(definition.target);
       own = {entry.what.definition, std::make_shared<const pushed_terms>(std::move(terms))};
     }
     has_heartbeats_ = has_heartbeats_ || (own.terms->is_heartbeat() && !definition.paused);

@@ -18,7 +18,7 @@ inline constexpr size_t max_pushed_name_bytes = 256;
 inline constexpr std::string_view pushed_document_prefix = "/pushed/";
 
 /// The index of the resources whose values programs push. They need no monitor; one of kind custom or heartbeat applies
-/// to those whose id is its target, or its name, and its target may be a pattern.
+/// to those whose id is its target, or its name, and only its target may be a pattern.
 ///
 /// Each resource is evaluated by its own actor, in rounds: `pass_time` or `push` returns orders, and `finish` takes the
 /// reports. No other round may begin in between. The index shows each resource as its last finished round left it.
@@ -142,6 +142,6 @@ private:
 };
 
 /// True if a monitor of this kind and target has exactly one heartbeat, and therefore a ping URL.
-bool has_ping_url(const std::string& name, const monitor_definition& x);
+bool has_ping_url(const monitor_definition& x);
 
 } // namespace overwatch

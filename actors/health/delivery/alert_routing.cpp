@@ -2,10 +2,10 @@
 
 #include "actors/health/alerts/alert_book.hpp"
 #include "actors/health/alerts/alert_text.hpp"
-#include "actors/health/delivery/alert_selection.hpp"
 #include "actors/health/checks/monitor_book.hpp"
 #include "actors/health/alerts/schedule_alerts.hpp"
 #include "actors/seams/notification.hpp"
+#include "config/text/alert_selectors.hpp"
 #include "messages/alert.hpp"
 #include "messages/delivery.hpp"
 #include "messages/monitor.hpp"
@@ -21,8 +21,9 @@ bool alert_routing::is_selected(const receiver_rule& to, const alert_record& x) 
   if (selects_all(to))
     return true;
   if (is_schedule_alert(x))
-    return selects(to, x, schedules_->tags_of(x.resource_id));
-  if (x.monitor.empty() ? selects(to, x, {}) : selects_monitor(to, x.monitor))
+    return selects_source(to, {true, x.resource_id, schedules_->tags_of(x.resource_id)});
+  // A pushed resource without a monitor goes by its id.
+  if (x.monitor.empty() ? selects_source(to, {false, x.resource_id}) : selects_monitor(to, x.monitor))
     return true;
   return reports_dead_node(x) && selects_monitor_on(to, x.resource_id);
 }
@@ -32,7 +33,7 @@ alert_context alert_routing::context_of(const alert_record& x) const {
   if (is_schedule_alert(x))
     result = {schedules_->description_of(x.resource_id), schedules_->tags_of(x.resource_id)};
   else if (const auto* monitor = monitors_->find(x.monitor))
-    result = {monitor->description, tags_of(*monitor)};
+    result = {monitor->description, monitor_tags(monitor->options)};
   result.description = cut(std::move(result.description), max_context_description);
   result.tags.resize(std::min(result.tags.size(), max_context_tags));
   for (auto& tag : result.tags)
@@ -41,10 +42,9 @@ alert_context alert_routing::context_of(const alert_record& x) const {
 }
 
 bool alert_routing::selects_monitor(const receiver_rule& to, const std::string& name) const {
-  alert_record any;
-  any.monitor = name;
   const auto* monitor = to.tags.empty() ? nullptr : monitors_->find(name);
-  return selects(to, any, monitor != nullptr ? tags_of(*monitor) : std::vector<std::string>{});
+  return selects_source(
+    to, {false, name, monitor != nullptr ? monitor_tags(monitor->options) : std::vector<std::string>{}});
 }
 
 // A new leader does not know the labels of a dead server, so any monitor with labels counts for it then.

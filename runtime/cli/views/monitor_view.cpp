@@ -5,6 +5,7 @@
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
 #include "runtime/cli/views/edge_view.hpp"
+#include "runtime/cli/views/receiver_view.hpp"
 #include "runtime/cli/views/window_text.hpp"
 
 #include <boost/json.hpp>
@@ -211,6 +212,7 @@ void print_monitor(const console& console, const boost::json::value& monitor, co
     facts.add("uptime", uptime + " (day, month, year)");
   if (const auto path = text_of(monitor, "ping_path"); !path.empty())
     facts.add("ping URL", node_url + path);
+  facts.add("notifies", notified_text(monitor));
   facts.add("options", options_text(monitor));
   facts.add("node", text_of(monitor, "node"));
   facts.add("nodes with", labels_text(monitor, "node_labels"));

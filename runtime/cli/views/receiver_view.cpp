@@ -8,6 +8,7 @@
 
 #include <boost/json.hpp>
 
+#include <algorithm>
 #include <ostream>
 
 namespace overwatch::cli {
@@ -26,7 +27,55 @@ table::cell receiver_status_cell(const boost::json::value& receiver) {
           colour::yellow};
 }
 
+void add_gap_notices(const boost::json::value& gaps, std::vector<std::string>& out) {
+  constexpr size_t most_named = 5;
+  for (const std::string section : {"monitors", "schedules"}) {
+    const auto& all = list_of(gaps, section);
+    std::vector<std::string> names;
+    for (size_t i = 0; i < std::min(all.size(), most_named); ++i)
+      names.push_back(text_of(all[i]));
+    if (!all.empty())
+      out.push_back(section + " that notify nobody: " + strings::join(names, ", ") +
+                    (all.size() > most_named ? " and " + format_count(all.size() - most_named) + " more" : "") +
+                    "; give them a tag that a receiver selects, or add them to a receiver's option " + section);
+  }
+  const auto& selectors = list_of(gaps, "selectors");
+  for (size_t i = 0; i < std::min(selectors.size(), most_named); ++i) {
+    const auto option = text_of(selectors[i], "option");
+    out.push_back("receiver " + text_of(selectors[i], "receiver") + ": \"" + text_of(selectors[i], "pattern") +
+                  "\" in its option " + option + " matches no " + option.substr(0, option.size() - 1) +
+                  "; correct or remove it");
+  }
+  if (selectors.size() > most_named)
+    out.push_back(format_count(selectors.size() - most_named) + " more selectors of receivers match nothing");
+}
+
+std::string selecting_receiver_text(const boost::json::value& x) {
+  std::vector<std::string> terms;
+  if (is_true(x, "paused"))
+    terms.emplace_back("paused");
+  for (const std::string option : {"from", "after"})
+    if (const auto value = text_of(x, option); !value.empty())
+      terms.emplace_back(option).append(" ").append(value);
+  return text_of(x, "name") + (terms.empty() ? "" : " (" + strings::join(terms, ", ") + ')');
+}
+
 } // namespace
+
+std::string notified_text(const boost::json::value& definition) {
+  if (find_field(definition, "receivers") == nullptr)
+    return {};
+  const auto& all = list_of(definition, "receivers");
+  auto names = strings::join(all, ", ", selecting_receiver_text);
+  if (std::any_of(all.begin(), all.end(), [](const auto& x) { return !is_true(x, "paused"); }))
+    return names;
+  return "nobody: " + (all.empty() ? "no receiver gets its alerts; see `overwatch receivers`" : "only " + names);
+}
+
+void print_notified(const console& console, const boost::json::value& definition) {
+  if (const auto text = notified_text(definition); !text.empty())
+    console.out << "notifies " << printable(text) << '\n';
+}
 
 void print_receivers(const console& console, const boost::json::value& list) {
   table result{{{"RECEIVER"}, {"KIND", false, true}, {"SOURCE", false, true}, {"STATUS"}}};
@@ -94,7 +143,7 @@ exit_code print_receiver_test(const command_context& context, const std::string&
   return taken ? exit_code::good : exit_code::failed;
 }
 
-std::vector<std::string> receiver_notices(const boost::json::value& list) {
+std::vector<std::string> receiver_notices(const boost::json::value& list, const boost::json::value& gaps) {
   const auto& receivers = list_of(list, "receivers");
   std::vector<std::string> restored;
   for (const auto& x : receivers)
@@ -105,6 +154,8 @@ std::vector<std::string> receiver_notices(const boost::json::value& list) {
     result.emplace_back(receivers.empty()
                           ? "nobody is notified of alerts: add a receiver with `overwatch receivers add` or the web UI"
                           : "nobody is notified of alerts, because no receiver is active: see `overwatch receivers`");
+  else
+    add_gap_notices(gaps, result);
   if (!restored.empty())
     result.push_back("a restore has paused " + strings::join(restored, ", ") +
                      ": if this cluster replaces the original, run `overwatch receivers resume --restored`");

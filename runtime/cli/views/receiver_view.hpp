@@ -19,6 +19,13 @@ void print_receiver(const console& console, const boost::json::value& receiver);
 exit_code print_receiver_test(const command_context& context, const std::string& name, const rest_reply& reply);
 
 /// Sentences about alerts that reach nobody: because no receiver is active, or because a restore has paused some.
-std::vector<std::string> receiver_notices(const boost::json::value& list);
+/// With `gaps`, the response to `GET /routing/gaps`, also about what no receiver selects and selectors without a match.
+std::vector<std::string> receiver_notices(const boost::json::value& list, const boost::json::value& gaps = {});
+
+/// Who is notified of the alerts of a monitor or schedule. Empty if the node did not report it.
+std::string notified_text(const boost::json::value& definition);
+
+/// Prints that as a line of its own.
+void print_notified(const console& console, const boost::json::value& definition);
 
 } // namespace overwatch::cli

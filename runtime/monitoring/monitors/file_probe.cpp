@@ -195,16 +195,38 @@ private:
   time_t this_check_ = 0;
 };
 
+/// The finding of the file that was modified last, under the name of the pattern. `all` is not empty.
+probe_finding newest_file_finding(const std::vector<probe_finding>& all, const std::string& pattern) {
+  if (all.size() > max_resources_of_monitor) // the others were not checked
+    return {pattern,
+            {},
+            "more than " + std::to_string(max_resources_of_monitor) + " files match; use a narrower pattern",
+            true};
+  // A file whose age is unknown may be the newest, so its problem is reported.
+  const auto age_of = [](const probe_finding& x) {
+    const auto age = std::find_if(x.values.begin(), x.values.end(), [](const auto& y) { return y.metric == "age_s"; });
+    return age == x.values.end() ? std::nullopt : age->number;
+  };
+  auto result =
+    *std::min_element(all.rbegin(), all.rend(), [&](const auto& x, const auto& y) { return age_of(x) < age_of(y); });
+  for (auto& value : result.values)
+    value.note = result.resource_id;
+  result.resource_id = pattern;
+  return result;
+}
+
 /// Checks a file, or each one that matches a pattern. A pattern without a match is a failure, like a missing file.
 class file_probe : public probe {
 public:
-  file_probe(const std::string& target, file_expectations expected)
-    : target_{target}, paths_{target, std::move(expected)} {}
+  file_probe(const std::string& target, file_expectations expected, bool only_newest)
+    : target_{target}, only_newest_{only_newest}, paths_{target, std::move(expected)} {}
 
   std::vector<probe_finding> look(milliseconds limit) override { return look_with(limit, {}); }
 
   std::vector<probe_finding> look_with(milliseconds limit, const early_findings& early) override {
-    auto result = paths_.look_with(limit, early);
+    auto result = paths_.look_with(limit, only_newest_ ? early_findings{} : early);
+    if (only_newest_ && !result.empty())
+      return {newest_file_finding(result, target_)};
     if (result.empty())
       result.push_back({target_,
                         {measured(monitor_kind::file, "exists", 0)},
@@ -214,6 +236,7 @@ public:
 
 private:
   const std::string target_;
+  const bool only_newest_;
   file_paths_probe paths_;
 };
 
@@ -238,7 +261,8 @@ made_probe make_file_probe(const monitor_definition& x) {
     return wrong_option(x, "sha256", "64 hexadecimal digits, as sha256sum prints them");
   expected.absent_text = text_option(x, "absent-text");
   expected.least_bad_checks = std::max(expected.least_bad_checks, number_option(x, "failures"));
-  return std::unique_ptr<probe>{std::make_unique<file_probe>(x.target, std::move(expected))};
+  return std::unique_ptr<probe>{
+    std::make_unique<file_probe>(x.target, std::move(expected), text_option(x, "match") == "newest")};
 }
 
 } // namespace overwatch::monitors

@@ -13,6 +13,8 @@
 #include <cctype>
 #include <cerrno>
 #include <charconv>
+#include <cmath>
+#include <utility>
 
 namespace overwatch::monitors {
 
@@ -83,8 +85,20 @@ std::string decoded_body(const http_look& response) {
   return result;
 }
 
+const boost::json::value* json_field_at(const boost::json::value& root, std::string_view path, bool is_loose);
+
+// Null unless exactly one element has the field. The parser's limit of depth bounds the recursion.
+const boost::json::value* only_json_field_in(const boost::json::array& elements, std::string_view path) {
+  const boost::json::value* result = nullptr;
+  for (const auto& element : elements)
+    if (const auto* field = json_field_at(element, path, true);
+        field != nullptr && std::exchange(result, field) != nullptr)
+      return nullptr;
+  return result;
+}
+
 // A member name can contain dots, so the longest name that exists is taken.
-const boost::json::value* json_field_at(const boost::json::value& root, std::string_view path) {
+const boost::json::value* json_field_at(const boost::json::value& root, std::string_view path, bool is_loose) {
   const auto* value = &root;
   while (value != nullptr && !path.empty()) {
     auto step = path.substr(0, path.find('.'));
@@ -96,6 +110,8 @@ const boost::json::value* json_field_at(const boost::json::value& root, std::str
       size_t index = 0;
       auto read = std::from_chars(step.data(), step.data() + step.size(), index);
       auto is_index = read.ec == std::errc{} && read.ptr == step.data() + step.size();
+      if (is_loose && !is_index && value->is_array())
+        return only_json_field_in(value->get_array(), path);
       value = is_index && value->is_array() ? value->get_array().if_contains(index) : nullptr;
     }
     path.remove_prefix(std::min(step.size() + 1, path.size()));
@@ -116,9 +132,10 @@ bool json_field_equals(const boost::json::value& actual, const std::string& expe
   return number_of(actual) ? number_of(actual) == number_of(wanted) : actual == wanted;
 }
 
-std::string wrong_json_field(const boost::json::value& root, const std::map<std::string, std::string>& fields) {
+std::string wrong_json_field(const boost::json::value& root, const std::map<std::string, std::string>& fields,
+                             bool is_loose) {
   for (const auto& [path, expected] : fields) {
-    const auto* actual = json_field_at(root, path);
+    const auto* actual = json_field_at(root, path, is_loose);
     if (actual == nullptr)
       return "the response has no JSON field " + path;
     if (!json_field_equals(*actual, expected))
@@ -128,15 +145,27 @@ std::string wrong_json_field(const boost::json::value& root, const std::map<std:
   return {};
 }
 
-probe_finding::value json_metric(const boost::json::value& root, const std::string& name, const std::string& path) {
-  const auto* field = path == "." ? &root : json_field_at(root, path);
+// Prometheus and many APIs write numbers as strings.
+std::optional<double> json_number_or_numeral(const boost::json::value& x) {
+  const auto text = if_text(x);
+  if (!text)
+    return number_of(x);
+  double result = 0;
+  const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), result);
+  return error == std::errc{} && end == text->data() + text->size() && std::isfinite(result) ? std::optional{result}
+                                                                                             : std::nullopt;
+}
+
+probe_finding::value json_metric(const boost::json::value& root, const std::string& name, const std::string& path,
+                                 bool is_loose) {
+  const auto* field = path == "." ? &root : json_field_at(root, path, is_loose);
   if (field == nullptr)
     return {name, std::nullopt, {}, "the response has no JSON field " + path};
   if (field->is_bool())
     return {name, field->get_bool() ? 1 : 0, "bool", {}};
   if (field->is_array())
     return {name, static_cast<double>(field->get_array().size()), {}, {}};
-  auto number = number_of(*field);
+  auto number = json_number_or_numeral(*field);
   return {name, number, {}, number ? "" : "JSON field " + path + " is not a number or an array"};
 }
 
@@ -162,10 +191,18 @@ void evaluate_response(const http_expectations& expected, const http_look& respo
   if (!result.problem.empty() || !expected.needs_body())
     return;
   const auto body = decoded_body(response);
-  auto contains = [&](const std::string& text) { // servers often declare the wrong character set for UTF-8
+  auto needs_json = !expected.json_fields.empty() || !expected.json_metrics.empty();
+  boost::json::value root;
+  const auto error = needs_json || expected.loose_json
+                       ? parse_json(is_utf8(response.body) ? response.body : body, {}, root, max_response_json_depth)
+                       : std::nullopt;
+  const auto compact = expected.loose_json && !error && root.is_structured() ? json_of(root) : std::string{};
+  auto contains = [&](const std::string& text) {
+    if (!compact.empty())
+      return compact.find(text) != std::string::npos;
+    // Servers often declare the wrong character set for UTF-8.
     return body.find(text) != std::string::npos || response.body.find(text) != std::string::npos;
   };
-  auto needs_json = !expected.json_fields.empty() || !expected.json_metrics.empty();
   if (!contains(expected.text)) {
     result.problem = "the response does not contain \"" + expected.text + "\"";
   } else if (!expected.absent_text.empty() && contains(expected.absent_text)) {
@@ -174,12 +211,10 @@ void evaluate_response(const http_expectations& expected, const http_look& respo
     result.unreachable = true;
     result.problem = "the response is larger than 1 MiB, so absent text and JSON fields cannot be checked";
   } else if (needs_json) {
-    boost::json::value root;
-    auto error = parse_json(is_utf8(response.body) ? response.body : body, {}, root, max_response_json_depth);
-    result.problem =
-      error ? "the response is not JSON: " + error->message : wrong_json_field(root, expected.json_fields);
+    result.problem = error ? "the response is not JSON: " + error->message
+                           : wrong_json_field(root, expected.json_fields, expected.loose_json);
     for (const auto& [name, path] : expected.json_metrics)
-      result.values.push_back(json_metric(root, name, path));
+      result.values.push_back(json_metric(root, name, path, expected.loose_json));
   }
 }
 

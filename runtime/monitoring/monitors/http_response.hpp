@@ -17,6 +17,7 @@ struct http_expectations {
   std::map<std::string, std::string> headers;      ///< by name: text that the value must contain
   std::map<std::string, std::string> json_fields;  ///< by path: the value; empty: anything but null
   std::map<std::string, std::string> json_metrics; ///< by metric name: the path of a number, boolean or array
+  bool loose_json = false;                         ///< the option `loose-json`
 
   bool needs_body() const {
     return !text.empty() || !absent_text.empty() || !json_fields.empty() || !json_metrics.empty();

@@ -3,6 +3,7 @@
 #include "config/text/duration_text.hpp"
 #include "config/text/address.hpp"
 #include "config/text/monitor_options.hpp"
+#include "config/text/strings.hpp"
 #include "messages/error_code.hpp"
 
 #include <algorithm>
@@ -15,18 +16,18 @@ namespace overwatch::monitors {
 
 namespace {
 
-// The health manager and the status page use these; every kind accepts them.
 bool is_option_of_every_kind(const std::string& name) {
-  return name == "tags" || name == "failures" || name == "successes" || name == "public-name" ||
-         name == public_group_option || name == resource_suffix_option || name == node_labels_option;
+  return name == resource_suffix_option || name == node_labels_option ||
+         std::any_of(std::begin(common_options), std::end(common_options),
+                     [&name](const option& x) { return x.name == name; });
 }
 
 std::string names_of_options(monitor_kind kind) {
   std::string result;
   for (const auto& x : all_options)
-    if (x.kind == kind)
-      result += (result.empty() ? "" : ", ") + std::string{x.name} + (x.name.back() == '.' ? "NAME" : "");
-  return result;
+    if (x.kind == name_of(kind))
+      result.append(x.name).append(x.name.back() == '.' ? "NAME, " : ", ");
+  return result + strings::join(common_options, ", ", [](const option& x) { return x.name; });
 }
 
 std::optional<int64_t> whole_number(std::string_view text) {
@@ -84,7 +85,7 @@ const option* find_option(monitor_kind kind, std::string_view name) {
     name = name.substr(0, dot + 1);
   }
   const auto* found = std::find_if(std::begin(all_options), std::end(all_options),
-                                   [&](const option& x) { return x.kind == kind && x.name == name; });
+                                   [&](const option& x) { return x.kind == name_of(kind) && x.name == name; });
   return found == std::end(all_options) ? nullptr : found;
 }
 
@@ -94,10 +95,9 @@ caf::error check_options(const monitor_definition& x) {
       continue;
     const auto* known = find_option(x.kind, name);
     if (known == nullptr) {
-      auto names = names_of_options(x.kind);
       return make_error(ec::invalid,
-                        "monitors of kind " + std::string{name_of(x.kind)} + " have no option \"" + name + "\"; " +
-                          (names.empty() ? "this kind has no options" : "valid options: " + names),
+                        "monitors of kind " + std::string{name_of(x.kind)} + " have no option \"" + name +
+                          "\"; valid options: " + names_of_options(x.kind),
                         "/options/" + name);
     }
     if (auto way_out = fault_of(*known, value); !way_out.empty())

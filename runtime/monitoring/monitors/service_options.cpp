@@ -134,6 +134,7 @@ caf::error read_http_expectations(const monitor_definition& x, http_expectations
   expected.headers = option_family(x, "response-header.");
   expected.json_fields = option_family(x, "json.");
   expected.json_metrics = option_family(x, "metric.");
+  expected.loose_json = flag_option(x, "loose-json");
   for (const auto& [name, text] : expected.headers)
     if (auto error = check_header_option("response-header." + name, name, text))
       return error;

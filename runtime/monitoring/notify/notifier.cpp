@@ -1,6 +1,6 @@
 #include "runtime/monitoring/notify/notifier.hpp"
 
-#include "actors/health/delivery/alert_selection.hpp"
+#include "config/text/alert_selectors.hpp"
 #include "config/log/log.hpp"
 #include "config/settings/value_lists.hpp"
 #include "messages/guarded_name.hpp"
@@ -182,14 +182,13 @@ void notifier_state::tell(const urgent_alert& x) {
   message.time = options_.clock();
   message.group = options_.node;
   message.alerts = {x.alert};
-  auto as_selected = x.alert;
-  as_selected.monitor = name_of(monitor_kind::node); // like the node's other alerts
+  const alert_source source{false, std::string{name_of(monitor_kind::node)}}; // like the node's other alerts
   for (const auto& [name, receiver] : receivers_->in_force()) {
     auto rule = rule_of(name, receiver);
     auto is_due = is_over(x.alert) || x.alert.started_at + rule.after <= message.time;
     // Alertmanager resolves an alert that is not repeated.
     auto quiet = receiver.kind == "alertmanager" ? milliseconds{0} : options_.quiet;
-    if (!is_severe_enough(x.alert.severity, rule) || !selects(rule, as_selected, {}) || !is_due ||
+    if (!is_severe_enough(x.alert.severity, rule) || !selects_source(rule, source) || !is_due ||
         !is_news(name, x.alert, quiet))
       continue;
     message.receiver = name;

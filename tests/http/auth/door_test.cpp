@@ -168,7 +168,7 @@ TEST_F(DoorTest, PingUrlNeedsNoKeyAndIsShownOnlyToThoseWhoMayPush) {
       EXPECT_THAT(reply.body, HasSubstr(R"("ping_path":null)"));
       EXPECT_THAT(reply.body, testing::Not(HasSubstr("s3cret")));
     }
-    EXPECT_THAT(call("GET", path, {}, bearer("operator")).body, HasSubstr("/api/overwatch/ping/night%20run/s3cret"));
+    EXPECT_THAT(call("GET", path, {}, bearer("operator")).body, HasSubstr("/api/overwatch/ping/s3cret"));
   }
   const std::string url = "/ping/night%20run/s3cret";
   for (const auto& wrong : {url + "x", url + "/256", url + "/-1", url + "/stop", std::string{"/ping/other/s3cret"}})

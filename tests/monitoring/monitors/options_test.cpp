@@ -13,7 +13,9 @@ TEST(MonitorOptionsTest, DefaultsAreRightThemselves) {
   for (const auto& x : monitors::all_options) {
     EXPECT_FALSE(x.meaning.empty()) << x.name;
     monitor_definition definition;
-    definition.kind = x.kind;
+    const auto* kind = std::find(monitor_kind_names.begin(), monitor_kind_names.end(), x.kind);
+    ASSERT_NE(kind, monitor_kind_names.end()) << x.kind;
+    definition.kind = static_cast<monitor_kind>(kind - monitor_kind_names.begin());
     if (!x.fallback.empty())
       definition.options.emplace(x.name, x.fallback);
     EXPECT_FALSE(monitors::check_options(definition)) << x.name;
@@ -34,7 +36,8 @@ TEST(MonitorOptionsTest, EveryKindTakesTags) {
 TEST(MonitorOptionsTest, WhatIsWrongIsNamedWithTheWayOut) {
   EXPECT_THAT(refusal(definition_of(monitor_kind::service, "http://localhost/", {{"colour", "red"}})),
               AllOf(StartsWith("/options/colour: "), HasSubstr("service"), HasSubstr("status, text")));
-  EXPECT_THAT(refusal(definition_of(monitor_kind::system, "", {{"colour", "red"}})), HasSubstr("has no options"));
+  EXPECT_THAT(refusal(definition_of(monitor_kind::system, "", {{"colour", "red"}})),
+              HasSubstr("valid options: tags, failures"));
   EXPECT_THAT(refusal(definition_of(monitor_kind::process, "cron", {{"least", "many"}})),
               AllOf(StartsWith("/options/least: "), HasSubstr("\"many\""), HasSubstr("from 0 to 100000")));
   EXPECT_THAT(refusal(definition_of(monitor_kind::process, "cron", {{"by", "smell"}})), HasSubstr("pid-file, unit"));

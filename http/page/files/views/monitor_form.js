@@ -1,17 +1,20 @@
 // @ts-check
 // The form of a monitor. A test runs one check without saving, and reveals the metrics that can have thresholds.
-import {post} from '../core/api.js';
+import {get, post} from '../core/api.js';
 import {Panel} from '../core/layout.js';
-import {Field, html, Status, useState} from '../core/ui.js';
+import {Field, html, Loaded, Status, useData, useState} from '../core/ui.js';
 import {Select, useForm} from './form.js';
 import {durationText, labelLines, readLabels, readLines, readNumber} from './inputs.js';
+import {OptionField, readOptions} from './monitor_options.js';
 import {Pairs, usePairs} from './pairs.js';
 import {Submit, ZoneField} from './parts.js';
 import {ReceiverNotice} from './receiver_notice.js';
+import {useRouting} from './routing.js';
 import {useCommandNames} from './template.js';
 import {amount, word} from './values.js';
 
 /**
+ * @import {Option} from './monitor_options.js'
  * @import {Reading, Resource} from './uptime.js'
  * @typedef {Pick<Reading, 'warning' | 'critical' | 'clear' | 'for' | 'bad_when'> & {hours?: unknown[]}} Threshold
  * @typedef {Record<'warning' | 'critical' | 'clear' | 'for' | 'bad_when', string>} ThresholdText
@@ -20,27 +23,33 @@ import {amount, word} from './values.js';
  *   repair: {task: {name?: string}} | null, paused: boolean, resources: Resource[]}} Definition
  * @typedef {{status: string, resources: (Resource & {problem: string | null})[]}} TestResult
  * @typedef {{target: HTMLInputElement}} Edit
+ * @typedef {{old: Definition | null, save: (name: string, body: object) => Promise<void>, back: string}} FormProps
  */
 
-/** For each kind: its title, what its target is, and examples of options. @type {Record<string, [string, string?, string?]>} */
+/** For each kind: its title, and what its target is. @type {Record<string, [string, string?]>} */
 export const monitorKinds = {
-  service: ['Service', 'http://…, https://…, tcp://HOST:PORT, tls://HOST:PORT, unix:/PATH, ping:HOST or dns:NAME', 'status = 200-299,401; text = Welcome; json.status = ok; send = PING\\r\\n; expect = +PONG; proxy = socks5h://HOST:PORT'],
-  heartbeat: ['Heartbeat', 'Optional: the name that pushes use. The ping URL appears after saving.', 'failures = 2'],
-  process: ['Process', 'A process name, or whatever the option "by" selects', 'by = unit; by = command-line; least = 2'],
-  file: ['File', 'A path or pattern', 'mode = 0640; owner = root; group = adm; sha256 = …; absent-text = ERROR'],
-  filesystem: ['File system', 'A path or pattern', 'writable = no'],
+  service: ['Service', 'http://…, https://…, tcp://HOST:PORT, tls://HOST:PORT, unix:/PATH, ping:HOST or dns:NAME'],
+  heartbeat: ['Heartbeat', 'Optional: the name that pushes use. The ping URL appears after saving.'],
+  process: ['Process', 'A process name, or whatever "By" selects'],
+  file: ['File', 'A path or pattern'],
+  filesystem: ['File system', 'A path or pattern'],
   database: ['Database', 'An SQLite file, or postgresql://…'],
-  custom: ['Custom metrics', 'The name under which values are pushed or printed by a command', 'command = NAME; format = nagios'],
-  vehicle: ['Vehicle', 'A vehicle name; empty for all', 'values = engine_rpm,oil_temp; may-be-away = yes'],
-  agent: ['Agent', 'A name, path or pattern', 'git = needed'],
-  workspace: ['Workspace', 'A name, path or pattern', 'git = needed'],
+  custom: ['Custom metrics', 'The name under which values are pushed or printed by a command'],
+  vehicle: ['Vehicle', 'A vehicle name; empty for all'],
+  agent: ['Agent', 'A name, path or pattern'],
+  workspace: ['Workspace', 'A name, path or pattern'],
   system: ['System'], disk: ['Disks'], node: ['Nodes'], task_queue: ['Task queue'],
 };
 
-/** The options that have a field of their own. @type {(kind: string | undefined) => string[]} */
-const ownOptions = (kind) => ['public-name', 'public-group', 'successes', ...kind === 'heartbeat' ? ['cron', 'grace', 'max-runtime'] : []];
+/** A resource's problem with its id, unless the problem already begins with it. @param {{of: {resource_id: string, problem: string}}} props */
+export function Problem({of: {resource_id: id, problem}}) {
+  const namesItself = problem.startsWith(`${id}:`) || problem.startsWith(`${id} `);
+  return html`<strong>${id}</strong>${namesItself ? problem.slice(id.length) : `: ${problem}`}`;
+}
 
 const keepRepair = '/keep'; // not a command name
+const mostOptionsInView = 8;
+const suggestedGrace = '1h'; // without one, a run that takes longer than the previous one raises an alert
 
 /** @type {(x: Threshold) => ThresholdText} */
 const textOf = (x) => ({warning: String(x.warning ?? ''), critical: String(x.critical ?? ''), clear: String(x.clear ?? ''), for: durationText(x.for), bad_when: x.bad_when});
@@ -69,20 +78,24 @@ function ThresholdFields({metric, reading, text, change, error}) {
     ${error && html`<p class="problem" role="alert">${error}</p>`}</fieldset>`;
 }
 
-/** @param {{old: Definition | null, save: (name: string, body: object) => Promise<void>, back: string}} props */
-export function MonitorForm({old, save, back}) {
+/** @param {FormProps & {table: Option[]}} props */
+function DefinitionForm({old, save, back, table}) {
   const [kind, setKind] = useState(old?.kind ?? 'service');
   const [readings, setReadings] = useState(() => byMetric(old?.resources ?? []));
   const [edits, setEdits] = useState(/** @type {Record<string, ThresholdText>} */ ({}));
   const [result, setResult] = useState(/** @type {TestResult | null} */ (null));
-  const options = usePairs(Object.fromEntries(Object.entries(old?.options ?? {}).filter(([name]) => !ownOptions(old?.kind).includes(name))));
+  const [isUnfolded, setUnfolded] = useState(false);
+  const fields = table.filter((x) => (x.kind ?? kind) === kind && x.type !== 'map');
+  const families = table.filter((x) => x.kind === kind && x.type === 'map');
+  const others = usePairs(Object.fromEntries(Object.entries(old?.options ?? {}).filter(([name]) => !fields.some((x) => x.name === name))));
+  const routing = useRouting('monitor', 'option tags', {name: old?.name, tags: old?.options.tags});
   const commands = Object.keys(useCommandNames());
   const stored = old?.thresholds ?? {};
   const form = useForm(async (/** @type {Record<string, string>} */ sent, /** @type {string} */ button) => {
     const body = {
       kind, target: sent.target?.trim() ?? '', description: sent.description, interval: sent.interval, timeout: sent.timeout.trim() || undefined,
       node: sent.node.trim() || null, depends_on: readLines(sent.depends_on), time_zone: sent.time_zone ?? old?.time_zone, paused: old?.paused,
-      options: {...options.read('options'), ...Object.fromEntries(ownOptions(kind).map((name) => [name, sent[name].trim()]).filter(([, text]) => text))},
+      options: {...others.read('options'), ...readOptions(fields, sent, old?.options ?? {})},
       node_labels: readLabels(readLines(sent.node_labels), 'node_labels'),
       thresholds: {...stored, ...Object.fromEntries(Object.entries(edits).map(([metric, text]) => [metric, readThreshold(metric, text)]))},
       repair: sent.repair === keepRepair ? old?.repair : sent.repair ? {...old?.repair, task: undefined, command: sent.repair} : null,
@@ -99,14 +112,17 @@ export function MonitorForm({old, save, back}) {
     setEdits({});
     setResult(null);
   };
-  const [, targetHint, optionsHint] = monitorKinds[kind];
+  const [, targetHint] = monitorKinds[kind];
   const isHeartbeat = kind === 'heartbeat';
   const hasHours = (/** @type {string} */ metric) => [stored[metric] ?? []].flat().some((x) => x.hours?.length);
   const metrics = [...new Set([...Object.keys(readings), ...Object.keys(stored)])];
-  const option = (/** @type {string} */ name, /** @type {string} */ title, /** @type {string} */ hint) => html`<${Field} key=${name} name=${title} hint=${hint}
-    error=${form.wrong(`options/${name}`)}><input name=${name} autocomplete="off" defaultValue=${old?.options[name]} /></${Field}>`;
+  const field = (/** @type {Option} */ x) => html`<${OptionField} key=${`${x.kind} ${x.name}`} option=${x} error=${form.wrong(`options/${x.name}`)}
+    value=${!old && x.name === 'grace' ? suggestedGrace : old?.options[x.name]} />`;
+  const common = (/** @type {string[]} */ ...names) => fields.filter((x) => names.includes(x.name)).map(field);
+  const ofKind = fields.filter((x) => x.kind);
+  const folded = ofKind.length > mostOptionsInView ? ofKind.filter((x, i) => i > 1 && old?.options[x.name] === undefined) : [];
   const repairs = [['', 'None'], ...(old?.repair ? [[keepRepair, `Current: ${old.repair.task.name ?? 'a task'}`]] : []), ...commands];
-  return html`<form class="editor stack" onSubmit=${form.submit}><${ReceiverNotice} />
+  return html`<form class="editor stack" onSubmit=${form.submit} onInput=${routing.onInput}><${ReceiverNotice} />
     <${Panel} title="Monitor"><div class="pair">
       ${!old && html`<${Field} name="Name" error=${form.wrong('name')}><input name="name" required maxlength="256" autocomplete="off" /></${Field}>`}
       <${Field} name="Kind" error=${form.wrong('kind')}><${Select} name="kind" value=${kind} onChange=${changeKind} disabled=${Boolean(old)}
@@ -114,30 +130,37 @@ export function MonitorForm({old, save, back}) {
       <${Field} key=${isHeartbeat} name=${isHeartbeat ? 'Expected every' : 'Check interval'} error=${form.wrong('interval')}>
         <input name="interval" required defaultValue=${old ? durationText(old.interval) : isHeartbeat ? '1d' : '30s'} /></${Field}></div>
       ${targetHint && html`<${Field} name="Target" hint=${targetHint} error=${form.wrong('target')}><input name="target" autocomplete="off" defaultValue=${old?.target} /></${Field}>`}
-      ${isHeartbeat && html`<div class="pair two">${option('cron', 'Cron expression', 'Such as 30 2 * * mon-fri. It replaces the interval')}
-        <${ZoneField} value=${old?.time_zone ?? 'UTC'} error=${form.wrong('time_zone')} />
-        ${option('grace', 'Grace period', 'How late a report may be. Default: 1h with a cron expression, otherwise none')}
-        ${option('max-runtime', 'Maximum run time', 'Alerts if a run has not ended this long after its /start ping')}</div>`}
-      <div class="pair two">${option('public-name', 'Name on the status page', 'Publishes this monitor to visitors without an access key. Empty: it stays private')}
-        ${option('public-group', 'Group on the status page', 'The heading under which it is listed')}</div>
+      <div class="pair two">${ofKind.filter((x) => !folded.includes(x)).map(field)}
+        ${isHeartbeat && html`<${ZoneField} value=${old?.time_zone ?? 'UTC'} error=${form.wrong('time_zone')} />`}</div>
+      ${folded.length > 0 && html`<details onToggle=${() => setUnfolded(true)}><summary>More options</summary>
+        <div class="pair two">${isUnfolded && folded.map(field)}</div></details>`}
+      <div class="pair two">${common('tags', 'failures')}</div>${routing.view}
+      <div class="pair two">${common('public-name', 'public-group')}</div>
       <${Field} name="Description" error=${form.wrong('description')}><textarea name="description" rows="1" defaultValue=${old?.description} /></${Field}>
-      <${Pairs} of=${options} legend="Options" noun="option" hint=${optionsHint && `Such as ${optionsHint}`} error=${form.wrong('options')} />
       <details><summary>Advanced</summary><div class="pair two">
         <${Field} name="Check timeout" error=${form.wrong('timeout')}><input name="timeout" placeholder="5s" defaultValue=${durationText(old?.timeout)} /></${Field}>
-        ${option('successes', 'Good checks before resolving', 'How many in a row. Default: 1')}
+        ${common('successes')}
         <${Field} name="Run on node" error=${form.wrong('node')}><input name="node" placeholder="Automatic" defaultValue=${old?.node} /></${Field}>
         <${Field} name="Run on every node with these labels" hint="One per line, such as role=web" error=${form.wrong('node_labels')}>
           <textarea name="node_labels" rows="1" defaultValue=${labelLines(old?.node_labels).join('\n')} /></${Field}>
         <${Field} name="Repair command" hint="Runs when the monitor fails" error=${form.wrong('repair')}>
           <${Select} name="repair" options=${repairs} value=${old?.repair ? keepRepair : ''} /></${Field}>
         <${Field} name="Depends on" hint="Monitors, one per line. While one fails, this one sends no notifications" error=${form.wrong('depends_on')}>
-          <textarea name="depends_on" rows="1" defaultValue=${old?.depends_on.join('\n')} /></${Field}></div></details></${Panel}>
+          <textarea name="depends_on" rows="1" defaultValue=${old?.depends_on.join('\n')} /></${Field}></div></details>
+      ${families.length + others.rows.length > 0 && html`<${Pairs} of=${others} legend="Other options" noun="option" error=${form.wrong('options')}
+        hint=${families.map((x) => `${x.name}.NAME (${x.description})`).join('. ')} />`}</${Panel}>
     <${Panel} title="Thresholds">${metrics.length === 0 && html`<p class="quiet">Run a test to see this monitor's metrics and set their thresholds.</p>`}
       ${metrics.map((metric) => (hasHours(metric) ? html`<p key=${metric} class="quiet">${word(metric)} has thresholds by time of day, which are kept unchanged.</p>`
         : html`<${ThresholdFields} key=${metric} metric=${metric} reading=${readings[metric]} error=${form.wrong(`thresholds/${metric}`)}
           text=${edits[metric] ?? textOf([stored[metric] ?? readings[metric]].flat()[0])}
           change=${(/** @type {ThresholdText} */ text) => setEdits((before) => ({...before, [metric]: text}))} />`))}</${Panel}>
     <div role="status" hidden=${!result}>${result && html`<strong>Test result</strong> <${Status} value=${result.status} /> ${
-      result.resources.slice(0, 10).filter((x) => x.problem).map((x) => html`<p class="problem">${x.resource_id}: ${x.problem}</p>`)}`}</div>
+      result.resources.slice(0, 10).filter((x) => x.problem).map((x) => html`<p class="problem"><${Problem} of=${x} /></p>`)}`}</div>
     <${Submit} form=${form} back=${back} label=${old ? 'Save' : 'Create monitor'}><button value="test" formnovalidate disabled=${form.busy}>Test</button></${Submit}></form>`;
+}
+
+/** @param {FormProps} props */
+export function MonitorForm(props) {
+  const described = useData((signal) => get('monitor-options', {}, signal), []);
+  return html`<${Loaded} of=${described}>${described.data && html`<${DefinitionForm} ...${props} table=${described.data.options} />`}</${Loaded}>`;
 }

@@ -8,8 +8,9 @@ import {Action, Copy, Dialog, html, Loaded, say, Status, Table, Time, useData, u
 import {AlertList} from './alerts.js';
 import {apiPath, breadcrumb, Delete, Editor} from './editor.js';
 import {exactDuration, labelLines} from './inputs.js';
-import {MonitorForm, monitorKinds} from './monitor_form.js';
+import {MonitorForm, monitorKinds, Problem} from './monitor_form.js';
 import {Choices, linkWith, matches, Named, Search} from './parts.js';
+import {Notified} from './routing.js';
 import {Range, rangeOf, Series} from './series.js';
 import {HeartbeatBar, mainReadings, periods, Trend, uptimeText} from './uptime.js';
 import {amount, rank, Value, word, worstFirst} from './values.js';
@@ -17,6 +18,7 @@ import {amount, rank, Value, word, worstFirst} from './values.js';
 const kind = {noun: 'monitor', title: 'Monitors', list: ['health', 'monitors']};
 const statusOf = (x) => (x.paused ? 'paused' : x.status);
 const kindOf = (x) => monitorKinds[x.kind]?.[0] ?? x.kind;
+const tagsOf = (x) => x.options?.tags?.match(/[^, \t]+/g) ?? [];
 const ofAlerts = (event) => event.kind.startsWith('alert_');
 const uptimeTone = (value) => (typeof value !== 'number' || value >= 99 ? undefined : value >= 90 ? 'warn' : 'bad');
 
@@ -35,7 +37,7 @@ function Readings({resources}) {
 
 function Problems({resources}) {
   const all = worstFirst(resources.filter((x) => x.problem), (x) => x.resource_id);
-  return all.length > 0 && html`<${Notice} tone="bad">${all.slice(0, 5).map((x) => html`<p><strong>${x.resource_id}:</strong> ${x.problem}</p>`)}
+  return all.length > 0 && html`<${Notice} tone="bad">${all.slice(0, 5).map((x) => html`<p><${Problem} of=${x} /></p>`)}
     ${all.length > 5 && html`<p>and ${count(all.length - 5)} more</p>`}</${Notice}>`;
 }
 
@@ -47,7 +49,7 @@ export function Monitors({path, query}) {
   const may = useMay('operator');
   const period = query.get('period') || '';
   const all = worstFirst((found.data?.monitors ?? []).map((x) => ({...x, id: x.name, status: statusOf(x)})), (x) => x.name);
-  const searched = all.filter((x) => matches(query.get('q'), x.name, x.kind, x.target, x.description));
+  const searched = all.filter((x) => matches(query.get('q'), x.name, x.kind, x.target, x.description, x.options?.tags));
   const inGroup = (group) => searched.filter((x) => groups[group]?.includes(x.status) ?? true);
   const uptime = (x) => uptimes.data?.get(x.name)?.[period === '30d' ? 'month' : 'day'];
   const filters = [['', 'All'], ['down', 'Unhealthy'], ['degraded', 'Degraded'], ['no_data', 'No data'], ['healthy', 'Healthy'], ['paused', 'Paused']]
@@ -61,7 +63,8 @@ export function Monitors({path, query}) {
       none=${all.length ? 'No monitors match these filters.' : html`<${Empty} title="No monitors yet">A monitor checks a site, process, disk or heartbeat.</${Empty}>`}
       columns=${[
         {name: 'Monitor', sort: (x) => x.name, of: (x) => html`<${Named} href=${link([...kind.list, x.name])} name=${x.name}
-          detail=${html`<span class="clip">${[kindOf(x), x.target || x.description].filter(Boolean).join(' · ')}</span>`} />`},
+          detail=${html`<span class="clip">${[kindOf(x), x.target || x.description].filter(Boolean).join(' · ')}</span>${
+            tagsOf(x).map((tag) => html` <span class="tag">${tag}</span>`)}`} />`},
         {name: 'Status', class: 'bare', sort: rank, of: (x) => html`<${Status} value=${x.status} />`},
         {name: periods.find(([value]) => value === period)?.[1] ?? periods[0][1], class: 'bare tight', of: (x) => html`<${HeartbeatBar} monitor=${x} period=${period} />`},
         {name: period === '30d' ? 'Uptime, 30 d' : 'Uptime, 24 h', class: 'number', sort: uptime, of: (x) => html`<span class=${uptimeTone(uptime(x))}>${uptimeText(uptime(x))}</span>`},
@@ -118,6 +121,7 @@ export function Monitor({name, path, query}) {
       <${Action} act=${togglePause}>${x.paused ? 'Resume' : 'Pause'}</${Action}><a class="button" href=${link(['health', 'new-monitor'], {like: name})}>Edit</a>
       <${Delete} kind=${kind} name=${name} tag=${tag} detail="Its alerts are resolved." />`}</${PageHeader}>
     <${Loaded} of=${found}>${x && html`<div class="stack">${!x.paused && html`<${Problems} resources=${x.resources} />`}
+    <${Notified} noun="monitor" receivers=${x.receivers} />
     <${Panel} title="Availability" actions=${html`<div class="toolbar bare"><${Choices} path=${path} query=${query} name="period" label="Period of the bars"
         options=${periods.map(([value, title]) => [value, title])} /></div>`}>
       <div class="wide-strip"><${HeartbeatBar} monitor=${x} period=${query.get('period') || ''} slots=${query.get('period') === '30d' ? 60 : 48} ends /></div></${Panel}>

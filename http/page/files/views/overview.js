@@ -143,7 +143,7 @@ export default function Overview({query}) {
   const summary = stats && [plural(stats.total_submitted, 'task'), `${count(stats.currently_running)} running`,
     ended > 0 && `success rate ${percent(100 * stats.total_completed / ended)}`].filter(Boolean).join(' · ');
   return html`<${PageHeader} title="Overview" badge=${html`<span class="quiet">${summary}</span>`} />
-    <div class="stack"><${ReceiverNotice} /><${Attention} types=${types} reloadTypes=${found.reload} />
+    <div class="stack"><${ReceiverNotice} withGaps /><${Attention} types=${types} reloadTypes=${found.reload} />
       <${Loaded} of=${found}>${fresh && html`<${FirstTask} />`}${Boolean(stats?.total_submitted) && html`<${QueueCharts} range=${query.get('range')} />`}
         <div class="with-aside"><${TaskTypes} types=${types} reload=${found.reload} /><${Resources} /></div></${Loaded}></div>`;
 }

@@ -7,6 +7,7 @@ import {describeCron} from './cron.js';
 import {Select, useForm} from './form.js';
 import {durationText, readTime, wallTime} from './inputs.js';
 import {Submit, ZoneField} from './parts.js';
+import {useRouting} from './routing.js';
 import {useTemplate} from './template.js';
 
 /**
@@ -27,6 +28,7 @@ export function ScheduleForm({old, save, back}) {
   const [zone, setZone] = useState(old?.time_zone ?? currentZone());
   const [displayZone] = useState(currentZone);
   const template = useTemplate(old?.task ?? {});
+  const routing = useRouting('schedule', 'task.tags', {name: old?.name, tags: old?.task.tags?.join('\n')});
   const shown = (/** @type {'starts_at' | 'ends_at'} */ field) => (old?.[field] ? wallTime(old[field], displayZone) : '');
   const form = useForm((/** @type {Record<string, string>} */ sent) => {
     const name = old?.name ?? sent.name.trim();
@@ -38,7 +40,7 @@ export function ScheduleForm({old, save, back}) {
       each_node: 'each_node' in sent || undefined,
     });
   });
-  return html`<form class="editor stack" onSubmit=${form.submit}>
+  return html`<form class="editor stack" onSubmit=${form.submit} onInput=${routing.onInput}>
     <${Panel} title="Schedule"><div class="pair">
       ${!old && html`<${Field} name="Name" error=${form.wrong('name')}><input name="name" required maxlength="200" autocomplete="off" /></${Field}>`}
       <${Field} name="Description" error=${form.wrong('description')}><textarea name="description" rows="1" defaultValue=${old?.description} /></${Field}></div>
@@ -55,7 +57,7 @@ export function ScheduleForm({old, save, back}) {
           <input name="interval" required autocomplete="off" defaultValue=${durationText(old?.interval)} /></${Field}></div>`}</${Panel}>
     <${Panel} title="Task">${template.fields(form.wrong)}
       <${Field} name="Run on every node that has the node labels" error=${form.wrong('each_node')}>
-        <input type="checkbox" name="each_node" defaultChecked=${old?.each_node} /></${Field}></${Panel}>
+        <input type="checkbox" name="each_node" defaultChecked=${old?.each_node} /></${Field}>${routing.view}</${Panel}>
     <${Panel} title="Options"><div class="pair two">
       <${Field} name="If the previous run is unfinished"><${Select} name="overlap" options=${overlapPolicies} value=${old?.overlap} /></${Field}>
       <${Field} name="Missed runs" hint="Runs that were due while no node was running"><${Select} name="missed" options=${missedPolicies} value=${old?.missed} /></${Field}>

@@ -11,6 +11,7 @@ import {describeCron} from './cron.js';
 import {apiPath, breadcrumb, Delete, Editor} from './editor.js';
 import {exactDuration, wallTime} from './inputs.js';
 import {Choices, matches, Named, Search} from './parts.js';
+import {Notified} from './routing.js';
 import {missedPolicies, overlapPolicies, ScheduleForm} from './schedule_form.js';
 import {TemplateFacts} from './template.js';
 
@@ -83,6 +84,7 @@ function Details({name}) {
     <${Loaded} of=${all}>${x && html`<div class="stack">
     ${failure && html`<${Notice} tone="bad"><p><strong>The last run ${failure.status ? 'failed' : 'was rejected'}:</strong> ${failure.error || failure.note}${' '}
       ${failure.task && failure.status && html`<a href=${link(['tasks', failure.task])}>View output</a>`}</p></${Notice}>`}
+    <${Notified} noun="schedule" receivers=${x.receivers} />
     <${Numbers} schedule=${x} />
     <div class="split"><${Panel} title="History" flush actions=${html`<a href=${link(['tasks'], {origin: 'schedule', origin_id: name})}>All tasks</a>`}>
       ${x.history.length > 0 && html`<div class="wide-strip inset"><${Runs} schedule=${x} slots=${50} /></div>`}

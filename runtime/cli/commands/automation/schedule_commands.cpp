@@ -9,6 +9,7 @@
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/commands/tasks/task_options.hpp"
 #include "runtime/cli/render/text.hpp"
+#include "runtime/cli/views/receiver_view.hpp"
 #include "config/text/json.hpp"
 
 #include <boost/json.hpp>
@@ -123,6 +124,7 @@ void print_schedule(const console& console, const json::value& schedule) {
   facts.add("when", when_of(schedule));
   facts.add("time zone", text_of(schedule, "time_zone"));
   facts.add("next", next.text, next.shade);
+  facts.add("notifies", notified_text(schedule));
   facts.add("missed runs", text_of(schedule, "missed"));
   facts.add("overlap", text_of(schedule, "overlap"));
   facts.add("runs on", is_true(schedule, "each_node") ? "every node with the labels of its task" : "");
@@ -185,6 +187,11 @@ void print_next(const console& console, const std::string& name, const json::val
   const auto next = next_of(schedule);
   console.out << printable(name) << "  " << (is_true(schedule, "paused") ? "" : "next ")
               << paint(console, next.shade, printable(next.text)) << '\n';
+}
+
+void print_saved(const console& console, const std::string& name, const json::value& schedule) {
+  print_next(console, name, schedule);
+  print_notified(console, schedule);
 }
 
 exit_code control_schedule(const command_context& context, const std::string& name, const char* action) {
@@ -296,7 +303,7 @@ exit_code set_schedule(const command_context& context, const schedule_options& o
     context.console.err << "`overwatch schedules update` changes only the settings that you name\n";
   }
   return answer(context, reply,
-                [&](const json::value& schedule) { print_next(context.console, options.name, schedule); });
+                [&](const json::value& schedule) { print_saved(context.console, options.name, schedule); });
 }
 
 // The write is conditional, so that it cannot undo a concurrent change.
@@ -323,7 +330,7 @@ exit_code update_schedule(const command_context& context, const schedule_options
   if (!reply.good())
     throw failure_of(reply);
   return answer(context, reply,
-                [&](const json::value& schedule) { print_next(context.console, options.name, schedule); });
+                [&](const json::value& schedule) { print_saved(context.console, options.name, schedule); });
 }
 
 std::shared_ptr<schedule_options> add_schedule_options(CLI::App* set) {

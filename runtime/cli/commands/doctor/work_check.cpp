@@ -50,7 +50,7 @@ void judge_alerts(const json::value& page, report& out) {
           "alerts: " + open_alerts_text(page) + "; `overwatch alerts` lists them");
 }
 
-void judge_receivers(const json::value& receivers, report& out) {
+void judge_receivers(const json::value& receivers, const json::value& gaps, report& out) {
   for (const auto& receiver : list_of(receivers, "receivers"))
     if (const auto failure = receiver_failure_text(receiver); !failure.empty())
       out.add(grade::problem, "receiver " + text_of(receiver, "name") + " is " + failure +
@@ -59,7 +59,7 @@ void judge_receivers(const json::value& receivers, report& out) {
     if (is_true(receiver, "hides_managed"))
       out.warn("receiver " + text_of(receiver, "name") +
                " of the configuration file hides the managed receiver with that name: remove one of them");
-  for (auto& notice : receiver_notices(receivers))
+  for (auto& notice : receiver_notices(receivers, gaps))
     out.note(std::move(notice));
 }
 
@@ -145,7 +145,7 @@ void check_work(const subject& x, report& out) {
   const auto& monitors = x.answers.at("/monitors");
   const auto& stats = x.answers.at("/stats");
   judge_alerts(x.answers.at("/alerts?limit=100"), out);
-  judge_receivers(x.answers.at("/receivers"), out);
+  judge_receivers(x.answers.at("/receivers"), x.answers.at("/routing/gaps"), out);
   judge_receiver_files(x.answers.at("/receiver-differences"), out);
   if (number_of(x.answers.at("/status"), "uptime").value_or(0) > time_of_first_looks_s)
     judge_monitors(monitors, out);

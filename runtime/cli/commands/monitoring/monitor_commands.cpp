@@ -7,6 +7,7 @@
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/commands/monitoring/monitor_options.hpp"
 #include "runtime/cli/views/monitor_view.hpp"
+#include "runtime/cli/views/receiver_view.hpp"
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/render/text.hpp"
 #include "config/text/json.hpp"
@@ -85,6 +86,8 @@ exit_code put_monitor(const command_context& context, const std::string& name, c
   const auto reply = context.client().request("PUT", monitor_path(name), json_of(body));
   return answer(context, reply, [&](const json::value& monitor) {
     context.console.out << printable(name) << (is_true(monitor, "paused") ? "  paused\n" : "  active\n");
+    if (!is_true(monitor, "paused"))
+      print_notified(context.console, monitor);
   });
 }
 

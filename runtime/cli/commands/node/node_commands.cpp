@@ -62,7 +62,8 @@ void add_receiver_facts(fact_list& facts, const command_context& context) {
   for (const auto& receiver : list_of(content, "receivers"))
     if (const auto failure = receiver_failure_text(receiver); !failure.empty())
       facts.add("receiver", text_of(receiver, "name") + " is " + failure, colour::red);
-  for (const auto& notice : receiver_notices(content))
+  const auto gaps = context.client().send("GET", "/routing/gaps"); // an older node has none
+  for (const auto& notice : receiver_notices(content, gaps.good() ? content_of(gaps) : boost::json::value{}))
     facts.add("notifications", notice, colour::yellow);
 }
 
