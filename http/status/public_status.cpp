@@ -108,12 +108,27 @@ void add_public_maintenance(public_status& out, const silence_record& record,
   for (size_t i = 0; i < published.size(); ++i) {
     if (!silence_affects(x, published[i]))
       continue;
-    entry.services.push_back(out.services[i].name);
+    if (entry.services.empty() || entry.services.back() != out.services[i].name)
+      entry.services.push_back(out.services[i].name);
     if (record.active && silences_whole_monitors(x))
       out.services[i].state = public_state::maintenance;
   }
   if (!entry.services.empty())
     out.maintenance.push_back(std::move(entry));
+}
+
+template <class Value>
+void keep_lowest(std::optional<Value>& x, const std::optional<Value>& other) {
+  if (other && (!x || *other < *x))
+    x = other;
+}
+
+void merge_public_service(public_service& x, const public_service& other) {
+  x.state = std::max(x.state, other.state);
+  keep_lowest(x.since, other.since);
+  keep_lowest(x.uptime, other.uptime);
+  for (size_t i = 0; i < std::min(x.days.size(), other.days.size()); ++i)
+    keep_lowest(x.days[i].uptime, other.days[i].uptime);
 }
 
 class uptime_mean {
@@ -175,6 +190,24 @@ void set_public_history(public_service& x, const std::vector<series_point>& poin
   x.days.clear();
   for (int64_t day = 0; x.days.size() < public_history_days; ++day)
     x.days.push_back({start + public_days{day}, by_day[day].percent()});
+}
+
+void merge_public_services(public_status& x, const std::vector<monitor_record>& published) {
+  auto all = std::exchange(x.services, {});
+  auto is_last_paused = false;
+  for (size_t i = 0; i < all.size(); ++i) {
+    const auto is_paused = published.at(i).definition.paused;
+    const auto is_same = i > 0 && x.services.back().name == all[i].name && x.services.back().group == all[i].group;
+    if (is_same && is_paused)
+      continue;
+    if (!is_same)
+      x.services.push_back(std::move(all[i]));
+    else if (is_last_paused)
+      x.services.back() = std::move(all[i]);
+    else
+      merge_public_service(x.services.back(), all[i]);
+    is_last_paused = is_paused;
+  }
 }
 
 std::optional<public_state> public_state_of(const public_status& x, std::string_view name) {

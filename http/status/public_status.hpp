@@ -67,6 +67,10 @@ timestamp public_history_start(timestamp now);
 /// Sets `uptime` and `days` from the points of the uptime series that begins at `start`.
 void set_public_history(public_service& x, const std::vector<series_point>& points, timestamp start);
 
+/// Makes one service of those with the same group and display name, with their worst state and their lowest uptime. A
+/// paused monitor counts only if all are paused. `x` is the result of `public_status_of` for `published`.
+void merge_public_services(public_status& x, const std::vector<monitor_record>& published);
+
 /// The highest state of the services with this display name, or of all if it is empty. None: there is no such service.
 std::optional<public_state> public_state_of(const public_status& x, std::string_view name = {});
 

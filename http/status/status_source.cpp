@@ -71,6 +71,7 @@ std::shared_ptr<const rendered_status> read_public_status(bridge& gateway, std::
     return nullptr;
   out->status = public_status_of(published, *alerts, silences->silences, now());
   read_public_histories(gateway, published, out->status);
+  merge_public_services(out->status, published);
   out->html = status_html(out->status, title);
   out->json = status_json(out->status, title);
   return out;

@@ -2,13 +2,16 @@
 """`monitors import` with databases of Uptime Kuma. Usage: kuma_import_test.py OVERWATCH [TEST...]"""
 
 import json
+import quopri
 import shutil
+import socket
 import sqlite3
 import unittest
 from typing import Any
 
-from definitions_test import Node
-from monitoring_test import serve
+from checks_test import listen
+from definitions_test import Node, wait_for
+from monitoring_test import request, serve
 
 # The tables and defaults of version 1.23 that matter here. `add` creates further columns, as Kuma's migrations do.
 SCHEMA = """
@@ -49,7 +52,9 @@ class KumaImportTest(unittest.TestCase):
         return {x["name"]: x for section in self.document.values() for x in section}
 
     def test_imported_checks_fail_where_kuma_would(self) -> None:
-        site = serve(self, lambda path, _: (404 if path == "/gone" else 200, {"items": [{"state": "ok"}], "depth": 10}))
+        page = {"items": [{"state": "ok"}], "depth": 10, "numeral": "7", "word": "Störung", "two": [{"a": 1}, {"a": 1}]}
+        site = serve(self, lambda path, _: (404 if path == "/gone" else 200, page))
+        above = {"type": "json-query", "json_path": "numeral", "json_path_operator": ">"}
         cases: list[tuple[int, dict[str, object]]] = [
             (0, {"type": "http"}),
             (1, {"type": "http", "accepted_statuscodes_json": '["201", "300-399"]'}),
@@ -58,6 +63,11 @@ class KumaImportTest(unittest.TestCase):
             (1, {"type": "keyword", "keyword": "ok", "invert_keyword": 1}),
             (0, {"type": "json-query", "json_path": "$.items[0].state", "expected_value": "ok"}),
             (1, {"type": "json-query", "json_path": "items[0].state", "expected_value": "fine"}),
+            (0, {"type": "json-query", "json_path": "items.state", "expected_value": "ok"}),
+            (1, {"type": "json-query", "json_path": "two.a", "expected_value": "1"}),
+            (1, {"type": "keyword", "keyword": "Störung", "invert_keyword": 1}),  # it is sent with an escape
+            (0, {**above, "expected_value": "6"}),
+            (1, {**above, "expected_value": "7"}),
             (0, {"type": "port", "hostname": "127.0.0.1", "port": int(site.rpartition(":")[2])}),
         ]
         for code, relation in ((1, "<"), (0, "<="), (1, ">"), (0, ">=")):
@@ -125,11 +135,13 @@ class KumaImportTest(unittest.TestCase):
         for kind in ("push", "ping", "smtp"):
             self.add("monitor", name=kind, type=kind, hostname="localhost")
         found = self.convert()
+        self.assertRegex(found["a-b"]["options"].pop("header.Accept"), "^text/html,")
+        self.assertEqual(found["sql"]["description"], "sql")
         self.assertEqual(
             found["a-b"]["options"],
             {
                 "body": "{}",
-                "failures": "3",
+                "failures": "2",
                 "header.Authorization": "Basic dTpw",
                 "header.Content-Type": "application/json",
                 "header.X-Id": "7",
@@ -148,7 +160,7 @@ class KumaImportTest(unittest.TestCase):
             found["dns"]["options"], {"address": "127.0.0.1", "lookup": "dns", "record": "A", "resolver": "[::1]:53"}
         )
         self.assertEqual(found["redis"]["options"]["send"], r"*2\r\n$4\r\nAUTH\r\n$3\r\na\x20b\r\n*1\r\n$4\r\nPING\r\n")
-        self.assertIn("120 s after the first failure instead of 40 s", self.report)
+        self.assertIn("1m 00s after the first failure instead of 40", self.report)
         self.assertIn('changed: monitor "push": it has a new ping URL', self.report)
         self.node.start().apply(self.document, "--dry-run")
 
@@ -181,7 +193,7 @@ class KumaImportTest(unittest.TestCase):
         self.add("maintenance", title="Sunday", active=1)
         self.assertEqual(self.convert(code=1), {})
         for subject in [*(f'monitor "{x}"' for x in range(len(rows))), 'maintenance "Sunday"']:
-            self.assertIn(f"not imported: {subject}: ", self.report)
+            self.assertRegex(self.report, f"not imported: .*{subject}[,:] ")
         self.assertNotIn("planted", self.report)
 
     def test_channels_keep_their_monitors(self) -> None:
@@ -209,20 +221,98 @@ class KumaImportTest(unittest.TestCase):
         self.channel("pushover", pushoveruserkey="u", pushoverapptoken="t", pushoverpriority="1")
         self.channel("slack", slackwebhookURL=url)
         self.channel("discord", discordWebhookUrl="not a URL")
+        self.channel("apprise", appriseURL="matrix://localhost/room")
         found = self.convert(code=1)
         self.assertEqual(found["ntfy"]["options"], {"url": "https://localhost/t", "tags": ["notify:ntfy"]})
         self.assertEqual(found["member"]["options"]["tags"], "all,notify:ntfy")
         self.assertEqual(found["smtp"]["options"]["to"], ["ann@example.org", "bob@example.org"])
         self.assertEqual(found["telegram"]["options"]["to"], ["-100:4"])
-        self.assertEqual(found["webhook"]["options"]["body"], '{"t": "{{text}}"}')
+        self.assertEqual(found["webhook"]["options"]["body"], '{"t": "{{title}}: {{text}}"}')
         self.assertEqual(found["pushover"]["options"]["url"], "pover://u@t?priority=high")
         for line in (
             'not imported: notification "signal"',
             'not imported: notification "discord"',
+            'not imported: notification "apprise"',
             '"lone": none of its notifications',
         ):
             self.assertIn(line, self.report)
         self.node.start().apply(self.document, "--dry-run")
+
+    def test_retries_keep_the_time_until_the_alert(self) -> None:
+        cases = [
+            ("push", 86400, 3, 600, {"grace": "30min"}),
+            ("push", 60, 0, 60, {"grace": "1s"}),
+            ("port", 60, 2, 300, {"failures": "11"}),
+            ("port", 60, 1, 20, {"failures": "2"}),
+            ("port", 86400, 3, 60, {}),
+        ]
+        for kind, interval, retries, pause, _ in cases:
+            times = {"interval": interval, "maxretries": retries, "retry_interval": pause}
+            self.add(
+                "monitor", name="m", type=kind, hostname="localhost", port=1, domain_expiry_notification=1, **times
+            )
+        self.assertEqual([x["options"] for x in self.convert().values()], [x[-1] for x in cases])
+        self.assertEqual(self.report.count("expiry of the domain"), 1)
+
+    def test_a_published_group_is_one_row_with_the_worst_state_of_its_members(self) -> None:
+        site = serve(self, lambda path, _: (500 if path == "/b" else 200, None))
+        group = self.add("monitor", name="Website", type="group")
+        for name in "abc":
+            self.add("monitor", name=name, type="http", url=f"{site}/{name}", parent=group, interval=1, timeout=30)
+        page = self.add("status_page", title="Status", published=1)
+        section = self.add("group", name="Sites", public=1, status_page_id=page)
+        self.add("monitor_group", monitor_id=group, group_id=section)
+        self.convert()
+        self.node.start().apply(self.document)
+
+        def rows() -> list[tuple[str, str]]:
+            summary = request(self.node, "GET", "/status/summary.json")[1]
+            return [(x["name"], x["status"]) for x in summary.get("services", [])]
+
+        wait_for(lambda: rows() == [("Website", "outage")])
+
+    def test_every_channel_gets_the_name_and_the_cause_of_an_outage(self) -> None:
+        received: dict[str, str] = {}
+
+        def respond(path: str, body: bytes) -> tuple[int, object]:
+            if not body:
+                return 502, None
+            name, message = path.split("/")[1], json.loads(body)
+            received[name] = received.get(name, "") + json.dumps(message["text"] if name == "mattermost" else message)
+            return 202 if name == "teams" else 200, {"id": "1", "ok": True}
+
+        def talk_smtp(peer: socket.socket) -> None:
+            peer.sendall(b"220 localhost\r\n")
+            lines = peer.makefile("rb")
+            for line in lines:
+                if line == b"DATA\r\n":
+                    peer.sendall(b"354 go on\r\n")
+                    received["smtp"] = quopri.decodestring(b"".join(iter(lines.readline, b".\r\n"))).decode()
+                peer.sendall(b"250 ok\r\n")
+
+        url, mail_port = serve(self, respond), listen(self, talk_smtp).rpartition(":")[2]
+        channels: dict[str, dict[str, object]] = {
+            "ntfy": {"ntfyserverurl": url + "/ntfy", "ntfytopic": "ops"},
+            "slack": {"slackwebhookURL": url + "/slack"},
+            "mattermost": {"mattermostWebhookUrl": url + "/mattermost"},
+            "discord": {"discordWebhookUrl": url + "/discord/hook"},
+            "teams": {"webhookUrl": url + "/teams"},
+            "telegram": {"telegramServerUrl": url + "/telegram", "telegramBotToken": "1:a", "telegramChatID": "1"},
+            "webhook": {"webhookURL": url + "/webhook", "webhookContentType": "json"},
+            "gotify": {"gotifyserverurl": url + "/gotify", "gotifyapplicationToken": "t"},
+            "smtp": {"smtpHost": "127.0.0.1", "smtpPort": mail_port, "smtpIgnoreSTARTTLS": True, "smtpTo": "a@b.test"},
+        }
+        monitor = self.add("monitor", name="Customer portal", type="http", url=url, interval=1, timeout=30)
+        for kind, config in channels.items():
+            channel = self.channel(f"My {kind} Alert, [1]?", type=kind, **config)
+            self.add("monitor_notification", monitor_id=monitor, notification_id=channel)
+        self.convert()
+        for receiver in self.document["receivers"]:
+            receiver["options"]["group-wait"] = "0s"
+        self.node.start().apply(self.document)
+        wait_for(lambda: received.keys() == channels.keys())
+        for kind, message in received.items():
+            self.assertRegex(message, "(?s)Customer portal.*HTTP 502", kind)
 
     def test_the_write_ahead_log_is_read_and_no_file_is_touched(self) -> None:
         self.kuma.execute("PRAGMA wal_checkpoint(TRUNCATE)")

@@ -1,10 +1,12 @@
 #include "runtime/cli/commands/kuma/kuma_checks.hpp"
 
 #include "config/settings/url_host.hpp"
+#include "config/settings/values.hpp"
 #include "config/text/json.hpp"
 #include "config/text/percent.hpp"
 #include "config/text/strings.hpp"
 #include "runtime/cli/render/json_fields.hpp"
+#include "runtime/cli/render/text.hpp"
 
 #include <arpa/inet.h>
 #include <boost/json.hpp>
@@ -30,6 +32,15 @@ constexpr size_t most_kuma_options = 58; // leaves room for tags and the status 
 constexpr size_t max_kuma_option_bytes = 4'096;
 constexpr size_t max_kuma_option_name_bytes = 256;
 constexpr double usual_certificate_warning_days = 21;
+
+// Up to this interval, a monitor with retries keeps at least one, so that a single lost request raises no alert.
+constexpr int64_t longest_added_kuma_retry_s = 300;
+
+// As in Kuma's `server/model/monitor.js`. Many applications choose their response by it.
+constexpr const char* kuma_accept_header = "text/html,application/xhtml+xml,application/xml;q=0.9,image/avif,"
+                                           "image/webp,image/apng,*/*;q=0.8,application/signed-exchange;v=b3;q=0.9";
+
+std::string kuma_duration(int64_t seconds) { return format_duration(static_cast<double>(seconds)); }
 
 bool has_only_word_bytes(const std::string& text, std::string_view others) {
   return !text.empty() && std::all_of(text.begin(), text.end(), [others](char c) {
@@ -134,16 +145,31 @@ private:
     const auto wanted = std::max<int64_t>(x_.integer("interval"), 1);
     const auto interval = std::min(wanted, type_ == "push" ? longest_kuma_push_interval_s : longest_kuma_interval_s);
     if (interval != wanted)
-      changes_.push_back("the interval is the maximum of " + std::to_string(interval) + " s");
+      changes_.push_back("the interval is the maximum of " + kuma_duration(interval));
     const auto retries = std::max<int64_t>(x_.integer("maxretries"), 0);
-    const auto failures = std::min(retries + 1, most_kuma_failures);
-    if (failures > 1)
-      options_["failures"] = std::to_string(failures);
     const auto before = retries * (x_.integer("retry_interval") > 0 ? x_.integer("retry_interval") : wanted);
-    if (const auto delay = (failures - 1) * interval; delay != before)
-      changes_.push_back("retries use the normal interval, so the alert comes " + std::to_string(delay) +
-                         " s after the first failure instead of " + std::to_string(before) + " s");
+    if (const auto delay = type_ == "push" ? wait_as_grace(before) : wait_as_failures(before, interval);
+        delay != before)
+      changes_.push_back("the alert comes " + (delay == 0 ? "at" : kuma_duration(delay) + " after") +
+                         " the first failure instead of " + kuma_duration(before) + " after it");
     return interval;
+  }
+
+  // Both make the alert wait for about as long as Kuma's retries take, and return for how long it does.
+  int64_t wait_as_grace(int64_t seconds) {
+    const auto grace = std::min(seconds, longest_kuma_push_interval_s);
+    options_["grace"] = duration_text(std::chrono::seconds{std::max<int64_t>(grace, 1)}); // Kuma always allows 1 s
+    if (seconds > 0)
+      changes_.emplace_back("a push with status=down raises the alert at once; only a missing push has the grace time");
+    return grace;
+  }
+
+  int64_t wait_as_failures(int64_t seconds, int64_t interval) {
+    const int64_t least = seconds > 0 && interval <= longest_added_kuma_retry_s ? 1 : 0;
+    const auto retries = std::clamp((seconds + (interval / 2)) / interval, least, most_kuma_failures - 1);
+    if (retries > 0)
+      options_["failures"] = std::to_string(retries + 1);
+    return retries * interval;
   }
 
   boost::json::object checked_options() const {
@@ -178,6 +204,8 @@ private:
     request();
     certificate();
     proxy();
+    if (scheme == "https")
+      changes_.emplace_back("a server that lacks secure TLS renegotiation (RFC 5746) counts as down");
     if (x_.is_set("cache_bust"))
       changes_.emplace_back("no random parameter is added to the URL, so a cache may respond");
     if (const auto family = x_.text("ip_family"); family == "ipv4" || family == "ipv6")
@@ -209,6 +237,7 @@ private:
       throw kuma_omission{"the method " + method + " is not supported, or not with this body or condition"};
     if (method != "GET")
       options_["method"] = method;
+    header("Accept", kuma_accept_header);
     if (has_body) {
       options_["body"] = x_.text("body");
       const auto encoding = x_.text("http_body_encoding");
@@ -273,14 +302,13 @@ private:
     if (word.empty())
       throw kuma_omission{"it has no keyword"};
     options_[x_.is_set("invert_keyword") ? "absent-text" : "text"] = word;
-    if (word.find("\":") != std::string::npos || word.find(",\"") != std::string::npos)
-      changes_.emplace_back(
-        "the keyword is searched in the response as it was sent, while Kuma removes the spaces from "
-        "JSON first; consider the option json.PATH");
+    options_["loose-json"] = "yes";
+    changes_.emplace_back("the keyword is searched only in the first MiB of the response");
   }
 
   void json_query() {
     http();
+    options_["loose-json"] = "yes";
     const auto relation = x_.text("json_path_operator").empty() ? "==" : x_.text("json_path_operator");
     const auto path = kuma_json_path(x_.trimmed("json_path"));
     if (x_.is_set("retry_only_on_status_code_failure") && x_.integer("maxretries") > 0)
@@ -371,7 +399,6 @@ private:
 
   void push() {
     kind_ = "heartbeat";
-    options_["grace"] = "1s"; // as in Kuma
     changes_.emplace_back(
       "it has a new ping URL, which `overwatch monitors show` prints; change the job to request it");
   }

@@ -6,12 +6,26 @@
 
 #include <boost/json.hpp>
 
+#include <algorithm>
+#include <map>
 #include <memory>
 #include <ostream>
 
 namespace overwatch::cli {
 
 namespace {
+
+// One line for each message, with all entries that it is about.
+void print_kuma_remarks(std::ostream& out, const char* heading, const std::vector<kuma_remark>& remarks) {
+  std::map<std::string, std::string> subjects; // by message
+  for (const auto& x : remarks) {
+    auto& all = subjects[x.message];
+    all.append(all.empty() ? "" : ", ").append(x.subject);
+  }
+  for (const auto& x : remarks)
+    if (const auto line = subjects.extract(x.message))
+      out << heading << ": " << printable(line.mapped()) << ": " << printable(x.message) << '\n';
+}
 
 exit_code import_kuma(const command_context& context, const std::string& path) {
   const auto database = read_kuma_database(path);
@@ -22,10 +36,12 @@ exit_code import_kuma(const command_context& context, const std::string& path) {
     document["receivers"] = result.receivers;
   context.print_raw(pretty(document));
   auto& report = context.console.err;
-  for (const auto& x : result.changes)
-    report << "changed: " << printable(x.subject) << ": " << printable(x.message) << '\n';
-  for (const auto& x : result.omissions)
-    report << "not imported: " << printable(x.subject) << ": " << printable(x.message) << '\n';
+  print_kuma_remarks(report, "changed", result.changes);
+  print_kuma_remarks(report, "not imported", result.omissions);
+  const auto selects_by_tag = [](const boost::json::value& x) { return x.at("options").as_object().contains("tags"); };
+  if (!result.receivers.empty() && std::all_of(result.receivers.begin(), result.receivers.end(), selects_by_tag))
+    report << "note: every receiver selects by a tag, so the built-in monitors and new ones notify nobody until they "
+              "have one; `overwatch status` lists them\n";
   if (database.may_lack_wal)
     report
       << "note: there is no " << printable(path)

@@ -1,5 +1,6 @@
 #include "runtime/cli/commands/kuma/kuma_import.hpp"
 
+#include "config/text/alert_selectors.hpp"
 #include "config/text/strings.hpp"
 #include "messages/front_bytes.hpp"
 #include "messages/monitor.hpp"
@@ -45,13 +46,6 @@ private:
 
 std::string kuma_subject(const char* noun, const kuma_row& x, const char* column = "name") {
   return std::string{noun} + " \"" + x.text(column) + '"';
-}
-
-// A comma separates tags, and a receiver reads `*` and `?` as wildcards.
-std::string kuma_tag(std::string text) {
-  std::replace_if(
-    text.begin(), text.end(), [](unsigned char c) { return c < ' ' || c == ',' || c == '*' || c == '?'; }, '-');
-  return text;
 }
 
 using kuma_links = std::map<std::string, std::vector<const kuma_row*>>;
@@ -141,12 +135,13 @@ private:
     if (!row.is_set("is_default") || !std::all_of(database_.monitors.begin(), database_.monitors.end(), [&](auto& x) {
           return x.text("type") == "group" || channel_ids(x).count(id) > 0;
         })) {
-      tag = "notify:" + kuma_tag(name) + (kuma_tag(name) == name ? "" : '-' + id);
+      tag = "notify:" + as_tag(name) + (as_tag(name) == name ? "" : '-' + id);
       entry["options"].as_object()["tags"] = to_array({tag});
       changes.push_back("it gets only the alerts of monitors with the tag \"" + tag + '"');
     }
     if (name != row.text("name"))
       changes.push_back("its name is \"" + name + '"');
+    changes.emplace_back("alerts are collected before they are sent; see the options group-wait and group-interval");
     out_.receivers.emplace_back(std::move(entry));
   }
 
@@ -170,9 +165,12 @@ private:
     if (!tags.empty())
       entry["options"].as_object()["tags"] = tags;
     publish(row, entry["options"].as_object());
-    if (const auto text = row.text("description"); !text.empty())
-      entry["description"] = std::string{front_bytes(text, kuma_text_bytes)};
-    if (row.text("description").size() > kuma_text_bytes)
+    auto description = row.text("description");
+    if (check.at("kind") != "service" && check.at("kind") != "heartbeat") // their messages name only the target
+      description = name + (description.empty() ? "" : ": ") + description;
+    if (!description.empty())
+      entry["description"] = std::string{front_bytes(description, kuma_text_bytes)};
+    if (description.size() > kuma_text_bytes)
       changes.emplace_back("its description is cut at 4 KiB");
     const auto family = with_parents(row);
     if (std::any_of(family.begin(), family.end(), [](const kuma_row* x) { return !x->is_set("active"); }))
@@ -194,10 +192,10 @@ private:
     for (const auto* link : tags_of_[monitor.text("id")])
       for (const auto* tag : tags_[link->text("tag_id")])
         tags.insert(
-          kuma_tag(tag->trimmed("name") + (link->trimmed("value").empty() ? "" : ':' + link->trimmed("value"))));
+          as_tag(tag->trimmed("name") + (link->trimmed("value").empty() ? "" : ':' + link->trimmed("value"))));
     for (const auto* row : with_parents(monitor))
       if (row != &monitor)
-        tags.insert(kuma_tag(row->trimmed("name")));
+        tags.insert(as_tag(row->trimmed("name")));
     tags.erase("");
     auto result = strings::join({tags.begin(), tags.end()}, ",");
     if (result.size() > kuma_text_bytes)

@@ -1,10 +1,14 @@
 #include "runtime/cli/commands/kuma/kuma_receivers.hpp"
 
-#include "config/settings/checks.hpp"
+#include "config/settings/managed_receiver.hpp"
+#include "config/settings/value_lists.hpp"
+#include "config/text/json.hpp"
 #include "config/text/percent.hpp"
 #include "config/text/strings.hpp"
+#include "messages/receiver.hpp"
 #include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/commands/kuma/kuma_checks.hpp"
+#include "runtime/cli/render/json_fields.hpp"
 
 #include <boost/json.hpp>
 
@@ -25,13 +29,16 @@ std::vector<std::string> kuma_addresses(const std::string& text) {
   return result;
 }
 
+// Kuma's `msg` has the monitor's name, its state and the cause.
+constexpr std::string_view kuma_message = "{{title}}: {{text}}";
+
 // Of Liquid, only `{{ msg }}` has an equivalent.
 std::string kuma_webhook_body(std::string text) {
-  for (auto at = text.find("{{"); at != std::string::npos; at = text.find("{{", at + 2)) {
+  for (auto at = text.find("{{"); at != std::string::npos; at = text.find("{{", at + kuma_message.size())) {
     const auto end = text.find("}}", at);
     if (end == std::string::npos || strings::trim(std::string_view{text}.substr(at + 2, end - at - 2)) != "msg")
       throw kuma_omission{"its body has other placeholders than {{ msg }}"};
-    text.replace(at, end - at, "{{text");
+    text.replace(at, end + 2 - at, kuma_message);
   }
   if (text.find("{%") != std::string::npos)
     throw kuma_omission{"its body has Liquid tags"};
@@ -46,7 +53,7 @@ public:
   boost::json::object convert() {
     static const std::map<std::string, void (kuma_channel::*)()> types{
       {"smtp", &kuma_channel::email},        {"ntfy", &kuma_channel::ntfy},
-      {"slack", &kuma_channel::slack},       {"mattermost", &kuma_channel::slack},
+      {"slack", &kuma_channel::slack},       {"mattermost", &kuma_channel::mattermost},
       {"discord", &kuma_channel::discord},   {"teams", &kuma_channel::teams},
       {"telegram", &kuma_channel::telegram}, {"webhook", &kuma_channel::webhook},
       {"gotify", &kuma_channel::gotify},     {"apprise", &kuma_channel::apprise},
@@ -57,8 +64,9 @@ public:
                           "\"; try the kind apprise, or a webhook with a body"};
     (this->*type->second)();
     list_dropped_settings();
-    validate();
-    return {{"kind", out_.kind}, {"options", options()}};
+    const auto converted = options();
+    validate(converted);
+    return {{"kind", out_.kind}, {"options", converted}};
   }
 
 private:
@@ -73,7 +81,6 @@ private:
                                "slackchannel",
                                "slackchannelnotify",
                                "slackUseTemplate",
-                               "mattermostchannel",
                                "discordPrefixMessage",
                                "discordUseMessageTemplate",
                                "telegramUseTemplate",
@@ -84,14 +91,19 @@ private:
         changes_.push_back("the setting " + name + " is not carried over");
   }
 
-  void validate() const {
-    settings all;
-    all.receivers["kuma"] = out_;
-    std::vector<check_finding> findings;
-    check_receivers(all, findings);
-    for (const auto& x : findings)
-      if (x.fatal)
-        throw kuma_omission{"as a receiver, its option " + x.name.substr(x.name.rfind('.') + 1) + ' ' + x.message};
+  // As a node with default settings would.
+  void validate(const boost::json::object& options) const {
+    receiver_texts texts;
+    size_t bytes = 0;
+    for (const auto& x : options) {
+      const auto& text = texts[std::string{x.key()}] = x.key() == "to" ? list_text(out_.to) : text_of(x.value());
+      bytes += x.key().size() + text.size();
+    }
+    if (bytes > max_receiver_option_bytes)
+      throw kuma_omission{"its settings have more than 64 KiB"};
+    const auto receiver = read_managed_receiver(out_.kind, texts, receiver_policy_of(settings{}));
+    if (const auto* wrong = receiver.error())
+      throw kuma_omission{"as a receiver, its option " + wrong->name + ' ' + wrong->message};
   }
 
   boost::json::object options() const {
@@ -139,6 +151,8 @@ private:
 
   void ntfy() {
     set("ntfy", kuma_server(x_.trimmed("ntfyserverurl")) + '/' + percent_encode(x_.trimmed("ntfytopic")));
+    if (!x_.text("ntfyPriority").empty())
+      changes_.emplace_back("the priority follows the alert: 5 for an outage, 4 for a warning and 3 for a recovery");
     if (const auto login = x_.text("ntfyAuthenticationMethod"); login == "accessToken") {
       out_.token = x_.trimmed("ntfyaccesstoken");
     } else if (login == "usernamePassword") {
@@ -147,7 +161,17 @@ private:
     }
   }
 
-  void slack() { set("slack", x_.trimmed(x_.text("type") == "slack" ? "slackwebhookURL" : "mattermostWebhookUrl")); }
+  void slack() { set("slack", x_.trimmed("slackwebhookURL")); }
+
+  // Mattermost ignores Slack's blocks. In a code block, it reads neither Markdown nor mentions.
+  void mattermost() {
+    set("webhook", x_.trimmed("mattermostWebhookUrl"));
+    const std::string fence(10, '`'); // a shorter one in a program's output does not end it
+    boost::json::object body{{"text", fence + "\n{{title}}\n{{text}}\n" + fence + "\n{{link}}"}};
+    if (const auto channel = x_.trimmed("mattermostchannel"); !channel.empty())
+      body["channel"] = strings::lower(channel);
+    out_.body = json_of(body);
+  }
 
   void discord() {
     set("discord", x_.trimmed("discordWebhookUrl"));
@@ -174,7 +198,8 @@ private:
     if (strings::lower(x_.text("httpMethod")) == "get" || content == "form-data")
       throw kuma_omission{"it sends a GET request or multipart form data"};
     out_.headers = kuma_object(x_.text("webhookAdditionalHeaders"), "its headers").values;
-    out_.body = content == "custom" ? kuma_webhook_body(x_.text("webhookCustomBody")) : R"({"msg": "{{text}}"})";
+    out_.body = content == "custom" ? kuma_webhook_body(x_.text("webhookCustomBody"))
+                                    : json_of(boost::json::object{{"msg", std::string{kuma_message}}});
     if (content != "custom")
       changes_.emplace_back("the body has the field msg, but not heartbeat and monitor");
   }
@@ -200,7 +225,6 @@ private:
       set("apprise", "pbul://" + encoded("pushbulletAccessToken"));
     } else {
       set("apprise", x_.trimmed("appriseURL"));
-      changes_.emplace_back("`apply` fails unless the setting notify.apprise-schemes has the scheme of its URL");
     }
   }
 
