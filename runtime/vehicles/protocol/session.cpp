@@ -20,6 +20,26 @@ using std::chrono::steady_clock;
 /// What most want to see, as far as the vehicle has it.
 constexpr uint8_t usual_parameters[] = {0x0C, 0x0D, 0x04, 0x05, 0x11, 0x0F, 0x0A, 0x2F};
 
+/// A value that some vehicles report only in a newer parameter, which has one reading for each sensor. The value is
+/// then the highest of these readings.
+struct second_source {
+  std::string_view name;
+  uint8_t usual = 0;
+  uint8_t parameter = 0;
+};
+constexpr second_source second_sources[] = {{"coolant_temp", 0x05, 0x67}, {"intake_temp", 0x0F, 0x68}};
+
+/// The supply voltage of a control unit. It stands in for the battery's if the adapter cannot measure that.
+constexpr uint8_t module_voltage = 0x42;
+
+/// Null unless the vehicle lacks the parameter `usual` and has its second source.
+const second_source* second_source_of(uint8_t usual, const conversation& with) {
+  for (const auto& x : second_sources)
+    if (x.usual == usual && !with.is_announced(usual) && with.is_announced(x.parameter))
+      return &x;
+  return nullptr;
+}
+
 /// A reading that somebody wants.
 struct wanted {
   std::string name; ///< empty: all of the parameter
@@ -30,12 +50,22 @@ struct wanted {
 struct wish {
   std::vector<wanted> readings;
   std::vector<uint8_t> parameters; ///< each once
+  std::vector<second_source> substitutes;
   std::vector<size_t> custom;      ///< positions among the user-defined PIDs
   bool volts = false;
   std::string problem;
 
   void add(std::string name, uint8_t parameter) {
     readings.push_back({std::move(name), parameter});
+    ask_for(parameter);
+  }
+
+  void add(const second_source& x) {
+    substitutes.push_back(x);
+    ask_for(x.parameter);
+  }
+
+  void ask_for(uint8_t parameter) {
     if (std::find(parameters.begin(), parameters.end(), parameter) == parameters.end())
       parameters.push_back(parameter);
   }
@@ -62,12 +92,17 @@ wish wish_of(const std::vector<std::string>& names, const conversation& with) {
     for (const auto id : usual_parameters)
       if (with.is_announced(id))
         result.add({}, id);
+      else if (const auto* second = second_source_of(id, with))
+        result.add(*second);
   }
   for (const auto& name : names) {
     if (name == battery_voltage) {
       result.volts = true;
     } else if (const auto* known = find_parameter(name)) {
-      result.add(is_parameter_id(name) ? std::string{} : name, known->id);
+      if (const auto* second = second_source_of(known->id, with); second != nullptr && second->name == name)
+        result.add(*second);
+      else
+        result.add(is_parameter_id(name) ? std::string{} : name, known->id);
     } else if (const auto pid = std::find_if(pids.begin(), pids.end(), [&](const auto& x) { return x.name == name; });
                pid != pids.end()) {
       result.custom.push_back(static_cast<size_t>(pid - pids.begin()));
@@ -86,11 +121,21 @@ wish wish_of(const std::vector<std::string>& names, const conversation& with) {
 
 boost::json::object voltage_of(double volts) { return {{"value", volts}, {"unit", "V"}}; }
 
+void keep_highest(boost::json::object& values, std::string_view name, const reading& x) {
+  if (!x.value.is_double())
+    return;
+  if (auto& entry = values[name]; entry.is_null() || entry.at("value").as_double() < x.value.get_double())
+    entry = boost::json::object{{"value", x.value}, {"unit", x.unit}};
+}
+
 boost::json::object read_once(conversation& with, const wish& what) {
   boost::json::object result;
   for (const auto& x : with.read_parameters(what.parameters)) {
     const auto parameter = x.message[1];
     for (auto& one : readings_of(x.message)) {
+      for (const auto& second : what.substitutes)
+        if (second.parameter == parameter)
+          keep_highest(result, second.name, one);
       if (result.contains(one.name) || !what.has(one, parameter))
         continue;
       boost::json::object entry{{"value", std::move(one.value)}};
@@ -104,6 +149,10 @@ boost::json::object read_once(conversation& with, const wish& what) {
   if (what.volts && with.state() == connection::connected) {
     if (const auto volts = with.adapter().volts())
       result[battery_voltage] = voltage_of(*volts);
+    else if (with.is_announced(module_voltage))
+      for (const auto& x : with.read_parameters({module_voltage}))
+        for (const auto& one : readings_of(x.message))
+          keep_highest(result, battery_voltage, one);
   }
   for (const auto& x : read_custom_values(with, what.custom)) {
     if (!x.number)

@@ -55,6 +55,20 @@ TEST(VehicleSessionTest, UsualValuesAreThoseThatTheVehicleHas) {
   EXPECT_EQ(test.told_to.times("012F"), 0U);
 }
 
+TEST(VehicleSessionTest, AValueComesFromItsSecondPidIfTheVehicleLacksTheFirst) {
+  told car;
+  car.volts.reset();
+  car.answers = {{"0100", {"7E8 410000100001"}}, {"010C", {"7E8 410C0C80"}}, {"0120", {"7E8 412000000001"}},
+                 {"0140", {"7E8 414040000001"}}, {"0142", {"7E8 41422BC0"}}, {"0160", {"7E8 416002000000"}},
+                 {"0167", {"7E8 41670382A5"}}};
+  told_session test{car};
+  for (const auto& x : {test.read({}), test.read({"coolant_temp", "battery_voltage"})}) {
+    EXPECT_DOUBLE_EQ(value_of(x, "coolant_temp"), 125) << "the hotter sensor";
+    EXPECT_DOUBLE_EQ(value_of(x, "battery_voltage"), 11.2);
+    EXPECT_EQ(x.result.at("coolant_temp").at("unit"), "C");
+  }
+}
+
 TEST(VehicleSessionTest, AsksForSeveralAtOnceOnCan) {
   told_session test{van()};
   test.read({"engine_rpm", "coolant_temp", "vehicle_speed"});
