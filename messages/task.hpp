@@ -302,6 +302,9 @@ typename Inspector::result_type inspect(Inspector& f, task_spec& x) {
            x.placement);
 }
 
+/// No attempt begins once this is true.
+inline bool has_expired(const task_spec& x, timestamp now) { return x.deadline && *x.deadline <= now; }
+
 /// What happened to it so far. Changes only through the replicated log, but for `percent` and `message`,
 /// which are live values while an attempt runs.
 struct task_state {

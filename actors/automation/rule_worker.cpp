@@ -99,6 +99,7 @@ failure rule_worker_state::accept(submission& task, const std::string& rule) con
     return {ec::invalid, "/id", "a rule's task gets a new id each time; omit this field"};
   auto spec = std::make_shared<task_spec>(*task.spec);
   spec->origin = {origin_kind::rule, rule};
+  spec->further.set(relative_times, spec->further.get(relative_times).value_or(0)); // a deadline may be absolute
   task.spec = std::move(spec);
   return {};
 }

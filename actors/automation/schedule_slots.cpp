@@ -1,6 +1,7 @@
 #include "actors/automation/schedule_slots.hpp"
 
 #include "actors/state/schedule_runs.hpp"
+#include "actors/state/task_template.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -64,14 +65,9 @@ void note_submitted(schedule_record& record, timestamp slot, const task_id& id) 
 submission task_of_slot(const schedule_record& record, timestamp slot, const task_id& id, timestamp now,
                         std::string unique_key) {
   const auto& pattern = record.definition.task;
-  auto spec = std::make_shared<task_spec>(*pattern.spec);
-  spec->id = id;
+  auto spec = task_from_template(*pattern.spec, id, {origin_kind::schedule, record.name}, now);
   spec->scheduled_at = slot;
-  if (spec->deadline)
-    spec->deadline = now + (*spec->deadline - pattern.spec->created_at);
-  spec->created_at = now;
   spec->unique_key = std::move(unique_key);
-  spec->origin = {origin_kind::schedule, record.name};
   return {std::move(spec), pattern.payload};
 }
 

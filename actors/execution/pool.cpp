@@ -116,6 +116,10 @@ void pool_state::take_place() {
 
 std::optional<assignment> pool_state::next_to_start() {
   while (!waiting_.none_next()) {
+    if (const auto& spec = *waiting_.front().task.spec; spec.deadline && has_expired(spec, options_.clock())) {
+      watch_deadline_of(waiting_.front()); // the tick fails it, and starts the attempts behind it
+      break;
+    }
     if (!may_begin(waiting_.front())) { // it waited for a slot or its capture, or this process stood still
       waiting_.hold_back_front();
       must_ask_ = true;

@@ -131,10 +131,7 @@ void pool_state::watch_deadline_of(const assignment& what) {
 }
 
 void pool_state::watch_waiting() {
-  auto is_late = [time = options_.clock()](const assignment& x) {
-    const auto& deadline = x.task.spec->deadline;
-    return deadline && *deadline <= time;
-  };
+  auto is_late = [time = options_.clock()](const assignment& x) { return has_expired(*x.task.spec, time); };
   for (const auto& what : waiting_.take(is_late)) {
     auto late =
       never_began(what, outcome::failed_for_good("the deadline passed while the task was waiting for a slot"));

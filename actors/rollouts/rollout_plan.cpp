@@ -3,6 +3,7 @@
 #include "actors/state/attempt_verdict.hpp"
 #include "actors/state/edge_incarnation.hpp"
 #include "actors/state/rollout_hold.hpp"
+#include "actors/state/task_template.hpp"
 #include "messages/codec.hpp"
 #include "messages/front_bytes.hpp"
 
@@ -282,15 +283,11 @@ private:
 
   void start(rollout_part& x, const task_id& id) {
     const auto& pattern = definition_.task;
-    auto spec = std::make_shared<task_spec>(*pattern.spec);
-    spec->id = id;
+    auto spec = task_from_template(*pattern.spec, id, pattern.spec->origin, now_);
     spec->placement = {x.shown.node, {}};
     spec->tags.push_back(rollout_tag(rollout_.header.record.id));
     if (spec->retry.max_attempts == 1)
       spec->further.set(starts_once, true);
-    if (spec->deadline)
-      spec->deadline = now_ + (*spec->deadline - spec->created_at);
-    spec->created_at = now_;
     x.shown = {x.shown.node, node_phase::queued, {}, id, {}, {}, {}};
     x.held = x.stale = true;
     x.withdrawn = x.cancel_requested = false;

@@ -14,7 +14,7 @@ namespace {
 constexpr milliseconds edge_lease_margin{90'000};
 
 std::optional<stop_reason> exceeded_limit(const attempts::attempt& x, const attempts::moment& now) {
-  if (x.spec->deadline && *x.spec->deadline <= now.wall)
+  if (has_expired(*x.spec, now.wall))
     return stop_reason::deadline;
   auto limit = x.spec->timeout + (attempts::may_be_prefetched(x) ? worker_limits::prefetch_wait : milliseconds{0});
   if (x.state.started_at && now.corrections.age(*x.state.started_at, now.wall) >= limit)

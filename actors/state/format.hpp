@@ -51,7 +51,8 @@ inline constexpr uint32_t tenant_pause_format = 13; ///< a fairness key can be p
 inline constexpr uint32_t receiver_format = 13;     ///< managed receivers are documents
 inline constexpr uint32_t settlement_format = 13;   ///< a task that ends settles or lists what it owes
 inline constexpr uint32_t direct_start_format = 13; ///< a limited task may start in the entry that submits it
-inline constexpr uint32_t newest_format = 13;
+inline constexpr uint32_t expiry_format = 14;       ///< a start fails a task whose deadline has passed
+inline constexpr uint32_t newest_format = 14;
 
 inline constexpr std::string_view format_setting = "format";
 

@@ -1,5 +1,6 @@
 #include "actors/state/command_replies.hpp"
 #include "actors/state/partition_state.hpp"
+#include "actors/state/task_template.hpp"
 #include "messages/compensation.hpp"
 
 #include <algorithm>
@@ -81,10 +82,8 @@ command_result partition_state::run(const compensate_command& x, task_entry& ste
     return accepted(x.id, member->rollback == rollback_status::done ? task_status::completed : task_status::failed,
                     true);
   constexpr uint64_t last_sequence = 0xFFF; // of the ids of one millisecond
-  auto spec = std::make_shared<task_spec>(*undo->spec);
-  spec->id = tasks_.unused_id({first_task_id_at(context_.now()).high + last_sequence, x.id.low});
-  spec->created_at = context_.now();
-  spec->origin = {origin_kind::task, to_string(x.id)};
+  const auto id = tasks_.unused_id({first_task_id_at(context_.now()).high + last_sequence, x.id.low});
+  auto spec = task_from_template(*undo->spec, id, {origin_kind::task, to_string(x.id)}, context_.now());
   spec->workflow = of->workflow;
   spec->depends_on = {x.id};
   for (const auto& pair : of->context)

@@ -16,7 +16,7 @@ milliseconds backoff_delay(const retry_policy& policy, uint32_t failures, double
 
 retry_decision decide_retry(const task_spec& spec, const task_state& state, violation kind, bool retryable,
                             timestamp now, uint32_t max_lost, double random) {
-  auto deadline_passed = spec.deadline && *spec.deadline <= now;
+  auto deadline_passed = has_expired(spec, now);
   switch (kind) {
   case violation::lost:
     if (state.lost_in_a_row >= max_lost)

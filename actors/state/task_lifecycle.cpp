@@ -180,6 +180,11 @@ command_result task_lifecycle::run(const start_command& x, task_entry& task, app
     cancel(task, std::string{why}, out);
     return refused(x.id, wrong_status(x.id, state.status, std::string{why}));
   }
+  // After a correction of the clock, the deadline may not have been moved yet.
+  if (context_.format >= expiry_format && context_.clock().settled && has_expired(*task.spec, context_.now())) {
+    fail(task, violation::timeout, "the deadline passed before an attempt completed", out);
+    return refused(x.id, wrong_status(x.id, state.status, "its deadline has passed"));
+  }
   if (const auto* gate = admission_.closed_gate(task); gate && task.spec->on_closed_gate == gate_policy::fail) {
     fail(task, violation::gate, "gate " + *gate + " is closed", out);
     return refused(x.id, wrong_status(x.id, state.status, "gate " + *gate + " is closed"));

@@ -10,7 +10,7 @@ bool task_lifecycle::should_hold(const task_entry& x, const finish_command& how)
   const auto& spec = *x.spec;
   if (context_.format < held_format || how.kind == violation::none || how.requeue || how.retry_at ||
       x.state.cancel_requested || how.rollback == rollback_status::failed ||
-      (spec.deadline && *spec.deadline <= context_.now()))
+      has_expired(spec, context_.now()))
     return false;
   if (how.exhausted && holds_when_exhausted(spec))
     return true;

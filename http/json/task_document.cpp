@@ -8,11 +8,8 @@ caf::expected<submission> task_of_json(const std::string& json) {
   std::optional<syntax_error> syntax;
   http::error_list errors;
   auto task = http::parse_task(json, now(), syntax, errors);
-  if (task) { // rules are judged where the task is stored: there is no other clock
-    auto spec = std::make_shared<task_spec>(*task->spec);
-    spec->further.take(relative_times);
-    return submission{std::move(spec), std::move(task->payload)};
-  }
+  if (task)
+    return std::move(*task);
   if (syntax)
     return make_error(ec::invalid, syntax->message);
   const auto& first = errors.errors().front();

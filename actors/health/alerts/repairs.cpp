@@ -3,6 +3,7 @@
 #include "actors/health/alerts/alert_text.hpp"
 #include "actors/health/checks/confirmation.hpp"
 #include "actors/health/checks/edge_rules.hpp"
+#include "actors/state/task_template.hpp"
 #include "actors/state/unwanted_run.hpp"
 
 #include <algorithm>
@@ -17,10 +18,7 @@ constexpr milliseconds keep_to_undo{600'000}; // beyond the check
 submission repair_task(const submission& plan, const kept_alert& alert, const monitor_definition& monitor,
                        const task_id& id, timestamp now) {
   const auto& record = alert.record;
-  auto spec = std::make_shared<task_spec>(*plan.spec);
-  spec->id = id;
-  spec->created_at = now;
-  spec->origin = {origin_kind::alert, to_string(record.id)};
+  auto spec = task_from_template(*plan.spec, id, {origin_kind::alert, to_string(record.id)}, now);
   spec->unique_key = unique_key_of_repair(id); // that of the plan would be taken after the first one
   spec->context["alert"] = to_string(record.id);
   spec->context["resource"] = cut(title_of(record.resource_type, record.resource_id), task_limits::label_bytes);

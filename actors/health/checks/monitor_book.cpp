@@ -6,6 +6,7 @@
 #include "actors/automation/time_zone.hpp"
 #include "actors/health/checks/resource_suffix.hpp"
 #include "actors/health/checks/text_digest.hpp"
+#include "actors/state/task_template.hpp"
 #include "config/text/address.hpp"
 #include "config/text/monitor_options.hpp"
 #include "messages/codec.hpp"
@@ -178,6 +179,8 @@ caf::expected<monitor_document> monitor_book::check(const put_monitor_request& x
   auto created =
     known != monitors_.end() && known->second.what.created_at != timestamp{} ? known->second.what.created_at : now;
   auto stored = with_resource_suffix(*this, x.name, definition);
+  if (auto& plan = stored.repair.task.spec; plan && plan->deadline && plan->created_at == timestamp{})
+    plan = task_from_template(*plan, plan->id, plan->origin, now); // so that its deadline is relative to now
   return monitor_document{std::make_shared<const monitor_definition>(std::move(stored)), x.by, created};
 }
 

@@ -110,6 +110,19 @@ TEST_F(PoolSlotsTest, DeadlineEndsWhatWaits) {
   EXPECT_EQ(status_of(pool).waiting, 0u);
 }
 
+TEST_F(PoolSlotsTest, AnAttemptThatArrivesAfterItsDeadlineDoesNotBegin) {
+  auto& pool = add_led_pool("here", 1);
+  deadline = time() - 1s;
+  const auto late = task(1);
+  deadline.reset();
+  send_batch(pool, {late, task(2)});
+  pass(100ms);
+  ASSERT_EQ(ended.size(), 1u);
+  EXPECT_EQ(ended[0].kind, violation::timeout);
+  EXPECT_FALSE(ended[0].started_at);
+  EXPECT_EQ(status_of(pool).busy, 1u) << "the next one has its slot";
+}
+
 TEST_F(PoolSlotsTest, WhatWaitsCanBeCancelled) {
   auto& pool = add_led_pool("here", 1);
   send_batch(pool, {task(1), task(2)});
