@@ -119,7 +119,8 @@ using rule_requests =
   caf::typed_actor<caf::replies_to<rules_request>::with<rules_reply>, caf::replies_to<rule_request>::with<rule_record>,
                    caf::replies_to<put_rule_request>::with<rule_record>,
                    caf::replies_to<remove_rule_request>::with<rule_record>,
-                   caf::replies_to<test_rule_request>::with<test_rule_reply>>;
+                   caf::replies_to<test_rule_request>::with<test_rule_reply>,
+                   caf::replies_to<rule_backlogs_request>::with<rule_backlogs_reply>>;
 
 using health_requests = caf::typed_actor<
   // Monitors.

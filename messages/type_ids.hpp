@@ -25,6 +25,7 @@
 #include "messages/retry.hpp"
 #include "messages/rollout.hpp"
 #include "messages/rule.hpp"
+#include "messages/rule_backlog.hpp"
 #include "messages/schedule.hpp"
 #include "messages/steps.hpp"
 #include "messages/task_output.hpp"
@@ -230,6 +231,8 @@ OVERWATCH_MESSAGE(overwatch, overwatch::values_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::values_reply)
 OVERWATCH_MESSAGE(overwatch, overwatch::lag_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::lag_reply)
+OVERWATCH_MESSAGE(overwatch, overwatch::rule_backlogs_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::rule_backlogs_reply)
 CAF_END_TYPE_ID_BLOCK(overwatch)
 
 namespace caf {

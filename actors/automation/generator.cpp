@@ -22,6 +22,7 @@ constexpr auto load_retry = milliseconds{250};
 constexpr auto propose_timeout = std::chrono::seconds{30};
 constexpr auto judge_timeout = std::chrono::seconds{60}; // chunks end long before; a rule in C++ may hang
 constexpr auto stats_timeout = std::chrono::seconds{5};
+constexpr auto event_delay = std::chrono::seconds{1};
 constexpr auto census_patience = std::chrono::seconds{5}; // for the servers to report to a new leader
 constexpr std::string_view interval_setting = "generation_interval";
 
@@ -111,35 +112,44 @@ void generator_state::read_run(const task_id& id,
       });
 }
 
-void generator_state::ask_nodes(const census_taker& done) {
-  auto fail = [done](caf::error& error) { done(std::move(error)); };
+void generator_state::ask_servers(const std::function<void(caf::expected<std::vector<std::string>>)>& done) {
   self_->request(replicas_[control_partition], load_timeout, group_request{})
     .then(
-      [this, done, fail](const group_status& group) {
+      [done](const group_status& group) {
         std::vector<std::string> servers;
         for (const auto& member : group.members)
           servers.push_back(member.node);
-        self_->request(scheduler_, load_timeout, resources_request{})
-          .then(
-            [this, done, servers](resources_reply& reply) {
-              node_census census{servers, std::move(reply.nodes)};
-              if (self_->clock().now() - started_ >= census_patience || census.is_complete()) {
-                done(std::move(census));
-                return;
-              }
-              census_takers_.push_back(done);
-              if (census_takers_.size() == 1) {
-                census_timer_ = ++last_timer_;
-                self_->delayed_send(self_, load_retry, caf::tick_atom::value, census_timer_);
-              }
-            },
-            fail);
+        done(std::move(servers));
       },
-      fail);
+      [done](caf::error& error) { done(std::move(error)); });
+}
+
+void generator_state::ask_nodes(const census_taker& done) {
+  ask_servers([this, done](const caf::expected<std::vector<std::string>>& servers) {
+    if (!servers) {
+      done(servers.error());
+      return;
+    }
+    self_->request(scheduler_, load_timeout, resources_request{})
+      .then(
+        [this, done, servers = *servers](resources_reply& reply) {
+          node_census census{servers, std::move(reply.nodes)};
+          if (self_->clock().now() - started_ >= census_patience || census.is_complete()) {
+            done(std::move(census));
+            return;
+          }
+          census_takers_.push_back(done);
+          if (census_takers_.size() == 1) {
+            census_timer_ = ++last_timer_;
+            self_->delayed_send(self_, load_retry, caf::tick_atom::value, census_timer_);
+          }
+        },
+        [done](caf::error& error) { done(std::move(error)); });
+  });
 }
 
 rule_links generator_state::make_rule_links() {
-  rule_links x{make_links(), options_.node, {}, {}, {}};
+  rule_links x{make_links(), options_.node, {}, {}, {}, {}, {}, {}};
   x.judge = [this](judge_request request, std::function<void(caf::expected<judge_reply>)> done) {
     self_->request(worker_, judge_timeout, std::move(request))
       .then([done](judge_reply& reply) { done(std::move(reply)); },
@@ -153,6 +163,13 @@ rule_links generator_state::make_rule_links() {
   x.ask_stats = [this](std::function<void(const std::optional<stats_reply>&)> done) {
     ask_all_stats(self_, replicas_, stats_timeout, std::move(done));
   };
+  x.ask_servers = [this](const auto& done) { ask_servers(done); };
+  x.read_events = [this](rule_events_request request, std::function<void(caf::expected<rule_events_reply>)> done) {
+    self_->request(options_.events, load_timeout, std::move(request))
+      .then([done](rule_events_reply& reply) { done(std::move(reply)); },
+            [done](caf::error& error) { done(std::move(error)); });
+  };
+  x.delay = [this](const std::string& rule) { self_->delayed_send(self_, event_delay, caf::tick_atom::value, rule); };
   return x;
 }
 
@@ -208,7 +225,7 @@ void generator_state::load_all(std::vector<document_kind> kinds) {
 }
 
 void generator_state::take_document(document_kind kind, const document& x) {
-  rule_record rule;
+  rule_document rule;
   schedule_record schedule;
   if (kind == document_kind::edge)
     schedules_->load_edge(x.name, *x.value);
@@ -290,6 +307,11 @@ void generator_state::timer(uint64_t number) {
   }
 }
 
+void generator_state::set_event_hub(event_hub_actor hub) {
+  options_.events = std::move(hub);
+  rules_->wake_all();
+}
+
 void generator_state::set_interval(std::chrono::seconds interval) {
   interval_ = interval;
   if (loaded_)
@@ -354,7 +376,13 @@ generator_actor::behavior_type generator(generator_state::pointer self, generato
     [=, &rules](const test_rule_request& x) {
       return answer_later<test_rule_reply>(self, [&](auto done) { rules.test(x, done); });
     },
+    [&rules](const rule_backlogs_request&) -> caf::result<rule_backlogs_reply> { return rules.backlogs(); },
     [=](const applied_ptr& x) { self->state.applied(*x); },
+    [&rules](caf::receive_atom, const std::string& rule) { rules.wake(rule); },
+    [=](caf::redirect_atom, const caf::strong_actor_ptr& hub) {
+      self->state.set_event_hub(caf::actor_cast<event_hub_actor>(hub));
+    },
+    [&rules](caf::tick_atom, const std::string& rule) { rules.end_delay(rule); },
     [=](caf::tick_atom, uint64_t number) { self->state.timer(number); },
     [=](caf::update_atom, uint32_t seconds) { self->state.set_interval(std::chrono::seconds{seconds}); },
   };

@@ -16,7 +16,7 @@ namespace overwatch {
 /// Hears what is applied of all partitions, from the replicas of its node; those that do not lead may be behind.
 ///
 /// Talks to the replicas (applied entries, stats; that of the control partition: documents, and the tasks of
-/// schedules), the scheduler of the control partition (proposals, nodes) and its rule_worker.
+/// schedules), the scheduler of the control partition (proposals, nodes), the event hub and its rule_worker.
 class generator_state {
 public:
   static inline const char* name = "generator";
@@ -25,6 +25,7 @@ public:
   void set_up(pointer self, generator_options options, scheduler_actor scheduler, std::vector<replica_actor> replicas);
   void applied(const applied_entry& entry);
   void timer(uint64_t number);
+  void set_event_hub(event_hub_actor hub);
   void set_interval(std::chrono::seconds interval);
 
   schedule_keeper& schedules() { return *schedules_; }
@@ -36,6 +37,7 @@ private:
   keeper_links make_links();
   schedule_links make_schedule_links();
   void read_run(const task_id& id, const std::function<void(caf::expected<std::optional<ended_run>>)>& done);
+  void ask_servers(const std::function<void(caf::expected<std::vector<std::string>>)>& done);
   void ask_nodes(const census_taker& done);
   rule_links make_rule_links();
   void start_worker();

@@ -27,6 +27,7 @@ struct generator_options {
   std::function<std::set<std::string>()> alerts; ///< what is wrong now; may be empty
   std::set<std::string> task_types;              ///< that are known beside those that settings declare
   std::vector<std::string> snapshot_roots;       ///< under which the paths of a snapshot scope lie
+  event_hub_actor events;                        ///< of this node
   bool own_thread = true;                        ///< rules are judged on a thread of their own; without: for tests
 };
 

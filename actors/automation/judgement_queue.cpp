@@ -1,6 +1,6 @@
 #include "actors/automation/judgement_queue.hpp"
 
-#include <algorithm>
+#include <map>
 #include <utility>
 
 namespace overwatch {
@@ -17,7 +17,7 @@ void judgement_round::count_down() {
 void judgement_queue::add(std::vector<std::string> rules, const std::shared_ptr<judgement_round>& round) {
   std::map<std::string, judgement*> present;
   for (auto& x : waiting_)
-    if (!x.event)
+    if (!x.is_for_events())
       present[x.rule] = &x;
   round->left = rules.size() + 1;
   std::vector<std::string> added;
@@ -27,23 +27,13 @@ void judgement_queue::add(std::vector<std::string> rules, const std::shared_ptr<
     else
       added.push_back(std::move(rule));
   for (auto& rule : added)
-    waiting_.push_back({std::move(rule), {}, {}, {round}});
+    waiting_.push_back({std::move(rule), {round}});
   round->count_down(); // one without rules ends at once
 }
 
-void judgement_queue::add(const std::string& rule, const rule_event& event, const event_cursor& cursor) {
-  auto& count = events_[rule];
-  if (count < max_waiting_events) {
-    ++count;
-    waiting_.push_back({rule, event, cursor, {}});
-    return;
-  }
-  auto newest =
-    std::find_if(waiting_.rbegin(), waiting_.rend(), [&](const auto& x) { return x.event && x.rule == rule; });
-  auto stands_for = newest->event->count + 1;
-  newest->event = event;
-  newest->event->count = stands_for;
-  newest->cursor = cursor;
+void judgement_queue::add_for_events(const std::string& rule) {
+  if (for_events_.insert(rule).second)
+    waiting_.push_back({rule, {}});
 }
 
 std::optional<judgement> judgement_queue::take() {
@@ -51,8 +41,8 @@ std::optional<judgement> judgement_queue::take() {
     return std::nullopt;
   auto x = std::move(waiting_.front());
   waiting_.pop_front();
-  if (x.event && --events_[x.rule] == 0)
-    events_.erase(x.rule);
+  if (x.is_for_events())
+    for_events_.erase(x.rule);
   return x;
 }
 

@@ -1,12 +1,13 @@
 #pragma once
 
-#include "actors/seams/rule_judge.hpp"
 #include "messages/requests.hpp"
 
 #include <caf/expected.hpp>
 
 #include <deque>
+#include <functional>
 #include <memory>
+#include <set>
 
 namespace overwatch {
 
@@ -21,30 +22,27 @@ struct judgement_round {
   void count_down();
 };
 
-/// A rule is judged in a round, or in several at once, or for an event.
+/// A rule is judged in a round, or in several at once, or for its next events.
 struct judgement {
   std::string rule;
-  std::optional<rule_event> event;
-  event_cursor cursor; ///< of the event
   std::vector<std::shared_ptr<judgement_round>> rounds;
+
+  bool is_for_events() const { return rounds.empty(); }
 };
 
-/// Rules that wait to be judged. Of one rule at most one judgement waits for rounds, and `max_waiting_events` for
-/// events; more events are counted on the newest one.
+/// Rules that wait to be judged. Of one rule at most one judgement waits for rounds, and one for events.
 class judgement_queue {
 public:
   /// Begins a round of these rules.
   void add(std::vector<std::string> rules, const std::shared_ptr<judgement_round>& round);
-  void add(const std::string& rule, const rule_event& event, const event_cursor& cursor);
+  void add_for_events(const std::string& rule);
 
   /// The next one; none: nothing waits.
   std::optional<judgement> take();
 
 private:
   std::deque<judgement> waiting_;
-  std::map<std::string, size_t> events_; // that wait, by rule
+  std::set<std::string> for_events_; // rules
 };
-
-inline constexpr size_t max_waiting_events = 16; ///< of one rule
 
 } // namespace overwatch

@@ -106,7 +106,6 @@ void rule_book::ship(rule_record x) {
   x.built_in = true;
   place.rank = shipped_++;
   place.record = std::move(x);
-  find_listening();
 }
 
 void rule_book::load(rule_record x) {
@@ -172,12 +171,10 @@ caf::expected<rule_record> rule_book::remove(const std::string& name) const {
 void rule_book::stored(rule_record x) {
   auto& place = rules_[x.name];
   place.record = std::move(x);
-  find_listening();
 }
 
 void rule_book::removed(const std::string& name) {
   rules_.erase(name);
-  find_listening();
 }
 
 const rule_record* rule_book::find(const std::string& name) const {
@@ -237,17 +234,13 @@ rule_record rule_book::after_firing(const std::string& name, const std::vector<t
   return result;
 }
 
-bool rule_book::count_event_firing(const std::string& name, timestamp now) {
-  auto i = rules_.find(name);
-  if (i == rules_.end())
-    return false;
-  auto& firings = i->second.event_firings;
-  while (!firings.empty() && (now - firings.front() >= event_firing_window || firings.front() > now))
-    firings.pop_front();
-  if (firings.size() >= max_event_firings)
-    return false;
-  firings.push_back(now);
-  return true;
+bool rule_book::may_fire_for_event(const std::string& name, milliseconds cost, timestamp now) const {
+  return rules_.at(name).budget_full_at + cost <= now + event_firing_window;
+}
+
+void rule_book::count_event_firing(const std::string& name, milliseconds cost, timestamp now) {
+  auto& full_at = rules_.at(name).budget_full_at;
+  full_at = std::max(full_at, now) + cost;
 }
 
 void rule_book::follow_clock(const clock_step& step) {
@@ -258,23 +251,7 @@ void rule_book::follow_clock(const clock_step& step) {
   for (auto& [name, x] : rules_) {
     move(x.record.holds_since);
     move(x.record.fired_at);
-    for (auto& time : x.event_firings)
-      time += step.by();
-  }
-}
-
-void rule_book::find_listening() {
-  listening_ = {};
-  listens_ = false;
-  for (const auto& [name, x] : rules_) {
-    if (!x.record.definition.enabled)
-      continue;
-    for (auto kind : x.record.definition.on) {
-      if (static_cast<size_t>(kind) >= listening_.size())
-        continue; // of a newer version
-      listening_[static_cast<size_t>(kind)].push_back(name);
-      listens_ = true;
-    }
+    x.budget_full_at += step.by();
   }
 }
 

@@ -5,8 +5,6 @@
 
 #include <caf/expected.hpp>
 
-#include <array>
-#include <deque>
 #include <map>
 
 namespace overwatch {
@@ -47,21 +45,16 @@ public:
   /// Names of the enabled rules, the built-in ones first and in the order in which they were shipped.
   std::vector<std::string> to_judge() const;
 
-  /// The enabled rules that are judged when such an event comes.
-  const std::vector<std::string>& listening(event_kind kind) const { return listening_[static_cast<size_t>(kind)]; }
-
-  /// False when `listening` is empty for every kind.
-  bool listens() const { return listens_; }
-
   /// The result of a judgement. True when the rule's error changed: that is to be made durable.
   bool judged(const std::string& name, bool holds, std::string error, timestamp now);
 
   /// The record as it is after it fired and created these tasks.
   rule_record after_firing(const std::string& name, const std::vector<task_id>& created, timestamp now) const;
 
-  /// Counts a firing because of an event. False: there were `max_event_firings` in the last minute already, so it
-  /// must not fire. Rules that create tasks whose events make others fire end here.
-  bool count_event_firing(const std::string& name, timestamp now);
+  /// The limit on firings for events. Each takes its `cost` from a budget of `event_firing_window`, which refills with
+  /// the clock.
+  bool may_fire_for_event(const std::string& name, milliseconds cost, timestamp now) const;
+  void count_event_firing(const std::string& name, milliseconds cost, timestamp now);
 
   /// `for` and cooldown go on as they were when the clock is corrected.
   void follow_clock(const clock_step& step);
@@ -70,21 +63,19 @@ private:
   struct entry {
     rule_record record;
     size_t rank = ~size_t{0}; ///< of a built-in rule: its place
-    std::deque<timestamp> event_firings;
+    timestamp budget_full_at{};
   };
-
-  void find_listening();
 
   std::map<std::string, entry> rules_;
   size_t shipped_ = 0;
-  std::array<std::vector<std::string>, event_kind_names.size()> listening_;
-  bool listens_ = false;
 };
 
 inline constexpr size_t max_rule_name_bytes = 256;
 inline constexpr size_t max_rule_tasks = 10; ///< shown on the rule
-inline constexpr size_t max_event_firings = 60;
 inline constexpr auto event_firing_window = std::chrono::minutes{1};
+inline constexpr milliseconds event_firing_cost{6}; ///< 10,000 per minute
+/// For an event of a task that a rule created: 60 per minute, so that rules which trigger each other stay slow.
+inline constexpr milliseconds chained_firing_cost{1'000};
 
 /// Events that are in the log, and so can make rules fire.
 bool can_trigger_rules(event_kind kind);

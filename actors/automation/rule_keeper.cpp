@@ -1,10 +1,10 @@
 #include "actors/automation/rule_keeper.hpp"
 
-#include "actors/events/alert_events.hpp"
-#include "actors/events/task_events.hpp"
+#include "actors/state/task_template.hpp"
 #include "config/log/log.hpp"
 #include "messages/codec.hpp"
 #include "messages/guarded_name.hpp"
+#include "messages/machine_tasks.hpp"
 
 #include <utility>
 
@@ -12,16 +12,23 @@ namespace overwatch {
 
 namespace {
 
-// One that is about no task.
-rule_event event_of(event_kind kind, std::string message) {
-  rule_event result;
-  result.kind = kind;
-  result.message = std::move(message);
-  return result;
+// A turn ends after so many events, or once its log entry has so many bytes of payloads or `max_tasks_per_firing` tasks.
+constexpr size_t max_turn_events = 100;
+constexpr size_t max_turn_payload_bytes = size_t{256} * 1024;
+
+constexpr std::string_view delay_error = "events fire the rule faster than its limit allows, so they are delayed; add "
+                                         "a cooldown or narrow the condition";
+
+milliseconds firing_cost_of(const event& x) {
+  return x.spec && x.spec->origin.kind == origin_kind::rule ? chained_firing_cost : event_firing_cost;
 }
 
 rule_event event_of(const event& x) {
-  auto result = event_of(x.kind, x.message);
+  rule_event result;
+  result.kind = x.kind;
+  result.message = x.message;
+  if (x.kind == event_kind::gate_opened || x.kind == event_kind::gate_closed) // rules see it without its author
+    result.message = x.message.substr(0, x.message.rfind(" ("));
   if (!x.spec)
     return result;
   result.task_id = to_string(x.spec->id);
@@ -51,19 +58,28 @@ void rule_keeper::ship(const native_rule& x) {
   book_.ship(std::move(record));
 }
 
+void rule_keeper::load(const rule_document& x) {
+  book_.load(x.record);
+  if (book_.find(x.record.name) != nullptr)
+    set_cursor(x.record.name, x.cursor);
+}
+
 void rule_keeper::begin() {
   loaded_ = true;
-  next();
+  wake_all();
 }
 
 // A change that nobody waited for any more. It may come while the rule is being judged.
 void rule_keeper::take(const std::string& name, const std::string* value) {
-  rule_record rule;
+  rule_document rule;
   const auto* known = book_.find(name);
-  if (value != nullptr && decode(*value, rule))
-    book_.load(std::move(rule));
-  else if (known != nullptr && !known->built_in)
+  if (value != nullptr && decode(*value, rule)) {
+    load(rule);
+    wake(name);
+  } else if (known != nullptr && !known->built_in) {
     book_.removed(name);
+    cursors_.erase(name);
+  }
 }
 
 failure rule_keeper::not_loaded() const {
@@ -102,55 +118,61 @@ void rule_keeper::end_turn() {
 // -- events --------------------------------------------------------------------
 
 void rule_keeper::applied(const applied_entry& entry) {
-  cursor_ = {entry.partition, entry.index, 0};
-  for (const auto& change : entry.changes) {
+  for (const auto& change : entry.changes)
     if (change.kind == change_kind::ended && change.state.status == task_status::failed)
       view_.count_failure(entry.time, links_.clock());
-    if (book_.listens())
-      for (const auto& x : events_of(change, entry.time))
-        hear(event_of(x), &change.spec->origin);
+  if (entry.partition != control_partition) // the others have copies of its gates
+    return;
+  for (const auto& x : entry.documents) {
+    changes_.applied(x);
+    if (x.kind != document_kind::gate)
+      continue;
+    if (auto gate = x.value ? std::optional<gate_record>{std::in_place} : std::nullopt;
+        !gate || decode(*x.value, *gate))
+      view_.set_gate(x.name, gate);
   }
-  if (entry.partition == control_partition)
-    applied_in_control(entry);
+}
+
+void rule_keeper::wake(const std::string& rule) {
+  if (const auto* record = book_.find(rule);
+      record != nullptr && reads_events(record->definition) && delayed_.count(rule) == 0)
+    judgements_.add_for_events(rule);
   next();
 }
 
-// The other partitions have copies of its gates and settings.
-void rule_keeper::applied_in_control(const applied_entry& entry) {
-  for (const auto& [key, value] : entry.settings)
-    if (key == "dispatch")
-      hear(event_of(value == "stopped" ? event_kind::dispatch_stopped : event_kind::dispatch_resumed, {}), nullptr);
-  for (const auto& x : entry.documents) {
-    changes_.applied(x);
-    if (book_.listens())
-      for (const auto& event : events_of_alert(x))
-        hear(event_of(event), nullptr);
-    if (x.kind != document_kind::gate)
-      continue;
-    auto gate = x.value ? std::optional<gate_record>{std::in_place} : std::nullopt;
-    if (gate && !decode(*x.value, *gate))
-      continue;
-    if (auto event = view_.set_gate(x.name, gate))
-      hear(*event, nullptr);
-  }
-  for (const auto& workflow : entry.workflows)
-    if (workflow->finished_at)
-      hear(
-        event_of(event_kind::workflow_finished, to_string(workflow->id) + " " + std::string{name_of(workflow->status)}),
-        nullptr);
+void rule_keeper::wake_all() {
+  for (const auto& rule : book_.to_judge())
+    wake(rule);
 }
 
-void rule_keeper::hear(const rule_event& x, const task_origin* origin) {
-  ++cursor_.number;
-  if (!loaded_)
-    return;
-  for (const auto& rule : book_.listening(x.kind)) {
-    if (origin != nullptr && origin->kind == origin_kind::rule && origin->id == rule)
-      continue; // what a rule made does not make it fire again
-    const auto* heard = book_.find(rule)->heard.find(cursor_.partition);
-    if (heard == nullptr || *heard < cursor_) // else it fired for it already, when its keeper was on another node
-      judgements_.add(rule, x, cursor_);
-  }
+void rule_keeper::end_delay(const std::string& rule) {
+  delayed_.erase(rule);
+  wake(rule);
+}
+
+void rule_keeper::read_events(const rule_record& rule) {
+  links_.read_events({rule.name, rule.definition.on, cursor_of(rule.name), max_turn_events},
+                     [this](caf::expected<rule_events_reply> reply) {
+                       const auto& name = turn_.what.rule;
+                       if (!reply || book_.find(name) == nullptr) {
+                         turn_.is_delayed = true;
+                         finish();
+                         return;
+                       }
+                       const auto before = cursor_of(name);
+                       turn_.has_changes = !before || before->lost != reply->cursor.lost || !reply->events.empty();
+                       turn_.events.assign(reply->events.begin(), reply->events.end());
+                       turn_.cursor = cursors_[name] = reply->cursor;
+                       continue_with_events();
+                     });
+}
+
+void rule_keeper::continue_with_events() {
+  if (turn_.events.empty() || turn_.ids.size() >= max_tasks_per_firing ||
+      turn_.payload_bytes >= max_turn_payload_bytes)
+    conclude();
+  else
+    evaluate();
 }
 
 // -- judging -------------------------------------------------------------------
@@ -169,24 +191,46 @@ void rule_keeper::generate(std::function<void(caf::expected<submit_reply>)> done
 
 void rule_keeper::begin(judgement x) {
   const auto* rule = book_.find(x.rule);
-  if (rule == nullptr || !rule->definition.enabled) { // meanwhile
-    finish(x);
+  turn_ = {std::move(x)};
+  if (rule == nullptr || !rule->definition.enabled ||
+      (turn_.what.is_for_events() && !reads_events(rule->definition))) { // meanwhile
+    finish();
     return;
   }
-  with_inputs([this, x = std::move(x)](rule_inputs inputs) {
-    const auto* rule = book_.find(x.rule);
+  turn_.error_before = rule->error;
+  if (turn_.what.is_for_events())
+    read_events(*rule);
+  else
+    evaluate();
+}
+
+// For the first of the turn's events, if it has any.
+void rule_keeper::evaluate() {
+  with_inputs([this](rule_inputs inputs) {
+    const auto* rule = book_.find(turn_.what.rule);
     if (rule == nullptr) {
-      finish(x);
+      finish();
       return;
     }
     auto time = inputs.now;
-    inputs.event = x.event;
-    links_.judge(judge_request_of(*rule, std::move(inputs)), [this, x, time](caf::expected<judge_reply> reply) {
+    if (!turn_.events.empty()) {
+      if (!book_.may_fire_for_event(rule->name, firing_cost_of(turn_.events.front()), time)) {
+        turn_.is_delayed = true;
+        note_error(rule->name, std::string{delay_error}, time);
+        conclude();
+        return;
+      }
+      inputs.event = event_of(turn_.events.front());
+    }
+    auto request = judge_request_of(*rule, std::move(inputs));
+    if (turn_.firings > 0)
+      request.rule.fired_at = turn_.fired_at;
+    links_.judge(std::move(request), [this, time](caf::expected<judge_reply> reply) {
       if (!reply) {
         reply = judge_reply{};
         reply->error = "evaluation timed out after 1 min";
       }
-      judged(x, time, *reply);
+      judged(time, *reply);
     });
   });
 }
@@ -214,90 +258,144 @@ void rule_keeper::with_inputs(std::function<void(rule_inputs)> then) {
   });
 }
 
-void rule_keeper::judged(const judgement& x, timestamp time, judge_reply& reply) {
-  if (book_.find(x.rule) == nullptr) {
-    finish(x);
+void rule_keeper::judged(timestamp time, judge_reply& reply) {
+  const auto* rule = book_.find(turn_.what.rule);
+  if (rule == nullptr) {
+    finish();
     return;
   }
-  auto fires = reply.decision.fires;
-  if (fires && x.event && !book_.count_event_firing(x.rule, time)) {
-    fires = false;
-    reply.error = "events fire the rule more than " + std::to_string(max_event_firings) +
-                  " times per minute; add a cooldown or narrow the condition";
+  if (book_.judged(rule->name, reply.holds, reply.error, time)) {
+    turn_.has_changes = true;
+    if (!reply.error.empty())
+      log_line(severity::warning, "generator", "rule failed", {{"rule", rule->name}, {"error", reply.error}});
   }
-  auto is_new = book_.judged(x.rule, reply.holds, reply.error, time);
-  if (is_new && !reply.error.empty())
-    log_line(severity::warning, "generator", "rule failed", {{"rule", x.rule}, {"error", reply.error}});
-  if (fires)
-    fire(x, std::move(reply.tasks), time);
-  else if (is_new)
-    store(*book_.find(x.rule), [this, x](const failure&) { finish(x); });
-  else
-    finish(x);
+  if (reply.decision.fires && rule->built_in && native_.count(rule->name) == 0) {
+    fire_on_each_server(std::move(reply.tasks), time);
+    return;
+  }
+  if (reply.decision.fires)
+    add_firing(reply.tasks, time);
+  if (!turn_.events.empty()) {
+    const auto& evaluated = turn_.events.front();
+    if (reply.decision.fires) {
+      book_.count_event_firing(rule->name, firing_cost_of(evaluated), time);
+      turn_.heard.advance(evaluated.cursor);
+    }
+    turn_.cursor->pass(evaluated.cursor);
+    turn_.events.pop_front();
+  }
+  if (!requests_.empty()) // clients have the next turn
+    turn_.events.clear();
+  continue_with_events();
 }
 
 // -- firing --------------------------------------------------------------------
 
-void rule_keeper::fire(const judgement& x, std::vector<submission> tasks, timestamp time) {
-  std::vector<command> commands;
-  std::vector<task_id> ids;
-  for (auto& task : tasks) {
-    auto spec = std::make_shared<task_spec>(*task.spec);
-    spec->id = links_.ids(time);
-    spec->created_at = time;
-    ids.push_back(spec->id);
-    commands.emplace_back(submit_command{{std::move(spec), std::move(task.payload)}, false});
+void rule_keeper::add_firing(const std::vector<submission>& tasks, timestamp time) {
+  ++turn_.firings;
+  turn_.fired_at = time;
+  for (const auto& task : tasks) {
+    turn_.ids.push_back(links_.ids(time));
+    turn_.payload_bytes += task.payload->size();
+    auto spec = task_from_template(*task.spec, turn_.ids.back(), task.spec->origin, time);
+    turn_.commands.emplace_back(submit_command{{std::move(spec), task.payload}, false});
   }
-  // Taken for new, all of them; corrected afterwards when some were there already.
-  changes_.propose(x.rule, encode(after_firing(x, ids, time)), std::move(commands),
-                   [this, x, ids, time](const document_changes::results& results) {
-                     if (results) {
-                       fired(x, ids, *results, time);
-                       return;
-                     }
-                     auto fault = describe(results.error());
-                     for (const auto& round : x.rounds)
-                       if (!round->fault)
-                         round->fault = fault;
-                     if (fault.code != ec::timed_out) // else it may fire all the same
-                       note_error(x.rule, "cannot store the rule's tasks: " + fault.message, time);
-                     finish(x);
-                   });
 }
 
-rule_record rule_keeper::after_firing(const judgement& x, const std::vector<task_id>& created, timestamp time) const {
-  auto record = book_.after_firing(x.rule, created, time);
-  if (x.event)
-    record.heard.advance(x.cursor);
+// The only server of a cluster is not named, because it may get another name before the task is due.
+void rule_keeper::fire_on_each_server(std::vector<submission> tasks, timestamp time) {
+  links_.ask_servers([this, tasks = std::move(tasks), time](const caf::expected<std::vector<std::string>>& servers) {
+    if (!servers) {
+      not_fired(describe(servers.error()));
+      return;
+    }
+    std::vector<submission> placed;
+    for (const auto& task : tasks)
+      for (const auto& server : *servers) {
+        auto spec = std::make_shared<task_spec>(*task.spec);
+        place_on_machine(*spec, server);
+        spec->unique_key += '@' + server;
+        placed.push_back({std::move(spec), task.payload});
+      }
+    add_firing(servers->size() > 1 ? placed : tasks, time);
+    conclude();
+  });
+}
+
+void rule_keeper::conclude() {
+  const auto name = turn_.what.rule;
+  if (!turn_.cursor)
+    turn_.cursor = cursor_of(name);
+  if (book_.find(name) == nullptr || (turn_.firings == 0 && !turn_.has_changes)) {
+    finish();
+  } else if (turn_.firings == 0) {
+    set_cursor(name, turn_.cursor);
+    store({*book_.find(name), turn_.cursor}, [this](const failure&) { finish(); });
+  } else { // Taken for new, all of them; corrected afterwards when some were there already.
+    changes_.propose(name, encode(rule_document{after_firing(turn_.ids), turn_.cursor}), std::move(turn_.commands),
+                     [this](const document_changes::results& results) {
+                       if (results)
+                         fired(*results);
+                       else
+                         not_fired(describe(results.error()));
+                     });
+  }
+}
+
+rule_record rule_keeper::after_firing(const std::vector<task_id>& created) const {
+  auto record = book_.after_firing(turn_.what.rule, created, turn_.fired_at);
+  record.fired += turn_.firings - 1;
+  for (const auto& cursor : turn_.heard.cursors)
+    record.heard.advance(cursor);
   return record;
 }
 
-void rule_keeper::fired(const judgement& x, const std::vector<task_id>& ids, const std::vector<command_result>& results,
-                        timestamp time) {
+void rule_keeper::fired(const std::vector<command_result>& results) {
+  const auto name = turn_.what.rule;
   std::vector<task_id> created;
   std::string error;
-  for (size_t i = 0; i < ids.size(); ++i) {
+  for (size_t i = 0; i < turn_.ids.size(); ++i) {
     const auto& result = results[i];
     if (!result.error && !result.existing)
-      created.push_back(ids[i]);
+      created.push_back(turn_.ids[i]);
     if (result.error && error.empty())
       error = "task " + std::to_string(i + 1) + ": " + result.error.message;
-    for (const auto& round : x.rounds)
+    for (const auto& round : turn_.what.rounds)
       round->reply.receipts.push_back(
         {result.error ? task_id{} : result.id, result.status, result.existing, result.error});
   }
-  log_line(severity::debug, "generator", "rule fired", {{"rule", x.rule}, {"created", created.size()}});
-  book_.stored(after_firing(x, created, time));
-  note_error(x.rule, error, time);
-  if (created.size() == ids.size() && error.empty())
-    finish(x);
+  log_line(severity::debug, "generator", "rule fired", {{"rule", name}, {"created", created.size()}});
+  book_.stored(after_firing(created));
+  set_cursor(name, turn_.cursor);
+  if (!error.empty())
+    note_error(name, error, turn_.fired_at);
+  if (created.size() == turn_.ids.size())
+    finish();
   else
-    store(*book_.find(x.rule), [this, x](const failure&) { finish(x); });
+    store({*book_.find(name), turn_.cursor}, [this](const failure&) { finish(); });
 }
 
-void rule_keeper::finish(const judgement& x) {
-  for (const auto& round : x.rounds)
+// The events of a refused entry are evaluated again. An entry that timed out may still be applied, so its events are not.
+void rule_keeper::not_fired(const failure& fault) {
+  for (const auto& round : turn_.what.rounds)
+    if (!round->fault)
+      round->fault = fault;
+  if (fault.code != ec::timed_out)
+    note_error(turn_.what.rule, "cannot store the rule's tasks: " + fault.message, links_.clock());
+  else if (turn_.what.is_for_events())
+    set_cursor(turn_.what.rule, turn_.cursor);
+  turn_.is_delayed = turn_.what.is_for_events();
+  finish();
+}
+
+void rule_keeper::finish() {
+  const auto ended = std::exchange(turn_, {});
+  for (const auto& round : ended.what.rounds)
     round->count_down();
+  if (ended.is_delayed && delayed_.insert(ended.what.rule).second)
+    links_.delay(ended.what.rule);
+  else if (ended.what.is_for_events() && ended.has_changes)
+    wake(ended.what.rule); // more may be waiting
   end_turn();
 }
 
@@ -305,12 +403,24 @@ void rule_keeper::note_error(const std::string& rule, const std::string& error, 
   const auto* record = book_.find(rule);
   if (record == nullptr)
     return;
-  if (book_.judged(rule, record->holds_since.has_value(), error, time) && !error.empty())
+  if (book_.judged(rule, record->holds_since.has_value(), error, time) && error != turn_.error_before)
     log_line(severity::warning, "generator", "rule failed", {{"rule", rule}, {"error", error}});
 }
 
-void rule_keeper::store(const rule_record& x, std::function<void(const failure&)> then) {
-  changes_.propose(x.name, encode(x), {}, [then = std::move(then)](const document_changes::results& results) {
+std::optional<rule_cursor> rule_keeper::cursor_of(const std::string& rule) const {
+  const auto found = cursors_.find(rule);
+  return found == cursors_.end() ? std::nullopt : std::optional{found->second};
+}
+
+void rule_keeper::set_cursor(const std::string& rule, const std::optional<rule_cursor>& cursor) {
+  if (cursor)
+    cursors_[rule] = *cursor;
+  else
+    cursors_.erase(rule);
+}
+
+void rule_keeper::store(const rule_document& x, std::function<void(const failure&)> then) {
+  changes_.propose(x.record.name, encode(x), {}, [then = std::move(then)](const document_changes::results& results) {
     then(results ? failure{} : describe(results.error()));
   });
 }
@@ -329,6 +439,15 @@ caf::expected<rules_reply> rule_keeper::list() const {
   if (auto fault = not_loaded())
     return make_error(fault);
   return rules_reply{book_.list()};
+}
+
+caf::expected<rule_backlogs_reply> rule_keeper::backlogs() const {
+  if (auto fault = not_loaded())
+    return make_error(fault);
+  rule_backlogs_reply reply;
+  for (const auto& [name, cursor] : cursors_)
+    reply.rules[name] = {cursor.waiting, cursor.lost};
+  return reply;
 }
 
 caf::expected<rule_record> rule_keeper::find(const std::string& name) const {
@@ -375,10 +494,23 @@ void rule_keeper::put_now(const put_rule_request& x, const record_answer& done) 
       end_turn();
       return;
     }
-    store(record, [this, done, record](const failure& fault) {
-      if (!fault)
-        book_.stored(record);
-      done(fault ? caf::expected<rule_record>{make_error(fault)} : record);
+    if (!reads_events(record.definition)) {
+      save({record}, done);
+      return;
+    }
+    // A rule keeps its waiting events. Otherwise it begins with the next event.
+    auto cursor = cursor_of(record.name);
+    if (cursor && (cursor->waiting > 0 || book_.find(record.name)->definition.on == record.definition.on)) {
+      cursor->lost = 0;
+      save({record, cursor}, done);
+      return;
+    }
+    links_.read_events({record.name, {}, {}, 0}, [this, done, record](const caf::expected<rule_events_reply>& now) {
+      if (now) {
+        save({record, now->cursor}, done);
+        return;
+      }
+      done(make_error(ec::unavailable, "the node's event hub is restarting; try again in a moment"));
       end_turn();
     });
   };
@@ -386,6 +518,18 @@ void rule_keeper::put_now(const put_rule_request& x, const record_answer& done) 
     write({});
   else
     links_.check(record->definition, write);
+}
+
+void rule_keeper::save(const rule_document& x, const record_answer& done) {
+  store(x, [this, done, x](const failure& fault) {
+    if (!fault) {
+      book_.stored(x.record);
+      set_cursor(x.record.name, x.cursor);
+      wake(x.record.name);
+    }
+    done(fault ? caf::expected<rule_record>{make_error(fault)} : x.record);
+    end_turn();
+  });
 }
 
 void rule_keeper::remove(const remove_rule_request& x, record_answer done) {
@@ -401,8 +545,10 @@ void rule_keeper::remove_now(const remove_rule_request& request, const record_an
     return;
   }
   changes_.propose(name, std::nullopt, {}, [this, name, done, record = *record](const document_changes::results& x) {
-    if (x)
+    if (x) {
       book_.removed(name);
+      cursors_.erase(name);
+    }
     done(x ? record : caf::expected<rule_record>{x.error()});
     end_turn();
   });

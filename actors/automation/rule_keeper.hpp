@@ -5,6 +5,7 @@
 #include "actors/automation/rule_book.hpp"
 #include "actors/automation/rule_view.hpp"
 #include "actors/automation/rule_worker.hpp"
+#include "actors/interfaces/actors.hpp"
 
 namespace overwatch {
 
@@ -16,6 +17,11 @@ struct rule_links : keeper_links {
   std::function<void(const rule_definition&, std::function<void(const failure&)>)> check;
   /// Of all partitions; nothing when one of them does not answer.
   std::function<void(std::function<void(const std::optional<stats_reply>&)>)> ask_stats;
+  /// The names of the cluster's members.
+  std::function<void(std::function<void(caf::expected<std::vector<std::string>>)>)> ask_servers;
+  std::function<void(rule_events_request, std::function<void(caf::expected<rule_events_reply>)>)> read_events;
+  /// Calls `end_delay` for this rule in a moment.
+  std::function<void(const std::string&)> delay;
 };
 
 /// Keeps the rules: has them judged, one after the other, and creates the tasks of those that fire. A firing's tasks
@@ -24,8 +30,8 @@ struct rule_links : keeper_links {
 /// Rules are judged when `generate` asks for it, and for the events that they name. An event of a task that a rule made
 /// does not make the same rule fire. What clients want to know or change has the next turn.
 ///
-/// A rule remembers how far the events are that made it fire, so that another keeper, on another node, does not let it
-/// fire for them again. Events that nobody has judged when the keeper moves are lost to rules.
+/// A rule reads its events from the node's event hub, a batch in each turn. Its cursor is stored in the same entry as
+/// the tasks of that batch, so that a keeper on another node continues with the next event.
 class rule_keeper {
 public:
   using record_answer = std::function<void(caf::expected<rule_record>)>;
@@ -39,17 +45,23 @@ public:
   void ship(const native_rule& x);
 
   /// What the log has. Nothing is judged, and no request answered, before `begin`.
-  void load(const rule_record& x) { book_.load(x); }
+  void load(const rule_document& x);
   void load(const gate_record& x) { view_.set_gate(x.name, x); }
   void begin();
 
   /// Of any partition.
   void applied(const applied_entry& entry);
 
+  /// The rule may have new events.
+  void wake(const std::string& rule);
+  void wake_all();
+  void end_delay(const std::string& rule);
+
   /// Judges all rules now; `done` gets the receipts of what they create, and may be empty.
   void generate(std::function<void(caf::expected<submit_reply>)> done);
 
   caf::expected<rules_reply> list() const;
+  caf::expected<rule_backlogs_reply> backlogs() const;
   caf::expected<rule_record> find(const std::string& name) const;
 
   /// Answered when it is applied.
@@ -59,6 +71,22 @@ public:
   void test(const test_rule_request& x, std::function<void(caf::expected<test_rule_reply>)> done);
 
 private:
+  /// The judgement under way, and what goes into its log entry.
+  struct turn {
+    judgement what;
+    std::string error_before{};
+    std::deque<event> events{};          // that are not evaluated yet
+    std::optional<rule_cursor> cursor{}; // in front of them
+    bool has_changes = false;
+    bool is_delayed = false;
+    std::vector<command> commands{};
+    std::vector<task_id> ids{};
+    size_t payload_bytes = 0;
+    uint64_t firings = 0;
+    timestamp fired_at{};
+    event_position heard{};
+  };
+
   failure not_loaded() const;
   failure cannot_wait() const;
   void take(const std::string& name, const std::string* value);
@@ -68,23 +96,29 @@ private:
   void run(std::function<void()> work);
   void end_turn();
 
-  void applied_in_control(const applied_entry& entry);
-  void hear(const rule_event& x, const task_origin* origin);
   void begin(judgement x);
+  void read_events(const rule_record& rule);
+  void continue_with_events();
+  void evaluate();
   void with_inputs(std::function<void(rule_inputs)> then);
   judge_request judge_request_of(const rule_record& x, rule_inputs inputs) const;
-  void judged(const judgement& x, timestamp time, judge_reply& reply);
-  void fire(const judgement& x, std::vector<submission> tasks, timestamp time);
-  void fired(const judgement& x, const std::vector<task_id>& ids, const std::vector<command_result>& results,
-             timestamp time);
-  rule_record after_firing(const judgement& x, const std::vector<task_id>& created, timestamp time) const;
-  void finish(const judgement& x);
+  void judged(timestamp time, judge_reply& reply);
+  void add_firing(const std::vector<submission>& tasks, timestamp time);
+  void fire_on_each_server(std::vector<submission> tasks, timestamp time);
+  void conclude();
+  void fired(const std::vector<command_result>& results);
+  void not_fired(const failure& fault);
+  rule_record after_firing(const std::vector<task_id>& created) const;
+  void finish();
   void note_error(const std::string& rule, const std::string& error, timestamp time);
-  void store(const rule_record& x, std::function<void(const failure&)> then);
+  std::optional<rule_cursor> cursor_of(const std::string& rule) const;
+  void set_cursor(const std::string& rule, const std::optional<rule_cursor>& cursor);
+  void store(const rule_document& x, std::function<void(const failure&)> then);
 
   template <class Request>
   void enqueue(Request x, void (rule_keeper::*change)(const Request&, const record_answer&), record_answer done);
   void put_now(const put_rule_request& x, const record_answer& done);
+  void save(const rule_document& x, const record_answer& done);
   void remove_now(const remove_rule_request& request, const record_answer& done);
   void test_now(const test_rule_request& x, const std::function<void(caf::expected<test_rule_reply>)>& done);
 
@@ -94,9 +128,11 @@ private:
   rule_view view_;
   document_changes changes_;
   clock_watch watch_clock_;
-  event_cursor cursor_;                        // of the newest event that was shown to the rules
+  std::map<std::string, rule_cursor> cursors_; // of the rules that read events
+  std::set<std::string> delayed_;              // rules that wait for `end_delay`
   std::deque<std::function<void()>> requests_; // of clients
   judgement_queue judgements_;
+  turn turn_;
   bool busy_ = false;
   bool loaded_ = false;
 };

@@ -2,20 +2,11 @@
 
 namespace overwatch {
 
-std::optional<rule_event> rule_view::set_gate(const std::string& gate, const std::optional<gate_record>& record) {
-  auto i = gates_.find(gate);
-  auto was_open = i == gates_.end() || i->second;
-  auto is_open = !record || record->open;
+void rule_view::set_gate(const std::string& gate, const std::optional<gate_record>& record) {
   if (record)
-    gates_[gate] = is_open;
+    gates_[gate] = record->open;
   else
     gates_.erase(gate);
-  if (is_open == was_open)
-    return std::nullopt;
-  rule_event result;
-  result.kind = is_open ? event_kind::gate_opened : event_kind::gate_closed;
-  result.message = gate + ": " + (record && !record->history.empty() ? record->history.front().reason : "removed");
-  return result;
 }
 
 void rule_view::count_failure(timestamp time, timestamp now) {

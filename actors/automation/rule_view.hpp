@@ -12,8 +12,8 @@ class rule_view {
 public:
   rule_view(std::string node, timestamp started) : node_{std::move(node)}, started_{started} {}
 
-  /// What the log has of a gate; none: it was removed, and counts as open. Answers with the event that this is, if any.
-  std::optional<rule_event> set_gate(const std::string& gate, const std::optional<gate_record>& record);
+  /// What the log has of a gate; none: it was removed, and counts as open.
+  void set_gate(const std::string& gate, const std::optional<gate_record>& record);
 
   /// A task failed. Entries of different partitions come in no order of time.
   void count_failure(timestamp time, timestamp now);

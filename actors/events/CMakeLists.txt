@@ -7,6 +7,7 @@ overwatch_library(actors_events
     event_ring.cpp
     metrics.cpp
     resource_metrics.cpp
+    rule_readers.cpp
     task_events.cpp
     task_log.cpp
   LINK overwatch::actors_seams overwatch::actors_state overwatch::actors_interfaces overwatch::messages

@@ -26,7 +26,8 @@ bool wanted(const event_request& request, const event& x) {
 void event_hub_state::set_up(pointer self, event_hub_options options) {
   self_ = self;
   options_ = std::move(options);
-  events_ = event_ring{options_.max_events, options_.max_bytes};
+  rules_ = rule_readers{options_.max_rule_events, options_.max_rule_bytes};
+  events_ = event_ring{options_.max_events, options_.max_bytes, [this](event&& x) { rules_.hold(std::move(x)); }};
 }
 
 // -- what happens --------------------------------------------------------------
@@ -44,10 +45,15 @@ void event_hub_state::begin(const applied_position& x) {
 void event_hub_state::add(const applied_entry& entry) {
   if (!events_.has_begun(entry.partition)) // what was before is not known here
     begin({entry.partition, entry.index - 1});
+  for (const auto& change : entry.documents)
+    if (change.kind == document_kind::rule)
+      rules_.follow(change.name, change.value.get());
   uint64_t number = 0;
   auto tell = [&](event&& x) {
     x.time = entry.time;
     x.cursor = {entry.partition, entry.index, number++};
+    for (auto& rule : rules_.wake_for(x))
+      self_->send(generator_, caf::receive_atom::value, std::move(rule));
     events_.add(std::move(x));
   };
   for (const auto& change : entry.changes)
@@ -184,6 +190,11 @@ caf::result<event_batch> event_hub_state::read(event_request& x) {
   return promise;
 }
 
+rule_events_reply event_hub_state::read(const rule_events_request& x) {
+  generator_ = caf::actor_cast<generator_actor>(self_->current_sender());
+  return rules_.read(x, events_);
+}
+
 void event_hub_state::answer_readers() {
   auto answered = [&](reader& x) {
     event_batch batch;
@@ -225,6 +236,7 @@ event_hub_actor::behavior_type event_hub(event_hub_state::pointer self, event_hu
     [=](live_events& x) { self->state.add_live(x); },
     [=](event_request& x) { return self->state.read(x); },
     [=](const peer_report& x) { self->state.set_peer(x); },
+    [=](const rule_events_request& x) { return self->state.read(x); },
     [=](const live_interest& x) { self->state.set_interest(x); },
     [=](live_batch& x) { self->state.add_batch(x); },
     [=](caf::tick_atom) { self->state.tick(); },

@@ -2,6 +2,7 @@
 
 #include "actors/events/event_hub_options.hpp"
 #include "actors/events/event_ring.hpp"
+#include "actors/events/rule_readers.hpp"
 #include "actors/interfaces/actors.hpp"
 
 #include <deque>
@@ -24,6 +25,7 @@ public:
   void add(const applied_entry& entry);
   void add_live(live_events& x);
   caf::result<event_batch> read(event_request& x);
+  rule_events_reply read(const rule_events_request& x);
   void answer_readers();
   void tick();
 
@@ -61,6 +63,8 @@ private:
   pointer self_ = nullptr;
   event_hub_options options_;
   event_ring events_;
+  rule_readers rules_;
+  generator_actor generator_; // that read for the rules last
   std::map<std::string, bool> gates_; // open? Of those that changed since the start, at most `max_gates`
   std::deque<reader> readers_;
   bool ticking_ = false;

@@ -27,11 +27,13 @@ void event_ring::push(stream& to, event&& x) {
   bytes_ += bytes;
   events_.push_back({std::move(x), bytes});
   while (events_.size() > 1 && (events_.size() > max_events_ || bytes_ > max_bytes_)) {
-    const auto& [oldest, its_bytes] = events_.front();
+    auto& [oldest, its_bytes] = events_.front();
     auto& its = streams_.at(oldest.cursor.partition);
     its.complete_after = std::max(its.complete_after, oldest.cursor);
     its.kept.pop_front();
     bytes_ -= its_bytes;
+    if (on_evict_)
+      on_evict_(std::move(oldest));
     events_.pop_front();
     ++first_;
   }

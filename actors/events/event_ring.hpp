@@ -3,6 +3,7 @@
 #include "messages/event.hpp"
 
 #include <deque>
+#include <functional>
 #include <map>
 
 namespace overwatch {
@@ -12,7 +13,10 @@ namespace overwatch {
 class event_ring {
 public:
   event_ring() = default;
-  event_ring(size_t max_events, size_t max_bytes) : max_events_{max_events}, max_bytes_{max_bytes} {}
+
+  /// `on_evict` gets each event that the ring no longer keeps, and may be empty.
+  event_ring(size_t max_events, size_t max_bytes, std::function<void(event&&)> on_evict = {})
+    : max_events_{max_events}, max_bytes_{max_bytes}, on_evict_{std::move(on_evict)} {}
 
   /// Of this partition everything behind the entry `index` will be added. What came before may be missing.
   void begin(partition_id partition, uint64_t index);
@@ -61,6 +65,7 @@ private:
 
   size_t max_events_ = 0;
   size_t max_bytes_ = 0;
+  std::function<void(event&&)> on_evict_;
   std::map<partition_id, stream> streams_;
   std::deque<kept_event> events_;
   size_t bytes_ = 0;

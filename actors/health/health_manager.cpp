@@ -124,6 +124,7 @@ void health_manager_state::load_kinds(std::vector<document_kind> kinds) {
   if (kinds.empty()) {
     loaded_ = true;
     unreadable_.report(book_->alerts(), options_.clock());
+    rule_alerts_.report(book_->alerts(), options_.clock());
     ask_for_tasks(book_->unfinished_tasks());
     begin_round();
     wake_in(at_once);
@@ -151,6 +152,10 @@ void health_manager_state::load_later() {
 /// What the log has; null: nothing.
 void health_manager_state::take(document_kind kind, const std::string& name, const std::string* value) {
   auto readable = true;
+  if (kind == document_kind::rule && rule_alerts_.set(name, value) && loaded_) {
+    rule_alerts_.report(book_->alerts(), options_.clock());
+    look_soon();
+  }
   if (kind == document_kind::alert) {
     readable = value == nullptr || book_->load_alert(*value, options_.clock());
   } else if (kind == document_kind::schedule) {
@@ -311,7 +316,7 @@ void health_manager_state::applied(const applied_entry& entry) {
       if (loaded_)
         wake_in(busy_interval);
     }
-    if (x.kind == document_kind::node)
+    if (x.kind == document_kind::node || x.kind == document_kind::rule)
       take(x.kind, x.name, x.value.get());
   }
   if (!loaded_)

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/health/alerts/rule_alerts.hpp"
 #include "actors/health/health_manager_options.hpp"
 #include "actors/automation/document_changes.hpp"
 #include "actors/automation/node_records.hpp"
@@ -126,6 +127,7 @@ private:
   std::set<std::string> stored_nodes_;
   std::set<std::string> removed_servers_;
   unreadable_documents unreadable_;
+  rule_alerts rule_alerts_;
   uint32_t format_ = first_format;
   std::optional<uint64_t> tokens_revision_; ///< of the monitors, when all heartbeats had a ping token
   std::set<task_id> withdrawing_;           ///< repairs

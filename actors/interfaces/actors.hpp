@@ -3,6 +3,7 @@
 #include "actors/interfaces/log.hpp"
 #include "actors/seams/cancellation.hpp"
 #include "actors/seams/handler.hpp"
+#include "actors/state/rule_document.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/stateful_actor.hpp>
@@ -234,12 +235,28 @@ struct live_events {
   std::vector<event> events;
 };
 
+/// The events that a rule has not evaluated yet. The sender gets `receive_atom` and the rule's name when the next one
+/// arrives.
+struct rule_events_request {
+  std::string rule;
+  std::vector<event_kind> kinds;
+  std::optional<rule_cursor> from; ///< none: the reply has only a cursor for the events from now on
+  size_t limit = 0;
+};
+
+struct rule_events_reply {
+  std::vector<event> events;
+  rule_cursor cursor; ///< in front of `events`, which count as waiting
+};
+
 /// Ordered, resumable streams of events to any number of readers.
 using event_hub_actor = caf::typed_actor<
   // From all replicas of the node.
   caf::reacts_to<applied_ptr>, caf::reacts_to<applied_position>,
   // Progress and log lines, from the schedulers that lead here.
   caf::reacts_to<live_events>, caf::replies_to<event_request>::with<event_batch>, caf::reacts_to<peer_report>,
+  // From the generator.
+  caf::replies_to<rule_events_request>::with<rule_events_reply>,
   // From the hubs of other nodes.
   caf::reacts_to<live_interest>, caf::reacts_to<live_batch>,
   // Internal: waits end.
@@ -261,6 +278,12 @@ using generator_actor = schedule_requests::extend_with<rule_requests>::extend<
   caf::replies_to<edge_slots_request>::with<edge_receipt>,
   // What was applied: ended tasks, settings, documents.
   caf::reacts_to<applied_ptr>,
+  // From the event hub: this rule has new events.
+  caf::reacts_to<caf::receive_atom, std::string>,
+  // The event hub has restarted.
+  caf::reacts_to<caf::redirect_atom, caf::strong_actor_ptr>,
+  // Internal: this rule's events have been delayed for long enough.
+  caf::reacts_to<caf::tick_atom, std::string>,
   // Internal: slots and intervals; the number tells a timer that is in force from an older one.
   caf::reacts_to<caf::tick_atom, uint64_t>,
   // A new interval of the rules in seconds; 0 stops them.
@@ -316,6 +339,8 @@ using watcher_actor =
 
 } // namespace overwatch
 
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::rule_events_request)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::rule_events_reply)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::propose_request)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::propose_reply)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::scheduler_status_request)

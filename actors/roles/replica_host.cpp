@@ -181,6 +181,7 @@ class replica_host_role final : public supervisor {
     own_.gates = watch("gate_manager", spawn_gate_manager(system(), std::move(gates), control, own_.replicas));
     generating.alerts = [board] { return board->open_alerts(); };
     generating.seed = setup_->seed();
+    generating.events = entries_.front.events;
     rollout_manager_options rolling{generating.clock, ~generating.seed, own_record(), own_.membership, {}};
     own_.generator = watch(
       "generator", spawn_generator(system(), std::move(generating), handle_for("generator", control), own_.replicas));
@@ -227,8 +228,10 @@ class replica_host_role final : public supervisor {
       }
     if (own_.replicas.empty())
       return;
-    if (front.events != before.front.events)
+    if (front.events != before.front.events) {
       subscribe_to_peers(untyped(front.events));
+      self_->send(own_.generator, caf::redirect_atom::value, untyped(front.events));
+    }
     if (front.events != before.front.events || front.gateways != before.front.gateways)
       announce();
     if (entries_.executor.watcher != before.executor.watcher)

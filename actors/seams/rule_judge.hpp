@@ -22,7 +22,7 @@ struct rule_event {
   std::string task_status;
   std::string error;  ///< of its newest violation
   std::string origin; ///< kind and id, as `rule:backup`
-  uint64_t count = 1; ///< events that this one stands for, when more came than can wait
+  uint64_t count = 1; ///< always 1; scripts of earlier releases read it
 };
 
 /// What the chunks of a rule can see.

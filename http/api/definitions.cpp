@@ -1,6 +1,7 @@
 #include "http/api/definitions.hpp"
 
 #include "config/text/address.hpp"
+#include "http/api/definition_warnings.hpp"
 #include "http/json/json_text.hpp"
 #include "http/json/monitor_json.hpp"
 #include "http/api/preconditions.hpp"
@@ -123,34 +124,6 @@ caf::expected<Record> store_or_validate(service& s, const request& x, Request pu
   return validate(*validator, put, live->values);
 }
 
-const json::value* definition_member(const json::value* value, std::string_view name) {
-  return value != nullptr && value->is_object() ? value->get_object().if_contains(name) : nullptr;
-}
-
-// Of the task template of a schedule, a rule or a monitor's repair. Empty: it runs no named command.
-std::string_view command_of_definition(const json::value& definition) {
-  const auto* repair = definition_member(&definition, "repair");
-  const auto* task = definition_member(repair != nullptr ? repair : &definition, "task");
-  if (const auto* type = definition_member(task, "task_type"); type != nullptr && if_text(*type) != "user_task")
-    return {};
-  for (const auto* payload : {"payload", "metadata"})
-    if (const auto* command = definition_member(definition_member(task, payload), "command"))
-      return if_text(*command).value_or("");
-  return {};
-}
-
-// Such nodes have configurations of their own, so that of this node proves nothing.
-bool targets_fleet(service& s, const json::value& definition) {
-  const auto* each_node = definition_member(&definition, "each_node");
-  const auto* labels = definition_member(&definition, "node_labels");
-  if ((each_node != nullptr && *each_node == true) || (labels != nullptr && labels->is_object()))
-    return true;
-  const auto* placement = definition_member(definition_member(&definition, "task"), "placement");
-  const auto* node = definition_member(placement != nullptr ? placement : &definition, "node");
-  const std::string name{node == nullptr ? "" : if_text(*node).value_or("")};
-  return !name.empty() && s.ask<edges_reply>(edges_request{name});
-}
-
 } // namespace
 
 caf::expected<schedule_record> put_definition(service& s, const request& x, put_schedule_request put) {
@@ -251,15 +224,13 @@ response handle_definition(service& s, const request& x, handler put) {
   json::value definition;
   if (out.status != 200 || parse_bounded_json(out.body, {}, definition))
     return out;
-  const std::string command{command_of_definition(definition)};
-  if (command.empty() || s.options.configuration()->commands.count(command) > 0 || targets_fleet(s, definition))
+  const auto warnings = warnings_about(s, definition);
+  if (warnings.empty())
     return out;
   out.body.pop_back(); // the closing brace
-  out.body += ",\"warnings\":[";
-  append_quoted(out.body, "command \"" + command.substr(0, task_limits::name_bytes) +
-                            "\" is not configured on this node, so its tasks fail here: add it to the configuration "
-                            "and run `overwatch config reload`");
-  out.body += "]}";
+  out.body += ",\"warnings\":";
+  append_array(out.body, warnings, [&](const std::string& warning) { append_quoted(out.body, warning); });
+  out.body += '}';
   return out;
 }
 

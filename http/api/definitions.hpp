@@ -35,8 +35,7 @@ std::string entity_tag_of(const Record& x) {
 /// Leaves out the monitor's secrets, because viewers could test guesses against the tag.
 std::string entity_tag_of(const monitor_record& x);
 
-/// Rejects an invalid `dry_run`, calls `put`, and adds `warnings` to its response if the definition's task names a
-/// command that this node does not have.
+/// Rejects an invalid `dry_run`, calls `put`, and adds the `warnings_about` the definition to its response.
 response handle_definition(service& s, const request& x, handler put);
 
 /// `handle_definition` as the handler of a route.

@@ -4,6 +4,8 @@
 #include "http/json/task_json.hpp"
 #include "http/json/task_reader.hpp"
 
+#include <algorithm>
+
 /// Rules: list, get, put, delete, and trying one out.
 namespace overwatch::http {
 
@@ -90,7 +92,15 @@ caf::expected<rule_definition> definition_of(service& s, const request& x, rule_
   return std::move(changed.definition);
 }
 
-void append_rule(std::string& out, const rule_record& x) {
+// A leader of an earlier release has none.
+caf::expected<rule_backlogs_reply> backlogs_of(service& s, const std::vector<rule_record>& rules) {
+  const auto has_events = [](const rule_record& x) { return !x.definition.on.empty(); };
+  if (std::none_of(rules.begin(), rules.end(), has_events))
+    return rule_backlogs_reply{};
+  return s.ask<rule_backlogs_reply>(rule_backlogs_request{});
+}
+
+void append_rule(std::string& out, const rule_record& x, const caf::expected<rule_backlogs_reply>& backlogs) {
   const auto& definition = x.definition;
   object_writer json{out};
   json.text("name", x.name)
@@ -112,14 +122,17 @@ void append_rule(std::string& out, const rule_record& x) {
     .text_or_null("error", x.error)
     .time("failed_at", x.failed_at);
   append_ids(json.member("tasks"), x.tasks);
+  if (backlogs)
+    if (const auto found = backlogs->rules.find(x.name); found != backlogs->rules.end())
+      json.integer("waiting_events", found->second.waiting).integer("lost_events", found->second.lost);
   json.close();
 }
 
-response rule_response(const caf::expected<rule_record>& rule) {
+response rule_response(service& s, const caf::expected<rule_record>& rule) {
   if (!rule)
     return error_response(rule.error());
   response out;
-  append_rule(out.body, *rule);
+  append_rule(out.body, *rule, backlogs_of(s, {*rule}));
   out.header("ETag", entity_tag_of(*rule));
   return out;
 }
@@ -131,13 +144,14 @@ response list_rules(service& s, const request&) {
   response out;
   object_writer json{out.body};
   auto& list = json.member("rules");
-  append_array(list, reply->rules, [&](const rule_record& x) { append_rule(list, x); });
+  const auto backlogs = backlogs_of(s, reply->rules);
+  append_array(list, reply->rules, [&](const rule_record& x) { append_rule(list, x, backlogs); });
   json.close();
   return out;
 }
 
 response get_rule(service& s, const request& x) {
-  return rule_response(s.ask<rule_record>(rule_request{x.values.front()}));
+  return rule_response(s, s.ask<rule_record>(rule_request{x.values.front()}));
 }
 
 response put_rule(service& s, const request& x) {
@@ -146,7 +160,7 @@ response put_rule(service& s, const request& x) {
     return std::move(*error);
   auto definition = definition_of(s, x, std::move(body));
   if (definition)
-    return rule_response(put_definition(s, x, put_rule_request{x.values.front(), std::move(*definition)}));
+    return rule_response(s, put_definition(s, x, put_rule_request{x.values.front(), std::move(*definition)}));
   if (describe(definition.error()).code != ec::not_found)
     return error_response(definition.error());
   error_list errors;
@@ -155,7 +169,7 @@ response put_rule(service& s, const request& x) {
 }
 
 response remove_rule(service& s, const request& x) {
-  return rule_response(remove_definition(s, x, remove_rule_request{x.values.front()}));
+  return rule_response(s, remove_definition(s, x, remove_rule_request{x.values.front()}));
 }
 
 response trial_response(const caf::expected<test_rule_reply>& trial) {

@@ -27,6 +27,7 @@ protected:
     options.parse_task = task_of_json;
     options.default_rules = default_rules();
     options.task_types = {"noop", "system_health", "performance_check", "maintenance"};
+    options.events = links.events;
     options.own_thread = false;
     options.clock = [this] { return time(); };
     links.generator = keep(system_.spawn(generator, options, links.scheduler, std::vector{links.replica}));

@@ -28,6 +28,7 @@ protected:
   }
 
   std::vector<replica_actor> replicas() override {
+    caf::anon_send(links.events, applied_position{1, 0});
     auto play = [this](caf::event_based_actor*) -> caf::behavior {
       return {[this](caf::subscribe_atom, const caf::strong_actor_ptr&) { ++subscribed; },
               [this](const stats_request&) { return there; }};
@@ -38,6 +39,7 @@ protected:
 
   void apply(const std::shared_ptr<applied_entry>& entry) {
     entry->time = time();
+    caf::anon_send(links.events, applied_ptr{entry});
     caf::anon_send(links.generator, applied_ptr{entry});
     settle();
   }
@@ -75,7 +77,7 @@ TEST_F(GeneratorPartitionsTest, HearsEveryPartition) {
   ASSERT_THAT(judge->seen, SizeIs(1));
   EXPECT_EQ(judge->seen[0].event->kind, event_kind::task_failed);
   EXPECT_EQ(rule("a").created, 1u);
-  EXPECT_EQ(to_string(rule("a").heard), "1.7.1");
+  EXPECT_EQ(to_string(rule("a").heard), "1.7.0");
 }
 
 TEST_F(GeneratorPartitionsTest, EventThatMadeARuleFireDoesNotDoSoAgainElsewhere) {

@@ -30,6 +30,21 @@ protected:
     return ask_generator<test_rule_reply>(test_rule_request{name, std::move(x)});
   }
 
+  void submit_many(int count) {
+    submit_request many;
+    for (int i = 0; i < count; ++i)
+      many.tasks.push_back(*played_task("t" + std::to_string(i)));
+    ask<submit_reply>(gateway_handle, many);
+  }
+
+  /// As a change of leader does.
+  void replace_generator() {
+    caf::anon_send_exit(links.generator, caf::exit_reason::kill);
+    ++options.seed;
+    links.generator = keep(system_.spawn(generator, options, links.scheduler, replicas()));
+    settle();
+  }
+
   /// Runs a task of type noop until it has failed.
   void fail_a_task(const std::string& name) {
     auto pool = offer("noop", 1);
@@ -190,34 +205,58 @@ TEST_F(GeneratorRulesTest, ARuleDoesNotMakeItselfFire) {
   EXPECT_THAT(judge->judged, ElementsAre("a"));
 }
 
-TEST_F(GeneratorRulesTest, RulesThatMakeEachOtherFireAreStopped) {
+TEST_F(GeneratorRulesTest, RulesThatMakeEachOtherFireAreSlowedDown) {
   start_generator();
   auto x = makes("again");
   x.on = {event_kind::task_created};
   put("a", x);
   put("b", x);
   submit("first");
-  EXPECT_LE(submitted(), 1 + 2 * max_event_firings);
-  EXPECT_THAT(rule("a").error + rule("b").error, HasSubstr("events fire the rule more than 60 times per minute"));
+  const auto at_once = submitted();
+  EXPECT_LE(at_once, 1 + 2 * 61u);
+  EXPECT_THAT(rule("a").error + rule("b").error, HasSubstr("faster than its limit"));
+  advance(10s, 1s);
+  EXPECT_GT(submitted(), at_once) << "the delayed events are evaluated";
+  EXPECT_LE(submitted(), at_once + 2 * 10u);
 }
 
-TEST_F(GeneratorRulesTest, EventsThatCannotWaitAreCounted) {
+TEST_F(GeneratorRulesTest, EachEventOfABurstIsEvaluatedOnce) {
   start_generator();
-  judge->conditions["never"] = {false, {}, {}, {}};
   auto x = makes("help");
-  x.condition = "never";
   x.on = {event_kind::task_created};
   put("a", x);
-  submit_request many;
-  for (int i = 0; i < 100; ++i)
-    many.tasks.push_back(*played_task("t" + std::to_string(i)));
-  ask<submit_reply>(gateway_handle, many);
-  ASSERT_THAT(judge->seen, SizeIs(max_waiting_events));
-  uint64_t count = 0;
-  for (const auto& seen : judge->seen)
-    count += seen.event->count;
-  EXPECT_EQ(count, 100u);
-  EXPECT_EQ(judge->seen.back().event->task_name, "t99") << "the newest one stands for those";
+  submit_many(250);
+  ASSERT_THAT(judge->seen, SizeIs(250));
+  EXPECT_EQ(judge->seen.back().event->task_name, "t249");
+  EXPECT_EQ(rule("a").fired, 250u);
+  EXPECT_EQ(submitted(), 500u);
+  restart();
+  EXPECT_THAT(judge->seen, SizeIs(250));
+  EXPECT_EQ(ask_generator<rule_backlogs_reply>(rule_backlogs_request{}).rules.at("a").lost, 0u);
+}
+
+TEST_F(GeneratorRulesTest, ACooldownAppliesWithinABurst) {
+  start_generator();
+  auto x = makes("help");
+  x.on = {event_kind::task_created};
+  x.cooldown = 60s;
+  put("a", x);
+  submit_many(5);
+  advance(61s);
+  replace_generator();
+  EXPECT_EQ(rule("a").fired, 1u) << "the other events were evaluated, and are not evaluated again";
+}
+
+TEST_F(GeneratorRulesTest, ANewGeneratorEvaluatesTheEventsThatCameWhileNoneRan) {
+  start_generator();
+  submit("before the rule");
+  auto x = makes("help");
+  x.on = {event_kind::task_created};
+  put("a", x);
+  caf::anon_send_exit(links.generator, caf::exit_reason::kill);
+  submit_many(3);
+  replace_generator();
+  EXPECT_EQ(rule("a").fired, 3u);
 }
 
 TEST_F(GeneratorRulesTest, GateIsAnEvent) {

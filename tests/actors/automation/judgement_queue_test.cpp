@@ -15,12 +15,6 @@ protected:
     return round;
   }
 
-  void hear(const std::string& rule, uint64_t index) {
-    rule_event x;
-    x.message = std::to_string(index);
-    queue.add(rule, x, {0, index, 1});
-  }
-
   /// Takes the next one and ends it.
   std::string judge() {
     auto x = queue.take();
@@ -28,7 +22,7 @@ protected:
       return {};
     for (const auto& round : x->rounds)
       round->count_down();
-    return x->event ? x->rule + " for " + x->event->message : x->rule;
+    return x->is_for_events() ? x->rule + " for events" : x->rule;
   }
 
   judgement_queue queue;
@@ -51,12 +45,12 @@ TEST_F(JudgementQueueTest, RoundWithoutRulesEndsAtOnce) {
 
 TEST_F(JudgementQueueTest, OneJudgementServesAllRoundsThatWaitForIt) {
   begin({"a", "b"});
-  hear("c", 1);
+  queue.add_for_events("c");
   EXPECT_EQ(judge(), "a");
   begin({"a", "b", "c"});
   EXPECT_EQ(judge(), "b");
   EXPECT_EQ(ended, std::vector{0}) << "the second round waits for a and c";
-  EXPECT_EQ(judge(), "c for 1") << "which is not that of the round";
+  EXPECT_EQ(judge(), "c for events") << "which is not that of the round";
   EXPECT_EQ(judge(), "a");
   EXPECT_EQ(judge(), "c");
   EXPECT_EQ(ended.size(), 2u);
@@ -73,19 +67,13 @@ TEST_F(JudgementQueueTest, RoundFailsWhenNothingCameOfIt) {
   EXPECT_EQ(ended, (std::vector{-1, 1}));
 }
 
-TEST_F(JudgementQueueTest, EventsThatCannotWaitAreCountedOnTheNewest) {
-  for (uint64_t i = 1; i <= max_waiting_events + 3; ++i)
-    hear("a", i);
-  hear("b", 1);
-  for (uint64_t i = 1; i < max_waiting_events; ++i)
-    EXPECT_EQ(queue.take()->event->count, 1u);
-  auto newest = *queue.take();
-  EXPECT_EQ(newest.event->count, 4u);
-  EXPECT_EQ(newest.event->message, std::to_string(max_waiting_events + 3));
-  EXPECT_EQ(newest.cursor.index, max_waiting_events + 3);
-  EXPECT_EQ(judge(), "b for 1");
-  hear("a", 100);
-  EXPECT_EQ(queue.take()->event->count, 1u) << "there is room again";
+TEST_F(JudgementQueueTest, ARuleWaitsOnceForAllItsEvents) {
+  queue.add_for_events("a");
+  queue.add_for_events("a");
+  EXPECT_EQ(judge(), "a for events");
+  EXPECT_EQ(judge(), "");
+  queue.add_for_events("a");
+  EXPECT_EQ(judge(), "a for events");
 }
 
 } // namespace overwatch::test

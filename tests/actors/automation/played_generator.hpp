@@ -64,6 +64,7 @@ protected:
   void start_generator() {
     start();
     ++options.seed;
+    options.events = links.events;
     links.generator = keep(system_.spawn(generator, options, links.scheduler, replicas()));
     caf::anon_send(gateway_handle, links);
     settle();

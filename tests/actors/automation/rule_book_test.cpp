@@ -131,13 +131,12 @@ TEST_F(RuleBookTest, SwitchedOffItDoesNotFire) {
 
 TEST_F(RuleBookTest, EventFiringsAreBounded) {
   add("a", definition());
-  for (size_t i = 0; i < max_event_firings; ++i)
-    EXPECT_TRUE(book.count_event_firing("a", now));
-  EXPECT_FALSE(book.count_event_firing("a", now));
-  EXPECT_TRUE(book.count_event_firing("Health", now)) << "another's";
-  now += event_firing_window;
-  EXPECT_TRUE(book.count_event_firing("a", now));
-  EXPECT_FALSE(book.count_event_firing("nobody", now));
+  int fired = 0;
+  for (; book.may_fire_for_event("a", chained_firing_cost, now); ++fired)
+    book.count_event_firing("a", chained_firing_cost, now);
+  EXPECT_EQ(fired, 60);
+  EXPECT_TRUE(book.may_fire_for_event("Health", chained_firing_cost, now)) << "another's";
+  EXPECT_TRUE(book.may_fire_for_event("a", chained_firing_cost, now + chained_firing_cost));
 }
 
 // -- what became of it ---------------------------------------------------------
@@ -286,20 +285,6 @@ TEST_F(RuleBookTest, BuiltInRulesComeFirst) {
   second.name = "Another";
   book.ship(second);
   EXPECT_THAT(book.to_judge(), ElementsAre("Health", "Another", "a"));
-}
-
-TEST_F(RuleBookTest, EventsReachThoseThatListen) {
-  EXPECT_FALSE(book.listens());
-  auto x = definition();
-  x.on = {event_kind::task_failed, event_kind::gate_closed};
-  add("a", x);
-  EXPECT_TRUE(book.listens());
-  EXPECT_THAT(book.listening(event_kind::task_failed), ElementsAre("a"));
-  EXPECT_THAT(book.listening(event_kind::task_completed), IsEmpty());
-  x.enabled = false;
-  add("a", x);
-  EXPECT_FALSE(book.listens());
-  EXPECT_THAT(book.listening(event_kind::task_failed), IsEmpty());
 }
 
 } // namespace overwatch::test

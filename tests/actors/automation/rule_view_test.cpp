@@ -8,32 +8,18 @@ namespace overwatch::test {
 
 class RuleViewTest : public ::testing::Test {
 protected:
-  std::optional<rule_event> set_gate(bool open, const std::string& reason = {}) {
-    gate_record x;
-    x.open = open;
-    if (!reason.empty())
-      x.history = {{now, open, "ann", reason}};
-    return view.set_gate("deploy", x);
-  }
-
   double failures() { return view.show(now).stats.at("failed_last_minute"); }
 
   timestamp now{1'800'000'000s};
   rule_view view{"here", now};
 };
 
-TEST_F(RuleViewTest, OnlyAGateThatSwitchesIsAnEvent) {
-  EXPECT_FALSE(set_gate(true)) << "undeclared means open";
-  auto closed = set_gate(false, "freeze");
-  ASSERT_TRUE(closed);
-  EXPECT_EQ(closed->kind, event_kind::gate_closed);
-  EXPECT_EQ(closed->message, "deploy: freeze");
+TEST_F(RuleViewTest, GatesAreShownUntilTheyAreRemoved) {
+  gate_record closed;
+  closed.open = false;
+  view.set_gate("deploy", closed);
   EXPECT_FALSE(view.show(now).gates.at("deploy"));
-  EXPECT_FALSE(set_gate(false, "again"));
-  auto removed = view.set_gate("deploy", std::nullopt);
-  ASSERT_TRUE(removed);
-  EXPECT_EQ(removed->kind, event_kind::gate_opened);
-  EXPECT_EQ(removed->message, "deploy: removed");
+  view.set_gate("deploy", std::nullopt);
   EXPECT_TRUE(view.show(now).gates.empty());
 }
 

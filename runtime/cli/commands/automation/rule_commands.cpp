@@ -29,6 +29,8 @@ table::cell rule_state_of(const json::value& rule) {
     return {"off", colour::dim};
   if (!text_of(rule, "error").empty())
     return {"error", colour::red};
+  if (count_of(rule, "lost_events") > 0)
+    return {"lost events", colour::red};
   return {text_of(rule, "holds_since").empty() ? "on" : "met", colour::green};
 }
 
@@ -93,6 +95,10 @@ void print_rule(const console& console, const json::value& rule) {
   facts.add("for", duration_of(rule, "for"));
   facts.add("cooldown", duration_of(rule, "cooldown"));
   facts.add("evaluated on", joined_field(rule, "on"));
+  if (const auto waiting = count_of(rule, "waiting_events"); waiting > 0)
+    facts.add("waiting events", format_count(waiting), colour::yellow);
+  if (const auto lost = count_of(rule, "lost_events"); lost > 0)
+    facts.add("lost events", format_count(lost), colour::red);
   facts.add("evaluated", short_time(text_of(rule, "judged_at")));
   facts.add("met since", short_time(text_of(rule, "holds_since")));
   facts.add("fired", format_count(count_of(rule, "fired")) + " times");

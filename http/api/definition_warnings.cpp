@@ -1,0 +1,97 @@
+#include "http/api/definition_warnings.hpp"
+
+#include "http/json/json_text.hpp"
+#include "messages/machine_tasks.hpp"
+
+namespace overwatch::http {
+
+namespace {
+
+const json::value* definition_member(const json::value* value, std::string_view name) {
+  return value != nullptr && value->is_object() ? value->get_object().if_contains(name) : nullptr;
+}
+
+// Of the task template of a schedule, a rule or a monitor's repair. Empty: it runs no named command.
+std::string_view command_of_definition(const json::value& definition) {
+  const auto* repair = definition_member(&definition, "repair");
+  const auto* task = definition_member(repair != nullptr ? repair : &definition, "task");
+  if (const auto* type = definition_member(task, "task_type"); type != nullptr && if_text(*type) != "user_task")
+    return {};
+  for (const auto* payload : {"payload", "metadata"})
+    if (const auto* command = definition_member(definition_member(task, payload), "command"))
+      return if_text(*command).value_or("");
+  return {};
+}
+
+// Such nodes have configurations of their own, so that of this node proves nothing.
+bool targets_fleet(service& s, const json::value& definition) {
+  const auto* each_node = definition_member(&definition, "each_node");
+  const auto* labels = definition_member(&definition, "node_labels");
+  if ((each_node != nullptr && *each_node == true) || (labels != nullptr && labels->is_object()))
+    return true;
+  const auto* placement = definition_member(definition_member(&definition, "task"), "placement");
+  const auto* node = definition_member(placement != nullptr ? placement : &definition, "node");
+  const std::string name{node == nullptr ? "" : if_text(*node).value_or("")};
+  return !name.empty() && s.ask<edges_reply>(edges_request{name});
+}
+
+std::string definition_text(const json::value* value, std::string_view name) {
+  const auto* member = definition_member(value, name);
+  return std::string{member == nullptr ? "" : if_text(*member).value_or("")};
+}
+
+std::string unknown_command_warning(service& s, const json::value& definition) {
+  const std::string command{command_of_definition(definition)};
+  if (command.empty() || s.options.configuration()->commands.count(command) > 0 || targets_fleet(s, definition))
+    return {};
+  return "command \"" + command.substr(0, task_limits::name_bytes) +
+         "\" is not configured on this node, so its tasks fail here: add it to the configuration and run `overwatch "
+         "config reload`";
+}
+
+// Built-in rules and repairs place their tasks themselves.
+std::string unplaced_task_warning(service& s, const json::value& definition) {
+  const auto* task = definition_member(&definition, "task");
+  const auto* placement = definition_member(task, "placement");
+  const auto* built_in = definition_member(&definition, "built_in");
+  const auto task_type = definition_text(task, "task_type");
+  if (!is_machine_task(task_type) || (placement != nullptr && !placement->is_null()) ||
+      (built_in != nullptr && *built_in == true) || targets_fleet(s, definition))
+    return {};
+  const auto cluster = s.ask<cluster_status>(cluster_request{});
+  if (!cluster || cluster->nodes.size() < 2)
+    return {};
+  return unplaced_machine_task_warning(task_type) +
+         (built_in != nullptr ? "set placement.node in the task" : "add --node NAME or --each-node");
+}
+
+// The periodic evaluation has no event. A dry run shows what the rule does then, assuming that a condition which does
+// not name `event` is met.
+std::string eventless_firing_warning(service& s, const json::value& definition) {
+  const auto* on = definition_member(&definition, "on");
+  if (on == nullptr || !on->is_array() || on->get_array().empty())
+    return {};
+  rule_definition trial;
+  if (auto condition = definition_text(&definition, "condition"); condition.find("event") != std::string::npos)
+    trial.condition = std::move(condition);
+  trial.make = definition_text(&definition, "make");
+  if (const auto* task = definition_member(&definition, "task"); task != nullptr && trial.make.empty())
+    append_json(trial.task_json, *task);
+  const auto result = s.ask<test_rule_reply>(test_rule_request{{}, std::move(trial)});
+  if (!result || (result->tasks.empty() && result->error.empty()))
+    return {};
+  return "the rule is also evaluated at each interval without an event, and may fire or fail then: to react only to "
+         "events, begin its condition with `event ~= nil`";
+}
+
+} // namespace
+
+std::vector<std::string> warnings_about(service& s, const json::value& definition) {
+  std::vector<std::string> result;
+  for (auto* check : {unknown_command_warning, unplaced_task_warning, eventless_firing_warning})
+    if (auto warning = check(s, definition); !warning.empty())
+      result.push_back(std::move(warning));
+  return result;
+}
+
+} // namespace overwatch::http
