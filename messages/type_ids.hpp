@@ -18,6 +18,7 @@
 #include "messages/message_type.hpp"
 #include "messages/metric.hpp"
 #include "messages/monitor.hpp"
+#include "messages/node_commands.hpp"
 #include "messages/receiver.hpp"
 #include "messages/published_values.hpp"
 #include "messages/replication_lag.hpp"
@@ -233,6 +234,8 @@ OVERWATCH_MESSAGE(overwatch, overwatch::lag_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::lag_reply)
 OVERWATCH_MESSAGE(overwatch, overwatch::rule_backlogs_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::rule_backlogs_reply)
+OVERWATCH_MESSAGE(overwatch, overwatch::command_servers_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::command_servers_reply)
 CAF_END_TYPE_ID_BLOCK(overwatch)
 
 namespace caf {

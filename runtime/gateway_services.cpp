@@ -37,6 +37,13 @@ public:
 
   caf::expected<task_record> get_task(const task_id& id) override { return ask<task_record>(get_request{id}); }
 
+  std::vector<std::string> servers_with_command(const std::string& name) override {
+    const auto found = ask<command_servers_reply>(command_servers_request{name});
+    if (!found)
+      return {};
+    return {found->servers.begin(), found->servers.end()};
+  }
+
   caf::expected<std::vector<uint64_t>> acknowledged() override {
     auto here = ask<cluster_status>(cluster_request{});
     if (!here)

@@ -21,6 +21,7 @@
 #include "runtime/edge/port.hpp"
 #include "runtime/edge_node.hpp"
 #include "runtime/exchangeable_handlers.hpp"
+#include "runtime/machine_reports.hpp"
 #include "runtime/node_condition.hpp"
 #include "runtime/fenced_store.hpp"
 #include "runtime/node_parts.hpp"
@@ -318,6 +319,7 @@ int run_node(const load_result& loaded, bool daemon, const handler_registry& own
   exchangeable_handlers exchangeable;
   handler_registry handlers;
   exchangeable.add_to(handlers, make_handlers(config, parts));
+  keep_machine_reports(handlers, options.node);
   if (!config.vehicles.empty()) // else workers may serve the type, or other nodes
     obd2::add_diagnostic_handler(handlers, {options.node, config.vehicles, parts.adapters});
   for (const auto& [task_type, entry] : own.entries())

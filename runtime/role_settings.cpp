@@ -99,6 +99,9 @@ void configure_executor(node_setup& x, const settings& config, const handler_reg
 
 void configure_server(node_setup& x, const settings& config) {
   x.events.node = x.replica.node = x.scheduler.node = x.node;
+  x.commands.clear();
+  for (const auto& entry : config.commands)
+    x.commands.insert(entry.first);
   x.events.max_events = config.storage.event_history;
   x.start_notifier = [config, node = x.node, managed = x.receivers](supervisor& role, const gateway_actor& front) {
     return start_notifying(role, front, config, node, managed);

@@ -117,6 +117,7 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
         return context.forward<receiver_files_reply>(context.links.notifier, x);
       },
       [&state](const lag_request&) { return state.cluster.lag(); },
+      [&state](const command_servers_request& x) { return state.node.command_servers(x); },
       [&state](const cluster_request& x) { return state.cluster.status(x); },
       [&context](const transfer_request& x) { return context.forward<group_status>(context.links.replica, x); },
       // task_requests

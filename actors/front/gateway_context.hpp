@@ -60,6 +60,7 @@ struct gateway_links : host_links, executor_links {
   notifier_actor notifier;
   partition_gateway_actor front; ///< of the node; none: this gateway is
   uint32_t restarts = 0;
+  std::set<std::string> commands; ///< the named commands of this node
   /// What the configuration says of live settings since it was read again; null: what the options say.
   std::shared_ptr<const std::map<std::string, std::string>> configured;
 };

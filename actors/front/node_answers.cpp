@@ -75,6 +75,13 @@ caf::result<node_status> node_answers::status() {
   return promise;
 }
 
+caf::result<command_servers_reply> node_answers::command_servers(const command_servers_request& x) const {
+  command_servers_reply reply;
+  if (gateway_.links.commands.count(x.command) > 0)
+    reply.servers.insert(gateway_.options.status.node);
+  return reply;
+}
+
 caf::result<pools_reply> node_answers::pools() {
   auto promise = gateway_.self->make_response_promise<pools_reply>();
   gateway_.ask(

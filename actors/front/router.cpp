@@ -85,6 +85,10 @@ router_state::interface::behavior_type router(router_state::pointer self, router
         };
         return state.from_all<lag_reply>(x, merge, lag_protocol);
       },
+      [&state](command_servers_request& x) {
+        auto merge = [](command_servers_reply& all, command_servers_reply&& one) { all.servers.merge(one.servers); };
+        return state.from_all<command_servers_reply>(x, merge, command_servers_request::since_protocol);
+      },
       [&state](cluster_request& x) {
         return x.confirmed ? state.to_leader<cluster_status>(*x.confirmed, x, effect::none)
                            : state.here<cluster_status>(x);

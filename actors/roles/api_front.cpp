@@ -102,6 +102,7 @@ class api_front_role final : public supervisor {
     x.front = caf::actor_cast<partition_gateway_actor>(setup_->router);
     x.restarts = entries_.restarts;
     x.configured = configured_;
+    x.commands = setup_->commands;
     for (partition_id number = 0; number < own_.gateways.size(); ++number) {
       auto of = [number](const auto& all) {
         return number < all.size() ? all[number] : std::decay_t<decltype(all[0])>{};

@@ -52,6 +52,7 @@ struct node_setup {
   router_interface router; ///< may be null with one partition
   gateway_interface first_gateway;
   gateway_options gateway;
+  std::set<std::string> commands; ///< the names of the node's commands
   event_hub_options events;
   std::shared_ptr<access_view> access;      ///< null: no access follower
   std::shared_ptr<receiver_view> receivers; ///< null: no receiver follower

@@ -118,6 +118,9 @@ public:
   /// leaders, on whatever node they are; an error when one has no majority.
   virtual caf::expected<std::vector<uint64_t>> acknowledged() = 0;
 
+  /// The reachable servers that have this named command. None unless it is overridden.
+  virtual std::vector<std::string> servers_with_command(const std::string& /*name*/) { return {}; }
+
   /// The requests behind `attempt_context::with_steps`. `ec::invalid` unless they are overridden.
   virtual caf::expected<step_page> write_steps(const write_steps_request& request);
   virtual caf::expected<step_page> read_steps(const steps_request& request);
@@ -153,6 +156,7 @@ public:
       throw std::logic_error{"this attempt runs without a node"};
     return *services_;
   }
+  bool has_node() const { return services_ != nullptr; } ///< false on an edge node
 
   /// Names the attempt for who reports its outcome from outside.
   const fencing_token& fence() const { return fence_; }

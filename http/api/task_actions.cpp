@@ -3,6 +3,9 @@
 #include "http/api/retries.hpp"
 #include "http/api/service.hpp"
 #include "http/json/task_json.hpp"
+#include "messages/machine_tasks.hpp"
+
+#include <algorithm>
 
 /// What can be done with one task, and the tasks that a person starts with one call.
 namespace overwatch::http {
@@ -72,6 +75,24 @@ response task_why(service& s, const request& x) {
   return out;
 }
 
+// The server or edge node that `?node=` names, or else this node.
+caf::expected<std::string> machine_of(service& s, const request& x) {
+  const auto cluster = s.ask<cluster_status>(cluster_request{});
+  if (!cluster)
+    return cluster.error();
+  auto name = x.parameters.text("node");
+  if (name.empty())
+    return cluster->node;
+  if (std::any_of(cluster->nodes.begin(), cluster->nodes.end(), [&](const auto& y) { return y.node == name; }))
+    return name;
+  const auto edge = s.ask<edges_reply>(edges_request{name});
+  if (edge)
+    return name;
+  if (describe(edge.error()).code != ec::not_found)
+    return edge.error();
+  return make_error(ec::not_found, "no node is named \"" + name + "\"; `overwatch cluster status --all` lists them");
+}
+
 response submit_manual(service& s, const request& x, const char* name, const char* type, priority importance,
                        const char* subsystem) {
   auto spec = std::make_shared<task_spec>();
@@ -80,6 +101,12 @@ response submit_manual(service& s, const request& x, const char* name, const cha
   spec->importance = importance;
   spec->subsystem = subsystem;
   spec->created_at = now();
+  if (is_machine_task(type)) {
+    const auto node = machine_of(s, x);
+    if (!node)
+      return error_response(node.error());
+    place_on_machine(*spec, *node);
+  }
   submission task{std::move(spec), std::make_shared<std::string>("{}")};
   if (auto refused = limit_task(x.who, task))
     return error_response(*refused);
@@ -143,11 +170,11 @@ std::vector<route> task_action_routes() {
     {"POST", "/api/overwatch/tasks/{id}/retry", needs::task_operator, "", retry_task},
     {"GET", "/api/overwatch/tasks/{id}/why", needs::viewer, "", task_why},
     {"POST", "/api/overwatch/tasks/generate", needs::operator_, "", generate},
-    {"POST", "/api/overwatch/tasks/health-check", needs::task_operator, "", health_check},
-    {"POST", "/api/overwatch/tasks/performance-check", needs::task_operator, "", performance_check},
-    {"POST", "/api/overwatch/tasks/backup", needs::task_operator, "", backup},
-    {"POST", "/api/overwatch/tasks/maintenance", needs::task_operator, "", maintenance},
-    {"POST", "/api/overwatch/tasks/security-scan", needs::task_operator, "", security_scan},
+    {"POST", "/api/overwatch/tasks/health-check", needs::task_operator, "node", health_check},
+    {"POST", "/api/overwatch/tasks/performance-check", needs::task_operator, "node", performance_check},
+    {"POST", "/api/overwatch/tasks/backup", needs::task_operator, "node", backup},
+    {"POST", "/api/overwatch/tasks/maintenance", needs::task_operator, "node", maintenance},
+    {"POST", "/api/overwatch/tasks/security-scan", needs::task_operator, "node", security_scan},
     {"POST", "/api/overwatch/tasks/obd2-diagnostic", needs::task_operator, "", obd2_diagnostic},
   };
 }

@@ -125,6 +125,7 @@ void add_commands(CLI::App& app, command_context& context) {
   add_vehicle_commands(app, context);
   add_cluster_commands(app, context);
   add_backup_commands(app, context);
+  add_machine_commands(app, context);
   add_maintenance_commands(app, context);
   add_restore_command(app, context);
   add_store_commands(app, context);
@@ -158,7 +159,7 @@ const char* help_topic(const std::string& command) {
       "rollback",    "snapshot",   "run-now", "bulk", "failures", "signal", "value", "step",   "run",   "rollouts"}},
     {"Automation", {"workflow", "gates", "keys", "limits", "schedules", "rules", "mcp"}},
     {"Administration",
-     {"access", "cluster", "backup", "maintenance", "restore", "store", "import", "export", "apply", "security"}},
+     {"access", "cluster", "backup", "machines", "maintenance", "restore", "store", "import", "export", "apply", "security"}},
     {"Monitoring", {"monitors", "alerts", "silence", "receivers", "notify", "vehicles", "health-monitor"}},
     {"Workers and capacity", {"pools", "workers", "resources", "set-slots"}}};
   for (const auto& [topic, commands] : topics)

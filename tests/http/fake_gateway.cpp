@@ -425,6 +425,7 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
         by(self, fake::empty_reply<receiver_record, remove_receiver_request>),
         by(self, fake::empty_reply<test_receiver_reply, test_receiver_request>),
         by(self, fake::empty_reply<receiver_files_reply, receiver_files_request>),
+        by(self, fake::empty_reply<command_servers_reply, command_servers_request>),
         by(self, fake::empty_reply<rule_backlogs_reply, rule_backlogs_request>),
         [self](caf::tick_atom) {
           auto held = std::move(self->state.held);

@@ -8,6 +8,7 @@ overwatch_library(cli_commands
     monitoring/alert_commands.cpp monitoring/graph_command.cpp monitoring/health_monitor_command.cpp
     monitoring/monitor_commands.cpp monitoring/monitor_options.cpp monitoring/notify_commands.cpp
     monitoring/receiver_commands.cpp monitoring/silence_commands.cpp
+    builtin/machine_commands.cpp builtin/machine_task.cpp
     builtin/backup_commands.cpp builtin/maintenance_commands.cpp builtin/security_commands.cpp
     node/access_commands.cpp node/cluster_commands.cpp node/cluster_node_commands.cpp node/completion.cpp
     node/config_commands.cpp node/daemon.cpp node/man_pages.cpp node/mcp_command.cpp node/node_commands.cpp

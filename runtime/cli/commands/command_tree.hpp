@@ -36,6 +36,7 @@ void add_cluster_commands(CLI::App& app, command_context& context);
 void add_backup_commands(CLI::App& app, command_context& context);
 void add_restore_command(CLI::App& app, command_context& context);
 void add_store_commands(CLI::App& app, command_context& context);
+void add_machine_commands(CLI::App& app, command_context& context);
 void add_maintenance_commands(CLI::App& app, command_context& context);
 void add_security_commands(CLI::App& app, command_context& context);
 void add_notify_commands(CLI::App& app, command_context& context);

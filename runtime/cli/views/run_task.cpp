@@ -15,13 +15,19 @@ constexpr const char* longest_run = "7d"; // whoever has much data may need days
 
 } // namespace
 
-std::optional<json::value> run_task(const command_context& context, const task_run& run) {
+json::object task_of(const task_run& run) {
   json::object task{
     {"name", run.name}, {"task_type", run.task_type}, {"timeout", longest_run}, {"payload", run.payload}};
   if (!run.node.empty())
     task["placement"] = json::object{{"node", run.node}};
+  if (!run.exclusive.empty())
+    task["resources"] = json::object{{"exclusive", json::array(1, json::value(run.exclusive))}};
+  return task;
+}
+
+std::optional<json::value> run_task(const command_context& context, const task_run& run) {
   const auto client = context.client();
-  auto reply = client.request("POST", "/tasks", json_of(task));
+  auto reply = client.request("POST", "/tasks", json_of(task_of(run)));
   const auto id = text_of(content_of(reply), "id");
   if (run.detach) {
     if (context.options.json)

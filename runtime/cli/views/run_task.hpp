@@ -20,7 +20,11 @@ struct task_run {
   std::function<bool(const boost::json::value& result)> print_result = {};
   std::string node = {};     ///< where it has to run; empty: anywhere
   bool result_alone = false; ///< with --json its result is printed, when it has one, and not the whole task
+  std::string exclusive = {}; ///< a name that it holds while it runs; empty: none
 };
+
+/// The task of `run` as `POST /tasks` takes it.
+boost::json::object task_of(const task_run& run);
 
 /// Submits a task and waits for its end, however long it takes. The task as it ended; nothing with `detach`.
 std::optional<boost::json::value> run_task(const command_context& context, const task_run& run);

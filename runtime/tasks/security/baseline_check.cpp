@@ -48,6 +48,8 @@ public:
       s_.found.add("baseline-damaged", summary_.tree, file_);
       compares_ = false;
     }
+    if (!before_.exists() && !s.options.update_baseline)
+      s_.found.add("baseline-missing", summary_.tree, "later scans compare with the content that this one saw");
     summary_.state = !before_.exists() ? "created" : s.options.update_baseline ? "updated" : "compared";
     if (summary_.state != "compared")
       after_ = std::make_unique<baseline_writer>(file_);
@@ -198,6 +200,8 @@ void check_baseline(scan& s) {
     auto taken = trees_with_baseline(s.directory, s.root.root());
     trees.insert(trees.end(), taken.begin(), taken.end());
   }
+  if (trees.empty() && s.options.checks.count("baseline") > 0)
+    s.found.add("baseline-missing", s.root.root(), "no directory tree has a baseline on this machine");
   if (trees.empty())
     return s.found.cannot_look("file integrity", "there is no baseline: list directories in security.baseline, or "
                                                  "create one with `overwatch security baseline update /etc`");

@@ -69,6 +69,9 @@ std::vector<rule> rules_of_files() {
      "find out who removed it; if the removal is legitimate: overwatch security baseline update"},
     {"baseline-changed-by-package", severity::info, "File changed by a package update since the baseline",
      "its content matches the package's checksum", "overwatch security baseline update"},
+    {"baseline-missing", severity::high, "No baseline to compare with", "changes so far cannot be detected",
+     "scan the node that has the baseline (--on NODE), or inspect the directory tree and run: overwatch security "
+     "baseline update PATH"},
     {"baseline-damaged", severity::medium, "Baseline is damaged or was modified",
      "changes in the directory tree cannot be detected",
      "inspect the directory tree, then run: overwatch security baseline update"},

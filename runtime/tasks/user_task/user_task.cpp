@@ -3,6 +3,7 @@
 #include "config/text/encoding.hpp"
 #include "config/text/json.hpp"
 #include "config/text/script.hpp"
+#include "config/text/strings.hpp"
 #include "messages/task_id.hpp"
 #include "runtime/handlers/json_text.hpp"
 #include "runtime/handlers/output_lines.hpp"
@@ -187,8 +188,13 @@ outcome run_user_task(const attempt_context& ctx, const std::map<std::string, na
     return outcome::failed_for_good("payload.command must name a configured command" + way_out);
   const auto name = valid_utf8({named->get_string().data(), named->get_string().size()}, task_limits::name_bytes);
   auto command = commands.find(name);
-  if (command == commands.end())
+  if (command == commands.end()) {
+    if (const auto servers = ctx.has_node() ? ctx.node().servers_with_command(name) : std::vector<std::string>{};
+        !servers.empty())
+      way_out = ", but of " + strings::join(servers, ", ") + ": submit the task with --node " + servers.front() +
+                " (placement.node), or add the command to every server";
     return outcome::failed_for_good("payload.command: \"" + name + "\" is not a command of this node" + way_out);
+  }
   return run_named_command(ctx, name, command->second, api, commands);
 }
 

@@ -97,12 +97,15 @@ TEST(SecurityTest, BaselineUpdateAcceptsTrees) {
 }
 
 TEST(SecurityTest, AloneItShowsTheNewestScan) {
-  const char* newest = "GET /tasks?task_type=security_scan&status=completed&limit=1";
+  const char* newest = "GET /tasks?task_type=security_scan&status=completed&limit=100";
+  const char* reports = "GET /keys?values=true&limit=1000&prefix=machines%2F";
   stub_node fresh;
+  fresh.on(reports, {200, R"({"keys":[]})"});
   fresh.on(newest, {200, R"({"tasks":[]})"});
   EXPECT_THAT(run_command({"security", "--url", fresh.url()}).out, HasSubstr("no scan has run yet"));
   stub_node node;
-  node.on(newest, {200, R"({"tasks":[{"id":"t1"}]})"});
+  node.on(reports, {200, R"({"keys":[]})"});
+  node.on(newest, {200, R"({"tasks":[{"id":"t2","node":"another"},{"id":"t1"}]})"});
   node.on("GET /tasks/t1", {200, one_high});
   EXPECT_THAT(run_command({"security", "--url", node.url()}).out, HasSubstr("80 of 100"));
 }

@@ -45,7 +45,7 @@ TEST(BaselineTest, WhatChangedCameAndWentIsTold) {
   root.link("/srv/link", "here");
   auto first = compare_tree(root, "/srv");
   EXPECT_EQ(state_of(first), "created");
-  EXPECT_THAT(first.ids(), IsEmpty());
+  EXPECT_THAT(first.ids(), ElementsAre("baseline-missing:/srv"));
   auto same = compare_tree(root, "/srv");
   EXPECT_EQ(state_of(same), "compared");
   EXPECT_THAT(same.ids(), IsEmpty());
@@ -119,6 +119,12 @@ TEST(BaselineTest, WhatOneWasTakenOfIsComparedFromThenOn) {
   EXPECT_THAT(scan().ids(), ElementsAre("baseline-changed:/etc/deep/a"));
   compare_tree(root, "/srv/b", true); // it is right that it is gone
   EXPECT_EQ(scan().result.at("looked_at").at("baselines").as_array().size(), 1u);
+}
+
+TEST(BaselineTest, ACheckWithoutAnyBaselineGivesNoAllClear) {
+  prepared_root root;
+  const auto scan = scan_tree(root, {{"checks", {"baseline"}}});
+  EXPECT_THAT(scan.ids(), ElementsAre(testing::StartsWith("baseline-missing:")));
 }
 
 TEST(BaselineTest, AMissingTreeIsABlindSpot) {

@@ -255,6 +255,7 @@ TEST(PlantedTest, EveryRuleIsPlanted) {
     "node-api-exposed", "node-caf-exposed", "node-command-writable", "node-data-readable", "node-data-writable",
     // baseline_test.cpp
     "baseline-added", "baseline-changed", "baseline-changed-by-package", "baseline-damaged", "baseline-removed",
+    "baseline-missing",
     // packages_test.cpp
     "vulnerabilities-without-fix", "vulnerable-package",
     // below: needs root

@@ -8,6 +8,7 @@ import {go, link} from '../core/route.js';
 import {Action, html, Loaded, say, Status, Table, Time, useData} from '../core/ui.js';
 import {AddEdge, EdgeActions, EdgeFacts} from './edges.js';
 import {fieldError, labelLines} from './inputs.js';
+import {Machine} from './machine.js';
 import {Ask, Choices, matches, Named, Search} from './parts.js';
 import {Range, rangeOf, Series} from './series.js';
 import {amount, ReadingMeter, resourcesOf, worst} from './values.js';
@@ -205,6 +206,7 @@ export function NodePage({name, path, query}) {
       ${has.reserved_for && html`<dt>Held free for</dt><dd><a href=${link(['tasks', has.reserved_for])}>a long-waiting task</a></dd>`}`}
       ${node.disks.map((x) => html`<dt>Disk</dt><dd>${usage(x, 'Disk')} used on <a href=${link(['health', 'metrics'], {of: `disk/${x.resource}`})}>${
         x.resource}</a></dd>`)}</dl></${Panel}></div>
+    ${!node.edge && html`<${Machine} node=${name} />`}
     <div><${Range} path=${path} query=${query} /><div class="charts">${/** @type {const} */ ([['cpu_percent', node.cpu], ['memory_percent', node.memory]]).map(([metric, reading]) => html`
       <${Series} resource=${`system/${reading?.resource ?? name}`} name=${metric} reading=${reading} ...${rangeOf(query)} path=${path} query=${query} />`)}</div></div>
     </div>`}</${Loaded}>`;

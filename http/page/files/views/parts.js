@@ -85,8 +85,8 @@ export function Ask({fields, yes = 'Save', act, done, children, ...rest}) {
 /** The names of the cluster's nodes, those that are up first. */
 export function useNodes() {
   const {data} = useData((signal) => get('cluster', {}, signal), []);
-  return (data?.nodes || []).slice().sort((a, b) => (a.status === 'down') - (b.status === 'down') || a.name.localeCompare(b.name))
-    .map((x) => x.name);
+  return (data?.nodes || []).slice().sort((a, b) => (b.name === data.node) - (a.name === data.node) ||
+    (a.status === 'down') - (b.status === 'down') || a.name.localeCompare(b.name)).map((x) => x.name);
 }
 
 /** Selects a node, if there are several. `to(name)`: the address for a node. */

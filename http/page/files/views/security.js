@@ -4,6 +4,7 @@ import {Empty, Panel, Stat} from '../core/layout.js';
 import {useMay, useMe} from '../core/me.js';
 import {link} from '../core/route.js';
 import {Action, html, Loaded, Status, Table, Time, useData} from '../core/ui.js';
+import {useReports} from './machine.js';
 import {Ask, Named, OnNode, Progress, start, useNodes, useRun} from './parts.js';
 
 const here = ['admin', 'security'];
@@ -89,6 +90,7 @@ export default function Security({query}) {
   const mine = (scans.data || []).filter((x) => x.node === on);
   const run = useRun(query.get('run') || mine[0]?.id);
   const scan = run.data;
+  const kept = useReports(on).data?.security_scan;
   const again = (id) => async () => {
     await change((all) => { delete all[id]; });
     silent.reload();
@@ -104,7 +106,9 @@ export default function Security({query}) {
   return html`<div class="toolbar"><${OnNode} nodes=${nodes} on=${on} to=${(x) => link(here, {on: x})} />
       ${may && html`<${Ask} class="main end" button="Scan now…" title="Scan ${on}" yes="Scan" act=${begin} fields=${scanFields}>
         <p>A scan is read-only.</p></${Ask}>`}</div>
-    <${Loaded} of=${scans}>${!run.data && !query.get('run') && mine.length === 0 ? html`<${Empty} title="No recent scan of this node">A scan checks permissions, accounts, SSH, open ports and packages.</${Empty}>`
+    <${Loaded} of=${scans}>${!run.data && !query.get('run') && mine.length === 0
+      ? kept ? html`<${Scan} scan=${kept} may=${may} silent=${silent.data?.all || {}} reload=${silent.reload} />`
+        : html`<${Empty} title="No recent scan of this node">A scan checks permissions, accounts, SSH, open ports and packages.</${Empty}>`
       : html`<${Loaded} of=${run}>${scan && html`${scan.status !== 'completed' && html`<${Progress} task=${scan} may=${may} />`}
         <${Scan} scan=${scan} may=${may} silent=${silent.data?.all || {}} reload=${silent.reload} />`}</${Loaded}>`}</${Loaded}>
     ${rows.length > 0 && html`<${Panel} title="Suppressed findings" flush><${Table} label="Suppressed findings" columns=${columns} rows=${rows} /></${Panel}>`}

@@ -3,8 +3,8 @@
 
 #include "config/text/path_text.hpp"
 #include "runtime/cli/views/backup_view.hpp"
+#include "runtime/cli/commands/builtin/machine_task.hpp"
 #include "runtime/cli/render/json_fields.hpp"
-#include "runtime/cli/views/run_task.hpp"
 #include "runtime/cli/views/task_view.hpp"
 #include "runtime/cli/render/text.hpp"
 
@@ -95,8 +95,7 @@ exit_code run_backup(const command_context& context, const char* action, const b
   run.node = options.on;
   run.quiet = std::string_view{action} == "list";
   run.print_result = [&](const json::value& result) { return print_backup(context.console, result); };
-  const auto ended = run_task(context, run);
-  return ended ? outcome_of(*ended) : exit_code::good;
+  return run_machine_task(context, std::move(run));
 }
 
 struct backup_group {
@@ -110,8 +109,7 @@ struct backup_group {
     command->add_option("--key-file", options->key_file, "Key file of an encrypted repository")->type_name("FILE");
     command->add_flag("--node", options->node,
                       "Use the node's store instead of files; its backups need a separate directory");
-    command->add_option("--on", options->on, "Cluster node that runs the task, using its own files and store")
-      ->type_name("NODE");
+    add_on_option(command, options->on);
     command->add_flag("--detach", options->detach, "Return as soon as the task is submitted");
     runs(command, context, [&context = context, name, options] { return run_backup(context, name, *options); });
     return command;

@@ -2,9 +2,10 @@
 #include "runtime/cli/commands/command_tree.hpp"
 
 #include "config/settings/checks.hpp"
+#include "messages/machine_tasks.hpp"
+#include "runtime/cli/commands/builtin/machine_task.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/views/maintenance_view.hpp"
-#include "runtime/cli/views/run_task.hpp"
 #include "runtime/cli/views/task_view.hpp"
 #include "runtime/cli/render/text.hpp"
 
@@ -21,6 +22,7 @@ namespace json = boost::json;
 
 struct run_options {
   std::vector<std::string> actions;
+  std::string on;
   bool dry_run = false;
   bool detach = false;
 };
@@ -33,8 +35,10 @@ exit_code run_maintenance(const command_context& context, const run_options& opt
     payload["actions"] = json::array(options.actions.begin(), options.actions.end());
   task_run run{options.dry_run ? "Maintenance, dry run" : "Maintenance", "maintenance", payload, options.detach};
   run.print_result = [&](const json::value& result) { return print_maintenance(context.console, result); };
-  const auto ended = run_task(context, run);
-  return ended ? outcome_of(*ended) : exit_code::good;
+  run.node = options.on;
+  if (!options.dry_run)
+    run.exclusive = maintenance_lock;
+  return run_machine_task(context, std::move(run));
 }
 
 } // namespace
@@ -49,6 +53,7 @@ void add_maintenance_commands(CLI::App& app, command_context& context) {
   add_list_option(command, "--action", options->actions,
                   "Run only this action; repeatable. One of " + maintenance_action_list(), "ACTION")
     ->check(CLI::IsMember(std::vector<std::string>(maintenance_actions.begin(), maintenance_actions.end())));
+  add_on_option(command, options->on);
   command->add_flag("--detach", options->detach, "Return as soon as the task is submitted");
   command->footer(
     "The node's maintenance.cleanup, maintenance.rotate and maintenance.roots settings select the files.\n"

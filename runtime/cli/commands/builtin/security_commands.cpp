@@ -4,9 +4,9 @@
 #include "config/text/path_text.hpp"
 #include "runtime/cli/client/account.hpp"
 #include "runtime/cli/client/arguments.hpp"
+#include "runtime/cli/commands/builtin/machine_task.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/local_time.hpp"
-#include "runtime/cli/views/run_task.hpp"
 #include "runtime/cli/views/security_view.hpp"
 #include "runtime/cli/render/table.hpp"
 #include "runtime/cli/views/task_view.hpp"
@@ -14,6 +14,7 @@
 #include "config/text/json.hpp"
 
 #include <boost/json.hpp>
+#include <algorithm>
 #include <filesystem>
 #include <memory>
 #include <ostream>
@@ -79,23 +80,44 @@ exit_code judge(const json::value& task, const std::string& limit) {
   return exit_code::good;
 }
 
-exit_code run_scan(const command_context& context, const scan_options& options) {
+exit_code run_scan(const command_context& context, const scan_options& options, const std::string& on) {
   task_run run{options.update_baseline ? "New baseline" : "Security scan", "security_scan", scan_payload_of(options),
                options.detach};
   run.print_result = [&](const json::value& result) { return print_security(context.console, result); };
-  const auto ended = run_task(context, run);
-  return ended ? judge(*ended, options.fail_on) : exit_code::good;
+  run.node = on;
+  return run_machine_task(context, std::move(run),
+                          [&](const json::value& task) { return judge(task, options.fail_on); });
 }
 
-exit_code show_last(const command_context& context) {
-  const auto reply = context.client().request("GET", "/tasks?task_type=security_scan&status=completed&limit=1");
+// Edge nodes and earlier releases store no report, but their scan's task may still exist.
+exit_code show_last(const command_context& context, std::string node) {
+  if (node.empty())
+    node = asked_node(context.client());
+  bool has_report = false;
+  for (const auto& report : read_machine_reports(context.client(), node == "all" ? "" : node)) {
+    if (text_of(report, "task_type") != "security_scan")
+      continue;
+    has_report = true;
+    if (context.options.json) {
+      const auto task = context.client().send("GET", "/tasks/" + percent_encode(text_of(report, "id")));
+      context.print_raw(task.good() ? task.body : json_of(report));
+    } else {
+      context.console.out << "scanned " << age_of_report(report) << '\n';
+      print_task(context.console, report);
+    }
+  }
+  if (has_report)
+    return exit_code::good;
+  const auto reply = context.client().request("GET", "/tasks?task_type=security_scan&status=completed&limit=100");
   const auto content = content_of(reply);
   const auto& tasks = list_of(content, "tasks");
-  if (tasks.empty()) {
-    context.console.out << "no scan has run yet: run `overwatch security scan`\n";
+  const auto* newest = std::find_if(tasks.begin(), tasks.end(),
+                                    [&](const auto& task) { return node == "all" || text_of(task, "node") == node; });
+  if (newest == tasks.end()) {
+    context.console.out << "no scan has run yet on " << printable(node) << ": run `overwatch security scan`\n";
     return exit_code::good;
   }
-  const auto whole = context.client().request("GET", "/tasks/" + percent_encode(text_of(tasks.front(), "id")));
+  const auto whole = context.client().request("GET", "/tasks/" + percent_encode(text_of(*newest, "id")));
   return answer(context, whole, [&](const json::value& task) { print_task(context.console, task); });
 }
 
@@ -195,7 +217,7 @@ exit_code list_suppressions(const command_context& context) {
   return exit_code::good;
 }
 
-void add_scan_command(CLI::App* security, command_context& context) {
+void add_scan_command(CLI::App* security, command_context& context, const std::shared_ptr<std::string>& on) {
   auto options = std::make_shared<scan_options>();
   auto* scan = security->add_subcommand("scan", "Run a security scan and follow it until it finishes");
   add_list_option(
@@ -212,15 +234,16 @@ void add_scan_command(CLI::App* security, command_context& context) {
   scan->add_option("--fail-on", options->fail_on, "Exit with code 1 if a finding has at least this severity")
     ->check(CLI::IsMember({"high", "medium", "low", "info", "never"}))
     ->capture_default_str();
+  add_on_option(scan, *on);
   scan->add_flag("--detach", options->detach, "Return as soon as the task is submitted");
   scan->footer("Examples:\n"
                "  overwatch security scan\n"
                "  overwatch security scan --check files --path /srv --exclude '*/node_modules'\n"
                "  overwatch security scan --root /srv --check files --fail-on never");
-  runs(scan, context, [&context, options] { return run_scan(context, *options); });
+  runs(scan, context, [&context, options, on] { return run_scan(context, *options, *on); });
 }
 
-void add_baseline_command(CLI::App* security, command_context& context) {
+void add_baseline_command(CLI::App* security, command_context& context, const std::shared_ptr<std::string>& on) {
   auto* baseline = security->add_subcommand("baseline", "Manage file integrity baselines");
   baseline->require_subcommand(1);
   auto options = std::make_shared<scan_options>();
@@ -228,9 +251,10 @@ void add_baseline_command(CLI::App* security, command_context& context) {
   options->update_baseline = true;
   auto* update = baseline->add_subcommand("update", "Record the current contents of directory trees as their baseline");
   update->add_option("PATH", options->baselines, "Directory trees [security.baseline of the node]");
+  add_on_option(update, *on);
   update->add_flag("--detach", options->detach, "Return as soon as the task is submitted");
   update->footer("Example:\n  overwatch security baseline update /etc /usr/bin");
-  runs(update, context, [&context, options] { return run_scan(context, *options); });
+  runs(update, context, [&context, options, on] { return run_scan(context, *options, *on); });
 }
 
 void add_suppression_commands(CLI::App* security, command_context& context) {
@@ -258,15 +282,17 @@ void add_suppression_commands(CLI::App* security, command_context& context) {
 } // namespace
 
 void add_security_commands(CLI::App& app, command_context& context) {
+  auto on = std::make_shared<std::string>();
   auto* security =
     add_group(app, context, "security", "Scan the node's machine for security problems (default: show the latest scan)",
-              [&context] { return show_last(context); });
+              [&context, on] { return show_last(context, *on); });
+  add_on_option(security, *on);
   security->footer("Examples:\n"
                    "  overwatch security scan\n"
                    "  overwatch security\n"
                    "  overwatch security suppressions");
-  add_scan_command(security, context);
-  add_baseline_command(security, context);
+  add_scan_command(security, context, on);
+  add_baseline_command(security, context, on);
   add_suppression_commands(security, context);
 }
 

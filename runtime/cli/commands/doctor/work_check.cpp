@@ -2,6 +2,7 @@
 #include "runtime/cli/views/receiver_view.hpp"
 #include "runtime/cli/commands/doctor/checks.hpp"
 #include "config/text/strings.hpp"
+#include "messages/machine_tasks.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/text.hpp"
 
@@ -99,6 +100,16 @@ void judge_rules(const json::value& rules, report& out) {
       found.add("rule " + text_of(rule, "name") + " fails: " + error);
 }
 
+void check_placements(const json::value& schedules, report& out) {
+  sentences found{out, "`overwatch schedules` lists them"};
+  for (const auto& schedule : list_of(schedules, "schedules"))
+    if (const auto* task = find_field(schedule, "task"); task != nullptr && !is_true(schedule, "each_node") &&
+                                                         is_machine_task(text_of(*task, "task_type")) &&
+                                                         text_of(*task, "placement").empty())
+      found.add("schedule " + text_of(schedule, "name") + ": " +
+                unplaced_machine_task_warning(text_of(*task, "task_type")) + "add --node NAME or --each-node");
+}
+
 // True: there are tasks that nobody can run.
 bool judge_types(const json::value& pools, const json::value& stats, report& out) {
   sentences found{out, "`overwatch pools` lists them"};
@@ -150,6 +161,8 @@ void check_work(const subject& x, report& out) {
   if (number_of(x.answers.at("/status"), "uptime").value_or(0) > time_of_first_looks_s)
     judge_monitors(monitors, out);
   judge_rules(x.answers.at("/rules"), out);
+  if (list_of(x.answers.at("/cluster"), "nodes").size() > 1)
+    check_placements(x.answers.at("/schedules"), out);
   judge_pools(x.answers.at("/pools"), out);
   const auto has_edges = !list_of(x.answers.at("/edges"), "edges").empty(); // `/pools` omits their handlers
   const auto is_explained = !has_edges && judge_types(x.answers.at("/pools"), stats, out);

@@ -1,5 +1,6 @@
 #include "runtime/cli/commands/tasks/submit_warnings.hpp"
 
+#include "messages/machine_tasks.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 
 #include <boost/json.hpp>
@@ -35,7 +36,10 @@ std::optional<boost::json::value> try_to_read(const rest_client& client, const s
 void warn_of_unknown_names(const console& console, const rest_client& client, const boost::json::array& tasks) {
   std::set<std::string> commands;
   std::set<std::string> gates;
+  std::set<std::string> unplaced; // types of machine tasks
   for (const auto& task : tasks) {
+    if (auto type = text_of(task, "task_type"); is_machine_task(type) && find_field(task, "placement") == nullptr)
+      unplaced.insert(std::move(type));
     if (auto command = local_command_of(task); !command.empty())
       commands.insert(std::move(command));
     for (const auto& gate : list_of(task, "required_gates"))
@@ -55,6 +59,10 @@ void warn_of_unknown_names(const console& console, const rest_client& client, co
       warnings.emplace_back("gate \"" + name + "\" is not declared, so it counts as open: `overwatch gates` lists " +
                             "the declared ones");
   }
+  if (const auto cluster = unplaced.empty() ? std::nullopt : try_to_read(client, "/cluster");
+      cluster && list_of(*cluster, "nodes").size() > 1)
+    for (const auto& type : unplaced)
+      warnings.emplace_back(unplaced_machine_task_warning(type) + "add --node NAME (placement.node)");
   print_warnings(console, boost::json::object{{"warnings", std::move(warnings)}});
 }
 

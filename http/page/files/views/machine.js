@@ -1,0 +1,34 @@
+// @ts-check
+// The last health check, security scan and backup of a server, and buttons that run machine tasks on it.
+import {get, parseJson, post} from '../core/api.js';
+import {Panel} from '../core/layout.js';
+import {useMay} from '../core/me.js';
+import {go, link} from '../core/route.js';
+import {Action, html, Loaded, Time, useData} from '../core/ui.js';
+
+const reported = [['system_health', 'Health check'], ['security_scan', 'Security scan'], ['data_backup', 'Backup']];
+const shortcuts = [['health-check', 'Check health'], ['performance-check', 'Check performance'], ['security-scan', 'Scan'],
+  ['backup', 'Back up'], ['maintenance', 'Run maintenance']];
+
+/** The last completed machine tasks of a node, by task type. They outlive their tasks. */
+export function useReports(node) {
+  return useData(async (signal) => {
+    const prefix = `machines/${node}/`;
+    const {keys} = await get('keys', {prefix, values: true}, signal);
+    return Object.fromEntries(keys.filter((x) => reported.some(([type]) => x.key === prefix + type))
+      .map((x) => [x.key.slice(prefix.length), parseJson(x.value)]));
+  }, [node], {wants: (x) => x.kind === 'task_completed' && reported.some(([type]) => type === x.task.task_type)});
+}
+
+export function Machine({node}) {
+  const may = useMay('operator');
+  const reports = useReports(node);
+  const run = (path) => async () => go(link(['tasks', (await post(`tasks/${path}`, undefined, {node})).id]));
+  const ask = {text: `Run maintenance on ${node}?`, detail: 'It deletes the files that the cleanup rules select.', yes: 'Run'};
+  return html`<${Panel} title="Machine tasks"><${Loaded} of=${reports}><dl class="facts">${reported.map(([type, title]) => {
+    const x = reports.data?.[type];
+    return html`<dt>${title}</dt><dd>${x ? html`<${Time} value=${x.finished_at} />: ${x.summary}` : 'Never completed'}</dd>`;
+  })}</dl></${Loaded}>
+    ${may && html`<div class="toolbar">${shortcuts.map(([path, title]) => html`
+      <${Action} act=${run(path)} ask=${path === 'maintenance' && ask}>${title}</${Action}>`)}</div>`}</${Panel}>`;
+}
