@@ -52,6 +52,8 @@ using front_requests = caf::typed_actor<
   caf::replies_to<lag_request>::with<lag_reply>,
   // The servers that have a named command.
   caf::replies_to<command_servers_request>::with<command_servers_reply>,
+  // The supervision tree of one server.
+  caf::replies_to<actors_request>::with<actors_reply>,
   // The nodes; who leads a partition.
   caf::replies_to<cluster_request>::with<cluster_status>, caf::replies_to<transfer_request>::with<group_status>>;
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "messages/access.hpp"
+#include "messages/actor_tree.hpp"
 #include "messages/alert.hpp"
 #include "messages/cluster.hpp"
 #include "messages/control.hpp"
@@ -236,6 +237,8 @@ OVERWATCH_MESSAGE(overwatch, overwatch::rule_backlogs_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::rule_backlogs_reply)
 OVERWATCH_MESSAGE(overwatch, overwatch::command_servers_request)
 OVERWATCH_MESSAGE(overwatch, overwatch::command_servers_reply)
+OVERWATCH_MESSAGE(overwatch, overwatch::actors_request)
+OVERWATCH_MESSAGE(overwatch, overwatch::actors_reply)
 CAF_END_TYPE_ID_BLOCK(overwatch)
 
 namespace caf {

@@ -2,6 +2,7 @@
 
 #include "actors/health/checks/unconfirmed_failures.hpp"
 #include "config/fs/durable_files.hpp"
+#include "config/fs/thread_name.hpp"
 #include "config/log/log.hpp"
 #include "runtime/monitoring/monitors/known_mounts.hpp"
 #include "runtime/monitoring/monitors/own_certificates.hpp"
@@ -34,7 +35,10 @@ check_memory::check_memory(const settings& config)
   if (std::ifstream in{file_, std::ios::binary};
       in && !failures->restore(std::string{std::istreambuf_iterator<char>{in}, {}}, current_look_time()))
     log_line(severity::warning, "monitor", "ignored the damaged counts of failed checks", {{"file", file_}});
-  saver_ = std::thread{[this] { keep_saving(); }};
+  saver_ = std::thread{[this] {
+    name_this_thread("check-memory");
+    keep_saving();
+  }};
 }
 
 check_memory::~check_memory() {

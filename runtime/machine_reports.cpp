@@ -39,9 +39,10 @@ void store_report(const attempt_context& attempt, const std::string& node, const
   if (summary.empty())
     return;
   const auto& task = attempt.task();
-  const boost::json::object report{
-    {"id", to_string(task.id)},       {"name", task.name},  {"task_type", task.task_type}, {"node", node},
-    {"finished_at", iso_time(now())}, {"summary", summary}, {"status", "completed"},       {"result", std::move(result)}};
+  const boost::json::object report{{"id", to_string(task.id)},       {"name", task.name},
+                                   {"task_type", task.task_type},    {"node", node},
+                                   {"finished_at", iso_time(now())}, {"summary", summary},
+                                   {"status", "completed"},          {"result", std::move(result)}};
   const auto key = std::string{machine_report_prefix} + node + '/' + task.task_type;
   if (const auto stored = attempt.node().put_key(key, json_text(report)); !stored)
     attempt.log(log_level::warning, "could not store the node's latest report: " + describe(stored.error()).message);

@@ -1,6 +1,7 @@
 #include "runtime/reboot_schedules.hpp"
 
 #include "actors/automation/cron.hpp"
+#include "actors/seams/actor_list.hpp"
 #include "config/settings/cluster_nodes.hpp"
 #include "config/log/log.hpp"
 #include "config/text/text_file.hpp"
@@ -33,6 +34,7 @@ bool runs_after_boot(const schedule_definition& x, const std::string& node) {
 // Detached, because it writes a file. A failed request to run is not repeated: it may have taken effect.
 caf::behavior reboot_runner(caf::event_based_actor* self, const gateway_actor& front, const std::string& node,
                             const std::string& path, const std::string& boot_id) {
+  name_own_thread(self, "boot-schedules");
   const auto run = [=](const std::string& name) {
     self->request(front, reboot_request_timeout, control_schedule_request{name, schedule_action::run_now})
       .then([](const schedule_record&) {},

@@ -1,5 +1,6 @@
 #include "runtime/store_upkeep.hpp"
 
+#include "config/fs/thread_name.hpp"
 #include "config/log/log.hpp"
 #include "runtime/output_budget.hpp"
 #include "runtime/storage/reclaim.hpp"
@@ -24,7 +25,10 @@ constexpr uint64_t notable_bytes = 1ULL << 20;
 } // namespace
 
 store_upkeep::store_upkeep(rocks_store& db, const store_upkeep_options& options)
-  : db_{db}, options_{options}, thread_{[this] { run(); }} {}
+  : db_{db}, options_{options}, thread_{[this] {
+      name_this_thread("store-upkeep");
+      run();
+    }} {}
 
 store_upkeep::~store_upkeep() {
   {

@@ -2,6 +2,7 @@
 
 #include "actors/automation/document_log.hpp"
 #include "actors/events/all_stats.hpp"
+#include "actors/seams/actor_list.hpp"
 #include "actors/state/declared_types.hpp"
 #include "actors/state/submission_rules.hpp"
 #include "actors/state/stored_gate.hpp"
@@ -178,6 +179,7 @@ void generator_state::start_worker() {
                         options_.metric, options_.alerts,     options_.task_types, options_.snapshot_roots};
   worker_ = options_.own_thread ? self_->spawn<caf::linked + caf::detached>(rule_worker, std::move(x))
                                 : self_->spawn<caf::linked>(rule_worker, std::move(x));
+  listed(self_, worker_, {"rule_worker", {}, true});
 }
 
 // The replicas tell of all that is applied from now on, and answer in between: what they answer is the state at that

@@ -173,9 +173,7 @@ void rule_book::stored(rule_record x) {
   place.record = std::move(x);
 }
 
-void rule_book::removed(const std::string& name) {
-  rules_.erase(name);
-}
+void rule_book::removed(const std::string& name) { rules_.erase(name); }
 
 const rule_record* rule_book::find(const std::string& name) const {
   auto i = rules_.find(name);

@@ -12,7 +12,8 @@ namespace overwatch {
 
 namespace {
 
-// A turn ends after so many events, or once its log entry has so many bytes of payloads or `max_tasks_per_firing` tasks.
+// A turn ends after so many events, or once its log entry has so many bytes of payloads or `max_tasks_per_firing`
+// tasks.
 constexpr size_t max_turn_events = 100;
 constexpr size_t max_turn_payload_bytes = size_t{256} * 1024;
 
@@ -168,8 +169,7 @@ void rule_keeper::read_events(const rule_record& rule) {
 }
 
 void rule_keeper::continue_with_events() {
-  if (turn_.events.empty() || turn_.ids.size() >= max_tasks_per_firing ||
-      turn_.payload_bytes >= max_turn_payload_bytes)
+  if (turn_.events.empty() || turn_.ids.size() >= max_tasks_per_firing || turn_.payload_bytes >= max_turn_payload_bytes)
     conclude();
   else
     evaluate();
@@ -375,7 +375,8 @@ void rule_keeper::fired(const std::vector<command_result>& results) {
     store({*book_.find(name), turn_.cursor}, [this](const failure&) { finish(); });
 }
 
-// The events of a refused entry are evaluated again. An entry that timed out may still be applied, so its events are not.
+// The events of a refused entry are evaluated again. An entry that timed out may still be applied, so its events are
+// not.
 void rule_keeper::not_fired(const failure& fault) {
   for (const auto& round : turn_.what.rounds)
     if (!round->fault)

@@ -1,6 +1,7 @@
 #include "actors/automation/rule_worker.hpp"
 
 #include "actors/automation/named_metrics.hpp"
+#include "actors/seams/actor_list.hpp"
 #include "actors/state/submission_rules.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -126,6 +127,7 @@ const std::map<std::string, double>& rule_worker_state::metrics(timestamp now) {
 
 rule_worker_actor::behavior_type rule_worker(rule_worker_actor::stateful_pointer<rule_worker_state> self,
                                              rule_worker_options options) {
+  name_own_thread(self, "rules");
   self->state.set_up(std::move(options));
   return {
     [=](judge_request& x) { return self->state.judge(x); },

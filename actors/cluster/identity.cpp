@@ -2,6 +2,7 @@
 
 #include "actors/log/group_plan.hpp"
 #include "actors/log/stored_log.hpp"
+#include "actors/seams/actor_list.hpp"
 #include "actors/state/keys.hpp"
 #include "messages/codec.hpp"
 
@@ -111,7 +112,8 @@ caf::error check_name(const store& db, const node_identity& identity, const std:
                       "\" (node.name, or the hostname by default): name it \"" + before + "\" again, or " + way_out);
 }
 
-identity_keeper_actor::behavior_type identity_keeper(identity_keeper_actor::pointer, store* db) {
+identity_keeper_actor::behavior_type identity_keeper(identity_keeper_actor::pointer self, store* db) {
+  name_own_thread(self, "identity");
   return {
     [=](const node_identity& x) -> caf::result<node_identity> {
       if (auto fault = write_identity(*db, x))

@@ -1,6 +1,7 @@
 #include "actors/cluster/membership.hpp"
 
 #include "actors/cluster/succession.hpp"
+#include "actors/seams/actor_list.hpp"
 #include "config/log/log.hpp"
 
 #include <caf/actor_cast.hpp>
@@ -34,6 +35,7 @@ membership_state::peer& membership_state::peer_named(const std::string& node) {
     options.node = node;
     options.clock = options_.clock;
     i->second.link = self_->spawn<caf::linked>(link, std::move(options), membership_reports{membership_actor{self_}});
+    listed(self_, i->second.link, {"peer_link", node});
     i->second.since = options_.clock();
     self_->send(i->second.link, local_replicas{components_.replicas});
   }

@@ -1,5 +1,6 @@
 #include "actors/edge/agent.hpp"
 
+#include "actors/seams/actor_list.hpp"
 #include "config/log/log.hpp"
 
 #include <algorithm>
@@ -359,6 +360,7 @@ void edge_agent_state::finish_drain() {
 }
 
 caf::behavior edge_agent(caf::stateful_actor<edge_agent_state>* self, edge_agent_options options) {
+  name_own_thread(self, "edge-agent");
   auto& state = self->state;
   state.set_up(self, std::move(options));
   return {

@@ -1,6 +1,7 @@
 #include "actors/edge/host.hpp"
 
 #include "actors/automation/document_log.hpp"
+#include "actors/seams/actor_list.hpp"
 #include "actors/state/node_history_document.hpp"
 #include "actors/state/server_document.hpp"
 #include "config/log/log.hpp"
@@ -266,6 +267,7 @@ void edge_host_state::end_login(const login& x, const login_step& step) {
     const auto stored = registry_.nodes.find(record.node);
     own = {self_->spawn<caf::linked>(edge_session, std::move(options)), node.epoch, node.first_hash,
            stored != registry_.nodes.end() ? stored->second.version : 0};
+    listed(self_, own.handle, {"edge_session", record.node});
     nodes_of_sessions_[own.handle.address()] = {record.node, node.epoch};
     for (const auto& [partition, leader] : leaders_)
       self_->send(own.handle, leader);

@@ -64,7 +64,7 @@ private:
   event_hub_options options_;
   event_ring events_;
   rule_readers rules_;
-  generator_actor generator_; // that read for the rules last
+  generator_actor generator_;         // that read for the rules last
   std::map<std::string, bool> gates_; // open? Of those that changed since the start, at most `max_gates`
   std::deque<reader> readers_;
   bool ticking_ = false;

@@ -5,9 +5,9 @@
 namespace overwatch {
 
 struct event_hub_options {
-  std::string node;               ///< its name
-  size_t max_events = 16'384;     ///< kept for readers that come back
-  size_t max_bytes = 32ULL << 20; ///< about
+  std::string node;                    ///< its name
+  size_t max_events = 16'384;          ///< kept for readers that come back
+  size_t max_bytes = 32ULL << 20;      ///< about
   size_t max_rule_events = 100'000;    ///< older ones that are kept until the rules have evaluated them
   size_t max_rule_bytes = 64ULL << 20; ///< likewise
   size_t max_waiting_readers = 10'000;

@@ -1,6 +1,7 @@
 #include "actors/execution/pool.hpp"
 
 #include "actors/execution/worker.hpp"
+#include "actors/seams/actor_list.hpp"
 #include "actors/state/keys.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -93,7 +94,7 @@ uint64_t pool_state::idle_worker() {
   else
     handle = self_->spawn(worker, number, handler.run, owner);
   if (!options_.gives_all) // that worker outlives its pools
-    self_->monitor(handle);
+    self_->monitor(listed(self_, handle, {"worker", options_.task_type, handler.options.blocking}));
   return number;
 }
 
@@ -358,6 +359,7 @@ void pool_state::actor_down(const caf::actor_addr& source) {
         join({partition, nullptr});
     return;
   }
+  count_restart(*self_, "worker");
   outcome lost;
   lost.kind = violation::lost;
   lost.message = "the worker failed";

@@ -1,5 +1,6 @@
 #include "actors/execution/snapshotter.hpp"
 
+#include "actors/seams/actor_list.hpp"
 #include "messages/codec.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -31,6 +32,7 @@ typename Inspector::result_type inspect(Inspector& f, hook_record& x) {
 
 /// Runs one operation on a thread of its own, because it blocks.
 caf::behavior copying(caf::event_based_actor* self) {
+  name_own_thread(self, "file-snapshot");
   return {[self](const std::shared_ptr<snapshot_operation>& x) {
     x->run();
     self->quit(); // a detached actor that nobody knows any more would keep its thread

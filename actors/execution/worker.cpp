@@ -1,5 +1,7 @@
 #include "actors/execution/worker.hpp"
 
+#include "actors/seams/actor_list.hpp"
+
 #include <caf/event_based_actor.hpp>
 
 #include <chrono>
@@ -27,6 +29,7 @@ outcome run_handler(const handler_function& run, const attempt_context& context)
 
 worker_actor::behavior_type worker(worker_actor::stateful_pointer<worker_state> self, uint64_t number,
                                    handler_function run, pool_actor owner) {
+  name_own_thread(self, "task-worker");
   return {
     [=](const work& x) {
       attempts_done done;

@@ -1,4 +1,5 @@
 #include "actors/execution/worker_sessions.hpp"
+#include "actors/seams/actor_list.hpp"
 
 #include <caf/event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -34,7 +35,8 @@ void worker_sessions_state::start_pool(const session& x, const std::string& task
   options.make_worker = [sessions = self_->address()](caf::actor_system&, uint64_t, const pool_actor&) {
     return caf::actor_cast<worker_actor>(sessions);
   };
-  served.pool = self_->spawn<caf::linked>(pool, std::move(options), journal_);
+  actor_role role{"pool", options.task_type};
+  served.pool = listed(self_, self_->spawn<caf::linked>(pool, std::move(options), journal_), std::move(role));
   sessions_by_pool_[served.pool.id()] = x.id;
   if (keeper_)
     self_->send(served.pool, caf::subscribe_atom::value, keeper_);

@@ -1,6 +1,7 @@
 overwatch_library(actors_front
   SOURCES
     access_answers.cpp
+    actor_probe.cpp
     cluster_answers.cpp
     drive_answers.cpp
     gateway.cpp

@@ -1,5 +1,6 @@
 #include "actors/front/gateway.hpp"
 
+#include "actors/front/actor_probe.hpp"
 #include "actors/front/edge_runs.hpp"
 #include "actors/front/gateway_requests.hpp"
 #include "actors/front/request_handlers.hpp"
@@ -118,6 +119,10 @@ gateway_state::interface::behavior_type gateway(gateway_state::pointer self, gat
       },
       [&state](const lag_request&) { return state.cluster.lag(); },
       [&state](const command_servers_request& x) { return state.node.command_servers(x); },
+      [&context](const actors_request& x) {
+        const auto probe = spawn_actor_probe(context.self->system(), context.options.status.node);
+        return context.forward<actors_reply>(probe, x);
+      },
       [&state](const cluster_request& x) { return state.cluster.status(x); },
       [&context](const transfer_request& x) { return context.forward<group_status>(context.links.replica, x); },
       // task_requests

@@ -1,6 +1,7 @@
 #include "actors/front/router.hpp"
 
 #include "actors/events/all_stats.hpp"
+#include "actors/front/actor_probe.hpp"
 #include "actors/front/merged_replies.hpp"
 #include "actors/front/request_handlers.hpp"
 #include "actors/front/router_requests.hpp"
@@ -33,6 +34,25 @@ caf::result<submit_receipt> router_state::retry(retry_task_request& x) {
     return to_task<submit_receipt>(x, effect::once);
   retry_request released{x.id};
   return to_task<submit_receipt>(released, effect::once);
+}
+
+// This node's own gateway is bypassed, because it may be the actor that does not answer.
+caf::result<actors_reply> router_state::actors(const actors_request& x) {
+  auto to = caf::actor_cast<actor_probe>(gateway_of(x.node, control_partition));
+  if (x.node.empty() || x.node == options_.node)
+    to = spawn_actor_probe(self_->system(), options_.node);
+  else if (peers_.count(x.node) == 0)
+    return make_error(ec::not_found, "no server is named \"" + x.node + "\"; `overwatch cluster status` lists them");
+  else if (!to)
+    return make_error(ec::unavailable, "node " + x.node + " is unreachable; try again when it is up");
+  else if (peers_.at(x.node).protocol < actors_request::since_protocol)
+    return make_error(ec::unavailable, "node " + x.node + " runs a release that cannot list its actors: upgrade it");
+  auto promise = self_->make_response_promise<actors_reply>();
+  on_reply(
+    self_->request(to, options_.request_timeout, x),
+    [promise](actors_reply& reply) mutable { promise.deliver(std::move(reply)); },
+    [promise](caf::error& why) mutable { promise.deliver(std::move(why)); });
+  return promise;
 }
 
 router_state::interface::behavior_type router(router_state::pointer self, router_options options) {
@@ -89,6 +109,7 @@ router_state::interface::behavior_type router(router_state::pointer self, router
         auto merge = [](command_servers_reply& all, command_servers_reply&& one) { all.servers.merge(one.servers); };
         return state.from_all<command_servers_reply>(x, merge, command_servers_request::since_protocol);
       },
+      [&state](actors_request& x) { return state.actors(x); },
       [&state](cluster_request& x) {
         return x.confirmed ? state.to_leader<cluster_status>(*x.confirmed, x, effect::none)
                            : state.here<cluster_status>(x);

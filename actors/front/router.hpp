@@ -100,6 +100,7 @@ public:
   caf::result<node_status> status(status_request& x);
   caf::result<dispatch_reply> dispatch(dispatch_request& x);
   caf::result<test_receiver_reply> test_receiver(const test_receiver_request& x);
+  caf::result<actors_reply> actors(const actors_request& x);
   caf::result<series_reply> series(const series_request& x);
 
 private:

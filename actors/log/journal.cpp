@@ -1,6 +1,7 @@
 #include "actors/log/journal.hpp"
 
 #include "actors/log/chunk_codec.hpp"
+#include "actors/seams/actor_list.hpp"
 #include "messages/inline_actors.hpp"
 
 #include <caf/actor_cast.hpp>
@@ -24,6 +25,7 @@ using journal_pointer = journal_actor::stateful_pointer<journal_state>;
 
 // Runs one checkpoint and ends: it blocks for as long as writing a memtable takes.
 caf::behavior checkpointer(caf::event_based_actor* self, store* db, journal_actor owner) {
+  name_own_thread(self, "checkpoint");
   self->send(owner, caf::ok_atom::value, db->checkpoint() == store::write_result::done);
   self->quit();
   return {};
@@ -136,6 +138,7 @@ disk_state judge_disk(uint64_t free_bytes, uint64_t min_free_bytes) {
 }
 
 journal_actor::behavior_type journal(journal_pointer self, store* db, journal_options options) {
+  name_own_thread(self, "journal");
   auto& state = self->state;
   state.db = db;
   state.options = options;

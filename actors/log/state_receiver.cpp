@@ -2,6 +2,7 @@
 
 #include "actors/interfaces/wire.hpp"
 #include "actors/log/chunk_codec.hpp"
+#include "actors/seams/actor_list.hpp"
 #include "actors/seams/invariant.hpp"
 #include "actors/state/keys.hpp"
 
@@ -154,6 +155,7 @@ void look(receiver_pointer self) {
 state_receiver_actor::behavior_type state_receiver(receiver_pointer self, state_receiver_options options, store* db,
                                                    state_offer offer, transfer_owner owner,
                                                    const caf::strong_actor_ptr& shipper) {
+  name_own_thread(self, "snapshot-recv");
   auto& state = self->state;
   state.options = options;
   state.chunk_timeout = options.chunk_timeout;

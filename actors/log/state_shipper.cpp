@@ -2,6 +2,7 @@
 
 #include "actors/interfaces/wire.hpp"
 #include "actors/log/chunk_codec.hpp"
+#include "actors/seams/actor_list.hpp"
 #include "actors/state/keys.hpp"
 
 #include <caf/actor_cast.hpp>
@@ -116,6 +117,7 @@ transfer_id random_id() {
 } // namespace
 
 state_shipper_actor::behavior_type state_shipper(shipper_pointer self, const store* db, state_shipper_options options) {
+  name_own_thread(self, "snapshot-send");
   auto& state = self->state;
   state.db = db;
   state.options = options;

@@ -1,6 +1,7 @@
 #include "actors/log/task_reader.hpp"
 
 #include "actors/log/output_reader.hpp"
+#include "actors/seams/actor_list.hpp"
 #include "actors/seams/invariant.hpp"
 #include "actors/state/constraint_class.hpp"
 #include "actors/state/keys.hpp"
@@ -375,6 +376,7 @@ outline_page read_outlines(const store_reader& db, const outline_request& x, par
 
 task_reader_interface::behavior_type task_reader(reader_pointer self, const store_reader* db,
                                                  task_reader_options options) {
+  name_own_thread(self, "task-reader");
   self->state.db = db;
   self->state.options = options;
   return {

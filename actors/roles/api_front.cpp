@@ -22,6 +22,10 @@ void log_access_mode(access_mode mode) {
 /// Supervises the actors that serve clients, edge nodes and receivers. Each of them restarts alone.
 class api_front_role final : public supervisor {
   void start_missing() override {
+    if (own_.gateways.empty()) { // these two outlive the role
+      list_actor(self_, untyped(setup_->router), {"router"});
+      list_actor(self_, untyped(setup_->first_gateway), role_in_partition("gateway", control_partition));
+    }
     if (!runs(own_.events))
       own_.events = watch("event_hub", spawn_event_hub(system(), setup_->events));
     if (!runs(own_.metrics))
@@ -50,7 +54,7 @@ class api_front_role final : public supervisor {
       auto x = setup_->gateway;
       x.partition = number;
       x.seed = setup_->seed();
-      own_.gateways[number] = watch("gateway", spawn_gateway(system(), std::move(x)));
+      own_.gateways[number] = watch_for(role_in_partition("gateway", number), spawn_gateway(system(), std::move(x)));
     }
   }
 

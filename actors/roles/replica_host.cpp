@@ -76,9 +76,12 @@ class replica_host_role final : public supervisor {
     if (identity_->partitions != 1)
       x.router = caf::actor_cast<partition_gateway_actor>(setup_->router);
     auto& added = partitions_.emplace_back();
-    own_.readers.emplace_back(watch("task_reader", spawn_task_reader(system(), setup_->threads, setup_->db, reading)));
-    added.pages = watch("task_reader", spawn_task_reader(system(), setup_->threads, setup_->db, reading));
-    added.scheduler = watch("scheduler", spawn_scheduler(system(), std::move(x), entries_.front.events));
+    own_.readers.emplace_back(watch_for(role_in_partition("task_reader", reading.partition),
+                                        spawn_task_reader(system(), setup_->threads, setup_->db, reading)));
+    added.pages = watch_for(role_in_partition("task_reader", reading.partition),
+                            spawn_task_reader(system(), setup_->threads, setup_->db, reading));
+    added.scheduler = watch_for(role_in_partition("scheduler", reading.partition),
+                                spawn_scheduler(system(), std::move(x), entries_.front.events));
     own_.schedulers.emplace_back(added.scheduler);
     self_->send(own_.journal, caf::subscribe_atom::value, untyped(added.scheduler));
   }
@@ -136,12 +139,13 @@ class replica_host_role final : public supervisor {
       if (identity_->founder)
         x.initial_members.push_back({x.self, member_address(setup_->node, setup_->address), true});
     }
-    one.retention = watch("retention", spawn_retention(system(), setup_->retention, own_.schedulers[number]));
+    one.retention = watch_for(role_in_partition("retention", number),
+                              spawn_retention(system(), setup_->retention, own_.schedulers[number]));
     replica_links links{setup_->db, own_.journal, one.pages, entries_.front.events, entries_.front.metrics, shipper_};
     links.on_leadership = {caf::actor_cast<leader_listener>(self_), one.retention};
     links.roster_listener = own_.membership;
-    one.replica =
-      watch("replica", spawn_replica(system(), std::move(x), links, own_.schedulers[number], setup_->make_log));
+    one.replica = watch_for(role_in_partition("replica", number),
+                            spawn_replica(system(), std::move(x), links, own_.schedulers[number], setup_->make_log));
     own_.replicas.emplace_back(one.replica);
     self_->send(shipper_, caf::join_atom::value, number, untyped(one.replica));
     self_->send(own_.journal, caf::subscribe_atom::value, untyped(one.replica));

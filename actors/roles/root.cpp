@@ -22,7 +22,7 @@ struct root_state {
   Handle watch(std::string_view what, Handle handle) {
     self->monitor(handle);
     setup->on_start(what, children.emplace_back(caf::actor_cast<caf::actor>(handle)));
-    return handle;
+    return listed(self, std::move(handle), {what});
   }
 
   role_actor start(std::string_view what, std::shared_ptr<supervisor> role) {
@@ -75,6 +75,7 @@ root_actor::behavior_type root_behavior(root_actor::stateful_pointer<root_state>
   auto& state = self->state;
   state.self = self;
   state.setup = std::move(setup);
+  list_actor(nullptr, untyped(self), {"root", state.setup->node});
   self->set_down_handler([&state](const caf::down_msg& x) {
     if (!state.stopped)
       state.setup->give_up("a supervisor failed: " + state.self->system().render(x.reason));

@@ -111,6 +111,7 @@ void supervisor::count_failure(std::string_view name, const caf::error& why) {
   failures_.push_back(self_->clock().now());
   while (failures_.front() < failures_.back() - failure_window)
     failures_.pop_front();
+  count_restart(*self_, name);
   const auto reason = self_->system().render(why);
   log_line(severity::error, "root", "a component failed; restarting it from durable state",
            {{"failed", std::string{name}}, {"reason", reason}, {"times", failures_.size()}});

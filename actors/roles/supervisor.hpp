@@ -2,6 +2,7 @@
 
 #include "actors/roles/directory.hpp"
 #include "actors/roles/node_setup.hpp"
+#include "actors/seams/actor_list.hpp"
 
 #include <caf/typed_response_promise.hpp>
 
@@ -27,6 +28,10 @@ using role_actor = directory_listener::extend<
   caf::reacts_to<identity_report>, caf::reacts_to<peer_report>,
   // Internal: the role's timer.
   caf::reacts_to<caf::tick_atom>>;
+
+inline actor_role role_in_partition(std::string_view kind, partition_id number) {
+  return {kind, "partition " + std::to_string(number)};
+}
 
 template <class Handle>
 caf::strong_actor_ptr untyped(const Handle& x) {
@@ -78,8 +83,12 @@ protected:
   /// that the roles need not know an actor's state.
   template <class Handle>
   Handle watch(std::string_view name, Handle handle, lifetime life = lifetime::usual) {
-    add({name, caf::actor_cast<caf::actor>(handle), life});
-    return handle;
+    return watch_for({name, {}}, std::move(handle), life);
+  }
+  template <class Handle>
+  Handle watch_for(actor_role role, Handle handle, lifetime life = lifetime::usual) {
+    add({role.kind, caf::actor_cast<caf::actor>(handle), life});
+    return listed(self_, std::move(handle), std::move(role));
   }
   caf::actor_system& system() const { return self_->system(); }
 

@@ -4,6 +4,7 @@ overwatch_library(log_seam OWN_HEADERS LOOPS
 
 overwatch_library(actors_seams LOOPS
   SOURCES
+    actor_list.cpp
     cancellation.cpp
     handler.cpp
     output_buffer.cpp

@@ -9,8 +9,7 @@ namespace overwatch {
 bool task_lifecycle::should_hold(const task_entry& x, const finish_command& how) {
   const auto& spec = *x.spec;
   if (context_.format < held_format || how.kind == violation::none || how.requeue || how.retry_at ||
-      x.state.cancel_requested || how.rollback == rollback_status::failed ||
-      has_expired(spec, context_.now()))
+      x.state.cancel_requested || how.rollback == rollback_status::failed || has_expired(spec, context_.now()))
     return false;
   if (how.exhausted && holds_when_exhausted(spec))
     return true;

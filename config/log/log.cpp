@@ -1,5 +1,6 @@
 #include "config/log/log.hpp"
 
+#include "config/fs/thread_name.hpp"
 #include "config/log/log_format.hpp"
 #include "config/log/log_journal.hpp"
 #include "config/settings/settings.hpp"
@@ -105,7 +106,8 @@ void start_logging(const settings& values) {
     sink = std::make_shared<spdlog::sinks::stderr_sink_mt>();
   sink->set_pattern("%v");
   auto log = std::make_shared<running_log>();
-  log->pool = std::make_shared<spdlog::details::thread_pool>(log_limits::queue_lines, 1);
+  log->pool =
+    std::make_shared<spdlog::details::thread_pool>(log_limits::queue_lines, 1, [] { name_this_thread("node-log"); });
   log->logger =
     std::make_shared<spdlog::async_logger>("overwatch", sink, log->pool, spdlog::async_overflow_policy::overrun_oldest);
   log->logger->set_level(spdlog::level::trace);

@@ -193,6 +193,7 @@ std::vector<route> control_routes();
 std::vector<route> stats_routes();
 std::vector<route> config_routes();
 std::vector<route> pool_routes();
+std::vector<route> actor_routes();
 std::vector<route> task_type_routes();
 std::vector<route> receiver_routes();
 std::vector<route> event_routes();

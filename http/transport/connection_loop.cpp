@@ -1,5 +1,6 @@
 #include "http/transport/connection_loop.hpp"
 
+#include "config/fs/thread_name.hpp"
 #include "http/civetweb/civetweb_unit.h"
 #include "http/transport/held_connection.hpp"
 #include "http/transport/loop_calls.hpp"
@@ -53,7 +54,10 @@ public:
   void start() {
     for (const auto& x : listeners_)
       watch(x.socket.get(), EPOLLIN);
-    thread_ = std::thread{[this] { run(); }};
+    thread_ = std::thread{[this] {
+      name_this_thread("http-loop");
+      run();
+    }};
   }
 
   std::shared_ptr<connection_thread> thread() const { return calls_; }

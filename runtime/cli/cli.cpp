@@ -138,6 +138,7 @@ void add_commands(CLI::App& app, command_context& context) {
   add_watch_command(app, context);
   add_events_command(app, context);
   add_mcp_command(app, context);
+  add_actors_command(app, context);
   add_pool_commands(app, context);
   add_health_monitor_command(app, context);
   add_self_test_command(app, context);
@@ -153,13 +154,14 @@ const char* help_topic(const std::string& command) {
   static const std::vector<std::pair<const char*, std::set<std::string>>> topics{
     {"Node",
      {"start", "stop", "status", "stats", "pause", "resume", "generate", "metrics", "watch", "events", "test", "doctor",
-      "config"}},
+      "config", "actors"}},
     {"Tasks",
      {"create-task", "list-tasks", "show",    "logs", "why",      "cancel", "retry", "delete", "patch", "approve",
       "rollback",    "snapshot",   "run-now", "bulk", "failures", "signal", "value", "step",   "run",   "rollouts"}},
     {"Automation", {"workflow", "gates", "keys", "limits", "schedules", "rules", "mcp"}},
     {"Administration",
-     {"access", "cluster", "backup", "machines", "maintenance", "restore", "store", "import", "export", "apply", "security"}},
+     {"access", "cluster", "backup", "machines", "maintenance", "restore", "store", "import", "export", "apply",
+      "security"}},
     {"Monitoring", {"monitors", "alerts", "silence", "receivers", "notify", "vehicles", "health-monitor"}},
     {"Workers and capacity", {"pools", "workers", "resources", "set-slots"}}};
   for (const auto& [topic, commands] : topics)

@@ -1,6 +1,7 @@
 #include "runtime/storage/store_scrubber.hpp"
 
 #include "config/fs/durable_files.hpp"
+#include "config/fs/thread_name.hpp"
 #include "runtime/storage/backup_directory.hpp"
 #include "runtime/storage/data_directory.hpp"
 #include "runtime/storage/rocks_database.hpp"
@@ -35,7 +36,10 @@ std::set<std::string> live_tables(rocks_store& db) {
 store_scrubber::store_scrubber(rocks_store& db, store_scrubber_options options)
   : db_{db}, options_{std::move(options)}, record_path_{std::filesystem::path{db.directory().path()} /
                                                         "node.checks.damage"},
-    damaged_file_{content_of(record_path_).value_or("")}, thread_{[this] { run(); }} {}
+    damaged_file_{content_of(record_path_).value_or("")}, thread_{[this] {
+      name_this_thread("store-scrubber");
+      run();
+    }} {}
 
 store_scrubber::~store_scrubber() {
   {

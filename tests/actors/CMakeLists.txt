@@ -162,5 +162,8 @@ overwatch_test(actors
     state/replacement_test.cpp
     scheduling/incident_actions_test.cpp
     scheduling/start_bounds_test.cpp
+    events/rule_readers_test.cpp
+    front/actor_probe_test.cpp
+    state/task_template_test.cpp
   LINK overwatch::actors overwatch_test_support overwatch::replication dep::rapidcheck)
 target_compile_definitions(test_actors PRIVATE PROJECT_DIRECTORY="${PROJECT_SOURCE_DIR}")

@@ -315,6 +315,10 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
             return dispatch_reply{changed};
           });
         },
+        by(self, fake::empty_reply<test_receiver_reply, test_receiver_request>),
+        by(self, fake::empty_reply<receiver_files_reply, receiver_files_request>),
+        by(self, fake::empty_reply<command_servers_reply, command_servers_request>),
+        by(self, fake::empty_reply<actors_reply, actors_request>),
         [self](settings_request& x) {
           return answer<settings_reply>(self, [&](fake_node& node) -> caf::result<settings_reply> {
             for (const auto& [key, value] : x.set)
@@ -362,6 +366,7 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
         by(self, fake::put_rule),
         by(self, fake::remove_rule),
         by(self, fake::test_rule),
+        by(self, fake::empty_reply<rule_backlogs_reply, rule_backlogs_request>),
         by(self, fake::resources),
         by(self, fake::limits),
         by(self, fake::change_limit),
@@ -423,10 +428,6 @@ fake_gateway_actor spawn_fake_gateway(caf::actor_system& system, std::shared_ptr
         by(self, fake::empty_reply<receivers_reply, receivers_request>),
         by(self, fake::empty_reply<put_receiver_reply, put_receiver_request>),
         by(self, fake::empty_reply<receiver_record, remove_receiver_request>),
-        by(self, fake::empty_reply<test_receiver_reply, test_receiver_request>),
-        by(self, fake::empty_reply<receiver_files_reply, receiver_files_request>),
-        by(self, fake::empty_reply<command_servers_reply, command_servers_request>),
-        by(self, fake::empty_reply<rule_backlogs_reply, rule_backlogs_request>),
         [self](caf::tick_atom) {
           auto held = std::move(self->state.held);
           self->state.held.clear();

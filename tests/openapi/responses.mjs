@@ -97,6 +97,7 @@ async function checkNode() {
     "/status",
     "/stats",
     "/config",
+    "/actors",
     "/pools",
     "/workers",
   ])
@@ -299,6 +300,9 @@ async function checkOrchestrator() {
 }
 
 async function checkDispatch() {
+  for (const path of ["health-check", "performance-check", "backup", "maintenance", "security-scan"])
+    await call("POST", `${root}/tasks/${path}`, { query: "node=nowhere", expect: 404 });
+  await call("GET", root + "/actors", { query: "node=nowhere", expect: 404 });
   for (const path of ["health-check", "performance-check", "backup", "maintenance", "security-scan", "obd2-diagnostic"])
     await call("POST", `${root}/tasks/${path}`);
   await call("POST", root + "/tasks/generate");

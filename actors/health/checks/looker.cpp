@@ -1,10 +1,13 @@
 #include "actors/health/checks/looker.hpp"
 
+#include "actors/seams/actor_list.hpp"
+
 #include <caf/event_based_actor.hpp>
 
 namespace overwatch {
 
 looker_actor::behavior_type looker(looker_actor::pointer self, size_t number, look_keeper owner) {
+  name_own_thread(self, "monitor-probe");
   return {
     [=](const look_order& x) {
       look_result result;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/seams/actor_list.hpp"
 #include "config/log/log.hpp"
 
 #include <caf/actor_system.hpp>
@@ -128,6 +129,7 @@ public:
                  {{"resource_type", identity.resource_type},
                   {"resource_id", identity.resource_id},
                   {"reason", self->system().render(down.reason)}});
+        count_restart(*self, "resource");
         start(self, x);
         return awaited_.erase(down.source.id()) > 0;
       }
@@ -138,6 +140,8 @@ private:
   template <class Self>
   static void start(Self* self, child& x) {
     x.actor = self->template spawn<caf::monitored + caf::lazy_init>(run_resource<Resource>, x.state);
+    const auto& identity = x.state->identity();
+    listed(self, x.actor, {"resource", identity.resource_type + '/' + identity.resource_id});
   }
 
   std::map<Key, child> children_;

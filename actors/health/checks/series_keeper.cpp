@@ -1,5 +1,6 @@
 #include "actors/health/checks/series_keeper.hpp"
 
+#include "actors/seams/actor_list.hpp"
 #include "config/log/log.hpp"
 #include "messages/error_code.hpp"
 #include "messages/type_ids.hpp"
@@ -100,6 +101,7 @@ caf::result<series_written> take_series_batch(series_keeper_pointer self, series
 
 series_keeper_actor::behavior_type series_keeper(series_keeper_pointer self, std::shared_ptr<series_store> store,
                                                  series_keeper_options options) {
+  name_own_thread(self, "metric-history");
   self->state.store = store;
   self->state.options = std::move(options);
   schedule_series_step(self, false);

@@ -1,6 +1,7 @@
 #include "actors/health/checks/watcher.hpp"
 
 #include "actors/health/checks/monitor_book.hpp"
+#include "actors/seams/actor_list.hpp"
 #include "config/log/log.hpp"
 #include "messages/codec.hpp"
 
@@ -124,8 +125,10 @@ void watcher_state::start(watched& x) {
   if (x.actor)
     self_->send(x.actor, std::move(*terms));
   else
-    x.actor = self_->spawn<caf::linked>(monitor, monitor_options{options_.node, options_.clock, options_.edge},
-                                        std::move(*terms), monitor_listener{interface{self_}});
+    x.actor = listed(self_,
+                     self_->spawn<caf::linked>(monitor, monitor_options{options_.node, options_.clock, options_.edge},
+                                               std::move(*terms), monitor_listener{interface{self_}}),
+                     {"monitor", x.record.name});
   auto now = self_->clock().now();
   auto known = plan_->put(x.record.name, thing_of(definition), definition.interval, definition.timeout, now);
   if (known)
@@ -198,6 +201,7 @@ looker_actor watcher_state::thread(size_t number) {
     look_keeper owner{interface{self_}};
     x = options_.make_looker ? options_.make_looker(number, owner)
                              : self_->spawn<caf::detached + caf::linked>(looker, number, owner);
+    listed(self_, x, {"probe_thread", {}, true});
   }
   return x;
 }

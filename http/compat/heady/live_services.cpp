@@ -1,5 +1,6 @@
 #include "http/compat/heady/live_services.hpp"
 
+#include "config/fs/thread_name.hpp"
 #include "http/compat/heady/services.hpp"
 
 #include <utility>
@@ -26,7 +27,10 @@ void service_watch::want(bool x) {
       return;
     wanted_ = x;
     if (!thread_.joinable())
-      thread_ = std::thread{[this] { run(); }};
+      thread_ = std::thread{[this] {
+        name_this_thread("heady-services");
+        run();
+      }};
   }
   changed_.notify_all();
 }

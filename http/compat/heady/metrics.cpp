@@ -1,5 +1,7 @@
 #include "http/compat/heady/metrics.hpp"
 
+#include "config/fs/thread_name.hpp"
+
 #include <algorithm>
 
 namespace overwatch::http::heady {
@@ -11,7 +13,10 @@ machine_watch::~machine_watch() { stop(); }
 
 void machine_watch::start() {
   if (options_.look && !thread_.joinable())
-    thread_ = std::thread{[this] { run(); }};
+    thread_ = std::thread{[this] {
+      name_this_thread("heady-metrics");
+      run();
+    }};
 }
 
 void machine_watch::stop() {

@@ -8,6 +8,7 @@ namespace overwatch::cli {
 void add_start_command(CLI::App& app, command_context& context);
 void add_stop_command(CLI::App& app, command_context& context);
 void add_node_commands(CLI::App& app, command_context& context);
+void add_actors_command(CLI::App& app, command_context& context);
 void add_cluster_node_commands(CLI::App* group, command_context& context);
 void add_edge_commands(CLI::App* group, command_context& context);
 void add_rollout_commands(CLI::App& app, command_context& context);

@@ -18,8 +18,8 @@ struct task_run {
   bool quiet = false;  ///< do not show its log and progress
   /// Prints a result; false when it is not of the kind that it knows. Without it, and then, the whole task is printed.
   std::function<bool(const boost::json::value& result)> print_result = {};
-  std::string node = {};     ///< where it has to run; empty: anywhere
-  bool result_alone = false; ///< with --json its result is printed, when it has one, and not the whole task
+  std::string node = {};      ///< where it has to run; empty: anywhere
+  bool result_alone = false;  ///< with --json its result is printed, when it has one, and not the whole task
   std::string exclusive = {}; ///< a name that it holds while it runs; empty: none
 };
 

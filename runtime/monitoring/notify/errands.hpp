@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/seams/actor_list.hpp"
 #include "actors/seams/cancellation.hpp"
 #include "runtime/monitoring/notify/courier.hpp"
 
@@ -39,7 +40,8 @@ public:
   template <class Self>
   const errand_actor& runner_for(Self* self) {
     if (!runner_)
-      runner_ = self->template spawn<caf::linked + caf::detached>(errand_runner, stop_);
+      runner_ = listed(self, self->template spawn<caf::linked + caf::detached>(errand_runner, stop_),
+                       {"errand_runner", {}, true});
     return runner_;
   }
 

@@ -1,5 +1,6 @@
 #include "runtime/platform/init_system/supervised_node.hpp"
 
+#include "config/fs/thread_name.hpp"
 #include "config/log/log.hpp"
 
 #include <unistd.h>
@@ -57,7 +58,10 @@ supervised_node::supervised_node(supervision how) : how_{std::move(how)}, socket
     return;
   socket_.send(status("loading data"));
   extended_at_ = steady_clock::now();
-  thread_ = std::thread{[this] { run(); }};
+  thread_ = std::thread{[this] {
+    name_this_thread("init-system");
+    run();
+  }};
 }
 
 supervised_node::~supervised_node() { let_go(); }

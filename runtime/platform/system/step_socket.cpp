@@ -1,5 +1,7 @@
 #include "runtime/platform/system/step_socket.hpp"
 
+#include "config/fs/thread_name.hpp"
+
 #include <poll.h>
 #include <sys/random.h>
 #include <sys/socket.h>
@@ -93,7 +95,10 @@ private:
     socket_ = abstract_socket(name_, SOCK_NONBLOCK, ::bind);
     try {
       if (socket_ && ::listen(socket_.get(), SOMAXCONN) == 0)
-        std::thread{[this] { serve(); }}.detach();
+        std::thread{[this] {
+          name_this_thread("command-steps");
+          serve();
+        }}.detach();
       else
         socket_.reset();
     } catch (const std::system_error&) {

@@ -1,5 +1,7 @@
 #include "runtime/tasks/mcp/program_input.hpp"
 
+#include "config/fs/thread_name.hpp"
+
 #include <poll.h>
 #include <unistd.h>
 
@@ -15,7 +17,10 @@ constexpr int look_for_end_ms = 100; // while the program does not read
 } // namespace
 
 program_input::program_input(owned_fd pipe, std::function<void()> on_end)
-  : pipe_{std::move(pipe)}, on_end_{std::move(on_end)}, thread_{[this] { run(); }} {}
+  : pipe_{std::move(pipe)}, on_end_{std::move(on_end)}, thread_{[this] {
+      name_this_thread("mcp-input");
+      run();
+    }} {}
 
 program_input::~program_input() {
   {

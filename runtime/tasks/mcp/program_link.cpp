@@ -1,6 +1,7 @@
 #include "runtime/tasks/mcp/program_link.hpp"
 
 #include "config/fs/owned_fd.hpp"
+#include "config/fs/thread_name.hpp"
 #include "config/log/log.hpp"
 #include "runtime/handlers/output_lines.hpp"
 #include "runtime/tasks/mcp/program_input.hpp"
@@ -63,7 +64,10 @@ public:
     if (auto problem = program_.start(options); !problem.empty())
       return problem;
     input_ = std::make_unique<program_input>(std::move(writing), [this] { end_program(); });
-    reader_ = std::thread{[this] { read(); }};
+    reader_ = std::thread{[this] {
+      name_this_thread("mcp-output");
+      read();
+    }};
     return {};
   }
 

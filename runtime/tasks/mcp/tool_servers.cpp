@@ -1,5 +1,6 @@
 #include "runtime/tasks/mcp/tool_servers.hpp"
 
+#include "config/fs/thread_name.hpp"
 #include "config/log/log.hpp"
 #include "config/settings/url_host.hpp"
 #include "runtime/tasks/mcp/tool_server.hpp"
@@ -29,6 +30,7 @@ class served_server {
 public:
   served_server(caf::actor_system& system, gateway_actor front, std::string name, mcp_server_settings x)
     : system_{system}, front_{std::move(front)}, name_{std::move(name)}, settings_{std::move(x)}, thread_{[this] {
+        name_this_thread("mcp-server");
         look_after();
       }} {}
 

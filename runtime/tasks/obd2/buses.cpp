@@ -1,5 +1,6 @@
 #include "runtime/tasks/obd2/buses.hpp"
 
+#include "actors/seams/actor_list.hpp"
 #include "config/log/log.hpp"
 #include "config/text/vehicle_adapter.hpp"
 
@@ -50,7 +51,7 @@ public:
     if (found == buses_.end()) {
       if (buses_.size() >= buses::max_buses && !end_idle_bus())
         return busy("this node already uses " + std::to_string(buses::max_buses) + " vehicle adapters");
-      found = buses_.emplace(adapter, start_bus()).first;
+      found = buses_.emplace(adapter, start_bus(adapter)).first;
     }
     auto& bus = found->second;
     if (bus.queue.size() >= buses::max_requests)
@@ -108,7 +109,8 @@ public:
     fail_all(bus, {connection::lost,
                    "the OBD2 bus for adapter " + adapter + " failed (" + reason + ") and was restarted; try again",
                    {}});
-    bus = start_bus();
+    count_restart(*self_, "obd2_bus");
+    bus = start_bus(adapter);
   }
 
   caf::actor_addr sender() const { return caf::actor_cast<caf::actor_addr>(self_->current_sender()); }
@@ -136,10 +138,10 @@ private:
     bus.queue.clear();
   }
 
-  supervised_bus start_bus() {
+  supervised_bus start_bus(const std::string& adapter) {
     auto deadline = std::make_shared<std::atomic<boot_time>>(no_deadline);
     auto handle = self_->spawn<caf::detached + caf::monitored>(obd2_bus, obd2_bus_options{open_, deadline});
-    return {std::move(handle), std::move(deadline), {}};
+    return {listed(self_, std::move(handle), {"obd2_bus", adapter, true}), std::move(deadline), {}};
   }
 
   // False when all are in use.
@@ -193,7 +195,7 @@ buses::~buses() { close(); }
 bus_supervisor_actor buses::supervisor() {
   std::lock_guard lock{mutex_};
   if (!closed_ && !running_->exchange(true))
-    supervisor_ = system_.spawn(bus_supervisor, open_, running_);
+    supervisor_ = listed(nullptr, system_.spawn(bus_supervisor, open_, running_), {"obd2_supervisor"});
   return supervisor_;
 }
 

@@ -1,5 +1,6 @@
 #include "runtime/tasks/obd2/obd2_bus.hpp"
 
+#include "actors/seams/actor_list.hpp"
 #include "config/log/log.hpp"
 #include "runtime/tasks/obd2/bus_operations.hpp"
 
@@ -69,6 +70,7 @@ void obd2_bus_state::rest() {
 }
 
 obd2_bus_actor::behavior_type obd2_bus(obd2_bus_state::pointer self, obd2_bus_options options) {
+  name_own_thread(self, "obd2-bus");
   self->state.set_up(self, std::move(options));
   return {
     [=](const bus_request& x) { return self->state.work(x); },

@@ -51,7 +51,7 @@ struct wish {
   std::vector<wanted> readings;
   std::vector<uint8_t> parameters; ///< each once
   std::vector<second_source> substitutes;
-  std::vector<size_t> custom;      ///< positions among the user-defined PIDs
+  std::vector<size_t> custom; ///< positions among the user-defined PIDs
   bool volts = false;
   std::string problem;
 

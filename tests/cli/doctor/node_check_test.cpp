@@ -24,6 +24,15 @@ TEST(DoctorNodeTest, ANodeThatIsWellIsDescribed) {
               ElementsAre("good: n1 responds at http://n1:8765, version " OVERWATCH_VERSION));
 }
 
+TEST(DoctorNodeTest, AnActorThatDoesNotAnswerIsNamed) {
+  const auto x =
+    answering({{"/health", health("")}, {"/actors", R"({"actors":[{"kind":"worker","busy":1,"unanswered":0},
+                                {"kind":"scheduler","unanswered":1,"silent_for":["partition 2"]}]})"}});
+  EXPECT_THAT(
+    found_by(check_node, x),
+    ElementsAre(StartsWith("warning: the actor scheduler (partition 2) does not answer"), StartsWith("good")));
+}
+
 TEST(DoctorNodeTest, AnEdgeNodeNeedsNoApiAndNoPort) {
   const support::scratch_directory directory;
   std::filesystem::create_directory(directory.path() + "/node.edge");

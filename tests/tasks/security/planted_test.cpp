@@ -250,16 +250,16 @@ TEST(PlantedTest, AllOfThemAreFoundTogether) {
 
 // A rule that nothing can find would be dead, and one without a test might be.
 TEST(PlantedTest, EveryRuleIsPlanted) {
-  std::set<std::string> elsewhere{
-    // of a machine, in node_check_test.cpp
-    "node-api-exposed", "node-caf-exposed", "node-command-writable", "node-data-readable", "node-data-writable",
-    // baseline_test.cpp
-    "baseline-added", "baseline-changed", "baseline-changed-by-package", "baseline-damaged", "baseline-removed",
-    "baseline-missing",
-    // packages_test.cpp
-    "vulnerabilities-without-fix", "vulnerable-package",
-    // below: needs root
-    "unowned-file"};
+  std::set<std::string> elsewhere{// of a machine, in node_check_test.cpp
+                                  "node-api-exposed", "node-caf-exposed", "node-command-writable", "node-data-readable",
+                                  "node-data-writable",
+                                  // baseline_test.cpp
+                                  "baseline-added", "baseline-changed", "baseline-changed-by-package",
+                                  "baseline-damaged", "baseline-removed", "baseline-missing",
+                                  // packages_test.cpp
+                                  "vulnerabilities-without-fix", "vulnerable-package",
+                                  // below: needs root
+                                  "unowned-file"};
   for (const auto& one : all_plants())
     elsewhere.insert(std::string{one.id}.substr(0, std::string{one.id}.find(':')));
   std::set<std::string> known;

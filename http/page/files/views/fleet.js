@@ -6,6 +6,7 @@ import {Empty, Notice, PageHeader, Panel, Stat} from '../core/layout.js';
 import {useMay} from '../core/me.js';
 import {go, link} from '../core/route.js';
 import {Action, html, Loaded, say, Status, Table, Time, useData} from '../core/ui.js';
+import {Actors} from './actors.js';
 import {AddEdge, EdgeActions, EdgeFacts} from './edges.js';
 import {fieldError, labelLines} from './inputs.js';
 import {Machine} from './machine.js';
@@ -209,5 +210,6 @@ export function NodePage({name, path, query}) {
     ${!node.edge && html`<${Machine} node=${name} />`}
     <div><${Range} path=${path} query=${query} /><div class="charts">${/** @type {const} */ ([['cpu_percent', node.cpu], ['memory_percent', node.memory]]).map(([metric, reading]) => html`
       <${Series} resource=${`system/${reading?.resource ?? name}`} name=${metric} reading=${reading} ...${rangeOf(query)} path=${path} query=${query} />`)}</div></div>
+    ${!node.edge && node.status === 'up' && html`<${Actors} node=${name} />`}
     </div>`}</${Loaded}>`;
 }

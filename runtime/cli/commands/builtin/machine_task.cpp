@@ -1,7 +1,7 @@
 #include "runtime/cli/commands/builtin/machine_task.hpp"
 
+#include "config/text/percent.hpp"
 #include "messages/machine_tasks.hpp"
-#include "runtime/cli/client/arguments.hpp"
 #include "runtime/cli/commands/tasks/rollout_follower.hpp"
 #include "runtime/cli/render/json_fields.hpp"
 #include "runtime/cli/render/text.hpp"

@@ -21,6 +21,7 @@ struct check {
 };
 
 void check_node(const subject& x, report& out);
+void check_actors(const subject& x, report& out); ///< a part of `check_node`
 void check_configuration(const subject& x, report& out);
 void check_ports(const subject& x, report& out);
 void check_data(const subject& x, report& out);

@@ -71,6 +71,7 @@ node_answers ask_node(const global_options& options, const std::string& url) {
   const auto end = steady::now() + longest_talk;
   try {
     const rest_client client{url, limit, find_access_key(options.key_file), options.ca_file};
+    ask(client, "/actors", result); // first, because an actor that is stuck may hold up all other responses
     const auto asked = now();
     ask(client, health_path, result);
     compare_clocks(result, asked, now());

@@ -89,6 +89,7 @@ void judge_state(const boost::json::value& health, report& out) {
 } // namespace
 
 void check_node(const subject& x, report& out) {
+  check_actors(x, out);
   if (!x.answers.good())
     return explain_silence(x, out);
   const auto& health = x.answers.at("/health");

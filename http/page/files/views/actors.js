@@ -1,0 +1,23 @@
+// @ts-check
+// The supervision tree of a server. It is read on request, because each reading probes the server's actors.
+import {get} from '../core/api.js';
+import {count} from '../core/format.js';
+import {Panel} from '../core/layout.js';
+import {Action, html, Loaded, Status, Table, useData} from '../core/ui.js';
+
+const columns = [
+  {name: 'Actor', of: (x) => `${'\u2003'.repeat(x.depth)}${x.kind}`},
+  {name: 'Count', class: 'number', of: (x) => count(x.count)},
+  {name: 'Restarts', class: 'number', of: (x) => count(x.restarts)},
+  {name: 'Mailbox wait', class: 'number', of: (x) => `${(x.wait * 1000).toFixed(1)} ms`},
+  {name: 'State', class: 'bare', of: (x) => (x.unanswered ? html`<${Status} value="unhealthy" word=${`${x.unanswered} not answering`} />`
+    : x.busy ? html`<${Status} value="running" word=${`${x.busy} busy`} />` : html`<${Status} value="healthy" word="ok" />`)},
+  {name: 'Serves', class: 'wide', of: (x) => x.serves.join(', ')},
+];
+
+export function Actors({node}) {
+  const tree = useData((signal) => get('actors', {node}, signal), [node]);
+  const rows = (tree.data?.actors || []).map((x, id) => ({...x, id}));
+  return html`<${Panel} title="Actors"><${Loaded} of=${tree}><${Table} label="Actors" columns=${columns} rows=${rows} /></${Loaded}>
+    <div class="toolbar"><${Action} act=${tree.reload}>Probe again</${Action}></div></${Panel}>`;
+}
