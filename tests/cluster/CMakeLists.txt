@@ -167,6 +167,11 @@ add_test(NAME cluster.command_steps
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/command_steps_test.py $<TARGET_FILE:overwatch>)
 set_tests_properties(cluster.command_steps PROPERTIES LABELS process TIMEOUT 600)
 
+# The features of the original systems on three servers with files of their own.
+add_test(NAME cluster.original_system
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/original_system_test.py $<TARGET_FILE:overwatch>)
+set_tests_properties(cluster.original_system PROPERTIES LABELS process TIMEOUT 900)
+
 # Requests at the limits of every writing route; clients that wait; damage and offline recovery; large values;
 # stores that have run alone; members that are behind.
 foreach(name limits waiting repair large_values joining)
