@@ -70,9 +70,16 @@ inline double margin_in_reach(const metric_condition& x) {
   return room && x.margin >= *room ? std::max(0.0, *room / 2) : x.margin;
 }
 
-/// What is wrong with a threshold that all values have reached; empty: nothing.
+/// Whether the name has the form `TYPE/ID/METRIC` of a resource's metric. The id may have slashes in it.
+inline bool is_resource_metric(std::string_view name) {
+  auto type_end = name.find('/');
+  auto id_end = name.rfind('/');
+  return type_end != std::string_view::npos && type_end > 0 && type_end + 1 < id_end && id_end + 1 < name.size();
+}
+
+/// What is wrong with a threshold that all values have reached; empty: nothing. A resource's metric has no known range.
 inline std::string_view why_always_reached(const metric_condition& x) {
-  if (room_to_clear(x).value_or(1) > 0)
+  if (is_resource_metric(x.metric) || room_to_clear(x).value_or(1) > 0)
     return {};
   return x.side == comparison::above ? "is always reached, so the gate would never open: give more than 0"
                                      : "is always reached, so the gate would never open: give less than 100";

@@ -34,7 +34,7 @@ failure check_condition(const metric_condition& x) {
   }
   if (!std::isfinite(x.threshold))
     return {ec::invalid, "/closes_while/threshold", "is not a number"};
-  if (auto why = why_always_reached(x); !why.empty() && !is_of_resource) // which may be below 0
+  if (auto why = why_always_reached(x); !why.empty())
     return {ec::invalid, "/closes_while/threshold", std::string{why}};
   if (!std::isfinite(x.margin) || x.margin < 0)
     return {ec::invalid, "/closes_while/margin", "must be a non-negative number"};

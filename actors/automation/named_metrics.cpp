@@ -2,12 +2,6 @@
 
 namespace overwatch {
 
-bool is_resource_metric(std::string_view name) {
-  auto type_end = name.find('/');
-  auto id_end = name.rfind('/');
-  return type_end != std::string_view::npos && type_end > 0 && type_end + 1 < id_end && id_end + 1 < name.size();
-}
-
 std::set<std::string> named_metrics(const rule_definition& x) {
   std::set<std::string> result;
   for (const auto chunk : {std::string_view{x.condition}, std::string_view{x.make}})

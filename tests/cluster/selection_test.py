@@ -178,6 +178,12 @@ class SelectionTest(unittest.TestCase):
         self.assertEqual(finish(other), (1, "running"))
         self.assertEqual(finish(own), (0, "completed"))  # as after a failover
 
+    def test_a_gate_may_close_above_a_negative_value_of_a_resource(self):
+        condition = {"metric": "custom/freezer/temperature", "above": -15}
+        gate = self.call("PUT", "/gates/cold", {"kind": "health", "condition": condition})
+        self.assertEqual(gate["condition"]["above"], -15)
+        self.call("PUT", "/gates/cold", {"kind": "health", "condition": {**condition, "metric": "cpu_percent"}}, 422)
+
     def test_the_log_shows_a_traceback_as_lines(self):
         attempt = self.start(None)
         outcome = {"id": attempt["id"], "token": attempt["token"], "log": [{"message": "Traceback:\n  File x\n"}]}
