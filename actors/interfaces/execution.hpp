@@ -204,7 +204,9 @@ typename Inspector::result_type inspect(Inspector& f, start_request& x) {
 /// Heartbeats and outcomes of attempts that no session of the sending node holds, because their worker failed over.
 /// Sent to the leader of every partition; each acts on the attempts that it runs. Since protocol 6.
 struct worker_report {
-  std::string worker{}; ///< if set, and no listed attempt runs: look for any other attempt of this worker
+  /// It reaches only the attempts of its own access key. If none of those listed runs, the reply has the type of any
+  /// other attempt of this worker. Nodes up to 0.5.0 may leave it empty.
+  std::string worker{};
   access_limits limits{};
   progress_batch running{}; ///< their leases are renewed
   output_batch output{};
