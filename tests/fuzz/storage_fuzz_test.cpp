@@ -25,7 +25,7 @@ TEST(StorageFuzzTest, RecordsOfBackups) {
   backup_record x;
   x.backup.id = 3;
   x.backup.node = "a node";
-  x.store_format = 1;
+  x.backup.format = 1;
   x.files = {{"node.log", 10, 77}};
   damage(
     "a record of a backup", {to_text(x)}, [](const std::string& bytes) { return parse_record(bytes).has_value(); }, 2);

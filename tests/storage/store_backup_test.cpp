@@ -86,7 +86,7 @@ void expect_one_moment(const store& x, int at_least) {
 TEST(BackupRecordTest, IsReadAsItWasWrittenAndDamageIsSeen) {
   backup_record x;
   x.backup = {7, timestamp{std::chrono::microseconds{1'795'000'000'123'456}}, "node one", 1000, 5, 100, 2};
-  x.store_format = 1;
+  x.backup.format = 1;
   x.list_checksum = 4'000'000'000;
   x.files = {{"node.keys of mine", 12, 34}};
   auto text = to_text(x);
