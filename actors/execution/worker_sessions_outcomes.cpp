@@ -1,5 +1,6 @@
 #include "actors/execution/worker_sessions.hpp"
 
+#include "actors/state/worker_keys.hpp"
 #include "messages/front_bytes.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -139,7 +140,8 @@ void worker_sessions_state::take_outcomes(const exchange_ptr& x) {
     x->reply.receipts.push_back({how.id, how.fence, {}});
     attempt_name which{how.id, how.fence};
     auto known = attempts_.find(which);
-    if (known != attempts_.end() && !permits_task(x->request.limits, known->second.context->task())) {
+    if (known != attempts_.end() && (!permits_task(x->request.limits, known->second.context->task()) ||
+                                     has_other_key(x->request.worker, known->second.session))) {
       resolve({x, i}, outcome_not_wanted(how.id));
     } else if (known != attempts_.end()) {
       known->second.waiting.emplace_back(x, i);

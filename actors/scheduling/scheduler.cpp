@@ -1,5 +1,6 @@
 #include "actors/scheduling/scheduler.hpp"
 
+#include "actors/state/worker_keys.hpp"
 #include "actors/events/task_log.hpp"
 #include "actors/scheduling/explanation.hpp"
 #include "actors/state/constraint_class.hpp"
@@ -907,19 +908,14 @@ caf::result<edge_receipt> scheduler_state::take_delivery(edge_delivery& x) {
 
 namespace {
 
-// Leaves the attempts of workers that have the same access key as the one that reports, or none that is known.
 void drop_foreign_attempts(worker_report& x, attempts& running) {
-  const auto own_key = key_tag_of(x.worker);
   const auto drop_from = [&](auto& entries) {
     const auto is_foreign = [&](const auto& entry) {
       const auto* attempt = running.find(entry.id);
-      const auto key = attempt != nullptr ? key_tag_of(attempt->state.worker) : std::nullopt;
-      return key && key != own_key;
+      return attempt != nullptr && has_other_key(x.worker, attempt->state.worker);
     };
     entries.erase(std::remove_if(entries.begin(), entries.end(), is_foreign), entries.end());
   };
-  if (x.worker.empty())
-    return;
   drop_from(x.running.attempts);
   drop_from(x.output.chunks);
   drop_from(x.output.ended.outcomes);
