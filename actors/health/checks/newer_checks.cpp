@@ -45,6 +45,9 @@ bool has_target_of_another(const monitor_book& book, const put_monitor_request& 
 } // namespace
 
 failure check_monitor_format(const monitor_book& book, const put_monitor_request& x, uint32_t format) {
+  for (const std::string option : {"match", "loose-json"})
+    if (format < expiry_format && x.definition.options.count(option) > 0) // these came in the same release
+      return {ec::unavailable, "/options/" + option, "the option " + option + " needs " + std::string{newer_overwatch}};
   if (format >= checks_format)
     return {};
   auto feature = newer_check_feature(x.definition);
