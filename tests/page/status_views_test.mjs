@@ -180,6 +180,16 @@ test("an edge node joins with a token from the web UI, and is edited and removed
   deepStrictEqual((await site.call("GET", "edges")).edges, []);
 });
 
+test("a server's page runs machine tasks on it, and shows their last results and its actors", async () => {
+  const { node } = await site.call("GET", "cluster");
+  await visit(`#/nodes/cluster/${node}`);
+  await page.getByRole("row").filter({ hasText: "event_hub" }).waitFor();
+  await page.getByRole("button", { name: "Check health" }).click();
+  await badge("completed");
+  await visit(`#/nodes/cluster/${node}`);
+  await page.getByText(/: (healthy|degraded|critical)$/).waitFor();
+});
+
 test("a rollout is started, resumed and cancelled in the web UI", async () => {
   const press = (name) => page.getByRole("button", { name, exact: true }).last().click();
   await visit("#/nodes/rollouts");

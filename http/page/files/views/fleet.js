@@ -199,7 +199,7 @@ export function NodePage({name, path, query}) {
     ${node.problems.length > 0 && html`<${Notice} tone="bad">${node.problems.map((x) => html`<p>${x}</p>`)}</${Notice}>`}
     ${node.draining && has?.running === 0 && node.leads === 0 && html`<${Notice} tone="good"><p>Drained. It is safe to stop this node.</p></${Notice}>`}
     <div class="columns">${node.edge ? html`<${EdgeFacts} edge=${node.edge} />`
-      : html`<${ServerFacts} node=${node} server=${node.server} self=${self} partitions=${cluster.data.partitions.length} />`}
+      : html`<${ServerFacts} node=${node} server=${node.server} self=${self} partitions=${cluster.data?.partitions.length} />`}
     <${Panel} title="Resources"><dl class="facts">${!has && node.edge && html`<dt>Running</dt><dd>${node.status === 'up' ? plural(node.edge.running, 'task') : 'Unknown'}</dd>`}${has && html`
       <dt>Running</dt><dd>${plural(has.running, 'task')}${has.running > 0 && has.drain_until && html`; will be stopped <${Time} value=${has.drain_until} />`}</dd>
       <dt>Reserved</dt><dd>${has.cpu_held} of ${has.cpus} cores, ${count(has.memory_mb_held)} of ${count(has.memory_mb)} MiB${
