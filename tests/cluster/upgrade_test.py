@@ -104,7 +104,7 @@ class UpgradeTest(TestCase):
             ("/rollouts", "POST", {"task": task, "nodes": ["b"]}),
             ("/paused-tenants/acme", "PUT", None),
             (f"/tasks/{later['id']}/run-now", "POST", None),
-            ("/receivers/ops", "PUT", {"kind": "webhook", "url": self.dead_url()}),
+            ("/receivers/ops", "PUT", {"kind": "webhook", "options": {"url": self.dead_url()}}),
         ]
         for leader in "ab":
             eventually(lambda leader=leader: self.make_leader(leader))

@@ -53,7 +53,12 @@ caf::result<finish_reply> finish(fake_node& node, const finish_request& x) {
 
 caf::result<worker_registration> attach(fake_node& node, const attach_request& x) {
   node.attachments.push_back(x);
-  return register_for_subsystems(node, x.registration);
+  auto result = register_for_subsystems(node, x.registration);
+  if (x.key_tag.empty())
+    return result;
+  auto worker = node.workers.extract("test:" + std::to_string(node.workers.size())); // a real id names its key
+  worker.key() += key_marker(x.key_tag) + id_suffix_of({std::chrono::seconds{15}, false});
+  return worker_registration{node.workers.insert(std::move(worker)).position->first, std::chrono::seconds{15}};
 }
 
 caf::result<sync_reply> sync_worker(fake_node& node, const sync_request& x) {

@@ -216,7 +216,7 @@ const std::vector<direction>& directions() {
     {"messages", {"messages"}},
     {"config/fs", {"config/fs"}},
     {"config/text", {"config/text"}},
-    {"config/tls", {"config/text", "config/tls"}},
+    {"config/tls", {"config/fs", "config/text", "config/tls"}},
     {"config/settings", {"config/fs", "config/text", "config/tls", "config/settings"}},
     {"config/log", {"config/fs", "config/text", "config/tls", "config/settings", "config/log"}},
     {"config", {"config"}},

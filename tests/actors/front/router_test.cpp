@@ -458,7 +458,7 @@ TEST_F(RouterTest, EveryRequestThatCarriesANewerTaskIsRefusedWithTheOlderNodes) 
   rollout.definition.task = task;
   EXPECT_EQ(refusal(send<rollout_record>(rollout)), expected);
   write_steps_request steps;
-  steps.steps.emplace_back().task = task;
+  steps.steps.emplace_back(step_write{step_kind::child, "pay"}).task = task;
   EXPECT_EQ(refusal(send<step_page>(steps)), expected);
   import_request imported;
   imported.tasks.emplace_back().task = task;

@@ -56,7 +56,7 @@ TEST(RestoreCommandTest, BeginsANewClusterWhenItIsTold) {
 TEST(RestoreCommandTest, ListsWhatThereIs) {
   auto run = run_command({"restore", "--from", "/backups", "--list"}, with_backups());
   EXPECT_EQ(run.code, 0) << run.err;
-  EXPECT_THAT(run.out, HasSubstr("3  2026-11-18 11:06:40 UTC  1.0 MiB  4.0 KiB  n\\x1b[2J\n"));
+  EXPECT_THAT(run.out, HasSubstr("3  2026-11-18 11:06:40 UTC  1.0 MiB  4.0 KiB  unknown  n\\x1b[2J\n"));
 }
 
 TEST(RestoreCommandTest, ARefusalIsOne) {
