@@ -12,6 +12,7 @@
 #include "actors/state/server_document.hpp"
 #include "actors/state/task_table.hpp"
 #include "config/text/strings.hpp"
+#include "messages/machine_tasks.hpp"
 #include "messages/rule.hpp"
 
 #include <map>
@@ -30,6 +31,8 @@ constexpr uint64_t max_exact_count = 100;
 bool is_users_document(document_kind kind, std::string_view name, const std::string& value) {
   const auto begins_with = [&](std::string_view prefix) { return name.substr(0, prefix.size()) == prefix; };
   switch (kind) {
+  case document_kind::key:
+    return !begins_with(machine_report_prefix);
   case document_kind::alert:
     return false;
   case document_kind::monitor:

@@ -42,9 +42,11 @@ class JoiningTest(TestCase):
 
     @contextlib.contextmanager
     def alone(self, name):
-        """Runs a node as the package does, until its built-in rules and monitors have stored something."""
+        """Runs a node as the package does, until a task of a built-in rule has stored its report."""
         with LocalNode("--generation-interval=1s", data_dir=self.data / name) as node:
-            eventually(lambda: call(node, "GET", "/tasks"))
+            [check] = eventually(lambda: call(node, "GET", "/tasks?task_type=system_health"))
+            call(node, "POST", f"/tasks/{check['id']}/run-now")
+            eventually(lambda: call(node, "GET", "/keys")["keys"])
             yield node
 
     def start_cluster(self, names=NAMES):
