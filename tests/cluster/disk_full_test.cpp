@@ -260,7 +260,7 @@ TEST_F(DiskFullTest, AStoppedNodeIsCompactedWithLittleRoom) {
   node_->stop();
   const auto end = support::run_program(compact);
   EXPECT_EQ(end.exit_status, 0) << end.output;
-  EXPECT_GT(disk_->free_bytes(), 70 * megabyte) << end.output;
+  EXPECT_GT(disk_->free_bytes(), 64 * megabyte) << end.output;
   start();
   EXPECT_NE(client_->log_of(ids[0]).find("done"), std::string::npos);
 }

@@ -48,8 +48,9 @@ class ReadOnlyTest(TestCase):
         arguments = (f"--{name}={value}" for name, value in options.items())
         node = self.enter(LocalNode(*arguments, binary=home / "pod", data_dir=home / "volume" / "data"))
         client = overwatch.Client(node.url, timeout=WAIT)
-        result = client.submit("user_task", {"command": "scratch"}).result(WAIT)
-        self.assertIn(f"{home}/volume/data/node.tmp/", json.dumps(result))
+        command = client.submit("user_task", {"command": "scratch"})
+        command.result(WAIT)
+        self.assertIn(f"{home}/volume/data/node.tmp/", json.dumps(list(command.logs()), default=str))
         self.assertTrue(client.submit("data_backup", {}).result(WAIT)["complete"])
 
 

@@ -154,23 +154,31 @@ class ResumeTest(unittest.TestCase):
             words = self.cli("access", "create", name, "--role", role, *limits).split()
             return next(x for x in words if x.startswith("ow_"))
 
+        def start(key):
+            self.submit("order")
+            worker = self.call("POST", "/workers", {"name": "w", "types": {self.type: 1}, "lease": 600}, key=key)["id"]
+            claim = {"task_type": self.type, "wait": WAIT_SECONDS}
+            return self.call("POST", f"/workers/{worker}/claim", claim, key=key)["attempts"][0]
+
         def write(key, **step):
-            item = {"id": task, "token": attempt["token"], "steps": [{"name": "a", **step}]}
+            attempt = attempts.get(key, attempts[own])
+            item = {"id": attempt["id"], "token": attempt["token"], "steps": [{"name": "a", **step}]}
             [reply] = self.call("POST", "/workers/steps", {"attempts": [item]}, key=key)["attempts"]
             return reply["error"] and reply["error"]["code"]
 
-        task = self.submit("order")
-        [attempt] = self.call("POST", f"/workers/{self.worker}/claim", {"wait": WAIT_SECONDS})["attempts"]
         own, other, any_type = create("own", "worker", self.type), create("other", "worker", "x"), create("w", "worker")
+        both = create("both", "worker", self.type, "noop")
+        attempts = {key: start(key) for key in (own, any_type, both)}
+        task = attempts[own]["id"]
         inside = {"name": "inside", "task_type": "noop"}
         self.assertEqual(write(other), "not_found")
         self.assertEqual(write(own, kind="child", task=inside), "forbidden")
         self.assertEqual(write(any_type, kind="child", task=inside), "invalid")
         self.assertEqual(write(any_type, kind="child", task=self.task("c", snapshot={"keys": ["k"]})), "invalid")
         self.assertEqual(write(own, kind="signal"), "invalid")
-        self.assertEqual(self.call("GET", f"/tasks/{task}/steps")["total"], 0)
+        self.assertEqual([self.call("GET", f"/tasks/{x['id']}/steps")["total"] for x in attempts.values()], [0] * 3)
         self.assertIsNone(write(own, kind="child", task=self.task("c")))
-        self.assertIsNone(write(create("both", "worker", self.type, "noop"), kind="child", name="b", task=inside))
+        self.assertIsNone(write(both, kind="child", name="b", task=inside))
         for key in own, create("viewer", "viewer"), create("operator", "operator", "x"):
             self.call("POST", f"/tasks/{task}/signals/go", 1, status=403, key=key)
         self.call("GET", f"/tasks/{task}/steps", status=403, key=own)

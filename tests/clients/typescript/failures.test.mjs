@@ -32,7 +32,7 @@ async function logOf(t, type, definition, handler, { payload, options, end = (x)
   await worker.stop({ now: true });
   const warnings = warn.mock.calls.map((call) => call.arguments[0]).filter((line) => line.includes(handle.id));
   assert.ok(errors.every(({ taskId }) => taskId === handle.id));
-  return { errors, warnings, attempts: [warnings, errors].map((lines) => lines.map((line) => Number(/attempt (\d+)/.exec(line)[1]))) };
+  return { errors, warnings, attempts: [warnings, errors].map((lines) => lines.map((line) => Number(/attempt (\d+)/.exec(line)[1])).sort()) };
 }
 
 describe('a failed attempt', { concurrency: true }, () => {
