@@ -12,11 +12,11 @@ protected:
 
 // Routes that answer whatever the gateway's state is, or with a stream.
 bool stands_alone(std::string_view pattern) {
-  for (auto path :
-       {"/", "/health", "/api/overwatch/openapi.json", "/api/overwatch/health", "/api/overwatch/health/live",
-        "/api/overwatch/events", "/api/overwatch/receivers", "/api/overwatch/receiver-options",
-        "/api/overwatch/access/session", "/api/overwatch/access/log", "/api/monitoring/metrics/latest",
-        "/api/monitoring/metrics/history", "/api/overwatch/mcp", "/mcp", "/status/badge.svg"})
+  for (auto path : {"/", "/health", "/api/overwatch/openapi.json", "/api/overwatch/health",
+                    "/api/overwatch/health/live", "/api/overwatch/events", "/api/overwatch/receivers",
+                    "/api/overwatch/receiver-options", "/api/overwatch/monitor-options",
+                    "/api/overwatch/access/session", "/api/overwatch/access/log", "/api/monitoring/metrics/latest",
+                    "/api/monitoring/metrics/history", "/api/overwatch/mcp", "/mcp", "/status/badge.svg"})
     if (pattern == path)
       return true;
   return false;

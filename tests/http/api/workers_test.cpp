@@ -347,7 +347,7 @@ TEST_F(WorkersTest, BelongToTheKeyThatRegisteredThem) {
   ASSERT_EQ(reply.status, 200) << reply.body;
   auto id = std::string{json_of(reply).at("id").as_string()};
   EXPECT_EQ(reply.headers["location"], "/api/overwatch/workers/" + id);
-  const std::string listed = "test:1"; // as all see it
+  const auto listed = id.substr(0, id.find('.')); // as all see it
   auto finished = R"({"attempts":[)" + named(1) + "]}";
   const std::map<std::string, std::string> requests{{"/claim", ""}, {"/heartbeat", ""}, {"/finish", finished}};
   for (const auto& [path, body] : requests) {

@@ -38,7 +38,7 @@ void check_secrets(const subject& x, report& out) {
     struct stat status {};
     if (path.empty() || ::stat(path.c_str(), &status) != 0)
       continue;
-    if (is_private_file(status, x.owner.group))
+    if (is_private_file(status, x.owner.user, x.owner.group))
       ++closed;
     else
       out.warn(path + " (" + option + ") is accessible to other users: run `chmod 600 " + path + "`");
