@@ -93,7 +93,7 @@ TEST_F(AttachedStepsTest, StepsRunOnceAcrossAFailureSuspensionsAndAKilledNode) {
 TEST_F(AttachedStepsTest, AReplayReturnsAResultThatIsNotJsonUnchanged) {
   const auto id = submit([](durable_steps& steps) {
     const std::string bytes{"R-4711 \xFF"};
-    const auto receipt = steps.run("charge", [&](const auto&) { return bytes; });
+    const auto receipt = steps.run("charge", [&](const auto&) { return std::string{bytes}; });
     steps.wait_for_signal("go");
     return std::string{receipt == bytes ? "true" : "false"};
   });

@@ -172,7 +172,8 @@ class SelectionTest(unittest.TestCase):
             worker = self.call("POST", "/workers", {"name": "w", "types": {self.type: 1}, "lease": 600}, key=key)["id"]
             body = {"worker": worker, "heartbeat": [{**named, "log": [{"message": "mine"}]}]}
             stops = self.call("POST", "/workers/sync", body, key=key)["stop"]
-            self.call("POST", "/workers/sync", {"worker": worker, "finish": [{**named, "status": "completed", "result": 1}]}, key=key)
+            finish = [{**named, "status": "completed", "result": 1}]
+            self.call("POST", "/workers/sync", {"worker": worker, "finish": finish}, key=key)
             return len(stops), self.call("GET", f"/tasks/{attempt['id']}")["status"]
 
         self.assertEqual(finish(other), (1, "running"))
@@ -188,7 +189,8 @@ class SelectionTest(unittest.TestCase):
         attempt = self.start(None)
         outcome = {"id": attempt["id"], "token": attempt["token"], "log": [{"message": "Traceback:\n  File x\n"}]}
         worker = self.call("POST", "/workers", {"name": "w", "types": {self.type: 1}})["id"]
-        self.call("POST", "/workers/sync", {"worker": worker, "finish": [{**outcome, "status": "completed", "result": 1}]})
+        finish = [{**outcome, "status": "completed", "result": 1}]
+        self.call("POST", "/workers/sync", {"worker": worker, "finish": finish})
         self.assertRegex(self.cli("logs", attempt["id"]).stdout, r"Traceback:\n      File x\n$")
 
     def test_the_response_to_a_debounced_submit_has_the_stored_start(self):

@@ -108,7 +108,8 @@ class UpgradeTest(TestCase):
         ]
         for leader in "ab":
             eventually(lambda leader=leader: self.make_leader(leader))
-            refusals = [self.refusal_of(f"{self.nodes['b'].url}/api/overwatch{path}", *rest) for path, *rest in requests]
+            api = f"{self.nodes['b'].url}/api/overwatch"
+            refusals = [self.refusal_of(api + path, *rest) for path, *rest in requests]
             self.assertEqual(len({x is None for x in refusals}), 1, refusals)  # 0.5.0 brought all of these
             for refusal in filter(None, refusals):
                 self.assertRegex(refusal, r"^503 (?=.*upgrade)(?=.*\bc\b).*(node a|upgrade a)")

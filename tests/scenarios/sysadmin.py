@@ -224,7 +224,8 @@ class SysadminTest(unittest.TestCase):
         self.node.command.append(f"--backup-roots={self.home}")
         self.node.start()
         database = {"database": "postgres", "host": "127.0.0.1", "port": self.postgres.port, "user": "admin"}
-        payload = {"sources": [str(site)], "postgresql": [database], "destination": str(repository), "keep": {"last": 1}}
+        payload = {"sources": [str(site)], "postgresql": [database], "destination": str(repository)}
+        payload["keep"] = {"last": 1}
         nightly = "--cron", f"0 {HOUR} * * *", "--type", "data_backup", "--payload", json.dumps(payload)
         self.overwatch("schedules", "set", "nightly", *nightly)
         self.assertEqual(self.run_job("nightly"), "completed")

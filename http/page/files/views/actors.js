@@ -5,6 +5,9 @@ import {count} from '../core/format.js';
 import {Panel} from '../core/layout.js';
 import {Action, html, Loaded, Status, Table, useData} from '../core/ui.js';
 
+/** @typedef {{kind: string, depth: number, count: number, restarts: number, wait: number, unanswered: number, busy: number, serves: string[]}} Actor */
+
+/** @type {{name: string, class?: string, of: (x: Actor) => unknown}[]} */
 const columns = [
   {name: 'Actor', of: (x) => `${'\u2003'.repeat(x.depth)}${x.kind}`},
   {name: 'Count', class: 'number', of: (x) => count(x.count)},
@@ -15,9 +18,12 @@ const columns = [
   {name: 'Serves', class: 'wide', of: (x) => x.serves.join(', ')},
 ];
 
+/** @param {{node: string}} props */
 export function Actors({node}) {
   const tree = useData((signal) => get('actors', {node}, signal), [node]);
-  const rows = (tree.data?.actors || []).map((x, id) => ({...x, id}));
+  /** @type {Actor[]} */
+  const actors = tree.data?.actors || [];
+  const rows = actors.map((x, id) => ({...x, id}));
   return html`<${Panel} title="Actors"><${Loaded} of=${tree}><${Table} label="Actors" columns=${columns} rows=${rows} /></${Loaded}>
     <div class="toolbar"><${Action} act=${tree.reload}>Probe again</${Action}></div></${Panel}>`;
 }

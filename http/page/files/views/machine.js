@@ -10,19 +10,25 @@ const reported = [['system_health', 'Health check'], ['security_scan', 'Security
 const shortcuts = [['health-check', 'Check health'], ['performance-check', 'Check performance'], ['security-scan', 'Scan'],
   ['backup', 'Back up'], ['maintenance', 'Run maintenance']];
 
-/** The last completed machine tasks of a node, by task type. They outlive their tasks. */
+/**
+ * The last completed machine tasks of a node, by task type. They outlive their tasks.
+ * @param {string} node
+ */
 export function useReports(node) {
   return useData(async (signal) => {
     const prefix = `machines/${node}/`;
+    /** @type {{keys: {key: string, value: string}[]}} */
     const {keys} = await get('keys', {prefix, values: true}, signal);
     return Object.fromEntries(keys.filter((x) => reported.some(([type]) => x.key === prefix + type))
       .map((x) => [x.key.slice(prefix.length), parseJson(x.value)]));
-  }, [node], {wants: (x) => x.kind === 'task_completed' && reported.some(([type]) => type === x.task.task_type)});
+  }, [node], {wants: (x) => x.kind === 'task_completed' && reported.some(([type]) => type === x.task?.task_type)});
 }
 
+/** @param {{node: string}} props */
 export function Machine({node}) {
   const may = useMay('operator');
   const reports = useReports(node);
+  /** @param {string} path */
   const run = (path) => async () => go(link(['tasks', (await post(`tasks/${path}`, undefined, {node})).id]));
   const ask = {text: `Run maintenance on ${node}?`, detail: 'It deletes the files that the cleanup rules select.', yes: 'Run'};
   return html`<${Panel} title="Machine tasks"><${Loaded} of=${reports}><dl class="facts">${reported.map(([type, title]) => {
