@@ -21,8 +21,8 @@ NAMES = "abc"
 LATER = {"name": "order", "task_type": "noop", "scheduled_at": "+24h"}
 
 
-def call(node, *request):
-    return overwatch.Client(node.url, timeout=WAIT).request(*request)
+def call(node, *request, **query):
+    return overwatch.Client(node.url, timeout=WAIT).request(*request, **query)
 
 
 def run(node, *arguments):
@@ -44,7 +44,7 @@ class JoiningTest(TestCase):
     def alone(self, name):
         """Runs a node as the package does, until a task of a built-in rule has stored its report."""
         with LocalNode("--generation-interval=1s", data_dir=self.data / name) as node:
-            [check] = eventually(lambda: call(node, "GET", "/tasks?task_type=system_health"))
+            [check] = eventually(lambda: call(node, "GET", "/tasks", task_type="system_health"))
             call(node, "POST", f"/tasks/{check['id']}/run-now")
             eventually(lambda: call(node, "GET", "/keys")["keys"])
             yield node

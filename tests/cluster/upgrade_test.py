@@ -95,7 +95,6 @@ class UpgradeTest(TestCase):
         eventually(self.is_whole)
         client = overwatch.Client(self.nodes["b"].url, timeout=WAIT)
         task = {"name": "pay", "task_type": "noop", "keep_locks": True, "concurrency": {"key": "account", "limit": 1}}
-        later = client.request("POST", "/tasks", {"name": "later", "task_type": "noop", "scheduled_at": "+1h"})
         requests = [
             ("/tasks", "POST", task),
             ("/workflows", "POST", {"name": "payout", "tasks": [task]}),
@@ -103,13 +102,14 @@ class UpgradeTest(TestCase):
             ("/monitors/web", "PUT", {"kind": "process", "target": "web", "repair": {"task": task}}),
             ("/rollouts", "POST", {"task": task, "nodes": ["b"]}),
             ("/paused-tenants/acme", "PUT", None),
-            (f"/tasks/{later['id']}/run-now", "POST", None),
             ("/receivers/ops", "PUT", {"kind": "webhook", "options": {"url": self.dead_url()}}),
         ]
         for leader in "ab":
             eventually(lambda leader=leader: self.make_leader(leader))
             api = f"{self.nodes['b'].url}/api/overwatch"
-            refusals = [self.refusal_of(api + path, *rest) for path, *rest in requests]
+            later = client.request("POST", "/tasks", {"name": "later", "task_type": "noop", "scheduled_at": "+1h"})
+            run_now = f"/tasks/{later['id']}/run-now", "POST", None
+            refusals = [self.refusal_of(api + path, *rest) for path, *rest in [*requests, run_now]]
             self.assertEqual(len({x is None for x in refusals}), 1, refusals)  # 0.5.0 brought all of these
             for refusal in filter(None, refusals):
                 self.assertRegex(refusal, r"^503 (?=.*upgrade)(?=.*\bc\b).*(node a|upgrade a)")
