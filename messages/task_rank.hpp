@@ -11,7 +11,7 @@ namespace overwatch {
 /// rank, and before all tasks of a lower priority, however long they have waited. An unranked task has rank 0.
 inline constexpr further_field<uint8_t> task_rank{4};
 
-/// The rank is the top byte of `task_state::order`; the other bits hold the place that fair queueing assigns.
+/// The rank is the top byte of `task_state::order`; the other bits hold the task's place in its queue.
 inline constexpr unsigned order_rank_shift = 56;
 
 inline uint64_t ranked_order(uint8_t rank, uint64_t place) { return (uint64_t{rank} << order_rank_shift) | place; }

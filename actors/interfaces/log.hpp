@@ -7,6 +7,7 @@
 #include "actors/state/change.hpp"
 #include "actors/state/command.hpp"
 #include "actors/state/outline_table.hpp"
+#include "actors/state/ready_position.hpp"
 #include "messages/actors.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
@@ -81,38 +82,56 @@ using journal_actor = caf::typed_actor<
 
 // -- task_reader ---------------------------------------------------------------
 
-/// The constraint classes whose tasks are looked for; see `constraint_class.hpp`.
-struct ready_classes {
-  std::optional<uint64_t> one; ///< none: all but `others`
-  std::set<uint64_t> others{};
-  bool has(uint64_t x) const { return one ? x == *one : others.count(x) == 0; }
-};
-
-/// The next part of a ready queue, after `after` (none: from its start).
+/// Parts of the ready index of one task type; see `actors/state/ready_index.hpp`.
 struct ready_request {
+  enum class step : uint8_t {
+    queue, ///< the first task of each queue
+    lane,  ///< the first task of each lane in the queue of `at`
+    task,  ///< each task in the lane of `at`
+  };
+  struct part {
+    step by = step::task;
+    ready_position at{};
+    bool continues = false; ///< it begins behind the queue, lane or task of `at`; otherwise at the first one
+    uint32_t limit = 0;
+  };
   std::string task_type;
-  bool resources = false; ///< the tasks that ask for resources, or those that do not
-  priority importance = priority::normal;
-  std::optional<std::pair<uint64_t, task_id>> after; ///< order and id
-  uint32_t limit = 0;
-  ready_classes classes{};
+  std::vector<part> parts{};
+  uint32_t limit = 0; ///< of the tasks of all parts
 };
 
 struct ready_page {
   struct item {
-    uint64_t order = 0;
     task_id id;
-    submission task;
-    task_state state;
+    submission task{}; ///< empty if it ended while the page was read
+    task_state state{};
+  };
+  struct position {
+    ready_position at;
+    bool has_more = false; ///< its queue or lane has further tasks, which the step has passed
+  };
+  struct part {
+    ready_request::part asked;
+    std::vector<position> positions{};
+    bool exhausted = false;
   };
   std::string task_type;
-  bool resources = false;
-  priority importance = priority::normal;
-  ready_classes classes{};
-  std::vector<item> items;
-  std::optional<std::pair<uint64_t, task_id>> reached{}; ///< order and id of the last task that was looked at
-  bool exhausted = false;
-  uint64_t applied = 0; ///< the position that it shows
+  std::vector<part> parts{};
+  std::vector<item> items{}; ///< one for each position of all parts
+  uint64_t applied = 0;      ///< the position that it shows
+};
+
+/// The tasks that wait only for a slot, as of the last flush.
+struct runnable_request {};
+
+struct runnable_page {
+  struct of_type {
+    std::string task_type;
+    uint64_t count = 0;
+    timestamp oldest{};        ///< when that task was queued
+    double oldest_seconds = 0; ///< its age, which the replica adds
+  };
+  std::vector<of_type> types;
 };
 
 /// Timers that are due first, after `after`.
@@ -185,7 +204,8 @@ using task_reader_actor = caf::typed_actor<
   caf::replies_to<timer_request>::with<timer_page>, caf::replies_to<parked_request>::with<parked_page>,
   caf::replies_to<running_request>::with<running_page>, caf::replies_to<finished_request>::with<id_page>,
   caf::replies_to<expired_request>::with<expired_page>, caf::replies_to<list_workflows_request>::with<workflow_page>,
-  caf::replies_to<outline_request>::with<outline_page>, caf::replies_to<failures_request>::with<failure_page>>;
+  caf::replies_to<outline_request>::with<outline_page>, caf::replies_to<failures_request>::with<failure_page>,
+  caf::replies_to<runnable_request>::with<runnable_page>>;
 
 // -- replica -------------------------------------------------------------------
 
@@ -297,6 +317,8 @@ using replica_actor = caf::typed_actor<
   caf::replies_to<get_fields_request>::with<task_record>,
   caf::replies_to<task_statuses_request>::with<task_statuses_reply>,
   caf::replies_to<type_health_request>::with<type_health_reply>,
+  // Leaves out paused types. It does not flush, so that it also works on a full disk.
+  caf::replies_to<runnable_request>::with<runnable_page>,
   // Writes the state gathered in memory; answers with its position once it is in the store.
   caf::replies_to<flush_request>::with<uint64_t>,
   // Reads for the scheduler: flushed, read by the task_reader, and kept in memory.
@@ -348,6 +370,8 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::journal_stats)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::journal_stats_request)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::ready_request)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::ready_page)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::runnable_request)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::runnable_page)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::timer_request)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::timer_page)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(overwatch::parked_request)

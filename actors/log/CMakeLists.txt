@@ -7,6 +7,7 @@ overwatch_library(actors_log LOOPS
     mirror.cpp
     outline_search.cpp
     output_reader.cpp
+    ready_reader.cpp
     replica.cpp
     replica_group.cpp
     replica_store.cpp

@@ -388,6 +388,7 @@ replica_interface::behavior_type replica(replica_pointer self, replica_options o
     [=](const wait_request& x) { return wait_for(self, x); },
     [=](const type_health_request&) { return self->state.machine->type_health(); },
     [=](const stats_request&) { return self->state.machine->stats(); },
+    [=](const runnable_request&) { return count_runnable(self); },
     [=](const flush_request&) -> caf::result<uint64_t> {
       auto promise = self->make_response_promise<uint64_t>();
       after_flush(self, [=](uint64_t applied) mutable { promise.deliver(applied); });

@@ -1,6 +1,7 @@
 #include "actors/log/replica_store.hpp"
 
 #include "actors/log/replica_group.hpp"
+#include "actors/state/paused_types.hpp"
 
 #include <algorithm>
 
@@ -167,7 +168,26 @@ void expire_waits(replica_pointer self) {
 
 void keep_tasks(replica_pointer self, const std::vector<ready_page::item>& tasks, uint64_t reading) {
   for (const auto& item : tasks)
-    self->state.machine->local_tasks().keep(reading, item.id, item.task.spec, item.task.payload, item.state);
+    if (item.task.spec)
+      self->state.machine->local_tasks().keep(reading, item.id, item.task.spec, item.task.payload, item.state);
+}
+
+caf::result<runnable_page> count_runnable(replica_pointer self) {
+  auto promise = self->make_response_promise<runnable_page>();
+  auto finish = [self, promise](runnable_page& page) mutable {
+    const auto& machine = *self->state.machine;
+    auto is_paused = [&](const runnable_page::of_type& x) {
+      return machine.settings().count(std::string{paused_types_setting} + x.task_type) > 0;
+    };
+    page.types.erase(std::remove_if(page.types.begin(), page.types.end(), is_paused), page.types.end());
+    const auto time = self->state.options.clock();
+    for (auto& x : page.types)
+      x.oldest_seconds = std::max(0.0, std::chrono::duration<double>(machine.clock().age(x.oldest, time)).count());
+    promise.deliver(std::move(page));
+  };
+  self->request(self->state.links.reader, read_timeout, runnable_request{})
+    .then(finish, [promise](caf::error& error) mutable { promise.deliver(std::move(error)); });
+  return promise;
 }
 
 document_page read_documents(const partition_state& machine, const documents_request& x) {

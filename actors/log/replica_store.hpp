@@ -57,6 +57,7 @@ caf::result<task_record> wait_for(replica_pointer self, const wait_request& x);
 void answer_waits(replica_pointer self, const applied_entry& entry);
 void expire_waits(replica_pointer self);
 void keep_tasks(replica_pointer self, const std::vector<ready_page::item>& tasks, uint64_t reading);
+caf::result<runnable_page> count_runnable(replica_pointer self);
 document_page read_documents(const partition_state& machine, const documents_request& x);
 caf::result<document> read_document(const partition_state& machine, const document_request& x);
 caf::result<workflow_record> read_workflow(const partition_state& machine, const task_id& id);

@@ -1,9 +1,9 @@
 #include "actors/log/task_reader.hpp"
 
 #include "actors/log/output_reader.hpp"
+#include "actors/log/ready_reader.hpp"
 #include "actors/seams/actor_list.hpp"
 #include "actors/seams/invariant.hpp"
-#include "actors/state/constraint_class.hpp"
 #include "actors/state/keys.hpp"
 #include "actors/state/partition_state.hpp"
 #include "actors/state/task_codec.hpp"
@@ -142,67 +142,42 @@ private:
   std::unique_ptr<store_cursor> cursor_;
 };
 
-// Reads the tasks of a page, without the payloads that have their own keys. The page ends once it has read enough
-// bytes. Tasks that were queued one after the other mostly have ascending ids.
-void load_tasks(const store_reader& db, ready_page& page, const task_reader_options& options) {
-  if (page.items.empty())
+// Reads the tasks, without the payloads that have their own keys, until it has read enough bytes. The rest is removed.
+// Tasks that were queued one after the other mostly have ascending ids.
+void load_tasks(const store_reader& db, std::vector<ready_page::item>& items, const task_reader_options& options) {
+  if (items.empty())
     return;
   auto by_id = [](const auto& x, const auto& y) { return x.id < y.id; };
-  const auto first = std::min_element(page.items.begin(), page.items.end(), by_id)->id;
+  const auto first = std::min_element(items.begin(), items.end(), by_id)->id;
   nearby_values specs{db, keys::spec(options.partition, first)};
   nearby_values states{db, keys::state(options.partition, first)};
-  size_t bytes = 0;
-  std::vector<ready_page::item> found;
-  found.reserve(page.items.size());
-  for (auto& item : page.items) {
-    if (bytes >= options.page_bytes) {
-      page.exhausted = false;
-      page.reached.emplace(found.back().order, found.back().id);
-      break;
-    }
-    const auto spec_record = specs.find(keys::spec(options.partition, item.id));
-    const auto state_record = states.find(keys::state(options.partition, item.id));
+  auto item = items.begin();
+  for (size_t bytes = 0; item != items.end() && bytes < options.page_bytes; ++item) {
+    const auto spec_record = specs.find(keys::spec(options.partition, item->id));
+    const auto state_record = states.find(keys::state(options.partition, item->id));
     if (!spec_record || !state_record)
       continue; // it ended while we read
     auto spec = std::make_shared<task_spec>();
     auto payload = std::make_shared<std::string>();
     decode_spec(*spec_record, *spec, payload.get());
-    if (!page.classes.has(constraint_class_of(*spec)))
-      continue;
-    decode_state(*state_record, item.state);
+    decode_state(*state_record, item->state);
     bytes += spec_record->size();
-    item.task = {std::move(spec), std::move(payload)};
-    found.push_back(std::move(item));
+    item->task = {std::move(spec), std::move(payload)};
   }
-  page.items = std::move(found);
+  items.erase(item, items.end());
 }
 
-// Tasks of other classes are passed over by what their keys say. The next page goes on behind them.
 ready_page read_ready(const store_reader& db, const ready_request& x, const task_reader_options& options) {
-  constexpr size_t max_passed = 100'000; // at once: others wait for this thread
-  ready_page page;
-  page.task_type = x.task_type;
-  page.resources = x.resources;
-  page.importance = x.importance;
-  page.classes = x.classes;
-  auto prefix = x.resources ? keys::resource_ready_prefix(options.partition, x.task_type, x.importance)
-                            : keys::ready_prefix(options.partition, x.task_type, x.importance);
-  auto first = prefix;
-  if (x.after) {
-    keys::append_u64(first, x.after->first);
-    keys::append_id(first, x.after->second);
-    first.push_back('\0'); // just behind it
+  auto page = read_ready_positions(db, options.partition, x);
+  load_tasks(db, page.items, options);
+  auto left = page.items.size();
+  for (auto& part : page.parts) {
+    if (part.positions.size() > left) {
+      part.positions.resize(left);
+      part.exhausted = false;
+    }
+    left -= part.positions.size();
   }
-  auto cursor = db.scan(key_space::state, first, keys::after_prefix(prefix));
-  for (size_t passed = 0; cursor->valid() && page.items.size() < x.limit && passed < max_passed; cursor->next()) {
-    page.reached.emplace(keys::order_of(cursor->key()), keys::id_of(cursor->key()));
-    if (auto known = class_in_ready_value(cursor->value()); !known || x.classes.has(*known))
-      page.items.push_back({page.reached->first, page.reached->second, {}, {}});
-    else
-      ++passed;
-  }
-  page.exhausted = !cursor->valid();
-  load_tasks(db, page, options);
   return page;
 }
 
@@ -282,7 +257,7 @@ void add_finished(const store_reader& db, partition_id partition, const task_id&
   auto spec = std::make_shared<task_spec>();
   auto payload = std::make_shared<std::string>();
   decode_spec(spec_record, *spec, payload.get());
-  page.tasks.push_back({0, id, {std::move(spec), std::move(payload)}, std::move(state)});
+  page.tasks.push_back({id, {std::move(spec), std::move(payload)}, std::move(state)});
 }
 
 // It reads the tasks in batches, so that neither their choice nor their removal has to read them singly.
@@ -388,6 +363,7 @@ task_reader_interface::behavior_type task_reader(reader_pointer self, const stor
       return page;
     },
     [=](const ready_request& x) { return read_ready(*db, x, self->state.options); },
+    [=](const runnable_request&) { return read_runnable(*db, self->state.options.partition); },
     [=](const timer_request& x) { return read_timers(*db, x, self->state.options.partition); },
     [=](const parked_request& x) { return read_parked(*db, x, self->state.options.partition); },
     [=](const running_request&) { return read_running(*db, self->state.options.partition); },

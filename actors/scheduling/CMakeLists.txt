@@ -12,7 +12,9 @@ overwatch_library(actors_scheduling LOOPS
     pool_talk.cpp
     proposals.cpp
     ready_queue.cpp
-    ready_range.cpp
+    tenant_lanes.cpp
+    contenders.cpp
+    limit_races.cpp
     remote_parents.cpp
     retention.cpp
     rollbacks.cpp

@@ -140,8 +140,12 @@ why_reply explain_slots(const task_record& record, const scheduler_view& by,
   });
   reply.data["slots"] = std::to_string(slots);
   reply.data["busy"] = std::to_string(busy);
-  reply.data["ahead"] = std::to_string(ahead);
-  auto queue = std::to_string(ahead) + (ahead == 1 ? " task is" : " tasks are") + " ahead of it.";
+  reply.data["ahead"] = std::to_string(ahead.count);
+  auto queue = std::to_string(ahead.count) + (ahead.count == 1 ? " task is" : " tasks are") + " ahead of it.";
+  if (ahead.is_lower_bound) {
+    reply.data["ahead_is_lower_bound"] = "true";
+    queue.insert(0, "at least ");
+  }
   auto say_share = [&](uint32_t own, const std::string& what) {
     reply.data["share"] = std::to_string(own);
     reply.sentence = "The partition's share, " + std::to_string(own) + " of " + what +
@@ -337,21 +341,38 @@ why_reply explain_wait(const task_record& record, const scheduler_view& by) {
   return reply;
 }
 
+const limit_record* find_limit(const std::string& reason, const scheduler_view& by) {
+  const auto found = std::find_if(by.limits.begin(), by.limits.end(),
+                                  [&](const limit_record& x) { return reason_of_limit(x.kind, x.key) == reason; });
+  return found != by.limits.end() ? &*found : nullptr;
+}
+
 // The limit that the running tasks, or the recent starts, have used up; empty if there is none.
 std::string exhausted_limit(const task_spec& spec, const scheduler_view& by) {
-  const auto limits = shared_limits_of(spec);
-  std::map<std::string, uint32_t> running;
-  for (const auto& id : by.running.ids())
-    for (const auto& x : shared_limits_of(*by.running.find(id)->spec))
-      ++running[x.reason];
-  for (const auto& x : limits)
-    if (x.is_rate() ? by.waiting.next_token(x.reason) > by.now : running[x.reason] >= x.limit)
+  for (const auto& x : shared_limits_of(spec)) {
+    const auto* record = find_limit(x.reason, by);
+    if (x.is_rate() ? by.waiting.next_token(x.reason) > by.now
+                    : record != nullptr && record->running >= (record->overridden ? record->limit : x.limit))
       return x.reason;
+  }
   return {};
 }
 
+// A free worker would change nothing.
+why_reply explain_stopped_limit(const task_record& task, const limit_record& limit, timestamp now) {
+  constexpr std::array kinds{wait_kind::concurrency, wait_kind::exclusive, wait_kind::rate}; // by `limit_kind`
+  const auto name = reason_of_limit(limit.kind, limit.key);
+  why_reply reply{
+    task.spec.id, task.state.status, kinds.at(static_cast<size_t>(limit.kind)), {}, {{"name", limit.key}}};
+  reply.sentence = "The limit " + name + (limit.paused ? " is paused" : " is held") +
+                   ": resume it with `overwatch limits resume " + name + "`.";
+  if (!limit.paused)
+    reply.data["seconds"] = std::to_string(std::chrono::duration<double>(*limit.held_until - now).count());
+  return reply;
+}
+
 // A task is also parked when the tasks in front of it would use up its limit. Their obstacle is then the real one.
-why_reply explain_limit(task_record record, const scheduler_view& by) {
+why_reply explain_obstacle(task_record record, const scheduler_view& by) {
   const auto parked_under = record.state.waits_for;
   const auto due = std::exchange(record.state.due, std::nullopt);
   record.state.waits_for =
@@ -362,9 +383,30 @@ why_reply explain_limit(task_record record, const scheduler_view& by) {
     return reply;
   record.state.waits_for = parked_under;
   auto reply = explain_wait(record, by);
-  reply.sentence = "The limit " + parked_under + " lets no task start now: it is used up. See `overwatch limits`.";
+  reply.sentence = "The limit " + parked_under + " admits other tasks first. See `overwatch limits`.";
   if (due > by.now)
     reply.data["seconds"] = std::to_string(std::chrono::duration<double>(*due - by.now).count());
+  return reply;
+}
+
+why_reply explain_limit(const task_record& record, const scheduler_view& by) {
+  const auto* own = find_limit(record.state.waits_for, by);
+  if (own != nullptr && (own->paused || own->held_until > by.now))
+    return explain_stopped_limit(record, *own, by.now);
+  auto reply = explain_obstacle(record, by);
+  if (own != nullptr && own->waiting > 1) {
+    reply.data["limit_waiting"] = std::to_string(own->waiting);
+    reply.sentence += " " + reply.data["limit_waiting"] + " tasks are queued under " + record.state.waits_for + '.';
+  }
+  for (const auto& x : by.limits)
+    if (x.overridden) {
+      reply.data["override"] = reason_of_limit(x.kind, x.key);
+      reply.sentence += " An override sets " + reply.data["override"] + " to " + std::to_string(x.limit);
+      if (x.kind == limit_kind::rate)
+        reply.sentence += " per " + (x.per.count() % 1'000 == 0 ? std::to_string(x.per.count() / 1'000) + " s"
+                                                                : std::to_string(x.per.count()) + " ms");
+      reply.sentence += '.';
+    }
   return reply;
 }
 
@@ -433,20 +475,6 @@ why_reply explain_run(const task_record& record, const scheduler_view& by) {
 }
 
 } // namespace
-
-std::optional<why_reply> explain_stopped_limit(const task_record& task, const limit_record& limit, timestamp now) {
-  const auto name = reason_of_limit(limit.kind, limit.key);
-  if (name != task.state.waits_for || !(limit.paused || limit.held_until > now))
-    return std::nullopt;
-  constexpr std::array kinds{wait_kind::concurrency, wait_kind::exclusive, wait_kind::rate}; // by `limit_kind`
-  why_reply reply{
-    task.spec.id, task.state.status, kinds.at(static_cast<size_t>(limit.kind)), {}, {{"name", limit.key}}};
-  reply.sentence = "The limit " + name + (limit.paused ? " is paused" : " is held") +
-                   ": resume it with `overwatch limits resume " + name + "`.";
-  if (!limit.paused)
-    reply.data["seconds"] = std::to_string(std::chrono::duration<double>(*limit.held_until - now).count());
-  return reply;
-}
 
 why_reply explain(const task_record& record, const scheduler_view& by) {
   const auto& state = record.state;

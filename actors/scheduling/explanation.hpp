@@ -18,13 +18,11 @@ struct scheduler_view {
   standstill still = standstill::none;
   timestamp now;
   std::chrono::steady_clock::time_point steady_now;
+  std::vector<limit_record> limits{}; ///< of a task that is parked under a limit: one for each of `shared_limits_of`
 };
 
 /// Why a task does not run, or what it does. Reads what the scheduler decides by, and decides nothing itself.
 why_reply explain(const task_record& record, const scheduler_view& by);
-
-/// For a task that is parked under `limit`, if that is paused or held. A free worker would then change nothing.
-std::optional<why_reply> explain_stopped_limit(const task_record& task, const limit_record& limit, timestamp now);
 
 /// The log says of an attempt that waits in its pool that it runs; `waiting`: how many wait there.
 why_reply explain_wait_in_pool(const task_record& task, uint32_t waiting);

@@ -15,11 +15,21 @@ bool is_placed(const ready_key& task) {
          (!task.where->node.empty() || std::any_of(task.where->labels.begin(), task.where->labels.end(), is_label));
 }
 
+template <class Each>
+void for_each_share(fleet::pool& x, Each each) {
+  each(x.work.aged);
+  each(x.host->work.aged);
+  if (x.owner)
+    each(x.owner->work.aged);
+}
+
 } // namespace
 
 fleet::address address_of(const caf::actor_addr& x) { return x ? fleet::address{x.id(), x.node()} : fleet::address{}; }
 
-resource_demand demand_of(const task_spec& x) { return {x.resources.cpu, x.resources.io, x.resources.memory_mb}; }
+resource_demand demand_of(const task_spec& x) {
+  return {x.resources.cpu, x.resources.io, x.resources.memory_mb, isolation::none, false, x.importance};
+}
 
 void fleet::start_over() {
   paused_.clear(); // the settings are read again
@@ -65,6 +75,8 @@ bool fleet::add(const pool_actor& handle, const address& who, const pool_offer& 
       if (capacity.memory_mb)
         (added.owner->machine = node{})->memory_mb = *capacity.memory_mb;
     }
+    added.owner->concurrency = capacity.concurrency;
+    added.owner->pools.push_back(&added);
   }
   pools_of_type_[x.task_type].push_back(&added);
   auto& by_subsystem = pools_of_subsystem_[x.task_type];
@@ -135,6 +147,8 @@ std::unique_ptr<fleet::pool> fleet::remove(const address& who) {
     return siblings.empty();
   };
   --gone->host->pools;
+  if (gone->owner)
+    leave(gone->owner->pools);
   if (gone->is_edge()) {
     gone->host->session = nullptr;
     leave(edges_);
@@ -252,6 +266,8 @@ void fleet::move_times(std::chrono::microseconds by) {
   for (auto& [name, node] : nodes_)
     if (node.work.drain_until)
       *node.work.drain_until += by;
+  for (auto& [who, pool] : pools_)
+    for_each_share(*pool, [](aged_share& x) { x.forget_times(); });
 }
 
 // -- who may run what ----------------------------------------------------------
@@ -286,7 +302,7 @@ bool fleet::may_run_on(const ready_key& task, const pool& x) {
 
 bool fleet::has_room(const node& x, const ready_key& task) {
   const auto& demand = task.demand;
-  if (demand.cpu <= 0 && demand.io <= 0 && demand.memory_mb == 0)
+  if (!demand.takes_resources())
     return true;
   if (x.work.reserved_for && *x.work.reserved_for != task.id)
     return false;
@@ -329,9 +345,23 @@ bool fleet::is_at_node_limit(const pool& x) const {
 
 // An attempt that needs a free slot may reach its worker late, so nothing is prefetched that could take the slot first.
 bool fleet::pool::can_take(bool ahead) const {
-  if (work.busy >= usable_slots())
+  if (work.busy >= usable_slots() || (owner && !owner->can_take(ahead, prefetch)))
     return false;
   return work.busy == 0 || work.busy + prefetch < slots || (ahead && work.need_free_slots == 0);
+}
+
+// An attempt that waits for a slot of its own type leaves the bound to the other types.
+bool fleet::program::can_take(bool ahead, uint32_t prefetch) const {
+  if (concurrency == 0 || work.busy < concurrency)
+    return true;
+  if (prefetch == 0)
+    return false;
+  if (ahead && work.need_free_slots == 0 && work.busy < concurrency + prefetch)
+    return true;
+  uint32_t running = 0;
+  for (const auto* x : pools)
+    running += std::min(x->work.busy, x->real_slots());
+  return running < concurrency;
 }
 
 bool fleet::is_open(const pool& x, bool ahead) const {
@@ -353,7 +383,10 @@ fleet::pool* fleet::best_of(const std::vector<pool*>& candidates, const std::str
     if (const auto& types = one->edge.task_types;
         one->is_edge() && std::find(types.begin(), types.end(), task_type) == types.end())
       continue;
-    std::pair share{1 - static_cast<double>(one->work.busy) / slots, 1 - static_cast<double>(load_of(host)) / limit};
+    auto used = static_cast<double>(one->work.busy) / slots;
+    if (const auto& owner = one->owner; owner && owner->concurrency > 0)
+      used = std::max(used, static_cast<double>(owner->work.busy) / (owner->concurrency + one->prefetch));
+    std::pair share{1 - used, 1 - static_cast<double>(load_of(host)) / limit};
     if (best && share <= most)
       continue;
     best = one;
@@ -388,9 +421,57 @@ fleet::pool* fleet::free_pool(const std::string& task_type, const ready_key& tas
   return best || edges_.empty() ? best : free_edge(task_type, task);
 }
 
+// -- who competes --------------------------------------------------------------
+
+bool fleet::shares_capacity(const pool& own, const ready_key& task, const pool& used, bool took_resources) const {
+  const auto free = own.usable_slots() - std::min(own.usable_slots(), own.work.busy);
+  if (const auto& owner = own.owner; owner && owner == used.owner && owner->concurrency > 0 &&
+                                     owner->concurrency + own.prefetch <= owner->work.busy + free)
+    return true;
+  if (const auto& host = *own.host;
+      &host == used.host && counts(own.kind, host) && counts(used.kind, host) && limit_of(host) <= load_of(host) + free)
+    return true;
+  if (!took_resources || !task.demand.takes_resources() || &own.machine() != &used.machine())
+    return false;
+  const auto more = free + 1;
+  return !has_room(own.machine(),
+                   {0, task.id, {}, {task.demand.cpu * more, task.demand.io * more, task.demand.memory_mb * more}});
+}
+
+bool fleet::competes(const std::string& task_type, const ready_key& task, const pool& used, bool took_resources) const {
+  const auto& on_edge = used.edge.task_types;
+  const auto serves_type =
+    used.task_type == task_type || std::find(on_edge.begin(), on_edge.end(), task_type) != on_edge.end();
+  if (serves_type && may_run_on(task, used))
+    return true;
+  const auto own = pools_of_subsystem_.find(task_type);
+  if (own == pools_of_subsystem_.end() || used.is_edge())
+    return false;
+  auto competes_there = [&](const pool* x) {
+    return x->host == used.host && shares_capacity(*x, task, used, took_resources) && may_run_on(task, *x);
+  };
+  return std::any_of(own->second.begin(), own->second.end(), [&](const auto& of_subsystem) {
+    return std::any_of(of_subsystem.second.begin(), of_subsystem.second.end(), competes_there);
+  });
+}
+
+bool fleet::lets_aged_pass(const pool& x, const std::string& task_type, priority higher, timestamp now) {
+  const auto is_bounded = x.owner && x.owner->concurrency > 0;
+  if (x.is_edge() || (x.task_type == task_type && (!is_bounded || x.real_slots() < x.owner->concurrency)))
+    return x.work.aged.may_pass(higher, now, x.prefetch > 0 ? x.real_slots() : UINT32_MAX);
+  if (is_bounded)
+    return x.owner->work.aged.may_pass(higher, now, x.owner->concurrency);
+  return (x.owner && x.owner->machine ? x.owner->work.aged : x.host->work.aged).may_pass(higher, now);
+}
+
 // -- what is taken -------------------------------------------------------------
 
+void fleet::count_start(pool& x, priority importance, passed_priorities passed, timestamp now) {
+  for_each_share(x, [&](aged_share& share) { share.count_start(importance, passed, now); });
+}
+
 void fleet::take(pool& x, const resource_demand& demand) {
+  for_each_share(x, [&](aged_share& share) { ++share.held[static_cast<size_t>(demand.importance)]; });
   ++x.work.busy;
   x.work.need_free_slots += demand.needs_free_slot ? 1 : 0;
   auto& work = x.host->work;
@@ -400,11 +481,13 @@ void fleet::take(pool& x, const resource_demand& demand) {
   held = {held.cpu + demand.cpu, held.io + demand.io, held.memory_mb + demand.memory_mb};
   if (x.owner) {
     ++x.owner->work.busy;
+    x.owner->work.need_free_slots += demand.needs_free_slot ? 1 : 0;
     x.owner->work.suspects += demand.isolated != isolation::none ? 1 : 0;
   }
 }
 
 void fleet::give_back(pool& x, const resource_demand& demand) {
+  for_each_share(x, [&](aged_share& share) { --share.held[static_cast<size_t>(demand.importance)]; });
   --x.work.busy;
   x.work.need_free_slots -= demand.needs_free_slot ? 1 : 0;
   auto& work = x.host->work;
@@ -414,6 +497,7 @@ void fleet::give_back(pool& x, const resource_demand& demand) {
   held = {held.cpu - demand.cpu, held.io - demand.io, held.memory_mb - demand.memory_mb};
   if (x.owner) {
     --x.owner->work.busy;
+    x.owner->work.need_free_slots -= demand.needs_free_slot ? 1 : 0;
     x.owner->work.suspects -= demand.isolated != isolation::none ? 1 : 0;
   }
 }

@@ -2,6 +2,7 @@
 
 #include "actors/interfaces/actors.hpp"
 #include "actors/interfaces/pool_kind.hpp"
+#include "actors/scheduling/aged_share.hpp"
 #include "actors/scheduling/ready_queue.hpp"
 
 #include <array>
@@ -52,6 +53,7 @@ public:
       bool draining = false; ///< nothing starts here
       std::optional<timestamp> drain_until;
       std::set<std::string> closed_gates; ///< by `gate_nodes_setting`
+      aged_share aged;
     } work;
   };
 
@@ -60,10 +62,18 @@ public:
     std::map<std::string, std::string> labels; ///< empty: those of its node
     std::optional<node> machine;               ///< its own resources; none: those of its node
 
+    uint32_t concurrency = 0; ///< attempts of all its types at once; 0: no bound
+    std::vector<pool*> pools;
+
     struct {
       uint32_t busy = 0;
-      uint32_t suspects = 0; ///< see `isolation`
+      uint32_t need_free_slots = 0; ///< as for a pool
+      uint32_t suspects = 0;        ///< see `isolation`
+      aged_share aged;
     } work;
+
+    /// Whether its `concurrency` admits another attempt; see `pool::can_take`.
+    bool can_take(bool ahead, uint32_t prefetch) const;
   };
 
   struct pool {
@@ -87,6 +97,7 @@ public:
       uint32_t need_free_slots = 0; ///< of `busy`; see `resource_demand::needs_free_slot`
       message_mark asked;           ///< what it holds
       bool agreed = false;          ///< it has answered that: it gets work
+      aged_share aged;
     } work;
 
     std::shared_ptr<program> owner; ///< null: it is a pool of the node itself
@@ -106,6 +117,9 @@ public:
 
     /// Attempts of this partition that it may run at once.
     uint32_t usable_slots() const { return shared ? std::min(slots, share) : slots; }
+
+    /// Those of its `slots` that hold no prefetched attempts.
+    uint32_t real_slots() const { return slots > prefetch ? slots - prefetch : 1; }
 
     /// Whether it can take another attempt that begins at once or, with `ahead`, one that waits in the worker.
     bool can_take(bool ahead) const;
@@ -201,14 +215,24 @@ public:
   /// Where the task should start now; null: nowhere. With `ahead`, workers that can only prefetch it count too.
   pool* free_pool(const std::string& task_type, const ready_key& task, bool ahead = false) const;
 
+  /// Whether a start on `used` takes capacity that limits this task too: a slot of the same pool, or a part of a
+  /// worker's `concurrency`, a node's limit or a machine's resources that runs out before the task's own slots do.
+  bool competes(const std::string& task_type, const ready_key& task, const pool& used, bool took_resources) const;
+
+  /// Whether aged work may start on the pool while a task of this type and priority competes with it.
+  static bool lets_aged_pass(const pool& x, const std::string& task_type, priority higher, timestamp now);
+
   // -- what is taken
 
+  /// Counts a start for `lets_aged_pass`.
+  static void count_start(pool& x, priority importance, passed_priorities passed, timestamp now);
   void take(pool& x, const resource_demand& demand);
   void give_back(pool& x, const resource_demand& demand);
   resources_reply resources() const;
 
 private:
   static void share(pool& x);
+  bool shares_capacity(const pool& own, const ready_key& task, const pool& used, bool took_resources) const;
   pool* best_of(const std::vector<pool*>& candidates, const std::string& task_type, const ready_key& task,
                 bool ahead = false) const;
   pool* free_edge(const std::string& task_type, const ready_key& task) const;

@@ -17,7 +17,7 @@ std::vector<ready_key> paused_tenants::take_from(ready_queue& ready, size_t limi
     return {};
   std::set<uint64_t> hashes;
   for (const auto& key : keys_)
-    hashes.insert(stable_hash{}.add(key).value());
+    hashes.insert(tenant_hash_of(key));
   auto result = ready.take_of_tenants(hashes, limit);
   has_ready_tasks_ = result.size() == limit;
   return result;

@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <tuple>
+#include <vector>
 
 namespace overwatch {
 
@@ -22,9 +24,19 @@ struct resource_demand {
   uint64_t memory_mb = 0;
   isolation isolated = isolation::none;
   bool needs_free_slot = false; ///< it is never prefetched; see `may_prefetch`
+  priority importance = priority::normal;
+
+  bool takes_resources() const { return cpu > 0 || io > 0 || memory_mb > 0; }
 };
 
-/// Where a queued task stands within its type and priority, and what a decision about it needs.
+/// A `shared_limit` of a task.
+struct ready_limit {
+  uint64_t name = 0; ///< a hash
+  bool is_serial = false;
+  bool is_rate = false;
+};
+
+/// Where a queued task stands within its lane, and what a decision about it needs.
 struct ready_key {
   uint64_t order = 0;
   task_id id;
@@ -32,16 +44,25 @@ struct ready_key {
   resource_demand demand{};
   std::shared_ptr<const task_placement> where{}; ///< null: anywhere
   std::string subsystem{};
-  uint32_t losses = 0;      ///< attempts lost in a row
-  bool serial = false;      ///< see `shared_limit::is_serial`
-  uint64_t constraints = 0; ///< see `constraint_class_of`
-  uint64_t tenant = 0;      ///< a hash of its fairness key
-  uint64_t limits = 0;      ///< a hash of the names of its limits
+  uint32_t losses = 0;  ///< attempts lost in a row
+  uint64_t tenant = 0;  ///< see `tenant_hash_of`
+  uint64_t arrival = 0; ///< in microseconds; unlike `order`, it can be compared between lanes in every format
+  std::vector<ready_limit> limits{};
+
+  bool is_older_than(const ready_key& y) const { return std::tie(arrival, id) < std::tie(y.arrival, y.id); }
 };
 
 inline bool operator<(const ready_key& x, const ready_key& y) {
   return x.order != y.order ? x.order < y.order : x.id < y.id;
 }
 inline bool operator==(const ready_key& x, const ready_key& y) { return x.order == y.order && x.id == y.id; }
+
+/// Since when a tenant has waited for a start: an arrival, or a start. The smaller one goes first.
+struct turn_time {
+  uint64_t arrival = 0; ///< of a start: the newest arrival before it
+  uint64_t start = 0;   ///< counts the leader's starts; 0: this is an arrival
+
+  bool operator<(const turn_time& y) const { return std::tie(arrival, start) < std::tie(y.arrival, y.start); }
+};
 
 } // namespace overwatch

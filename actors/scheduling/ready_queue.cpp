@@ -2,7 +2,8 @@
 
 #include "actors/state/constraint_class.hpp"
 #include "actors/state/gate_setting.hpp"
-#include "actors/state/partition_state.hpp"
+#include "actors/state/ready_index.hpp"
+#include "actors/state/shared_limit.hpp"
 #include "messages/task_rank.hpp"
 
 #include <algorithm>
@@ -13,10 +14,11 @@ namespace overwatch {
 
 namespace {
 
-// Positions count the turns of one class, so they cannot order the tasks of different ones.
-auto arrival_of(const ready_key& x) { return std::tuple{x.order >> order_rank_shift, x.queued, x.id}; }
+// A lane of this size needs a page only every few rounds.
+constexpr size_t least_lane_limit = 16;
 
-auto place_of(const ready_queue::candidate& x) { return std::tie(x.rank, x.key.queued, x.key.id); }
+// Beyond this multiple of the window, a type gives up the tasks of absent nodes.
+constexpr size_t tolerated_growth = 16;
 
 // A gate can be closed on some nodes only, so each required gate restricts the placement, as a label without a value.
 std::shared_ptr<const task_placement> placement_with_gates(const task_spec& spec) {
@@ -30,25 +32,27 @@ std::shared_ptr<const task_placement> placement_with_gates(const task_spec& spec
 
 } // namespace
 
+std::vector<ready_limit> ready_limits_of(const task_spec& spec) {
+  std::vector<ready_limit> result;
+  for (const auto& limit : shared_limits_of(spec))
+    result.push_back({stable_hash{}.add(limit.reason).value(), limit.is_serial(), limit.is_rate()});
+  return result;
+}
+
 ready_key ready_key_of(const task_spec& spec, const task_state& state) {
   const auto& x = spec.resources;
-  auto is_serial = false;
-  uint64_t limits = 0;
-  for (const auto& limit : shared_limits_of(spec)) {
-    is_serial = is_serial || limit.is_serial();
-    limits += stable_hash{}.add(limit.reason).value();
-  }
+  const auto queued = state.queued_at.value_or(spec.created_at);
+  const auto place = arrival_in_order(state.order);
   return {state.order,
           spec.id,
-          state.queued_at.value_or(spec.created_at),
-          {x.cpu, x.io, x.memory_mb, isolation::none, !may_prefetch(spec, state.fence.attempt + 1)},
+          queued,
+          {x.cpu, x.io, x.memory_mb, isolation::none, !may_prefetch(spec, state.fence.attempt + 1), spec.importance},
           placement_with_gates(spec),
           spec.subsystem,
           state.lost_in_a_row,
-          is_serial,
-          constraint_class_of(spec),
-          stable_hash{}.add(spec.fairness_key).value(),
-          limits};
+          tenant_hash_of(spec.fairness_key),
+          place >= first_arrival ? place : static_cast<uint64_t>(queued.time_since_epoch().count()),
+          ready_limits_of(spec)};
 }
 
 bool allows(const task_placement& x, const std::string& node, const std::map<std::string, std::string>& labels) {
@@ -64,6 +68,7 @@ bool allows(const task_placement& x, const std::string& node, const std::map<std
 ready_key ready_queue::key_of(const task_spec& spec, const task_state& state) {
   constexpr size_t many = 1'000;
   auto key = ready_key_of(spec, state);
+  newest_arrival_ = std::max(newest_arrival_, key.arrival);
   if (!key.where)
     return key;
   if (placements_.size() >= used_placements_ * 2 + many) {
@@ -78,247 +83,280 @@ ready_key ready_queue::key_of(const task_spec& spec, const task_state& state) {
   return key;
 }
 
-// -- ranges ----------------------------------------------------------------------
+// -- queues ----------------------------------------------------------------------
 
-const ready_queue::ranges& ready_queue::ranges_of(const std::string& task_type) const {
-  static const ranges none;
-  auto i = queues_.find(task_type);
-  return i != queues_.end() ? i->second : none;
+const ready_queue::queues& ready_queue::known_queues(const std::string& task_type) const {
+  static const queues none;
+  const auto i = types_.find(task_type);
+  return i != types_.end() ? i->second.all : none;
 }
 
-// Does nothing if there is no such range.
-template <class Change>
-void ready_queue::change_range(const std::string& task_type, range_key which, Change change) {
-  auto all = queues_.find(task_type);
-  if (all == queues_.end())
-    return;
-  auto range = all->second.find(which);
-  if (range == all->second.end())
-    return;
+ready_queue::of_type& ready_queue::activate(const std::string& task_type) {
   active_.insert(task_type);
-  change(range->second);
-  if (range->second.idle())
-    all->second.erase(range);
-  if (all->second.empty())
-    queues_.erase(all);
+  return types_[task_type];
 }
 
-void ready_queue::expect(const std::string& task_type) {
-  active_.insert(task_type);
-  for (size_t x = 0; x < priority_names.size(); ++x)
-    for (auto resources : {false, true})
-      queues_[task_type].try_emplace({static_cast<priority>(x), resources}, options_.window, false);
+ready_queue::queues* ready_queue::queues_of(const std::string& task_type) {
+  auto* own = types_.count(task_type) > 0 ? &activate(task_type) : nullptr;
+  return own != nullptr && own->is_listed ? &own->all : nullptr;
 }
+
+size_t ready_queue::lane_limit(const of_type& x) const {
+  return std::min(options_.window, std::max(least_lane_limit, options_.window / (x.lanes + 1)));
+}
+
+void ready_queue::expect(const std::string& task_type) { activate(task_type).is_listed = false; }
 
 // -- tasks -----------------------------------------------------------------------
 
-double ready_queue::rank(priority importance, timestamp queued, timestamp now) const {
+// A task that becomes contested is reported again while it is ready.
+void ready_queue::insert(const task_spec& spec, const task_state& state, uint64_t index) {
+  const auto id = ready_position_of(spec, state.order).queue;
+  if (id.is_contested)
+    erase(spec, state.order & ~contested_order_bit);
+  auto& own = activate(spec.task_type);
+  auto& queue = own.all.try_emplace(id, id, options_.window, own.is_listed).first->second;
+  const auto before = queue.tenants();
+  queue.insert(key_of(spec, state), index, lane_limit(own));
+  own.lanes += queue.tenants() - before;
+}
+
+void ready_queue::erase(const task_spec& spec, uint64_t order, bool started) {
+  const auto own = types_.find(spec.task_type);
+  if (own == types_.end())
+    return;
+  const auto position = ready_position_of(spec, order);
+  if (const auto queue = own->second.all.find(position.queue); queue != own->second.all.end()) {
+    active_.insert(spec.task_type);
+    queue->second.erase(position, started);
+  }
+}
+
+double ready_queue::risen(priority importance, timestamp queued, timestamp now) const {
   auto level = static_cast<double>(importance);
   if (importance == priority::critical || options_.ageing_step.count() <= 0)
     return level;
   auto waited = std::chrono::duration<double>(clock_.age(queued, now)).count();
-  auto risen = waited / static_cast<double>(options_.ageing_step.count());
-  return std::max(static_cast<double>(priority::high), level - risen);
+  auto steps = waited / static_cast<double>(options_.ageing_step.count());
+  return std::max(static_cast<double>(priority::high), level - steps);
 }
 
-void ready_queue::insert(const task_spec& spec, const task_state& state, uint64_t index) {
-  auto range = queues_[spec.task_type].try_emplace({spec.importance, asks_for_resources(spec)}, options_.window, true);
-  active_.insert(spec.task_type);
-  range.first->second.insert(key_of(spec, state), index);
-}
-
-void ready_queue::erase(const task_spec& spec, uint64_t order) {
-  change_range(spec.task_type, {spec.importance, asks_for_resources(spec)}, [&](ready_range& range) {
-    ready_key key{order, spec.id};
-    key.constraints = constraint_class_of(spec);
-    range.erase(key);
+double ready_queue::risen(const tenant_lanes& x, timestamp now) const {
+  auto result = static_cast<double>(x.id().importance);
+  x.for_each_lane([&](const window<ready_key>& lane) {
+    result = std::min(result, risen(x.id().importance, lane.front().queued, now));
+    return result > static_cast<double>(priority::high);
   });
+  return result;
 }
 
-void ready_queue::pop(const std::string& task_type, const candidate& x) {
-  change_range(task_type, {x.importance, x.resources}, [&](ready_range& range) { range.erase(x.key); });
-}
-
-void ready_queue::find_contenders(const std::string& task_type, timestamp now, const fits& has_room, uint64_t round,
-                                  std::vector<candidate>& to) const {
-  const auto& all = ranges_of(task_type);
-  const auto type_hash = stable_hash{}.add(task_type).value();
-  active_.insert(task_type);
-  to.clear();
-  for (auto range = all.begin(); range != all.end();) {
-    const auto importance = range->first.first;
-    const auto higher = static_cast<ptrdiff_t>(to.size());
-    ready_range::choice next;
-    for (; range != all.end() && range->first.first == importance; ++range) {
-      auto found = range->second.choose(has_room, round);
-      auto add = [&](const ready_key* x) {
-        to.push_back({importance, *x, rank(importance, x->queued, now), range->first.second, type_hash});
-      };
-      if (found.first)
-        add(found.first);
-      std::for_each(found.rivals.begin(), found.rivals.end(), add);
-      if (found.first && (!next.first || *found.first < *next.first))
-        next.first = found.first;
-      if (found.unread && (!next.unread || *found.unread < *next.unread))
-        next.unread = std::move(found.unread);
-    }
-    if (next.unread && (!next.first || *next.unread < *next.first)) {
-      to.erase(to.begin() + higher, to.end());
-      if (to.empty())
-        break;
-      continue;
-    }
-    if (!next.first)
-      continue;
-    auto has_later_rank = [own = next.first->order >> order_rank_shift](const candidate& x) {
-      return x.key.order >> order_rank_shift != own;
-    };
-    to.erase(std::remove_if(to.begin() + higher, to.end(), has_later_rank), to.end());
-    if (importance == priority::critical || is_ranked_order(next.first->order))
-      break;
-  }
-}
-
-std::optional<ready_queue::candidate> ready_queue::best(const std::string& task_type, timestamp now,
-                                                        const fits& has_room, uint64_t round) const {
-  std::vector<candidate> all;
-  find_contenders(task_type, now, has_room, round, all);
-  const auto first =
-    std::min_element(all.begin(), all.end(), [](const auto& x, const auto& y) { return place_of(x) < place_of(y); });
-  return first != all.end() ? std::optional{*first} : std::nullopt;
-}
-
-std::optional<ready_queue::candidate> ready_queue::first_with_demand(const std::string& task_type, timestamp now,
-                                                                     const fits& possible) const {
-  std::optional<candidate> result;
-  for (const auto& [which, range] : ranges_of(task_type)) {
-    if (!which.second)
-      continue;
-    const ready_key* first = nullptr;
-    range.for_each_head([&](const ready_key& key, size_t) {
-      const auto& x = key.demand;
-      if ((x.cpu > 0 || x.io > 0 || x.memory_mb > 0) && (!first || arrival_of(key) < arrival_of(*first)) &&
-          possible(key))
-        first = &key;
-    });
-    if (!first)
-      continue;
-    candidate next{which.first, *first, rank(which.first, first->queued, now), true};
-    if (!result || place_of(next) < place_of(*result))
-      result = std::move(next);
-  }
+const ready_key* ready_queue::first_with_demand(const std::string& task_type, timestamp now,
+                                                const fits& possible) const {
+  const ready_key* result = nullptr;
+  auto place_of = [&](const ready_key& x) {
+    return std::tuple{risen(x.demand.importance, x.queued, now), x.order >> order_rank_shift, x.arrival, x.id};
+  };
+  for (const auto& [id, queue] : known_queues(task_type))
+    if (const auto* key = queue.next(); key != nullptr && key->demand.takes_resources() &&
+                                        (result == nullptr || place_of(*key) < place_of(*result)) && possible(*key))
+      result = key;
   return result;
 }
 
 std::vector<ready_key> ready_queue::take_stranded(const std::function<bool(const std::string&)>& is_absent,
                                                   size_t limit) {
-  auto is_stranded = [&](const ready_key& x) { return x.where && !x.where->node.empty() && is_absent(x.where->node); };
   std::vector<ready_key> result;
-  for (const auto& task_type : active_)
-    if (const auto all = queues_.find(task_type); all != queues_.end())
-      for (auto& [which, range] : all->second)
-        if (which.second)
-          for (auto& key : range.crowding(is_stranded, limit - result.size()))
-            range.erase(result.emplace_back(std::move(key)));
-  return result;
-}
-
-std::vector<ready_key> ready_queue::take_of_tenants(const std::set<uint64_t>& tenants, size_t limit) {
-  std::vector<std::tuple<std::string, range_key, ready_key>> found;
-  for (const auto& of_type : queues_)
-    for (const auto& range : of_type.second)
-      range.second.for_each_task([&](const ready_key& key) {
-        if (found.size() < limit && tenants.count(key.tenant) > 0)
-          found.emplace_back(of_type.first, range.first, key);
-      });
-  std::vector<ready_key> result;
-  for (auto& [task_type, which, key] : found) {
-    result.push_back(std::move(key));
-    change_range(task_type, which, [&](ready_range& range) { range.erase(result.back()); });
+  for (const auto& task_type : active_) {
+    auto& all = types_.at(task_type).all;
+    size_t size = 0;
+    for (const auto& [id, queue] : all)
+      size += queue.size();
+    if (size <= tolerated_growth * options_.window)
+      continue;
+    for (auto& [id, queue] : all)
+      if (const auto* key = queue.next(); key && key->where && !key->where->node.empty() && is_absent(key->where->node))
+        queue.take(std::nullopt, limit - result.size(), result);
   }
   return result;
 }
 
+std::vector<ready_key> ready_queue::take_of_tenants(const std::set<uint64_t>& tenants, size_t limit) {
+  std::vector<ready_key> result;
+  for (auto& [task_type, own] : types_) {
+    active_.insert(task_type);
+    for (auto& [id, queue] : own.all)
+      for (const auto tenant : tenants)
+        queue.take(tenant, limit - result.size(), result);
+  }
+  return result;
+}
+
+std::vector<ready_key> ready_queue::take_of_class(const task_spec& like, size_t limit) {
+  std::vector<ready_key> result;
+  const auto constraints = constraint_class_of(like);
+  for (auto& [id, queue] : activate(like.task_type).all)
+    if (id.constraints == constraints)
+      queue.take(std::nullopt, limit - result.size(), result);
+  return result;
+}
+
 bool ready_queue::idle(const task_spec& spec) const {
-  const auto& all = ranges_of(spec.task_type);
-  return std::all_of(all.begin(), all.end(), [&](const auto& x) {
-    return x.first.second != asks_for_resources(spec) || x.second.idle(constraint_class_of(spec));
-  });
+  const auto own = types_.find(spec.task_type);
+  if (own == types_.end())
+    return true;
+  const auto& all = own->second.all;
+  ready_queue_id id{priority::critical, spec.further.get(task_rank).value_or(0), false, constraint_class_of(spec)};
+  for (size_t i = 0; i < 2 * priority_names.size(); ++i) {
+    id.importance = static_cast<priority>(i / 2);
+    id.is_contested = i % 2 == 1;
+    if (const auto queue = all.find(id); queue != all.end() && !queue->second.idle())
+      return false;
+  }
+  return own->second.is_listed;
 }
 
 // -- pages -----------------------------------------------------------------------
 
+// Each page makes the replica flush, so one page serves all the lanes of a type that have room.
+std::vector<ready_request::part> ready_queue::wanted_parts(of_type& x) const {
+  if (!x.is_listed)
+    return {{ready_request::step::queue,
+             {x.listed_to.value_or(ready_queue_id{})},
+             x.listed_to.has_value(),
+             static_cast<uint32_t>(options_.window)}};
+  std::vector<ready_request::part> result;
+  if (std::exchange(x.may_be_low, false) &&
+      std::any_of(x.all.begin(), x.all.end(), [](const auto& queue) { return queue.second.is_low(); }))
+    for (auto& [id, queue] : x.all)
+      queue.add_parts(result);
+  return result;
+}
+
 std::vector<ready_request> ready_queue::wanted_pages() {
   std::vector<ready_request> result;
-  for (auto task_type = active_.begin(); task_type != active_.end();) {
-    auto is_oversized = false;
-    if (const auto all = queues_.find(*task_type); all != queues_.end())
-      for (auto& [which, range] : all->second) {
-        range.want_pages({*task_type, which.second, which.first, {}, 0}, result);
-        is_oversized = is_oversized || range.is_oversized();
-      }
-    task_type = is_oversized ? std::next(task_type) : active_.erase(task_type);
+  for (const auto& task_type : std::exchange(active_, {})) {
+    auto& own = types_.at(task_type);
+    own.lanes = 0;
+    for (auto queue = own.all.begin(); queue != own.all.end();) {
+      own.lanes += queue->second.tenants();
+      own.may_be_low = queue->second.take_shortage() || own.may_be_low;
+      queue = queue->second.idle() && own.is_listed ? own.all.erase(queue) : std::next(queue);
+    }
+    if (own.is_loading)
+      continue;
+    if (auto parts = wanted_parts(own); !parts.empty()) {
+      own.is_loading = true;
+      result.push_back({task_type, std::move(parts), static_cast<uint32_t>(options_.window)});
+    } else if (own.all.empty()) {
+      types_.erase(task_type);
+    }
   }
   return result;
 }
 
 void ready_queue::add_page(const ready_page& page) {
-  std::vector<ready_key> found;
-  found.reserve(page.items.size());
-  for (const auto& item : page.items)
-    found.emplace_back(key_of(*item.task.spec, item.state)).order = item.order;
-  change_range(page.task_type, {page.importance, page.resources},
-               [&](ready_range& range) { range.add_page(page, std::move(found)); });
+  auto& own = activate(page.task_type);
+  own.is_loading = false;
+  own.may_be_low = true;
+  auto item = page.items.begin();
+  for (const auto& part : page.parts) {
+    std::vector<std::optional<ready_key>> keys(part.positions.size());
+    for (size_t i = 0; i < keys.size(); ++i, ++item)
+      if (item->task.spec) {
+        keys[i] = key_of(*item->task.spec, item->state);
+        keys[i]->order = part.positions[i].at.order;
+        keys[i]->tenant = part.positions[i].at.tenant;
+      }
+    if (part.asked.by != ready_request::step::queue) {
+      if (const auto queue = own.all.find(part.asked.at.queue); queue != own.all.end())
+        queue->second.add_page(part, keys, page.applied, lane_limit(own));
+      continue;
+    }
+    for (size_t i = 0; i < keys.size(); ++i) {
+      const auto id = *(own.listed_to = part.positions[i].at.queue);
+      auto& queue = own.all.try_emplace(id, id, options_.window, false).first->second;
+      if (keys[i])
+        queue.set_sample(std::move(*keys[i]));
+    }
+    own.is_listed = part.exhausted;
+  }
 }
 
 void ready_queue::page_failed(const ready_request& request) {
-  change_range(request.task_type, {request.importance, request.resources},
-               [&](ready_range& range) { range.page_failed(request.classes); });
+  auto& own = activate(request.task_type);
+  own.is_loading = false;
+  own.may_be_low = true;
+  for (auto& [id, queue] : own.all)
+    queue.page_failed();
 }
 
 // -- counting --------------------------------------------------------------------
 
-uint64_t ready_queue::ahead_of(const task_spec& spec, const task_state& state, const fits& shares) const {
-  auto own_key = ready_key_of(spec, state);
-  uint64_t count = 0;
-  auto is_before = [&](priority importance, const ready_key& key) {
-    if (importance != spec.importance)
-      return importance < spec.importance;
-    return key.constraints == own_key.constraints ? key < own_key : arrival_of(key) < arrival_of(own_key);
+// In each round before the task's own, every other tenant starts one task.
+ready_queue::tasks_ahead ready_queue::ahead_of(const task_spec& spec, const task_state& state,
+                                               const fits& shares) const {
+  const auto own = ready_key_of(spec, state);
+  const auto own_level = std::tuple{spec.importance, static_cast<uint8_t>(state.order >> order_rank_shift)};
+  struct rival {
+    uint64_t tasks = 0;
+    bool has_more = false;
+    bool is_older = false;
   };
-  for (const auto& [which, range] : ranges_of(spec.task_type)) {
-    std::set<uint64_t> rivals;
-    range.for_each_head([&](const ready_key& key, size_t) {
-      if (shares(key))
-        rivals.insert(key.constraints);
-    });
-    range.for_each_task([&, importance = which.first](const ready_key& key) {
-      count += rivals.count(key.constraints) > 0 && is_before(importance, key) ? 1 : 0;
+  std::map<uint64_t, rival> rivals;
+  tasks_ahead result{0, !state.waits_for.empty()};
+  uint64_t rounds = 0;
+  auto is_in_memory = false;
+  for (const auto& [id, queue] : known_queues(spec.task_type)) {
+    const auto level = std::tuple{id.importance, id.rank};
+    if (own_level < level || (queue.sample() != nullptr && !shares(*queue.sample())))
+      continue;
+    result.is_lower_bound = result.is_lower_bound || !queue.is_complete() || queue.awaits_page();
+    queue.for_each_lane([&](const window<ready_key>& lane) {
+      const auto& first = lane.front();
+      if (level < own_level) {
+        result.count += lane.size();
+        result.is_lower_bound = result.is_lower_bound || lane.incomplete();
+      } else if (first.tenant != own.tenant) {
+        auto& other = rivals[first.tenant];
+        other = {other.tasks + lane.size(), other.has_more || lane.incomplete(),
+                 other.is_older || first.is_older_than(own)};
+      } else {
+        auto is_older = [&](const ready_key& x) { return x.is_older_than(own); };
+        rounds += static_cast<uint64_t>(std::count_if(lane.keys().begin(), lane.keys().end(), is_older));
+        is_in_memory = is_in_memory || lane.keys().count(own) > 0;
+        result.is_lower_bound = result.is_lower_bound || (lane.incomplete() && is_older(*lane.keys().rbegin()));
+      }
+      return true;
     });
   }
-  return count;
+  result.count += rounds;
+  result.is_lower_bound = result.is_lower_bound || !is_in_memory;
+  for (const auto& [tenant, other] : rivals) {
+    const auto turns = rounds + (other.is_older ? 1 : 0);
+    result.count += std::min(other.tasks, turns);
+    result.is_lower_bound = result.is_lower_bound || (other.has_more && other.tasks < turns);
+  }
+  return result;
 }
 
 priority_counts ready_queue::waiting(const std::string& task_type, timestamp now, uint32_t limit,
                                      const fits& has_room) const {
   priority_counts counts{};
-  active_.insert(task_type);
-  for (const auto& [which, range] : ranges_of(task_type)) {
-    range.choose(has_room); // if it finds nothing, the range looks further
-    range.for_each_head([&, importance = which.first](const ready_key& key, size_t tasks) {
-      auto& count = counts[static_cast<size_t>(std::ceil(rank(importance, key.queued, now)))];
-      if (count < limit && has_room(key))
-        count = static_cast<uint32_t>(std::min<size_t>(count + tasks, limit));
-    });
+  for (const auto& [id, queue] : known_queues(task_type)) {
+    if (queue.next() == nullptr)
+      continue;
+    auto& count = counts[static_cast<size_t>(std::ceil(risen(id.importance, queue.next()->queued, now)))];
+    if (count < limit && has_room(*queue.next()))
+      count = static_cast<uint32_t>(std::min<size_t>(count + queue.size(), limit));
   }
   return counts;
 }
 
 uint64_t ready_queue::size() const {
   uint64_t total = 0;
-  for (const auto& [task_type, all] : queues_)
-    for (const auto& [which, range] : all)
-      total += range.size();
+  for (const auto& [task_type, own] : types_)
+    for (const auto& [id, queue] : own.all)
+      total += queue.size();
   return total;
 }
 

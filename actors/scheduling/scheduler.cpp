@@ -3,11 +3,11 @@
 #include "actors/state/worker_keys.hpp"
 #include "actors/events/task_log.hpp"
 #include "actors/scheduling/explanation.hpp"
-#include "actors/state/constraint_class.hpp"
 #include "actors/state/drain_setting.hpp"
 #include "actors/state/edge_documents.hpp"
 #include "actors/state/gate_setting.hpp"
 #include "actors/state/paused_types.hpp"
+#include "actors/state/shared_limit.hpp"
 #include "actors/state/tenant_setting.hpp"
 #include "actors/state/wait_reason.hpp"
 #include "config/log/log.hpp"
@@ -58,22 +58,13 @@ bool is_in_log(const attempt_outcome& x, const task_state& state) {
 
 /// A closed gate has parked a queued task, so it blocks the rest of that task's class too. Each such task sends a few
 /// more after it, which need no slot: a backlog leaves the queue in whole log entries.
-void park_class_at_gate(const task_change& change, ready_queue& ready, proposals& entries, timestamp now) {
-  constexpr int followers = 16;
+void park_class_at_gate(const task_change& change, ready_queue& ready, proposals& entries) {
+  constexpr size_t followers = 16;
   if (change.kind != change_kind::parked || change.before != task_status::queued ||
       wait_of(change.state).cause != wait_cause::gate)
     return;
-  const auto& task_type = change.spec->task_type;
-  const ready_queue::fits is_alike = [own = constraint_class_of(*change.spec)](const ready_key& x) {
-    return x.constraints == own;
-  };
-  for (int i = 0; i < followers; ++i) {
-    const auto next = ready.best(task_type, now, is_alike);
-    if (!next)
-      return;
-    ready.pop(task_type, *next);
-    entries.add(promote_command{next->key.id});
-  }
+  for (const auto& next : ready.take_of_class(*change.spec, followers))
+    entries.add(promote_command{next.id});
 }
 
 } // namespace
@@ -413,7 +404,7 @@ void scheduler_state::applied(const applied_entry& entry) {
     react(change, entry.index);
   if (format_ >= queue_format)
     for (const auto& change : entry.changes)
-      park_class_at_gate(change, lead_->waiting.ready(), lead_->entries, entry.time);
+      park_class_at_gate(change, lead_->waiting.ready(), lead_->entries);
   lead_->talk.send_entry();
   auto had_format = format_;
   for (const auto& [key, value] : entry.settings)
@@ -786,6 +777,7 @@ void scheduler_state::remove_pool(const fleet::address& who) {
   if (!pool || !lead_)
     return;
   lead_->demands.forget(*pool);
+  lead_->starts.forget(*pool);
   end_attempts(lead_->running.remove(*pool, self_->clock().now()));
 }
 
@@ -1046,25 +1038,30 @@ caf::result<why_reply> scheduler_state::why(const why_request& x) {
       [this, promise, not_ready](const task_record& task) mutable {
         if (!lead_)
           promise.deliver(not_ready());
-        else if (wait_of(task.state).is_limit())
-          explain_parked(task, std::move(promise));
         else
-          explain_to(task, std::move(promise));
+          explain_with_limits(task, {}, std::move(promise));
       },
       [promise](caf::error& error) mutable { promise.deliver(std::move(error)); });
   return promise;
 }
 
-// Only the state machine knows whether a limit is paused or held.
-void scheduler_state::explain_parked(const task_record& task, caf::typed_response_promise<why_reply> promise) {
-  self_->request(lead_->replica, task_timeout, limits_request{task.state.waits_for, {}, 1})
+// Only the state machine knows the overrides, pauses and holds. `known` has the records that have been read so far.
+void scheduler_state::explain_with_limits(const task_record& task, std::vector<limit_record> known,
+                                          caf::typed_response_promise<why_reply> promise) {
+  const auto limits = wait_of(task.state).is_limit() ? shared_limits_of(task.spec) : std::vector<shared_limit>{};
+  if (known.size() == limits.size()) {
+    explain_to(task, std::move(known), std::move(promise));
+    return;
+  }
+  const auto name = limits[known.size()].reason;
+  self_->request(lead_->replica, task_timeout, limits_request{name, {}, 1})
     .then(
-      [this, task, promise](const limit_page& page) mutable {
-        if (auto reply =
-              page.limits.empty() ? std::nullopt : explain_stopped_limit(task, page.limits.front(), options_.clock()))
-          promise.deliver(std::move(*reply));
-        else if (lead_)
-          explain_to(task, std::move(promise));
+      [this, task, known, name, promise](const limit_page& page) mutable {
+        const auto& found = page.limits;
+        const auto is_listed = !found.empty() && reason_of_limit(found.front().kind, found.front().key) == name;
+        known.push_back(is_listed ? found.front() : record_of_limit(name));
+        if (lead_)
+          explain_with_limits(task, std::move(known), std::move(promise));
         else
           promise.deliver(make_error(ec::not_leader, "this node no longer leads the partition; try again"));
       },
@@ -1073,9 +1070,10 @@ void scheduler_state::explain_parked(const task_record& task, caf::typed_respons
 
 // The log says of an attempt that waits in its pool that it runs; that its handler was not called yet only the pool
 // knows.
-void scheduler_state::explain_to(const task_record& task, caf::typed_response_promise<why_reply> promise) {
+void scheduler_state::explain_to(const task_record& task, std::vector<limit_record> limits,
+                                 caf::typed_response_promise<why_reply> promise) {
   auto reply = explain(task, {fleet_, lead_->waiting, lead_->running, lead_->files, lead_->parents, still(),
-                              options_.clock(), self_->clock().now()});
+                              options_.clock(), self_->clock().now(), std::move(limits)});
   const auto* running = lead_->running.find(task.spec.id);
   if (task.state.status != task_status::running || !running || !running->pool) {
     promise.deliver(std::move(reply));
@@ -1125,6 +1123,11 @@ scheduler_state::interface::behavior_type scheduler(scheduler_state::pointer sel
     },
     [=](const worker_offer& x, const caf::strong_actor_ptr& pool) {
       self->state.offer(x.offer.offer, caf::actor_cast<pool_actor>(pool), x.offer.subsystems, x.capacity);
+    },
+    [=](const bounded_offer& x, const caf::strong_actor_ptr& pool) {
+      auto capacity = x.offer.capacity;
+      capacity.concurrency = x.concurrency;
+      self->state.offer(x.offer.offer.offer, caf::actor_cast<pool_actor>(pool), x.offer.offer.subsystems, capacity);
     },
     [=](const node_capacity& x) { self->state.set_capacity(x); },
     [=](const slot_share& x, const caf::strong_actor_ptr& keeper) { self->state.set_share(x, keeper); },

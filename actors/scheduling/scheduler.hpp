@@ -110,8 +110,10 @@ private:
   void report_demand();
   bool must_watch() const;
   void arm_watch();
-  void explain_parked(const task_record& task, caf::typed_response_promise<why_reply> promise);
-  void explain_to(const task_record& task, caf::typed_response_promise<why_reply> promise);
+  void explain_with_limits(const task_record& task, std::vector<limit_record> known,
+                           caf::typed_response_promise<why_reply> promise);
+  void explain_to(const task_record& task, std::vector<limit_record> limits,
+                  caf::typed_response_promise<why_reply> promise);
 
   // Edge nodes.
   void apply_delivery(edge_delivery& x, caf::typed_response_promise<edge_receipt> promise);

@@ -3,103 +3,110 @@
 #include "actors/state/constraint_class.hpp"
 
 #include <algorithm>
-#include <limits>
-#include <tuple>
 
 namespace overwatch {
 
 namespace {
 
-constexpr size_t max_turn_marks = 100'000;
+constexpr size_t max_remembered_tenants = 100'000;
+constexpr size_t max_remembered_scopes = 16; // of one tenant
 
-enum class turn_mark : uint8_t { tenant_started, queue_started, queue_passed };
-
-// Tasks with other limits are another queue here: their starts say nothing about who gets this limit's capacity.
-uint64_t turn_mark_of(turn_mark kind, const ready_queue::candidate& x) {
-  stable_hash hash;
-  hash.add(static_cast<uint64_t>(kind)).add(static_cast<uint64_t>(x.importance));
-  if (kind == turn_mark::tenant_started)
-    return hash.add(x.key.tenant).value();
-  return hash.add(x.task_type).add(x.key.constraints).add(x.key.limits).value();
-}
+uint64_t turn_holder_of(const start_candidate& x) { return x.task.tenant + static_cast<uint64_t>(x.queue.importance); }
 
 } // namespace
 
-// A tenant that is seen for the first time goes behind those that wait, so a stream of new tenants starves nobody.
-bool start_turns::goes_before(const ready_queue::candidate& x, const ready_queue::candidate& y) {
-  auto last_turn = [this](const ready_queue::candidate& z) {
-    return marks_.try_emplace(turn_mark_of(turn_mark::tenant_started, z), mark{starts_, starts_})
-      .first->second.proposed;
-  };
-  const auto by_arrival = x.key.serial && y.key.serial && (x.task_type != y.task_type || x.key.limits == y.key.limits);
-  if (x.key.tenant != y.key.tenant && !by_arrival)
-    if (const auto own = last_turn(x), other = last_turn(y); own != other)
-      return own < other;
-  return std::tie(x.key.queued, x.key.id) < std::tie(y.key.queued, y.key.id);
+uint64_t queue_hash_of(const std::string& task_type, const ready_queue_id& x) {
+  stable_hash hash;
+  hash.add(task_type).add(static_cast<uint64_t>(x.importance)).add(uint64_t{x.rank});
+  return hash.add(static_cast<uint64_t>(x.is_contested)).add(x.constraints).value();
 }
 
-bool start_turns::was_passed(const ready_queue::candidate& x) const {
-  auto number_of = [&](turn_mark kind) {
-    const auto i = marks_.find(turn_mark_of(kind, x));
-    return i != marks_.end() ? i->second.proposed : 0;
-  };
-  return number_of(turn_mark::queue_passed) > number_of(turn_mark::queue_started);
+const start_turns::last_start* start_turns::find(const start_candidate& x, uint64_t scope) const {
+  const auto own = tenants_.find(turn_holder_of(x));
+  if (own == tenants_.end())
+    return nullptr;
+  const auto found =
+    std::find_if(own->second.begin(), own->second.end(), [&](const last_start& y) { return y.scope == scope; });
+  return found != own->second.end() ? &*found : nullptr;
 }
 
-size_t start_turns::choose(const contenders& all) {
-  if (all.size() == 1)
-    return 0;
-  if (marks_.size() >= max_turn_marks)
-    marks_.clear();
-  std::optional<size_t> chosen;
-  auto rank_above = std::numeric_limits<double>::max(); // the best one of the higher priorities
-  for (size_t level = 0; level < priority_names.size(); ++level) {
-    std::optional<size_t> first;
-    auto rank = rank_above;
-    for (size_t i = 0; i < all.size(); ++i) {
-      if (static_cast<size_t>(all[i]->importance) != level || all[i]->rank > rank_above)
-        continue;
-      rank = std::min(rank, all[i]->rank);
-      if (!first || goes_before(*all[i], *all[*first]))
-        first = i;
-    }
-    rank_above = rank;
-    if (!first)
-      continue;
-    chosen = first;
-    if (was_passed(*all[*first]))
-      break;
+// With another type, only an older task can have taken this one's turn.
+turn_time start_turns::turn_for_slot(const start_candidate& x, turn_time since) const {
+  if (since.start == 0)
+    since = std::max(since, forgotten_until_);
+  if (x.queue.is_contested) {
+    const auto* own = find(x, queue_hash_of(x.task_type, x.queue));
+    return own != nullptr ? std::max(since, own->proposed) : since;
   }
-  return chosen.value_or(0);
+  if (const auto own = tenants_.find(turn_holder_of(x)); own != tenants_.end())
+    for (auto i = own->second.rbegin(); i != own->second.rend(); ++i)
+      if (i->pool != nullptr && since < i->proposed &&
+          (i->pool->task_type == x.task_type || i->task_arrival <= x.task.arrival) &&
+          nodes_.competes(x.task_type, x.task, *i->pool, i->took_resources))
+        since = i->proposed;
+  return since;
 }
 
-void start_turns::count(const contenders& all, size_t chosen) {
-  if (all.size() == 1)
-    return;
-  const auto& own = *all[chosen];
-  proposed_start start{++starts_,
-                       {turn_mark_of(turn_mark::tenant_started, own), turn_mark_of(turn_mark::queue_started, own)}};
-  for (const auto* other : all)
-    if (other->importance < own.importance)
-      start.marks.push_back(turn_mark_of(turn_mark::queue_passed, *other));
-  for (const auto key : start.marks)
-    marks_[key].proposed = start.number;
-  proposed_[own.key.id] = std::move(start);
+turn_time start_turns::turn_for_limit(const start_candidate& x, uint64_t limit) const {
+  const auto* own = find(x, x.queue.is_contested ? queue_hash_of(x.task_type, x.queue) : limit);
+  return std::max({turn_time{x.task.arrival}, forgotten_until_, own != nullptr ? own->applied : turn_time{}});
+}
+
+start_turns::last_start& start_turns::note(proposed_start& start, uint64_t scope) {
+  auto& all = tenants_[start.tenant];
+  auto own = std::find_if(all.begin(), all.end(), [&](const last_start& y) { return y.scope == scope; });
+  if (own == all.end() && all.size() == max_remembered_scopes)
+    *(own = all.begin()) = {scope};
+  else if (own == all.end())
+    own = all.insert(own, {scope});
+  std::rotate(own, std::next(own), all.end());
+  all.back().proposed = start.time;
+  start.scopes.push_back(scope);
+  return all.back();
+}
+
+turn_time start_turns::count(const start_candidate& x, const fleet::pool& on, uint64_t newest_arrival) {
+  const turn_time time{newest_arrival, ++starts_};
+  if (tenants_.size() >= max_remembered_tenants) {
+    tenants_.clear();
+    forgotten_until_ = time;
+  }
+  auto& start = proposed_[x.task.id] = {turn_holder_of(x), time};
+  auto& on_pool = note(start, std::hash<const fleet::pool*>{}(&on));
+  on_pool.pool = &on;
+  on_pool.took_resources = x.task.demand.takes_resources();
+  on_pool.task_arrival = x.task.arrival;
+  if (x.queue.is_contested)
+    note(start, queue_hash_of(x.task_type, x.queue));
+  return time;
+}
+
+void start_turns::count_for_limit(const start_candidate& x, uint64_t limit) {
+  if (const auto start = proposed_.find(x.task.id); start != proposed_.end())
+    note(start->second, limit);
 }
 
 void start_turns::settle(const task_id& id, bool started) {
-  const auto start = proposed_.find(id);
-  if (start == proposed_.end())
+  const auto node = proposed_.extract(id);
+  const auto own = node ? tenants_.find(node.mapped().tenant) : tenants_.end();
+  if (own == tenants_.end())
     return;
-  const auto number = start->second.number;
-  for (const auto key : start->second.marks) {
-    auto& x = marks_[key];
-    if (started)
-      x = {std::max(x.proposed, number), std::max(x.applied, number)};
-    else if (x.proposed == number)
+  const auto& start = node.mapped();
+  for (auto& x : own->second) {
+    if (std::find(start.scopes.begin(), start.scopes.end(), x.scope) == start.scopes.end())
+      continue;
+    if (started) {
+      x.applied = std::max(x.applied, start.time);
+      x.proposed = std::max(x.proposed, start.time);
+    } else if (x.proposed.start == start.time.start) {
       x.proposed = x.applied;
+    }
   }
-  proposed_.erase(start);
+}
+
+void start_turns::forget(const fleet::pool& x) {
+  for (auto& [tenant, all] : tenants_)
+    all.erase(std::remove_if(all.begin(), all.end(), [&](const last_start& y) { return y.pool == &x; }), all.end());
 }
 
 } // namespace overwatch

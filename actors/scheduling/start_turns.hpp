@@ -1,51 +1,73 @@
 #pragma once
 
-#include "actors/scheduling/ready_queue.hpp"
+#include "actors/scheduling/fleet.hpp"
 
 #include <unordered_map>
 #include <vector>
 
 namespace overwatch {
 
-/// Chooses between the first tasks of queues that compete for workers, nodes or limits: of different priorities, types
-/// or constraint classes.
+/// A task of a ready queue whose start is being decided.
+struct start_candidate {
+  const std::string& task_type;
+  const ready_queue_id& queue;
+  const ready_key& task;
+};
+
+/// Remembers when each tenant last started, by priority. A start counts only against the tenant's tasks that compete
+/// with it, or a busy tenant would never get its turn on other workers. A start that is refused does not count.
 ///
-/// - A lower priority competes with a higher one once ageing has raised it as far. The higher one then lets one start
-///   pass, and takes the next. This applies at each level, so four levels get 1/2, 1/4, 1/8 and 1/8 of the starts.
-/// - Within a priority, the tenant whose last start is oldest goes first, and within a tenant the oldest task.
+/// The tasks of a contested queue have turns of their own: other tenants wait behind them under a limit, so they must
+/// not wait for their tenant's older tasks.
 ///
-/// A start that the state machine refuses is no turn. Otherwise, of two tasks that are proposed together for the last
-/// capacity of a limit, the same one would always be first. A new leader begins without history, which costs one turn.
+/// This is in memory and bounded. After a leader change, the tenants begin in the order of their oldest tasks.
 class start_turns {
 public:
-  using contenders = std::vector<const ready_queue::candidate*>;
+  explicit start_turns(const fleet& nodes) : nodes_{nodes} {}
 
-  /// The position of the task that starts next. `all` must not be empty.
-  size_t choose(const contenders& all);
+  /// The task's turn for a slot. `since` is the turn that its lane has so far.
+  turn_time turn_for_slot(const start_candidate& x, turn_time since) const;
 
-  /// The start of `all[chosen]` is being proposed. `settle` must follow.
-  void count(const contenders& all, size_t chosen);
+  /// Its turn for the capacity of a limit.
+  turn_time turn_for_limit(const start_candidate& x, uint64_t limit) const;
+
+  /// The start is being proposed, and `settle` must follow. Returns its time.
+  turn_time count(const start_candidate& x, const fleet::pool& on, uint64_t newest_arrival);
+
+  /// The start also counts under a limit for which other queues compete. Call it after `count`.
+  void count_for_limit(const start_candidate& x, uint64_t limit);
   void settle(const task_id& id, bool started);
 
+  void forget(const fleet::pool& x);
+
 private:
-  // The number of a start.
-  struct mark {
-    uint64_t proposed = 0;
-    uint64_t applied = 0;
+  // A tenant's last start on a pool, in a contested queue or under a limit.
+  struct last_start {
+    uint64_t scope = 0;
+    const fleet::pool* pool = nullptr;
+    bool took_resources = false;
+    uint64_t task_arrival = 0;
+    turn_time proposed{};
+    turn_time applied{};
   };
 
   struct proposed_start {
-    uint64_t number = 0;
-    std::vector<uint64_t> marks;
+    uint64_t tenant = 0;
+    turn_time time;
+    std::vector<uint64_t> scopes{};
   };
 
-  bool goes_before(const ready_queue::candidate& x, const ready_queue::candidate& y);
-  bool was_passed(const ready_queue::candidate& x) const;
+  const last_start* find(const start_candidate& x, uint64_t scope) const;
+  last_start& note(proposed_start& start, uint64_t scope);
 
-  // By a hash: when a tenant last started, when a queue last started, and when a lower priority last passed a queue.
-  std::unordered_map<uint64_t, mark> marks_;
+  const fleet& nodes_;
+  std::unordered_map<uint64_t, std::vector<last_start>> tenants_; // by a hash with the priority; the newest is last
   std::unordered_map<task_id, proposed_start> proposed_;
+  turn_time forgotten_until_;
   uint64_t starts_ = 0;
 };
+
+/// A hash of the type and the queue.
+uint64_t queue_hash_of(const std::string& task_type, const ready_queue_id& x);
 
 } // namespace overwatch

@@ -2,11 +2,8 @@
 
 #include "actors/seams/notification.hpp"
 #include "actors/state/partition_state.hpp"
-#include "messages/task_rank.hpp"
 
 #include <algorithm>
-#include <array>
-#include <tuple>
 #include <utility>
 
 namespace overwatch {
@@ -19,22 +16,6 @@ constexpr uint32_t least_said = 16;
 // A refused start has held a slot for one entry, so under a full limit only one entry in this time tries direct starts.
 constexpr std::chrono::seconds crowded_pause{1};
 
-// Of several starts that need the same name, the first in the entry gets it. `starts` have one priority.
-void sort_by_arrival(const std::vector<std::pair<size_t, ready_queue::candidate>>& starts, command_batch& entry) {
-  auto sorted = starts;
-  auto arrival = [](const ready_queue::candidate& x) {
-    return std::tuple{x.key.order >> order_rank_shift, x.key.queued, x.key.id};
-  };
-  std::sort(sorted.begin(), sorted.end(),
-            [&](const auto& x, const auto& y) { return arrival(x.second) < arrival(y.second); });
-  std::vector<command> commands;
-  commands.reserve(sorted.size());
-  for (const auto& [position, task] : sorted)
-    commands.push_back(std::move(entry.commands[position]));
-  for (size_t i = 0; i < starts.size(); ++i)
-    entry.commands[starts[i].first] = std::move(commands[i]);
-}
-
 } // namespace
 
 bool holds_up(standstill x, const std::string& task_type) {
@@ -44,7 +25,6 @@ bool holds_up(standstill x, const std::string& task_type) {
 void task_starts::add_to(command_batch& entry, size_t limit, timestamp now, standstill still) {
   auto submits = entry.commands.size();
   awaiting_slots_.clear();
-  ++round_;
   auto types = ready_.types_among(nodes_.pools_by_type());
   if (still == standstill::none)
     reserve(types, now);
@@ -54,70 +34,99 @@ void task_starts::add_to(command_batch& entry, size_t limit, timestamp now, stan
   start_submitted(entry, submits, now, still);
 }
 
-void task_starts::find_next(const std::string& task_type, timestamp now, std::vector<ready_queue::candidate>& to) {
-  to.clear();
+fleet::pool* task_starts::pool_for(const std::string& task_type, const ready_key& task, timestamp now) {
   const auto ahead = awaiting_slots_.count(task_type) == 0;
-  const auto& pools = nodes_.pools_of(task_type);
-  auto is_open = [&](const fleet::pool* x) { return nodes_.is_open(*x, ahead); };
-  if (std::none_of(pools.begin(), pools.end(), is_open))
-    return;
-  const ready_queue::fits has_room = [&](const ready_key& task) {
-    if (!running_.is_suspect(task.losses))
-      return nodes_.free_pool(task_type, task, ahead) != nullptr;
-    auto suspect = task;
-    return place(task_type, suspect, now) != nullptr || (ahead && nodes_.free_pool(task_type, task, true) != nullptr);
-  };
-  ready_.find_contenders(task_type, now, has_room, round_, to);
+  if (!running_.is_suspect(task.losses))
+    return nodes_.free_pool(task_type, task, ahead);
+  auto suspect = task;
+  auto* pool = place(task_type, suspect, now);
+  return pool == nullptr && ahead ? nodes_.free_pool(task_type, task, true) : pool;
 }
 
-// A start only takes capacity, so a type without a candidate stays so, and another type's candidates are checked again
-// only when one of them is chosen.
+// Most tasks of a contested queue are parked, so a young one in front says nothing about the age of the rest.
+double task_starts::risen(const contenders::queue& x, timestamp now) const {
+  const auto& id = x.lanes->id();
+  const auto own = ready_.risen(*x.lanes, now);
+  const auto aged = id.is_contested ? aged_groups_.find(queue_hash_of(*x.task_type, id)) : aged_groups_.end();
+  if (aged == aged_groups_.end() || now - aged->second.second > ready_.ageing_step())
+    return own;
+  return std::min(own, ready_.risen(id.importance, aged->second.first, now));
+}
+
+void task_starts::note_age(const start_candidate& x, timestamp now) {
+  constexpr size_t max_aged_groups = 10'000;
+  if (!x.queue.is_contested || now - x.task.queued < ready_.ageing_step())
+    return;
+  if (aged_groups_.size() >= max_aged_groups)
+    aged_groups_.clear();
+  aged_groups_[queue_hash_of(x.task_type, x.queue)] = {x.task.queued, now};
+}
+
+// Those whose next task has a pool.
+std::vector<contenders::queue> task_starts::find_queues(const std::vector<std::string>& types, timestamp now) {
+  std::vector<contenders::queue> result;
+  for (const auto& task_type : types) {
+    const auto& pools = nodes_.pools_of(task_type);
+    auto is_open = [&](const fleet::pool* x) { return nodes_.is_open(*x, true); };
+    auto* all = std::any_of(pools.begin(), pools.end(), is_open) ? ready_.queues_of(task_type) : nullptr;
+    if (all == nullptr)
+      continue;
+    for (auto& [id, queue] : *all)
+      if (queue.next() != nullptr && pool_for(task_type, *queue.next(), now) != nullptr)
+        result.push_back({&task_type, all, &queue});
+  }
+  auto differs = [&](const auto& x) { return x.lanes->id().importance != result.front().lanes->id().importance; };
+  if (std::any_of(result.begin(), result.end(), differs))
+    for (auto& x : result)
+      x.risen = risen(x, now);
+  return result;
+}
+
+// A worker with a bound frees a slot only if none of its types is prefetched.
+void task_starts::await_slot(const std::string& task_type) {
+  awaiting_slots_.insert(task_type);
+  for (const auto* pool : nodes_.pools_of(task_type))
+    if (const auto& owner = pool->owner; owner && owner->concurrency > 0 && pool->work.busy < pool->real_slots())
+      for (const auto* other : owner->pools)
+        awaiting_slots_.insert(other->task_type);
+}
+
 void task_starts::start_queued(const std::vector<std::string>& types, command_batch& entry, size_t limit,
                                timestamp now) {
-  std::vector<std::vector<ready_queue::candidate>> next(types.size());
-  for (size_t i = 0; i < types.size(); ++i)
-    find_next(types[i], now, next[i]);
-  // By priority, with the positions of their commands.
-  std::array<std::vector<std::pair<size_t, ready_queue::candidate>>, priority_names.size()> serial;
-  start_turns::contenders all;
-  std::vector<size_t> type_of; // of each contender
+  const auto queues = find_queues(types, now);
+  if (queues.empty())
+    return;
+  const auto has_rivals = queues.size() > 1 || queues.front().lanes->tenants() > 1;
+  contenders all{nodes_, turns_, [&](const auto& task_type, const auto& x) { return pool_for(task_type, x, now); }};
+  for (const auto& x : queues)
+    all.add(x);
+  std::vector<limit_races::entrant> limited;
   while (entry.commands.size() < limit) {
-    all.clear();
-    type_of.clear();
-    for (size_t i = 0; i < next.size(); ++i)
-      for (const auto& x : next[i]) {
-        all.push_back(&x);
-        type_of.push_back(i);
-      }
-    if (all.empty())
+    const auto chosen = all.take(now);
+    if (!chosen)
       break;
-    const auto chosen = turns_.choose(all);
-    const auto& task_type = types[type_of[chosen]];
-    auto best = *all[chosen];
-    auto* pool = place(task_type, best.key, now);
-    if (!pool && !best.key.demand.needs_free_slot && !running_.is_suspect(best.key.losses) &&
-        awaiting_slots_.count(task_type) == 0)
-      pool = nodes_.free_pool(task_type, best.key, true);
-    if (pool) {
-      ready_.pop(task_type, best);
-      if (!running_.starts(best.key.id)) { // else its submit came twice, and it was read from the store since
-        suspects_.erase(best.key.id);
-        if (best.key.serial)
-          serial[static_cast<size_t>(best.importance)].emplace_back(entry.commands.size(), best);
-        turns_.count(all, chosen);
-        start(best.key, best.importance, *pool, entry);
-      }
+    const auto& from = chosen->from;
+    const auto& task_type = *from.task_type;
+    auto task = *from.lanes->next();
+    auto* pool = place(task_type, task, now);
+    if (!pool && !task.demand.needs_free_slot && !running_.is_suspect(task.losses))
+      pool = nodes_.free_pool(task_type, task, true);
+    if (!pool) { // it could only be prefetched, and must not be
+      await_slot(task_type);
+    } else if (running_.starts(task.id)) { // its submit came twice, and it was read from the store since
+      from.lanes->pop({});
+    } else {
+      const start_candidate candidate{task_type, from.lanes->id(), task};
+      from.lanes->pop(has_rivals ? turns_.count(candidate, *pool, ready_.newest_arrival()) : turn_time{});
+      note_age(candidate, now);
+      suspects_.erase(task.id);
+      start(task, *pool, chosen->passed, now, entry);
+      if (!task.limits.empty())
+        limited.push_back({entry.commands.size() - 1, &task_type, candidate.queue, std::move(task), from.risen});
     }
-    auto& own = next[type_of[chosen]];
-    find_next(task_type, now, own);
-    if (pool || std::none_of(own.begin(), own.end(), [&](const auto& x) { return x.key.id == best.key.id; }))
-      continue;
-    own.clear(); // it could only be prefetched, and must not be
-    if (awaiting_slots_.insert(task_type).second)
-      find_next(task_type, now, own);
+    all.add(from);
   }
-  for (const auto& starts : serial)
-    sort_by_arrival(starts, entry);
+  races_.put_in_order(limited, entry, now);
 }
 
 // Also sets the isolation of a suspect.
@@ -136,8 +145,10 @@ fleet::pool* task_starts::place(const std::string& task_type, ready_key& task, t
   return nodes_.free_pool(task_type, task);
 }
 
-void task_starts::start(const ready_key& task, priority importance, fleet::pool& pool, command_batch& entry) {
-  running_.start(task.id, pool, task.demand, importance);
+void task_starts::start(const ready_key& task, fleet::pool& pool, passed_priorities passed, timestamp now,
+                        command_batch& entry) {
+  running_.start(task.id, pool, task.demand, task.demand.importance);
+  fleet::count_start(pool, task.demand.importance, passed, now);
   if (auto& reserved = pool.machine().work.reserved_for; reserved == task.id)
     reserved.reset();
   entry.commands.emplace_back(start_command{task.id, pool.host->name, pool.name});
@@ -164,7 +175,7 @@ void task_starts::start_submitted(command_batch& entry, size_t submits, timestam
       if (!pool && !task.demand.needs_free_slot && awaiting_slots_.count(spec->task_type) == 0)
         pool = nodes_.free_pool(spec->task_type, task, true);
       if (pool)
-        start(task, spec->importance, *pool, entry);
+        start(task, *pool, {}, now, entry);
       if (pool && limits)
         direct_starts_[spec->id] = {*limits, now};
     }
@@ -187,6 +198,7 @@ std::optional<size_t> task_starts::slot_of_open_limits(const task_spec& spec, ti
 
 void task_starts::settle(const task_id& id, bool started) {
   turns_.settle(id, started);
+  races_.settle(id, started);
   if (const auto direct = direct_starts_.extract(id); direct && !started)
     crowded_until_[direct.mapped().first] = direct.mapped().second + crowded_pause;
 }
@@ -214,21 +226,21 @@ void task_starts::reserve(const std::vector<std::string>& types, timestamp now) 
       });
       return i == list.end() ? nullptr : *i;
     };
-    auto first =
+    const auto* first =
       ready_.first_with_demand(task_type, now, [&](const ready_key& x) { return find_pool(x, true) != nullptr; });
     if (!first || nodes_.is_paused(task_type)) {
       waiting_.erase(task_type);
       continue;
     }
-    auto& [id, since] = waiting_.try_emplace(task_type, first->key.id, now).first->second;
-    if (id != first->key.id) {
-      id = first->key.id;
+    auto& [id, since] = waiting_.try_emplace(task_type, first->id, now).first->second;
+    if (id != first->id) {
+      id = first->id;
       since = now;
     }
     if (now - since < reserve_after_)
       continue;
-    if (auto* pool = find_pool(first->key, false)) {
-      pool->machine().work.reserved_for = first->key.id;
+    if (auto* pool = find_pool(*first, false)) {
+      pool->machine().work.reserved_for = first->id;
       has_reserved_ = true;
     }
   }

@@ -1,7 +1,8 @@
 #pragma once
 
 #include "actors/scheduling/attempts.hpp"
-#include "actors/scheduling/start_turns.hpp"
+#include "actors/scheduling/contenders.hpp"
+#include "actors/scheduling/limit_races.hpp"
 #include "actors/state/command.hpp"
 
 #include <array>
@@ -53,14 +54,23 @@ public:
     waiting_.clear();
     suspects_.clear();
     crowded_until_.fill({});
+    aged_groups_.clear();
+    races_.forget_times();
   }
 
+  /// The pool is being removed.
+  void forget(const fleet::pool& x) { turns_.forget(x); }
+
 private:
-  void find_next(const std::string& task_type, timestamp now, std::vector<ready_queue::candidate>& to);
+  fleet::pool* pool_for(const std::string& task_type, const ready_key& task, timestamp now);
+  std::vector<contenders::queue> find_queues(const std::vector<std::string>& types, timestamp now);
+  double risen(const contenders::queue& x, timestamp now) const;
+  void note_age(const start_candidate& x, timestamp now);
+  void await_slot(const std::string& task_type);
   void start_queued(const std::vector<std::string>& types, command_batch& entry, size_t limit, timestamp now);
   void reserve(const std::vector<std::string>& types, timestamp now);
   fleet::pool* place(const std::string& task_type, ready_key& task, timestamp now);
-  void start(const ready_key& task, priority importance, fleet::pool& pool, command_batch& entry);
+  void start(const ready_key& task, fleet::pool& pool, passed_priorities passed, timestamp now, command_batch& entry);
   void start_submitted(command_batch& entry, size_t submits, timestamp now, standstill still);
   std::optional<size_t> slot_of_open_limits(const task_spec& spec, timestamp now) const;
 
@@ -75,8 +85,10 @@ private:
   std::array<timestamp, 256> crowded_until_{};
   std::map<task_id, std::pair<size_t, timestamp>> direct_starts_; // of limited tasks, in flight: that hash, and when
   uint32_t format_ = 0;
-  start_turns turns_;
-  uint64_t round_ = 0; // counts the calls of `add_to`; within one, capacity only shrinks
+  start_turns turns_{nodes_};
+  limit_races races_{turns_, running_};
+  // By a hash of a contested queue: when its last aged task was queued, and when that one started.
+  std::map<uint64_t, std::pair<timestamp, timestamp>> aged_groups_;
   bool has_reserved_ = false;
 };
 

@@ -29,7 +29,7 @@ void waiting_tasks::follow(const task_change& change, uint64_t index) {
     place(change, index);
     break;
   case change_kind::started:
-    ready_.erase(spec, change.state.order);
+    ready_.erase(spec, change.state.order, true);
     break;
   case change_kind::ended:
     if (change.before == task_status::queued)
@@ -183,7 +183,8 @@ std::optional<timestamp> waiting_tasks::next_token(const std::string& reason) co
 void waiting_tasks::add_page(const ready_page& x) {
   ready_.add_page(x);
   for (const auto& item : x.items)
-    paused_.note(*item.task.spec);
+    if (item.task.spec)
+      paused_.note(*item.task.spec);
 }
 
 waiting_tasks::pages waiting_tasks::wanted_pages() {

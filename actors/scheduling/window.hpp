@@ -21,21 +21,15 @@ public:
   window(size_t limit, bool complete) : limit_{limit}, more_{!complete} {}
 
   /// A key that the log entry at `index` added.
-  void insert(const Key& key, uint64_t index) { insert(key, index, ignore, ignore); }
-
-  /// Calls `added` with the key once it is kept, and `dropping` with the last one before that makes room for it.
-  template <class Added, class Dropping>
-  void insert(const Key& key, uint64_t index, Added added, Dropping dropping) {
+  void insert(const Key& key, uint64_t index) {
     if (more_ && (!end_ || *end_ < key)) {
       missed_at_ = index;
       if (loading_ && (!first_missed_ || key < *first_missed_))
         first_missed_ = key;
       return;
     }
-    if (auto [kept, is_new] = keys_.insert(key); is_new)
-      added(*kept);
+    keys_.insert(key);
     if (keys_.size() > limit_) {
-      dropping(*keys_.rbegin());
       keys_.erase(std::prev(keys_.end()));
       end_ = *keys_.rbegin();
       more_ = true;
@@ -44,15 +38,6 @@ public:
   }
 
   void erase(const Key& key) { keys_.erase(key); }
-
-  /// Calls `dropping` with the key that the window has, before it goes.
-  template <class Dropping>
-  void erase(const Key& key, Dropping dropping) {
-    if (auto i = keys_.find(key); i != keys_.end()) {
-      dropping(*i);
-      keys_.erase(i);
-    }
-  }
 
   /// At least 1. Keys beyond it come with a later page; no page may be on its way then.
   void set_limit(size_t limit) {
@@ -92,18 +77,6 @@ public:
     first_missed_.reset();
   }
 
-  /// Takes out the keys that `moves` is true of: a window that knows as much of their range as this one did.
-  template <class Predicate>
-  window split(Predicate moves) {
-    window part{limit_, !more_};
-    part.end_ = end_;
-    part.missed_at_ = missed_at_;
-    for (auto i = keys_.begin(); i != keys_.end();)
-      if (auto key = i++; moves(*key))
-        part.keys_.insert(keys_.extract(key));
-    return part;
-  }
-
   /// True while it is more than half full. It then asks for no page.
   bool is_crowded() const { return keys_.size() > limit_ / 2; }
 
@@ -115,6 +88,8 @@ public:
     loaded_after_ = end_;
     return true;
   }
+
+  bool is_loading() const { return loading_; }
 
   /// Where the next page begins: behind the last key that was shown, also when that is gone. (To look from the
   /// start of the range again would cost a walk over everything that was erased there.)
@@ -131,8 +106,6 @@ public:
   bool incomplete() const { return more_; }
 
 private:
-  static void ignore(const Key&) {}
-
   std::set<Key> keys_;
   std::optional<Key> end_; // while the store may have more: all its keys up to here were shown
   size_t limit_;

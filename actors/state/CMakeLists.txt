@@ -13,9 +13,12 @@ overwatch_library(actors_state LOOPS
     flow_table.cpp
     keys.cpp
     limit_queues.cpp
+    limit_queues_lanes.cpp
+    limit_queues_older.cpp
     limit_usage.cpp
     limit_waits.cpp
     log_level_setting.cpp
+    older_positions.cpp
     outline_block.cpp
     outline_table.cpp
     output_table.cpp
@@ -28,6 +31,7 @@ overwatch_library(actors_state LOOPS
     partition_state_mirror.cpp
     partition_state_storage.cpp
     partition_state_workflows.cpp
+    ready_index.cpp
     replacement_table.cpp
     retry.cpp
     scope_set.cpp

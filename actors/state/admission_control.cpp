@@ -17,7 +17,9 @@ namespace {
 
 bool has_scope(const task_spec& spec) { return !spec.snapshot.keys.empty() || !spec.snapshot.files.empty(); }
 
-bool is_in_ready_queue(const task_state& x) { return x.status == task_status::queued && x.waits_for.empty(); }
+uint64_t arrival_at(timestamp time) {
+  return static_cast<uint64_t>(std::max(time.time_since_epoch().count(), static_cast<int64_t>(first_arrival)));
+}
 
 // The ids of the tasks with `has_kept_locks` follow.
 std::string lock_keepers_prefix(partition_id partition) { return keys::prefix(partition, 'S') + 'k'; }
@@ -52,8 +54,7 @@ void admission_control::enqueue(task_entry& x) {
   state.due.reset();
   if (state.order == 0) {
     const uint8_t rank = context_.format >= ordering_format ? x.spec->further.get(task_rank).value_or(0) : 0;
-    state.order =
-      ranked_order(rank, context_.format >= turns_format ? 1 : flows_.next_place(*x.spec)); // see `update_turn`
+    state.order = ranked_order(rank, next_place(*x.spec));
   }
   const auto resumes = state.queued_at.has_value();
   if (!resumes) {
@@ -77,84 +78,32 @@ void admission_control::prepare_start(task_entry& x) {
     enqueue(x);
 }
 
-admission_control::standing admission_control::standing_of(const task_entry& x) {
-  if (x.state.order == 0)
-    return standing::unnumbered;
-  if (is_in_ready_queue(x.state))
-    return standing::ready;
-  return wait_of(x.state).parks() ? standing::parked : standing::away;
+// Each task has an arrival of its own, also within one log entry.
+uint64_t admission_control::next_place(const task_spec& spec) {
+  if (context_.format < arrival_format)
+    return older_positions_.first_place(spec);
+  auto& last = context_.totals.last_order;
+  return last = std::max(last + 1, arrival_at(context_.steady_now()));
 }
 
-const task_entry& admission_control::offered_task(const task_id& id) {
-  const auto* task = tasks_.lookup(id);
-  invariant(task != nullptr, "a task that a limit offers exists");
-  return *task;
-}
-
-// The tasks in front of it under its limits may have got new positions while it waited. Ids order equal positions.
-uint64_t admission_control::place_behind_offered(const task_spec& spec, uint64_t place, bool of_all_tenants) {
-  for (const auto& id : queues_.offered_in_front(spec))
-    if (const auto& other = offered_task(id); of_all_tenants || other.spec->fairness_key == spec.fairness_key)
-      place = std::max(place, place_in_order(other.state.order) + (spec.id < id ? 1 : 0));
-  return place;
-}
-
-// An unblocked task goes forward as far as the order under its limits demands, and no further.
-uint64_t admission_control::latest_place(const task_spec& spec, uint64_t place) {
-  auto latest = UINT64_MAX;
-  if (queues_.is_owed_a_turn(spec) && !turns_.has_ready(spec))
-    latest = place_behind_offered(spec, place, true);
-  for (const auto& id : queues_.younger_offered_behind(spec))
-    latest = std::min(latest, place_in_order(offered_task(id).state.order) - (id < spec.id ? 1 : 0));
-  return latest == UINT64_MAX ? latest : place_behind_offered(spec, std::max(place, latest), false);
-}
-
-// A task that was away is an interrupted attempt or a replacement, and returns to its position.
-turn_table::position admission_control::enter_turn(const task_spec& spec, uint64_t place, standing before) {
-  using entrance = turn_table::entrance;
-  if (before == standing::unnumbered)
-    return turns_.enter(spec, entrance::direct, place);
-  const auto returns = before == standing::away || spec.further.get(was_interrupted);
-  if (!queues_.has(spec))
-    return turns_.enter(spec, returns ? entrance::returning : entrance::unblocked, place);
-  if (returns || queues_.keeps_position(spec))
-    return turns_.enter(spec, entrance::returning, place_behind_offered(spec, place, false));
-  return turns_.enter(spec, entrance::unblocked, place, latest_place(spec, place));
-}
-
-void admission_control::update_turn(task_entry& x, standing before) {
-  auto& order = x.state.order;
-  if (context_.format < turns_format || order == 0)
+// The scheduler has a task that was ready before under its present order, so that must not change here.
+void admission_control::update_order(task_entry& x, queue_standing before) {
+  older_positions_.update(x, before);
+  if (context_.format < arrival_format || before == queue_standing::ready || standing_of(x) != queue_standing::ready)
     return;
-  const auto is_ready = is_in_ready_queue(x.state);
-  const auto old_place = place_in_order(order);
-  auto place = old_place;
-  if (!is_ready) {
-    if (before == standing::ready)
-      turns_.leave(*x.spec, place, false);
-    else if (before == standing::unnumbered)
-      place = turns_.earliest_place(*x.spec);
-    else if (before == standing::away && x.state.fence.attempt > 0 && !queues_.has(*x.spec)) // see `keeps_position`
-      tasks_.edit_spec(x).further.set(was_interrupted, true);
-  } else if (before != standing::ready) {
-    const auto entered = enter_turn(*x.spec, place, before);
-    place = entered.place;
-    if (entered.needs_mark)
-      tasks_.edit_spec(x).further.set(has_counted_turn, true);
-  }
-  if ((is_ready || before == standing::unnumbered) && x.spec->further.get(was_interrupted))
-    tasks_.edit_spec(x).further.take(was_interrupted);
-  order = order - old_place + place;
+  auto& order = x.state.order;
+  if (before == queue_standing::parked && arrival_in_order(order) < first_arrival) // it has no position yet
+    order += arrival_at(*x.state.queued_at - context_.clock().offset) - arrival_in_order(order);
+  order = queues_.is_contested(*x.spec) ? order | contested_order_bit : order & ~contested_order_bit;
 }
 
 void admission_control::change_queue(task_entry& x, const task_spec& old) {
-  if (context_.format >= turns_format && standing_of(x) == standing::ready)
-    turns_.leave(old, place_in_order(x.state.order), false);
+  older_positions_.leave_ready_queue(x, old);
   x.state.order = 0;
   if (x.state.status != task_status::queued)
     return;
   enqueue(x);
-  update_turn(x, standing::unnumbered);
+  update_order(x, queue_standing::unnumbered);
 }
 
 task_state admission_control::bequeath(const task_entry& x, const task_spec& next) {
@@ -168,6 +117,8 @@ task_state admission_control::bequeath(const task_entry& x, const task_spec& nex
   result.queued_at = x.state.queued_at;
   if (has_same_queue && constraint_class_of(old) == constraint_class_of(next))
     result.order = x.state.order;
+  else if (context_.format >= arrival_format && arrival_in_order(x.state.order) >= first_arrival)
+    result.order = ranked_order(next.further.get(task_rank).value_or(0), arrival_in_order(x.state.order));
   if (has_ordered_name(next))
     queues_.join(next, *result.queued_at - context_.clock().offset, false,
                  has_same_queue && queues_.has(old) ? &old : nullptr);
@@ -175,13 +126,11 @@ task_state admission_control::bequeath(const task_entry& x, const task_spec& nex
 }
 
 void admission_control::leave_queue(task_entry& x) {
-  if (context_.format >= turns_format && standing_of(x) == standing::ready)
-    turns_.leave(*x.spec, place_in_order(x.state.order), false);
+  older_positions_.leave_ready_queue(x, *x.spec);
   set_waits(x, {});
   if (queues_.has(*x.spec))
     queues_.leave(*x.spec, false);
-  if (x.state.order != 0 && !x.spec->further.get(has_counted_turn))
-    flows_.give_back(*x.spec, place_in_order(x.state.order));
+  older_positions_.give_back(x);
 }
 
 change_kind admission_control::admit(task_entry& x, applied_entry& out) {
@@ -199,7 +148,7 @@ change_kind admission_control::offer(task_entry& x) {
   const auto before = standing_of(x);
   enqueue(x);
   set_waits(x, queues_.has(*x.spec) ? wait_reason::from_text(queues_.assign(*x.spec)) : wait_reason{});
-  update_turn(x, before);
+  update_order(x, before);
   return x.state.waits_for.empty() ? change_kind::queued : change_kind::parked;
 }
 
@@ -265,7 +214,7 @@ void admission_control::park(task_entry& x, wait_reason reason, applied_entry& o
   if (reason.is_limit())
     reason = limits().park(x, std::move(reason), out);
   set_waits(x, reason);
-  update_turn(x, before);
+  update_order(x, before);
 }
 
 bool admission_control::resume_parked(task_entry& x, applied_entry& out) {
@@ -365,12 +314,10 @@ void admission_control::start(const task_entry& x) {
   const auto& spec = *x.spec;
   if (context_.format >= reservation_format && queues_.has(spec))
     queues_.reserve_for_overtaken(spec);
-  if (context_.format >= turns_format && standing_of(x) == standing::ready)
-    turns_.leave(spec, place_in_order(x.state.order), true);
+  older_positions_.start(x);
   usage_.start(spec);
   if (has_scope(spec))
     scopes_.hold(scopes_of(spec.snapshot));
-  flows_.start(spec, place_in_order(x.state.order));
   if (queues_.has(spec))
     queues_.leave(spec, true);
 }
@@ -426,7 +373,7 @@ void admission_control::change_limit(const change_limit_request& x) {
   const auto reason = reason_of_limit(x.kind, x.key);
   queues_.wake(reason);
   if (context_.format >= turns_format && (x.hold || x.paused.value_or(false)))
-    queues_.recheck_offered(reason); // in the ready queue, their positions would grow old
+    queues_.recheck_offered(reason); // they are no longer runnable
 }
 
 // A limit brings the backlog of a paused tenant forward task by task. To bound the work of one log entry, a task is
@@ -456,8 +403,16 @@ void admission_control::settle(applied_entry& out) {
     if (limit.is_rate())
       out.rate_waits.push_back({limit.reason, time, {{}, limit.limit, limit.per}});
   };
+  auto mark_contested = [&](const task_id& id) {
+    auto* task = tasks_.lookup(id);
+    invariant(task != nullptr, "a task that a limit offers exists");
+    if ((task->state.order & contested_order_bit) != 0)
+      return;
+    task->state.order |= contested_order_bit;
+    tasks_.touch_and_report(change_kind::parked, *task, task_status::queued, out);
+  };
   size_t parked_for_tenants = 0;
-  queues_.settle({[&](const task_id& id) { readmit(id, parked_for_tenants, out); }, set_timer});
+  queues_.settle({[&](const task_id& id) { readmit(id, parked_for_tenants, out); }, set_timer, mark_contested});
   for (const auto& tenant : std::exchange(resuming_tenants_, {}))
     if (paused_tenants_.count(tenant) == 0)
       free_reason({wait_cause::tenant, tenant}, out);
@@ -539,7 +494,7 @@ void admission_control::set_tenant(const std::string& fairness_key, bool paused,
 
 void admission_control::flush(write_batch& batch, uint64_t number) {
   parked_order_.flush(number);
-  flows_.flush(batch);
+  older_positions_.flush(batch);
   parked_.flush(batch);
 }
 

@@ -1,10 +1,9 @@
 #pragma once
 
-#include "actors/state/flow_table.hpp"
 #include "actors/state/limit_waits.hpp"
+#include "actors/state/older_positions.hpp"
 #include "actors/state/scope_set.hpp"
 #include "actors/state/task_table.hpp"
-#include "actors/state/turn_table.hpp"
 #include "messages/gate.hpp"
 
 namespace overwatch {
@@ -28,7 +27,7 @@ public:
   change_kind admit(task_entry& x, applied_entry& out);
   void admit_and_report(task_entry& x, task_status before, applied_entry& out);
   void park_queued(task_entry& x, wait_reason reason, applied_entry& out); ///< also reports the change
-  void enqueue(task_entry& x);                                             ///< without checks; it keeps its position
+  void enqueue(task_entry& x);                                             ///< without checks; it keeps its arrival
   void set_waits(task_entry& x, const wait_reason& reason);                ///< the only way to change `waits_for`
 
   /// After a change of priority or times. The caller calls `recheck`, too.
@@ -37,7 +36,7 @@ public:
   /// After a change of priority: the task goes to the back of its new queue.
   void change_queue(task_entry& x, const task_spec& old);
 
-  /// The task is about to be replaced by `next`. Returns the initial state of that one, with the task's position.
+  /// The task is about to be replaced by `next`. Returns the initial state of that one, with the task's arrival.
   task_state bequeath(const task_entry& x, const task_spec& next);
 
   /// The task stops being queued without a start: it ends, or waits for a later time. This costs its tenant no turn.
@@ -85,21 +84,14 @@ public:
   std::vector<std::string> parked_reasons() const;
   std::vector<std::string> free_reasons() const; ///< all but closed gates and paused tenants
   std::vector<std::string> closed_gates() const; ///< except approval gates
-  const flow_table& flows() const { return flows_; }
+  const flow_table& flows() const { return older_positions_.flows(); }
 
   void flush(write_batch& batch, uint64_t number);
   void flushed(uint64_t number) { parked_order_.flushed(number); }
 
 private:
-  // Where a task was before it is queued or parked.
-  enum class standing : uint8_t { unnumbered, ready, parked, away };
-
-  static standing standing_of(const task_entry& x);
-  const task_entry& offered_task(const task_id& id);
-  uint64_t place_behind_offered(const task_spec& spec, uint64_t place, bool of_all_tenants);
-  uint64_t latest_place(const task_spec& spec, uint64_t place);
-  turn_table::position enter_turn(const task_spec& spec, uint64_t place, standing before);
-  void update_turn(task_entry& x, standing before);
+  uint64_t next_place(const task_spec& spec);
+  void update_order(task_entry& x, queue_standing before);
   change_kind offer(task_entry& x);
   void park(task_entry& x, wait_reason reason, applied_entry& out);
   bool is_in_parked_order(const task_spec& spec, const wait_reason& reason);
@@ -112,12 +104,11 @@ private:
 
   partition_context& context_;
   task_table& tasks_;
-  flow_table flows_{context_};
-  turn_table turns_{context_, flows_};
   limit_usage usage_{context_};
   parked_counts parked_{context_.base, context_.partition, tasks_.outlines().begins_anew()};
   parked_order parked_order_{context_.base, context_.partition};
   limit_queues queues_{context_, usage_, parked_}; // `parked_` and `parked_order_` do not have its tasks
+  older_positions older_positions_{context_, tasks_, queues_};
   queued_limit_waits queued_waits_{queues_};
   older_limit_waits older_waits_{context_, usage_, parked_, parked_order_};
   std::map<std::string, gate_record, std::less<>> gates_; // closed ones, without history

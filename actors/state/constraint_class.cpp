@@ -50,10 +50,6 @@ std::string ready_value_of(const task_spec& spec) {
   return value;
 }
 
-std::optional<uint64_t> class_in_ready_value(std::string_view value) {
-  if (value.size() != 1 + sizeof(uint64_t) || value.front() != '\0')
-    return std::nullopt;
-  return keys::read_u64(value.substr(1));
-}
+uint64_t tenant_hash_of(std::string_view fairness_key) { return stable_hash{}.add(fairness_key).value(); }
 
 } // namespace overwatch

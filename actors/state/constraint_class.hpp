@@ -3,7 +3,6 @@
 #include "messages/task.hpp"
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -24,11 +23,9 @@ private:
 /// class and type fits no worker, neither does the rest.
 uint64_t constraint_class_of(const task_spec& spec);
 
-/// The value of a task's key in a ready queue since `queue_format`. It lets a reader skip a class without decoding
-/// tasks.
-std::string ready_value_of(const task_spec& spec);
+uint64_t tenant_hash_of(std::string_view fairness_key);
 
-/// Nothing if an earlier release wrote the value.
-std::optional<uint64_t> class_in_ready_value(std::string_view value);
+/// The value of a task's key in the ready queues of `queue_format` and `turns_format`.
+std::string ready_value_of(const task_spec& spec);
 
 } // namespace overwatch

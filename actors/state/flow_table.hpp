@@ -18,7 +18,7 @@ void give_back_place(uint64_t place, uint64_t& last, unused_places& unused);
 /// Positions in the ready queues, by start-time fair queueing (Goyal, Vin and Cheng, 1996) with tasks of equal size. A
 /// flow is the tasks of one type, priority and fairness key. Flows take turns, and an idle flow earns no credit.
 ///
-/// Since `turns_format`, `turn_table` numbers new tasks, and this table follows the starts.
+/// In `turns_format`, `turn_table` numbers new tasks, and this table follows the starts. Later formats use neither.
 class flow_table {
 public:
   explicit flow_table(const partition_context& context);

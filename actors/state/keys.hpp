@@ -24,12 +24,14 @@
 /// | state | partition `r` id | result | task_table | the same |
 /// | state | partition `i` type NUL status id | - | task_table | task_reader (lists) |
 /// | state | partition `k` id | - (its id does not say when it was created) | task_table | task_reader (lists) |
-/// | state | partition `q` type NUL priority order id | class | task_table | task_reader (ready window) |
+/// | state | partition `R` | how far the ready index is, counts | ready_index | the same at start, task_reader |
+/// | state | partition `R` type NUL queue tenant order id | - | ready_index | task_reader (ready lanes) |
+/// | state | partition `q` type NUL priority order id | class (**) | ready_index | earlier releases |
 /// | state | partition `w` time kind id | - | task_table | task_reader (timers) |
 /// | state | partition `f` finished_at id | - | task_table | task_reader (retention) |
 /// | state | partition `u` unique key | id, until | submission_keys | the same |
 /// | state | partition `o` setting | value | partition_state | the same at start |
-/// | state | partition `Q` type NUL priority order id | class | task_table | the same, resources |
+/// | state | partition `Q` type NUL priority order id | class (**) | ready_index | likewise, for resources |
 /// | state | partition `b` reason NUL rank id | - | task_table | task_reader (parked tasks) |
 /// | state | partition `B` reason | number of parked tasks | parked_counts | the same at start |
 /// | state | partition `d` parent child | - | dependency_graph | the same at start |
@@ -45,14 +47,15 @@
 /// | state | partition `W` `t` reason group fairness key | limit_tenant | limit_queues | the same |
 /// | state | partition `W` `p` id | limit_place | limit_queues | the same |
 /// | state | partition `W` `i` reason group turn since id | - (parked) | limit_queues | the same |
+/// | state | partition `W` `L` reason group fairness key rank since id | - (parked) | limit_queues | the same |
 /// | state | partition `W` `s` id | the task that waits for its unique key | unique_succession | the same |
-/// | state | partition `W` `C` type NUL priority rank class | class_turns | turn_table | the same |
-/// | state | partition `W` `T` type NUL priority rank class fairness key | tenant_turns | turn_table | the same |
-/// | state | partition `W` `N` type NUL priority rank fairness key | tenant_classes | turn_table | the same |
+/// | state | partition `W` `C` type NUL priority rank class | class_turns (**) | turn_table | the same |
+/// | state | partition `W` `T` type NUL priority rank class fairness key | tenant_turns (**) | turn_table | the same |
+/// | state | partition `W` `N` type NUL priority rank fairness key | tenant_classes (**) | turn_table | the same |
 /// | state | partition `U` `c` id | replacement_chain | replacement_table | the same |
 /// | state | partition `U` `a` id | the next replaced task that has watchers | replacement_table | the same |
 /// | state | partition `U` `v` unique key | newest_version | key_versions | the same |
-/// | state | partition `n` type NUL priority fairness key | place given last | flow_table | the same at start |
+/// | state | partition `n` type NUL priority fairness key | place given last (**) | flow_table | the same at start |
 /// | state | partition `v` workflow id | workflow | workflow_table | the same |
 /// | state | partition `y` workflow id | - (unfinished) | workflow_table | the same at start |
 /// | state | partition `O` | how far the outlines of tasks are | outline_table | the same at start, task_reader |
@@ -74,7 +77,7 @@
 ///
 /// (*) A task that reaches the store only once it has ended has its spec and payload behind its state, and no `s` key.
 ///
-/// Before `queue_format`, the value of a `q` or `Q` key is the subsystem or empty; see `constraint_class.hpp`.
+/// (**) Only before `arrival_format`. Before `queue_format`, the value of a `q` or `Q` key is the subsystem or empty.
 namespace overwatch::keys {
 
 /// What a timer of the `w` range is for.
@@ -90,6 +93,7 @@ enum class limit_table : char {
   tenants = 't',
   places = 'p',
   parked = 'i',
+  lanes = 'L',
   overrides = 'o',
   successors = 's',
   class_turns = 'C',
@@ -161,7 +165,7 @@ std::string log_lines_of(const task_id& id, uint32_t attempt);
 /// The id at the end of an `i`, `k`, `q`, `Q`, `w`, `f`, `b`, `d`, `x`, `v` or `y` key.
 task_id id_of(std::string_view key);
 
-/// The order of a `q` or `Q` key, the rank of a `b` key.
+/// The order of a `q`, `Q` or `R` key, the rank of a `b` key.
 uint64_t order_of(std::string_view ready_key);
 
 /// Span and number of an `O` key that has them.

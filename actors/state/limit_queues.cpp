@@ -17,28 +17,9 @@ constexpr std::string_view line_reason = "line:"; // a hash of its limits follow
 
 bool is_line(std::string_view reason) { return reason.substr(0, line_reason.size()) == line_reason; }
 
-std::string group_name(const std::string& reason, uint64_t group) {
-  std::string name;
-  keys::append_u16(name, static_cast<uint16_t>(reason.size()));
-  name += reason;
-  keys::append_u64(name, group);
-  return name;
-}
-
-limit_turn turn_in_key(std::string_view key) {
-  constexpr size_t turn_bytes = 32;
-  key.remove_prefix(key.size() - turn_bytes);
-  const std::chrono::microseconds since{static_cast<int64_t>(keys::read_u64(key.substr(8)))};
-  return {keys::read_u64(key), timestamp{since}, keys::id_of(key)};
-}
-
 size_t offered_before(const limit_group& group, const limit_turn& turn) {
   return static_cast<size_t>(std::lower_bound(group.offered.begin(), group.offered.end(), turn) -
                              group.offered.begin());
-}
-
-bool has_same_rank(const limit_turn& x, const limit_turn& y) {
-  return x.turn >> order_rank_shift == y.turn >> order_rank_shift;
 }
 
 bool has_numbers_of(const limit_group& x, const limit_group& y) { return x.limit == y.limit && x.per == y.per; }
@@ -52,19 +33,25 @@ limit_queues::seats limit_queues::seats_of(const task_spec& spec, const limit_pl
   invariant(result.limits.size() <= place.turns.size(), "a task has one turn for each of its limits");
   stable_hash common;
   common.add(spec.task_type).add(static_cast<uint64_t>(place.importance)).add(constraint_class_of(spec));
-  uint64_t line = 0; // a sum, because the order in which a task names its limits has no meaning
+  uint64_t line = place.has_lanes ? 1 : 0; // a sum, because the order in which a task names its limits has no meaning
+  auto line_has_lanes = place.has_lanes;
   for (size_t i = 0; i < result.limits.size(); ++i) {
     const auto& x = result.limits[i];
     auto group = stable_hash{common}.add(x.limit).add(static_cast<uint64_t>(x.per.count()));
-    result.all.push_back({x.reason, group.value(), {place.turns[i], place.since, spec.id}});
+    const auto has_lanes = place.has_lanes && !x.is_serial();
+    result.all.push_back(
+      {x.reason, group.value(), {place.turns[i], place.since, spec.id}, has_lanes ? &spec.fairness_key : nullptr});
     line += group.add(x.reason).add(x.reason).value();
+    line_has_lanes = line_has_lanes && has_lanes;
   }
   if (result.limits.size() > 1) {
     const auto earliest = place.turns.size() > result.limits.size()
                             ? place.turns.back()
                             : *std::min_element(place.turns.begin(), place.turns.end());
-    result.all.push_back(
-      {std::string{line_reason} + std::to_string(line), common.value(), {earliest, place.since, spec.id}});
+    result.all.push_back({std::string{line_reason} + std::to_string(line),
+                          common.value(),
+                          {earliest, place.since, spec.id},
+                          line_has_lanes ? &spec.fairness_key : nullptr});
   }
   return result;
 }
@@ -86,14 +73,6 @@ limit_group& limit_queues::edit_group(const seat& x) {
   const auto i = groups.find(x.group);
   invariant(i != groups.end(), "a task that has joined a limit has a group there");
   return i->second;
-}
-
-std::string limit_queues::key_of(const seat& x) const {
-  auto key = keys::limits(context_.partition, keys::limit_table::parked) + group_name(x.reason, x.group);
-  keys::append_u64(key, x.turn.turn);
-  keys::append_u64(key, static_cast<uint64_t>(x.turn.since.time_since_epoch().count()));
-  keys::append_id(key, x.turn.id);
-  return key;
 }
 
 // A line is a limit of one parked task.
@@ -129,7 +108,9 @@ void limit_queues::reserve_for_overtaken(const task_spec& spec) {
           (oldest && oldest->first->since <= group.first->since))
         continue;
       const auto is_overtaken = group.first->since < x.turn.since || group.importance < passing.importance;
-      if (is_overtaken && capacity_of(x.reason, group).free == 0) {
+      const auto is_full =
+        context_.format >= arrival_format && usage_.is_filled_by_its_own({x.reason, group.limit, group.per});
+      if (is_overtaken && !is_full && capacity_of(x.reason, group).free == 0) {
         oldest = &group;
         queue.reserved_by = hash;
       }
@@ -152,7 +133,7 @@ void limit_queues::offer(const seat& x) {
   end_reservation(x);
   auto& group = edit_group(x);
   group.offered.insert(group.offered.begin() + static_cast<ptrdiff_t>(offered_before(group, x.turn)), x.turn);
-  // The ready queue goes by tenants' turns, so it must not have a younger task of a serial limit as well.
+  // The scheduler goes by tenants' turns, so it must not have a younger task of a serial limit as well.
   if (!is_line(x.reason) && shared_limit{{}, group.limit, group.per}.is_serial())
     for (size_t i = capacity_of(x.reason, group).free; i < group.offered.size(); ++i)
       rechecks_.push_back(group.offered[i].id);
@@ -169,25 +150,39 @@ void limit_queues::retract(const seat& x) {
 
 // `settle` moves a task only to a limit that blocks it, and goes on by itself with the group that the task leaves.
 void limit_queues::park(const seat& x) {
+  (settling_ ? timed_ : woken_).insert(x.reason);
+  if (x.tenant != nullptr) {
+    park_in_lane(x);
+    return;
+  }
   auto& group = edit_group(x);
   parked_.insert(key_of(x));
   if (!group.first || x.turn < *group.first)
     group.first = x.turn;
-  (settling_ ? timed_ : woken_).insert(x.reason);
 }
 
 void limit_queues::unpark(const seat& x) {
-  auto& group = edit_group(x);
-  invariant(group.first && !(x.turn < *group.first), "no task is parked in front of the first one of its group");
+  const auto& first = edit_group(x).first;
+  invariant(first.has_value(), "a group with a parked task has a first one");
+  const auto is_first = first->id == x.turn.id;
+  (settling_ ? timed_ : woken_).insert(x.reason);
+  if (is_first)
+    end_reservation(x);
+  if (x.tenant != nullptr) {
+    unpark_from_lane(x);
+    return;
+  }
   const auto key = key_of(x);
   parked_.erase(key);
-  (settling_ ? timed_ : woken_).insert(x.reason);
-  if (group.first->id != x.turn.id)
-    return;
-  end_reservation(x);
-  const auto prefix = keys::limits(context_.partition, keys::limit_table::parked) + group_name(x.reason, x.group);
+  if (is_first)
+    remove_first(x, key);
+}
+
+// `key` was that of the group's first parked task, and has been erased.
+void limit_queues::remove_first(const seat& x, const std::string& key) {
+  const auto prefix = keys::limits(context_.partition, keys::limit_table::parked) + x.group_name();
   const auto next = parked_.first_in(key + '\0', keys::after_prefix(prefix));
-  group.first = next ? std::optional{turn_in_key(*next)} : std::nullopt;
+  edit_group(x).first = next ? std::optional{turn_in_key(*next)} : std::nullopt;
 }
 
 // -- tasks ---------------------------------------------------------------------
@@ -197,27 +192,32 @@ bool limit_queues::has(const task_spec& spec) {
 }
 
 void limit_queues::join(const task_spec& spec, timestamp since, bool resumes, const task_spec* replaced) {
-  const auto rank = spec.further.get(task_rank).value_or(0);
   limit_place place{limit_stage::elsewhere, 0, spec.importance, since, {}};
-  place.turns.resize(shared_limits_of(spec).size(), ranked_order(rank, 0));
+  place.has_lanes = context_.format >= arrival_format && !resumes &&
+                    (replaced == nullptr || places_.find(row_name(replaced->id))->has_lanes);
+  const auto no_turn = ranked_order(spec.further.get(task_rank).value_or(0), 0);
+  place.turns.resize(shared_limits_of(spec).size(), no_turn);
   const auto own = seats_of(spec, place);
-  const auto inherited = replaced ? seats_of(*replaced, *places_.find(row_name(replaced->id))) : seats{};
   for (size_t i = 0; i < own.all.size(); ++i) {
     const auto& x = own.all[i];
     auto& group = table_of(x.reason).edit(x.reason).groups[x.group];
+    if (context_.format >= arrival_format && &x != own.line())
+      note_tenant(x, spec.fairness_key);
     const auto limit = i < own.limits.size() ? own.limits[i] : shared_limit{};
     if (group.tasks++ == 0)
       std::tie(group.importance, group.limit, group.per) = std::tie(spec.importance, limit.limit, limit.per);
-    const auto same = std::find_if(inherited.all.begin(), inherited.all.end(),
-                                   [&](const seat& y) { return y.reason == x.reason && y.group == x.group; });
-    const auto inherits = same != inherited.all.end();
-    if (limit.is_serial() || resumes || (inherits && place_in_order(same->turn.turn) == 0))
+    if (x.tenant == nullptr)
       continue;
-    auto& tenant = tenants_.edit(group_name(x.reason, x.group) + spec.fairness_key);
-    ++tenant.tasks;
-    if (!inherits)
-      tenant.last_turn = std::max(tenant.last_turn, group.virtual_time) + 1;
-    place.turns[i] = inherits ? same->turn.turn : ranked_order(rank, tenant.last_turn);
+    auto& tenant = edit_tenant(x);
+    ++tenant.with_lane;
+    if (tenant.tasks++ == 0)
+      tenant.last_turn = group.virtual_time;
+  }
+  if (place.has_lanes) {
+    place.turns.resize(own.all.size(), no_turn);
+    draw_turns(own, place);
+  } else if (!resumes) {
+    give_turns(spec, own, place, replaced);
   }
   places_.put(row_name(spec.id), std::move(place));
 }
@@ -225,24 +225,28 @@ void limit_queues::join(const task_spec& spec, timestamp since, bool resumes, co
 void limit_queues::leave(const task_spec& spec, bool started) {
   auto place = *places_.find(row_name(spec.id));
   const auto own = seats_of(spec, place);
+  if (!started)
+    count_turns(own, place, false);
   unlink(own, place);
   places_.erase(row_name(spec.id));
   for (const auto& x : own.all) {
     auto& group = edit_group(x);
-    if (const auto turn = place_in_order(x.turn.turn); turn != 0 && &x != own.line()) {
+    if (const auto turn = place_in_order(x.turn.turn); turn != 0 && (&x != own.line() || x.tenant != nullptr)) {
       group.virtual_time = started ? std::max(group.virtual_time, turn) : group.virtual_time;
-      const auto name = group_name(x.reason, x.group) + spec.fairness_key;
+      const auto name = x.group_name() + spec.fairness_key;
       auto& tenant = tenants_.edit(name);
-      tenant.last_turn -= !started && turn == tenant.last_turn ? 1 : 0;
+      tenant.last_turn -= !started && x.tenant == nullptr && turn == tenant.last_turn ? 1 : 0;
+      tenant.with_lane -= x.tenant != nullptr ? 1 : 0;
       if (--tenant.tasks == 0)
         tenants_.erase(name);
     }
     if (--group.tasks > 0)
       continue;
     invariant(group.offered.empty() && !group.first, "a group without tasks has none offered or parked");
-    auto& groups = table_of(x.reason).edit(x.reason).groups;
-    groups.erase(x.group);
-    if (groups.empty())
+    auto& queue = table_of(x.reason).edit(x.reason);
+    queue.groups.erase(x.group);
+    queue.sharing.erase(x.group);
+    if (queue.groups.empty())
       table_of(x.reason).erase(x.reason);
   }
 }
@@ -268,14 +272,16 @@ void limit_queues::unlink(const seats& x, limit_place& place) {
 
 void limit_queues::withdraw(const task_spec& spec) {
   auto& place = places_.edit(row_name(spec.id));
-  unlink(seats_of(spec, place), place);
+  const auto own = seats_of(spec, place);
+  count_turns(own, place, false);
+  unlink(own, place);
 }
 
 // Outside `settle`, which takes them in order, a parked task in front may be about to be offered.
 std::optional<size_t> limit_queues::find_blocker(const seats& x, std::string_view refused_by) {
   std::optional<size_t> crowded;
   for (size_t i = 0; i < x.limits.size(); ++i) {
-    const auto& [reason, hash, turn] = x.all[i];
+    const auto& [reason, hash, turn, tenant] = x.all[i];
     const auto& group = *find_group(reason, hash);
     const auto free = std::min(capacity_of(reason, group).free, max_offered);
     if (free == 0 || reason == refused_by)
@@ -286,19 +292,6 @@ std::optional<size_t> limit_queues::find_blocker(const seats& x, std::string_vie
   return crowded;
 }
 
-// While one limit blocks a task, other tenants use up the turns of its other limits. It joins their next round, and
-// does not catch up. Its position in its line stays, or the tasks behind it would all come forward.
-void limit_queues::renew_turns(const seats& x, limit_place& place) {
-  for (size_t i = 0; i < x.limits.size(); ++i) {
-    const auto turn = place_in_order(place.turns[i]);
-    const auto current = find_group(x.all[i].reason, x.all[i].group)->virtual_time;
-    if (i == place.blocker || turn == 0 || turn >= current)
-      continue;
-    place.turns.resize(x.all.size(), x.line()->turn.turn);
-    place.turns[i] += current + 1 - turn;
-  }
-}
-
 std::string limit_queues::assign(const task_spec& spec, std::string_view refused_by) {
   auto& place = places_.edit(row_name(spec.id));
   auto own = seats_of(spec, place);
@@ -307,16 +300,21 @@ std::string limit_queues::assign(const task_spec& spec, std::string_view refused
     place.was_refused = !refused_by.empty();
   if (place.at == limit_stage::behind && context_.format >= turns_format)
     place.blocker = UINT32_MAX; // it has waited in none of its limits' own queues
+  draw_turns(own, place);
+  count_turns(own, place, false);
   unlink(own, place);
-  if (was_blocked && own.line() && context_.format >= turns_format) {
+  if (!place.has_lanes && was_blocked && own.line() && context_.format >= turns_format) {
     renew_turns(own, place);
     own = seats_of(spec, place);
   }
+  for (size_t i = 0; i < own.all.size() && place.has_lanes; ++i)
+    own.all[i].turn.turn = place.turns[i];
   const auto blocker = find_blocker(own, refused_by);
   if (!blocker) {
     place.at = limit_stage::offered;
     for (size_t i = 0; i < own.limits.size(); ++i)
       offer(own.all[i]);
+    count_turns(own, place, true);
     return {};
   }
   place.blocker = static_cast<uint32_t>(*blocker);
@@ -329,6 +327,7 @@ std::string limit_queues::assign(const task_spec& spec, std::string_view refused
     park(own.all[*blocker]);
     if (line)
       offer(*line);
+    count_turns(own, place, true);
   }
   return own.all[*blocker].reason;
 }
@@ -345,7 +344,7 @@ std::string limit_queues::overtaken_by(const task_spec& spec) {
     const auto& first = find_group(x.reason, x.group)->first;
     if (place.at == limit_stage::offered && first && *first < x.turn) // a tenant has arrived since it was offered
       return x.reason;
-    if (yields_to_reservation(x.reason, *find_group(x.reason, x.group)))
+    if (passes_own_lane(x) || yields_to_reservation(x.reason, *find_group(x.reason, x.group)))
       return x.reason;
     if (!own.limits[i].is_serial())
       continue;
@@ -362,48 +361,6 @@ std::string limit_queues::contested_limit(const task_spec& spec) {
     if (queues_.find(limit.reason)->groups.size() > 1)
       return limit.reason;
   return {};
-}
-
-bool limit_queues::keeps_position(const task_spec& spec) {
-  const auto& place = *places_.find(row_name(spec.id));
-  const auto limits = shared_limits_of(spec);
-  for (size_t i = 0; i < limits.size(); ++i) // `join` gives no turn to a task that resumes
-    if (!limits[i].is_serial() && place_in_order(place.turns[i]) == 0)
-      return true;
-  return place.was_refused;
-}
-
-std::vector<task_id> limit_queues::offered_in_front(const task_spec& spec) {
-  const auto own = seats_of(spec, *places_.find(row_name(spec.id)));
-  std::vector<task_id> result;
-  for (size_t i = 0; i < own.limits.size(); ++i) {
-    const auto& [reason, hash, turn] = own.all[i];
-    for (const auto& other : find_group(reason, hash)->offered)
-      if (other < turn && has_same_rank(other, turn))
-        result.push_back(other.id);
-  }
-  return result;
-}
-
-std::vector<task_id> limit_queues::younger_offered_behind(const task_spec& spec) {
-  const auto own = seats_of(spec, *places_.find(row_name(spec.id)));
-  std::vector<task_id> result;
-  for (size_t i = 0; i < own.limits.size(); ++i) {
-    const auto& [reason, hash, turn] = own.all[i];
-    const auto& offered = find_group(reason, hash)->offered;
-    for (auto other = std::upper_bound(offered.begin(), offered.end(), turn); other != offered.end(); ++other)
-      if (other->since > turn.since && has_same_rank(*other, turn))
-        result.push_back(other->id);
-  }
-  return result;
-}
-
-bool limit_queues::is_owed_a_turn(const task_spec& spec) {
-  const auto own = seats_of(spec, *places_.find(row_name(spec.id)));
-  return std::all_of(own.all.begin(), own.all.begin() + static_cast<ptrdiff_t>(own.limits.size()), [&](const seat& x) {
-    const auto turn = place_in_order(x.turn.turn);
-    return turn > 0 && turn <= find_group(x.reason, x.group)->virtual_time;
-  });
 }
 
 void limit_queues::recheck_offered(const std::string& reason) {
@@ -426,7 +383,9 @@ void limit_queues::add_heads(const std::string& reason, std::set<head>& heads) {
   for (size_t importance = 0; importance < open.size(); ++importance) {
     auto& groups = open[importance];
     const auto end = groups.begin() + static_cast<ptrdiff_t>(std::min(groups.size(), max_woken_groups));
-    std::partial_sort(groups.begin(), end, groups.end());
+    std::sort(groups.begin(), groups.end());
+    if (end != groups.end() && context_.format >= arrival_format)
+      spread_over_tenants(*queue, groups);
     for (auto i = groups.begin(); i != end; ++i)
       heads.emplace(static_cast<priority>(importance), i->first, reason, i->second);
   }
@@ -480,8 +439,10 @@ void limit_queues::settle(const hooks& to) {
     }
   }
   settling_ = false;
-  for (const auto& reason : std::exchange(timed_, {}))
+  for (const auto& reason : std::exchange(timed_, {})) {
     set_timer(reason, to);
+    find_contested(reason, to);
+  }
 }
 
 void limit_queues::describe(const std::string& reason, limit_record& x) const {

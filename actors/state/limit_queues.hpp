@@ -41,27 +41,44 @@ typename Inspector::result_type inspect(Inspector& f, limit_group& x) {
   return f(x.importance, x.limit, x.per, x.tasks, x.virtual_time, x.offered, x.first);
 }
 
+/// Whose tasks a group has had since it was last empty.
+struct limit_sharing {
+  uint64_t tenant = 0;       ///< of its first task; see `tenant_hash_of`
+  bool is_mixed = false;     ///< another tenant has joined
+  bool is_contested = false; ///< it is mixed, and a task has had to wait
+};
+
+template <class Inspector>
+typename Inspector::result_type inspect(Inspector& f, limit_sharing& x) {
+  return f(x.tenant, x.is_mixed, x.is_contested);
+}
+
 struct limit_queue {
-  std::map<uint64_t, limit_group> groups; ///< by a hash of what their tasks have in common
-  std::optional<uint64_t> reserved_by;    ///< a group that has a parked task and offers none
+  std::map<uint64_t, limit_group> groups;    ///< by a hash of what their tasks have in common
+  std::optional<uint64_t> reserved_by;       ///< a group that has a parked task and offers none
+  std::map<uint64_t, limit_sharing> sharing; ///< by group; since `arrival_format`
 };
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, limit_queue& x) {
-  if (!Inspector::writes_state && !x.reserved_by) // the bytes that replicas before `reservation_format` store
-    return f(x.groups);
-  return f(x.groups, x.reserved_by);
+  if (!Inspector::writes_state && x.sharing.empty()) // the bytes that replicas of earlier formats store
+    return x.reserved_by ? f(x.groups, x.reserved_by) : f(x.groups);
+  return f(x.groups, x.reserved_by, x.sharing);
 }
 
 /// The tasks of one fairness key in a group.
 struct limit_tenant {
   uint64_t last_turn = 0;
-  uint64_t tasks = 0; ///< never 0
+  uint64_t tasks = 0;              ///< never 0
+  uint64_t with_lane = 0;          ///< those of `tasks` that have `limit_place::has_lanes`
+  std::optional<limit_turn> first; ///< of its lane, with the tenant's next turn
 };
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, limit_tenant& x) {
-  return f(x.last_turn, x.tasks);
+  if (!Inspector::writes_state && x.with_lane == 0) // as for `limit_queue`
+    return f(x.last_turn, x.tasks);
+  return f(x.last_turn, x.tasks, x.with_lane, x.first);
 }
 
 /// Where a task is in the queues of its limits.
@@ -78,13 +95,15 @@ struct limit_place {
   timestamp since;
   std::vector<uint64_t> turns; ///< one for each of `shared_limits_of`; then the line's, once it is not their minimum
   bool was_refused = false;    ///< it was parked by the refusal of its start; since `turns_format`
+  bool has_lanes = false;      ///< it gets its turns when it comes first in its lanes; since `arrival_format`
 };
 
 template <class Inspector>
 typename Inspector::result_type inspect(Inspector& f, limit_place& x) {
-  if (!Inspector::writes_state && !x.was_refused) // as for `limit_queue`
-    return f(x.at, x.blocker, x.importance, x.since, x.turns);
-  return f(x.at, x.blocker, x.importance, x.since, x.turns, x.was_refused);
+  const auto done = f(x.at, x.blocker, x.importance, x.since, x.turns);
+  if (!Inspector::writes_state && !x.has_lanes) // as for `limit_queue`
+    return x.was_refused ? f(x.was_refused) : done;
+  return f(x.was_refused, x.has_lanes);
 }
 
 /// The queues of exclusive names, concurrency keys and rate keys, since `queue_format`. They are in the store.
@@ -92,12 +111,17 @@ typename Inspector::result_type inspect(Inspector& f, limit_place& x) {
 /// Each group of a limit offers only as many of its first tasks to the scheduler as the limit would let start, and
 /// parks the rest. Groups offer independently, so one that has no worker holds up no other.
 ///
+/// A group parks each tenant's tasks in a lane, by arrival. Only the first task of a lane has a turn, which follows the
+/// tenant's starts and offered tasks, so a task that never ran uses none. A serial limit has no lanes, and neither
+/// has a task that has waited before: these go by arrival, in front of all lanes.
+///
 /// Tasks with the same several limits form a line. Only its first task is parked under the limit that blocks it, so
 /// when another limit becomes the blocker, one task moves instead of the backlog.
 ///
 /// Tasks may state different numbers for a key. When a larger number lets a task overtake one that is parked under a
 /// smaller number, that one's group reserves the key: groups with other numbers have no capacity until it has offered a
-/// task. An offer ends the reservation, not a start, so a group without a worker holds up no other.
+/// task. An offer ends the reservation, not a start, so a group without a worker holds up no other. A group whose
+/// own running tasks fill its number has not been overtaken.
 ///
 /// Invariant after `settle`: a parked task either has a limit without capacity, or is behind offered tasks that fit
 /// wherever it fits, or its limit has a timer that is due.
@@ -115,8 +139,8 @@ public:
 
   bool has(const task_spec& spec);
 
-  /// Gives a queued task its turns. `resumes`: it has waited before, and goes in front of those that have not.
-  /// It takes the turns of `replaced`, a task of the same tenant that has joined, in the groups that they share.
+  /// Adds a queued task. `resumes`: it has waited before, and goes in front of those that have not.
+  /// It takes the place of `replaced`, a task of the same tenant that has joined, in the groups that they share.
   void join(const task_spec& spec, timestamp since, bool resumes, const task_spec* replaced = nullptr);
   void leave(const task_spec& spec, bool started);
 
@@ -133,17 +157,8 @@ public:
   /// A limit of the task under which tasks of another group wait, or an empty string.
   std::string contested_limit(const task_spec& spec);
 
-  /// True if the offered task must return to its old position in the ready queue. It had reached the front there and
-  /// was interrupted or lost the capacity to another task.
-  bool keeps_position(const task_spec& spec);
-
-  /// The tasks of its rank that its limits offer in front of it, and those behind it that arrived later. A task may be
-  /// listed more than once.
-  std::vector<task_id> offered_in_front(const task_spec& spec);
-  std::vector<task_id> younger_offered_behind(const task_spec& spec);
-
-  /// True if the task's round has begun at all its limits. In the next one, other tenants' second tasks could pass it.
-  bool is_owed_a_turn(const task_spec& spec);
+  /// True if other tenants may wait behind the offered task. It must then not wait for its own tenant's backlog.
+  bool is_contested(const task_spec& spec);
 
   /// The task is about to start and to use its limits' capacity.
   void reserve_for_overtaken(const task_spec& spec);
@@ -156,6 +171,7 @@ public:
   struct hooks {
     std::function<void(const task_id&)> recheck; ///< must call `assign` or `withdraw` if the task is offered or parked
     std::function<void(const task_id&, const shared_limit&, timestamp)> set_timer; ///< `wake` the limit at that time
+    std::function<void(const task_id&)> mark_contested; ///< `is_contested` has become true for this offered task
   };
 
   /// Offers the tasks that the changes since the last call allow.
@@ -164,12 +180,29 @@ public:
   /// Sets the record's numbers and its count of waiting tasks.
   void describe(const std::string& reason, limit_record& x) const;
 
+  // -- Only for `older_positions`.
+
+  /// True if the offered task must return to its old position in the ready queue. It had reached the front there and
+  /// was interrupted or lost the capacity to another task.
+  bool keeps_position(const task_spec& spec);
+
+  /// The tasks of its rank that its limits offer in front of it, and those behind it that arrived later. A task may be
+  /// listed more than once.
+  std::vector<task_id> offered_in_front(const task_spec& spec);
+  std::vector<task_id> younger_offered_behind(const task_spec& spec);
+
+  /// True if the task's round has begun at all its limits. In the next one, other tenants' second tasks could pass it.
+  bool is_owed_a_turn(const task_spec& spec);
+
 private:
   // A task's membership in one group.
   struct seat {
     std::string reason;
     uint64_t group = 0;
     limit_turn turn;
+    const std::string* tenant = nullptr; // its spec's fairness key, if it has a lane here
+
+    std::string group_name() const;
   };
 
   // A seat for each limit, and one in its line if it has several.
@@ -191,14 +224,35 @@ private:
   std::optional<size_t> find_blocker(const seats& x, std::string_view refused_by);
   bool yields_to_reservation(const std::string& reason, const limit_group& group);
   void end_reservation(const seat& x);
-  void renew_turns(const seats& x, limit_place& place);
   void offer(const seat& x);
   void retract(const seat& x);
   void park(const seat& x);
   void unpark(const seat& x);
   void unlink(const seats& x, limit_place& place);
+  void remove_first(const seat& x, const std::string& key);
   void add_heads(const std::string& reason, std::set<head>& heads);
   void set_timer(const std::string& reason, const hooks& to);
+
+  // Lanes, in `limit_queues_lanes.cpp`.
+  static limit_turn turn_in_key(std::string_view key);
+  static bool holds_turn(const seats& x, const seat& own, const limit_place& place);
+  std::string lane_of(const seat& x) const;
+  std::string lane_key_of(const seat& x) const;
+  limit_tenant& edit_tenant(const seat& x);
+  uint64_t next_turn(const seat& x);
+  void draw_turns(const seats& x, limit_place& place);
+  void count_turns(const seats& x, const limit_place& place, bool taken);
+  void set_first_of_lane(const seat& x, std::optional<limit_turn> first);
+  void park_in_lane(const seat& x);
+  void unpark_from_lane(const seat& x);
+  bool passes_own_lane(const seat& x);
+  void note_tenant(const seat& x, const std::string& fairness_key);
+  void find_contested(const std::string& reason, const hooks& to);
+  void spread_over_tenants(const limit_queue& queue, std::vector<std::pair<timestamp, uint64_t>>& groups) const;
+
+  // Tasks that got their turns when they joined, in `limit_queues_older.cpp`.
+  void give_turns(const task_spec& spec, const seats& x, limit_place& place, const task_spec* replaced);
+  void renew_turns(const seats& x, limit_place& place);
 
   partition_context& context_;
   limit_usage& usage_;

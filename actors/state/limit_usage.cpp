@@ -33,7 +33,7 @@ limit_usage::capacity limit_usage::capacity_of(const shared_limit& x) {
   if (!x.is_rate()) {
     const auto limit = changed && changed->limit > 0 ? changed->limit : x.limit;
     const auto held = held_.find(x.reason);
-    return {limit - std::min(limit, held != held_.end() ? held->second : 0)};
+    return {limit - std::min(limit, held != held_.end() ? held->second.all : 0)};
   }
   const auto rate = rate_of(x);
   const auto* bucket = rates_.find(rate.key);
@@ -50,7 +50,7 @@ limit_usage::capacity limit_usage::capacity_of(const shared_limit& x) {
 void limit_usage::start(const task_spec& spec) {
   for (const auto& x : shared_limits_of(spec)) {
     if (!x.is_rate()) {
-      ++held_[x.reason];
+      hold(x);
       continue;
     }
     const auto rate = rate_of(x);
@@ -64,17 +64,36 @@ void limit_usage::start(const task_spec& spec) {
 void limit_usage::hold(const task_spec& spec) {
   for (const auto& x : shared_limits_of(spec))
     if (!x.is_rate())
-      ++held_[x.reason];
+      hold(x);
 }
 
 void limit_usage::release(const task_spec& spec) {
   for (const auto& x : shared_limits_of(spec))
-    release(x.reason);
+    release(x);
 }
 
-void limit_usage::release(const std::string& reason) {
-  if (auto i = held_.find(reason); i != held_.end() && --i->second == 0)
-    held_.erase(i);
+void limit_usage::hold(const shared_limit& x) {
+  auto& held = held_[x.reason];
+  ++held.all;
+  ++held.by_number[x.limit];
+}
+
+void limit_usage::release(const shared_limit& x) {
+  const auto held = held_.find(x.reason);
+  if (held == held_.end())
+    return;
+  if (--held->second.all == 0)
+    held_.erase(held);
+  else if (auto& by_number = held->second.by_number; --by_number[x.limit] == 0)
+    by_number.erase(x.limit);
+}
+
+bool limit_usage::is_filled_by_its_own(const shared_limit& x) const {
+  const auto held = held_.find(x.reason);
+  if (held == held_.end())
+    return false;
+  const auto own = held->second.by_number.find(x.limit);
+  return own != held->second.by_number.end() && own->second >= x.limit;
 }
 
 void limit_usage::change(const change_limit_request& x) {

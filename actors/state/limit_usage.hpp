@@ -4,6 +4,7 @@
 #include "actors/state/shared_limit.hpp"
 #include "actors/state/stored_table.hpp"
 
+#include <map>
 #include <unordered_map>
 
 namespace overwatch {
@@ -40,8 +41,11 @@ public:
   void release(const task_spec& spec);
 
   /// The same for one lock that a task keeps between its attempts.
-  void hold(const std::string& reason) { ++held_[reason]; }
-  void release(const std::string& reason);
+  void hold(const std::string& reason) { hold(shared_limit{reason}); }
+  void release(const std::string& reason) { release(shared_limit{reason}); }
+
+  /// True if the running attempts that state this very number for the key use all of it. Never true for a rate.
+  bool is_filled_by_its_own(const shared_limit& x) const;
 
   void change(const change_limit_request& x);
   void expire_rate(const std::string& key); ///< removes its bucket if that has expired
@@ -53,13 +57,20 @@ public:
   void describe(const std::string& reason, limit_record& x) const;
 
 private:
+  struct holders {
+    uint32_t all = 0;                       // never 0
+    std::map<uint32_t, uint32_t> by_number; // that they state
+  };
+
+  void hold(const shared_limit& x);
+  void release(const shared_limit& x);
   rate_limit rate_of(const shared_limit& x);
   const limit_override* find_override(const std::string& reason);
   void store(const std::string& reason, const limit_override& x);
 
   partition_context& context_;
-  std::unordered_map<std::string, uint32_t> held_; // the number of holders, by reason; never 0
-  std::string not_overridden_;                     // the last reason that had none: saves reading the store
+  std::unordered_map<std::string, holders> held_; // by reason
+  std::string not_overridden_;                    // the last reason that had none: saves reading the store
   stored_table<rate_bucket> rates_{context_, keys::expiring(context_.partition, keys::expiring_kind::rate)};
   stored_table<limit_override> overrides_{context_, keys::limits(context_.partition, keys::limit_table::overrides)};
 };

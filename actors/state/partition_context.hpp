@@ -22,7 +22,7 @@ namespace overwatch {
 struct partition_totals {
   uint64_t applied = 0;    ///< index of the newest applied log entry
   uint64_t epoch = 0;      ///< of the newest leadership
-  uint64_t last_order = 0; ///< in stores that predate flows: queue positions start after it
+  uint64_t last_order = 0; ///< the newest arrival; in stores that predate flows, the last queue position
   timestamp last_time;     ///< of the newest entry; goes back only when the clock is corrected
   uint64_t submitted = 0;
   uint64_t completed = 0;
@@ -90,6 +90,10 @@ struct partition_context {
   clock_record clock() const { return totals.clock.value_or(clock_record{}); }
   timestamp steady_now() const { return now() - clock().offset; } ///< without the clock's corrections
   bool is_remote(const task_id& id) const { return id.partition() != partition && id.partition() < partitions; }
+
+  bool has_keys(const std::string& prefix) const {
+    return base.scan(key_space::state, prefix, keys::after_prefix(prefix))->valid();
+  }
 
   /// The ids at the end of the stored keys that start with `prefix`.
   std::vector<task_id> ids_with(const std::string& prefix) const {

@@ -89,10 +89,10 @@ uint64_t partition_state::digest() const {
     auto kind = i->key()[2];
     // A spec and a payload come with their state: whether they have keys of their own depends on when it was flushed.
     // Likewise when a flow without tasks is forgotten. What an older program does not write follows from the specs: the
-    // keys of tasks whose ids say no time, their outlines, the failure index, how many are parked, and the subsystem
-    // beside a ready task.
+    // keys of tasks whose ids say no time, their outlines, the failure and ready indexes, how many are parked, and the
+    // subsystem beside a ready task.
     if (kind == 's' || kind == 'P' || kind == 'k' || kind == 'O' || kind == 'B' || kind == 'E' || kind == 'F' ||
-        (kind == 'n' && admission_.flows().is_idle(i->key(), i->value())))
+        kind == 'R' || (kind == 'n' && admission_.flows().is_idle(i->key(), i->value())))
       continue;
     mix(i->key());
     if (kind == 'q' || kind == 'Q')

@@ -25,7 +25,7 @@ public:
   /// Keys of the store are `prefix` and the name.
   stored_table(partition_context& context, std::string prefix) : base_{context.base}, prefix_{std::move(prefix)} {
     context.stored_tables.push_back(this);
-    may_have_rows_ = base_.scan(key_space::state, prefix_, keys::after_prefix(prefix_))->valid();
+    may_have_rows_ = context.has_keys(prefix_);
   }
   stored_table(const stored_table&) = delete;
   stored_table& operator=(const stored_table&) = delete;

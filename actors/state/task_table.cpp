@@ -1,7 +1,6 @@
 #include "actors/state/task_table.hpp"
 
 #include "actors/seams/invariant.hpp"
-#include "actors/state/constraint_class.hpp"
 #include "actors/state/gate_arrival.hpp"
 #include "actors/state/keys.hpp"
 #include "actors/state/task_codec.hpp"
@@ -70,13 +69,8 @@ uint64_t parked_rank(const task_spec& spec, const task_state& state) {
   return static_cast<uint64_t>(std::max<int64_t>(0, since)) + static_cast<uint64_t>(spec.importance) * rank_step;
 }
 
-bool asks_for_resources(const task_spec& spec) {
-  const auto& x = spec.resources;
-  return x.cpu > 0 || x.memory_mb > 0 || x.io > 0 || !spec.placement.empty();
-}
-
 task_table::task_table(partition_context& context) : context_{context} {
-  context_.dirty = outlines_.begins_anew() || !failures_.complete();
+  context_.dirty = context_.dirty || outlines_.begins_anew() || !failures_.complete();
   for (const auto& x : std::exchange(context_.totals.counts, {}))
     counts_[x.task_type][static_cast<size_t>(x.status)][static_cast<size_t>(x.importance)] = x.count;
   for (const auto& [task_type, table] : counts_)
@@ -412,6 +406,7 @@ bool task_table::extend_failure_index() {
 
 void task_table::flush(write_batch& batch, uint64_t number) {
   failures_.begin_flush(batch);
+  ready_.begin_flush(batch);
   has_local_logs_.reset();
   for (auto& x : std::exchange(replaced_, {}))
     write_entry(x, batch);
@@ -420,6 +415,7 @@ void task_table::flush(write_batch& batch, uint64_t number) {
     x->dirty = false;
     x->flush_number = number;
   }
+  ready_.end_flush(batch);
   outlines_.flush(batch, context_.totals.applied, number);
   failures_.end_flush(batch, context_.totals.applied, [this](const task_id& id) {
     auto i = entries_.find(id);
@@ -463,7 +459,7 @@ void task_table::write_entry(task_entry& x, write_batch& batch) {
   const auto partition = context_.partition;
   auto next = stored_as(x.spec, x.state);
   // Replaces the task's key in one index. `key_of` returns an empty string if the task is not in that index.
-  auto update = [&](auto key_of, const std::string& value = {}) {
+  auto update = [&](auto key_of) {
     auto before = old_spec ? key_of(old) : std::string{};
     auto after = exists ? key_of(next) : std::string{};
     if (before == after)
@@ -471,16 +467,14 @@ void task_table::write_entry(task_entry& x, write_batch& batch) {
     if (!before.empty())
       batch.erase(key_space::state, std::move(before));
     if (!after.empty())
-      batch.put(key_space::state, std::move(after), value);
+      batch.put(key_space::state, std::move(after), {});
   };
-  auto ready = [&](const auto& y) {
-    auto make = asks_for_resources(*y.spec) ? keys::resource_ready : keys::ready;
-    auto in_queue = y.status == task_status::queued && y.waits_for.empty();
-    return in_queue ? make(partition, id, y.spec->task_type, y.spec->importance, y.order) : "";
+  auto ready = [](const task_entry::stored_keys& y) {
+    return ready_index::entry{y.status == task_status::queued && y.waits_for.empty() ? y.spec.get() : nullptr, y.order};
   };
   update([&](const auto& y) { return keys::index(partition, id, spec.task_type, y.status); });
   update([&](const auto&) { return tells_time(id, spec.created_at) ? "" : keys::odd_time(partition, id); });
-  update(ready, context_.format >= queue_format ? ready_value_of(spec) : spec.subsystem);
+  ready_.replace(batch, ready(old), exists ? ready(next) : ready_index::entry{});
   update([&](const auto& y) {
     return wait_reason::from_text(y.waits_for).parks() ? keys::parked(partition, id, y.waits_for, y.rank) : "";
   });

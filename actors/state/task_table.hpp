@@ -4,6 +4,7 @@
 #include "actors/state/failure_index.hpp"
 #include "actors/state/outline_table.hpp"
 #include "actors/state/partition_context.hpp"
+#include "actors/state/ready_index.hpp"
 #include "actors/state/replacement_table.hpp"
 #include "messages/task_history.hpp"
 #include "messages/task_statuses.hpp"
@@ -83,9 +84,6 @@ task_change& report_change(change_kind kind, const task_entry& x, task_status be
 
 /// The order of tasks parked for one reason: critical ones first; the others gain one priority per minute of waiting.
 uint64_t parked_rank(const task_spec& spec, const task_state& state);
-
-/// True if the task needs resources or a placement. Such tasks have a ready queue of their own.
-bool asks_for_resources(const task_spec& spec);
 
 /// The tasks of a partition, with their indexes and counts: a write-behind cache over the store. It holds the tasks
 /// that have changed recently, are running or will run soon. A task that ends between two flushes is written once.
@@ -168,6 +166,7 @@ private:
   partition_context& context_;
   outline_table outlines_{context_.base, context_.partition, context_.totals.applied};
   failure_index failures_{context_.base, context_.partition, context_.totals.applied};
+  ready_index ready_{context_};
   replacement_table replacements_{context_};
   entry_map entries_;
   std::map<std::string, type_counts, std::less<>> counts_; // by task type

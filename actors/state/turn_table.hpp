@@ -48,7 +48,7 @@ typename Inspector::result_type inspect(Inspector& f, tenant_classes& x) {
   return f(x.last_round, x.classes);
 }
 
-/// Positions in the ready queues since `turns_format`. A task is numbered when it enters the ready queue, and only
+/// Positions in the ready queues, only in `turns_format`. A task is numbered when it enters the ready queue, and only
 /// ready tasks count, so time spent parked neither earns a tenant turns nor costs it any.
 ///
 /// Each constraint class has its own rounds, because classes run on different workers at different speeds. The

@@ -165,5 +165,6 @@ overwatch_test(actors
     events/rule_readers_test.cpp
     front/actor_probe_test.cpp
     state/task_template_test.cpp
+    scheduling/start_rule_test.cpp
   LINK overwatch::actors overwatch_test_support overwatch::replication dep::rapidcheck)
 target_compile_definitions(test_actors PRIVATE PROJECT_DIRECTORY="${PROJECT_SOURCE_DIR}")

@@ -20,6 +20,7 @@ run() {
 }
 
 run "OVERWATCH_SCHEDULING_SEEDS=$first-$((first + 999))" "$actors" '--gtest_filter=SchedulingSimulationTest.*'
+run "OVERWATCH_SCHEDULING_SEEDS=$first-$((first + 999))" "$actors" '--gtest_filter=StartRuleTest.*'
 run "OVERWATCH_SCHEDULING_SEEDS=$first-$((first + 49))" "$actors" '--gtest_filter=StartBoundsTest.*'
 run "OVERWATCH_DELIVERY_SEEDS=$first-$((first + 199))" "$health" '--gtest_filter=DeliveryRuleTest.HoldsInRandomHistories'
 for offset in {0..9}; do

@@ -16,14 +16,17 @@ void send_offer(pool_actor::stateful_pointer<played_pool_state> self) {
   auto& state = self->state;
   ++state.offer.number;
   auto own = caf::actor_cast<caf::strong_actor_ptr>(self);
-  if (state.subsystems.empty())
+  if (state.concurrency > 0)
+    self->send(state.scheduler, bounded_offer{{{state.offer, state.subsystems}, {}}, state.concurrency}, own);
+  else if (state.subsystems.empty())
     self->send(state.scheduler, state.offer, own);
   else
     self->send(state.scheduler, subsystem_offer{state.offer, state.subsystems}, own);
 }
 
 pool_actor::behavior_type played_pool(pool_actor::stateful_pointer<played_pool_state> self, scheduler_actor scheduler,
-                                      pool_offer first, std::vector<std::string> subsystems) {
+                                      pool_offer first, std::vector<std::string> subsystems, uint32_t concurrency) {
+  self->state.concurrency = concurrency;
   self->state.scheduler = std::move(scheduler);
   self->state.offer = std::move(first);
   self->state.subsystems = std::move(subsystems);
@@ -126,8 +129,8 @@ pool_actor deterministic_node::offer(const std::string& task_type, uint32_t slot
   return play(pool_offer{task_type, node, slots, true});
 }
 
-pool_actor deterministic_node::play(pool_offer first, std::vector<std::string> subsystems) {
-  auto handle = keep(system_.spawn(played_pool, links.scheduler, std::move(first), std::move(subsystems)));
+pool_actor deterministic_node::play(pool_offer first, std::vector<std::string> subsystems, uint32_t concurrency) {
+  auto handle = keep(system_.spawn(played_pool, links.scheduler, std::move(first), std::move(subsystems), concurrency));
   auto* actor = caf::actor_cast<caf::abstract_actor*>(handle);
   pools_[handle.address()] = &dynamic_cast<pool_actor::stateful_pointer<played_pool_state>>(actor)->state;
   settle();

@@ -15,6 +15,7 @@ namespace overwatch::test {
 struct played_pool_state {
   pool_offer offer;                    ///< `held`: all that was assigned and has not ended
   std::vector<std::string> subsystems; ///< that it names
+  uint32_t concurrency = 0;            ///< of its worker; 0: no bound
   bool deaf = false;                   ///< what it is told gets lost
   std::vector<assignment> assigned;
   std::vector<stop_attempt> stops;
@@ -40,7 +41,7 @@ public:
 
   /// Offers `slots` for a task type; the test plays the pool.
   pool_actor offer(const std::string& task_type, uint32_t slots, const std::string& node = "here");
-  pool_actor play(pool_offer first, std::vector<std::string> subsystems = {});
+  pool_actor play(pool_offer first, std::vector<std::string> subsystems = {}, uint32_t concurrency = 0);
   void hear_nothing(const pool_actor& pool, bool deaf) { pools_.at(pool.address())->deaf = deaf; }
   std::vector<assignment> take_assigned(const pool_actor& pool);
   std::vector<stop_attempt> take_stops(const pool_actor& pool);

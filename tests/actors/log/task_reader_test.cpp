@@ -314,18 +314,20 @@ TEST_F(TaskReaderTest, ReadyPageBringsTasksUntilItHasEnoughBytes) {
   task_reader_options options;
   options.page_bytes = 1;
   auto reader = keep(system_.spawn(task_reader, db.get(), options));
-  ready_request x{"noop", false, priority::normal, {}, 6};
+  ready_request x{"noop", {{ready_request::step::queue, {}, false, 6}}, 6};
+  x.parts[0] = {ready_request::step::task, ask<ready_page>(reader, x).parts.at(0).positions.at(0).at, false, 6};
   auto page = ask<ready_page>(reader, x);
   ASSERT_EQ(page.items.size(), 1u);
-  EXPECT_FALSE(page.exhausted);
+  EXPECT_FALSE(page.parts.at(0).exhausted);
   ASSERT_TRUE(page.items[0].task.spec);
   EXPECT_EQ(page.items[0].task.spec->id, page.items[0].id);
   for (int i = 1; i < 10; ++i) {
-    x.after = std::pair{page.items.back().order, page.items.back().id};
+    x.parts[0].at = page.parts.at(0).positions.at(0).at;
+    x.parts[0].continues = true;
     page = ask<ready_page>(reader, x);
     ASSERT_EQ(page.items.size(), 1u);
   }
-  EXPECT_TRUE(page.exhausted) << "the last one ends it";
+  EXPECT_TRUE(page.parts.at(0).exhausted) << "the last one ends it";
 }
 
 } // namespace overwatch::test

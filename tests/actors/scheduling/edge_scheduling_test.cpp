@@ -136,23 +136,6 @@ TEST_F(EdgeSchedulingTest, ANodeCannotClaimTheAttemptsOfOthers) {
   EXPECT_EQ(running.find_on_edge(of_server.id, 1, "here"), nullptr);
 }
 
-TEST_F(EdgeSchedulingTest, TasksOfAbsentNodesLeaveTheWindowOnlyWhenItHasGrownLarge) {
-  auto stranded_of = [&](uint64_t count) {
-    ready_queue queue{{4, 60s}};
-    queue.expect("noop");
-    ready_page page{"noop", true, priority::normal, {}, {}};
-    for (uint64_t n = 1; n <= count; ++n) {
-      auto task = spec(n);
-      task->placement.node = n == 2 ? "here" : "van" + std::to_string(n);
-      page.items.push_back({n, task->id, {task, nullptr}, {}});
-    }
-    queue.add_page(page);
-    return queue.take_stranded([](const std::string& node) { return node != "here"; }, 100).size();
-  };
-  EXPECT_EQ(stranded_of(64), 0U);
-  EXPECT_EQ(stranded_of(70), 69U);
-}
-
 TEST_F(EdgeSchedulingTest, AParkedTaskStartsOnlyAfterItsPromotion) {
   played_partition x;
   x.apply({submit(1), park_command{id_of(1), "van"}});

@@ -5,6 +5,8 @@
 
 #include <gmock/gmock.h>
 
+#include <cmath>
+
 namespace overwatch::test {
 
 namespace {
@@ -249,6 +251,31 @@ TEST_F(FlowControlTest, WhyNamesAPausedKeyWhileAllSlotsAreBusy) {
   const auto why = ask<why_reply>(gateway_handle, why_request{submit_many(1, keyed("api", 2)).at(0)});
   EXPECT_EQ(why.kind, wait_kind::concurrency);
   EXPECT_THAT(why.sentence, HasSubstr("concurrency:api is paused"));
+}
+
+TEST_F(FlowControlTest, WhyNamesAnOverrideAndGivesNoFalseNumber) {
+  offer("noop", 3);
+  change({limit_kind::concurrency, "plan", false, 20});
+  const auto why = ask<why_reply>(gateway_handle, why_request{submit_many(100, keyed("plan", 2)).back()});
+  EXPECT_EQ(why.kind, wait_kind::slot);
+  EXPECT_EQ(why.sentence, "All 3 slots of noop are busy; at least 17 tasks are ahead of it. 97 tasks are queued under "
+                          "concurrency:plan. An override sets concurrency:plan to 20.");
+}
+
+TEST_F(FlowControlTest, MetricsCountOnlyTheRunnableTasksOfTypesThatAreNotPaused) {
+  auto gauges = [&] {
+    advance(5s);
+    std::map<std::string, double> result;
+    for (const auto& family : ask<metrics_reply>(gateway_handle, metrics_request{}).families)
+      if (family.name.find("runnable") != std::string::npos)
+        result[family.name] = std::round(family.samples.at(0).value);
+    return std::pair{result.at("overwatch_tasks_runnable"), result.at("overwatch_oldest_runnable_seconds")};
+  };
+  submit_many(50, keyed("api", 2));
+  submit_many(3, [](task_spec&, size_t) {});
+  EXPECT_EQ(gauges(), std::pair(5.0, 5.0));
+  propose(setting_command{"paused_types.noop", "1"});
+  EXPECT_EQ(gauges(), std::pair(0.0, 0.0));
 }
 
 TEST_F(FlowControlTest, ListHasTheKeysInUseInPages) {

@@ -1,198 +1,280 @@
 #include "actors/scheduling/ready_queue.hpp"
 
-#include <gtest/gtest.h>
+#include "actors/log/ready_reader.hpp"
+#include "actors/state/ready_index.hpp"
+#include "actors/state/task_codec.hpp"
+#include "tests/actors/state/played_partition.hpp"
 
-using namespace std::chrono_literals;
+#include <gmock/gmock.h>
 
-namespace overwatch {
+#include <random>
+
+namespace overwatch::test {
 
 namespace {
 
-timestamp time_at(uint64_t microseconds) {
-  return timestamp{std::chrono::microseconds{static_cast<int64_t>(microseconds)}};
-}
+using namespace std::chrono_literals;
 
-const ready_queue::fits everything = [](const ready_key&) { return true; };
+// A ready queue of the type `noop` that follows a real state machine, and reads its store.
+class ReadyQueueTest : public ::testing::Test {
+protected:
+  static bool fits_always(const ready_key& /*key*/) { return true; }
 
-// Tasks of type "a" whose place is also the time at which they were queued.
-struct fixture {
-  ready_queue queue;
-
-  static task_spec spec(priority importance, uint64_t order, double cpu = 0) {
-    task_spec x;
-    x.id = {order, 1};
-    x.task_type = "a";
-    x.importance = importance;
-    x.resources.cpu = cpu;
-    return x;
+  void begin(size_t window, uint32_t format = newest_format) {
+    queue.emplace(ready_queue::options{window, 60s});
+    partition.apply({setting_command{std::string{format_setting}, std::to_string(format)}});
   }
 
-  static task_state state(uint64_t order) {
-    task_state x;
-    x.order = order;
-    x.queued_at = time_at(order);
-    return x;
+  void add(const std::string& tenant, size_t count = 1, const spec_change& change = {}) {
+    for (; count > 0; --count) {
+      const auto entry = partition.apply({submit(++submitted, [&](task_spec& x) {
+        x.fairness_key = tenant;
+        if (change)
+          change(x);
+      })});
+      queue->insert(*entry.changes.at(0).spec, entry.changes.at(0).state, entry.index);
+    }
   }
 
-  void insert(priority importance, uint64_t order, uint64_t index, double cpu = 0) {
-    queue.insert(spec(importance, order, cpu), state(order), index);
+  void change_leader(size_t window) {
+    partition.restart();
+    queue.emplace(ready_queue::options{window, 60s});
+    queue->expect("noop");
   }
 
-  ready_page::item item(uint64_t order) const {
-    auto task = std::make_shared<task_spec>(spec(priority::normal, order));
-    return {order, task->id, {task, nullptr}, state(order)};
+  ready_page read(const ready_request& request) {
+    partition.flush();
+    auto page = read_ready_positions(partition.db, control_partition, request);
+    page.applied = partition.state->applied();
+    for (auto& item : page.items) {
+      auto spec = std::make_shared<task_spec>();
+      EXPECT_TRUE(read_task(partition.db, control_partition, item.id, *spec, item.state, nullptr));
+      item.task.spec = std::move(spec);
+    }
+    return page;
   }
 
-  ready_queue::candidate best(uint64_t time, const ready_queue::fits& fits = everything) const {
-    return queue.best("a", time_at(time), fits).value();
+  void load() {
+    for (auto wanted = queue->wanted_pages(); !wanted.empty(); wanted = queue->wanted_pages())
+      queue->add_page(read(wanted.at(0)));
   }
+
+  // Starts the next task of the first queue that has one in memory. Returns its number, or 0.
+  uint64_t start_next() {
+    auto* all = queue->queues_of("noop");
+    if (all == nullptr)
+      return 0;
+    for (auto& [id, lanes] : *all)
+      if (const auto* next = lanes.next()) {
+        const auto number = next->id.high >> 16;
+        lanes.pop({queue->newest_arrival(), ++starts});
+        return partition.starts(number) ? number : start_next();
+      }
+    return 0;
+  }
+
+  std::vector<uint64_t> start_all() {
+    std::vector<uint64_t> result;
+    for (load(); const auto number = start_next(); load())
+      result.push_back(number);
+    return result;
+  }
+
+  ready_queue::tasks_ahead ahead_of(uint64_t n) {
+    return queue->ahead_of(partition.state->find(id_of(n))->spec, partition.task(n), fits_always);
+  }
+
+  static spec_change with_priority(priority importance, double cpu = 0) {
+    return [=](task_spec& x) {
+      x.importance = importance;
+      x.resources.cpu = cpu;
+    };
+  }
+
+  played_partition partition;
+  std::optional<ready_queue> queue;
+  uint64_t submitted = 0;
+  uint64_t starts = 0;
 };
 
 } // namespace
 
-TEST(ReadyQueueTest, OldestOfOnePriorityComesFirst) {
-  fixture x{ready_queue{{16, 60s}}};
-  x.insert(priority::normal, 20, 1);
-  x.insert(priority::normal, 10, 2);
-  EXPECT_EQ(x.best(30).key.order, 10u);
+TEST_F(ReadyQueueTest, TenantsTakeTurnsWithTheirOldestTasks) {
+  begin(16);
+  add("a", 3);
+  add("b", 2);
+  add("c");
+  EXPECT_THAT(start_all(), testing::ElementsAre(1, 4, 6, 2, 5, 3));
+  EXPECT_TRUE(queue->idle(*task(1).spec));
 }
 
-TEST(ReadyQueueTest, ARoundExaminesEachBlockedClassOnce) {
-  fixture x{ready_queue{{4096, 60s}}};
-  for (uint64_t order = 1; order <= 110; ++order)
-    x.insert(priority::normal, order, order, order <= 100 ? 0.5 + static_cast<double>(order) / 1000 : 0.1);
-  int examined = 0;
-  auto free_cpu = 0.2;
-  const ready_queue::fits is_small = [&](const ready_key& key) {
-    ++examined;
-    return key.demand.cpu < free_cpu;
-  };
-  for (uint64_t order = 101; order <= 110; ++order) {
-    const auto next = x.queue.best("a", time_at(200), is_small, 1).value();
-    EXPECT_EQ(next.key.order, order);
-    x.queue.pop("a", next);
+TEST_F(ReadyQueueTest, NewLeaderFindsATenantBehindALargeBacklog) {
+  begin(8);
+  add("large", 100);
+  add("small");
+  change_leader(8);
+  EXPECT_FALSE(queue->idle(*task(1).spec)) << "the store may have some";
+  load();
+  EXPECT_LE(queue->size(), 9U);
+  const auto order = start_all();
+  ASSERT_EQ(order.size(), 101U);
+  EXPECT_EQ(order[1], 101U);
+}
+
+// Their index is built when the store is opened, because earlier releases have none.
+TEST_F(ReadyQueueTest, TasksOfAnEarlierReleaseKeepTheirOrderInFrontOfNewOnes) {
+  begin(8, turns_format);
+  add("a", 20);
+  add("b", 2);
+  partition.flush();
+  write_batch older;
+  const auto index = keys::prefix(control_partition, 'R');
+  older.erase_range(key_space::state, index, keys::after_prefix(index));
+  partition.db.write(older, true);
+  partition.crash();
+  begin(8);
+  add("b");
+  add("a");
+  change_leader(8);
+  const auto order = start_all();
+  ASSERT_EQ(order.size(), 24U);
+  EXPECT_THAT(std::vector(order.begin(), order.begin() + 7), testing::ElementsAre(1, 21, 2, 22, 3, 23, 4));
+  EXPECT_EQ(order.back(), 24U);
+  for (const auto& prefix : {keys::prefix(control_partition, 'q'), keys::prefix(control_partition, 'W')})
+    EXPECT_FALSE(partition.db.scan(key_space::state, prefix, keys::after_prefix(prefix))->valid());
+}
+
+TEST_F(ReadyQueueTest, MoreTenantsThanFitIntoMemoryAllGetTheirTurns) {
+  constexpr size_t tenants = 100;
+  begin(8);
+  for (size_t n = 0; n < tenants; ++n)
+    add(std::to_string(n), 5);
+  EXPECT_LE(queue->size(), 8U * 5U);
+  const auto order = start_all();
+  ASSERT_EQ(order.size(), 5 * tenants);
+  std::map<uint64_t, size_t> last_start;
+  for (size_t i = 0; i < order.size(); ++i)
+    EXPECT_LE(i - std::exchange(last_start[(order[i] - 1) / 5], i), 2 * tenants) << "task " << order[i];
+}
+
+TEST_F(ReadyQueueTest, NoTaskIsLostWhilePagesAreOnTheirWay) {
+  for (unsigned seed = 1; seed <= 30; ++seed) {
+    std::mt19937 random{seed};
+    begin(2 + random() % 6);
+    const auto first = submitted;
+    std::optional<ready_page> late;
+    std::set<uint64_t> started;
+    for (int step = 0; step < 200; ++step) {
+      const auto action = random() % 8;
+      if (action < 3) {
+        add(std::to_string(random() % (2 + seed)));
+      } else if (action < 5) {
+        started.insert(start_next());
+      } else if (late) {
+        queue->add_page(*std::exchange(late, std::nullopt));
+      } else if (const auto wanted = queue->wanted_pages(); !wanted.empty()) {
+        late = read(wanted.at(0));
+      }
+    }
+    if (late)
+      queue->add_page(*late);
+    for (const auto number : start_all())
+      started.insert(number);
+    started.erase(0);
+    ASSERT_EQ(started.size(), submitted - first) << "seed " << seed;
   }
-  EXPECT_EQ(examined, 110);
-  free_cpu = 1;
-  EXPECT_EQ(x.queue.best("a", time_at(200), is_small, 2).value().key.order, 1U);
 }
 
-TEST(ReadyQueueTest, CriticalIsStrict) {
-  fixture x{ready_queue{{16, 1s}}};
-  x.insert(priority::high, 0, 1);
-  x.insert(priority::critical, 3'600'000'000, 2);
-  EXPECT_EQ(x.best(3'600'000'001).importance, priority::critical);
+TEST_F(ReadyQueueTest, PageThatFailsIsAskedForAgain) {
+  begin(4);
+  add("a", 8);
+  for (int i = 0; i < 3; ++i)
+    start_next();
+  const auto wanted = queue->wanted_pages();
+  ASSERT_EQ(wanted.size(), 1U);
+  start_next();
+  EXPECT_TRUE(queue->wanted_pages().empty()) << "it is on its way";
+  EXPECT_TRUE(queue->queues_of("noop")->begin()->second.awaits_page());
+  queue->page_failed(wanted[0]);
+  EXPECT_THAT(start_all(), testing::ElementsAre(5, 6, 7, 8));
 }
 
-TEST(ReadyQueueTest, NothingAgesWithoutAStep) {
-  fixture x{ready_queue{{16, 0s}}};
-  x.insert(priority::background, 0, 1);
-  x.insert(priority::low, 9'000'000'000, 2);
-  EXPECT_EQ(x.best(9'000'000'001).importance, priority::low);
+TEST_F(ReadyQueueTest, WaitingRaisesUpToHighAndAQueueByItsOldestTask) {
+  begin(16);
+  const auto early = partition.time;
+  EXPECT_EQ(queue->risen(priority::background, early, early + 90s), 2.5);
+  EXPECT_EQ(queue->risen(priority::background, early, early + 1h), static_cast<double>(priority::high));
+  EXPECT_EQ(queue->risen(priority::critical, early, early + 1h), static_cast<double>(priority::critical));
+  EXPECT_EQ((ready_queue{{16, 0s}}.risen(priority::low, early, early + 1h)), static_cast<double>(priority::low));
+  add("old", 2);
+  partition.time += 2min;
+  add("young");
+  start_next();
+  const auto& lanes = queue->queues_of("noop")->begin()->second;
+  EXPECT_EQ(lanes.next()->id, id_of(3));
+  EXPECT_EQ(queue->risen(lanes, partition.time), static_cast<double>(priority::high));
 }
 
-TEST(ReadyQueueTest, WaitingRaisesUpToHigh) {
-  fixture x{ready_queue{{16, 60s}}};
-  x.insert(priority::background, 0, 1);
-  x.insert(priority::high, 100'000'000, 2);
-  EXPECT_EQ(x.best(100'000'001).importance, priority::high);
-  EXPECT_EQ(x.best(180'000'000).importance, priority::background)
-    << "three minutes raise it to high, and it waits longer";
-}
-
-TEST(ReadyQueueTest, CountsWhatWaitsByThePriorityToWhichItHasRisen) {
-  fixture x{ready_queue{{16, 60s}}};
-  for (uint64_t n = 1; n <= 5; ++n)
-    x.insert(priority::normal, n, n);
-  x.insert(priority::critical, 6, 6);
-  x.insert(priority::low, 7, 7, 0.5);
-  x.insert(priority::low, 8, 8, 0.9);
+TEST_F(ReadyQueueTest, CountsWhatWaitsByThePriorityToWhichItHasRisen) {
+  begin(16);
+  add("", 5);
+  add("", 1, with_priority(priority::critical));
+  add("", 1, with_priority(priority::low, 0.5));
+  add("", 1, with_priority(priority::low, 0.9));
   auto small = [](const ready_key& key) { return key.demand.cpu < 0.8; };
-  EXPECT_EQ(x.queue.waiting("a", time_at(1'000'000), 100, small), (priority_counts{1, 0, 5, 1, 0}));
-  EXPECT_EQ(x.queue.waiting("a", time_at(61'000'000), 3, small), (priority_counts{1, 3, 1, 0, 0}));
-  EXPECT_EQ(x.queue.waiting("b", time_at(1), 100, small), priority_counts{});
+  EXPECT_EQ(queue->waiting("noop", partition.time + 1s, 100, small), (priority_counts{1, 0, 5, 1, 0}));
+  EXPECT_EQ(queue->waiting("noop", partition.time + 61s, 3, small), (priority_counts{1, 3, 1, 0, 0}));
+  EXPECT_EQ(queue->waiting("other", partition.time, 100, small), priority_counts{});
 }
 
-TEST(ReadyQueueTest, OrderWithinOnePriorityIsNotTheTime) {
-  fixture x{ready_queue{{16, 60s}}};
-  auto later = fixture::state(7);
-  later.queued_at = time_at(500);
-  x.queue.insert(fixture::spec(priority::normal, 7), later, 1);
-  auto earlier = fixture::state(9);
-  earlier.queued_at = time_at(100);
-  x.queue.insert(fixture::spec(priority::normal, 9), earlier, 2);
-  EXPECT_EQ(x.best(600).key.order, 7u) << "it is its flow's turn";
+TEST_F(ReadyQueueTest, OnlyTasksThatTakeOfANodeWaitForItsRoom) {
+  begin(16);
+  add("", 1, [](task_spec& x) { x.placement.node = "n"; });
+  EXPECT_EQ(queue->first_with_demand("noop", partition.time, fits_always), nullptr);
+  add("", 1, with_priority(priority::normal, 0.9));
+  add("", 1, with_priority(priority::normal, 0.2));
+  EXPECT_EQ(queue->first_with_demand("noop", partition.time, fits_always)->id, id_of(2));
 }
 
-TEST(ReadyQueueTest, WhatDoesNotFitIsPassedByWhatDoes) {
-  fixture x{ready_queue{{16, 60s}}};
-  x.insert(priority::normal, 1, 1, 0.9);
-  x.insert(priority::normal, 2, 2, 0.2);
-  x.insert(priority::normal, 3, 3);
-  auto small = [](const ready_key& key) { return key.demand.cpu < 0.5; };
-  auto next = x.best(10, small);
-  EXPECT_EQ(next.key.order, 2u);
-  EXPECT_TRUE(next.resources);
-  auto any = [](const ready_key&) { return true; };
-  EXPECT_EQ(x.queue.first_with_demand("a", time_at(10), any)->key.order, 1u);
-  auto none = [](const ready_key& key) { return key.demand.cpu == 0; };
-  EXPECT_EQ(x.best(10, none).key.order, 3u) << "what asks for nothing is held up by nobody";
+TEST_F(ReadyQueueTest, CountsWhatIsAheadOrSaysThatThereMayBeMore) {
+  begin(32);
+  add("a", 1, with_priority(priority::high));
+  add("a", 10);
+  add("b", 3);
+  EXPECT_EQ(ahead_of(1).count, 0U);
+  EXPECT_EQ(ahead_of(11).count, 1U + 9U + 3U);
+  EXPECT_EQ(ahead_of(14).count, 1U + 2U + 3U);
+  EXPECT_FALSE(ahead_of(14).is_lower_bound);
+  add("a", 100);
+  EXPECT_FALSE(ahead_of(14).is_lower_bound);
+  EXPECT_TRUE(ahead_of(submitted).is_lower_bound);
 }
 
-TEST(ReadyQueueTest, ExaminesOneTaskOfAClassThatDoesNotFit) {
-  fixture x{ready_queue{{4'096, 60s}}};
-  for (uint64_t order = 1; order <= 1'000; ++order)
-    x.insert(priority::normal, order, order, 0.9);
-  x.insert(priority::normal, 1'001, 1'001, 0.1);
-  size_t examined = 0;
-  EXPECT_EQ(x.best(10, [&](const ready_key& key) { return ++examined, key.demand.cpu < 0.5; }).key.order, 1'001u);
-  EXPECT_EQ(examined, 2u);
+TEST_F(ReadyQueueTest, TasksOfAbsentNodesLeaveOnlyWhenThereAreVeryMany) {
+  auto is_absent = [](const std::string& node) { return node != "van2"; };
+  auto add_one = [&] { add("", 1, [&](task_spec& x) { x.placement.node = "van" + std::to_string(submitted); }); };
+  begin(4);
+  while (submitted < 64)
+    add_one();
+  EXPECT_THAT(queue->take_stranded(is_absent, 100), testing::IsEmpty());
+  add_one();
+  EXPECT_EQ(queue->take_stranded(is_absent, 100).size(), 64U);
 }
 
-TEST(ReadyQueueTest, TasksOfAFullNodeStopNobodyHoweverManyTheyAre) {
-  fixture x{ready_queue{{4'096, 60s}}};
-  auto add = [&](uint64_t order, const std::string& node, double cpu) {
-    auto spec = fixture::spec(priority::normal, order);
-    spec.placement.node = node;
-    spec.resources.cpu = cpu;
-    x.queue.insert(spec, fixture::state(order), order);
-  };
-  for (uint64_t order = 1; order <= 1'000; ++order)
-    add(order, "full", 0);
-  add(1'001, "free", 0.9);
-  add(1'002, "free", 0.1);
-  auto on_free = [](const ready_key& key) { return (!key.where || key.where->node == "free") && key.demand.cpu < 0.5; };
-  ASSERT_TRUE(x.queue.best("a", time_at(10), on_free));
-  EXPECT_EQ(x.best(10, on_free).key.order, 1'002u);
+TEST_F(ReadyQueueTest, RunnableTasksAreCountedWithoutTheBlockedOnes) {
+  begin(16);
+  add("a", 3, [](task_spec& x) { x.concurrency = {"database", 1}; });
+  const auto oldest = *partition.task(1).queued_at;
+  partition.time += 1min;
+  add("b", 2);
+  partition.restart();
+  const auto page = read_runnable(partition.db, control_partition);
+  ASSERT_EQ(page.types.size(), 1U);
+  EXPECT_EQ(page.types[0].count, 3U);
+  EXPECT_EQ(page.types[0].oldest, oldest);
 }
 
-TEST(ReadyQueueTest, OnlyTasksThatTakeOfANodeWaitForItsRoom) {
-  fixture x{ready_queue{{16, 60s}}};
-  auto spec = fixture::spec(priority::normal, 1);
-  spec.placement.node = "n";
-  x.queue.insert(spec, fixture::state(1), 1);
-  auto any = [](const ready_key&) { return true; };
-  EXPECT_FALSE(x.queue.first_with_demand("a", time_at(10), any)) << "it waits for its node, not for room";
-}
-
-TEST(ReadyQueueTest, FullWindowWhoseTasksDoNotFitReadsPastTheirClass) {
-  fixture x{ready_queue{{4, 60s}}};
-  for (uint64_t order = 1; order <= 100; ++order)
-    x.insert(priority::normal, order, order, 0.9);
-  x.insert(priority::low, 101, 101, 0.1);
-  auto small = [](const ready_key& key) { return key.demand.cpu < 0.5; };
-  EXPECT_FALSE(x.queue.best("a", time_at(10), small)) << "a task of a higher priority may be behind the window";
-  auto wanted = x.queue.wanted_pages();
-  ASSERT_EQ(wanted.size(), 1u);
-  EXPECT_EQ(wanted[0].classes.others.size(), 1u);
-  x.queue.add_page({"a", true, priority::normal, wanted[0].classes, {}, {}, true, 101});
-  EXPECT_EQ(x.best(10, small).key.order, 101u);
-  x.insert(priority::normal, 102, 102, 0.1);
-  EXPECT_EQ(x.best(10, small).key.order, 102u) << "the blocked class no longer fills the shared window";
-  EXPECT_EQ(x.best(10).key.order, 1u);
-}
-
-TEST(ReadyQueueTest, PlacementNamesANodeAndItsLabels) {
+TEST(PlacementTest, NamesANodeAndItsLabels) {
   std::map<std::string, std::string> labels{{"disk", "ssd"}, {"zone", "a"}};
   EXPECT_TRUE(allows({}, "n", labels));
   EXPECT_TRUE(allows({"n", {{"disk", "ssd"}}}, "n", labels));
@@ -201,69 +283,4 @@ TEST(ReadyQueueTest, PlacementNamesANodeAndItsLabels) {
   EXPECT_FALSE(allows({"", {{"disk", "ssd"}, {"gpu", "1"}}}, "n", labels)) << "all of them";
 }
 
-TEST(ReadyQueueTest, KeysBehindAFullWindowComeWithAPage) {
-  fixture x{ready_queue{{2, 60s}}};
-  for (uint64_t i = 1; i <= 4; ++i)
-    x.insert(priority::normal, i, i);
-  EXPECT_EQ(x.queue.size(), 2u);
-  EXPECT_TRUE(x.queue.wanted_pages().empty()) << "the window is full enough";
-  x.queue.pop("a", x.best(5));
-  auto wanted = x.queue.wanted_pages();
-  ASSERT_EQ(wanted.size(), 1u);
-  EXPECT_EQ(wanted[0].after->first, 2u);
-  EXPECT_TRUE(x.queue.wanted_pages().empty()) << "it is on its way";
-  ready_page page;
-  page.task_type = "a";
-  page.importance = priority::normal;
-  page.items = {x.item(3), x.item(4)};
-  page.exhausted = true;
-  page.applied = 4;
-  x.queue.add_page(page);
-  EXPECT_EQ(x.queue.size(), 3u);
-  EXPECT_TRUE(x.queue.wanted_pages().empty());
-}
-
-TEST(ReadyQueueTest, KeyAddedWhileAPageIsReadIsNotForgotten) {
-  fixture x{ready_queue{{2, 60s}}};
-  for (uint64_t i = 1; i <= 3; ++i)
-    x.insert(priority::normal, i, i);
-  x.queue.pop("a", x.best(5));
-  ASSERT_EQ(x.queue.wanted_pages().size(), 1u);
-  x.insert(priority::normal, 4, 4); // the page does not show it
-  ready_page page;
-  page.task_type = "a";
-  page.importance = priority::normal;
-  page.items = {x.item(3)};
-  page.exhausted = true;
-  page.applied = 3;
-  x.queue.add_page(page);
-  x.queue.pop("a", x.best(5));
-  EXPECT_EQ(x.queue.wanted_pages().size(), 1u);
-  EXPECT_FALSE(x.queue.idle(fixture::spec(priority::normal, 9)));
-}
-
-TEST(ReadyQueueTest, CountsWhatIsAhead) {
-  fixture x{ready_queue{{16, 0s}}};
-  x.insert(priority::high, 5, 1);
-  x.insert(priority::normal, 1, 2);
-  x.insert(priority::normal, 2, 3);
-  x.insert(priority::normal, 3, 4);
-  EXPECT_EQ(x.queue.ahead_of(fixture::spec(priority::normal, 3), fixture::state(3), everything), 3u);
-  EXPECT_EQ(x.queue.ahead_of(fixture::spec(priority::high, 5), fixture::state(5), everything), 0u);
-}
-
-TEST(ReadyQueueTest, TypeIsIdleOnlyWhenNothingWaits) {
-  fixture x{ready_queue{{16, 0s}}};
-  auto one = fixture::spec(priority::low, 1);
-  EXPECT_TRUE(x.queue.idle(one));
-  x.insert(priority::low, 1, 1);
-  EXPECT_FALSE(x.queue.idle(one));
-  x.queue.erase(one, 1);
-  EXPECT_TRUE(x.queue.idle(one));
-  auto other = one;
-  other.task_type = "b";
-  x.queue.expect("b");
-  EXPECT_FALSE(x.queue.idle(other)) << "the store may have some";
-}
-
-} // namespace overwatch
+} // namespace overwatch::test

@@ -65,13 +65,9 @@ TEST_F(SchedulerSubsystemsTest, TasksThatAnOlderVersionQueuedAreServedToo) {
   submit_many(100, of("film"));
   submit_many(100, of("sound"));
   advance(1s);
-  write_batch older; // it said nothing of subsystems there
-  auto first = keys::ready_prefix(0, "noop", priority::normal);
-  for (auto i = db->scan(key_space::state, first, keys::after_prefix(first)); i->valid(); i->next()) {
-    EXPECT_FALSE(i->value().empty());
-    older.put(key_space::state, std::string{i->key()}, {});
-  }
-  ASSERT_EQ(older.changes.size(), 200u);
+  write_batch older; // it had no ready index
+  const auto index = keys::prefix(0, 'R');
+  older.erase_range(key_space::state, index, keys::after_prefix(index));
   db->write(older, true);
   db->checkpoint();
   crash(memory_store::survival::all);

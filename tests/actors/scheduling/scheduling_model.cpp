@@ -30,6 +30,13 @@ std::set<std::string> rate_keys(const task_spec& x) {
   return result;
 }
 
+bool has_same_limit(const task_spec& x, const task_spec& y) {
+  const auto keys = modelled_keys(x);
+  const auto rates = rate_keys(x);
+  return std::any_of(keys.begin(), keys.end(), [&](const auto& key) { return modelled_keys(y).count(key.first); }) ||
+         std::any_of(rates.begin(), rates.end(), [&](const auto& key) { return rate_keys(y).count(key); });
+}
+
 // Whether `x` is the older task of one tenant, and nothing can have parked it that did not park `y`.
 bool arrived_before(const scheduling_model::task& x, const scheduling_model::task& y) {
   const auto has_same_limits = modelled_keys(x.spec) == modelled_keys(y.spec) &&
@@ -145,17 +152,14 @@ bool scheduling_model::goes_before(const task& x, const task& y) const {
     return own_rank < other_rank;
   if (!arrived_before(x, y))
     return false;
-  if (has_same_class(x.spec, y.spec))
+  if (has_same_class(x.spec, y.spec) && can_be_parked(x.spec))
     return true;
-  // Classes compete with their first tasks, and other tenants or unblocked tasks can be first there.
-  return has_default_window && std::all_of(tasks.begin(), tasks.end(), [&](const auto& entry) {
-           const auto& other = entry.second;
-           if (other.state.status != task_status::queued || &other == &x)
-             return true;
-           return other.spec.fairness_key == x.spec.fairness_key &&
-                  (!has_same_class(other.spec, x.spec) || other.spec.importance != x.spec.importance ||
-                   other.state.queued_at < y.state.queued_at || arrived_before(x, other));
-         });
+  // Other tenants may wait behind a task under its limit, and a small window may hide a tenant in one class.
+  return std::all_of(tasks.begin(), tasks.end(), [&](const auto& entry) {
+    const auto& other = entry.second.spec;
+    return other.fairness_key == x.spec.fairness_key ||
+           (!has_same_limit(other, y.spec) && (has_default_window || has_same_class(x.spec, y.spec)));
+  });
 }
 
 } // namespace overwatch::test

@@ -127,18 +127,14 @@ protected:
     std::map<task_id, assignment> attempts;
   };
 
-  // Every fourth seed has tasks that differ only in their tenant, so that the turns can be counted.
+  // Every fourth seed has tasks that differ only in their tenant. `start_rule_test.cpp` checks the turns.
   void run_seed(uint64_t seed) {
     crash(memory_store::survival::all);
     db = std::make_unique<memory_store>();
     dice = {std::mt19937_64{seed}};
     model = {};
     played.clear();
-    passed.clear();
-    admitted_at.clear();
-    passed_in_class.clear();
     parked_at_start.clear();
-    numbered_earlier.clear();
     history.clear();
     uniform = seed % 4 == 0;
     model.has_default_window = seed % 3 == 0;
@@ -177,9 +173,6 @@ protected:
       end_attempt();
     }
     wait(2s);
-    for (const auto& [id, task] : model.tasks)
-      if (task.state.order > 0)
-        numbered_earlier.insert(id);
     is_recovering = has_earlier_format = false;
     replication.standalone = true;
   }
@@ -439,8 +432,6 @@ protected:
   void update(model_task& task, model_task next) {
     if (const auto text = summary_of(next); text != summary_of(task))
       note(text);
-    if (next.state.status == task_status::queued && next.state.waits_for.empty())
-      admitted_at.emplace(next.spec.id, time());
     task = std::move(next);
   }
 
@@ -487,14 +478,10 @@ protected:
     for (const auto& node : ask<resources_reply>(links.scheduler, resources_request{}).nodes)
       if (model.workers.count(node.node) > 0)
         model.workers[node.node].reserved_for = node.reserved_for;
-    std::set<std::string> served; // the order of simultaneous starts is not known
-    for (const auto& [node, x] : started)
-      served.insert(x.task.spec->fairness_key);
     for (const auto& [node, x] : started) {
       check_order(before, node, x.task.spec->id, started.size() == 1);
-      if (uniform)
-        check_turns(model.tasks.at(x.task.spec->id), served);
-      check_turns_in_class(model.tasks.at(x.task.spec->id), served);
+      if (!common.concurrency.key.empty() && common.concurrency.limit == 1)
+        check_arrival_order(model.tasks.at(x.task.spec->id));
     }
   }
 
@@ -565,57 +552,10 @@ protected:
     return false;
   }
 
-  // Under a limit of 1 the oldest task starts. Otherwise, a tenant passes a waiting one at most twice, at the end of
-  // one round and the beginning of the next. One that has started ahead of an earlier admitted task gives that back.
-  // A task that its limit had admitted before a parked one arrived does not pass that one.
-  void check_turns(const model_task& task, const std::set<std::string>& served) {
-    const auto is_serial = !common.concurrency.key.empty() && common.concurrency.limit == 1;
-    const auto& tenant = task.spec.fairness_key;
-    const auto admitted = admitted_at.emplace(task.spec.id, time()).first->second;
-    std::set<std::string> waiting;
-    passed.erase(tenant);
-    for (const auto& [id, other] : model.tasks) {
-      if (other.state.status != task_status::queued)
-        continue;
-      if (const auto since = admitted_at.find(id);
-          since != admitted_at.end() && since->second < admitted && other.state.waits_for.empty())
-        passed[tenant][other.spec.fairness_key] = -1;
-      if (served.count(other.spec.fairness_key) == 0 &&
-          (other.state.waits_for.empty() || other.state.queued_at <= admitted))
-        waiting.insert(other.spec.fairness_key);
-      EXPECT_FALSE(is_serial && other.state.queued_at < task.state.queued_at)
+  void check_arrival_order(const model_task& task) {
+    for (const auto& [id, other] : model.tasks)
+      EXPECT_FALSE(other.state.status == task_status::queued && other.state.queued_at < task.state.queued_at)
         << "task " << task.spec.name << " has started before " << other.spec.name;
-    }
-    const auto has_had_its_turn = task.state.fence.attempt > 1; // it was lost: these tasks have no retries
-    for (const auto& other : is_serial || has_had_its_turn ? std::set<std::string>{} : waiting)
-      EXPECT_LE(++passed[other][tenant], 2) << tenant << " keeps passing " << other;
-  }
-
-  // A task that ends in the queue gives its round back only if its tenant has none behind it.
-  int unused_rounds_before(const model_task& x) const {
-    return static_cast<int>(std::count_if(model.tasks.begin(), model.tasks.end(), [&](const auto& entry) {
-      const auto& [spec, state, moved] = entry.second;
-      return is_terminal(state.status) && state.fence.attempt == 0 && state.order > 0 && state.order < x.state.order &&
-             spec.fairness_key == x.spec.fairness_key && has_same_class(spec, x.spec);
-    }));
-  }
-
-  // Whatever else is queued, a tenant with a free task is passed by at most two rounds of each other tenant's two
-  // lines. One observation can show starts from before that task was queued, even at the same virtual time.
-  void check_turns_in_class(const model_task& task, const std::set<std::string>& served) {
-    auto is_free = [](const model_task& x) { return !x.moved && !can_be_parked(x.spec) && x.state.fence.attempt <= 1; };
-    for (const auto& [id, other] : model.tasks) {
-      const auto& spec = other.spec;
-      if (other.state.status != task_status::queued || served.count(spec.fairness_key) > 0) {
-        passed_in_class.erase(id);
-      } else if (is_free(task) && is_free(other) && numbered_earlier.count(task.spec.id) == 0 &&
-                 task.state.started_at > other.state.queued_at && has_same_class(spec, task.spec) &&
-                 spec.importance == task.spec.importance &&
-                 spec.further.get(task_rank) == task.spec.further.get(task_rank)) {
-        EXPECT_LE(++passed_in_class[id][task.spec.fairness_key], 4 + 2 * unused_rounds_before(other))
-          << "task " << spec.name << " is being passed";
-      }
-    }
   }
 
   field_dice dice{std::mt19937_64{0}};
@@ -626,11 +566,7 @@ protected:
   bool uniform = false;
   bool is_recovering = false;
   bool has_earlier_format = false;
-  std::map<std::string, std::map<std::string, int>> passed; // starts of other tenants since a tenant's last one
-  std::map<task_id, timestamp> admitted_at;                 // when its limits first let it into the ready queue
-  std::map<task_id, std::map<std::string, int>> passed_in_class;
   std::map<std::pair<task_id, std::optional<timestamp>>, std::set<task_id>> parked_at_start; // by id and `queued_at`
-  std::set<task_id> numbered_earlier; // by the earlier format, whose positions stay
   uint64_t starts = 0;
   std::string history; // printed after a failure
 };

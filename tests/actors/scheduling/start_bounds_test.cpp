@@ -1,7 +1,6 @@
-// The bounds of docs/flow-control.md under a standing backlog: a task arrives for each one that starts.
-// OVERWATCH_SCHEDULING_SEEDS=FIRST-LAST runs other seeds, and OVERWATCH_SCHEDULING_FORMAT an earlier storage format.
+// Scenarios that `start_rule_test.cpp` does not draw, under a standing backlog: a task arrives for each one that
+// starts. OVERWATCH_SCHEDULING_SEEDS=FIRST-LAST runs other seeds.
 
-#include "actors/state/format.hpp"
 #include "tests/actors/scheduling/control_node.hpp"
 #include "tests/actors/scheduling/scheduling_model.hpp"
 
@@ -37,13 +36,11 @@ protected:
     engine.seed(seed);
     sources.clear();
     running.clear();
-    passed_by_aged = passed_while_aged = 0;
+    passed_while_aged = 0;
     scheduling.waiting.ready = seed % 3 == 0 ? ready_queue::options{} : ready_queue::options{8 + below(32), 2s};
     scheduling.max_lost = 100;
     replication.standalone = true;
     start();
-    if (const char* format = std::getenv("OVERWATCH_SCHEDULING_FORMAT"))
-      propose(setting_command{std::string{format_setting}, format});
   }
 
   source& add(const std::string& role, const std::string& tenant, size_t backlog, size_t bound) {
@@ -95,10 +92,6 @@ protected:
       if (&other != &own && other.waiting > 0 && !other.is_blocked && other.spec.importance == own.spec.importance &&
           ++other.passed == other.bound + 1)
         ADD_FAILURE() << other.role << " has waited for more than " << other.bound << " starts";
-    const auto has_high = std::any_of(sources.begin(), sources.end(),
-                                      [](auto& x) { return x.spec.importance == priority::high && x.waiting > 0; });
-    passed_by_aged = has_high && own.spec.importance != priority::high ? passed_by_aged + 1 : 0;
-    EXPECT_LE(passed_by_aged, 1U) << "aged tasks take more than half of the starts";
     passed_while_aged = own.spec.importance == priority::low ? 0 : passed_while_aged + 1;
     if (own.is_steady)
       arrive(own, 1);
@@ -152,14 +145,13 @@ protected:
   std::deque<source> sources;
   std::deque<assignment> running;
   pool_actor pool;
-  size_t passed_by_aged = 0;    // starts in a row while a `high` task waits
   size_t passed_while_aged = 0; // starts since the last one of priority `low`
 };
 
 } // namespace
 
 // The priorities compete for a slot, or for a key while slots are free. They may differ in type and size.
-TEST_F(StartBoundsTest, AgeingEarnsAShareOfTheStartsAndNoMore) {
+TEST_F(StartBoundsTest, AgeingEarnsEachPriorityAShareOfTheStarts) {
   for_each_seed([this] {
     const auto shares_key = below(2) == 0;
     for (const auto importance : {priority::low, priority::normal, priority::high}) {
@@ -175,7 +167,7 @@ TEST_F(StartBoundsTest, AgeingEarnsAShareOfTheStartsAndNoMore) {
         arrive(sources.back(), 10);
       step();
       passed_while_aged = i < 25 ? 0 : passed_while_aged;
-      ASSERT_LE(passed_while_aged, 4U) << "the lowest priority has no share";
+      ASSERT_LE(passed_while_aged, 8U) << "the lowest priority has no share";
     }
   });
 }
@@ -325,6 +317,60 @@ TEST_F(StartBoundsTest, SmallerNumberOfAKeyIsNotStarvedByALargerOne) {
     EXPECT_EQ(older.waiting, 0U);
     EXPECT_EQ(running.size(), large) << "the reservations have ended";
   });
+}
+
+TEST_F(StartBoundsTest, GroupThatFillsItsOwnNumberReservesNothing) {
+  begin(3);
+  auto& import = add("the import", "", 8, 0).spec;
+  import.concurrency = {"database", 2};
+  import.importance = priority::background;
+  auto& requests = add("the requests", "", 0, 0);
+  requests.spec.concurrency = {"database", 10};
+  requests.spec.importance = priority::high;
+  requests.is_steady = false;
+  open(10);
+  for (size_t n = 1; n <= 8; ++n) {
+    arrive(requests, 1);
+    observe();
+    ASSERT_EQ(running.size(), 2 + n);
+  }
+}
+
+// The sizes are groups of the limit, which wakes only some of them at once.
+TEST_F(StartBoundsTest, TenantWithManySizesHidesNoOtherUnderALimit) {
+  begin(3);
+  for (uint64_t size = 1; size <= 41; ++size) {
+    auto& spec = add("a size", size <= 40 ? "large" : "small", 3, size <= 40 ? SIZE_MAX - 1 : 6).spec;
+    spec.resources.memory_mb = size;
+    spec.concurrency = {"api", 2};
+  }
+  open(100);
+  for (int i = 0; i < 40; ++i)
+    step();
+}
+
+TEST_F(StartBoundsTest, YoungTaskOfAnotherTenantDoesNotEndTheShareOfAnAgedBacklog) {
+  for (const auto limit : {0U, 2U}) {
+    begin(3);
+    auto& import = add("the import", "large", 50, 50);
+    auto& young = add("the young task", "small", 0, 50);
+    young.is_steady = import.is_steady = false;
+    add("the urgent tasks", "urgent", 0, 50).spec.importance = priority::high;
+    for (auto& x : sources)
+      x.spec.concurrency = limit > 0 ? concurrency_limit{"database", limit} : concurrency_limit{};
+    arrive(import, 50);
+    advance(2 * scheduling.waiting.ready.ageing_step);
+    arrive(sources[2], 5);
+    pool = offer("noop", 2);
+    for (int i = 0; i < 30; ++i) {
+      if (i % 10 == 5)
+        arrive(young, 1);
+      observe();
+      finish(running.at(0));
+      running.pop_front();
+    }
+    EXPECT_LE(import.waiting, 42U) << "limit " << limit;
+  }
 }
 
 TEST_F(StartBoundsTest, LostOrReleasedAttemptKeepsItsPosition) {

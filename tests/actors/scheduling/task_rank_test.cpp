@@ -1,6 +1,5 @@
 #include "messages/task_rank.hpp"
 
-#include "actors/scheduling/ready_queue.hpp"
 #include "actors/state/format.hpp"
 #include "tests/actors/state/played_partition.hpp"
 
@@ -41,19 +40,6 @@ TEST(TaskRankTest, RankHasNoEffectUntilAllNodesKnowIt) {
   use_format(partition, history_format);
   partition.apply({submit(1, with_rank(priority::high, 9)), submit(2, with_rank(priority::high, 2))});
   EXPECT_LT(partition.task(1).order, partition.task(2).order);
-}
-
-TEST(TaskRankTest, AgeingDoesNotOvertakeARankedTask) {
-  played_partition partition;
-  use_format(partition, ordering_format);
-  partition.apply({submit(1, with_rank(priority::low, 9))});
-  partition.time += std::chrono::hours{1};
-  partition.apply({submit(2, with_rank(priority::normal, 5))});
-  ready_queue queue{{}};
-  for (const uint64_t n : {1, 2})
-    queue.insert(partition.state->find(id_of(n))->spec, partition.task(n), n);
-  const auto best = queue.best("noop", partition.time, [](const ready_key&) { return true; });
-  EXPECT_EQ(best.value_or(ready_queue::candidate{}).key.id, id_of(2));
 }
 
 } // namespace overwatch::test

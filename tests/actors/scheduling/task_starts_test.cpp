@@ -1,6 +1,7 @@
 #include "actors/scheduling/task_starts.hpp"
 
 #include "actors/seams/notification.hpp"
+#include "messages/task_rank.hpp"
 #include "tests/actors/scheduling/played_fleet.hpp"
 
 using namespace std::chrono_literals;
@@ -16,7 +17,7 @@ protected:
       change(*task);
     task_state state;
     state.status = task_status::queued;
-    state.order = n;
+    state.order = ranked_order(task->further.get(task_rank).value_or(0), first_arrival + n);
     state.queued_at = now;
     ready.insert(*task, state, n);
   }
@@ -60,6 +61,64 @@ TEST_F(TaskStartsTest, AsManyStartAsThereAreSlots) {
   running.refuse_start({1, 1});
   EXPECT_EQ(start(), ids{3});
   EXPECT_EQ(pool.work.busy, 2u);
+}
+
+TEST_F(TaskStartsTest, AgeingOvertakesNeitherACriticalNorARankedTask) {
+  add_pool("here", 9);
+  queue(1, [](task_spec& x) { x.importance = priority::low; });
+  now += 1h;
+  queue(2, [](task_spec& x) { x.importance = priority::critical; });
+  for (const uint8_t n : {3, 4})
+    queue(n, [n](task_spec& x) { x.further.set(task_rank, static_cast<uint8_t>(10 - n)); });
+  EXPECT_EQ(start(), (ids{2, 4, 3, 1}));
+}
+
+TEST_F(TaskStartsTest, AgedTasksGetHalfOfTheSlotsAndNoneWithoutAgeing) {
+  add_pool("here", 4);
+  for (uint64_t n = 1; n <= 4; ++n)
+    queue(n);
+  for (uint64_t n = 11; n <= 16; ++n)
+    queue(n, [](task_spec& x) { x.importance = priority::high; });
+  EXPECT_EQ(start(), (ids{11, 12, 13, 14}));
+  for (uint64_t n = 11; n <= 14; ++n)
+    running.refuse_start({n, 1});
+  now += 1min;
+  EXPECT_EQ(start(), (ids{1, 15, 16, 2}));
+}
+
+TEST_F(TaskStartsTest, SingleSlotOwesAHigherPriorityTheTimeThatAnAgedTaskHasTaken) {
+  add_pool("here", 1);
+  queue(1);
+  queue(2);
+  now += 1min;
+  for (uint64_t n = 11; n <= 20; ++n)
+    queue(n, [](task_spec& x) { x.importance = priority::high; });
+  ids order;
+  while (order.size() < 6) {
+    order.push_back(start().at(0));
+    now += order.back() < 10 ? 4s : 1s;
+    running.refuse_start({order.back(), 1});
+  }
+  EXPECT_EQ(order, (ids{1, 11, 12, 13, 14, 2}));
+}
+
+TEST_F(TaskStartsTest, StartsOnOtherWorkersCostATenantNoTurn) {
+  add_pool("here", 1);
+  add_pool("here", 1, true, "other");
+  for (uint64_t n = 1; n <= 9; ++n)
+    queue(n, [n](task_spec& x) {
+      x.task_type = n <= 5 ? "other" : "noop";
+      x.fairness_key = n <= 7 ? "busy" : "quiet";
+    });
+  ids order;
+  for (int entry = 0; entry < 4; ++entry)
+    for (const auto n : start()) {
+      subject.settle({n, 1}, true);
+      running.refuse_start({n, 1});
+      if (n > 5)
+        order.push_back(n);
+    }
+  EXPECT_EQ(order, (ids{6, 8, 7, 9}));
 }
 
 TEST_F(TaskStartsTest, OnlyMessagesToPeopleStartWhileDispatchIsStopped) {

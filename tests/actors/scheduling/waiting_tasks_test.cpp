@@ -67,9 +67,12 @@ protected:
   }
 
   /// The task that would start next; 0: none.
-  uint64_t next() const {
-    auto found = subject.ready().best("noop", now, [](const ready_key&) { return true; });
-    return found ? found->key.id.high : 0;
+  uint64_t next() {
+    if (const auto* all = subject.ready().queues_of("noop"))
+      for (const auto& [id, queue] : *all)
+        if (queue.next() != nullptr)
+          return queue.next()->id.high;
+    return 0;
   }
 
   timestamp now{1'700'000'000s};

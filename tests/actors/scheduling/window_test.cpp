@@ -100,16 +100,6 @@ TEST(WindowTest, CompleteWindowNeedsNoPage) {
   EXPECT_EQ(x.shown.keys(), (std::set{1, 2}));
 }
 
-TEST(WindowTest, PartKnowsAsMuchAsTheWhole) {
-  world x{4, {1, 2, 3, 4, 5, 6}};
-  x.load();
-  auto even = x.shown.split([](int key) { return key % 2 == 0; });
-  EXPECT_EQ(x.shown.keys(), (std::set{1, 3}));
-  EXPECT_EQ(even.keys(), (std::set{2, 4}));
-  EXPECT_TRUE(even.wants_page());
-  EXPECT_EQ(even.page_start(), 4);
-}
-
 TEST(WindowTest, NextPageBeginsWhereTheLastOneLooked) {
   int_window x{4, false};
   ASSERT_TRUE(x.wants_page());

@@ -1,0 +1,111 @@
+#include "actors/scheduling/contenders.hpp"
+
+#include <algorithm>
+
+namespace overwatch {
+
+namespace {
+
+bool shares_serial_limit(const ready_key& x, const ready_key& y) {
+  return std::any_of(x.limits.begin(), x.limits.end(), [&](const ready_limit& own) {
+    return own.is_serial && std::any_of(y.limits.begin(), y.limits.end(), [&](const ready_limit& other) {
+             return other.is_serial && other.name == own.name;
+           });
+  });
+}
+
+} // namespace
+
+bool contenders::by_turn::operator()(const queue& x, const queue& y) const {
+  const auto& own = *x.lanes->next();
+  const auto& other = *y.lanes->next();
+  return std::tuple{x.lanes->turn(), own.arrival, own.id, x.lanes} <
+         std::tuple{y.lanes->turn(), other.arrival, other.id, y.lanes};
+}
+
+void contenders::add(const queue& x) {
+  if (x.lanes->next() != nullptr)
+    levels_[static_cast<size_t>(x.lanes->id().importance)].insert(x);
+}
+
+// Within a type, ranks are strict, and a page that may bring a more important task is waited for.
+bool contenders::waits_for_its_type(const queue& x) const {
+  const auto& own = x.lanes->id();
+  const auto end = x.of_type->lower_bound({own.importance, own.rank});
+  return std::any_of(x.of_type->begin(), end, [&](const auto& entry) {
+    const auto& [id, other] = entry;
+    const auto is_strict = id.importance == own.importance || id.rank > 0;
+    if (other.next() != nullptr ? !is_strict : !other.awaits_page())
+      return false;
+    return other.sample() == nullptr || pool_for_(*x.task_type, *other.sample()) != nullptr;
+  });
+}
+
+// The first queue that `is_wanted`. A lane learns of its tenant's starts in other queues only when it comes up here.
+template <class Predicate>
+contenders::level::iterator contenders::find(level& all, Predicate is_wanted) {
+  for (auto i = all.begin(); i != all.end();) {
+    if (!is_wanted(*i) || waits_for_its_type(*i)) {
+      ++i;
+    } else if (pool_for(*i) == nullptr) {
+      i = all.erase(i);
+    } else if (const auto turn = turns_.turn_for_slot(i->next(), i->lanes->turn()); i->lanes->turn() < turn) {
+      auto node = all.extract(i++);
+      node.value().lanes->postpone(turn);
+      const auto moved = all.insert(std::move(node)).position;
+      i = i == all.end() || all.key_comp()(*moved, *i) ? moved : i;
+    } else {
+      return i;
+    }
+  }
+  return all.end();
+}
+
+// The turn is the tenant's, so it uses the slot for its oldest task that can.
+contenders::level::iterator contenders::prefer_older(level& all, level::iterator chosen) {
+  if (all.size() == 1)
+    return chosen;
+  const auto own = chosen->next();
+  const auto& pool = *pool_for(*chosen);
+  auto oldest = chosen;
+  for (auto i = all.begin(); i != all.end(); ++i) {
+    const auto other = i->next();
+    if (!other.task.is_older_than(*oldest->lanes->next()))
+      continue;
+    const auto is_own = other.task.tenant == own.task.tenant && !own.queue.is_contested && !other.queue.is_contested &&
+                        nodes_.competes(other.task_type, other.task, pool, own.task.demand.takes_resources());
+    if ((is_own || shares_serial_limit(own.task, other.task)) && pool_for(*i) != nullptr && !waits_for_its_type(*i))
+      oldest = i;
+  }
+  return oldest;
+}
+
+std::optional<contenders::choice> contenders::take(timestamp now) {
+  level* from = nullptr;
+  level::iterator chosen;
+  passed_priorities passed;
+  for (auto& all : levels_) {
+    const auto rival = find(all, [&](const queue& x) {
+      if (from == nullptr)
+        return true;
+      const auto* pool = x.risen <= chosen->risen ? pool_for(x) : nullptr;
+      return pool != nullptr && nodes_.competes(*chosen->task_type, *chosen->lanes->next(), *pool,
+                                                x.lanes->next()->demand.takes_resources());
+    });
+    if (rival == all.end())
+      continue;
+    if (from != nullptr) {
+      const auto higher = chosen->lanes->id().importance;
+      if (!fleet::lets_aged_pass(*pool_for(*rival), *chosen->task_type, higher, now))
+        break;
+      passed.set(static_cast<size_t>(higher));
+    }
+    from = &all;
+    chosen = rival;
+  }
+  if (from == nullptr)
+    return std::nullopt;
+  return choice{from->extract(prefer_older(*from, chosen)).value(), passed};
+}
+
+} // namespace overwatch

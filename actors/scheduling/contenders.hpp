@@ -1,0 +1,64 @@
+#pragma once
+
+#include "actors/scheduling/start_turns.hpp"
+
+#include <array>
+#include <functional>
+#include <set>
+
+namespace overwatch {
+
+/// The ready queues that compete for the free slots of one log entry, and the rule that chooses between them:
+///
+/// 1. The highest priority goes first, unless aged work may pass it (`aged_share`).
+/// 2. Then the tenant that has waited longest goes (`start_turns`), with its oldest task.
+/// 3. Of two tasks with the same serial limit, the older one goes.
+///
+/// Capacity only shrinks meanwhile, so a queue whose next task does not fit is dropped for good.
+class contenders {
+public:
+  struct queue {
+    const std::string* task_type = nullptr;
+    const ready_queue::queues* of_type = nullptr;
+    tenant_lanes* lanes = nullptr;
+    double risen = 0; ///< see `ready_queue::risen`
+
+    start_candidate next() const { return {*task_type, lanes->id(), *lanes->next()}; }
+  };
+
+  struct choice {
+    queue from;
+    passed_priorities passed{};
+  };
+
+  /// The pool that could take the task now, at least by prefetching it; null if there is none.
+  using find_pool = std::function<fleet::pool*(const std::string& task_type, const ready_key&)>;
+
+  contenders(fleet& nodes, const start_turns& turns, find_pool pool_for)
+    : nodes_{nodes}, turns_{turns}, pool_for_{std::move(pool_for)} {}
+
+  /// Ignores a queue without a task in memory. While it is added, only this class may change it.
+  void add(const queue& x);
+
+  /// Removes the queue whose task starts next. Add it again afterwards.
+  std::optional<choice> take(timestamp now);
+
+private:
+  struct by_turn {
+    bool operator()(const queue& x, const queue& y) const;
+  };
+  using level = std::set<queue, by_turn>;
+
+  template <class Predicate>
+  level::iterator find(level& all, Predicate is_wanted);
+  level::iterator prefer_older(level& all, level::iterator chosen);
+  bool waits_for_its_type(const queue& x) const;
+  fleet::pool* pool_for(const queue& x) const { return pool_for_(*x.task_type, *x.lanes->next()); }
+
+  fleet& nodes_;
+  const start_turns& turns_;
+  find_pool pool_for_;
+  std::array<level, priority_names.size()> levels_;
+};
+
+} // namespace overwatch

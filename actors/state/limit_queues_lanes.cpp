@@ -1,0 +1,197 @@
+#include "actors/state/constraint_class.hpp"
+#include "actors/state/limit_queues.hpp"
+#include "messages/task_rank.hpp"
+
+#include <algorithm>
+#include <utility>
+
+/// The lanes of a limit's groups, which decide whose parked task is offered next.
+namespace overwatch {
+
+namespace {
+
+uint64_t with_round(uint64_t turn, uint64_t round) { return turn - place_in_order(turn) + round; }
+
+// The order within a lane.
+limit_turn without_round(limit_turn x) {
+  x.turn = with_round(x.turn, 0);
+  return x;
+}
+
+void append_limit_turn(std::string& key, const limit_turn& x) {
+  keys::append_u64(key, x.turn);
+  keys::append_u64(key, static_cast<uint64_t>(x.since.time_since_epoch().count()));
+  keys::append_id(key, x.id);
+}
+
+} // namespace
+
+// -- keys ----------------------------------------------------------------------
+
+std::string limit_queues::seat::group_name() const {
+  std::string name;
+  keys::append_u16(name, static_cast<uint16_t>(reason.size()));
+  name += reason;
+  keys::append_u64(name, group);
+  return name;
+}
+
+std::string limit_queues::key_of(const seat& x) const {
+  auto key = keys::limits(context_.partition, keys::limit_table::parked) + x.group_name();
+  append_limit_turn(key, x.turn);
+  return key;
+}
+
+std::string limit_queues::lane_of(const seat& x) const {
+  auto key = keys::limits(context_.partition, keys::limit_table::lanes) + x.group_name();
+  keys::append_u16(key, static_cast<uint16_t>(x.tenant->size()));
+  return key += *x.tenant;
+}
+
+std::string limit_queues::lane_key_of(const seat& x) const {
+  auto key = lane_of(x);
+  append_limit_turn(key, without_round(x.turn));
+  return key;
+}
+
+limit_turn limit_queues::turn_in_key(std::string_view key) {
+  constexpr size_t turn_bytes = 32;
+  key.remove_prefix(key.size() - turn_bytes);
+  const std::chrono::microseconds since{static_cast<int64_t>(keys::read_u64(key.substr(8)))};
+  return {keys::read_u64(key), timestamp{since}, keys::id_of(key)};
+}
+
+// -- turns ---------------------------------------------------------------------
+
+limit_tenant& limit_queues::edit_tenant(const seat& x) { return tenants_.edit(x.group_name() + *x.tenant); }
+
+// A tenant that has missed rounds joins the present one, and does not catch up.
+uint64_t limit_queues::next_turn(const seat& x) {
+  const auto& tenant = edit_tenant(x);
+  return tenant.first ? place_in_order(tenant.first->turn) : std::max(tenant.last_turn + 1, edit_group(x).virtual_time);
+}
+
+// A task has a turn in each group that offers it. It keeps that of its line while its limits offer it.
+bool limit_queues::holds_turn(const seats& x, const seat& own, const limit_place& place) {
+  return place.at == limit_place::stage::offered || (place.at == limit_place::stage::parked && &own == x.line());
+}
+
+void limit_queues::draw_turns(const seats& x, limit_place& place) {
+  for (size_t i = 0; i < x.all.size(); ++i)
+    if (const auto& own = x.all[i]; own.tenant != nullptr && !holds_turn(x, own, place))
+      place.turns[i] = with_round(place.turns[i], next_turn(own));
+}
+
+void limit_queues::count_turns(const seats& x, const limit_place& place, bool taken) {
+  for (const auto& own : x.all) {
+    if (own.tenant == nullptr || !holds_turn(x, own, place))
+      continue;
+    auto& tenant = edit_tenant(own);
+    tenant.last_turn = taken ? std::max(tenant.last_turn + 1, place_in_order(own.turn.turn)) : tenant.last_turn - 1;
+    if (tenant.first)
+      set_first_of_lane(own, tenant.first);
+  }
+}
+
+// -- lanes ---------------------------------------------------------------------
+
+// The first task of each lane is among the group's parked tasks, with the next turn of its tenant.
+void limit_queues::set_first_of_lane(const seat& x, std::optional<limit_turn> first) {
+  auto& group = edit_group(x);
+  auto& tenant = edit_tenant(x);
+  auto listed = x;
+  if (const auto before = std::exchange(tenant.first, std::nullopt)) {
+    listed.turn = *before;
+    const auto key = key_of(listed);
+    parked_.erase(key);
+    if (tenant.with_lane == group.tasks) // this saves a scan of the store
+      group.first.reset();
+    else if (group.first && group.first->id == before->id)
+      remove_first(x, key);
+  }
+  if (first) {
+    first->turn = with_round(first->turn, next_turn(x));
+    tenant.first = listed.turn = *first;
+    parked_.insert(key_of(listed));
+    if (!group.first || *first < *group.first)
+      group.first = first;
+  }
+  (settling_ ? timed_ : woken_).insert(x.reason);
+}
+
+void limit_queues::park_in_lane(const seat& x) {
+  parked_.insert(lane_key_of(x));
+  if (const auto& first = edit_tenant(x).first; !first || without_round(x.turn) < without_round(*first))
+    set_first_of_lane(x, x.turn);
+}
+
+void limit_queues::unpark_from_lane(const seat& x) {
+  const auto key = lane_key_of(x);
+  parked_.erase(key);
+  if (const auto& first = edit_tenant(x).first; !first || first->id != x.turn.id)
+    return;
+  const auto next = parked_.first_in(key + '\0', keys::after_prefix(lane_of(x)));
+  set_first_of_lane(x, next ? std::optional{turn_in_key(*next)} : std::nullopt);
+}
+
+bool limit_queues::passes_own_lane(const seat& x) {
+  const auto* tenant = x.tenant != nullptr ? tenants_.find(x.group_name() + *x.tenant) : nullptr;
+  return tenant != nullptr && tenant->first && without_round(*tenant->first) < without_round(x.turn);
+}
+
+// -- groups with several tenants -----------------------------------------------
+
+// Call it before the task is counted. The group may have tasks from an earlier format.
+void limit_queues::note_tenant(const seat& x, const std::string& fairness_key) {
+  const auto tenant = tenant_hash_of(fairness_key);
+  const auto [known, is_new] = queues_.edit(x.reason).sharing.try_emplace(x.group, limit_sharing{tenant});
+  if (!is_new) {
+    known->second.is_mixed = known->second.is_mixed || known->second.tenant != tenant;
+  } else if (const auto tasks = edit_group(x).tasks; tasks > 0) {
+    const auto* own = tenants_.find(x.group_name() + fairness_key);
+    known->second.is_mixed = own == nullptr || own->tasks != tasks;
+  }
+}
+
+void limit_queues::find_contested(const std::string& reason, const hooks& to) {
+  const auto* queue = queues_.find(reason);
+  if (queue == nullptr)
+    return;
+  for (const auto& [hash, sharing] : queue->sharing) {
+    if (!sharing.is_mixed || sharing.is_contested || !queue->groups.at(hash).first)
+      continue;
+    queues_.edit(reason).sharing.at(hash).is_contested = true;
+    for (const auto& turn : queue->groups.at(hash).offered)
+      to.mark_contested(turn.id);
+  }
+}
+
+bool limit_queues::is_contested(const task_spec& spec) {
+  if (!has(spec))
+    return false;
+  const auto own = seats_of(spec, *places_.find(row_name(spec.id)));
+  return std::any_of(own.all.begin(), own.all.begin() + static_cast<ptrdiff_t>(own.limits.size()), [&](const seat& x) {
+    const auto& sharing = queues_.find(x.reason)->sharing;
+    const auto group = sharing.find(x.group);
+    return group != sharing.end() && group->second.is_contested;
+  });
+}
+
+// Only the first groups are woken, so one tenant's many sizes or types must not fill them. `groups` are sorted by
+// age. Afterwards each tenant's oldest group comes first, with the tenants in an order that changes with each entry.
+void limit_queues::spread_over_tenants(const limit_queue& queue,
+                                       std::vector<std::pair<timestamp, uint64_t>>& groups) const {
+  std::map<uint64_t, size_t> seen;                          // by tenant
+  std::map<uint64_t, std::pair<size_t, uint64_t>> place_of; // by group
+  for (const auto& [since, hash] : groups) {
+    const auto& group = queue.groups.at(hash);
+    const auto sharing = queue.sharing.find(hash);
+    const auto tenant = sharing != queue.sharing.end() && !sharing->second.is_mixed ? sharing->second.tenant : hash;
+    if (!shared_limit{{}, group.limit, group.per}.is_serial())
+      place_of[hash] = {seen[tenant]++, stable_hash{}.add(context_.totals.applied).add(tenant).value()};
+  }
+  std::stable_sort(groups.begin(), groups.end(),
+                   [&](const auto& x, const auto& y) { return std::pair{place_of[x.second]} < place_of[y.second]; });
+}
+
+} // namespace overwatch

@@ -1,0 +1,362 @@
+// The start order of docs/flow-control.md as a user sees it: default settings, standing backlogs, and nothing but the
+// submits and the starts. OVERWATCH_SCHEDULING_SEEDS=FIRST-LAST runs other seeds.
+
+#include "tests/actors/scheduling/control_node.hpp"
+#include "tests/actors/scheduling/scheduling_model.hpp"
+
+#include <spdlog/fmt/fmt.h>
+
+#include <deque>
+#include <iostream>
+#include <random>
+
+namespace overwatch::test {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+class StartRuleTest : public control_node {
+protected:
+  static constexpr milliseconds tick{150};
+  static constexpr milliseconds longest_task{1'000};
+  static constexpr milliseconds time_to_live{700};
+  static constexpr milliseconds rate_delay{50}; // the manual allows 1/64 of the period
+
+  struct waiting_task {
+    task_id id;
+    timestamp submitted;
+  };
+
+  // Tasks that are alike. Their name is the position of their source.
+  struct source {
+    task_spec spec;
+    milliseconds duration{0};
+    bool is_stream = false; // a task arrives at each tick; otherwise, one arrives for each start
+    bool expires = false;
+    bool locks_records = false;
+    bool cancels_import = false;
+    std::deque<waiting_task> waiting{};
+    size_t started = 0;
+    size_t passed = 0; // the starts of other tenants that it could have had, since its tenant's last one
+  };
+
+  struct worker {
+    uint32_t slots = 0;       // of each type
+    uint32_t concurrency = 0; // 0: no bound
+    std::map<std::string, pool_actor> pools{};
+  };
+
+  struct attempt {
+    assignment given;
+    source* from = nullptr;
+    const worker* on = nullptr;
+    timestamp ends;
+  };
+
+  uint32_t below(size_t n) { return static_cast<uint32_t>(engine() % n); }
+
+  // -- the scenario
+
+  void draw_limits(source& x, bool is_urgent) {
+    const auto kind = has_limits ? below(8) : 7;
+    if (kind < 3 || (kind == 3 && !is_urgent))
+      x.spec.concurrency = database;
+    if ((kind == 3 || kind == 4) && !is_urgent)
+      x.spec.rate = mail;
+    if (kind == 2 || kind == 5) {
+      const concurrency_limit own{"tenant " + x.spec.fairness_key, 2};
+      if (kind == 2)
+        x.spec.further.set(more_concurrency, {own});
+      else
+        x.spec.concurrency = own;
+    }
+    x.locks_records = has_limits && below(5) == 0;
+  }
+
+  source& add_source(const std::string& tenant, priority importance) {
+    auto& x = sources.emplace_back();
+    x.spec.name = std::to_string(sources.size() - 1);
+    x.spec.task_type = types[below(types.size())];
+    x.spec.fairness_key = tenant;
+    x.spec.importance = importance;
+    x.spec.resources.memory_mb = has_sizes ? 20 * below(3) : 0;
+    draw_limits(x, importance == priority::high);
+    return x;
+  }
+
+  void draw_scenario() {
+    types = {"noop", "other", "nobody"};
+    types.resize(1 + below(3));
+    has_limits = below(3) > 0;
+    has_sizes = below(2) == 0;
+    database = {"database", 1 + below(4)};
+    mail = {"mail", 2 + below(6), 1s};
+    const auto tenants = 2 + below(4);
+    const auto backlog_priority = below(4) == 0 ? priority::low : priority::normal;
+    for (auto n = tenants + below(4); n > 0; --n) {
+      auto& x = add_source(std::to_string(n <= tenants ? n : 1 + below(2)), backlog_priority);
+      x.duration = 50ms + 1ms * below((longest_task - 50ms).count());
+      x.is_stream = x.expires = below(6) == 0;
+      x.cancels_import = !x.expires && below(4) == 0;
+    }
+    if (below(2) == 0) {
+      urgent = &add_source("urgent", priority::high);
+      urgent->duration = 10ms;
+      urgent->is_stream = true;
+    }
+    for (auto n = 1 + below(2); n > 0; --n)
+      workers.push_back(below(2) == 0 ? worker{10, 1 + below(4)} : worker{1 + below(3), 0});
+  }
+
+  void arrive(source& x, size_t count) {
+    const auto ids = submit_many(count, [&](task_spec& spec, size_t) {
+      spec = x.spec;
+      if (x.expires)
+        spec.deadline = time() + time_to_live;
+      if (x.locks_records)
+        spec.resources.exclusive = {"record " + std::to_string(++records)};
+    });
+    for (const auto& id : ids)
+      x.waiting.push_back({id, time()});
+  }
+
+  // The last task of the import stays.
+  void cancel_import(source& x) {
+    propose_request request;
+    for (; x.waiting.size() > 1; x.waiting.pop_front())
+      request.commands.emplace_back(cancel_command{x.waiting.front().id, "the wrong file"});
+    ask<propose_reply>(links.scheduler, request);
+    observe();
+    arrive(x, 4);
+    observe();
+  }
+
+  void attach_workers() {
+    for (size_t i = 0; i < workers.size(); ++i)
+      for (const auto& task_type : types) {
+        pool_offer first{task_type, "here", workers[i].slots, true};
+        first.name = "here:worker" + std::to_string(i);
+        workers[i].pools[task_type] = play(std::move(first), {}, workers[i].concurrency);
+        observe();
+      }
+  }
+
+  void run_seed(uint64_t seed) {
+    crash(memory_store::survival::all);
+    db = std::make_unique<memory_store>();
+    engine.seed(seed);
+    sources.clear();
+    workers.clear();
+    running.clear();
+    rate_starts.clear();
+    history.clear();
+    urgent = nullptr;
+    replication.standalone = true;
+    start();
+    draw_scenario();
+    for (auto& x : sources) {
+      note(describe(x));
+      if (!x.is_stream)
+        arrive(x, x.cancels_import ? 40 : 5 + below(20));
+    }
+    const auto is_aged = below(2) == 0;
+    advance(is_aged ? 4 * scheduling.waiting.ready.ageing_step : 1s);
+    attach_workers();
+    auto next_tick = time();
+    for (int step = 0; step < 160 && !HasFailure(); ++step) {
+      for (auto& x : sources)
+        if (x.cancels_import && step == 20)
+          cancel_import(x);
+      take_step(next_tick);
+    }
+    auto has_started = [&](const source& x) { return &x != urgent && x.started > 0; };
+    EXPECT_TRUE(std::any_of(sources.begin(), sources.end(), has_started));
+    if (HasFailure())
+      std::cout << history;
+  }
+
+  void take_step(timestamp& next_tick) {
+    auto ends_first = [](const attempt& x, const attempt& y) { return x.ends < y.ends; };
+    const auto first = std::min_element(running.begin(), running.end(), ends_first);
+    if (first != running.end() && first->ends <= next_tick) {
+      const auto ended = *first;
+      wait_until(ended.ends);
+      running.erase(std::find_if(running.begin(), running.end(),
+                                 [&](const attempt& x) { return x.given.task.spec->id == ended.given.task.spec->id; }));
+      finish(ended.given);
+      observe();
+      return;
+    }
+    wait_until(std::exchange(next_tick, next_tick + tick));
+    for (auto& x : sources)
+      if (x.is_stream) {
+        arrive(x, 1);
+        observe();
+      }
+  }
+
+  void wait_until(timestamp until) {
+    advance(std::chrono::ceil<milliseconds>(std::max(until, time()) - time()));
+    for (int round = 0; round < 3; ++round) // a timer that is due sets the next one
+      advance(0ms);
+    observe();
+  }
+
+  // -- what a user can work out
+
+  size_t count_running(const std::function<bool(const attempt&)>& counts) const {
+    return static_cast<size_t>(std::count_if(running.begin(), running.end(), counts));
+  }
+
+  static bool has_key(const task_spec& x, const std::string& key) {
+    const auto all = concurrency_limits_of(x);
+    return std::any_of(all.begin(), all.end(), [&](const concurrency_limit& y) { return y.key == key; });
+  }
+
+  bool has_free_slot(const worker& on, const std::string& task_type) const {
+    const auto of_type = count_running([&](auto& x) { return x.on == &on && x.from->spec.task_type == task_type; });
+    const auto all = count_running([&](auto& x) { return x.on == &on; });
+    return on.pools.count(task_type) > 0 && of_type < on.slots && (on.concurrency == 0 || all < on.concurrency);
+  }
+
+  bool could_start(const source& x) const {
+    for (const auto& limit : concurrency_limits_of(x.spec))
+      if (count_running([&](auto& y) { return has_key(y.from->spec, limit.key); }) >= limit.limit)
+        return false;
+    auto is_recent = [&](timestamp started) { return started + mail.per + rate_delay > time(); };
+    if (!x.spec.rate.key.empty() && std::count_if(rate_starts.begin(), rate_starts.end(), is_recent) >= mail.limit)
+      return false;
+    return !x.waiting.empty() &&
+           std::any_of(workers.begin(), workers.end(), [&](auto& on) { return has_free_slot(on, x.spec.task_type); });
+  }
+
+  static bool competes(const source& x, const attempt& other) {
+    const auto& spec = other.from->spec;
+    const auto keys = concurrency_limits_of(x.spec);
+    return x.spec.task_type == spec.task_type || other.on->concurrency > 0 ||
+           (!x.spec.rate.key.empty() && !spec.rate.key.empty()) ||
+           std::any_of(keys.begin(), keys.end(), [&](const auto& key) { return has_key(spec, key.key); });
+  }
+
+  // Under a shared limit of 1, the rule is arrival instead of turns.
+  bool goes_by_arrival(const source& x) const { return database.limit == 1 && has_key(x.spec, database.key); }
+
+  // -- the checks
+
+  void observe() {
+    for (auto arrivals = check_starts(); !arrivals.empty(); arrivals = check_starts())
+      for (auto* x : arrivals)
+        arrive(*x, 1);
+    for (const auto& x : sources)
+      EXPECT_FALSE(could_start(x)) << "a slot idles beside source " << x.spec.name;
+    if (urgent != nullptr && !urgent->waiting.empty()) {
+      EXPECT_LE(time() - urgent->waiting.front().submitted, 4 * longest_task) << "urgent tasks wait for the backlog";
+    }
+  }
+
+  // Returns the sources that get a new task.
+  std::vector<source*> check_starts() {
+    std::vector<source*> could_have;
+    for (auto& x : sources) {
+      while (x.expires && !x.waiting.empty() && x.waiting.front().submitted + time_to_live <= time() + 1ms)
+        x.waiting.pop_front();
+      if (x.waiting.empty())
+        x.passed = 0;
+      if (could_start(x))
+        could_have.push_back(&x);
+    }
+    const auto first_new = running.size();
+    for (const auto& on : workers)
+      for (const auto& [task_type, pool] : on.pools)
+        for (auto& given : take_assigned(pool))
+          begin_attempt(std::move(given), on);
+    const std::vector<attempt> started{running.begin() + static_cast<ptrdiff_t>(first_new), running.end()};
+    for (auto& x : sources)
+      count_passes(x, std::find(could_have.begin(), could_have.end(), &x) != could_have.end(), started);
+    std::vector<source*> arrivals;
+    for (const auto& x : started) {
+      const auto& waiting = x.from->waiting;
+      EXPECT_TRUE(waiting.empty() || x.given.task.spec->id < waiting.front().id)
+        << "source " << x.from->spec.name << " has started a task before an older one";
+      if (!x.from->is_stream)
+        arrivals.push_back(x.from);
+    }
+    return arrivals;
+  }
+
+  void begin_attempt(assignment given, const worker& on) {
+    auto& from = sources.at(std::stoul(given.task.spec->name));
+    EXPECT_TRUE(has_free_slot(on, from.spec.task_type)) << "a worker gets more than it can start";
+    note("start of source " + from.spec.name + ", tenant " + from.spec.fairness_key);
+    const auto id = given.task.spec->id;
+    from.waiting.erase(
+      std::remove_if(from.waiting.begin(), from.waiting.end(), [&](const waiting_task& x) { return x.id == id; }),
+      from.waiting.end());
+    ++from.started;
+    if (!from.spec.rate.key.empty())
+      rate_starts.push_back(given.started_at);
+    running.push_back({std::move(given), &from, &on, time() + from.duration});
+  }
+
+  void count_passes(source& x, bool could_have_started, const std::vector<attempt>& started) {
+    std::set<std::string> tenants;
+    for (const auto& other : sources)
+      if (other.spec.importance == x.spec.importance)
+        tenants.insert(other.spec.fairness_key);
+    auto has_had_its_turn = false;
+    for (const auto& other : started) {
+      if (other.from->spec.importance != x.spec.importance || !competes(x, other))
+        continue;
+      has_had_its_turn = has_had_its_turn || other.from->spec.fairness_key == x.spec.fairness_key;
+      x.passed += could_have_started ? 1 : 0;
+    }
+    auto has_older_task = [&](const source& other) {
+      return goes_by_arrival(other) && !other.waiting.empty() && other.waiting.front().id < x.waiting.front().id;
+    };
+    if (has_had_its_turn ||
+        (goes_by_arrival(x) && !x.waiting.empty() && std::any_of(sources.begin(), sources.end(), has_older_task)))
+      x.passed = 0;
+    EXPECT_LE(x.passed, 3 * tenants.size()) << "source " << x.spec.name << " has waited for three rounds";
+  }
+
+  static std::string describe(const source& x) {
+    auto text = fmt::format("source {}: tenant {} {} {} {} MiB {} ms{}{}{} {}", x.spec.name, x.spec.fairness_key,
+                            x.spec.task_type, name_of(x.spec.importance), x.spec.resources.memory_mb,
+                            x.duration.count(), x.expires ? " expires" : "", x.locks_records ? " locks" : "",
+                            x.cancels_import ? " cancels" : "", x.spec.rate.key);
+    for (const auto& limit : concurrency_limits_of(x.spec))
+      text += fmt::format(" {}={}", limit.key, limit.limit);
+    return text;
+  }
+
+  void note(const std::string& text) {
+    history += fmt::format("{} {}\n", time().time_since_epoch() / 1ms % 1'000'000, text);
+  }
+
+  std::mt19937_64 engine;
+  std::vector<std::string> types;
+  bool has_limits = false;
+  bool has_sizes = false;
+  concurrency_limit database;
+  rate_limit mail;
+  std::deque<source> sources;
+  source* urgent = nullptr; // needs a fifteenth of one slot
+  std::vector<worker> workers;
+  std::vector<attempt> running;
+  std::vector<timestamp> rate_starts;
+  uint64_t records = 0;
+  std::string history; // printed after a failure
+};
+
+} // namespace
+
+TEST_F(StartRuleTest, TenantsGetTheirTurnsNoSlotIdlesAndUrgentWorkKeepsUp) {
+  const auto [first, last] = scheduling_seeds(30, 300);
+  for (auto seed = first; seed <= last && !HasFailure(); ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    run_seed(seed);
+  }
+}
+
+} // namespace overwatch::test
